@@ -19,151 +19,216 @@ import (
 // Admitted is a write of a Service as the API server should store it.
 type Admitted struct {
 	*corev1.Service
-	// Was and Now are the hashes of the manifest's ports before and after the write.
+	// Was and Now are the hashes of the manifest's ports before and after the write. Both are empty if the write does
+	// not change these ports.
 	Was, Now string
 }
 
-// Admit restores what the operator wrote to a Service, and records what the manifest says instead. manager is the
-// field manager of the request. Admit leaves invalid values and other values for the operator's keys in place, so
-// that the API server refuses them with a message.
+// Admit restores what the operator wrote to a Service, and saves the values of the manifest in annotations instead.
+// manager is the field manager of the request. Admit leaves invalid values and other values for the operator's keys in
+// place, so that the API server refuses them with a message.
 //
 //guard:i1
-func Admit(was, sent *corev1.Service, manager string) Admitted {
+func Admit(stored, sent *corev1.Service, manager string) Admitted {
 	a := Admitted{Service: sent.DeepCopy()}
-	a.Labels, a.Annotations = Join(nil, sent.Labels), Join(nil, sent.Annotations)
-	for key := range was.Labels {
-		if _, kept := a.Labels[key]; !kept && strings.HasPrefix(key, prefix) {
-			a.Labels[key] = was.Labels[key]
+	a.Labels = Join(nil, sent.Labels)
+	a.Annotations = Join(nil, sent.Annotations)
+
+	// Restore the operator's labels that the request removes.
+	for key := range stored.Labels {
+		if _, kept := a.Labels[key]; !kept && strings.HasPrefix(key, operatorKeyPrefix) {
+			a.Labels[key] = stored.Labels[key]
 		}
 	}
-	records := []string{v1alpha1.SelectorAnnotation, v1alpha1.PortsAnnotation, v1alpha1.ConfigAuthorsAnnotation}
+
+	// The webhook's annotations keep their stored values. The epoch gets its stored value only if the request removes it.
+	restored := []string{v1alpha1.SelectorAnnotation, v1alpha1.PortsAnnotation, v1alpha1.ConfigAuthorsAnnotation}
 	if _, kept := a.Annotations[v1alpha1.EpochAnnotation]; !kept {
-		records = append(records, v1alpha1.EpochAnnotation)
+		restored = append(restored, v1alpha1.EpochAnnotation)
 	}
-	for _, key := range records {
-		if delete(a.Annotations, key); was.Annotations[key] != "" {
-			a.Annotations[key] = was.Annotations[key]
+	for _, key := range restored {
+		delete(a.Annotations, key)
+		if stored.Annotations[key] != "" {
+			a.Annotations[key] = stored.Annotations[key]
 		}
 	}
-	a.keepSelector(was)
-	if was.Labels[v1alpha1.RoleLabel] == v1alpha1.RoleActive {
-		a.keepPorts(was, write{was, sent, manager}.ports())
+
+	a.keepSelector(stored)
+	if stored.Labels[v1alpha1.RoleLabel] == v1alpha1.RoleActive {
+		request := writeRequest{stored: stored, sent: sent, manager: manager}
+		a.keepPorts(stored, request.manifestPorts())
 	}
 	return a
 }
 
-// keepSelector keeps the whole selector. New keys of the manifest may match only the Pods of the next revision.
-func (a *Admitted) keepSelector(was *corev1.Service) {
-	own, ours := Split(a.Spec.Selector)
-	if maps.Equal(a.Spec.Selector, was.Spec.Selector) || !validSelector(own) {
+// keepSelector keeps the whole stored selector, because new keys of the manifest may match only the Pods of the next
+// revision. It saves the keys of the manifest in an annotation.
+func (a *Admitted) keepSelector(stored *corev1.Service) {
+	manifestKeys, operatorKeys := Split(a.Spec.Selector)
+	if maps.Equal(a.Spec.Selector, stored.Spec.Selector) || !isValidSelector(manifestKeys) {
 		return
 	}
-	for key, value := range ours {
-		if was.Spec.Selector[key] != value {
+	for key, value := range operatorKeys {
+		if stored.Spec.Selector[key] != value {
 			return
 		}
 	}
-	a.Spec.Selector, a.Annotations[v1alpha1.SelectorAnnotation] = was.Spec.Selector, EncodeSelector(own)
+	a.Spec.Selector = stored.Spec.Selector
+	a.Annotations[v1alpha1.SelectorAnnotation] = EncodeSelector(manifestKeys)
 }
 
-// keepPorts keeps the ports, except for their node ports.
-func (a *Admitted) keepPorts(was *corev1.Service, wanted []corev1.ServicePort) {
-	r := recordOf(was)
-	if before, now := Hash(r.Ports.Served()), Hash(wanted); before != now {
-		if !validPorts(wanted) && now != Hash(was.Spec.Ports) { // a return to the stored ports is possible with any number of them
+// keepPorts keeps the stored ports, except for their node ports. It saves the wanted ports in an annotation.
+func (a *Admitted) keepPorts(stored *corev1.Service, wanted []corev1.ServicePort) {
+	saved := savedPortsOf(stored)
+	savedHash := Hash(saved.Ports.Served())
+	wantedHash := Hash(wanted)
+	if savedHash != wantedHash {
+		// A manifest can always return to the stored ports, even if they are more than a status has room for.
+		if !areValidPorts(wanted) && wantedHash != Hash(stored.Spec.Ports) {
 			return
 		}
-		r.Ports = v1alpha1.PortsOf(wanted)
-		text, _ := json.Marshal(r) // ports always have an encoding
-		a.Annotations[v1alpha1.PortsAnnotation], a.Was, a.Now = string(text), before, now
+		saved.Ports = v1alpha1.PortsOf(wanted)
+		text, _ := json.Marshal(saved) // ports always have an encoding
+		a.Annotations[v1alpha1.PortsAnnotation] = string(text)
+		a.Was = savedHash
+		a.Now = wantedHash
 	}
-	sent := a.Spec.Ports
-	a.Spec.Ports = slices.Clone(was.Spec.Ports)
+
+	sentPorts := a.Spec.Ports
+	a.Spec.Ports = slices.Clone(stored.Spec.Ports)
 	for i, p := range a.Spec.Ports {
-		if k := index(sent, p); k >= 0 {
-			a.Spec.Ports[i].NodePort = sent[k].NodePort
+		if k := indexOfPort(sentPorts, p); k >= 0 {
+			a.Spec.Ports[i].NodePort = sentPorts[k].NodePort
 		}
 	}
 }
 
-// write is a request as admission sees it: the API server has already merged the manifest into the stored Service.
-type write struct {
-	was, sent *corev1.Service
-	manager   string
+// writeRequest is a write of a Service as admission sees it.
+type writeRequest struct {
+	// stored is the Service before the request.
+	stored *corev1.Service
+	// sent is the Service after the API server has merged the manifest into it.
+	sent *corev1.Service
+	// manager is the field manager of the request.
+	manager string
 }
 
-// ports returns the ports of the manifest. The merged Service can also have stored ports that the manifest lost
-// earlier, because each tool deletes only what its last apply had.
-func (w write) ports() []corev1.ServicePort {
-	ports, recorded := slices.Clone(w.sent.Spec.Ports), recordOf(w.was).Ports.Served()
-	if w.drops(v1alpha1.EpochAnnotation) || w.drops(v1alpha1.PortsAnnotation) {
-		return ports // the request replaces the Service, or discards the record
+// manifestPorts returns the ports of the manifest. The merged Service can also have stored ports that an earlier
+// version of the manifest has removed, because each tool deletes only the ports that its last apply had.
+func (w writeRequest) manifestPorts() []corev1.ServicePort {
+	ports := slices.Clone(w.sent.Spec.Ports)
+	if w.dropsAnnotation(v1alpha1.EpochAnnotation) || w.dropsAnnotation(v1alpha1.PortsAnnotation) {
+		return ports // the request replaces the Service, or discards the saved ports
 	}
-	if applied, is := w.serverSide(); is {
+	if applied, ok := w.serverSideAppliedPorts(); ok {
 		return applied
 	}
-	if applied, is := w.lastApplied(); is {
-		return slices.DeleteFunc(ports, func(p corev1.ServicePort) bool { return !has(applied, p) && has(w.was.Spec.Ports, p) })
+	if applied, ok := w.clientSideAppliedPorts(); ok {
+		return slices.DeleteFunc(ports, func(p corev1.ServicePort) bool { return !hasPort(applied, p) && w.isStoredPort(p) })
 	}
-	// Helm 3 sends only a patch. An apply that returns to the stored ports differs from other writes only by its
-	// selector. For that reason, the operator leaves the manifest's keys out while ports wait.
-	if Hash(ports) == Hash(w.was.Spec.Ports) && maps.Equal(w.sent.Spec.Selector, w.was.Spec.Selector) && !strings.HasPrefix(w.manager, "helm") {
-		return recorded
+	return w.inferManifestPorts(ports)
+}
+
+// inferManifestPorts finds the ports of the manifest among the merged ports if the request does not list them. Helm 3,
+// for example, sends only a patch. inferManifestPorts changes its argument.
+//
+// For example, the Service has the port http:80, and the saved port http:81 waits for a promotion:
+//
+//	request                merged ports      result
+//	the same manifest      http:81 http:80   http:81
+//	a manifest with 82     http:82 http:80   http:82
+//	a manifest with 80     http:80           http:80
+//	kubectl label          http:80           http:81
+func (w writeRequest) inferManifestPorts(merged []corev1.ServicePort) []corev1.ServicePort {
+	saved := savedPortsOf(w.stored).Ports.Served()
+
+	// An apply that returns to the stored ports differs from an unrelated write only by its selector. For that reason,
+	// the operator leaves the manifest's keys out of the selector while ports wait.
+	keepsPorts := Hash(merged) == Hash(w.stored.Spec.Ports)
+	keepsSelector := maps.Equal(w.sent.Spec.Selector, w.stored.Spec.Selector)
+	if keepsPorts && keepsSelector && !strings.HasPrefix(w.manager, "helm") {
+		return saved
 	}
-	continues := !slices.ContainsFunc(recorded, func(p corev1.ServicePort) bool { return !has(ports, p) })
-	added := slices.DeleteFunc(slices.Clone(ports), func(p corev1.ServicePort) bool { return has(w.was.Spec.Ports, p) })
-	return slices.DeleteFunc(ports, func(p corev1.ServicePort) bool {
-		return has(w.was.Spec.Ports, p) && !has(recorded, p) && (continues || hasName(added, p))
+
+	// An earlier manifest has removed each port that is stored but not saved. Such a port stays removed if the request
+	// still has all saved ports, or if a new port has its name.
+	hasAllSaved := !slices.ContainsFunc(saved, func(p corev1.ServicePort) bool { return !hasPort(merged, p) })
+	added := slices.DeleteFunc(slices.Clone(merged), w.isStoredPort)
+	return slices.DeleteFunc(merged, func(p corev1.ServicePort) bool {
+		removedEarlier := w.isStoredPort(p) && !hasPort(saved, p)
+		return removedEarlier && (hasAllSaved || hasPortName(added, p))
 	})
 }
 
-func (w write) drops(annotation string) bool {
-	return w.was.Annotations[annotation] != "" && w.sent.Annotations[annotation] == ""
+func (w writeRequest) isStoredPort(p corev1.ServicePort) bool {
+	return hasPort(w.stored.Spec.Ports, p)
 }
 
-// serverSide returns the ports of a server-side apply, which are those that any manager owns.
-func (w write) serverSide() (ports []corev1.ServicePort, is bool) {
+func (w writeRequest) dropsAnnotation(key string) bool {
+	return w.stored.Annotations[key] != "" && w.sent.Annotations[key] == ""
+}
+
+// serverSideAppliedPorts returns the ports that any field manager except the operator owns. ok is true if there are
+// such ports, and the manager of the request has applied ports on the server side.
+func (w writeRequest) serverSideAppliedPorts() (ports []corev1.ServicePort, ok bool) {
+	managerApplies := false
 	owned := map[string]map[string]any{}
 	for _, entry := range w.sent.ManagedFields {
-		var fields struct {
-			Spec struct {
-				Ports map[string]map[string]any `json:"f:ports"`
-			} `json:"f:spec"`
-		}
-		if entry.FieldsV1 == nil || entry.Manager == v1alpha1.FieldManager || json.NewDecoder(entry.FieldsV1.GetRawReader()).Decode(&fields) != nil {
+		if entry.Manager == v1alpha1.FieldManager {
 			continue
 		}
-		for key, parts := range fields.Spec.Ports {
-			is = is || entry.Manager == w.manager && entry.Operation == metav1.ManagedFieldsOperationApply
+		for key, fields := range ownedPortFields(entry) {
+			if entry.Manager == w.manager && entry.Operation == metav1.ManagedFieldsOperationApply {
+				managerApplies = true
+			}
 			if owned[key] == nil {
 				owned[key] = map[string]any{}
 			}
-			maps.Copy(owned[key], parts)
+			maps.Copy(owned[key], fields)
 		}
 	}
+
+	// If no manager owns a field of a port, the manifest lacks that field, so the field gets its default.
 	for _, p := range w.sent.Spec.Ports {
-		parts := owned[fmt.Sprintf(`k:{"port":%d,"protocol":%q}`, p.Port, p.Protocol)]
-		if parts == nil {
+		fields := owned[fmt.Sprintf(`k:{"port":%d,"protocol":%q}`, p.Port, p.Protocol)]
+		if fields == nil {
 			continue
 		}
-		if parts["f:appProtocol"] == nil {
+		if fields["f:appProtocol"] == nil {
 			p.AppProtocol = nil
 		}
-		if parts["f:targetPort"] == nil {
+		if fields["f:targetPort"] == nil {
 			p.TargetPort = intstr.FromInt32(p.Port)
 		}
 		ports = append(ports, p)
 	}
-	return ports, is && len(ports) > 0
+	return ports, managerApplies && len(ports) > 0
 }
 
-// lastApplied returns the ports of a client-side apply with a new manifest.
-func (w write) lastApplied() (ports []corev1.ServicePort, is bool) {
+// ownedPortFields returns the fields that an entry of metadata.managedFields owns in each port. A port has a key such as
+// k:{"port":80,"protocol":"TCP"}, and a field has a key such as f:targetPort.
+func ownedPortFields(entry metav1.ManagedFieldsEntry) map[string]map[string]any {
+	var fields struct {
+		Spec struct {
+			Ports map[string]map[string]any `json:"f:ports"`
+		} `json:"f:spec"`
+	}
+	if entry.FieldsV1 == nil || json.NewDecoder(entry.FieldsV1.GetRawReader()).Decode(&fields) != nil {
+		return nil
+	}
+	return fields.Spec.Ports
+}
+
+// clientSideAppliedPorts returns the ports of a client-side apply with a new manifest.
+func (w writeRequest) clientSideAppliedPorts() (ports []corev1.ServicePort, ok bool) {
+	text := w.sent.Annotations[corev1.LastAppliedConfigAnnotation]
+	if text == w.stored.Annotations[corev1.LastAppliedConfigAnnotation] {
+		return nil, false
+	}
 	var applied struct {
 		Spec struct{ Ports v1alpha1.ServicePorts }
 	}
-	text := w.sent.Annotations[corev1.LastAppliedConfigAnnotation]
-	if text == w.was.Annotations[corev1.LastAppliedConfigAnnotation] || json.Unmarshal([]byte(text), &applied) != nil {
+	if json.Unmarshal([]byte(text), &applied) != nil {
 		return nil, false
 	}
 	ports = applied.Spec.Ports.Served()

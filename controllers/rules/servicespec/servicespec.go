@@ -40,60 +40,72 @@ const Kind v1alpha1.ConfigKind = "Service"
 // HashLabel is the label by which a Service selects only the old Pods, before the first promotion.
 const HashLabel = appsv1.DefaultDeploymentUniqueLabelKey
 
-const prefix = "countersign.dev/"
+const operatorKeyPrefix = "countersign.dev/"
 
-func isOurs(key string) bool { return strings.HasPrefix(key, prefix) || key == HashLabel }
-
-// Split returns the keys of a selector that people wrote, and those of the operator. Each is nil if it is empty.
-func Split(selector map[string]string) (own, ours map[string]string) {
-	for key, value := range selector {
-		part := &own
-		if isOurs(key) {
-			part = &ours
-		}
-		if *part == nil {
-			*part = map[string]string{}
-		}
-		(*part)[key] = value
-	}
-	return own, ours
+func isOperatorKey(key string) bool {
+	return strings.HasPrefix(key, operatorKeyPrefix) || key == HashLabel
 }
 
-// Join returns a selector with the keys of both.
-func Join(own, ours map[string]string) map[string]string {
+// Split returns the keys of a selector that people wrote, and those of the operator. Each is nil if it is empty.
+func Split(selector map[string]string) (manifestKeys, operatorKeys map[string]string) {
+	for key, value := range selector {
+		target := &manifestKeys
+		if isOperatorKey(key) {
+			target = &operatorKeys
+		}
+		if *target == nil {
+			*target = map[string]string{}
+		}
+		(*target)[key] = value
+	}
+	return manifestKeys, operatorKeys
+}
+
+// Join returns a new selector with the keys of both. The result is never nil.
+func Join(manifestKeys, operatorKeys map[string]string) map[string]string {
 	selector := map[string]string{}
-	maps.Copy(selector, own)
-	maps.Copy(selector, ours)
+	maps.Copy(selector, manifestKeys)
+	maps.Copy(selector, operatorKeys)
 	return selector
 }
 
-// annotation returns an annotation of a Service that belongs to a Release. Anybody can write those of other Services.
-func annotation(svc *corev1.Service, key string) []byte {
+// trustedAnnotation returns an annotation of a Service that belongs to a Release. It returns nil for other Services,
+// because anybody can write their annotations.
+func trustedAnnotation(svc *corev1.Service, key string) []byte {
 	if svc.Labels[v1alpha1.ReleaseLabel] == "" {
 		return nil
 	}
 	return []byte(svc.Annotations[key])
 }
 
-// Selector returns the selector of the manifest, or nil if it has none. A Service that somebody has created again
-// has the annotation before a Release owns it.
+// Selector returns the selector of the manifest, or nil if it has none.
 func Selector(svc *corev1.Service) map[string]string {
-	var recorded map[string]string
-	if svc.Labels[v1alpha1.ReleaseLabel] == "" && len(svc.Spec.Selector) > 0 ||
-		json.Unmarshal([]byte(svc.Annotations[v1alpha1.SelectorAnnotation]), &recorded) != nil || !validSelector(recorded) {
-		recorded = svc.Spec.Selector
+	manifestKeys, _ := Split(savedSelectorOf(svc))
+	return manifestKeys
+}
+
+// savedSelectorOf returns the selector in the annotation. Without a valid annotation, it returns the selector of the Service.
+//
+// A Service that somebody has created again has the annotation before a Release owns it. So the annotation of a Service
+// without a Release counts too, but only if that Service has no selector.
+func savedSelectorOf(svc *corev1.Service) map[string]string {
+	if svc.Labels[v1alpha1.ReleaseLabel] == "" && len(svc.Spec.Selector) > 0 {
+		return svc.Spec.Selector
 	}
-	own, _ := Split(recorded)
-	return own
+	var saved map[string]string
+	if json.Unmarshal([]byte(svc.Annotations[v1alpha1.SelectorAnnotation]), &saved) != nil || !isValidSelector(saved) {
+		return svc.Spec.Selector
+	}
+	return saved
 }
 
 // EncodeSelector returns the value of the annotation for a selector.
-func EncodeSelector(own map[string]string) string {
-	text, _ := json.Marshal(Join(own, nil)) // strings always have an encoding
+func EncodeSelector(manifestKeys map[string]string) string {
+	text, _ := json.Marshal(Join(manifestKeys, nil)) // strings always have an encoding
 	return string(text)
 }
 
-func validSelector(selector map[string]string) bool {
+func isValidSelector(selector map[string]string) bool {
 	for key, value := range selector {
 		if len(content.IsLabelKey(key))+len(content.IsLabelValue(value)) > 0 {
 			return false
@@ -102,48 +114,64 @@ func validSelector(selector map[string]string) bool {
 	return true
 }
 
-// record is the value of the annotation for ports.
-type record struct {
+// savedPorts is the value of the annotation for ports.
+type savedPorts struct {
+	// Ports are the ports of the manifest.
 	Ports v1alpha1.ServicePorts `json:"ports"`
-	// First is the hash of the ports before the first change.
-	First string `json:"first"`
+	// FirstHash is the hash of the ports before the first change.
+	FirstHash string `json:"first"`
 }
 
-// recordOf returns the recorded ports. Without a valid record, they are those that the Service has.
-func recordOf(svc *corev1.Service) (r record) {
-	if json.Unmarshal(annotation(svc, v1alpha1.PortsAnnotation), &r) != nil || !validPorts(r.Ports.Served()) {
-		return record{Ports: v1alpha1.PortsOf(svc.Spec.Ports), First: Hash(svc.Spec.Ports)}
+// savedPortsOf returns the ports in the annotation. Without a valid annotation, it returns the ports of the Service.
+func savedPortsOf(svc *corev1.Service) (saved savedPorts) {
+	if json.Unmarshal(trustedAnnotation(svc, v1alpha1.PortsAnnotation), &saved) != nil || !areValidPorts(saved.Ports.Served()) {
+		return savedPorts{Ports: v1alpha1.PortsOf(svc.Spec.Ports), FirstHash: Hash(svc.Spec.Ports)}
 	}
-	return r
+	return saved
 }
 
-// validPorts reports whether the API server would accept these ports, and whether a status has room for them.
-func validPorts(ports []corev1.ServicePort) bool {
+// areValidPorts reports whether the API server would accept these ports, and whether a status has room for them.
+func areValidPorts(ports []corev1.ServicePort) bool {
+	if len(ports) == 0 || len(ports) > v1alpha1.MaxServicePorts {
+		return false
+	}
+	needsName := len(ports) > 1
 	for i, p := range ports {
-		target := validation.IsValidPortNum(p.TargetPort.IntValue())
-		if p.TargetPort.Type == intstr.String {
-			target = validation.IsValidPortName(p.TargetPort.StrVal)
-		}
-		switch {
-		case len(target)+len(validation.IsValidPortNum(int(p.Port))) > 0,
-			(p.Name != "" || len(ports) > 1) && len(validation.IsDNS1123Label(p.Name)) > 0,
-			p.AppProtocol != nil && len(content.IsLabelKey(*p.AppProtocol)) > 0,
-			!slices.Contains([]corev1.Protocol{corev1.ProtocolTCP, corev1.ProtocolUDP, corev1.ProtocolSCTP}, p.Protocol),
-			i >= v1alpha1.MaxServicePorts || has(ports[:i], p) || hasName(ports[:i], p):
+		isDuplicate := hasPort(ports[:i], p) || hasPortName(ports[:i], p)
+		if isDuplicate || !isValidPort(p, needsName) {
 			return false
 		}
 	}
-	return len(ports) > 0
+	return true
 }
 
-// index finds the port with the same number and protocol, which is how Kubernetes identifies it.
-func index(ports []corev1.ServicePort, p corev1.ServicePort) int {
+func isValidPort(p corev1.ServicePort, needsName bool) bool {
+	targetErrors := validation.IsValidPortNum(p.TargetPort.IntValue())
+	if p.TargetPort.Type == intstr.String {
+		targetErrors = validation.IsValidPortName(p.TargetPort.StrVal)
+	}
+	if len(targetErrors) > 0 || len(validation.IsValidPortNum(int(p.Port))) > 0 {
+		return false
+	}
+	if (p.Name != "" || needsName) && len(validation.IsDNS1123Label(p.Name)) > 0 {
+		return false
+	}
+	if p.AppProtocol != nil && len(content.IsLabelKey(*p.AppProtocol)) > 0 {
+		return false
+	}
+	return slices.Contains([]corev1.Protocol{corev1.ProtocolTCP, corev1.ProtocolUDP, corev1.ProtocolSCTP}, p.Protocol)
+}
+
+// indexOfPort finds the port with the same number and protocol, which is how Kubernetes identifies it.
+func indexOfPort(ports []corev1.ServicePort, p corev1.ServicePort) int {
 	return slices.IndexFunc(ports, func(o corev1.ServicePort) bool { return o.Port == p.Port && o.Protocol == p.Protocol })
 }
 
-func has(ports []corev1.ServicePort, p corev1.ServicePort) bool { return index(ports, p) >= 0 }
+func hasPort(ports []corev1.ServicePort, p corev1.ServicePort) bool {
+	return indexOfPort(ports, p) >= 0
+}
 
-func hasName(ports []corev1.ServicePort, p corev1.ServicePort) bool {
+func hasPortName(ports []corev1.ServicePort, p corev1.ServicePort) bool {
 	return slices.ContainsFunc(ports, func(o corev1.ServicePort) bool { return o.Name == p.Name })
 }
 
@@ -156,35 +184,39 @@ func Hash(ports []corev1.ServicePort) string {
 
 // Waiting returns the ports of the manifest if the Service has others, or nil.
 func Waiting(svc *corev1.Service) v1alpha1.ServicePorts {
-	if len(annotation(svc, v1alpha1.PortsAnnotation)) == 0 {
+	if len(trustedAnnotation(svc, v1alpha1.PortsAnnotation)) == 0 {
 		return nil
 	}
-	if r := recordOf(svc); Hash(r.Ports.Served()) != Hash(svc.Spec.Ports) {
-		return r.Ports
+	if saved := savedPortsOf(svc); Hash(saved.Ports.Served()) != Hash(svc.Spec.Ports) {
+		return saved.Ports
 	}
 	return nil
 }
 
-// Revision returns what the ports of the manifest add to the hash of a revision, and what those of the Service add.
-// It is empty for the ports that the Service began with. So an earlier manifest gives the earlier hash, and a
-// switch changes no hash.
+// Revision returns what the ports of the manifest add to the hash of a revision, and what the ports of the Service add.
+// The ports that the Service began with add nothing. So an earlier manifest gives the earlier hash, and a switch changes
+// no hash.
+//
+// For example, a Service began with port 80, and its manifest now has port 81. Then wanted is the hash of port 81, and
+// served is empty. After the switch, both are the hash of port 81. If the manifest returns to port 80, wanted is empty.
 func Revision(svc *corev1.Service) (wanted, served string) {
-	if len(annotation(svc, v1alpha1.PortsAnnotation)) == 0 {
+	if len(trustedAnnotation(svc, v1alpha1.PortsAnnotation)) == 0 {
 		return "", ""
 	}
-	r := recordOf(svc)
-	unlessFirst := func(ports []corev1.ServicePort) string {
-		if hash := Hash(ports); hash != r.First {
+	saved := savedPortsOf(svc)
+	hashUnlessFirst := func(ports []corev1.ServicePort) string {
+		if hash := Hash(ports); hash != saved.FirstHash {
 			return hash
 		}
 		return ""
 	}
-	return unlessFirst(r.Ports.Served()), unlessFirst(svc.Spec.Ports)
+	return hashUnlessFirst(saved.Ports.Served()), hashUnlessFirst(svc.Spec.Ports)
 }
 
 // OperatorEntry returns the position of the operator's entry in metadata.managedFields, from 1, or 0 if there is none.
 func OperatorEntry(svc *corev1.Service) int {
-	return 1 + slices.IndexFunc(svc.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == v1alpha1.FieldManager })
+	isOperator := func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == v1alpha1.FieldManager }
+	return 1 + slices.IndexFunc(svc.ManagedFields, isOperator)
 }
 
 // DisownManager is the field manager of the requests that only remove the operator's entry. So an audit log can
@@ -195,11 +227,15 @@ const DisownManager = "countersign-disown"
 // the only one, for example after a switch has changed both the selector and the ports. Without any entry, the next
 // apply would have a conflict with all fields. So an entry that owns only a label takes its place.
 func Disown(position int) (op, path string, value any) {
-	if path = fmt.Sprint("/metadata/managedFields/", position-1); position > 1 {
+	path = fmt.Sprint("/metadata/managedFields/", position-1)
+	if position > 1 {
 		return "remove", path, nil
 	}
 	return "replace", path, metav1.ManagedFieldsEntry{
-		Manager: DisownManager, Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: "v1", FieldsType: "FieldsV1",
-		FieldsV1: metav1.NewFieldsV1(`{"f:metadata":{"f:labels":{"f:` + v1alpha1.ReleaseLabel + `":{}}}}`),
+		Manager:    DisownManager,
+		Operation:  metav1.ManagedFieldsOperationUpdate,
+		APIVersion: "v1",
+		FieldsType: "FieldsV1",
+		FieldsV1:   metav1.NewFieldsV1(`{"f:metadata":{"f:labels":{"f:` + v1alpha1.ReleaseLabel + `":{}}}}`),
 	}
 }
