@@ -32,8 +32,10 @@ type Change struct {
 
 // String describes the change in one line. The line can have control characters from the values.
 func (c Change) String() string {
-	line := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace
-	switch before, after := line(c.Before.String()), line(c.After.String()); {
+	toOneLine := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace
+	before := toOneLine(c.Before.String())
+	after := toOneLine(c.After.String())
+	switch {
 	case c.Before == "":
 		return fmt.Sprintf("+ %s: %s", c.Path, after)
 	case c.After == "":
@@ -50,7 +52,8 @@ type Value string
 func ValueOf(tree any) Value {
 	var raw strings.Builder
 	encoder := json.NewEncoder(&raw)
-	if encoder.SetEscapeHTML(false); tree == nil || encoder.Encode(tree) != nil {
+	encoder.SetEscapeHTML(false)
+	if tree == nil || encoder.Encode(tree) != nil {
 		return ""
 	}
 	return Value(strings.TrimSpace(raw.String()))
@@ -62,7 +65,11 @@ func (v Value) MarshalJSON() ([]byte, error) { return []byte(v), nil }
 // String returns the JSON without the quotes of a text. As in YAML, a text such as "80" or "true" keeps them.
 func (v Value) String() string {
 	var text string
-	if json.Unmarshal([]byte(v), &text) != nil || text == "" || json.Valid([]byte(text)) && !strings.Contains(text, `"`) {
+	if json.Unmarshal([]byte(v), &text) != nil || text == "" {
+		return string(v)
+	}
+	looksLikeAnotherType := json.Valid([]byte(text)) && !strings.Contains(text, `"`)
+	if looksLikeAnotherType {
 		return string(v)
 	}
 	return text
@@ -72,26 +79,29 @@ func (v Value) String() string {
 //
 //guard:i6
 func Compare(under string, before, after any) []Change {
-	return compare(nil, under, Tree(before), Tree(after))
+	return appendChanges(nil, under, Tree(before), Tree(after))
 }
 
 // Tree returns the JSON of a value as maps and lists, without the fields that count as absent.
 func Tree(value any) (tree any) {
 	raw, err := json.Marshal(value)
 	decoder := json.NewDecoder(bytes.NewReader(raw))
-	if decoder.UseNumber(); err != nil || decoder.Decode(&tree) != nil {
+	decoder.UseNumber()
+	if err != nil || decoder.Decode(&tree) != nil {
 		return fmt.Sprintf("cannot convert to JSON: %#v", value)
 	}
-	return prune(tree)
+	return pruneAbsentFields(tree)
 }
 
-func prune(tree any) any {
+// pruneAbsentFields deletes each field that is null or an empty list, in place. It returns nil if the tree itself
+// counts as absent.
+func pruneAbsentFields(tree any) any {
 	switch t := tree.(type) {
 	case map[string]any:
-		maps.DeleteFunc(t, func(_ string, field any) bool { return prune(field) == nil })
+		maps.DeleteFunc(t, func(_ string, field any) bool { return pruneAbsentFields(field) == nil })
 	case []any:
 		for _, item := range t {
-			prune(item)
+			pruneAbsentFields(item)
 		}
 		if len(t) == 0 {
 			return nil
@@ -100,82 +110,107 @@ func prune(tree any) any {
 	return tree
 }
 
-// longPath is the length at which a value is shown as a whole, because each of its fields would repeat the path.
-const longPath = 400
+// maxPathLength limits the output. A value with a longer path is one Change, because each of its fields would repeat the path.
+const maxPathLength = 400
 
-func compare(all []Change, path string, before, after any) []Change {
+// appendChanges appends the differences between two trees that have the same path.
+func appendChanges(changes []Change, path string, before, after any) []Change {
 	if reflect.DeepEqual(before, after) {
-		return all
+		return changes
 	}
-	found := len(all)
-	was, wasObject := before.(map[string]any)
-	is, isObject := after.(map[string]any)
-	had, wasList := before.([]any)
-	has, isList := after.([]any)
+	oldObject, wasObject := before.(map[string]any)
+	newObject, isObject := after.(map[string]any)
+	oldList, wasList := before.([]any)
+	newList, isList := after.([]any)
+	// An absent value can be compared with an object, and with a list.
+	areObjects := (wasObject || before == nil) && (isObject || after == nil)
+	areLists := (wasList || before == nil) && (isList || after == nil)
+
+	earlierChanges := len(changes)
 	switch {
-	case len(path) > longPath:
-	case (wasObject || before == nil) && (isObject || after == nil):
-		keys := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(is))
+	case len(path) > maxPathLength: // do not look inside
+	case areObjects:
+		keys := slices.AppendSeq(slices.Collect(maps.Keys(oldObject)), maps.Keys(newObject))
 		slices.Sort(keys)
 		for _, key := range slices.Compact(keys) {
-			all = compare(all, field(path, key), was[key], is[key])
+			changes = appendChanges(changes, fieldPath(path, key), oldObject[key], newObject[key])
 		}
-	case (wasList || before == nil) && (isList || after == nil) && slices.ContainsFunc(slices.Concat(had, has), needsRoom):
-		all = compareLists(all, path, had, has)
+	case areLists && slices.ContainsFunc(slices.Concat(oldList, newList), isObjectOrScript):
+		changes = appendListChanges(changes, path, oldList, newList)
 	}
-	if len(all) == found {
-		all = append(all, Change{path, ValueOf(before), ValueOf(after)})
+
+	// If nothing inside the values explains the difference, the whole value is the Change.
+	if len(changes) == earlierChanges {
+		changes = append(changes, Change{Path: path, Before: ValueOf(before), After: ValueOf(after)})
 	}
-	return all
+	return changes
 }
 
-// needsRoom reports whether an item of a list is an object or a script. Other lists are easier to read as a whole.
-func needsRoom(item any) bool {
+// isObjectOrScript reports whether an item of a list is an object or a script. Other lists are easier to read as a whole.
+func isObjectOrScript(item any) bool {
 	text, _ := item.(string)
 	_, isObject := item.(map[string]any)
 	return isObject || strings.Contains(text, "\n")
 }
 
-func field(path, key string) string {
+func fieldPath(path, key string) string {
 	if !plainName.MatchString(key) || strings.Contains(key, ".") {
 		return fmt.Sprintf("%s[%q]", path, key)
 	}
 	return strings.TrimPrefix(path+"."+key, ".")
 }
 
-// compareLists pairs the items by name, so that a new item does not change the paths of the others. The order
+// appendListChanges pairs the items by name, so that a new item does not change the paths of the others. The order
 // can matter too: a variable can use only those before it, and init containers run one after the other.
-func compareLists(all []Change, path string, before, after []any) []Change {
-	had, was := index(before)
-	has, is := index(after)
-	kept := slices.DeleteFunc(slices.Clone(had), func(name string) bool { return is[name] == nil || !plainName.MatchString(name) })
-	if !slices.Equal(kept, has[:len(kept)]) {
-		all = append(all, Change{path + " in this order", ValueOf(strings.Join(had, ", ")), ValueOf(strings.Join(has, ", "))})
+//
+// For example, a list changes from the names A, B to A, B, C. The only Changes are the new fields under path[C]. If the
+// list changes to C, A, B instead, there is also the Change "path in this order", from "A, B" to "C, A, B".
+func appendListChanges(changes []Change, path string, before, after []any) []Change {
+	oldNames, oldItems := indexItems(before)
+	newNames, newItems := indexItems(after)
+
+	// The order is unchanged if the new list begins with the named items that both lists have, in their old order.
+	keptNames := slices.DeleteFunc(slices.Clone(oldNames), func(name string) bool {
+		return newItems[name] == nil || !plainName.MatchString(name)
+	})
+	if !slices.Equal(keptNames, newNames[:len(keptNames)]) {
+		changes = append(changes, Change{
+			Path:   path + " in this order",
+			Before: ValueOf(strings.Join(oldNames, ", ")),
+			After:  ValueOf(strings.Join(newNames, ", ")),
+		})
 	}
-	for _, name := range slices.Concat(has, had) {
-		all = compare(all, path+"["+name+"]", was[name], is[name])
-		delete(was, name)
-		delete(is, name)
+
+	for _, name := range slices.Concat(newNames, oldNames) {
+		changes = appendChanges(changes, path+"["+name+"]", oldItems[name], newItems[name])
+		// A name that is in both lists comes again, and must not repeat its Changes.
+		delete(oldItems, name)
+		delete(newItems, name)
 	}
-	return all
+	return changes
 }
 
 // plainName matches the names that cannot be mistaken for a position, or for another part of a path.
 var plainName = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
 
-// index identifies the items of a list by name. If the names are not plain and unique, it uses the positions.
-func index(list []any) (names []string, items map[string]any) {
+// indexItems identifies the items of a list by name. If the names are not plain and unique, it uses the positions.
+func indexItems(list []any) (names []string, items map[string]any) {
 	items = map[string]any{}
 	for _, item := range list {
 		object, _ := item.(map[string]any)
-		if name, _ := object["name"].(string); plainName.MatchString(name) {
-			names, items[name] = append(names, name), item
+		name, _ := object["name"].(string)
+		if plainName.MatchString(name) {
+			names = append(names, name)
+			items[name] = item
 		}
 	}
 	if len(items) < len(list) {
-		names, items = nil, map[string]any{}
+		names = nil
+		items = map[string]any{}
 		for i, item := range list {
-			names, items[fmt.Sprint(i)] = append(names, fmt.Sprint(i)), item
+			position := fmt.Sprint(i)
+			names = append(names, position)
+			items[position] = item
 		}
 	}
 	return names, items

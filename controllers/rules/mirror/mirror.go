@@ -32,10 +32,11 @@ const Annotation = "countersign.dev/pods"
 
 // Pods is what a Deployment shows.
 type Pods struct {
-	// Generation is that of the Deployment, as the status of the Release has seen it. It is 0 without the annotation.
+	// Generation is the generation of the Deployment that the status of the Release has observed. It is 0 without the annotation.
 	Generation int64 `json:"generation"`
 	// Own is true while the Deployment shows its own Pods, because the operator runs none in its place.
-	Own       bool  `json:"own,omitempty"`
+	Own bool `json:"own,omitempty"`
+	// Total, Ready and Available become replicas, readyReplicas and availableReplicas in the status, unless Own is true.
 	Total     int32 `json:"total,omitempty"`
 	Ready     int32 `json:"ready,omitempty"`
 	Available int32 `json:"available,omitempty"`
@@ -48,7 +49,10 @@ func (p Pods) String() string {
 
 // Parse returns the Pods in the annotations of a Deployment. It returns the zero value if they are missing or invalid.
 func Parse(annotations map[string]string) (p Pods) {
-	if json.Unmarshal([]byte(annotations[Annotation]), &p) != nil || p.Available < 0 || p.Ready < p.Available || p.Total < p.Ready {
+	if json.Unmarshal([]byte(annotations[Annotation]), &p) != nil {
+		return Pods{}
+	}
+	if p.Available < 0 || p.Ready < p.Available || p.Total < p.Ready {
 		return Pods{}
 	}
 	return p
@@ -63,33 +67,60 @@ func OwnPods(d *appsv1.Deployment) int32 {
 }
 
 // Status returns the status that a Deployment gets instead of d.Status. Conditions keep their times from the earlier
-// status unless they change. The result has observed a generation when both Kubernetes and the operator have.
+// status unless they change. A generation counts as observed when both Kubernetes and the operator have observed it.
 func Status(d *appsv1.Deployment, earlier appsv1.DeploymentStatus, now time.Time) appsv1.DeploymentStatus {
-	p, st, wanted := Parse(d.Annotations), d.Status, ptr.Deref(d.Spec.Replicas, 1)
-	if p.Generation <= 0 {
-		return st
+	pods := Parse(d.Annotations)
+	status := d.Status
+	if pods.Generation <= 0 {
+		return status
 	}
-	if !p.Own {
-		st.Replicas, st.ReadyReplicas, st.AvailableReplicas, st.UnavailableReplicas = p.Total, p.Ready, p.Available, max(0, wanted-p.Available)
+
+	desired := ptr.Deref(d.Spec.Replicas, 1)
+	if !pods.Own {
+		status.Replicas = pods.Total
+		status.ReadyReplicas = pods.Ready
+		status.AvailableReplicas = pods.Available
+		status.UnavailableReplicas = max(0, desired-pods.Available)
 	}
-	st.ObservedGeneration, st.UpdatedReplicas = min(st.ObservedGeneration, p.Generation), st.Replicas
-	available, reason := corev1.ConditionTrue, "MinimumReplicasAvailable"
-	if st.AvailableReplicas < wanted-wanted/4 { // as with the default of maxUnavailable
-		available, reason = corev1.ConditionFalse, "MinimumReplicasUnavailable"
+	status.ObservedGeneration = min(status.ObservedGeneration, pods.Generation)
+	status.UpdatedReplicas = status.Replicas
+
+	status.Conditions = []appsv1.DeploymentCondition{
+		availableCondition(status.AvailableReplicas, desired),
+		// kstatus looks for this reason.
+		{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "NewReplicaSetAvailable"},
 	}
-	st.Conditions = []appsv1.DeploymentCondition{
-		{Type: appsv1.DeploymentAvailable, Status: available, Reason: reason},
-		{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "NewReplicaSetAvailable"}, // kstatus looks for this reason
+	for i := range status.Conditions {
+		condition := &status.Conditions[i]
+		condition.Message = "The status shows the Pods that serve for Release " + d.Labels[v1alpha1.TemplateOfLabel] +
+			". A newer template can wait for approval."
+		setConditionTimes(condition, earlier.Conditions, now)
 	}
-	for i := range st.Conditions {
-		c := &st.Conditions[i]
-		c.Message = "The status shows the Pods that serve for Release " + d.Labels[v1alpha1.TemplateOfLabel] + ". A newer template can wait for approval."
-		c.LastUpdateTime, c.LastTransitionTime = metav1.NewTime(now), metav1.NewTime(now)
-		for _, was := range earlier.Conditions {
-			if was.Type == c.Type && was.Status == c.Status {
-				c.LastUpdateTime, c.LastTransitionTime = was.LastUpdateTime, was.LastTransitionTime
-			}
+	return status
+}
+
+// availableCondition tolerates that a quarter of the desired Pods is unavailable, as the default of maxUnavailable does.
+func availableCondition(available, desired int32) appsv1.DeploymentCondition {
+	condition := appsv1.DeploymentCondition{
+		Type:   appsv1.DeploymentAvailable,
+		Status: corev1.ConditionTrue,
+		Reason: "MinimumReplicasAvailable",
+	}
+	if available < desired-desired/4 {
+		condition.Status = corev1.ConditionFalse
+		condition.Reason = "MinimumReplicasUnavailable"
+	}
+	return condition
+}
+
+// setConditionTimes keeps the times of an earlier condition with the same type and status. Otherwise both times are now.
+func setConditionTimes(condition *appsv1.DeploymentCondition, earlier []appsv1.DeploymentCondition, now time.Time) {
+	condition.LastUpdateTime = metav1.NewTime(now)
+	condition.LastTransitionTime = metav1.NewTime(now)
+	for _, old := range earlier {
+		if old.Type == condition.Type && old.Status == condition.Status {
+			condition.LastUpdateTime = old.LastUpdateTime
+			condition.LastTransitionTime = old.LastTransitionTime
 		}
 	}
-	return st
 }

@@ -8,6 +8,8 @@
 //	Reloader, strategy annotations     annotation reloader.stakater.com/last-reloaded-from
 //	Reloader, strategy env-vars        environment variable STAKATER_<NAME>_<KIND>
 //
+// This package calls such an annotation or variable a mark.
+//
 // A changed template would need new approvals, but a restart needs none. So the webhook undoes such a change,
 // and writes a Request into an annotation. The operator then restarts the approved Pods.
 package restart
@@ -28,9 +30,9 @@ import (
 
 // Request is a request to restart Pods, in the annotation RestartRequestAnnotation.
 type Request struct {
-	// User sent it.
+	// User is the user who asked for the restart.
 	User string
-	// Time is when, in microseconds since 1970.
+	// Time is the time of the request, in microseconds since 1970.
 	Time int64
 	// Marks is a hash of the marks that the user wrote. As in plain Kubernetes, the same marks restart Pods only once.
 	Marks string
@@ -50,22 +52,22 @@ func Parse(annotations map[string]string) Request {
 // Marks returns a hash of the marks that a change adds or changes. It is empty if there are none, or if the change does more.
 //
 //guard:i1
-func Marks(was, now *corev1.PodTemplateSpec) string {
-	before, had := split(was)
-	after, has := split(now)
-	has = slices.DeleteFunc(has, func(mark string) bool { return slices.Contains(had, mark) })
-	if len(has) == 0 || !equality.Semantic.DeepEqual(before, after) {
+func Marks(before, after *corev1.PodTemplateSpec) string {
+	oldTemplate, oldMarks := splitMarks(before)
+	newTemplate, newMarks := splitMarks(after)
+	changedMarks := slices.DeleteFunc(newMarks, func(mark string) bool { return slices.Contains(oldMarks, mark) })
+	if len(changedMarks) == 0 || !equality.Semantic.DeepEqual(oldTemplate, newTemplate) {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(strings.Join(has, "\n")))
+	sum := sha256.Sum256([]byte(strings.Join(changedMarks, "\n")))
 	return hex.EncodeToString(sum[:8])
 }
 
 // maxMarks limits the time that Marks takes. Further marks count as a part of the template.
 const maxMarks = 128
 
-// split returns a template without its marks, and the marks.
-func split(template *corev1.PodTemplateSpec) (bare *corev1.PodTemplateSpec, marks []string) {
+// splitMarks returns a template without its marks, and the marks.
+func splitMarks(template *corev1.PodTemplateSpec) (bare *corev1.PodTemplateSpec, marks []string) {
 	bare = template.DeepCopy()
 	for _, key := range []string{"kubectl.kubernetes.io/restartedAt", "reloader.stakater.com/last-reloaded-from"} {
 		if value, has := bare.Annotations[key]; has {
@@ -76,18 +78,22 @@ func split(template *corev1.PodTemplateSpec) (bare *corev1.PodTemplateSpec, mark
 	for i := range bare.Spec.Containers {
 		c := &bare.Spec.Containers[i]
 		c.Env = slices.DeleteFunc(c.Env, func(e corev1.EnvVar) bool {
-			is := strings.HasPrefix(e.Name, "STAKATER_") && e.ValueFrom == nil && len(marks) < maxMarks
-			if is {
+			isMark := strings.HasPrefix(e.Name, "STAKATER_") && e.ValueFrom == nil && len(marks) < maxMarks
+			if isMark {
 				marks = append(marks, e.Name+"="+e.Value)
 			}
-			return is
+			return isMark
 		})
 	}
 	return bare, marks
 }
 
-// ByHand reports whether a person sends the requests of a user. Argo CD's server sends them when somebody presses its
-// button, and it syncs no manifests. Tenants can give an account that name, but they can also restart a Release.
+// ByHand reports whether the restart requests of a user come from a person. That includes Argo CD's server, which
+// syncs no manifests, and restarts Pods only when somebody presses its button. Tenants can give a ServiceAccount the
+// same name, but they gain nothing, because they can already restart a Release.
 func ByHand(people identity.Rule, user string) bool {
-	return people.IsPerson(user) || identity.OfKubernetes(user) && strings.HasSuffix(user, "argocd-server")
+	if people.IsPerson(user) {
+		return true
+	}
+	return identity.OfKubernetes(user) && strings.HasSuffix(user, "argocd-server")
 }
