@@ -34,8 +34,8 @@ const maxRefusals = 16
 // tokenPath is where Kubernetes mounts the token of a ServiceAccount.
 const tokenPath = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// authorities are the ConfigMaps that Kubernetes and OpenShift mount beside the token, each with its file.
-var authorities = []string{"kube-root-ca.crt/ca.crt", "openshift-service-ca.crt/service-ca.crt"}
+// caFiles are the ConfigMaps that Kubernetes and OpenShift mount beside the token, each with its file.
+var caFiles = []string{"kube-root-ca.crt/ca.crt", "openshift-service-ca.crt/service-ca.crt"}
 
 // Rules are the otherWorkloads of all policies that cover a namespace.
 type Rules struct {
@@ -46,8 +46,8 @@ type Rules struct {
 	Refusals []v1alpha1.WorkloadRule
 	// PodSecurity is the level that the exceptions have to meet. It is empty if no policy refuses.
 	PodSecurity string
-	// except has the exceptions of the other policies. They count only if no policy refuses.
-	except []v1alpha1.WorkloadException
+	// reportExceptions are the exceptions of the policies that only report Pods. They count only if no policy refuses.
+	reportExceptions []v1alpha1.WorkloadException
 }
 
 // RulesOf returns the rules of a namespace.
@@ -66,7 +66,7 @@ func RulesOf(policies []v1alpha1.ApprovalPolicy, namespace string) (r Rules) {
 		if others := p.Spec.OtherWorkloads; others.Action == v1alpha1.RefuseOthers {
 			r.Refusals = append(r.Refusals, v1alpha1.WorkloadRule{Policy: p.Name, Except: others.Except})
 		} else {
-			r.except = append(r.except, others.Except...)
+			r.reportExceptions = append(r.reportExceptions, others.Except...)
 		}
 	}
 	slices.SortFunc(r.Refusals, func(a, b v1alpha1.WorkloadRule) int { return cmp.Compare(a.Policy, b.Policy) })
@@ -74,6 +74,7 @@ func RulesOf(policies []v1alpha1.ApprovalPolicy, namespace string) (r Rules) {
 		r.PodSecurity, _ = approval.RequiresPodSecurity(approval.Applicable(policies, namespace))
 	}
 	if len(r.Refusals) > maxRefusals {
+		// The ReleaseIndex has no room for all policies. A rule without exceptions weakens none of them.
 		r.Refusals = []v1alpha1.WorkloadRule{{Policy: r.Refusals[0].Policy}}
 	}
 	return r
@@ -85,8 +86,12 @@ type Verdict struct {
 	Allowed bool
 	// RefusedBy is the policy that refuses the Pod. If it is empty, the Pod is only reported.
 	RefusedBy string
-	// Exception names an exception that has the images of the Pod, but lacks Value in its list Field.
-	Exception, Field, Value string
+	// Exception names an exception that has the images of the Pod, but lacks something else that the Pod uses.
+	Exception string
+	// Field is the list of that exception that lacks Value: commands, env or paths.
+	Field string
+	// Value is the command, the variable or the path that the exception lacks.
+	Value string
 	// Insecure says how a Pod that has its exceptions violates the Pod Security level.
 	Insecure string
 }
@@ -100,10 +105,10 @@ func (r Rules) Judge(pod *corev1.PodSpec) Verdict {
 		return Verdict{Allowed: true}
 	}
 	if len(r.Refusals) == 0 {
-		return judge(r.except, pod)
+		return matchExceptions(r.reportExceptions, pod)
 	}
 	for _, refusal := range r.Refusals {
-		if v := judge(refusal.Except, pod); !v.Allowed {
+		if v := matchExceptions(refusal.Except, pod); !v.Allowed {
 			v.RefusedBy = refusal.Policy
 			return v
 		}
@@ -115,13 +120,18 @@ func (r Rules) Judge(pod *corev1.PodSpec) Verdict {
 	return Verdict{Allowed: why == "", Insecure: why}
 }
 
-func judge(exceptions []v1alpha1.WorkloadException, pod *corev1.PodSpec) (v Verdict) {
+// matchExceptions allows a Pod if one exception lists all its images, commands, variables and paths.
+//
+// For example, the exception cache lists only the image redis:7. A Pod has this image, and mounts a volume at /data.
+// The Verdict does not allow the Pod, and has the Exception cache, the Field paths and the Value /data.
+func matchExceptions(exceptions []v1alpha1.WorkloadException, pod *corev1.PodSpec) (v Verdict) {
 	containers := slices.Concat(pod.InitContainers, pod.Containers)
 	for _, e := range exceptions {
-		if slices.ContainsFunc(containers, func(c corev1.Container) bool { return !slices.Contains(e.Images, c.Image) }) {
+		hasUnlistedImage := func(c corev1.Container) bool { return !slices.Contains(e.Images, c.Image) }
+		if slices.ContainsFunc(containers, hasUnlistedImage) {
 			continue
 		}
-		field, value := lacks(e, containers, pod.Volumes)
+		field, value := firstUnlistedValue(e, containers, pod.Volumes)
 		if field == "" {
 			return Verdict{Allowed: true}
 		}
@@ -130,14 +140,19 @@ func judge(exceptions []v1alpha1.WorkloadException, pod *corev1.PodSpec) (v Verd
 	return v
 }
 
-// lacks returns the first value of the containers that an exception does not list, with the name of its list.
-func lacks(e v1alpha1.WorkloadException, containers []corev1.Container, volumes []corev1.Volume) (field, value string) {
+// firstUnlistedValue returns the first value of the containers that an exception does not list, with the name of its list.
+func firstUnlistedValue(e v1alpha1.WorkloadException, containers []corev1.Container, volumes []corev1.Volume) (field, value string) {
 	for i := range containers {
 		c := &containers[i]
-		for _, list := range []struct {
+		lists := []struct {
 			field         string
 			allowed, used []string
-		}{{"commands", e.Commands, commands(c)}, {"env", e.Env, env(c)}, {"paths", e.Paths, paths(c, volumes)}} {
+		}{
+			{field: "commands", allowed: e.Commands, used: commandsOf(c)},
+			{field: "env", allowed: e.Env, used: variableNamesOf(c)},
+			{field: "paths", allowed: e.Paths, used: pathsOf(c, volumes)},
+		}
+		for _, list := range lists {
 			for _, used := range list.used {
 				if !slices.Contains(list.allowed, used) && !slices.Contains(list.allowed, "*") {
 					return list.field, used
@@ -148,7 +163,8 @@ func lacks(e v1alpha1.WorkloadException, containers []corev1.Container, volumes 
 	return "", ""
 }
 
-func commands(c *corev1.Container) (all []string) {
+// commandsOf returns the command line of a container, and the commands of its probes and hooks.
+func commandsOf(c *corev1.Container) (all []string) {
 	if words := slices.Concat(c.Command, c.Args); len(words) > 0 {
 		all = append(all, strings.Join(words, " "))
 	}
@@ -167,7 +183,7 @@ func commands(c *corev1.Container) (all []string) {
 	return all
 }
 
-func env(c *corev1.Container) (names []string) {
+func variableNamesOf(c *corev1.Container) (names []string) {
 	for _, variable := range c.Env {
 		names = append(names, variable.Name)
 	}
@@ -177,24 +193,47 @@ func env(c *corev1.Container) (names []string) {
 	return names
 }
 
-// isToken reports whether a volume has only what Kubernetes mounts for a ServiceAccount: its token, CAs and the namespace.
-func isToken(v corev1.Volume) bool {
-	return v.Projected != nil && !slices.ContainsFunc(v.Projected.Sources, func(s corev1.VolumeProjection) bool {
-		switch {
-		case s.DownwardAPI != nil:
-			return slices.ContainsFunc(s.DownwardAPI.Items, func(f corev1.DownwardAPIVolumeFile) bool {
-				return f.FieldRef == nil || f.FieldRef.FieldPath != "metadata.namespace"
-			})
-		case s.ConfigMap != nil && len(s.ConfigMap.Items) == 1:
-			return !slices.Contains(authorities, s.ConfigMap.Name+"/"+s.ConfigMap.Items[0].Path)
+// isTokenVolume reports whether a volume has only what Kubernetes mounts for a ServiceAccount: its token, CAs and the namespace.
+func isTokenVolume(v corev1.Volume) bool {
+	if v.Projected == nil {
+		return false
+	}
+	for _, source := range v.Projected.Sources {
+		if !isTokenSource(source) {
+			return false
 		}
-		return s.ServiceAccountToken == nil
-	})
+	}
+	return true
 }
 
-func paths(c *corev1.Container, volumes []corev1.Volume) (all []string) {
+// isTokenSource reports whether a source of a projected volume has only the namespace, a CA or a token.
+func isTokenSource(source corev1.VolumeProjection) bool {
+	switch {
+	case source.DownwardAPI != nil:
+		for _, file := range source.DownwardAPI.Items {
+			if file.FieldRef == nil || file.FieldRef.FieldPath != "metadata.namespace" {
+				return false
+			}
+		}
+		return true
+	case source.ConfigMap != nil && len(source.ConfigMap.Items) == 1:
+		return slices.Contains(caFiles, source.ConfigMap.Name+"/"+source.ConfigMap.Items[0].Path)
+	}
+	return source.ServiceAccountToken != nil
+}
+
+// isTokenMount reports whether this is the mount that Kubernetes adds for a ServiceAccount.
+func isTokenMount(mount corev1.VolumeMount, volumes []corev1.Volume) bool {
+	if mount.MountPath != tokenPath {
+		return false
+	}
+	return slices.ContainsFunc(volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && isTokenVolume(v) })
+}
+
+// pathsOf returns the mount paths and the working directory of a container. It leaves out the token of the ServiceAccount.
+func pathsOf(c *corev1.Container, volumes []corev1.Volume) (all []string) {
 	for _, mount := range c.VolumeMounts {
-		if mount.MountPath != tokenPath || !slices.ContainsFunc(volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && isToken(v) }) {
+		if !isTokenMount(mount, volumes) {
 			all = append(all, mount.MountPath)
 		}
 	}
@@ -219,7 +258,9 @@ func Selector(releases []string) labels.Selector {
 func (r Rules) List(releases []string, pods []corev1.Pod, found ...string) []string {
 	found = slices.Clone(found)
 	for i := range pods {
-		if pod := &pods[i]; !slices.Contains(releases, pod.Labels[v1alpha1.ReleaseLabel]) && !r.Judge(&pod.Spec).Allowed {
+		pod := &pods[i]
+		belongsToRelease := slices.Contains(releases, pod.Labels[v1alpha1.ReleaseLabel])
+		if !belongsToRelease && !r.Judge(&pod.Spec).Allowed {
 			found = append(found, Name(pod))
 		}
 	}
@@ -227,27 +268,29 @@ func (r Rules) List(releases []string, pods []corev1.Pod, found ...string) []str
 	return slices.Compact(found)
 }
 
-// scheduled is the end of the name of a CronJob's Job: its time in minutes.
-var scheduled = regexp.MustCompile(`-[0-9]{8}$`)
+// scheduleSuffix is the end of the name of a CronJob's Job: its time in minutes.
+var scheduleSuffix = regexp.MustCompile(`-[0-9]{8}$`)
 
 // Name returns the name by which people know a Pod, such as deployment/redis. Authors can forge an
 // owner, but that only changes the name in a report.
 func Name(pod *corev1.Pod) string {
 	for _, owner := range pod.OwnerReferences {
 		kind := strings.ToLower(owner.Kind)
-		if owner.Controller == nil || !*owner.Controller || !plain.MatchString(kind+"/"+owner.Name) {
+		isController := owner.Controller != nil && *owner.Controller
+		if !isController || !plainKindAndName.MatchString(kind+"/"+owner.Name) {
 			continue
 		}
-		if name, is := strings.CutSuffix(owner.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]); is && owner.Kind == "ReplicaSet" {
-			return "deployment/" + name
+		deployment, endsInHash := strings.CutSuffix(owner.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
+		if owner.Kind == "ReplicaSet" && endsInHash {
+			return "deployment/" + deployment
 		}
-		if owner.Kind == "Job" && scheduled.MatchString(owner.Name) {
-			return "cronjob/" + scheduled.ReplaceAllString(owner.Name, "")
+		if owner.Kind == "Job" && scheduleSuffix.MatchString(owner.Name) {
+			return "cronjob/" + scheduleSuffix.ReplaceAllString(owner.Name, "")
 		}
 		return kind + "/" + owner.Name
 	}
 	return "pod/" + pod.Name
 }
 
-// plain matches a kind with a name. The API server accepts any text in an owner reference.
-var plain = regexp.MustCompile(`^[a-z0-9]{1,63}/[-.a-z0-9]{1,253}$`)
+// plainKindAndName matches a kind with a name. The API server accepts any text in an owner reference.
+var plainKindAndName = regexp.MustCompile(`^[a-z0-9]{1,63}/[-.a-z0-9]{1,253}$`)

@@ -31,14 +31,18 @@ import (
 //
 //guard:i1
 func Separate(t *corev1.PodTemplateSpec, own, other string) {
+	// An author can write rules that look like the rules that Separate adds. Approvers see only the result of Written,
+	// which lacks such rules, so the Pods must not have them either. Written needs the label to remove them.
 	t.Labels = labels.Merge(t.Labels, labels.Set{v1alpha1.DeploymentLabel: own})
-	*t = Written(*t) // approvers see only that, so an author's imitation of these changes must not run
+	*t = Written(*t)
+
 	t.Labels[v1alpha1.DeploymentLabel] = own
-	for _, s := range selectors(&t.Spec) {
-		if matches(s, t.Labels) {
-			s.MatchExpressions = append(s.MatchExpressions, deployment(metav1.LabelSelectorOpNotIn, other))
+	for _, s := range perColorSelectors(&t.Spec) {
+		if matchesLabels(s, t.Labels) {
+			s.MatchExpressions = append(s.MatchExpressions, deploymentExpression(metav1.LabelSelectorOpNotIn, other))
 		}
 	}
+
 	if !t.Spec.HostNetwork {
 		return
 	}
@@ -46,8 +50,10 @@ func Separate(t *corev1.PodTemplateSpec, own, other string) {
 	t.Spec.Affinity.PodAntiAffinity = cmp.Or(t.Spec.Affinity.PodAntiAffinity, &corev1.PodAntiAffinity{})
 	required := &t.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
 	*required = append(*required, corev1.PodAffinityTerm{
-		TopologyKey:   corev1.LabelHostname,
-		LabelSelector: &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{deployment(metav1.LabelSelectorOpIn, other)}},
+		TopologyKey: corev1.LabelHostname,
+		LabelSelector: &metav1.LabelSelector{
+			MatchExpressions: []metav1.LabelSelectorRequirement{deploymentExpression(metav1.LabelSelectorOpIn, other)},
+		},
 	})
 }
 
@@ -58,39 +64,51 @@ func Written(t corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	}
 	t = *t.DeepCopy()
 	delete(t.Labels, v1alpha1.DeploymentLabel)
-	if a := t.Spec.Affinity; t.Spec.HostNetwork && a != nil && a.PodAntiAffinity != nil {
-		required := &a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
-		*required = slices.DeleteFunc(*required, func(term corev1.PodAffinityTerm) bool {
-			return term.LabelSelector != nil && slices.ContainsFunc(term.LabelSelector.MatchExpressions, isOurs(metav1.LabelSelectorOpIn))
-		})
-		if a.PodAntiAffinity.Size() == 0 {
-			a.PodAntiAffinity = nil
-		}
-		if a.Size() == 0 {
-			t.Spec.Affinity = nil
-		}
+	if t.Spec.HostNetwork {
+		removeAddedAntiAffinity(&t.Spec)
 	}
-	for _, s := range selectors(&t.Spec) {
-		if s.MatchExpressions = slices.DeleteFunc(s.MatchExpressions, isOurs(metav1.LabelSelectorOpNotIn)); len(s.MatchExpressions) == 0 {
+	for _, s := range perColorSelectors(&t.Spec) {
+		s.MatchExpressions = slices.DeleteFunc(s.MatchExpressions, isAddedExpression(metav1.LabelSelectorOpNotIn))
+		if len(s.MatchExpressions) == 0 {
 			s.MatchExpressions = nil
 		}
 	}
 	return t
 }
 
-func deployment(operator metav1.LabelSelectorOperator, name string) metav1.LabelSelectorRequirement {
+// removeAddedAntiAffinity removes the term that Separate adds with hostNetwork, and the fields that are empty afterward.
+func removeAddedAntiAffinity(pod *corev1.PodSpec) {
+	affinity := pod.Affinity
+	if affinity == nil || affinity.PodAntiAffinity == nil {
+		return
+	}
+	required := &affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+	*required = slices.DeleteFunc(*required, func(term corev1.PodAffinityTerm) bool {
+		selector := term.LabelSelector
+		return selector != nil && slices.ContainsFunc(selector.MatchExpressions, isAddedExpression(metav1.LabelSelectorOpIn))
+	})
+	if affinity.PodAntiAffinity.Size() == 0 {
+		affinity.PodAntiAffinity = nil
+	}
+	if affinity.Size() == 0 {
+		pod.Affinity = nil
+	}
+}
+
+func deploymentExpression(operator metav1.LabelSelectorOperator, name string) metav1.LabelSelectorRequirement {
 	return metav1.LabelSelectorRequirement{Key: v1alpha1.DeploymentLabel, Operator: operator, Values: []string{name}}
 }
 
-func isOurs(operator metav1.LabelSelectorOperator) func(metav1.LabelSelectorRequirement) bool {
+// isAddedExpression returns a test for the results of deploymentExpression with this operator.
+func isAddedExpression(operator metav1.LabelSelectorOperator) func(metav1.LabelSelectorRequirement) bool {
 	return func(r metav1.LabelSelectorRequirement) bool {
 		return r.Key == v1alpha1.DeploymentLabel && r.Operator == operator && len(r.Values) == 1
 	}
 }
 
-// selectors returns those of the rules that apply to one color. With a PersistentVolumeClaim, podAffinity applies
-// to both, because it can be what brings their Pods to the node that has the volume.
-func selectors(pod *corev1.PodSpec) (all []*metav1.LabelSelector) {
+// perColorSelectors returns the selectors of the scheduling rules that apply to each color on its own. If the Pod has a
+// PersistentVolumeClaim, podAffinity applies to both colors, because it may bring their Pods to the node with the volume.
+func perColorSelectors(pod *corev1.PodSpec) (all []*metav1.LabelSelector) {
 	add := func(required []corev1.PodAffinityTerm, preferred []corev1.WeightedPodAffinityTerm) {
 		for _, term := range required {
 			all = append(all, term.LabelSelector)
@@ -100,10 +118,12 @@ func selectors(pod *corev1.PodSpec) (all []*metav1.LabelSelector) {
 		}
 	}
 	if a := pod.Affinity; a != nil && a.PodAntiAffinity != nil {
-		add(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution, a.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution)
+		rules := a.PodAntiAffinity
+		add(rules.RequiredDuringSchedulingIgnoredDuringExecution, rules.PreferredDuringSchedulingIgnoredDuringExecution)
 	}
-	if a := pod.Affinity; a != nil && a.PodAffinity != nil && len(claims(*pod)) == 0 {
-		add(a.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution, a.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution)
+	if a := pod.Affinity; a != nil && a.PodAffinity != nil && len(claimNames(*pod)) == 0 {
+		rules := a.PodAffinity
+		add(rules.RequiredDuringSchedulingIgnoredDuringExecution, rules.PreferredDuringSchedulingIgnoredDuringExecution)
 	}
 	for _, spread := range pod.TopologySpreadConstraints {
 		all = append(all, spread.LabelSelector)
@@ -111,34 +131,39 @@ func selectors(pod *corev1.PodSpec) (all []*metav1.LabelSelector) {
 	return slices.DeleteFunc(all, func(s *metav1.LabelSelector) bool { return s == nil })
 }
 
-func matches(s *metav1.LabelSelector, of map[string]string) bool {
+func matchesLabels(s *metav1.LabelSelector, podLabels map[string]string) bool {
 	selector, err := metav1.LabelSelectorAsSelector(s)
-	return err == nil && selector.Matches(labels.Set(of))
+	return err == nil && selector.Matches(labels.Set(podLabels))
 }
 
 // Repels reports whether the required anti-affinity of a Pod keeps away the Pods of another ReplicaSet with some labels.
-func Repels(pod corev1.PodSpec, others map[string]string) bool {
-	a := pod.Affinity
-	return a != nil && a.PodAntiAffinity != nil &&
-		slices.ContainsFunc(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution, func(term corev1.PodAffinityTerm) bool {
-			return matches(term.LabelSelector, others) && !slices.Contains(term.MatchLabelKeys, appsv1.DefaultDeploymentUniqueLabelKey)
-		})
+func Repels(pod corev1.PodSpec, otherLabels map[string]string) bool {
+	if pod.Affinity == nil || pod.Affinity.PodAntiAffinity == nil {
+		return false
+	}
+	for _, term := range pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
+		onlyOwnReplicaSet := slices.Contains(term.MatchLabelKeys, appsv1.DefaultDeploymentUniqueLabelKey)
+		if matchesLabels(term.LabelSelector, otherLabels) && !onlyOwnReplicaSet {
+			return true
+		}
+	}
+	return false
 }
 
 // SharedClaim returns a PersistentVolumeClaim that two Pods use, or an empty string.
-func SharedClaim(a, b corev1.PodSpec) string { return shared(claims(a), claims(b)) }
+func SharedClaim(a, b corev1.PodSpec) string { return firstShared(claimNames(a), claimNames(b)) }
 
 // SharedHostPort returns a port of the node that two Pods need, or 0.
-func SharedHostPort(a, b corev1.PodSpec) int32 { return shared(hostPorts(a), hostPorts(b)) }
+func SharedHostPort(a, b corev1.PodSpec) int32 { return firstShared(hostPorts(a), hostPorts(b)) }
 
-func shared[T comparable](a, b []T) (first T) {
+func firstShared[T comparable](a, b []T) (first T) {
 	if i := slices.IndexFunc(a, func(x T) bool { return slices.Contains(b, x) }); i >= 0 {
 		return a[i]
 	}
 	return first
 }
 
-func claims(pod corev1.PodSpec) (names []string) {
+func claimNames(pod corev1.PodSpec) (names []string) {
 	for _, v := range pod.Volumes {
 		if v.PersistentVolumeClaim != nil {
 			names = append(names, v.PersistentVolumeClaim.ClaimName)

@@ -46,12 +46,12 @@ func colors(written corev1.PodTemplateSpec) (blue, green corev1.PodTemplateSpec)
 
 func TestRulesSelectOneColor(t *testing.T) {
 	blue, green := colors(parse(t, rules))
-	all := selectors(&blue.Spec)
+	all := perColorSelectors(&blue.Spec)
 	if len(all) != 4 {
 		t.Fatalf("the selectors are %v", all)
 	}
 	for _, s := range all {
-		if !matches(s, blue.Labels) || matches(s, green.Labels) {
+		if !matchesLabels(s, blue.Labels) || matchesLabels(s, green.Labels) {
 			t.Errorf("%v must select blue, and not green", s)
 		}
 	}
