@@ -21,24 +21,28 @@ type question func(context.Context, Target) error
 
 // asker creates the questions of checks.
 type asker struct {
-	authorities authorities
-	services    services
-	templates   templates
+	cas       caReader
+	services  serviceResolver
+	templates templateReader
 }
 
 func newAsker(reader client.Reader, namespace string) *asker {
-	return &asker{authorities: authorities{reader: reader}, services: services{reader: reader}, templates: templates{reader: reader, namespace: namespace}}
+	return &asker{
+		cas:       caReader{reader: reader},
+		services:  serviceResolver{reader: reader},
+		templates: templateReader{reader: reader, namespace: namespace},
+	}
 }
 
-// question returns the question of a run.
-func (a *asker) question(ctx context.Context, release types.NamespacedName, run Run) (question, error) {
+// newQuestion returns the question of a run.
+func (a *asker) newQuestion(ctx context.Context, release types.NamespacedName, run Run) (question, error) {
 	namespace := release.Namespace // of the CA certificates
 	if run.Check.TemplateRef != nil {
 		namespace = a.templates.namespace
 	}
 	switch c := run.Check; {
 	case c.HTTP != nil:
-		config, err := a.authorities.config(ctx, namespace, c.HTTP.TLS)
+		config, err := a.cas.tlsConfig(ctx, namespace, c.HTTP.TLS)
 		if err != nil {
 			return nil, err
 		}
@@ -46,7 +50,7 @@ func (a *asker) question(ctx context.Context, release types.NamespacedName, run 
 	case c.TCP != nil:
 		return tcpQuestion, nil
 	case c.GRPC != nil:
-		config, err := a.authorities.config(ctx, namespace, c.GRPC.TLS)
+		config, err := a.cas.tlsConfig(ctx, namespace, c.GRPC.TLS)
 		if err != nil {
 			return nil, err
 		}
@@ -54,12 +58,12 @@ func (a *asker) question(ctx context.Context, release types.NamespacedName, run 
 	case c.Prometheus != nil:
 		return a.prometheusQuestion(ctx, release, *c.Prometheus, run)
 	}
-	return nil, unclearf("the check has no type; set http, tcp, grpc or prometheus")
+	return nil, unclearErrorf("the check has no type; set http, tcp, grpc or prometheus")
 }
 
-// asked returns the Pods that a run sends requests to. A Prometheus gets one request for all
-// Pods.
-func asked(run Run) []Target {
+// targetsToAsk returns the Pods that a run sends requests to. A Prometheus check asks one question about
+// all Pods, so its first Pod stands for all of them.
+func targetsToAsk(run Run) []Target {
 	if run.Check.Prometheus != nil {
 		return run.Targets[:min(1, len(run.Targets))]
 	}
@@ -77,7 +81,8 @@ func withTimeout(ask question, run Run) question {
 		defer cancel()
 		err := ask(ctx, t)
 		if err != nil && !isUnclear(err) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			err = noAnswer{fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second)), world.NoAnswer}
+			text := fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second))
+			err = noAnswerError{text, world.NoAnswer}
 		}
 		return unlessIgnored(run, err)
 	}

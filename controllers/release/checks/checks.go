@@ -19,6 +19,9 @@
 //
 // A check with a CheckTemplate reads the address and the login of Prometheus from the current CheckTemplate. So
 // no revision stores a credential, and the operator never sends a new login to an old address.
+//
+// The package uses four words. A run is one check of one revision. A target is a Pod that the run checks. A question
+// is a function that sends one request to a target. A round asks each target of a run once.
 package checks
 
 import (
@@ -44,6 +47,6 @@ type Runner interface {
 	Results(release types.NamespacedName) []Result
 	// Forget stops all checks of a Release.
 	Forget(release types.NamespacedName)
-	// Since returns since when the Runner works without a break.
+	// Since returns the time since which the Runner has worked without a break.
 	Since() time.Time
 }

@@ -23,15 +23,17 @@ var errNotReady = errors.New("some Pods to check are not ready")
 // of an old one, so the answer proves nothing.
 var errPodsChanged = errors.New("the Pods changed during the check")
 
-// unclear is a result that says nothing about the revision under test.
-type unclear string
+// unclearError is a result that says nothing about the revision under test.
+type unclearError string
 
-func (u unclear) Error() string { return string(u) }
+func (u unclearError) Error() string { return string(u) }
 
-func unclearf(format string, args ...any) error { return unclear(fmt.Sprintf(format, args...)) }
+func unclearErrorf(format string, args ...any) error {
+	return unclearError(fmt.Sprintf(format, args...))
+}
 
 func isUnclear(err error) bool {
-	_, is := errors.AsType[unclear](err)
+	_, is := errors.AsType[unclearError](err)
 	return is
 }
 
@@ -40,88 +42,116 @@ func isFailure(err error) bool {
 	return err != nil && !isUnclear(err) && !errors.Is(err, errNotReady) && !errors.Is(err, errPodsChanged)
 }
 
-// ofPod is the failure of one Pod.
-type ofPod struct {
+// podFailure is the failure of one Pod.
+type podFailure struct {
 	error
 	pod string
 }
 
-func (e ofPod) Unwrap() error { return e.error }
+func (e podFailure) Unwrap() error { return e.error }
 
-// afterSwitch reports whether a run decides about a rollback.
-func afterSwitch(run Run) bool {
+// isAfterSwitch reports whether a run decides about a rollback.
+func isAfterSwitch(run Run) bool {
 	return run.Stage == v1alpha1.StageAfterSwitch || run.Stage == effect.StagePrevious
 }
 
-// outcome combines the results of all Pods in a round. A failure counts only if the Pod is still
-// a target. One failure is enough, but the previous revision may lack a quarter of its Pods.
+// combineResults combines the results of all Pods in a round. A failure counts only if the Pod is still
+// among currentTargets.
+//
+// One failed Pod fails the round, except that a quarter of the Pods of the previous revision may fail. For example,
+// a previous revision with 8 Pods passes if 2 of them fail, and fails if 3 do.
 //
 //guard:i8
-func outcome(run Run, errs []error, now []Target) error {
+func combineResults(run Run, errs []error, currentTargets []Target) error {
 	if len(run.Targets) == 0 {
 		return errNotReady
 	}
-	var failed []ofPod
-	var other error
-	still := sets.New(now...)
-	for i, target := range asked(run) {
+	var failed []podFailure
+	var otherErr error // is not a failure, and stays nil if the other Pods succeed
+	current := sets.New(currentTargets...)
+	for i, target := range targetsToAsk(run) {
 		switch {
-		case !still.Has(target):
-			other = errPodsChanged
+		case !current.Has(target):
+			otherErr = errPodsChanged
 		case isFailure(errs[i]) && run.Check.Prometheus != nil:
 			return errs[i] // it is about all Pods
 		case isFailure(errs[i]):
-			failed = append(failed, ofPod{errs[i], target.Pod})
-		case other == nil:
-			other = errs[i]
+			failed = append(failed, podFailure{errs[i], target.Pod})
+		case otherErr == nil:
+			otherErr = errs[i]
 		}
 	}
-	if len(failed) == 0 || run.Stage == effect.StagePrevious && len(failed) <= len(errs)/4 {
-		return other
+
+	tolerated := run.Stage == effect.StagePrevious && len(failed) <= len(errs)/4
+	if len(failed) == 0 || tolerated {
+		return otherErr
 	}
-	if i := slices.IndexFunc(failed, func(err ofPod) bool { return faultOf(err) == world.WrongAnswer }); i >= 0 {
+
+	// The network cannot cause a wrong answer, so such a failure says the most about the revision.
+	if i := slices.IndexFunc(failed, func(err podFailure) bool { return faultOf(err) == world.WrongAnswer }); i >= 0 {
 		return failed[i]
 	}
-	if afterSwitch(run) && slices.Contains(errs, nil) {
-		return ofPod{errors.New(failed[0].Error()), failed[0].pod} // other Pods answer, so the operator's network works
+	if isAfterSwitch(run) && slices.Contains(errs, nil) {
+		// Other Pods answer, so the operator's network works. The new error counts as a wrong answer.
+		return podFailure{errors.New(failed[0].Error()), failed[0].pod}
 	}
 	return failed[0]
 }
 
-// count adds the result of a round, and reports whether the result changed. An unclear round resets the successes
+// addRound adds the result of a round, and reports whether the result changed. An unclear round resets the successes
 // in a row, but not the failures. A round in which Pods were replaced does not count.
 //
+// For example, these are three rounds of a beforeSwitch check with a failureThreshold of 2:
+//
+//	round           Failures   State
+//	wrong answer    1          Running
+//	unclear         1          Inconclusive
+//	wrong answer    2          Failed, which is final
+//
 //guard:i8
-func (st *runState) count(err error, now time.Time) bool {
+func (st *runState) addRound(err error, now time.Time) bool {
 	next := st.result
 	switch {
 	case errors.Is(err, errPodsChanged):
 		return false
 	case err == nil:
-		st.passes, st.silences, next.Failures = st.passes+1, 0, 0
+		st.passes++
+		st.unanswered = 0
+		next.Failures = 0
 	case !isFailure(err):
 		st.passes = 0
-	case st.unreachable(err):
-		st.passes, st.silences = 0, st.silences+1
+	case st.isCandidateUnreachable(err):
+		st.passes = 0
+		st.unanswered++
 	default:
-		st.passes, st.silences, next.Failures = 0, 0, min(next.Failures+1, st.threshold())
+		st.passes = 0
+		st.unanswered = 0
+		next.Failures = min(next.Failures+1, st.failureThreshold())
 	}
-	if state, message, changes := st.verdict(err, next.Failures); changes {
-		next.State, next.Message, next.Unreachable = state, message, 0
-		if isFailure(err) && faultOf(err) != world.WrongAnswer && (state == v1alpha1.CheckInconclusive || afterSwitch(st.run) && state == v1alpha1.CheckFailed) {
-			next.Unreachable = faultOf(err)
-		}
+
+	if state, message, changes := st.nextState(err, next.Failures); changes {
+		next.State = state
+		next.Message = message
+		next.Unreachable = st.connectionFault(err, state)
 	}
-	if of, _ := errors.AsType[ofPod](err); (err == nil && next.State != v1alpha1.CheckFailed || isFailure(err)) && !st.final() {
-		next.Pod = of.pod
+
+	// The result names the Pod of the last failure, until the check succeeds again.
+	succeedsAgain := err == nil && next.State != v1alpha1.CheckFailed
+	if (succeedsAgain || isFailure(err)) && !st.hasFailedBeforeSwitch() {
+		failure, _ := errors.AsType[podFailure](err)
+		next.Pod = failure.pod
 	}
 	if next == st.result {
 		return false
 	}
-	switch was, is := st.result.State == v1alpha1.CheckPassed, next.State == v1alpha1.CheckPassed; {
-	case is && !was:
-		next.PassedFrom, next.PassedUntil = now.Truncate(time.Microsecond), time.Time{}
-	case was && !is:
+
+	hadPassed := st.result.State == v1alpha1.CheckPassed
+	hasPassed := next.State == v1alpha1.CheckPassed
+	switch {
+	case hasPassed && !hadPassed:
+		next.PassedFrom = now.Truncate(time.Microsecond)
+		next.PassedUntil = time.Time{}
+	case hadPassed && !hasPassed:
 		next.PassedUntil = now
 	}
 	next.At = now
@@ -129,22 +159,39 @@ func (st *runState) count(err error, now time.Time) bool {
 	return true
 }
 
-// final reports whether a check has failed before the switch.
-func (st *runState) final() bool {
-	return st.result.State == v1alpha1.CheckFailed && !afterSwitch(st.run)
-}
-
-func (st *runState) threshold() int32 { return max(st.run.Check.FailureThreshold, 1) }
-
-// unreachable reports whether a failed round says nothing about a candidate. After the switch, package rollout
-// decides that, because it compares both colors.
+// connectionFault returns Refused or NoAnswer if that fault is the reason for the new state, and 0 otherwise.
 //
 //guard:i8
-func (st *runState) unreachable(err error) bool {
-	return st.run.Stage == effect.StageConnect || st.run.Stage == v1alpha1.StageBeforeSwitch && faultOf(err) == world.NoAnswer
+func (st *runState) connectionFault(err error, state v1alpha1.CheckState) world.CheckFault {
+	if !isFailure(err) || faultOf(err) == world.WrongAnswer {
+		return 0
+	}
+	failedAfterSwitch := isAfterSwitch(st.run) && state == v1alpha1.CheckFailed
+	if state == v1alpha1.CheckInconclusive || failedAfterSwitch {
+		return faultOf(err)
+	}
+	return 0
 }
 
-// verdict returns the state and message after a round, unless they stay the same. Messages contain no running
+// hasFailedBeforeSwitch reports whether a check has failed before the switch.
+func (st *runState) hasFailedBeforeSwitch() bool {
+	return st.result.State == v1alpha1.CheckFailed && !isAfterSwitch(st.run)
+}
+
+func (st *runState) failureThreshold() int32 { return max(st.run.Check.FailureThreshold, 1) }
+
+// isCandidateUnreachable reports whether a round failed only because the operator could not reach the candidate. Such a round
+// says nothing about the candidate. After the switch, package rollout decides this question, because it compares both colors.
+//
+//guard:i8
+func (st *runState) isCandidateUnreachable(err error) bool {
+	if st.run.Stage == effect.StageConnect {
+		return true
+	}
+	return st.run.Stage == v1alpha1.StageBeforeSwitch && faultOf(err) == world.NoAnswer
+}
+
+// nextState returns the state and message after a round, unless they stay the same. Messages contain no running
 // counters, so a state that lasts is reported once.
 //
 //   - Before the switch, a failure is final. A check that passed stays passed until it fails or gets no answer.
@@ -153,21 +200,25 @@ func (st *runState) unreachable(err error) bool {
 //   - The previous revision fails with one round. It recovers after as many rounds as the active one needs to fail.
 //
 //guard:i8
-func (st *runState) verdict(err error, failures int32) (state v1alpha1.CheckState, message string, changes bool) {
-	was, before, needed := st.result.State, !afterSwitch(st.run), st.neededPasses()
+func (st *runState) nextState(err error, failures int32) (state v1alpha1.CheckState, message string, changes bool) {
+	was := st.result.State
+	beforeSwitch := !isAfterSwitch(st.run)
+	needed := st.neededPasses()
 	switch {
-	case st.final():
+	case st.hasFailedBeforeSwitch():
+		// The state stays.
 	case st.passes >= needed:
-		return v1alpha1.CheckPassed, passedText(st.run.Check), true
+		return v1alpha1.CheckPassed, passedMessage(st.run.Check), true
 	case isFailure(err) && st.run.Stage == effect.StagePrevious:
 		return v1alpha1.CheckFailed, err.Error(), true
-	case isFailure(err) && st.silences >= st.threshold():
+	case isFailure(err) && st.unanswered >= st.failureThreshold():
 		return v1alpha1.CheckInconclusive, err.Error(), true
-	case isFailure(err) && failures >= st.threshold():
+	case isFailure(err) && failures >= st.failureThreshold():
 		return v1alpha1.CheckFailed, fmt.Sprintf("%d times in a row: %v", failures, err), true
 	case isUnclear(err) && st.run.Stage == v1alpha1.StageAfterSwitch && st.result.Unreachable == world.NoAnswer:
 		return v1alpha1.CheckInconclusive, err.Error(), true
-	case was == v1alpha1.CheckFailed, was == v1alpha1.CheckPassed && before:
+	case was == v1alpha1.CheckFailed, was == v1alpha1.CheckPassed && beforeSwitch:
+		// The state stays until a threshold is reached.
 	case err == nil:
 		return v1alpha1.CheckRunning, fmt.Sprintf("passed, but has to pass %d times in a row", needed), true
 	case isUnclear(err):
@@ -188,16 +239,16 @@ func (st *runState) neededPasses() int32 {
 	case st.run.Stage == v1alpha1.StageBeforeSwitch:
 		return max(st.run.Check.SuccessThreshold, 1)
 	case st.run.Stage == effect.StagePrevious && st.result.State == v1alpha1.CheckFailed:
-		return st.threshold()
+		return st.failureThreshold()
 	}
 	return 1
 }
 
-// dependsOn reports whether a round and the result of the other color together cause a rollback.
+// causesRollbackWith reports whether a round and the result of the other color together cause a rollback.
 //
 //guard:i11
-func (st *runState) dependsOn(other *runState, err error) bool {
-	return st.allowsRollback(err) && other.run.Stage != st.run.Stage && other.speaksForRollback()
+func (st *runState) causesRollbackWith(other *runState, err error) bool {
+	return st.allowsRollback(err) && other.run.Stage != st.run.Stage && other.resultSupportsRollback()
 }
 
 // allowsRollback reports whether a round makes the active revision fail, or the previous one pass or answer again.
@@ -210,18 +261,20 @@ func (st *runState) allowsRollback(err error) bool {
 		}
 		return err == nil && st.result.State != v1alpha1.CheckPassed && st.passes+1 >= st.neededPasses()
 	}
-	return st.run.Stage == v1alpha1.StageAfterSwitch && isFailure(err) && st.result.State != v1alpha1.CheckFailed && st.result.Failures+1 >= st.threshold()
+	reachesThreshold := st.result.State != v1alpha1.CheckFailed && st.result.Failures+1 >= st.failureThreshold()
+	return st.run.Stage == v1alpha1.StageAfterSwitch && isFailure(err) && reachesThreshold
 }
 
-// speaksForRollback reports whether the result says that the active revision fails, or that the previous one answers.
+// resultSupportsRollback reports whether the result says that the active revision fails, or that the previous one answers.
 //
 //guard:i11
-func (st *runState) speaksForRollback() bool {
-	return st.run.Stage == v1alpha1.StageAfterSwitch && st.result.State == v1alpha1.CheckFailed ||
-		st.run.Stage == effect.StagePrevious && st.result.Unreachable == 0
+func (st *runState) resultSupportsRollback() bool {
+	activeFails := st.run.Stage == v1alpha1.StageAfterSwitch && st.result.State == v1alpha1.CheckFailed
+	previousAnswers := st.run.Stage == effect.StagePrevious && st.result.Unreachable == 0
+	return activeFails || previousAnswers
 }
 
-func passedText(c v1alpha1.Check) string {
+func passedMessage(c v1alpha1.Check) string {
 	if c.Prometheus != nil {
 		return "the query result is within the limits"
 	}

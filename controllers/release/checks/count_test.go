@@ -16,7 +16,7 @@ import (
 
 func TestOutcome(t *testing.T) {
 	a, b := Target{Pod: "a"}, Target{Pod: "b"}
-	sick, first, second := errors.New("500"), unclearf("first"), unclearf("second")
+	sick, first, second := errors.New("500"), unclearErrorf("first"), unclearErrorf("second")
 	for name, tc := range map[string]struct {
 		errs []error
 		now  []Target
@@ -28,15 +28,15 @@ func TestOutcome(t *testing.T) {
 		"a success does not hide a failure":    {[]error{nil, sick}, []Target{a, b}, sick},
 		"the first unclear result is reported": {[]error{first, second}, []Target{a, b}, first},
 	} {
-		if got := outcome(Run{Targets: []Target{a, b}}, tc.errs, tc.now); !errors.Is(got, tc.want) {
+		if got := combineResults(Run{Targets: []Target{a, b}}, tc.errs, tc.now); !errors.Is(got, tc.want) {
 			t.Errorf("%s: got %v, want %v", name, got, tc.want)
 		}
 	}
 }
 
 var (
-	late   = noAnswer{"late", world.NoAnswer}
-	closed = noAnswer{"closed", world.Refused}
+	late   = noAnswerError{"late", world.NoAnswer}
+	closed = noAnswerError{"closed", world.Refused}
 )
 
 func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
@@ -58,7 +58,7 @@ func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
 	} {
 		st := runState{run: run(tc.stage, "d1", []string{"a", "b", "c", "d"}[:len(tc.errs)]...)}
 		for range 3 {
-			st.count(outcome(st.run, tc.errs, st.run.Targets), time.Time{})
+			st.addRound(combineResults(st.run, tc.errs, st.run.Targets), time.Time{})
 		}
 		if st.result.State != tc.state || st.result.Unreachable != tc.fault {
 			t.Errorf("%s: got %+v, want %s with fault %d", name, st.result, tc.state, tc.fault)
@@ -89,11 +89,11 @@ func TestCount(t *testing.T) {
 		"after the switch, one success is enough":     {since, []error{nil}, passed, "every Pod answered as expected"},
 		"Pods that are not ready do not fail":         {since, []error{errNotReady, errNotReady}, running, errNotReady.Error()},
 		"Pods that are not ready add no failure":      {since, []error{errNotReady, sick}, running, "last attempt failed: 500"},
-		"an unclear result adds no failure":           {since, []error{unclearf("no data"), sick}, running, "last attempt failed: 500"},
+		"an unclear result adds no failure":           {since, []error{unclearErrorf("no data"), sick}, running, "last attempt failed: 500"},
 		"a round with replaced Pods changes nothing":  {since, []error{nil, errPodsChanged}, passed, "every Pod answered as expected"},
 		"new Pods can pass after all were replaced":   {since, []error{errPodsChanged, errPodsChanged, errPodsChanged, nil}, passed, "every Pod answered as expected"},
 		"after the switch, a failed check recovers":   {since, []error{sick, sick, nil}, passed, "every Pod answered as expected"},
-		"it does not recover without a success":       {since, []error{sick, sick, errNotReady, unclearf("no data")}, failed, "2 times in a row: 500"},
+		"it does not recover without a success":       {since, []error{sick, sick, errNotReady, unclearErrorf("no data")}, failed, "2 times in a row: 500"},
 		"before the switch, a failure is final":       {before, []error{sick, sick, nil, nil}, failed, "2 times in a row: 500"},
 		"a candidate without an answer does not fail": {before, []error{nil, nil, late, late, late}, unsure, "late"},
 		"one missing answer keeps its success":        {before, []error{nil, nil, late}, passed, "every Pod answered as expected"},
@@ -102,11 +102,11 @@ func TestCount(t *testing.T) {
 		"the previous revision fails with one round":  {effect.StagePrevious, []error{nil, sick}, failed, "500"},
 		"one round does not make it healthy again":    {effect.StagePrevious, []error{sick, nil}, failed, "500"},
 		"failureThreshold rounds do":                  {effect.StagePrevious, []error{sick, nil, nil}, passed, "every Pod answered as expected"},
-		"the state can change without the message":    {since, []error{errNotReady, unclearf("%v", errNotReady)}, unsure, errNotReady.Error()},
+		"the state can change without the message":    {since, []error{errNotReady, unclearErrorf("%v", errNotReady)}, unsure, errNotReady.Error()},
 	} {
 		st := runState{run: Run{Stage: tc.stage, Check: v1alpha1.Check{SuccessThreshold: 2, FailureThreshold: 2}}}
 		for _, err := range tc.rounds {
-			st.count(err, time.Time{})
+			st.addRound(err, time.Time{})
 		}
 		if st.result.State != tc.state || st.result.Message != tc.message {
 			t.Errorf("%s: got %+v, want %s: %s", name, st.result, tc.state, tc.message)
@@ -117,8 +117,8 @@ func TestCount(t *testing.T) {
 func TestUnclearAnswerEndsOnlyAFailureWithoutAnswer(t *testing.T) {
 	for failure, want := range map[error]v1alpha1.CheckState{late: unsure, errors.New("500"): failed} {
 		st := newRunState(Run{Stage: since}, time.Time{})
-		st.count(failure, time.Time{})
-		st.count(unclearf("no data"), time.Time{})
+		st.addRound(failure, time.Time{})
+		st.addRound(unclearErrorf("no data"), time.Time{})
 		if st.result.State != want || st.result.Unreachable != 0 {
 			t.Errorf("after %v: got %+v, want %s", failure, st.result, want)
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // Counter counts the rounds of one run as a Prober does, but has no clock and no network. The simulation uses it.
-type Counter struct{ st *runState }
+type Counter struct{ state *runState }
 
 // Answer is the answer of a Pod. The zero value is a success.
 type Answer struct {
@@ -20,14 +20,14 @@ type Answer struct {
 	Unclear bool
 }
 
-func (a Answer) err(t Target) error {
+func (a Answer) toError(t Target) error {
 	switch {
 	case a.Unclear:
-		return unclear("there is no data about Pod " + t.Pod)
+		return unclearError("there is no data about Pod " + t.Pod)
 	case a.Fault == world.WrongAnswer:
 		return errors.New("Pod " + t.Pod + " did not answer as expected")
 	case a.Fault != 0:
-		return noAnswer{"Pod " + t.Pod + " did not answer", a.Fault}
+		return noAnswerError{"Pod " + t.Pod + " did not answer", a.Fault}
 	}
 	return nil
 }
@@ -36,27 +36,27 @@ func (a Answer) err(t Target) error {
 func NewCounter(run Run, now time.Time) Counter { return Counter{newRunState(run, now)} }
 
 // Run returns the run with its current targets.
-func (c Counter) Run() Run { return c.st.run }
+func (c Counter) Run() Run { return c.state.run }
 
 // Result returns the current result.
-func (c Counter) Result() Result { return c.st.result }
+func (c Counter) Result() Result { return c.state.result }
 
 // Retarget takes the targets from a newer declaration of the run.
-func (c Counter) Retarget(run Run) { c.st.retarget(run) }
+func (c Counter) Retarget(run Run) { c.state.updateTargets(run) }
 
-// Round asks each target, and reports whether a result changed. Like a Prober, it first repeats those of the other
-// runs that the result depends on.
+// Round asks each target, and reports whether a result changed. Like a Prober, it repeats the checks of the other
+// color before it counts a round that can cause a rollback.
 func (c Counter) Round(ask func(Run, Target) Answer, others []Counter, now time.Time) (changed bool) {
-	run := c.st.run
+	run := c.state.run
 	var errs []error
 	for _, t := range run.Targets {
-		errs = append(errs, unlessIgnored(run, ask(run, t).err(t)))
+		errs = append(errs, unlessIgnored(run, ask(run, t).toError(t)))
 	}
-	err := outcome(run, errs, run.Targets)
+	err := combineResults(run, errs, run.Targets)
 	for _, other := range others {
-		if c.st.dependsOn(other.st, err) {
+		if c.state.causesRollbackWith(other.state, err) {
 			changed = other.Round(ask, nil, now) || changed
 		}
 	}
-	return c.st.count(err, now) || changed
+	return c.state.addRound(err, now) || changed
 }

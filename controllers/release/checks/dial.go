@@ -16,34 +16,34 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-func address(t Target) string { return net.JoinHostPort(t.IP, strconv.Itoa(int(t.Port))) }
+func targetAddress(t Target) string { return net.JoinHostPort(t.IP, strconv.Itoa(int(t.Port))) }
 
-// received is the maximum number of bytes that a check reads from a connection. That includes
+// connectionReadLimit is the maximum number of bytes that a check reads from a connection. That includes
 // the TLS handshake.
-const received = 128 << 10
+const connectionReadLimit = 128 << 10
 
-// bounded is a connection that ends after a number of bytes.
-type bounded struct {
+// limitedConn is a connection that ends after a number of bytes.
+type limitedConn struct {
 	net.Conn
-	from io.LimitedReader
+	reader io.LimitedReader
 }
 
-func (b *bounded) Read(p []byte) (int, error) { return b.from.Read(p) }
+func (b *limitedConn) Read(p []byte) (int, error) { return b.reader.Read(p) }
 
-// connect opens every connection of a check, so that all of them have the limit.
+// dialWithReadLimit opens every connection of a check, so that all of them have the limit.
 //
 //guard:i18
-func connect(ctx context.Context, network, to string) (net.Conn, error) {
+func dialWithReadLimit(ctx context.Context, network, to string) (net.Conn, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, network, to)
 	if err != nil {
 		return nil, err
 	}
-	return &bounded{conn, io.LimitedReader{R: conn, N: received}}, nil
+	return &limitedConn{conn, io.LimitedReader{R: conn, N: connectionReadLimit}}, nil
 }
 
 // tcpQuestion checks whether a Pod accepts connections.
 func tcpQuestion(ctx context.Context, t Target) error {
-	conn, err := connect(ctx, "tcp", address(t))
+	conn, err := dialWithReadLimit(ctx, "tcp", targetAddress(t))
 	if err != nil {
 		return podError(t, err)
 	}
@@ -51,9 +51,9 @@ func tcpQuestion(ctx context.Context, t Target) error {
 	return nil
 }
 
-// dial opens a connection, and does the TLS handshake if there is a config.
-func dial(ctx context.Context, t Target, config *tls.Config) (net.Conn, error) {
-	conn, err := connect(ctx, "tcp", address(t))
+// dialTarget opens a connection, and does the TLS handshake if there is a config.
+func dialTarget(ctx context.Context, t Target, config *tls.Config) (net.Conn, error) {
+	conn, err := dialWithReadLimit(ctx, "tcp", targetAddress(t))
 	if err != nil || config == nil {
 		return conn, err
 	}
@@ -65,33 +65,33 @@ func dial(ctx context.Context, t Target, config *tls.Config) (net.Conn, error) {
 	return secure, nil
 }
 
-// noAnswer is the error of a request that the Pod did not answer. The network can be its cause.
-type noAnswer struct {
+// noAnswerError is the error of a request that the Pod did not answer. The network can be its cause.
+type noAnswerError struct {
 	text  string
 	fault world.CheckFault
 }
 
-func (n noAnswer) Error() string { return n.text }
+func (n noAnswerError) Error() string { return n.text }
 
 // faultOf classifies the error of a failed request.
 func faultOf(err error) world.CheckFault {
-	if n, is := errors.AsType[noAnswer](err); is {
+	if n, is := errors.AsType[noAnswerError](err); is {
 		return n.fault
 	}
 	return world.WrongAnswer
 }
 
 func podError(t Target, err error) error {
-	what, fault := complaint(err)
+	what, fault := describeConnectionError(err)
 	if fault == world.WrongAnswer {
 		return errors.New("Pod " + t.Pod + " " + what)
 	}
-	return noAnswer{"Pod " + t.Pod + " " + what, fault}
+	return noAnswerError{"Pod " + t.Pod + " " + what, fault}
 }
 
-// complaint describes a connection error. It does not use the error texts of Go, because they
+// describeConnectionError describes a connection error. It does not use the error texts of Go, because they
 // can repeat data from the Pod, and contain random ports.
-func complaint(err error) (string, world.CheckFault) {
+func describeConnectionError(err error) (string, world.CheckFault) {
 	var (
 		certificate *tls.CertificateVerificationError
 		operation   *net.OpError

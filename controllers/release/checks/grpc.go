@@ -24,8 +24,8 @@ import (
 // answerLimit is the maximum size of a health answer in bytes.
 const answerLimit = 4 << 10
 
-// health sends the requests of a GRPCCheck.
-type health struct {
+// grpcRequester sends the requests of a GRPCCheck.
+type grpcRequester struct {
 	service string
 	config  *tls.Config
 }
@@ -34,37 +34,37 @@ func grpcQuestion(c v1alpha1.GRPCCheck, config *tls.Config) question {
 	if config != nil {
 		config.NextProtos = []string{"h2"}
 	}
-	return health{c.Service, config}.ask
+	return grpcRequester{c.Service, config}.ask
 }
 
 // ask opens the connection itself, because gRPC would hide the cause of a connection error, and
 // retry.
 //
 //guard:i8
-func (h health) ask(ctx context.Context, t Target) error {
-	conn, err := dial(ctx, t, h.config)
+func (h grpcRequester) ask(ctx context.Context, t Target) error {
+	conn, err := dialTarget(ctx, t, h.config)
 	if err != nil {
 		return podError(t, err)
 	}
 	defer conn.Close()
-	client, err := newGRPC(conn, address(t))
+	client, err := newGRPCClient(conn, targetAddress(t))
 	if err != nil {
-		return unclearf("the operator cannot create a gRPC request")
+		return unclearErrorf("the operator cannot create a gRPC request")
 	}
 	defer client.Close()
 	answer, err := grpc_health_v1.NewHealthClient(client).Check(ctx, &grpc_health_v1.HealthCheckRequest{Service: h.service})
 	if err != nil {
-		return h.refusal(t, status.Code(err))
+		return h.errorForCode(t, status.Code(err))
 	}
 	if answer.Status != grpc_health_v1.HealthCheckResponse_SERVING {
-		return fmt.Errorf("Pod %s is %s%s", t.Pod, statusName(answer.Status), h.of())
+		return fmt.Errorf("Pod %s is %s%s", t.Pod, statusName(answer.Status), h.serviceSuffix())
 	}
 	return nil
 }
 
-// newGRPC returns a client for one open connection. It uses no proxy, makes no retries, and
+// newGRPCClient returns a client for one open connection. It uses no proxy, makes no retries, and
 // ignores settings from DNS or the server.
-func newGRPC(conn net.Conn, authority string) (*grpc.ClientConn, error) {
+func newGRPCClient(conn net.Conn, authority string) (*grpc.ClientConn, error) {
 	var used atomic.Bool
 	return grpc.NewClient("passthrough:///"+authority,
 		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) {
@@ -75,32 +75,32 @@ func newGRPC(conn net.Conn, authority string) (*grpc.ClientConn, error) {
 		}),
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // the connection already uses TLS
 		grpc.WithNoProxy(), grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(), grpc.WithDisableHealthCheck(),
-		grpc.WithUserAgent(userAgent), grpc.WithMaxHeaderListSize(headLimit),
+		grpc.WithUserAgent(userAgent), grpc.WithMaxHeaderListSize(headerLimit),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(answerLimit)),
 	)
 }
 
-// of names the service in a message.
-func (h health) of() string {
+// serviceSuffix names the service in a message.
+func (h grpcRequester) serviceSuffix() string {
 	if h.service == "" {
 		return ""
 	}
 	return " for service " + h.service
 }
 
-// refusal describes a gRPC error code. It does not repeat the server's message.
-func (h health) refusal(t Target, code codes.Code) error {
+// errorForCode describes a gRPC error code. It does not repeat the server's message.
+func (h grpcRequester) errorForCode(t Target, code codes.Code) error {
 	switch code {
 	case codes.Unimplemented:
 		return fmt.Errorf("Pod %s does not implement the gRPC service grpc.health.v1.Health", t.Pod)
 	case codes.NotFound:
-		return fmt.Errorf("Pod %s has no health status%s", t.Pod, h.of())
+		return fmt.Errorf("Pod %s has no health status%s", t.Pod, h.serviceSuffix())
 	case codes.DeadlineExceeded: // the server knows the deadline, and can report it first
-		return noAnswer{"Pod " + t.Pod + " did not answer in time", world.NoAnswer}
+		return noAnswerError{"Pod " + t.Pod + " did not answer in time", world.NoAnswer}
 	case codes.Unavailable, codes.Internal:
-		return noAnswer{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", world.NoAnswer}
+		return noAnswerError{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", world.NoAnswer}
 	}
-	return fmt.Errorf("Pod %s answered gRPC code %s%s", t.Pod, code, h.of())
+	return fmt.Errorf("Pod %s answered gRPC code %s%s", t.Pod, code, h.serviceSuffix())
 }
 
 // statusName returns the name of a known status. It does not repeat other numbers from the

@@ -86,7 +86,7 @@ func TestGRPC(t *testing.T) {
 		"unavailable":               {answer: fails(codes.Unavailable), want: "closed the connection, or does not speak gRPC"},
 		"one that hangs":            {answer: func(ctx context.Context, _ string) (int32, error) { <-ctx.Done(); return 1, nil }, timeout: 1, want: "Pod shop-0 did not answer"},
 		"an answer that is too long": {answer: func(ctx context.Context, _ string) (int32, error) {
-			return 1, grpc.SetHeader(ctx, metadata.Pairs("x", strings.Repeat("x", 2*headLimit)))
+			return 1, grpc.SetHeader(ctx, metadata.Pairs("x", strings.Repeat("x", 2*headerLimit)))
 		}, want: "Pod shop-0"},
 		"one that does not speak TLS": {check: v1alpha1.GRPCCheck{TLS: &v1alpha1.CheckTLS{InsecureSkipVerify: true}}, answer: is(1), want: "Pod shop-0"},
 	} {

@@ -19,11 +19,11 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// bodyLimit and headLimit are the maximum sizes of an answer's body and headers in bytes.
+// bodyLimit and headerLimit are the maximum sizes of an answer's body and headers in bytes.
 // Headers can use 20 times their size in memory.
 const (
-	bodyLimit = 64 << 10
-	headLimit = 16 << 10
+	bodyLimit   = 64 << 10
+	headerLimit = 16 << 10
 )
 
 // userAgent is the User-Agent header of all checks.
@@ -39,18 +39,22 @@ type dialer = func(ctx context.Context, network, address string) (net.Conn, erro
 func newClient(config *tls.Config, dial dialer) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
-			DialContext: dial, DisableKeepAlives: true, DisableCompression: true, Proxy: nil,
-			TLSClientConfig: config, MaxResponseHeaderBytes: headLimit,
+			DialContext:            dial,
+			DisableKeepAlives:      true,
+			DisableCompression:     true,
+			Proxy:                  nil,
+			TLSClientConfig:        config,
+			MaxResponseHeaderBytes: headerLimit,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
 
-// send sends a request. If it fails, send also closes the connection. Otherwise, Go would
+// sendRequest sends a request. If the request fails, it also closes the connection. Otherwise, Go would
 // continue the TLS handshake in the background.
 //
 //guard:i18
-func send(client *http.Client, req *http.Request) (*http.Response, error) {
+func sendRequest(client *http.Client, req *http.Request) (*http.Response, error) {
 	resp, err := client.Do(req)
 	if err != nil {
 		client.CloseIdleConnections()
@@ -58,15 +62,15 @@ func send(client *http.Client, req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// exchange sends the requests of an HTTPCheck.
-type exchange struct {
+// httpRequester sends the requests of an HTTPCheck.
+type httpRequester struct {
 	v1alpha1.HTTPCheck
 	client *http.Client
 	scheme string
 }
 
 func httpQuestion(c v1alpha1.HTTPCheck, config *tls.Config) question {
-	x := exchange{HTTPCheck: c, client: newClient(config, connect), scheme: "http"}
+	x := httpRequester{HTTPCheck: c, client: newClient(config, dialWithReadLimit), scheme: "http"}
 	if config != nil {
 		x.scheme = "https"
 	}
@@ -74,13 +78,15 @@ func httpQuestion(c v1alpha1.HTTPCheck, config *tls.Config) question {
 }
 
 //guard:i8
-func (x exchange) ask(ctx context.Context, t Target) error {
-	req, err := http.NewRequestWithContext(ctx, cmp.Or(x.Method, http.MethodGet), x.scheme+"://"+address(t)+x.Path, strings.NewReader(x.Body))
+func (x httpRequester) ask(ctx context.Context, t Target) error {
+	method := cmp.Or(x.Method, http.MethodGet)
+	url := x.scheme + "://" + targetAddress(t) + x.Path
+	req, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(x.Body))
 	if err != nil {
-		return unclearf("the HTTP request is invalid; check method, path and httpHeaders")
+		return unclearErrorf("the HTTP request is invalid; check method, path and httpHeaders")
 	}
 	setHeaders(req, x.HTTPHeaders)
-	resp, err := send(x.client, req)
+	resp, err := sendRequest(x.client, req)
 	if err != nil {
 		return podError(t, err)
 	}
@@ -89,7 +95,7 @@ func (x exchange) ask(ctx context.Context, t Target) error {
 	if err != nil {
 		return fmt.Errorf("Pod %s closed the connection before the end of its answer to %s", t.Pod, x.Path)
 	}
-	return x.judge(t, resp.StatusCode, body)
+	return x.verifyAnswer(t, resp.StatusCode, body)
 }
 
 func setHeaders(req *http.Request, headers []v1alpha1.HTTPHeader) {
@@ -105,11 +111,11 @@ func setHeaders(req *http.Request, headers []v1alpha1.HTTPHeader) {
 	maps.Copy(req.Header, given)
 }
 
-// judge compares an answer with the check. Its error does not repeat the body.
-func (x exchange) judge(t Target, status int, body []byte) error {
-	answered := fmt.Sprintf("Pod %s answered %s to %s", t.Pod, strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status)), x.Path)
+// verifyAnswer compares an answer with the check. Its error does not repeat the body.
+func (x httpRequester) verifyAnswer(t Target, status int, body []byte) error {
+	answered := fmt.Sprintf("Pod %s answered %s to %s", t.Pod, describeStatus(status), x.Path)
 	switch {
-	case !x.expected(status):
+	case !x.acceptsStatus(status):
 		return fmt.Errorf("%s", answered)
 	case x.BodyContains != "" && !strings.Contains(string(body), x.BodyContains):
 		return fmt.Errorf("%s, but its first %d KiB do not contain the text of bodyContains", answered, bodyLimit>>10)
@@ -119,7 +125,7 @@ func (x exchange) judge(t Target, status int, body []byte) error {
 	// The expression is compiled for each answer, so that idle checks use no memory for it.
 	matches, err := speccheck.Expression(x.BodyMatches)
 	if err != nil {
-		return unclearf("bodyMatches is not a valid regular expression; use RE2 syntax")
+		return unclearErrorf("bodyMatches is not a valid regular expression; use RE2 syntax")
 	}
 	if !matches.Match(body) {
 		return fmt.Errorf("%s, but its first %d KiB do not match bodyMatches", answered, bodyLimit>>10)
@@ -127,19 +133,25 @@ func (x exchange) judge(t Target, status int, body []byte) error {
 	return nil
 }
 
-// expected reports whether the check accepts a status code. All codes have three digits, so they
+// describeStatus returns an HTTP status code with its name, such as "404 Not Found".
+func describeStatus(status int) string {
+	return strings.TrimSpace(strconv.Itoa(status) + " " + http.StatusText(status))
+}
+
+// acceptsStatus reports whether the check accepts a status code. All codes have three digits, so they
 // can be compared as text.
-func (x exchange) expected(status int) bool {
+func (x httpRequester) acceptsStatus(status int) bool {
 	if len(x.Statuses) == 0 {
 		return status >= 200 && status < 400
 	}
-	s := strconv.Itoa(status)
-	for _, r := range x.Statuses {
-		first, last, is := strings.Cut(string(r), "-")
-		if !is {
+	code := strconv.Itoa(status)
+	for _, accepted := range x.Statuses {
+		first, last, isRange := strings.Cut(string(accepted), "-")
+		if !isRange {
 			last = first
 		}
-		if len(s) == len(first) && len(s) == len(last) && first <= s && s <= last {
+		sameLength := len(code) == len(first) && len(code) == len(last)
+		if sameLength && first <= code && code <= last {
 			return true
 		}
 	}

@@ -58,7 +58,7 @@ func putRun(t *testing.T, run Run, to Target, objects ...client.Object) error {
 	if err := errors.Join(corev1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
-	ask, err := newAsker(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(), system).question(t.Context(), shop, run)
+	ask, err := newAsker(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(), system).newQuestion(t.Context(), shop, run)
 	if err != nil {
 		return err
 	}
@@ -158,10 +158,12 @@ func TestHTTP(t *testing.T) {
 			w.Header().Set("Content-Length", "100")
 			_, _ = w.Write([]byte("x"))
 		}, want: "closed the connection before the end of its answer"},
-		"a long answer":         {handler: says(strings.Repeat("x", 4*bodyLimit))},
-		"a head without an end": {handler: func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("X-A", strings.Repeat("x", 2*headLimit)) }, want: "sent an invalid answer"},
+		"a long answer": {handler: says(strings.Repeat("x", 4*bodyLimit))},
+		"a head without an end": {handler: func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("X-A", strings.Repeat("x", 2*headerLimit))
+		}, want: "sent an invalid answer"},
 		"a long head": {handler: func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("X-A", strings.Repeat("x", headLimit*3/4))
+			w.Header().Set("X-A", strings.Repeat("x", headerLimit*3/4))
 		}},
 		"an answer that is not HTTP":  {handler: raw("SSH-2.0-hidden\r\n"), want: "sent an invalid answer"},
 		"a reason of its own":         {handler: raw("HTTP/1.1 503 hidden\r\n\r\n"), want: "503 Service Unavailable"},
@@ -198,7 +200,7 @@ func TestPortWithoutAServer(t *testing.T) {
 // number.
 func TestReceivedIsBounded(t *testing.T) {
 	t.Run("sec/99", func(t *testing.T) {
-		conn, err := connect(t.Context(), "tcp", address(target(t, raw(strings.Repeat("x", 2*received)))))
+		conn, err := dialWithReadLimit(t.Context(), "tcp", targetAddress(target(t, raw(strings.Repeat("x", 2*connectionReadLimit)))))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -206,7 +208,7 @@ func TestReceivedIsBounded(t *testing.T) {
 		if _, err := io.WriteString(conn, "GET / HTTP/1.0\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := io.ReadAll(conn); len(got) != received {
+		if got, err := io.ReadAll(conn); len(got) != connectionReadLimit {
 			t.Errorf("%d bytes are taken (%v)", len(got), err)
 		}
 	})

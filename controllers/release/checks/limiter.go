@@ -15,10 +15,13 @@ import (
 // malicious Pod can make each of them use 1 MiB of memory.
 const maxRequests = 64
 
-// limiter shares the requests fairly among namespaces. A Pod that does not answer keeps its
-// request until the timeout. So if a namespace has fewer requests than another, it does not
-// wait. Instead, limiter interrupts the latest request of the namespace with the most requests, and
-// repeats it later. Checks of active and previous revisions come first, because they cause rollbacks.
+// limiter shares the requests fairly among namespaces. A Pod that does not answer keeps its request until the
+// timeout, so one namespace could delay the checks of all others. Instead, limiter interrupts the latest request of
+// the namespace with the most requests, and repeats that request later. Checks of active and previous revisions come
+// first, because they cause rollbacks.
+//
+// For example, namespace a uses all 64 requests for its candidates, and then namespace b needs 40 for its own. limiter
+// interrupts 32 requests of a, so that each namespace has 32. The other 8 requests of b wait.
 type limiter struct {
 	mu       sync.Mutex
 	requests []*request // in order of arrival
@@ -26,27 +29,35 @@ type limiter struct {
 
 type request struct {
 	namespace string
-	candidate bool
-	// admitted is closed when the request may be sent. interrupt stops it again.
-	admitted  chan struct{}
+	// forCandidate is true if the request checks a candidate, and so cannot cause a rollback.
+	forCandidate bool
+	// admitted is closed when the request may be sent.
+	admitted chan struct{}
+	// interrupt cancels the request.
 	interrupt context.CancelFunc
-	sent      bool
+	// sent is true once the request is admitted.
+	sent bool
 }
 
-// limit delays a question until its request is admitted.
-func (l *limiter) limit(ask question, release types.NamespacedName, run Run) question {
+// withLimit delays a question until its request is admitted.
+func (l *limiter) withLimit(ask question, release types.NamespacedName, run Run) question {
 	return func(ctx context.Context, t Target) error {
 		for {
-			own, interrupt := context.WithCancel(ctx)
-			r := &request{namespace: release.Namespace, candidate: !afterSwitch(run), admitted: make(chan struct{}), interrupt: interrupt}
-			l.enter(r)
+			requestCtx, interrupt := context.WithCancel(ctx)
+			r := &request{
+				namespace:    release.Namespace,
+				forCandidate: !isAfterSwitch(run),
+				admitted:     make(chan struct{}),
+				interrupt:    interrupt,
+			}
+			l.addRequest(r)
 			select {
 			case <-r.admitted:
 			case <-ctx.Done():
 			}
-			err := ask(own, t)
-			interrupted := own.Err() != nil && ctx.Err() == nil
-			l.leave(r)
+			err := ask(requestCtx, t)
+			interrupted := requestCtx.Err() != nil && ctx.Err() == nil
+			l.removeRequest(r)
 			if err == nil || !interrupted {
 				return err
 			}
@@ -54,40 +65,44 @@ func (l *limiter) limit(ask question, release types.NamespacedName, run Run) que
 	}
 }
 
-func (l *limiter) enter(r *request) {
+func (l *limiter) addRequest(r *request) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.requests = append(l.requests, r)
-	l.admit()
+	l.admitWaitingRequests()
 }
 
-func (l *limiter) leave(r *request) {
+func (l *limiter) removeRequest(r *request) {
 	r.interrupt()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.requests = slices.DeleteFunc(l.requests, func(other *request) bool { return other == r })
-	l.admit()
+	l.admitWaitingRequests()
 }
 
-// admit starts waiting requests, first those of the namespace with the fewest.
+// admitWaitingRequests starts waiting requests, first those of the namespace with the fewest.
 //
 //guard:i18
-func (l *limiter) admit() {
+func (l *limiter) admitWaitingRequests() {
 	for {
-		sent, has := 0, map[string]int{}
+		sent := 0
+		sentByNamespace := map[string]int{}
 		for _, r := range l.requests {
 			if r.sent {
 				sent++
-				has[r.namespace]++
+				sentByNamespace[r.namespace]++
 			}
 		}
+
 		// Requests with a lower rank come first.
 		rank := func(r *request) int {
-			if r.candidate {
-				return has[r.namespace] + 2*maxRequests
+			if r.forCandidate {
+				return sentByNamespace[r.namespace] + 2*maxRequests
 			}
-			return has[r.namespace]
+			return sentByNamespace[r.namespace]
 		}
+
+		// next is the waiting request with the lowest rank, and last is the sent request with the highest rank.
 		var next, last *request
 		for _, r := range l.requests {
 			switch {
@@ -100,9 +115,10 @@ func (l *limiter) admit() {
 		if next == nil {
 			return
 		}
+
 		if sent >= maxRequests {
 			if rank(last) <= rank(next)+1 {
-				return
+				return // an exchange would not make the shares more equal
 			}
 			last.interrupt()
 			l.requests = slices.DeleteFunc(l.requests, func(r *request) bool { return r == last })

@@ -30,7 +30,7 @@ func TestRequestsInFlight(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(b *bench) {
 				var now, most atomic.Int32
-				b.prober.question = func(_ context.Context, release types.NamespacedName, _ Run) (question, error) {
+				b.prober.newQuestion = func(_ context.Context, release types.NamespacedName, _ Run) (question, error) {
 					if release == shop {
 						return b.answer, nil
 					}
@@ -82,7 +82,7 @@ func TestOrderOfRequests(t *testing.T) {
 			namespace := strings.ToLower(letter)
 			f.requests = append(f.requests, &request{namespace: namespace, sent: letter != namespace, admitted: make(chan struct{}), interrupt: func() { interrupted += letter }})
 		}
-		f.admit()
+		f.admitWaitingRequests()
 		for _, r := range f.requests {
 			if r.sent {
 				got += strings.ToUpper(r.namespace)

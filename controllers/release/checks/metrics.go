@@ -11,11 +11,12 @@ import (
 )
 
 var (
-	rounds = prometheus.NewCounterVec(prometheus.CounterOpts{
+	roundsTotal = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_check_runs_total",
-		Help: "Runs of checks, by result. Jobs are not included. If many runs are inconclusive, fix the check: status.checks of the Release says what was missing.",
+		Help: "Runs of checks, by result. Jobs are not included. " +
+			"If many runs are inconclusive, fix the check: status.checks of the Release says what was missing.",
 	}, []string{"kind", "stage", "result"})
-	lasted = prometheus.NewHistogramVec(prometheus.HistogramOpts{
+	roundDuration = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "countersign_check_duration_seconds",
 		Help:    "Time that one run of a check took for all Pods. If it reaches timeoutSeconds, look at the endpoint that the check calls.",
 		Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
@@ -23,10 +24,10 @@ var (
 )
 
 // Collectors returns the metrics of the checks.
-func Collectors() []prometheus.Collector { return []prometheus.Collector{rounds, lasted} }
+func Collectors() []prometheus.Collector { return []prometheus.Collector{roundsTotal, roundDuration} }
 
-// countRound counts a round, unless there were no Pods to check.
-func countRound(run Run, err error, seconds float64) {
+// measureRound counts a round, unless there were no Pods to check.
+func measureRound(run Run, err error, seconds float64) {
 	result := "passed"
 	switch {
 	case errors.Is(err, errNotReady):
@@ -37,8 +38,8 @@ func countRound(run Run, err error, seconds float64) {
 		result = "failed"
 	}
 	kind := kindOf(run.Check)
-	rounds.WithLabelValues(kind, string(run.Stage), result).Inc()
-	lasted.WithLabelValues(kind).Observe(seconds)
+	roundsTotal.WithLabelValues(kind, string(run.Stage), result).Inc()
+	roundDuration.WithLabelValues(kind).Observe(seconds)
 }
 
 func kindOf(c v1alpha1.Check) string {

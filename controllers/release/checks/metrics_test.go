@@ -15,7 +15,7 @@ import (
 func counted(t *testing.T, kind, result string) float64 {
 	t.Helper()
 	var m dto.Metric
-	if err := rounds.WithLabelValues(kind, string(v1alpha1.StageAfterSwitch), result).Write(&m); err != nil {
+	if err := roundsTotal.WithLabelValues(kind, string(v1alpha1.StageAfterSwitch), result).Write(&m); err != nil {
 		t.Fatal(err)
 	}
 	return m.GetCounter().GetValue()
@@ -30,12 +30,12 @@ func TestRoundsAreCounted(t *testing.T) {
 		for _, row := range []struct {
 			err  error
 			want string
-		}{{nil, "passed"}, {errors.New("500"), "failed"}, {unclearf("no data"), "inconclusive"}, {errPodsChanged, "inconclusive"}, {errNotReady, ""}} {
+		}{{nil, "passed"}, {errors.New("500"), "failed"}, {unclearErrorf("no data"), "inconclusive"}, {errPodsChanged, "inconclusive"}, {errNotReady, ""}} {
 			before := map[string]float64{}
 			for _, result := range []string{"passed", "failed", "inconclusive"} {
 				before[result] = counted(t, kind, result)
 			}
-			countRound(Run{Check: check, Stage: v1alpha1.StageAfterSwitch}, row.err, 0.1)
+			measureRound(Run{Check: check, Stage: v1alpha1.StageAfterSwitch}, row.err, 0.1)
 			for result, n := range before {
 				want := n
 				if result == row.want {

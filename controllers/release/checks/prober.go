@@ -19,40 +19,52 @@ import (
 
 // Prober is the Runner of the operator. It has one goroutine for each declared check.
 type Prober struct {
-	changed func(types.NamespacedName)
-	// question returns the function that sends a request to one Pod.
-	question func(context.Context, types.NamespacedName, Run) (question, error)
-	limiter  limiter
+	// onChange triggers a reconcile of a Release.
+	onChange func(types.NamespacedName)
+	// newQuestion returns the function that sends a request to one Pod.
+	newQuestion func(context.Context, types.NamespacedName, Run) (question, error)
+	limiter     limiter
 
-	loops    sync.WaitGroup
-	mu       sync.Mutex
+	loops sync.WaitGroup
+	mu    sync.Mutex
+	// ctx is nil before Start, and again once Start has been told to stop.
 	ctx      context.Context
 	releases map[types.NamespacedName]map[runKey]*runState
-	// since is the end of the last break of this process, and beat the last time at which it was running.
-	since, beat time.Time
+	// since is the end of the last break of this process.
+	since time.Time
+	// lastHeartbeat is the last time at which this process was running.
+	lastHeartbeat time.Time
 }
 
+// runKey identifies a run among those of a Release.
 type runKey struct {
-	stage        v1alpha1.CheckStage
-	name, digest string
-	round        int32
+	stage   v1alpha1.CheckStage
+	name    string
+	digest  string
+	attempt int32
 }
 
+// runState is a run with the result of its rounds so far.
 type runState struct {
 	run    Run
 	result Result
-	// passes and silences count the rounds in a row that succeeded, and that got no answer from a candidate.
-	passes, silences int32
-	stop             context.CancelFunc
-	targetsCh        chan struct{}
+	// passes counts the rounds in a row that succeeded.
+	passes int32
+	// unanswered counts the rounds in a row that got no answer from a candidate.
+	unanswered int32
+	// stop ends the goroutine of the run. It is nil until that goroutine starts.
+	stop context.CancelFunc
+	// runNow starts the next round before the period is over.
+	runNow chan struct{}
 }
 
 // NewProber returns a Prober that calls changed when a result of a Release changes. It reads CA
 // certificates, Services, CheckTemplates and their logins with live. namespace is the operator's own. Checks run after Start.
 func NewProber(live client.Reader, namespace string, changed func(types.NamespacedName)) *Prober {
 	return &Prober{
-		changed: changed, question: newAsker(live, namespace).question,
-		releases: map[types.NamespacedName]map[runKey]*runState{},
+		onChange:    changed,
+		newQuestion: newAsker(live, namespace).newQuestion,
+		releases:    map[types.NamespacedName]map[runKey]*runState{},
 	}
 }
 
@@ -62,13 +74,17 @@ func (p *Prober) Start(ctx context.Context) error {
 	p.ctx = ctx
 	for release, runs := range p.releases {
 		for _, st := range runs {
-			p.launch(release, st)
+			p.startLoop(release, st)
 		}
 	}
 	p.mu.Unlock()
-	for p.Since(); pause(ctx, time.Second); {
+
+	// Each call of Since notes that the process is still running.
+	p.Since()
+	for sleepUnlessCanceled(ctx, time.Second) {
 		p.Since()
 	}
+
 	p.mu.Lock()
 	p.ctx = nil // no new loop can start
 	p.mu.Unlock()
@@ -86,10 +102,10 @@ func (p *Prober) Since() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now().Round(0) // the monotonic clock stops while the machine is suspended
-	if now.Sub(p.beat) > longestGap {
+	if now.Sub(p.lastHeartbeat) > longestGap {
 		p.since = now
 	}
-	p.beat = now
+	p.lastHeartbeat = now
 	return p.since
 }
 
@@ -106,9 +122,9 @@ func (p *Prober) Sync(release types.NamespacedName, runs []Run) {
 		st := have[key]
 		if st != nil && reflect.DeepEqual(st.run.Check, run.Check) {
 			delete(have, key)
-			st.retarget(run)
+			st.updateTargets(run)
 		} else {
-			st = p.declare(release, run)
+			st = p.declareRun(release, run)
 		}
 		want[key] = st
 	}
@@ -124,18 +140,20 @@ func (p *Prober) Sync(release types.NamespacedName, runs []Run) {
 	p.releases[release] = want
 }
 
-// retarget updates the Pods of a running check. If the check had none before, or failed for a Pod
+// updateTargets updates the Pods of a running check. If the check had none before, or failed for a Pod
 // that Kubernetes stopped, it runs immediately.
-func (st *runState) retarget(run Run) {
-	again := len(st.run.Targets) == 0
+func (st *runState) updateTargets(run Run) {
+	runNow := len(st.run.Targets) == 0
 	st.run.Targets = run.Targets
 	if run.Stopped != "" && run.Stopped == st.result.Pod {
-		st.result, st.silences, again = st.result.Forgiven(), 0, true
+		st.result = st.result.Forgiven()
 		st.result.Pod = ""
+		st.unanswered = 0
+		runNow = true
 	}
-	if again && len(run.Targets) > 0 {
+	if runNow && len(run.Targets) > 0 {
 		select {
-		case st.targetsCh <- struct{}{}:
+		case st.runNow <- struct{}{}:
 		default:
 		}
 	}
@@ -144,23 +162,34 @@ func (st *runState) retarget(run Run) {
 //guard:i8
 func newRunState(run Run, now time.Time) *runState {
 	return &runState{
-		run: run, targetsCh: make(chan struct{}, 1),
-		result: Result{Stage: run.Stage, Name: run.Check.Name, Digest: run.Digest, Attempt: run.Attempt, State: v1alpha1.CheckRunning, Message: "not run yet", At: now, Failures: run.Failures},
+		run:    run,
+		runNow: make(chan struct{}, 1),
+		result: Result{
+			Stage:    run.Stage,
+			Name:     run.Check.Name,
+			Digest:   run.Digest,
+			Attempt:  run.Attempt,
+			State:    v1alpha1.CheckRunning,
+			Message:  "not run yet",
+			At:       now,
+			Failures: run.Failures,
+		},
 	}
 }
 
-func (p *Prober) declare(release types.NamespacedName, run Run) *runState {
+// declareRun returns the state of a new run. Its rounds begin now, or when the Prober starts.
+func (p *Prober) declareRun(release types.NamespacedName, run Run) *runState {
 	st := newRunState(run, time.Now())
 	if p.ctx != nil {
-		p.launch(release, st)
+		p.startLoop(release, st)
 	}
 	return st
 }
 
-func (p *Prober) launch(release types.NamespacedName, st *runState) {
+func (p *Prober) startLoop(release types.NamespacedName, st *runState) {
 	ctx, stop := context.WithCancel(p.ctx)
 	st.stop = stop
-	p.loops.Go(func() { p.loop(ctx, release, st) })
+	p.loops.Go(func() { p.repeatRounds(ctx, release, st) })
 }
 
 // Results implements Runner.
@@ -180,32 +209,32 @@ func (p *Prober) Results(release types.NamespacedName) []Result {
 // Forget implements Runner.
 func (p *Prober) Forget(release types.NamespacedName) { p.Sync(release, nil) }
 
-func (p *Prober) loop(ctx context.Context, release types.NamespacedName, st *runState) {
+func (p *Prober) repeatRounds(ctx context.Context, release types.NamespacedName, st *runState) {
 	c := st.run.Check
-	if !pause(ctx, seconds(c.InitialDelaySeconds)) {
+	if !sleepUnlessCanceled(ctx, fromSeconds(c.InitialDelaySeconds)) {
 		return
 	}
 	select {
-	case <-st.targetsCh: // the first round already includes these targets
+	case <-st.runNow: // the first round already includes these targets
 	default:
 	}
-	ticker := time.NewTicker(seconds(max(c.PeriodSeconds, 1)))
+	ticker := time.NewTicker(fromSeconds(max(c.PeriodSeconds, 1)))
 	defer ticker.Stop()
 	for {
-		p.round(ctx, release, st, true)
+		p.runRound(ctx, release, st, true)
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-		case <-st.targetsCh:
+		case <-st.runNow:
 		}
 	}
 }
 
-func seconds(n int32) time.Duration { return time.Duration(n) * time.Second }
+func fromSeconds(n int32) time.Duration { return time.Duration(n) * time.Second }
 
-// pause waits, and reports whether ctx is still active.
-func pause(ctx context.Context, d time.Duration) bool {
+// sleepUnlessCanceled waits, and reports whether ctx is still active.
+func sleepUnlessCanceled(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):
@@ -213,51 +242,59 @@ func pause(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// round sends a request to each target, and counts the result. If compare is true and the result allows a rollback,
-// it first repeats the checks of the other color. A fault that hits both colors then never looks like a fault of one.
+// runRound sends a request to each target, and counts the result.
+//
+// A fault that hits both colors must never look like a fault of one color. So if compareColors is true and the
+// result allows a rollback, runRound repeats the checks of the other color before it counts the result.
 //
 //guard:i11
-func (p *Prober) round(ctx context.Context, release types.NamespacedName, st *runState, compare bool) {
+func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st *runState, compareColors bool) {
 	p.mu.Lock()
 	run := st.run
 	p.mu.Unlock()
+
 	began := time.Now()
 	errs := p.askAll(ctx, release, run)
 	took := time.Since(began)
+
 	p.mu.Lock()
-	err := outcome(run, errs, st.run.Targets)
+	err := combineResults(run, errs, st.run.Targets)
 	var others sync.WaitGroup
 	for _, other := range p.releases[release] {
-		if compare && st.dependsOn(other, err) {
-			others.Go(func() { p.round(ctx, release, other, false) })
+		if compareColors && st.causesRollbackWith(other, err) {
+			others.Go(func() { p.runRound(ctx, release, other, false) })
 		}
 	}
 	p.mu.Unlock()
-	if others.Wait(); ctx.Err() != nil {
+	others.Wait()
+	if ctx.Err() != nil {
 		return
 	}
+
 	p.mu.Lock()
-	changed := st.count(err, time.Now())
+	changed := st.addRound(err, time.Now())
 	p.mu.Unlock()
-	countRound(run, err, took.Seconds())
+	measureRound(run, err, took.Seconds())
 	if changed {
-		p.changed(release)
+		p.onChange(release)
 	}
 }
 
 // askAll returns the result of each Pod that a run sends requests to.
 func (p *Prober) askAll(ctx context.Context, release types.NamespacedName, run Run) []error {
-	targets := asked(run)
+	targets := targetsToAsk(run)
 	if len(targets) == 0 {
 		return nil
 	}
-	ask, err := p.question(ctx, release, run)
+	ask, err := p.newQuestion(ctx, release, run)
 	if err != nil {
 		return slices.Repeat([]error{err}, len(targets))
 	}
-	ask = p.limiter.limit(withTimeout(ask, run), release, run)
+	ask = p.limiter.withLimit(withTimeout(ask, run), release, run)
 	errs := make([]error, len(targets))
 	// Each Pod needs a result even after ctx has ended, because a missing error would count as a success.
-	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), maxRequests, len(targets), func(i int) { errs[i] = ask(ctx, targets[i]) })
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), maxRequests, len(targets), func(i int) {
+		errs[i] = ask(ctx, targets[i])
+	})
 	return errs
 }

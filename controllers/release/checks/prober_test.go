@@ -47,7 +47,7 @@ func inBubble(t *testing.T, test func(*bench)) {
 			defer b.mu.Unlock()
 			b.news = append(b.news, time.Since(b.begun))
 		})
-		b.prober.question = b.question
+		b.prober.newQuestion = b.question
 		ctx, stop := context.WithCancel(t.Context())
 		b.stop = stop
 		done := make(chan error, 1)
@@ -78,7 +78,7 @@ func (b *bench) answer(ctx context.Context, target Target) error {
 	}
 	switch {
 	case b.silent[target.Pod]:
-		return unclearf("nobody knows how Pod %s is", target.Pod)
+		return unclearErrorf("nobody knows how Pod %s is", target.Pod)
 	case b.sick[target.Pod]:
 		return errors.New("Pod " + target.Pod + " answered 500")
 	}
@@ -194,7 +194,7 @@ func TestFrozenProcessIsABreak(t *testing.T) {
 			b.Errorf("it watches since %s, want %s", b.prober.Since(), b.begun)
 		}
 		b.prober.mu.Lock()
-		b.prober.beat = b.prober.beat.Add(-time.Minute)
+		b.prober.lastHeartbeat = b.prober.lastHeartbeat.Add(-time.Minute)
 		b.prober.mu.Unlock()
 		if !b.prober.Since().Equal(time.Now()) {
 			b.Errorf("it watches since %s, want now", b.prober.Since())

@@ -20,37 +20,49 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// measure sends the queries of a PrometheusCheck.
-type measure struct {
-	source
+// prometheusRequester sends the queries of a PrometheusCheck.
+type prometheusRequester struct {
+	prometheusServer
 	check    v1alpha1.PrometheusCheck
 	min, max float64
-	// data and query have no placeholders.
-	data, query, timeout string
+	// dataQuery asks whether Prometheus has data about the tested Pods. It has no placeholders.
+	dataQuery string
+	// query is the query of the check, without placeholders.
+	query string
+	// timeout is the time limit of a query, such as "5s".
+	timeout string
 }
 
 // prometheusQuestion returns a question that covers all Pods of a run.
-func (a *asker) prometheusQuestion(ctx context.Context, release types.NamespacedName, c v1alpha1.PrometheusCheck, run Run) (question, error) {
-	lowest, err := limit(c.Min, math.Inf(-1))
+func (a *asker) prometheusQuestion(
+	ctx context.Context, release types.NamespacedName, c v1alpha1.PrometheusCheck, run Run,
+) (question, error) {
+	lowest, err := parseLimit(c.Min, math.Inf(-1))
 	if err != nil {
-		return nil, unclearf("min is not a decimal number")
+		return nil, unclearErrorf("min is not a decimal number")
 	}
-	highest, err := limit(c.Max, math.Inf(1))
+	highest, err := parseLimit(c.Max, math.Inf(1))
 	if err != nil {
-		return nil, unclearf("max is not a decimal number")
+		return nil, unclearErrorf("max is not a decimal number")
 	}
-	from, err := a.source(ctx, release.Namespace, run.Check)
+	server, err := a.findPrometheus(ctx, release.Namespace, run.Check)
 	if err != nil {
 		return nil, err
 	}
-	return measure{
-		source: from, check: c, min: lowest, max: highest, timeout: strconv.Itoa(int(max(run.Check.TimeoutSeconds, 1))) + "s",
-		data: fill(dataQuery(c), release.Namespace, run.Targets), query: fill(c.Query, release.Namespace, run.Targets),
-	}.ask, nil
+	m := prometheusRequester{
+		prometheusServer: server,
+		check:            c,
+		min:              lowest,
+		max:              highest,
+		timeout:          strconv.Itoa(int(max(run.Check.TimeoutSeconds, 1))) + "s",
+		dataQuery:        fillPlaceholders(dataQuery(c), release.Namespace, run.Targets),
+		query:            fillPlaceholders(c.Query, release.Namespace, run.Targets),
+	}
+	return m.ask, nil
 }
 
-// fill replaces the placeholders of a query.
-func fill(query, namespace string, pods []Target) string {
+// fillPlaceholders replaces the placeholders of a query.
+func fillPlaceholders(query, namespace string, pods []Target) string {
 	return strings.NewReplacer(v1alpha1.QueryNamespace, namespace, v1alpha1.QueryPods, podsPattern(pods)).Replace(query)
 }
 
@@ -58,17 +70,20 @@ func fill(query, namespace string, pods []Target) string {
 // Pods.
 const suffixLength = 5
 
-// podsPattern returns a regular expression for the names of Pods. It has one part for each
+// podsPattern returns a regular expression for the names of Pods. It has one alternative for each
 // ReplicaSet, so it also matches later Pods, and does not grow with their number. PromQL would
-// require escapes for backslashes, so it has none.
+// require escapes for backslashes, so the expression contains no backslash.
+//
+// For example, shop-blue-7d4b9-x2k8p and shop-blue-7d4b9-m5qzt give shop-blue-7d4b9-[a-z0-9]{5}.
 func podsPattern(pods []Target) string {
 	var patterns []string
 	for _, t := range pods {
-		quoted := strings.ReplaceAll(t.Pod, ".", "[.]")
-		if set := len(t.Pod) - suffixLength; set > 0 && strings.HasSuffix(t.Pod[:set], "-") {
-			quoted = strings.ReplaceAll(t.Pod[:set], ".", "[.]") + "[a-z0-9]{5}"
+		pattern := strings.ReplaceAll(t.Pod, ".", "[.]")
+		prefixLength := len(t.Pod) - suffixLength
+		if prefixLength > 0 && strings.HasSuffix(t.Pod[:prefixLength], "-") {
+			pattern = strings.ReplaceAll(t.Pod[:prefixLength], ".", "[.]") + "[a-z0-9]{5}"
 		}
-		patterns = append(patterns, quoted)
+		patterns = append(patterns, pattern)
 	}
 	slices.Sort(patterns)
 	return strings.Join(slices.Compact(patterns), "|")
@@ -78,13 +93,13 @@ func podsPattern(pods []Target) string {
 // because it says nothing about the Pods. That includes a result without data about them.
 //
 //guard:i8
-func (m measure) ask(ctx context.Context, _ Target) error {
-	if _, err := m.get(ctx, m.data); errors.Is(err, errNoResult) {
-		return unclearf("Prometheus has no data about the tested Pods yet; scrape them with a PodMonitor, or set dataQuery")
+func (m prometheusRequester) ask(ctx context.Context, _ Target) error {
+	if _, err := m.runQuery(ctx, m.dataQuery); errors.Is(err, errNoResult) {
+		return unclearErrorf("Prometheus has no data about the tested Pods yet; scrape them with a PodMonitor, or set dataQuery")
 	} else if err != nil {
 		return err
 	}
-	value, err := m.get(ctx, m.query)
+	value, err := m.runQuery(ctx, m.query)
 	if err != nil {
 		return err
 	}
@@ -98,38 +113,38 @@ func (m measure) ask(ctx context.Context, _ Target) error {
 	return fmt.Errorf("the result is %s, but max is %s", result, m.check.Max)
 }
 
-// get returns the result of a query. Its errors are unclear, and repeat nothing from the request or the answer.
-func (m measure) get(ctx context.Context, query string) (float64, error) {
-	at := m.url.JoinPath("api", "v1", "query")
-	at.RawQuery = url.Values{"query": {query}, "timeout": {m.timeout}}.Encode()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
+// runQuery returns the result of a query. Its errors are unclear, and repeat nothing from the request or the answer.
+func (m prometheusRequester) runQuery(ctx context.Context, query string) (float64, error) {
+	endpoint := m.url.JoinPath("api", "v1", "query")
+	endpoint.RawQuery = url.Values{"query": {query}, "timeout": {m.timeout}}.Encode()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint.String(), nil)
 	if err != nil {
-		return 0, unclearf("the query is invalid; check address")
+		return 0, unclearErrorf("the query is invalid; check address")
 	}
 	setHeaders(req, m.headers)
-	resp, err := send(m.client, req)
+	resp, err := sendRequest(m.client, req)
 	if err != nil {
-		what, fault := complaint(err)
+		what, fault := describeConnectionError(err)
 		if fault == world.NoAnswer {
 			what += "; check timeoutSeconds, and that NetworkPolicies allow the operator to connect to it"
 		}
-		return 0, unclearf("Prometheus %s", what)
+		return 0, unclearErrorf("Prometheus %s", what)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, bodyLimit+1))
 	switch {
 	case err != nil:
-		return 0, unclearf("Prometheus closed the connection before the end of its answer")
+		return 0, unclearErrorf("Prometheus closed the connection before the end of its answer")
 	case len(body) > bodyLimit:
-		return 0, unclearf("the answer of Prometheus is larger than %d KiB; use a query that returns one number", bodyLimit>>10)
+		return 0, unclearErrorf("the answer of Prometheus is larger than %d KiB; use a query that returns one number", bodyLimit>>10)
 	}
-	return number(resp.StatusCode, body)
+	return parseResponse(resp.StatusCode, body)
 }
 
-// limit parses a limit. An empty text means none.
-func limit(text string, none float64) (float64, error) {
+// parseLimit parses the min or max of a check. It returns unlimited for an empty text.
+func parseLimit(text string, unlimited float64) (float64, error) {
 	if text == "" {
-		return none, nil
+		return unlimited, nil
 	}
 	return strconv.ParseFloat(text, 64)
 }

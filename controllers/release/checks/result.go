@@ -9,14 +9,13 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 )
 
 // errNoResult is the error of a query without series.
-const errNoResult unclear = "the query has no result; if that means zero, add to the query: or vector(0)"
+const errNoResult unclearError = "the query has no result; if that means zero, add to the query: or vector(0)"
 
-// reply is an answer of the Prometheus HTTP API.
-type reply struct {
+// queryResponse is an answer of the Prometheus HTTP API.
+type queryResponse struct {
 	Status    string   `json:"status"`
 	ErrorType string   `json:"errorType"`
 	Warnings  []string `json:"warnings"`
@@ -26,77 +25,83 @@ type reply struct {
 	} `json:"data"`
 }
 
-// number returns the result of a query, which must be a single number. All its errors are
+// parseResponse returns the result of a query, which must be a single number. All its errors are
 // unclear.
 //
 //guard:i8
-func number(status int, body []byte) (float64, error) {
-	var r reply
+func parseResponse(status int, body []byte) (float64, error) {
+	var r queryResponse
 	err := json.Unmarshal(body, &r)
+	reportsError := err == nil && r.Status != "success"
 	switch {
-	case status != http.StatusOK || err == nil && r.Status != "success":
-		return 0, refused(status, r.ErrorType)
+	case status != http.StatusOK || reportsError:
+		return 0, refusalError(status, r.ErrorType)
 	case err != nil:
-		return 0, unclearf("the answer is not in the format of Prometheus; check address")
+		return 0, unclearErrorf("the answer is not in the format of Prometheus; check address")
 	case len(r.Warnings) > 0:
-		return 0, unclearf("Prometheus returned warnings, so data can be missing")
+		return 0, unclearErrorf("Prometheus returned warnings, so data can be missing")
 	}
 	switch r.Data.ResultType {
 	case "scalar":
-		return sample(r.Data.Result)
+		return parseSample(r.Data.Result)
 	case "vector":
-		return single(r.Data.Result)
+		return parseVector(r.Data.Result)
 	}
-	return 0, unclearf("the result is neither a vector nor a scalar; use a query that returns one number")
+	return 0, unclearErrorf("the result is neither a vector nor a scalar; use a query that returns one number")
 }
 
-// knownError reports whether an error type belongs to Prometheus. Messages do not repeat other
+// isKnownErrorType reports whether an error type belongs to Prometheus. Messages do not repeat other
 // text from the server.
-func knownError(kind string) bool {
-	return slices.Contains([]string{"bad_data", "canceled", "execution", "internal", "not_acceptable", "not_found", "timeout", "unavailable"}, kind)
+func isKnownErrorType(kind string) bool {
+	known := []string{"bad_data", "canceled", "execution", "internal", "not_acceptable", "not_found", "timeout", "unavailable"}
+	return slices.Contains(known, kind)
 }
 
-func refused(status int, kind string) error {
+func refusalError(status int, kind string) error {
 	switch {
 	case status == http.StatusUnauthorized || status == http.StatusForbidden:
-		return unclearf("Prometheus refuses the query with status %d; ask the platform team for a CheckTemplate with a valid login", status)
+		return unclearErrorf("Prometheus refuses the query with status %d; "+
+			"ask the platform team for a CheckTemplate with a valid login", status)
 	case kind == "bad_data":
-		return unclearf("Prometheus cannot parse the query (bad_data); fix it")
-	case knownError(kind):
-		return unclearf("Prometheus cannot answer the query (%s)", kind)
+		return unclearErrorf("Prometheus cannot parse the query (bad_data); fix it")
+	case isKnownErrorType(kind):
+		return unclearErrorf("Prometheus cannot answer the query (%s)", kind)
 	}
-	return unclearf("the server answered %s to the query; check address", strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status)))
+	return unclearErrorf("the server answered %s to the query; check address", describeStatus(status))
 }
 
+// parseVector returns the value of a vector, which must have exactly one series.
+//
 //guard:i8
-func single(result json.RawMessage) (float64, error) {
+func parseVector(result json.RawMessage) (float64, error) {
 	var series []struct {
 		Value json.RawMessage `json:"value"`
 	}
-	switch err := json.Unmarshal(result, &series); {
+	err := json.Unmarshal(result, &series)
+	switch {
 	case err != nil:
-		return 0, unclearf("the result is not in the format of Prometheus")
+		return 0, unclearErrorf("the result is not in the format of Prometheus")
 	case len(series) == 0:
 		return 0, errNoResult
 	case len(series) > 1:
-		return 0, unclearf("the result has more than one series; aggregate them, for example with sum or max")
+		return 0, unclearErrorf("the result has more than one series; aggregate them, for example with sum or max")
 	}
-	return sample(series[0].Value)
+	return parseSample(series[0].Value)
 }
 
-// sample parses a value of Prometheus: [time, "number"].
+// parseSample parses a value of Prometheus: [time, "number"].
 //
 //guard:i8
-func sample(raw json.RawMessage) (float64, error) {
+func parseSample(raw json.RawMessage) (float64, error) {
 	var pair []json.RawMessage
 	var text string
 	_ = json.Unmarshal(raw, &pair) // after an error, pair is empty
 	if len(pair) != 2 || json.Unmarshal(pair[1], &text) != nil {
-		return 0, unclearf("the result is not a number")
+		return 0, unclearErrorf("the result is not a number")
 	}
 	value, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.IsNaN(value) || math.IsInf(value, 0) {
-		return 0, unclearf("the result is not a finite number; check the query for a division by zero")
+		return 0, unclearErrorf("the result is not a finite number; check the query for a division by zero")
 	}
 	return value, nil
 }

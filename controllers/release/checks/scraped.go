@@ -12,56 +12,68 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// quoted matches a string of PromQL.
-const quoted = `"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`"
+// stringPattern matches a string of PromQL.
+const stringPattern = `"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`"
 
 // These expressions find the selectors of a query, and the label matchers of a selector. The parser of Prometheus would
 // bring hundreds of packages into the operator.
 var (
-	selectors = regexp.MustCompile(`([a-zA-Z_:][\w:]*)?\s*\{((?:` + quoted + `|[^{}"'` + "`" + `])*)\}|` + quoted + `|#.*`)
-	matchers  = regexp.MustCompile(`(\w+|` + quoted + `)\s*(=~|!~|!=|=)\s*(` + quoted + `)`)
+	selectorPattern = regexp.MustCompile(
+		`([a-zA-Z_:][\w:]*)?\s*\{((?:` + stringPattern + `|[^{}"'` + "`" + `])*)\}|` + stringPattern + `|#.*`,
+	)
+	matcherPattern = regexp.MustCompile(`(\w+|` + stringPattern + `)\s*(=~|!~|!=|=)\s*(` + stringPattern + `)`)
 )
 
 // dataQuery returns a query that has a result only if Prometheus has data about the tested Pods. Without such data,
 // "or vector(0)" gives a number too.
 //
-// Each selector with ${pods} needs its metric with any other labels, or a successful scrape: a counter of errors can be
-// missing until the first error. Both need two samples, because rate has no result with one.
+// A counter of errors can be missing until the first error. So for each selector with ${pods}, it is enough that
+// Prometheus has scraped the Pods, or that it has the metric with any other labels. For example, the selector
+// errors_total{pod=~"${pods}",code="500"} needs up{pod=~"${pods}"} == 1, or errors_total{pod=~"${pods}"}.
+// Either series needs two samples, because rate has no result with one sample.
 //
 //guard:i8
 func dataQuery(c v1alpha1.PrometheusCheck) string {
 	if c.DataQuery != "" {
 		return "count(" + c.DataQuery + "\n)" // the query can end with a comment
 	}
-	var needs []string
-	for _, selector := range selectors.FindAllStringSubmatch(c.Query, -1) {
-		if target := targetOf(selector[2]); target != "" && !slices.Contains(needs, scraped(selector[1], target)) {
-			needs = append(needs, scraped(selector[1], target))
+	var requirements []string
+	for _, selector := range selectorPattern.FindAllStringSubmatch(c.Query, -1) {
+		metric := selector[1]
+		target := targetMatchers(selector[2])
+		if target != "" && !slices.Contains(requirements, scrapedQuery(metric, target)) {
+			requirements = append(requirements, scrapedQuery(metric, target))
 		}
 	}
-	if len(needs) == 0 {
-		return scraped("", `namespace="`+v1alpha1.QueryNamespace+`",pod=~"`+v1alpha1.QueryPods+`"`)
+	if len(requirements) == 0 {
+		return scrapedQuery("", `namespace="`+v1alpha1.QueryNamespace+`",pod=~"`+v1alpha1.QueryPods+`"`)
 	}
-	return strings.Join(needs, " and ")
+	return strings.Join(requirements, " and ")
 }
 
-// targetOf returns the matchers of a selector that say where its series come from. It is empty if they select no tested Pods.
-func targetOf(selector string) string {
+// targetMatchers returns the matchers of a selector that say where its series come from. It is empty if they select no tested Pods.
+func targetMatchers(selector string) string {
 	var kept []string
-	ofPods := false
-	for _, m := range matchers.FindAllStringSubmatch(selector, -1) {
-		pods := strings.Contains(m[3], v1alpha1.QueryPods)
-		if m[2][0] == '=' && (pods || m[1] == "job" || strings.Contains(m[3], v1alpha1.QueryNamespace)) {
-			kept, ofPods = append(kept, m[0]), ofPods || pods
+	selectsPods := false
+	for _, match := range matcherPattern.FindAllStringSubmatch(selector, -1) {
+		label := match[1]
+		operator := match[2]
+		value := match[3]
+		namesPods := strings.Contains(value, v1alpha1.QueryPods)
+		namesOrigin := namesPods || label == "job" || strings.Contains(value, v1alpha1.QueryNamespace)
+		if operator[0] == '=' && namesOrigin {
+			kept = append(kept, match[0])
+			selectsPods = selectsPods || namesPods
 		}
 	}
-	if !ofPods {
+	if !selectsPods {
 		return ""
 	}
 	return strings.Join(kept, ",")
 }
 
-func scraped(metric, target string) string {
+// scrapedQuery returns a query that has a result if Prometheus has two samples of up, or of the metric, for a target.
+func scrapedQuery(metric, target string) string {
 	query := fmt.Sprintf("up{%s} == 1 and sum_over_time(up{%[1]s}[10m]) > 1", target)
 	if metric != "" {
 		query += fmt.Sprintf(" or %s{%s} and count_over_time(%[1]s{%[2]s}[10m]) > 1", metric, target)

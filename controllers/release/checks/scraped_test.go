@@ -47,7 +47,7 @@ func TestDataQuery(t *testing.T) {
 		}
 		if rest, is := strings.CutPrefix(line, "eval instant at "); is {
 			_, want, _ := strings.Cut(rest, " ")
-			if got := fill(dataQuery(c), "prod", []Target{{Pod: "shop-green-1-abcde"}}); got != want {
+			if got := fillPlaceholders(dataQuery(c), "prod", []Target{{Pod: "shop-green-1-abcde"}}); got != want {
 				t.Errorf("for %s\n got %s\nwant %s", c.Query, got, want)
 			}
 			compared++

@@ -18,38 +18,46 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// source is the way to a Prometheus.
-type source struct {
+// prometheusServer has everything that is needed to send a request to a Prometheus.
+type prometheusServer struct {
 	client  *http.Client
 	url     *url.URL
 	headers []v1alpha1.HTTPHeader
 }
 
-// source returns the way to the Prometheus of a check. A Release can name only a Service. Headers, a login and other
-// addresses come from the current CheckTemplate, together with its CA. So a team controls no part of where a login goes.
+// findPrometheus returns the Prometheus of a check. A Release can name only a Service. Headers, a login and other
+// addresses come from the current CheckTemplate, together with its CA. So a team cannot influence where a login goes.
 //
 //guard:i8
-func (a *asker) source(ctx context.Context, namespace string, check v1alpha1.Check) (s source, err error) {
-	c, shared := *check.Prometheus, check.TemplateRef != nil
-	if shared {
-		if c, err = a.templates.get(ctx, check.TemplateRef.Name); err != nil {
+func (a *asker) findPrometheus(ctx context.Context, namespace string, check v1alpha1.Check) (s prometheusServer, err error) {
+	c := *check.Prometheus
+	fromTemplate := check.TemplateRef != nil
+	if fromTemplate {
+		c, err = a.templates.get(ctx, check.TemplateRef.Name)
+		if err != nil {
 			return s, err
 		}
 		for _, h := range c.HTTPHeaders {
-			s.headers = append(s.headers, v1alpha1.HTTPHeader{Name: h.Name, Value: strings.ReplaceAll(h.Value, v1alpha1.QueryNamespace, namespace)})
+			value := strings.ReplaceAll(h.Value, v1alpha1.QueryNamespace, namespace)
+			s.headers = append(s.headers, v1alpha1.HTTPHeader{Name: h.Name, Value: value})
 		}
-		namespace = a.templates.namespace
+		namespace = a.templates.namespace // of the CA certificates
 	}
-	if s.url, err = url.Parse(c.Address); err != nil || s.url.Scheme != "http" && s.url.Scheme != "https" {
-		return s, unclearf("address is not a URL; use http://<service>.<namespace>.svc:<port>")
+
+	s.url, err = url.Parse(c.Address)
+	if err != nil || (s.url.Scheme != "http" && s.url.Scheme != "https") {
+		return s, unclearErrorf("address is not a URL; use http://<service>.<namespace>.svc:<port>")
 	}
-	config, err := a.authorities.config(ctx, namespace, c.TLS)
+	config, err := a.cas.tlsConfig(ctx, namespace, c.TLS)
 	if err != nil {
 		return s, err
 	}
-	dial := connect
-	if _, inCluster := serviceOf(s.url); inCluster || !shared {
-		if dial, err = a.services.dialer(ctx, s.url); err != nil {
+
+	dial := dialWithReadLimit
+	_, inCluster := serviceOf(s.url)
+	if inCluster || !fromTemplate {
+		dial, err = a.services.newDialer(ctx, s.url)
+		if err != nil {
 			return s, err
 		}
 	}
@@ -57,50 +65,52 @@ func (a *asker) source(ctx context.Context, namespace string, check v1alpha1.Che
 	return s, nil
 }
 
-// templates reads CheckTemplates, and their logins from the operator's namespace.
-type templates struct {
+// templateReader reads CheckTemplates, and their logins from the operator's namespace.
+type templateReader struct {
 	reader    client.Reader
 	namespace string
-	recent    recent[string, v1alpha1.PrometheusCheck]
+	cache     readCache[string, v1alpha1.PrometheusCheck]
 }
 
 // get returns the content of a CheckTemplate, with its login as a header.
-func (t *templates) get(ctx context.Context, name string) (v1alpha1.PrometheusCheck, error) {
-	return t.recent.get(ctx, name, func(ctx context.Context) (v1alpha1.PrometheusCheck, error) {
+func (t *templateReader) get(ctx context.Context, name string) (v1alpha1.PrometheusCheck, error) {
+	return t.cache.get(ctx, name, func(ctx context.Context) (v1alpha1.PrometheusCheck, error) {
 		var template v1alpha1.CheckTemplate
 		err := t.reader.Get(ctx, types.NamespacedName{Name: name}, &template)
 		c := ptr.Deref(template.Spec.Prometheus, v1alpha1.PrometheusCheck{})
 		switch {
 		case apierrors.IsNotFound(err):
-			return c, unclearf("CheckTemplate %s does not exist; ask the platform team to create it", name)
+			return c, unclearErrorf("CheckTemplate %s does not exist; ask the platform team to create it", name)
 		case err != nil:
-			return c, unclearf("the operator cannot read CheckTemplate %s", name)
+			return c, unclearErrorf("the operator cannot read CheckTemplate %s", name)
 		case template.Spec.Prometheus == nil:
-			return c, unclearf("CheckTemplate %s has no prometheus any more; ask the platform team to restore it", name)
+			return c, unclearErrorf("CheckTemplate %s has no prometheus any more; ask the platform team to restore it", name)
 		case c.SecretRef == nil:
 			return c, nil
 		}
-		login, err := t.login(ctx, types.NamespacedName{Namespace: t.namespace, Name: c.SecretRef.Name})
+		login, err := t.readAuthorization(ctx, types.NamespacedName{Namespace: t.namespace, Name: c.SecretRef.Name})
 		c.HTTPHeaders = append(c.HTTPHeaders, v1alpha1.HTTPHeader{Name: "Authorization", Value: login})
 		return c, err
 	})
 }
 
-// login returns the value of the header Authorization. It reads only fixed keys, which the operator's own Secrets lack.
-func (t *templates) login(ctx context.Context, key types.NamespacedName) (string, error) {
+// readAuthorization returns the value of the header Authorization. It reads only fixed keys, which the operator's own Secrets lack.
+func (t *templateReader) readAuthorization(ctx context.Context, key types.NamespacedName) (string, error) {
 	var secret corev1.Secret
 	err := t.reader.Get(ctx, key, &secret)
 	value := func(key string) string { return strings.TrimRight(string(secret.Data[key]), "\r\n") }
-	token, user, password := value(corev1.ServiceAccountTokenKey), value(corev1.BasicAuthUsernameKey), value(corev1.BasicAuthPasswordKey)
+	token := value(corev1.ServiceAccountTokenKey)
+	user := value(corev1.BasicAuthUsernameKey)
+	password := value(corev1.BasicAuthPasswordKey)
 	switch {
 	case apierrors.IsNotFound(err):
-		return "", unclearf("Secret %s does not exist, but secretRef uses it; ask the platform team to create it", key)
+		return "", unclearErrorf("Secret %s does not exist, but secretRef uses it; ask the platform team to create it", key)
 	case err != nil:
-		return "", unclearf("the operator cannot read Secret %s, which secretRef uses", key)
+		return "", unclearErrorf("the operator cannot read Secret %s, which secretRef uses", key)
 	case token != "":
 		return "Bearer " + token, nil
 	case user != "":
 		return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password)), nil
 	}
-	return "", unclearf("Secret %s has no login; ask the platform team to add the key token, or username and password", key)
+	return "", unclearErrorf("Secret %s has no login; ask the platform team to add the key token, or username and password", key)
 }

@@ -58,7 +58,7 @@ func TestPrometheusWithALogin(t *testing.T) {
 	} {
 		t.Run("sec/125 "+name, func(t *testing.T) {
 			shared := v1alpha1.PrometheusCheck{
-				Address: "https://" + address(to), Query: "approved", Max: "1", TLS: &v1alpha1.CheckTLS{CA: ca(v1alpha1.Secret, ""), ServerName: "example.com"},
+				Address: "https://" + targetAddress(to), Query: "approved", Max: "1", TLS: &v1alpha1.CheckTLS{CA: ca(v1alpha1.Secret, ""), ServerName: "example.com"},
 				HTTPHeaders: []v1alpha1.HTTPHeader{{Name: "X-Scope-OrgID", Value: "team-${namespace}"}}, SecretRef: &v1alpha1.CheckSecretRef{Name: "login"},
 			}
 			g := given{

@@ -62,7 +62,7 @@ func TestSync(t *testing.T) {
 		},
 		"many Pods are asked, not all at the same time": func(b *bench) {
 			var now, most int
-			b.prober.question = func(context.Context, types.NamespacedName, Run) (question, error) {
+			b.prober.newQuestion = func(context.Context, types.NamespacedName, Run) (question, error) {
 				return func(context.Context, Target) error {
 					b.mu.Lock()
 					now++
@@ -190,7 +190,7 @@ func TestDeclaredBeforeStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &bench{T: t, sick: map[string]bool{}, silent: map[string]bool{}, begun: time.Now()}
 		b.prober = NewProber(nil, "", func(types.NamespacedName) {})
-		b.prober.question = b.question
+		b.prober.newQuestion = b.question
 		b.prober.Sync(shop, []Run{run(since, "d1", "a")})
 		b.wants(running)
 		ctx, stop := context.WithCancel(t.Context())
@@ -206,7 +206,7 @@ func TestDeclaredBeforeStart(t *testing.T) {
 func TestStartWaitsForItsLoops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewProber(nil, "", func(types.NamespacedName) {})
-		p.question = func(context.Context, types.NamespacedName, Run) (question, error) {
+		p.newQuestion = func(context.Context, types.NamespacedName, Run) (question, error) {
 			return func(context.Context, Target) error { time.Sleep(3 * time.Second); return nil }, nil
 		}
 		p.Sync(shop, []Run{run(since, "d1", "a")})

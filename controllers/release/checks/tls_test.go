@@ -92,7 +92,7 @@ func TestCertificatesAreCachedForAMinute(t *testing.T) {
 		reads := 0
 		var fault error
 		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "ca"}, Data: map[string][]byte{"ca.crt": otherCA}}
-		a := &authorities{reader: fake.NewClientBuilder().WithObjects(secret).WithInterceptorFuncs(interceptor.Funcs{
+		a := &caReader{reader: fake.NewClientBuilder().WithObjects(secret).WithInterceptorFuncs(interceptor.Funcs{
 			Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 				reads++
 				if fault != nil {
@@ -102,7 +102,7 @@ func TestCertificatesAreCachedForAMinute(t *testing.T) {
 			},
 		}).Build()}
 		read := func() error {
-			_, err := a.config(t.Context(), "prod", &v1alpha1.CheckTLS{CA: ca(v1alpha1.Secret, ""), ServerName: "example.com"})
+			_, err := a.tlsConfig(t.Context(), "prod", &v1alpha1.CheckTLS{CA: ca(v1alpha1.Secret, ""), ServerName: "example.com"})
 			return err
 		}
 		for range 3 {
@@ -111,11 +111,11 @@ func TestCertificatesAreCachedForAMinute(t *testing.T) {
 		if reads != 1 {
 			t.Errorf("read %d times", reads)
 		}
-		time.Sleep(knownFor)
+		time.Sleep(cacheLifetime)
 		fault = errors.New("hidden")
 		answers(t, read(), "the operator cannot read Secret ca, which tls.ca uses")
-		if len(a.recent.known) != 0 {
-			t.Errorf("%d are kept", len(a.recent.known))
+		if len(a.cache.entries) != 0 {
+			t.Errorf("%d are kept", len(a.cache.entries))
 		}
 	})
 }
