@@ -37,16 +37,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 )
 
-// wholeBytes is the maximum size of a cached object in memory. Larger objects become outlines. Together with the
+// maxCachedBytes is the maximum size of a cached object in memory. Larger objects become outlines. Together with the
 // maximum number of Releases, this limits the memory that one namespace can use.
-const wholeBytes = 16 << 10
+const maxCachedBytes = 16 << 10
 
-// releaseBytes is the same for a Release, whose history and receipts grow with its age.
-const releaseBytes = 24 << 10
+// maxReleaseBytes is the maximum size of a cached Release. It is larger, because history and receipts grow with its age.
+const maxReleaseBytes = 24 << 10
 
-// outlined marks an outline. It is not a valid annotation key, so no real object has it. For a
+// outlineAnnotation marks an outline. Its key is not valid for an annotation, so no real object has it. For a
 // Release, the value lists its ConfigMaps and Secrets.
-const outlined = "only an outline"
+const outlineAnnotation = "only an outline"
 
 // Options returns the options of the manager's cache. It contains most kinds only if they have
 // the label of a Release. A Release can wait for any Service, ConfigMap or Secret, so the cache
@@ -57,34 +57,34 @@ func Options() (cache.Options, error) {
 		return cache.Options{}, fmt.Errorf("selector of %s: %w", v1alpha1.ReleaseLabel, err)
 	}
 	return cache.Options{
-		DefaultTransform: transform(func(client.Object) {}),
+		DefaultTransform: newTransform(func(client.Object) {}),
 		ByObject: map[client.Object]cache.ByObject{
-			&v1alpha1.Release{}:             {Transform: transform(trimRelease)},
-			&v1alpha1.ApprovalPolicy{}:      {Transform: transform(trimPolicy)},
-			&v1alpha1.CheckTemplate{}:       {Transform: transform(func(t *v1alpha1.CheckTemplate) { identity(t) })},
-			&appsv1.Deployment{}:            {Label: selector, Transform: transform(trimDeployment)},
-			&corev1.Pod{}:                   {Label: selector, Transform: transform(trimPod)},
-			&batchv1.Job{}:                  {Label: selector, Transform: transform(trimJob)},
-			&batchv1.CronJob{}:              {Label: selector, Transform: transform(trimCronJob)},
-			&appsv1.ControllerRevision{}:    {Label: selector, Transform: transform(trimRevision)},
-			&discoveryv1.EndpointSlice{}:    {Label: selector, Transform: transform(trimSlice)},
+			&v1alpha1.Release{}:             {Transform: newTransform(trimRelease)},
+			&v1alpha1.ApprovalPolicy{}:      {Transform: newTransform(trimPolicy)},
+			&v1alpha1.CheckTemplate{}:       {Transform: newTransform(func(t *v1alpha1.CheckTemplate) { trimMetadata(t) })},
+			&appsv1.Deployment{}:            {Label: selector, Transform: newTransform(trimDeployment)},
+			&corev1.Pod{}:                   {Label: selector, Transform: newTransform(trimPod)},
+			&batchv1.Job{}:                  {Label: selector, Transform: newTransform(trimJob)},
+			&batchv1.CronJob{}:              {Label: selector, Transform: newTransform(trimCronJob)},
+			&appsv1.ControllerRevision{}:    {Label: selector, Transform: newTransform(trimRevision)},
+			&discoveryv1.EndpointSlice{}:    {Label: selector, Transform: newTransform(trimSlice)},
 			&corev1.Service{}:               {Transform: transformService},
-			&corev1.Namespace{}:             {Transform: transform(trimNamespace)},
-			&corev1.Node{}:                  {Transform: transform(trimNode)},
-			&policyv1.PodDisruptionBudget{}: {Transform: transform(trimBudget)},
+			&corev1.Namespace{}:             {Transform: newTransform(trimNamespace)},
+			&corev1.Node{}:                  {Transform: newTransform(trimNode)},
+			&policyv1.PodDisruptionBudget{}: {Transform: newTransform(trimDisruptionBudget)},
 			&corev1.ConfigMap{}: {
-				Field: fields.OneTermNotEqualSelector("metadata.name", "kube-root-ca.crt"), Transform: identityOnly,
+				Field: fields.OneTermNotEqualSelector("metadata.name", "kube-root-ca.crt"), Transform: transformConfig,
 			},
 			&corev1.Secret{}: {
-				Field: fields.OneTermNotEqualSelector("type", "helm.sh/release.v1"), Transform: identityOnly,
+				Field: fields.OneTermNotEqualSelector("type", "helm.sh/release.v1"), Transform: transformConfig,
 			},
 		},
 	}, nil
 }
 
-// transform returns the transform for one kind. Objects from the cache lack the removed fields, so
+// newTransform returns the transform for one kind. Objects from the cache lack the removed fields, so
 // never write a whole cached object back to the API server.
-func transform[T client.Object](trim func(T)) toolscache.TransformFunc {
+func newTransform[T client.Object](trim func(T)) toolscache.TransformFunc {
 	return func(o any) (any, error) {
 		object, is := o.(T)
 		if !is {
@@ -98,7 +98,7 @@ func transform[T client.Object](trim func(T)) toolscache.TransformFunc {
 }
 
 func trimRelease(r *v1alpha1.Release) {
-	if footprint.Of(*r) <= releaseBytes {
+	if footprint.Of(*r) <= maxReleaseBytes {
 		return
 	}
 	outline := v1alpha1.Release{ObjectMeta: r.ObjectMeta}
@@ -106,30 +106,38 @@ func trimRelease(r *v1alpha1.Release) {
 		outline.Spec.Services = append(outline.Spec.Services, v1alpha1.ServiceRef{Name: s.Name, PreviewName: s.PreviewName})
 	}
 	if a := r.Status.Active; a != nil {
-		outline.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash, PortHashes: a.PromotedPorts()}}
+		outline.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
+			Digest:       a.Digest,
+			Color:        a.Color,
+			TemplateHash: a.TemplateHash,
+			PortHashes:   a.PromotedPorts(),
+		}}
 	}
-	identity(&outline)
-	outline.Annotations = map[string]string{outlined: strings.Join(Config(r), " ")}
+	trimMetadata(&outline)
+	outline.Annotations = map[string]string{outlineAnnotation: strings.Join(Config(r), " ")}
 	*r = outline
 }
 
 func trimPolicy(p *v1alpha1.ApprovalPolicy) {
-	annotations := pick(p.Annotations, v1alpha1.ConfigAuthorsAnnotation)
-	identity(p)
+	annotations := pickKeys(p.Annotations, v1alpha1.ConfigAuthorsAnnotation)
+	trimMetadata(p)
 	p.Annotations = annotations
 }
 
 func trimDeployment(d *appsv1.Deployment) {
-	annotations := pick(d.Annotations, v1alpha1.RestartRequestAnnotation, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation)
-	left := LeftToServices(d)
-	identity(d)
-	if d.Annotations = annotations; left {
+	annotations := pickKeys(d.Annotations, v1alpha1.RestartRequestAnnotation, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation)
+	ownedByServices := LeftToServices(d)
+	trimMetadata(d)
+	d.Annotations = annotations
+	if ownedByServices {
 		d.OwnerReferences = []metav1.OwnerReference{{Kind: "Service"}}
 	}
-	d.Status.Conditions = slices.DeleteFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type != appsv1.DeploymentReplicaFailure })
-	if footprint.Of(*d) > wholeBytes {
+	d.Status.Conditions = slices.DeleteFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
+		return c.Type != appsv1.DeploymentReplicaFailure
+	})
+	if footprint.Of(*d) > maxCachedBytes {
 		*d = appsv1.Deployment{ObjectMeta: d.ObjectMeta}
-		d.Annotations = map[string]string{outlined: ""}
+		d.Annotations = map[string]string{outlineAnnotation: ""}
 	}
 }
 
@@ -138,47 +146,67 @@ func LeftToServices(d *appsv1.Deployment) bool {
 	return len(d.OwnerReferences) > 0 && d.OwnerReferences[0].Kind == "Service"
 }
 
-// selectorBytes is the maximum size of a cached selector of an object that no Release owns. That is enough
+// maxSelectorBytes is the maximum size of a cached selector of an object that no Release owns. That is enough
 // for about ten labels. The operator assumes that a larger selector matches no Pods. There can be many such
 // objects: one tenant can create 100 in a second.
-const selectorBytes = 1 << 10
+const maxSelectorBytes = 1 << 10
 
 // trimService keeps only the selector of a Service that no Release owns. The operator reads such a
 // Service from the API server before it takes ownership.
 func trimService(s *corev1.Service) {
-	owners, annotations := s.OwnerReferences, pick(s.Annotations, v1alpha1.EpochAnnotation, v1alpha1.SelectorAnnotation, v1alpha1.PortsAnnotation, v1alpha1.ConfigAuthorsAnnotation)
-	identity(s)
+	owners := s.OwnerReferences
+	annotations := pickKeys(s.Annotations,
+		v1alpha1.EpochAnnotation,
+		v1alpha1.SelectorAnnotation,
+		v1alpha1.PortsAnnotation,
+		v1alpha1.ConfigAuthorsAnnotation,
+	)
+	trimMetadata(s)
+
 	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
-	if footprint.Of(s.Spec.Selector) <= selectorBytes {
+	if footprint.Of(s.Spec.Selector) <= maxSelectorBytes {
 		outline.Spec.Selector = s.Spec.Selector
 	}
-	s.OwnerReferences, s.Annotations, s.Status = owners, annotations, corev1.ServiceStatus{}
-	if s.Labels[v1alpha1.ReleaseLabel] == "" || footprint.Of(*s) > wholeBytes {
+
+	s.OwnerReferences = owners
+	s.Annotations = annotations
+	s.Status = corev1.ServiceStatus{}
+	if s.Labels[v1alpha1.ReleaseLabel] == "" || footprint.Of(*s) > maxCachedBytes {
 		*s = outline
-		s.Annotations = map[string]string{outlined: ""}
+		s.Annotations = map[string]string{outlineAnnotation: ""}
 	}
 }
 
 func trimNamespace(n *corev1.Namespace) {
-	labels := pick(n.Labels, v1alpha1.GovernedLabel)
-	identity(n)
-	n.Labels, n.Spec, n.Status = labels, corev1.NamespaceSpec{}, corev1.NamespaceStatus{}
+	labels := pickKeys(n.Labels, v1alpha1.GovernedLabel)
+	trimMetadata(n)
+	n.Labels = labels
+	n.Spec = corev1.NamespaceSpec{}
+	n.Status = corev1.NamespaceStatus{}
 }
 
 func trimNode(n *corev1.Node) {
-	identity(n)
-	n.Spec, n.Status = corev1.NodeSpec{PodCIDRs: n.Spec.PodCIDRs}, corev1.NodeStatus{}
+	trimMetadata(n)
+	n.Spec = corev1.NodeSpec{PodCIDRs: n.Spec.PodCIDRs}
+	n.Status = corev1.NodeStatus{}
 }
 
 func trimJob(j *batchv1.Job) {
-	owners, annotations := controller(j), pick(j.Annotations, v1alpha1.DigestAnnotation, v1alpha1.TargetsAnnotation)
-	if notes := partNotes(j, j.Spec.Template.Spec); notes != nil {
-		annotations = notes
+	owners := controllerRef(j)
+	annotations := pickKeys(j.Annotations, v1alpha1.DigestAnnotation, v1alpha1.TargetsAnnotation)
+	if ofPart := partAnnotations(j, j.Spec.Template.Spec); ofPart != nil {
+		annotations = ofPart
 	}
-	identity(j)
-	j.OwnerReferences, j.Annotations = owners, annotations
-	j.Spec, j.Status = batchv1.JobSpec{Suspend: j.Spec.Suspend}, batchv1.JobStatus{
-		Conditions: j.Status.Conditions, StartTime: j.Status.StartTime, Active: j.Status.Active, Failed: j.Status.Failed, Succeeded: j.Status.Succeeded,
+	trimMetadata(j)
+	j.OwnerReferences = owners
+	j.Annotations = annotations
+	j.Spec = batchv1.JobSpec{Suspend: j.Spec.Suspend}
+	j.Status = batchv1.JobStatus{
+		Conditions: j.Status.Conditions,
+		StartTime:  j.Status.StartTime,
+		Active:     j.Status.Active,
+		Failed:     j.Status.Failed,
+		Succeeded:  j.Status.Succeeded,
 	}
 	for i := range j.Status.Conditions {
 		j.Status.Conditions[i].Message = ""
@@ -186,53 +214,68 @@ func trimJob(j *batchv1.Job) {
 }
 
 func trimRevision(r *appsv1.ControllerRevision) {
-	owners, annotations := controller(r), pick(r.Annotations, outlined)
-	identity(r)
-	r.OwnerReferences, r.Annotations = owners, annotations
-	if len(r.Data.Raw) > wholeBytes/4 {
-		r.Data.Raw, r.Annotations = nil, map[string]string{outlined: ""}
+	owners := controllerRef(r)
+	annotations := pickKeys(r.Annotations, outlineAnnotation)
+	trimMetadata(r)
+	r.OwnerReferences = owners
+	r.Annotations = annotations
+	if len(r.Data.Raw) > maxCachedBytes/4 {
+		r.Data.Raw = nil
+		r.Annotations = map[string]string{outlineAnnotation: ""}
 	}
 }
 
 func trimSlice(s *discoveryv1.EndpointSlice) {
-	identity(s)
+	trimMetadata(s)
 	for i, e := range s.Endpoints {
 		s.Endpoints[i] = discoveryv1.Endpoint{Addresses: e.Addresses, Conditions: e.Conditions, TargetRef: e.TargetRef}
 	}
 }
 
-func trimBudget(b *policyv1.PodDisruptionBudget) {
-	identity(b)
+func trimDisruptionBudget(b *policyv1.PodDisruptionBudget) {
+	trimMetadata(b)
 	b.Status = policyv1.PodDisruptionBudgetStatus{}
-	if footprint.Of(b.Spec) > selectorBytes {
+	if footprint.Of(b.Spec) > maxSelectorBytes {
 		b.Spec = policyv1.PodDisruptionBudgetSpec{}
 	}
 }
 
-// identityOnly is the transform of ConfigMaps and Secrets. It removes annotations as well,
+// transformConfig is the transform of ConfigMaps and Secrets. It removes annotations as well,
 // because kubectl apply stores a copy of the whole object there.
-func identityOnly(o any) (any, error) {
+func transformConfig(o any) (any, error) {
 	m, is := o.(metav1.Object)
 	if !is {
 		return nil, fmt.Errorf("%T has no metadata", o)
 	}
-	attestation := m.GetLabels()[v1alpha1.AttestationLabel] == "true"
-	identity(m)
-	if attestation {
+	isAttestation := m.GetLabels()[v1alpha1.AttestationLabel] == "true"
+	trimMetadata(m)
+	if isAttestation {
 		m.SetLabels(labels.Merge(m.GetLabels(), labels.Set{v1alpha1.AttestationLabel: "true"}))
 	}
 	return o, nil
 }
 
-// identity removes all metadata except names, versions and, if a Release owns the object, the labels that
+// trimMetadata removes all metadata except names, versions and, if a Release owns the object, the labels that
 // the operator reads.
-func identity(m metav1.Object) {
+func trimMetadata(m metav1.Object) {
 	labels := m.GetLabels()
 	if labels[v1alpha1.ReleaseLabel] == "" {
 		labels = nil
 	}
-	m.SetLabels(pick(labels, v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, v1alpha1.RevisionLabel, v1alpha1.RoleLabel, v1alpha1.PartLabel, v1alpha1.ContentLabel,
-		v1alpha1.DeletableLabel, v1alpha1.CheckLabel, v1alpha1.StepLabel, v1alpha1.UnusedLabel, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy))
+	m.SetLabels(pickKeys(labels,
+		v1alpha1.ReleaseLabel,
+		v1alpha1.ColorLabel,
+		v1alpha1.RevisionLabel,
+		v1alpha1.RoleLabel,
+		v1alpha1.PartLabel,
+		v1alpha1.ContentLabel,
+		v1alpha1.DeletableLabel,
+		v1alpha1.CheckLabel,
+		v1alpha1.StepLabel,
+		v1alpha1.UnusedLabel,
+		discoveryv1.LabelServiceName,
+		discoveryv1.LabelManagedBy,
+	))
 	m.SetGenerateName("")
 	m.SetSelfLink("")
 	m.SetAnnotations(nil)
@@ -241,17 +284,17 @@ func identity(m metav1.Object) {
 	m.SetFinalizers(nil)
 }
 
-// controller returns the reference to the controller of an object, with only its UID.
-func controller(m metav1.Object) []metav1.OwnerReference {
+// controllerRef returns the reference to the controller of an object, with only its UID.
+func controllerRef(m metav1.Object) []metav1.OwnerReference {
 	owner := metav1.GetControllerOfNoCopy(m)
 	if owner == nil {
 		return nil
 	}
-	return []metav1.OwnerReference{{UID: types.UID(plain(string(owner.UID), 64)), Controller: owner.Controller}}
+	return []metav1.OwnerReference{{UID: types.UID(shortenToLine(string(owner.UID), 64)), Controller: owner.Controller}}
 }
 
-// pick returns the entries of a map with these keys, or nil if there are none.
-func pick(from map[string]string, keys ...string) (picked map[string]string) {
+// pickKeys returns the entries of a map with these keys, or nil if there are none.
+func pickKeys(from map[string]string, keys ...string) (picked map[string]string) {
 	for _, key := range keys {
 		if value, has := from[key]; has {
 			if picked == nil {
@@ -265,31 +308,36 @@ func pick(from map[string]string, keys ...string) (picked map[string]string) {
 
 // Config returns the keys of the ConfigMaps and Secrets that the operator copies for a Release.
 func Config(rel *v1alpha1.Release) []string {
-	if index, is := rel.Annotations[outlined]; is {
-		return strings.Fields(index)
+	if listed, found := rel.Annotations[outlineAnnotation]; found {
+		return strings.Fields(listed)
 	}
 	copied, _ := configcopy.Split(resolved.From(rel.Spec, resolved.Objects{}))
-	names := make([]string, 0, len(copied))
+	keys := make([]string, 0, len(copied))
 	for _, s := range copied {
-		names = append(names, Key(s.Kind, s.Name))
+		keys = append(keys, Key(s.Kind, s.Name))
 	}
-	var recorded []v1alpha1.ConfigCopy // the spec does not say what the template in a workloadRef uses
+
+	// The spec does not say what the template in a workloadRef uses, but the status does.
+	var inStatus []v1alpha1.ConfigCopy
 	switch st := rel.Status; {
 	case len(rel.Spec.References()) == 0:
 	case st.Candidate != nil:
-		recorded = st.Candidate.Config
+		inStatus = st.Candidate.Config
 	case st.Active != nil:
-		recorded = st.Active.Config
+		inStatus = st.Active.Config
 	}
-	for _, c := range recorded {
-		names = append(names, Key(c.Kind, c.Name))
+	for _, c := range inStatus {
+		keys = append(keys, Key(c.Kind, c.Name))
 	}
-	for _, c := range promotedConfig(&rel.Status) { // their Secrets still rotate, or become outdated
-		if key := Key(c.Kind, c.Name); c.Kind == v1alpha1.Secret && !slices.Contains(names, key) {
-			names = append(names, key)
+
+	// The Secrets of the active and the previous revision can still rotate, or become outdated.
+	for _, c := range promotedConfig(&rel.Status) {
+		key := Key(c.Kind, c.Name)
+		if c.Kind == v1alpha1.Secret && !slices.Contains(keys, key) {
+			keys = append(keys, key)
 		}
 	}
-	return names
+	return keys
 }
 
 func promotedConfig(st *v1alpha1.ReleaseStatus) (config []v1alpha1.ConfigCopy) {
@@ -313,6 +361,6 @@ var Changed = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 }}
 
 func isOutline(o client.Object) bool {
-	_, is := o.GetAnnotations()[outlined]
+	_, is := o.GetAnnotations()[outlineAnnotation]
 	return is
 }

@@ -37,7 +37,7 @@ func TestIdentityOnly(t *testing.T) {
 		Annotations:     map[string]string{"kubectl.kubernetes.io/last-applied-configuration": "hidden"},
 		OwnerReferences: []metav1.OwnerReference{{Name: "hidden"}}, ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "hidden"}},
 	}}
-	if _, err := identityOnly(m); err != nil {
+	if _, err := transformConfig(m); err != nil {
 		t.Fatal(err)
 	}
 	raw, err := json.Marshal(m)
@@ -47,7 +47,7 @@ func TestIdentityOnly(t *testing.T) {
 	if m.Name != "password" || m.UID != "u" || m.ResourceVersion != "7" || len(m.Labels) != 2 || m.Labels[v1alpha1.ReleaseLabel] != "shop" {
 		t.Errorf("it keeps %s", raw)
 	}
-	if _, err := identityOnly("text"); err == nil {
+	if _, err := transformConfig("text"); err == nil {
 		t.Error("it accepts an object without metadata")
 	}
 	o, err := Options()
@@ -164,7 +164,7 @@ func TestNamespace(t *testing.T) {
 			return most
 		}
 		one := largest(release) + 2*largest(deployment) + 10*largest(record)
-		if all := one * webhook.MaxReleases; one < 3*wholeBytes || all > promised {
+		if all := one * webhook.MaxReleases; one < 3*maxCachedBytes || all > promised {
 			t.Errorf("sec/107: the Releases of a namespace take %d MiB, %d bytes each", all>>20, one)
 		}
 	})
@@ -244,7 +244,7 @@ func TestClientReadsEachVersionOnce(t *testing.T) {
 	for _, step := range []struct {
 		version     string
 		size, reads int
-	}{{"1", 1, 1}, {"1", 1, 1}, {"1", 1, 1}, {"2", 2, 2}, {"3", recentBytes, 3}, {"3", recentBytes, 4}} {
+	}{{"1", 1, 1}, {"1", 1, 1}, {"1", 1, 1}, {"2", 2, 2}, {"3", maxRecentBytes, 3}, {"3", maxRecentBytes, 4}} {
 		whole.ResourceVersion, whole.Labels = step.version, map[string]string{"note": strings.Repeat("x", step.size)}
 		var got corev1.Service
 		if err := c.Get(t.Context(), client.ObjectKeyFromObject(whole), &got); err != nil || !reflect.DeepEqual(&got, whole) || reads != step.reads {
@@ -262,7 +262,7 @@ func TestOnlyCachedFieldsCauseAReconcile(t *testing.T) {
 	}{
 		"an annotation":            {change: func(d *appsv1.Deployment) { d.Annotations = map[string]string{"note": "x"} }},
 		"the status":               {change: func(d *appsv1.Deployment) { d.Status.ReadyReplicas++ }, want: true},
-		"the status of an outline": {size: wholeBytes, change: func(d *appsv1.Deployment) { d.Status.ReadyReplicas++ }, want: true},
+		"the status of an outline": {size: maxCachedBytes, change: func(d *appsv1.Deployment) { d.Status.ReadyReplicas++ }, want: true},
 	} {
 		before := &appsv1.Deployment{}
 		before.Spec.Template.Name = strings.Repeat("x", tc.size)
@@ -370,7 +370,7 @@ func TestLongTexts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	long := strings.Repeat("0", 2*wholeBytes) + "@sha256:" + strings.Repeat("1", 64)
+	long := strings.Repeat("0", 2*maxCachedBytes) + "@sha256:" + strings.Repeat("1", 64)
 	for kind, by := range options.ByObject {
 		t.Run(fmt.Sprintf("sec/222 %T", kind), func(t *testing.T) {
 			o := kind.DeepCopyObject().(client.Object)
@@ -391,7 +391,7 @@ func TestLongTexts(t *testing.T) {
 			o.SetUID("u")
 			o.SetResourceVersion("7")
 			o.SetLabels(map[string]string{v1alpha1.ReleaseLabel: "shop"})
-			if _, err := by.Transform(o); err != nil || footprint.Of(o) > wholeBytes {
+			if _, err := by.Transform(o); err != nil || footprint.Of(o) > maxCachedBytes {
 				t.Errorf("the cache keeps %d bytes, %v", footprint.Of(o), err)
 			}
 		})

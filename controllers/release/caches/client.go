@@ -15,7 +15,10 @@ import (
 )
 
 // A Client remembers the latest objects that it has read from the API server. They take at most 12 MiB.
-const recentObjects, recentBytes = 192, 64 << 10
+const (
+	maxRecentObjects = 192
+	maxRecentBytes   = 64 << 10 // for each object
+)
 
 // Client reads from the cache. If the cache has only an outline, it reads the object from the API server.
 type Client struct {
@@ -26,7 +29,7 @@ type Client struct {
 
 // NewClient returns a Client for a cache with the Options.
 func NewClient(cached client.Client, live client.Reader) Client {
-	return Client{Client: cached, live: live, recent: lru.New(recentObjects)}
+	return Client{Client: cached, live: live, recent: lru.New(maxRecentObjects)}
 }
 
 // List implements client.Reader. Unlike Get, it does not wait until the cache contains the
@@ -35,7 +38,7 @@ func NewClient(cached client.Client, live client.Reader) Client {
 //
 //guard:i18
 func (c Client) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	return c.Client.List(ctx, list, append(indexed(options), client.DisableReadYourWritesConsistency)...)
+	return c.Client.List(ctx, list, append(withIndex(options), client.DisableReadYourWritesConsistency)...)
 }
 
 // Get implements client.Reader. Many reconciles in a row need the same object, so it reads each version only once.
@@ -45,13 +48,14 @@ func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, 
 	if err := c.Client.Get(ctx, key, o, options...); err != nil || !isOutline(o) {
 		return err
 	}
-	if known, has := c.recent.Get(o.GetUID()); has && known.(client.Object).GetResourceVersion() == o.GetResourceVersion() {
+	known, found := c.recent.Get(o.GetUID())
+	if found && known.(client.Object).GetResourceVersion() == o.GetResourceVersion() {
 		reflect.ValueOf(o).Elem().Set(reflect.ValueOf(known.(client.Object).DeepCopyObject()).Elem())
 		return nil
 	}
 	reflect.ValueOf(o).Elem().SetZero() // the decoder would merge the object into the outline
 	err := c.live.Get(ctx, key, o, options...)
-	if err == nil && footprint.Of(o) <= recentBytes {
+	if err == nil && footprint.Of(o) <= maxRecentBytes {
 		c.recent.Add(o.GetUID(), o.DeepCopyObject())
 	}
 	return err

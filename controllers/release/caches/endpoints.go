@@ -36,7 +36,10 @@ func IsForeign(slice metav1.Object) bool {
 // them, so it watches the metadata of all slices.
 func ForeignSlices(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error) {
 	c, err := cache.New(mgr.GetConfig(), cache.Options{
-		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), DefaultTransform: transform(trimForeignSlice),
+		HTTPClient:       mgr.GetHTTPClient(),
+		Scheme:           mgr.GetScheme(),
+		Mapper:           mgr.GetRESTMapper(),
+		DefaultTransform: newTransform(trimForeignSlice),
 	})
 	if err == nil {
 		err = errors.Join(indexLabel(ctx, c, Slice(), discoveryv1.LabelServiceName), mgr.Add(c))
@@ -51,7 +54,7 @@ type indexedCache struct{ cache.Cache }
 
 // List implements client.Reader.
 func (c indexedCache) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	return c.Cache.List(ctx, list, indexed(options)...)
+	return c.Cache.List(ctx, list, withIndex(options)...)
 }
 
 // trimForeignSlice keeps the Service of a slice, unless only Kubernetes can write the slice.
@@ -60,11 +63,12 @@ func (c indexedCache) List(ctx context.Context, list client.ObjectList, options 
 func trimForeignSlice(m *metav1.PartialObjectMetadata) {
 	var labels map[string]string
 	if IsForeign(m) || m.Labels[v1alpha1.ReleaseLabel] == "" {
-		labels = pick(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy, EndpointsManagerLabel)
+		labels = pickKeys(m.Labels, discoveryv1.LabelServiceName, discoveryv1.LabelManagedBy, EndpointsManagerLabel)
 	}
-	finalizers := make([]string, min(1, len(m.Finalizers)))
-	identity(m)
-	m.Labels, m.Finalizers = labels, finalizers
+	finalizers := make([]string, min(1, len(m.Finalizers))) // IsForeign asks only whether there is a finalizer
+	trimMetadata(m)
+	m.Labels = labels
+	m.Finalizers = finalizers
 }
 
 // Slice returns an EndpointSlice for reading only its metadata.

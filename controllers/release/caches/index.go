@@ -24,11 +24,20 @@ import (
 // Index adds indexes to the manager's cache for the labels by which the operator lists objects. A list
 // then does not look at every object of the namespace.
 func Index(ctx context.Context, cache client.FieldIndexer) error {
-	for label, kinds := range map[string][]client.Object{
-		v1alpha1.ReleaseLabel:        {&appsv1.Deployment{}, &batchv1.CronJob{}, &corev1.Pod{}, &batchv1.Job{}, &appsv1.ControllerRevision{}, metadataOf("ConfigMap"), metadataOf("Secret")},
+	kindsByLabel := map[string][]client.Object{
+		v1alpha1.ReleaseLabel: {
+			&appsv1.Deployment{},
+			&batchv1.CronJob{},
+			&corev1.Pod{},
+			&batchv1.Job{},
+			&appsv1.ControllerRevision{},
+			metadataOf("ConfigMap"),
+			metadataOf("Secret"),
+		},
 		discoveryv1.LabelServiceName: {&discoveryv1.EndpointSlice{}},
 		v1alpha1.AttestationLabel:    {metadataOf("ConfigMap")},
-	} {
+	}
+	for label, kinds := range kindsByLabel {
 		for _, kind := range kinds {
 			if err := indexLabel(ctx, cache, kind, label); err != nil {
 				return fmt.Errorf("index %T by label %s: %w", kind, label, err)
@@ -64,9 +73,11 @@ func Concerned(o client.Object) []string {
 	var selected, owner string
 	switch o := o.(type) {
 	case *corev1.Service:
-		selected, owner = o.Spec.Selector[v1alpha1.ReleaseLabel], o.Labels[v1alpha1.ReleaseLabel]
+		selected = o.Spec.Selector[v1alpha1.ReleaseLabel]
+		owner = o.Labels[v1alpha1.ReleaseLabel]
 	case *policyv1.PodDisruptionBudget:
-		if selected = AnyRelease; o.Spec.Selector != nil {
+		selected = AnyRelease
+		if o.Spec.Selector != nil {
 			selected = cmp.Or(o.Spec.Selector.MatchLabels[v1alpha1.ReleaseLabel], AnyRelease)
 		}
 	}
@@ -79,8 +90,8 @@ func metadataOf(kind string) client.Object {
 	return m
 }
 
-// indexed adds the index that fits the options of a list.
-func indexed(options []client.ListOption) []client.ListOption {
+// withIndex adds the index that fits the options of a list.
+func withIndex(options []client.ListOption) []client.ListOption {
 	for _, option := range options {
 		if release, is := option.(Concerning); is {
 			return append(options, client.MatchingFields{concernsIndex: string(release)})
@@ -90,7 +101,8 @@ func indexed(options []client.ListOption) []client.ListOption {
 	if asked.LabelSelector == nil || asked.FieldSelector != nil {
 		return options
 	}
-	for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.TemplateOfLabel, v1alpha1.AttestationLabel, discoveryv1.LabelServiceName} {
+	indexedLabels := []string{v1alpha1.ReleaseLabel, v1alpha1.TemplateOfLabel, v1alpha1.AttestationLabel, discoveryv1.LabelServiceName}
+	for _, label := range indexedLabels {
 		if value, exact := asked.LabelSelector.RequiresExactMatch(label); exact {
 			return append(options, client.MatchingFields{label: value})
 		}

@@ -40,58 +40,87 @@ const (
 //
 //guard:i8
 func Test(p *corev1.Pod) (state TestState, since time.Time) {
-	if cached(p) {
+	if isFromCache(p) {
 		text, number, _ := strings.Cut(p.Annotations[testKey], " ")
 		if seconds, err := strconv.ParseInt(number, 10, 64); err == nil {
 			since = time.Unix(seconds, 0)
 		}
 		return TestState(text), since
 	}
-	if p.DeletionTimestamp != nil || p.Status.Reason != "" || podIs(p, corev1.DisruptionTarget) {
+	if p.DeletionTimestamp != nil || p.Status.Reason != "" || hasCondition(p, corev1.DisruptionTarget) {
 		return TestInterrupted, since
 	}
-	var passes, fails, waits, sidecar bool
-	for _, c := range p.Spec.Containers {
-		var now corev1.ContainerState
-		if i := slices.IndexFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == c.Name }); i >= 0 {
-			now = p.Status.ContainerStatuses[i].State
-		}
-		switch ended := now.Terminated; {
-		case !slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == v1alpha1.EnvDigest }):
-			sidecar = sidecar || ended == nil
-		case now.Running != nil:
-			since = slices.MaxFunc([]time.Time{since, now.Running.StartedAt.Time}, time.Time.Compare)
-		case ended == nil || !isStep(p) && slices.Contains(speccheck.NoVerdict(), ended.ExitCode):
-			waits = true
-		case ended.ExitCode == 0:
-			passes = true
-		case p.Spec.RestartPolicy == corev1.RestartPolicyNever:
-			fails = true
-		default:
-			waits = true // the kubelet starts it again
-		}
-	}
+
+	test := summarizeTestContainers(p)
+	noneRuns := test.runningSince.IsZero()
+	mayStopPod := !isStep(p) || noneRuns // nothing may stop the other containers of a step
+	notStarted := !test.somePassed && noneRuns
 	switch {
-	case fails && sidecar && (!isStep(p) || since.IsZero()): // nothing may stop the other containers of a step
+	case test.someFailed && test.sidecarRemains && mayStopPod:
 		return TestFailed, time.Time{}
-	case fails:
-		return TestStarted, since
-	case waits || !passes && since.IsZero():
+	case test.someFailed:
+		return TestStarted, test.runningSince
+	case test.someWait || notStarted:
 		return TestWaits, time.Time{}
-	case since.IsZero() && sidecar:
-		return TestPassed, since
-	case podIs(p, corev1.ContainersReady) && !podIs(p, corev1.PodReady): // its node is lost
+	case noneRuns && test.sidecarRemains:
+		return TestPassed, test.runningSince
+	case hasCondition(p, corev1.ContainersReady) && !hasCondition(p, corev1.PodReady): // its node is lost
 		return TestStarted, time.Time{}
 	}
-	return TestStarted, since
+	return TestStarted, test.runningSince
 }
 
-func podIs(p *corev1.Pod, kind corev1.PodConditionType) bool {
-	return slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind && c.Status == corev1.ConditionTrue })
+// testContainers summarizes the states of the containers of a test.
+type testContainers struct {
+	// somePassed is true if a container has ended with exit code 0.
+	somePassed bool
+	// someFailed is true if a container has failed, and the kubelet does not start it again.
+	someFailed bool
+	// someWait is true if a container has yet to start, starts again, or has ended without a verdict.
+	someWait bool
+	// runningSince is the latest start of a running container. It is zero if no container of the test runs.
+	runningSince time.Time
+	// sidecarRemains is true if a container that does not belong to the test has not ended.
+	sidecarRemains bool
 }
 
-// testText returns the value of testKey. It is empty for other Pods than those of checks and steps.
-func testText(p *corev1.Pod) string {
+//guard:i8
+func summarizeTestContainers(p *corev1.Pod) (test testContainers) {
+	for _, c := range p.Spec.Containers {
+		var state corev1.ContainerState
+		if i := slices.IndexFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == c.Name }); i >= 0 {
+			state = p.Status.ContainerStatuses[i].State
+		}
+		belongsToTest := slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == v1alpha1.EnvDigest })
+		ended := state.Terminated
+		switch {
+		case !belongsToTest:
+			test.sidecarRemains = test.sidecarRemains || ended == nil
+		case state.Running != nil:
+			test.runningSince = slices.MaxFunc([]time.Time{test.runningSince, state.Running.StartedAt.Time}, time.Time.Compare)
+		case ended == nil:
+			test.someWait = true
+		case !isStep(p) && slices.Contains(speccheck.NoVerdict(), ended.ExitCode):
+			test.someWait = true
+		case ended.ExitCode == 0:
+			test.somePassed = true
+		case p.Spec.RestartPolicy == corev1.RestartPolicyNever:
+			test.someFailed = true
+		default:
+			test.someWait = true // the kubelet starts it again
+		}
+	}
+	return test
+}
+
+func hasCondition(p *corev1.Pod, kind corev1.PodConditionType) bool {
+	return slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == kind && c.Status == corev1.ConditionTrue
+	})
+}
+
+// encodeTest returns the value of testKey. It is empty unless the Pod belongs to a check or a step.
+func encodeTest(p *corev1.Pod) string {
 	if p.Labels[v1alpha1.CheckLabel] == "" && !isStep(p) {
 		return ""
 	}
@@ -104,12 +133,16 @@ func testText(p *corev1.Pod) string {
 
 func isStep(p *corev1.Pod) bool { return p.Labels[v1alpha1.StepLabel] != "" }
 
-// logsKey is the annotation of a cached Pod that has the result of Logs, with at most logBytes.
-const logsKey, logBytes = "logs", 480
+const (
+	// logsKey is the annotation of a cached Pod that has the result of Logs.
+	logsKey = "logs"
+	// maxLogBytes is how much Logs keeps of the end of a log.
+	maxLogBytes = 480
+)
 
 // Logs returns the last lines that a failed container of a step wrote, in one line. It is empty for other Pods.
 func Logs(p *corev1.Pod) string {
-	if cached(p) {
+	if isFromCache(p) {
 		return p.Annotations[logsKey]
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
@@ -117,17 +150,18 @@ func Logs(p *corev1.Pod) string {
 		if !isStep(p) || ended == nil || ended.ExitCode == 0 || ended.Message == "" {
 			continue
 		}
-		lines := strings.Join(strings.Fields(strings.ReplaceAll(strings.TrimSpace(ended.Message), "\n", " | ")), " ")
-		if len(lines) > logBytes {
-			lines = "…" + lines[len(lines)-logBytes:]
+		lines := strings.ReplaceAll(strings.TrimSpace(ended.Message), "\n", " | ")
+		lines = strings.Join(strings.Fields(lines), " ")
+		if len(lines) > maxLogBytes {
+			lines = "…" + lines[len(lines)-maxLogBytes:]
 		}
-		return strings.Clone(strings.Map(printable, strings.ToValidUTF8(lines, "")))
+		return strings.Clone(strings.Map(dropUnprintable, strings.ToValidUTF8(lines, "")))
 	}
 	return ""
 }
 
-// printable drops control characters, which a terminal would interpret.
-func printable(r rune) rune {
+// dropUnprintable drops control characters, which a terminal would interpret.
+func dropUnprintable(r rune) rune {
 	if unicode.IsPrint(r) {
 		return r
 	}

@@ -29,7 +29,7 @@ type Lists struct {
 	// EmptyNamespace is a namespace in which tenants cannot create objects.
 	EmptyNamespace string
 
-	kinds sync.Map // a *shared for each type of list
+	requests sync.Map // a *sharedRequest for each type of list
 	// lagging is true once the cache of the API server did not reach a current version. That happens with an etcd that
 	// sends no progress notifications. Then each caller sends a consistent list of its own.
 	lagging atomic.Bool
@@ -40,7 +40,7 @@ type Lists struct {
 //guard:i1
 func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	if len(options) == 0 {
-		all, err := l.together(ctx, list)
+		all, err := l.listShared(ctx, list)
 		if err == nil {
 			reflect.ValueOf(list).Elem().Set(reflect.ValueOf(all).Elem())
 		}
@@ -50,11 +50,16 @@ func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...cli
 	if asked.Continue != "" || l.lagging.Load() { // later pages have the version of the first one
 		return l.Reader.List(ctx, list, asked)
 	}
-	now, err := l.together(ctx, list, client.InNamespace(l.EmptyNamespace), client.Limit(1))
+
+	// A shared list of the empty namespace gives the current resource version. The caller's own list need only be as new.
+	current, err := l.listShared(ctx, list, client.InNamespace(l.EmptyNamespace), client.Limit(1))
 	if err != nil {
 		return err
 	}
-	asked.Raw = &metav1.ListOptions{ResourceVersion: now.GetResourceVersion(), ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
+	asked.Raw = &metav1.ListOptions{
+		ResourceVersion:      current.GetResourceVersion(),
+		ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan,
+	}
 	err = l.Reader.List(ctx, list, asked)
 	if apierrors.HasStatusCause(err, metav1.CauseTypeResourceVersionTooLarge) {
 		l.lagging.Store(true)
@@ -63,12 +68,12 @@ func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...cli
 	return err
 }
 
-// sharedLimit is the time limit of a shared request, because one without an answer delays all callers.
-const sharedLimit = 10 * time.Second
+// sharedRequestTimeout is the time limit of a shared request, because one without an answer delays all callers.
+const sharedRequestTimeout = 10 * time.Second
 
-// shared is the last answer to a request that callers share.
-type shared struct {
-	began atomic.Uint64 // the number of requests so far
+// sharedRequest is the last answer to a request that callers share.
+type sharedRequest struct {
+	started atomic.Uint64 // the number of requests so far
 
 	mu     sync.Mutex
 	number uint64 // of the request that list answers
@@ -76,18 +81,22 @@ type shared struct {
 	err    error
 }
 
-// together returns the answer to a request that began after this call.
-func (l *Lists) together(ctx context.Context, kind client.ObjectList, options ...client.ListOption) (client.ObjectList, error) {
-	entry, _ := l.kinds.LoadOrStore(fmt.Sprintf("%T %v", kind, options), &shared{})
-	s := entry.(*shared)
-	tooOld := s.began.Load()
+// listShared returns the answer to a request that began after this call.
+//
+// For example, three callers arrive while request 7 is under way. Its answer could lack their latest writes, so
+// they wait. The first of them to get the lock sends request 8, and all three return the answer to request 8.
+func (l *Lists) listShared(ctx context.Context, kind client.ObjectList, options ...client.ListOption) (client.ObjectList, error) {
+	entry, _ := l.requests.LoadOrStore(fmt.Sprintf("%T %v", kind, options), &sharedRequest{})
+	s := entry.(*sharedRequest)
+	lastBeforeCall := s.started.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, sharedLimit)
+	ctx, cancel := context.WithTimeout(ctx, sharedRequestTimeout)
 	defer cancel()
 	//guard:i1
-	if s.number <= tooOld {
-		s.number, s.list = s.began.Add(1), kind.DeepCopyObject().(client.ObjectList)
+	if s.number <= lastBeforeCall {
+		s.number = s.started.Add(1)
+		s.list = kind.DeepCopyObject().(client.ObjectList)
 		s.err = l.API.List(ctx, s.list, options...)
 	}
 	return s.list, s.err

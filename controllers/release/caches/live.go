@@ -16,15 +16,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// maxObject is how many bytes of memory an object can take. A ConfigMap with 1 MiB of data takes little
+// maxObjectBytes is how many bytes of memory an object can take. A ConfigMap with 1 MiB of data takes little
 // more than that. But with 200,000 empty values, it would take 10 times as much.
-const maxObject = 4 << 20
+const maxObjectBytes = 4 << 20
 
 // maxReads is the maximum number of reads at the same time.
 const maxReads = 4
 
-// limiter has an entry for each running read.
-var limiter = make(chan struct{}, maxReads)
+// runningReads has an entry for each running read.
+var runningReads = make(chan struct{}, maxReads)
 
 // Live reads objects from the API server that people can write. It limits the memory that they take:
 // only a few are decoded at the same time, and very large ones are not kept.
@@ -35,49 +35,52 @@ type Live struct{ client.Reader }
 //
 //guard:i18
 func (l Live) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
-	if err := admit(ctx); err != nil {
+	if err := waitForReadLimit(ctx); err != nil {
 		return err
 	}
-	defer func() { <-limiter }()
+	defer func() { <-runningReads }()
 	if err := l.Reader.Get(ctx, key, o, options...); err != nil {
 		return err
 	}
 	size := footprint.Of(o)
-	if size <= maxObject {
+	if size <= maxObjectBytes {
 		return nil
 	}
+
 	small := reflect.New(reflect.TypeOf(o).Elem()).Interface().(client.Object)
 	small.SetNamespace(o.GetNamespace())
 	small.SetName(o.GetName())
 	small.SetUID(o.GetUID())
 	small.SetResourceVersion(o.GetResourceVersion())
 	small.SetLabels(o.GetLabels())
-	identity(small)
+	trimMetadata(small)
 	reflect.ValueOf(o).Elem().Set(reflect.ValueOf(small).Elem())
-	return apierrors.NewRequestEntityTooLargeError(fmt.Sprintf("%s takes %d MiB of memory, and the limit is %d MiB", key.Name, size>>20, maxObject>>20))
+	message := fmt.Sprintf("%s takes %d MiB of memory, and the limit is %d MiB", key.Name, size>>20, maxObjectBytes>>20)
+	return apierrors.NewRequestEntityTooLargeError(message)
 }
 
 // List implements client.Reader. Use client.Limit for objects that can be large.
 //
 //guard:i18
 func (l Live) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	if err := admit(ctx); err != nil {
+	if err := waitForReadLimit(ctx); err != nil {
 		return err
 	}
-	defer func() { <-limiter }()
+	defer func() { <-runningReads }()
 	return l.Reader.List(ctx, list, options...)
 }
 
-func admit(ctx context.Context) error {
+// waitForReadLimit waits until fewer than maxReads reads run, and adds an entry to runningReads. The caller removes the entry.
+func waitForReadLimit(ctx context.Context) error {
 	select {
-	case limiter <- struct{}{}:
+	case runningReads <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-// BlankConfig returns a ConfigMap or Secret without data, to read one into it. A missing object counts as this one.
+// BlankConfig returns a ConfigMap or Secret without data, to read one into it. It also stands for an object that is missing.
 func BlankConfig(namespace string, ref v1alpha1.ConfigRef) client.Object {
 	meta := metav1.ObjectMeta{Namespace: namespace, Name: ref.Name}
 	if ref.Kind == v1alpha1.Secret {

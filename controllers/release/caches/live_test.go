@@ -44,12 +44,12 @@ func notKept(t *testing.T) {
 
 // The operator decodes only a few objects at the same time. Others wait until their context ends.
 func TestLiveLimitsConcurrentReads(t *testing.T) {
-	for range cap(limiter) {
-		limiter <- struct{}{}
+	for range cap(runningReads) {
+		runningReads <- struct{}{}
 	}
 	defer func() {
-		for range cap(limiter) {
-			<-limiter
+		for range cap(runningReads) {
+			<-runningReads
 		}
 	}()
 	live := Live{fake.NewClientBuilder().Build()}
@@ -65,10 +65,10 @@ func TestLiveLimitsConcurrentReads(t *testing.T) {
 
 func TestFinishedReadsDoNotCount(t *testing.T) {
 	live := Live{fake.NewClientBuilder().Build()}
-	if err := live.List(t.Context(), &corev1.PodList{}); err != nil || len(limiter) > 0 {
-		t.Errorf("after a list, %d reads still count (%v)", len(limiter), err)
+	if err := live.List(t.Context(), &corev1.PodList{}); err != nil || len(runningReads) > 0 {
+		t.Errorf("after a list, %d reads still count (%v)", len(runningReads), err)
 	}
-	if err := live.Get(t.Context(), client.ObjectKey{Name: "a"}, &corev1.Pod{}); !apierrors.IsNotFound(err) || len(limiter) > 0 {
-		t.Errorf("after a failed read, %d reads still count (%v)", len(limiter), err)
+	if err := live.Get(t.Context(), client.ObjectKey{Name: "a"}, &corev1.Pod{}); !apierrors.IsNotFound(err) || len(runningReads) > 0 {
+		t.Errorf("after a failed read, %d reads still count (%v)", len(runningReads), err)
 	}
 }

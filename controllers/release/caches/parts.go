@@ -29,12 +29,13 @@ const (
 )
 
 func trimCronJob(c *batchv1.CronJob) {
-	annotations := pick(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, outlined)
-	identity(c)
-	c.Annotations, c.Status = annotations, batchv1.CronJobStatus{Active: make([]corev1.ObjectReference, min(len(c.Status.Active), 1))}
-	if footprint.Of(*c) > wholeBytes {
+	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, outlineAnnotation)
+	trimMetadata(c)
+	c.Annotations = annotations
+	c.Status = batchv1.CronJobStatus{Active: make([]corev1.ObjectReference, min(len(c.Status.Active), 1))}
+	if footprint.Of(*c) > maxCachedBytes {
 		*c = batchv1.CronJob{ObjectMeta: c.ObjectMeta}
-		c.Annotations = map[string]string{outlined: ""}
+		c.Annotations = map[string]string{outlineAnnotation: ""}
 	}
 }
 
@@ -57,12 +58,12 @@ func Copies(o metav1.Object, pod corev1.PodSpec) (refs []v1alpha1.ConfigRef) {
 	return refs
 }
 
-// Crashes returns how often a container of a Pod has ended, if it last ended with an error. restarted is since when it
-// runs again, or zero. A reboot of the node is no crash.
+// Crashes returns how often a container of a Pod has ended, if it last ended with an error. restarted is the time
+// when the container started again, or zero. A reboot of the node does not count as a crash.
 //
 //guard:i11
 func Crashes(p *corev1.Pod) (n int32, restarted time.Time) {
-	if cached(p) {
+	if isFromCache(p) {
 		count, since, _ := strings.Cut(p.Annotations[crashesKey], " ")
 		number, _ := strconv.ParseInt(count, 10, 32)
 		if seconds, err := strconv.ParseInt(since, 10, 64); err == nil && seconds > 0 {
@@ -77,7 +78,8 @@ func Crashes(p *corev1.Pod) (n int32, restarted time.Time) {
 		case s.State.Running == nil:
 			n = max(n, s.RestartCount+1)
 		default:
-			if n = max(n, s.RestartCount); s.State.Running.StartedAt.After(restarted) {
+			n = max(n, s.RestartCount)
+			if s.State.Running.StartedAt.After(restarted) {
 				restarted = s.State.Running.StartedAt.Time
 			}
 		}
@@ -85,8 +87,8 @@ func Crashes(p *corev1.Pod) (n int32, restarted time.Time) {
 	return n, restarted
 }
 
-// partNotes returns the annotations that a Pod or Job of a part has in the cache. Other objects get none.
-func partNotes(o metav1.Object, pod corev1.PodSpec) map[string]string {
+// partAnnotations returns the annotations that a Pod or Job of a part has in the cache. Other objects get none.
+func partAnnotations(o metav1.Object, pod corev1.PodSpec) map[string]string {
 	if o.GetLabels()[v1alpha1.PartLabel] == "" {
 		return nil
 	}

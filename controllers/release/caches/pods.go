@@ -19,45 +19,55 @@ import (
 // A cached Pod has these annotations instead of its containers. Thousands of Pods with many
 // containers would otherwise need more memory than the operator has.
 const (
-	imagesKey  = "images"
-	troubleKey = "trouble"
-	failedKey  = "failed"
-	placeKey   = "unplaced"
-	initKey    = "init"
+	imagesKey   = "images"
+	troubleKey  = "trouble"
+	failedKey   = "failed"
+	unplacedKey = "unplaced"
+	initKey     = "init"
 )
 
-// imageBytes limits cached image names. No node can run an image with a longer name.
-const imageBytes = 512
+// maxImageBytes limits cached image names. No node can run an image with a longer name.
+const maxImageBytes = 512
 
 func trimPod(p *corev1.Pod) {
-	owners, images, trouble := controller(p), Images(p), Trouble(p)
+	// Read everything that depends on the fields that the cache drops.
+	owners := controllerRef(p)
+	images := Images(p)
+	trouble := Trouble(p)
 	failed, started := Unready(p)
-	unplaced, initializes := Unplaced(p), InitContainer(p)
-	test, logs := testText(p), Logs(p)
-	notes := partNotes(p, p.Spec)
+	unplaced := Unplaced(p)
+	initContainer := InitContainer(p)
+	test := encodeTest(p)
+	logs := Logs(p)
+	ofPart := partAnnotations(p, p.Spec)
 	crashes, restarted := Crashes(p)
-	identity(p)
-	lines := make([]string, 0, len(images))
-	for container, image := range images {
-		lines = append(lines, container+" "+image)
-	}
-	slices.Sort(lines)
-	p.OwnerReferences, p.Spec = owners, corev1.PodSpec{}
-	p.Annotations = map[string]string{imagesKey: strings.Join(lines, "\n"), troubleKey: trouble}
-	maps.Copy(p.Annotations, notes)
 	conditions := p.Status.Conditions
+
+	// Drop the fields.
+	trimMetadata(p)
+	p.OwnerReferences = owners
+	p.Spec = corev1.PodSpec{}
 	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP, StartTime: started}
+	for _, c := range conditions {
+		if c.Type == corev1.PodReady {
+			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})
+		}
+	}
+
+	// Keep the results as annotations.
+	p.Annotations = map[string]string{imagesKey: encodeImages(images), troubleKey: trouble}
+	maps.Copy(p.Annotations, ofPart)
 	if crashes > 0 {
 		p.Annotations[crashesKey] = fmt.Sprint(crashes, restarted.Unix())
 	}
 	if failed {
 		p.Annotations[failedKey] = "true"
 	}
-	if initializes != "" {
-		p.Annotations[initKey] = initializes
+	if initContainer != "" {
+		p.Annotations[initKey] = initContainer
 	}
 	if unplaced {
-		p.Annotations[placeKey] = "true"
+		p.Annotations[unplacedKey] = "true"
 	}
 	if logs != "" {
 		p.Annotations[logsKey] = logs
@@ -65,21 +75,26 @@ func trimPod(p *corev1.Pod) {
 	if test != "" {
 		p.Annotations[testKey] = test
 	}
-	for _, c := range conditions {
-		if c.Type == corev1.PodReady {
-			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})
-		}
-	}
 }
 
-// cached reports whether a Pod is from the cache. The API server stores none without containers.
-func cached(p *corev1.Pod) bool { return len(p.Spec.Containers) == 0 && p.Annotations != nil }
+// encodeImages returns the value of imagesKey, which has a line for each container with its name and image.
+func encodeImages(images map[string]string) string {
+	lines := make([]string, 0, len(images))
+	for container, image := range images {
+		lines = append(lines, container+" "+image)
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}
+
+// isFromCache reports whether a Pod is from the cache. The API server stores no Pod without containers.
+func isFromCache(p *corev1.Pod) bool { return len(p.Spec.Containers) == 0 && p.Annotations != nil }
 
 // Images are the images that the containers of a Pod run. A node can know an image by several
 // digests and reports any of them, so a digest that the Pod names itself counts.
 func Images(p *corev1.Pod) map[string]string {
 	images := map[string]string{}
-	if cached(p) {
+	if isFromCache(p) {
 		for line := range strings.Lines(p.Annotations[imagesKey]) {
 			container, image, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 			images[container] = image
@@ -87,52 +102,58 @@ func Images(p *corev1.Pod) map[string]string {
 		return images
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		images[s.Name] = plain(s.ImageID, imageBytes)
+		images[s.Name] = shortenToLine(s.ImageID, maxImageBytes)
 	}
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
 		if speccheck.ParseImage(c.Image).Digest != "" {
-			images[c.Name] = plain(c.Image, imageBytes)
+			images[c.Name] = shortenToLine(c.Image, maxImageBytes)
 		}
 	}
 	return images
 }
 
 // Unready says why a Pod is not ready. failed is true if that is its own fault: a container crashed, or was ready
-// before. started is since when its containers run, if it has yet to become ready. A Pod has neither while it waits
-// for a node or an image, or if Kubernetes disrupts it.
+// before. If the Pod has yet to become ready, started is the time since which its containers run. Both results are
+// empty while the Pod waits for a node or an image, or if Kubernetes disrupts it.
+//
+// For example, a container has run since 10:00:05, and is not ready. If the condition Ready has been false since
+// 10:00:00, the Pod is still starting, and started is 10:00:05. If it became false at 10:07:00, the Pod has failed.
 //
 //guard:i11
 func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
-	if cached(p) {
+	if isFromCache(p) {
 		return p.Annotations[failedKey] != "", p.Status.StartTime
 	}
-	var changed metav1.Time
+
+	var readyChanged metav1.Time
 	for _, c := range p.Status.Conditions {
 		// If a node is lost, Kubernetes changes only the condition Ready, and not ContainersReady.
-		if c.Status == corev1.ConditionTrue && (c.Type == corev1.PodReady || c.Type == corev1.ContainersReady || c.Type == corev1.DisruptionTarget) {
+		rulesOutFailure := c.Type == corev1.PodReady || c.Type == corev1.ContainersReady || c.Type == corev1.DisruptionTarget
+		if c.Status == corev1.ConditionTrue && rulesOutFailure {
 			return false, nil
 		}
 		if c.Type == corev1.PodReady {
-			changed = c.LastTransitionTime
+			readyChanged = c.LastTransitionTime
 		}
 	}
 	if p.DeletionTimestamp != nil || p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded {
 		return false, nil
 	}
+
 	for i, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		if s.Ready {
 			continue
 		}
 		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-		finished := i < len(p.Status.InitContainerStatuses) && ended != nil && ended.ExitCode == 0
-		if ended != nil && !finished && !strings.HasSuffix(ended.Reason, "Unknown") { // after a reboot, the reason is unknown
+		initCompleted := i < len(p.Status.InitContainerStatuses) && ended != nil && ended.ExitCode == 0
+		if ended != nil && !initCompleted && !strings.HasSuffix(ended.Reason, "Unknown") { // after a reboot, the reason is unknown
 			return true, nil
 		}
 		if running := s.State.Running; running != nil && (started == nil || started.Before(&running.StartedAt)) {
 			started = &running.StartedAt
 		}
 	}
-	if started != nil && started.Before(&changed) {
+	if started != nil && started.Before(&readyChanged) {
 		return true, nil
 	}
 	return false, started.DeepCopy()
@@ -141,23 +162,25 @@ func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
 // Unplaced reports whether a Pod fits on no node, or waits for its PersistentVolumeClaims. The kubelet mounts
 // volumes before it creates the sandbox.
 func Unplaced(p *corev1.Pod) bool {
-	if cached(p) {
-		return p.Annotations[placeKey] != ""
+	if isFromCache(p) {
+		return p.Annotations[unplacedKey] != ""
 	}
-	claims := slices.ContainsFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil })
+	hasClaims := slices.ContainsFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil })
 	return p.Status.Phase == corev1.PodPending && slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Status == corev1.ConditionFalse &&
-			(c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable || c.Type == corev1.PodReadyToStartContainers && claims)
+		unschedulable := c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable
+		waitsForClaims := c.Type == corev1.PodReadyToStartContainers && hasClaims
+		return c.Status == corev1.ConditionFalse && (unschedulable || waitsForClaims)
 	})
 }
 
-// InitContainer names the init container that a Pod waits for, or is empty. Sidecars run too, but the one that blocks is the last.
+// InitContainer returns the name of the init container that a Pod waits for, or an empty string. Sidecars that come
+// earlier in the list run too, so the Pod waits for the last init container that runs.
 func InitContainer(p *corev1.Pod) (name string) {
-	if cached(p) {
+	if isFromCache(p) {
 		return p.Annotations[initKey]
 	}
 	for _, s := range p.Status.InitContainerStatuses {
-		if s.State.Running != nil && !podIs(p, corev1.PodInitialized) {
+		if s.State.Running != nil && !hasCondition(p, corev1.PodInitialized) {
 			name = s.Name
 		}
 	}
@@ -167,7 +190,7 @@ func InitContainer(p *corev1.Pod) (name string) {
 // Trouble says what keeps a Pod from doing its work, or what ended it. It is empty if nothing
 // does.
 func Trouble(p *corev1.Pod) string {
-	if cached(p) {
+	if isFromCache(p) {
 		return p.Annotations[troubleKey]
 	}
 	if isStep(p) && p.Status.Reason == batchv1.JobReasonDeadlineExceeded {
@@ -176,37 +199,42 @@ func Trouble(p *corev1.Pod) string {
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
 			cause, _, _ := strings.Cut(c.Message, " preemption:")
-			return fmt.Sprintf("its Pod %s cannot be scheduled (%s)", p.Name, plain(cause, 160))
+			return fmt.Sprintf("its Pod %s cannot be scheduled (%s)", p.Name, shortenToLine(cause, 160))
 		}
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-		switch waits := s.State.Waiting; {
-		case ended != nil && ended.ExitCode != 0 && ended.Message != "" && !isStep(p): // that of a step has its logs
-			return fmt.Sprintf("its container %s ended with exit code %d and the message %q", s.Name, ended.ExitCode, plain(ended.Message, 160))
-		case ended != nil && ended.ExitCode != 0:
-			return fmt.Sprintf("its container %s ended with exit code %d (kubectl logs %s -n %s -c %s)", s.Name, ended.ExitCode, p.Name, p.Namespace, s.Name)
-		case waits != nil && waits.Reason == "CrashLoopBackOff":
+		crashed := ended != nil && ended.ExitCode != 0
+		waiting := s.State.Waiting
+		switch {
+		case crashed && ended.Message != "" && !isStep(p): // the message of a step contains its logs
+			return fmt.Sprintf("its container %s ended with exit code %d and the message %q",
+				s.Name, ended.ExitCode, shortenToLine(ended.Message, 160))
+		case crashed:
+			return fmt.Sprintf("its container %s ended with exit code %d (kubectl logs %s -n %s -c %s)",
+				s.Name, ended.ExitCode, p.Name, p.Namespace, s.Name)
+		case waiting != nil && waiting.Reason == "CrashLoopBackOff":
 			return fmt.Sprintf("its container %s keeps ending (kubectl describe pod %s -n %s)", s.Name, p.Name, p.Namespace)
-		case waits != nil && waits.Reason != "" && waits.Reason != "ContainerCreating" && waits.Reason != "PodInitializing":
-			return fmt.Sprintf("its container %s cannot start with image %s (%s)", s.Name, plain(s.Image, imageBytes), steady(waits.Reason))
+		case waiting != nil && waiting.Reason != "" && waiting.Reason != "ContainerCreating" && waiting.Reason != "PodInitializing":
+			return fmt.Sprintf("its container %s cannot start with image %s (%s)",
+				s.Name, shortenToLine(s.Image, maxImageBytes), stableReason(waiting.Reason))
 		}
 	}
 	return ""
 }
 
-// steady returns the same reason for ErrImagePull and ImagePullBackOff. The kubelet alternates
+// stableReason returns the same reason for ErrImagePull and ImagePullBackOff. The kubelet alternates
 // between them, and each change would update the status.
-func steady(reason string) string {
+func stableReason(reason string) string {
 	if reason == "ErrImagePull" {
 		return "ImagePullBackOff"
 	}
 	return reason
 }
 
-// plain returns about n bytes of a text from another program, in one line. It keeps the end, which most
+// shortenToLine returns about n bytes of a text from another program, in one line. It keeps the end, which most
 // often has the cause.
-func plain(text string, n int) string {
+func shortenToLine(text string, n int) string {
 	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "")), " ")
 	if len(text) > n {
 		text = strings.ToValidUTF8(text[:n/3], "") + "…" + strings.ToValidUTF8(text[len(text)-n*2/3:], "")

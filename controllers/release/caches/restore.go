@@ -34,6 +34,8 @@ func (d RestoreDetector) RoundTrip(request *http.Request) (*http.Response, error
 	if query.Get("watch") != "true" || seen == 0 {
 		return d.Next.RoundTrip(request)
 	}
+
+	// Ask for the current resource version with a list of one object.
 	list := request.Clone(request.Context())
 	for key := range query {
 		if key != "fieldSelector" { // RBAC may allow only one name
@@ -52,7 +54,9 @@ func (d RestoreDetector) RoundTrip(request *http.Request) (*http.Response, error
 	if err := json.NewDecoder(response.Body).Decode(&current); err != nil {
 		return nil, fmt.Errorf("read the current resource version: %w", err)
 	}
-	if now, err := strconv.ParseUint(current.Metadata.ResourceVersion, 10, 64); err == nil && now < seen {
+
+	now, err := strconv.ParseUint(current.Metadata.ResourceVersion, 10, 64)
+	if err == nil && now < seen {
 		err := fmt.Errorf("%w (resource version %d is now %d)", ErrRestored, seen, now)
 		d.Stop(err)
 		return nil, err

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Selecting limits a list of Services to those whose selector begins with a label. A Service that matches
-// a Pod is in the list for one of its labels.
+// Selecting limits a list of Services to those whose selector has this label first, in alphabetical order. To find
+// the Services that can select a Pod, list them once for each label of the Pod.
 func Selecting(key, value string) Concerning { return Concerning(key + "=" + value) }
 
 // serviceKeys are the keys of a Service in the index for Concerning and Selecting.
@@ -28,14 +28,14 @@ func serviceKeys(o client.Object) []string {
 	return append(Concerned(o), string(Selecting(first, selector[first])))
 }
 
-// transformService trims a Service. Of metadata.managedFields, it keeps where the operator's entry is.
+// transformService trims a Service. Of metadata.managedFields, it keeps only the position of the operator's entry.
 func transformService(o any) (any, error) {
 	svc, is := o.(*corev1.Service)
 	entry := 0
 	if is {
 		entry = servicespec.OperatorEntry(svc)
 	}
-	trimmed, err := transform(trimService)(o)
+	trimmed, err := newTransform(trimService)(o)
 	if entry > 0 && entry <= maxManagers && !isOutline(svc) {
 		svc.ManagedFields = make([]metav1.ManagedFieldsEntry, max(2, entry))
 		svc.ManagedFields[entry-1].Manager = v1alpha1.FieldManager
@@ -43,5 +43,5 @@ func transformService(o any) (any, error) {
 	return trimmed, err
 }
 
-// maxManagers limits the memory for these entries.
+// maxManagers limits the memory for the managedFields of a cached Service.
 const maxManagers = 32

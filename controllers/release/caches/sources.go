@@ -29,14 +29,20 @@ func Sources(ctx context.Context, mgr ctrl.Manager, live client.Reader) (cache.C
 		return nil, nil, err
 	}
 	c, err := cache.New(mgr.GetConfig(), cache.Options{
-		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(),
-		DefaultLabelSelector: selector, DefaultTransform: transform(trimSource),
+		HTTPClient:           mgr.GetHTTPClient(),
+		Scheme:               mgr.GetScheme(),
+		Mapper:               mgr.GetRESTMapper(),
+		DefaultLabelSelector: selector,
+		DefaultTransform:     newTransform(trimSource),
 	})
 	if err != nil {
 		return nil, nil, fmt.Errorf("set up the cache of referenced objects: %w", err)
 	}
 	cached, err := client.New(mgr.GetConfig(), client.Options{
-		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), Cache: &client.CacheOptions{Reader: c},
+		HTTPClient: mgr.GetHTTPClient(),
+		Scheme:     mgr.GetScheme(),
+		Mapper:     mgr.GetRESTMapper(),
+		Cache:      &client.CacheOptions{Reader: c},
 	})
 	for _, kind := range SourceKinds() {
 		err = errors.Join(err, indexLabel(ctx, c, kind, v1alpha1.TemplateOfLabel))
@@ -50,25 +56,34 @@ func Sources(ctx context.Context, mgr ctrl.Manager, live client.Reader) (cache.C
 // SourceKinds returns an empty object of each kind that a workloadRef can name.
 func SourceKinds() []client.Object { return []client.Object{&appsv1.Deployment{}, &batchv1.CronJob{}} }
 
-// trimSource keeps the spec and the record of its authors.
+// trimSource keeps the spec and the labels of a referenced object, and the annotations that the operator reads.
 func trimSource(o client.Object) {
 	inherited := o.GetLabels() // the colors inherit them
-	annotations := pick(o.GetAnnotations(), v1alpha1.ConfigAuthorsAnnotation, v1alpha1.RestartRequestAnnotation, v1alpha1.ScheduledAnnotation, v1alpha1.RunAnnotation, mirror.Annotation)
-	identity(o)
+	annotations := pickKeys(o.GetAnnotations(),
+		v1alpha1.ConfigAuthorsAnnotation,
+		v1alpha1.RestartRequestAnnotation,
+		v1alpha1.ScheduledAnnotation,
+		v1alpha1.RunAnnotation,
+		mirror.Annotation,
+	)
+	trimMetadata(o)
 	o.SetLabels(inherited)
 	o.SetAnnotations(annotations)
+
+	// An object that is still too large becomes an outline.
 	switch o := o.(type) {
 	case *appsv1.Deployment:
-		if footprint.Of(*o) <= 2*wholeBytes {
+		if footprint.Of(*o) <= 2*maxCachedBytes {
 			return
 		}
 		*o = appsv1.Deployment{ObjectMeta: o.ObjectMeta}
 	case *batchv1.CronJob:
-		if o.Status.Active = make([]corev1.ObjectReference, min(len(o.Status.Active), 1)); footprint.Of(*o) <= 2*wholeBytes {
+		o.Status.Active = make([]corev1.ObjectReference, min(len(o.Status.Active), 1))
+		if footprint.Of(*o) <= 2*maxCachedBytes {
 			return
 		}
 		*o = batchv1.CronJob{ObjectMeta: o.ObjectMeta}
 	}
-	o.SetLabels(pick(inherited, v1alpha1.TemplateOfLabel, v1alpha1.ReleaseLabel))
-	o.SetAnnotations(map[string]string{outlined: ""})
+	o.SetLabels(pickKeys(inherited, v1alpha1.TemplateOfLabel, v1alpha1.ReleaseLabel))
+	o.SetAnnotations(map[string]string{outlineAnnotation: ""})
 }
