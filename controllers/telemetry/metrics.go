@@ -19,57 +19,67 @@ const (
 	triggerRequest = "request"
 )
 
-// long are the buckets for times from seconds to days.
-var long = []float64{1, 5, 15, 60, 300, 900, 3600, 4 * 3600, 24 * 3600, 7 * 24 * 3600}
+// longBuckets are the buckets for times from seconds to days.
+var longBuckets = []float64{1, 5, 15, 60, 300, 900, 3600, 4 * 3600, 24 * 3600, 7 * 24 * 3600}
 
 // The help text of a metric says what it measures, and what to do about it.
 var (
-	phase = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	phaseGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_release_phase",
-		Help: "1 for the current phase of a Release. Other phases have no series. To see what the Release waits for: kubectl get release NAME -n NAMESPACE",
+		Help: "1 for the current phase of a Release. Other phases have no series. " +
+			"To see what the Release waits for: kubectl get release NAME -n NAMESPACE",
 	}, []string{"namespace", "name", "phase"})
-	stalled = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	stalledGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_release_stalled",
-		Help: "1 while a Release cannot continue until somebody acts. The label reason is that of its condition Stalled. The message of the condition says what to do: kubectl describe release NAME -n NAMESPACE",
+		Help: "1 while a Release cannot continue until somebody acts. The label reason is that of its condition Stalled. " +
+			"The message of the condition says what to do: kubectl describe release NAME -n NAMESPACE",
 	}, []string{"namespace", "name", "reason"})
-	waiting = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	waitingSinceGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_approval_waiting_since_timestamp_seconds",
-		Help: "Time when a tested candidate started to wait for its promotion. Remind the approvers who have not voted. To see who is missing: kubectl get release NAME -n NAMESPACE",
+		Help: "Time when a tested candidate started to wait for its promotion. Remind the approvers who have not voted. " +
+			"To see who is missing: kubectl get release NAME -n NAMESPACE",
 	}, []string{"namespace", "name"})
-	overdue = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	overdueReviewsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_review_overdue",
-		Help: "Uses of break-glass whose review is overdue. status.reviews of the Release lists them, with the people who cannot review them.",
+		Help: "Uses of break-glass whose review is overdue. " +
+			"status.reviews of the Release lists them, with the people who cannot review them.",
 	}, []string{"namespace", "name"})
-	outdated = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	outdatedSecretsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_outdated_secrets",
-		Help: "Secrets whose new values the active revision does not use yet, because they need an approval. status.outdatedSecrets lists them. Approve the candidate before the old values expire.",
+		Help: "Secrets whose new values the active revision does not use yet, because they need an approval. " +
+			"status.outdatedSecrets lists them. Approve the candidate before the old values expire.",
 	}, []string{"namespace", "name"})
 	transitions = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_phase_transitions_total",
 		Help: "Phase changes of all Releases. If many go to Halted, candidates keep failing: look at their templates.",
 	}, []string{"from", "to"})
-	durations = prometheus.NewHistogramVec(prometheus.HistogramOpts{
+	phaseDurations = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "countersign_phase_duration_seconds",
 		Help:    "Time that revisions spent in a phase. If Preparing or Testing take long, look at images, probes and checks.",
-		Buckets: long,
+		Buckets: longBuckets,
 	}, []string{"phase"})
-	waits = prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name:    "countersign_approval_wait_seconds",
-		Help:    "Time that tested candidates waited for approval, by outcome. If it is long, add approvers or change windows to the ApprovalPolicy.",
-		Buckets: long,
+	approvalWaits = prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		Name: "countersign_approval_wait_seconds",
+		Help: "Time that tested candidates waited for approval, by outcome. " +
+			"If it is long, add approvers or change windows to the ApprovalPolicy.",
+		Buckets: longBuckets,
 	}, []string{"outcome"})
-	switches = prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name:    "countersign_switch_duration_seconds",
-		Help:    "Time from the decision to switch until all Services select the target (patch), and until all their endpoints belong to it (settle). If it is long, look at the load of the API server and of the cluster's controllers.",
+	switchDurations = prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		Name: "countersign_switch_duration_seconds",
+		Help: "Time from the decision to switch until all Services select the target (patch), " +
+			"and until all their endpoints belong to it (settle). " +
+			"If it is long, look at the load of the API server and of the cluster's controllers.",
 		Buckets: []float64{.005, .01, .02, .04, .08, .16, .32, .64, 1.3, 2.5, 5, 10, 30},
 	}, []string{"reason", "step"})
 	rollbacks = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_rollbacks_total",
-		Help: "Rollbacks, by trigger: the revision failed (failure) or somebody requested it (request). For the cause, see the event RolledBack of the Release.",
+		Help: "Rollbacks, by trigger: the revision failed (failure) or somebody requested it (request). " +
+			"For the cause, see the event RolledBack of the Release.",
 	}, []string{"trigger"})
 	breakGlass = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_break_glass_total",
-		Help: "Candidates that were promoted with break-glass. The event BreakGlassUsed of the Release says who used it and why. Review each use.",
+		Help: "Candidates that were promoted with break-glass. The event BreakGlassUsed of the Release says who used it and why. " +
+			"Review each use.",
 	})
 	votes = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_votes_total",
@@ -77,7 +87,9 @@ var (
 	}, []string{"counted"})
 	conflicts = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_conflicts_total",
-		Help: "Writes that the API server refused because the object had changed. The operator then decides again. If there are many, find out what else writes the same objects: kubectl get release NAME -n NAMESPACE -o yaml --show-managed-fields",
+		Help: "Writes that the API server refused because the object had changed. The operator then decides again. " +
+			"If there are many, find out what else writes the same objects: " +
+			"kubectl get release NAME -n NAMESPACE -o yaml --show-managed-fields",
 	})
 )
 
@@ -87,19 +99,21 @@ func Collectors() []prometheus.Collector {
 		rollbacks.WithLabelValues(trigger) // Prometheus then sees the first event as an increase
 	}
 	return []prometheus.Collector{
-		phase, stalled, waiting, overdue, outdated, transitions, durations, waits, switches, rollbacks, breakGlass, votes, conflicts,
+		phaseGauge, stalledGauge, waitingSinceGauge, overdueReviewsGauge, outdatedSecretsGauge,
+		transitions, phaseDurations, approvalWaits, switchDurations, rollbacks, breakGlass, votes, conflicts,
 	}
 }
 
-// shown are the label values of a Release's current series. They are needed to remove these
+// seriesLabels are the label values of a Release's current series. They are needed to remove these
 // series later.
-type shown struct {
-	phase   v1alpha1.Phase
-	stalled string
+type seriesLabels struct {
+	phase v1alpha1.Phase
+	// stalledReason is the reason of the condition Stalled, or empty.
+	stalledReason string
 }
 
-// measure updates the metrics after a decision was committed.
-func (r *Reporter) measure(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, stages []stage) {
+// updateMetrics updates the metrics after a decision was committed.
+func (r *Reporter) updateMetrics(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, phases []revisionPhase) {
 	now := rel.Status
 	if now.Phase != before.Phase {
 		transitions.WithLabelValues(string(before.Phase), string(now.Phase)).Inc()
@@ -109,25 +123,25 @@ func (r *Reporter) measure(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus,
 			votes.WithLabelValues(fmt.Sprint(v.Counted)).Inc()
 		}
 	}
-	for _, s := range stages {
-		durations.WithLabelValues(string(s.phase)).Observe(s.seconds())
-		if s.phase == v1alpha1.PhaseAwaitingApproval {
-			waits.WithLabelValues(s.outcome).Observe(s.seconds())
+	for _, p := range phases {
+		phaseDurations.WithLabelValues(string(p.phase)).Observe(p.seconds())
+		if p.phase == v1alpha1.PhaseAwaitingApproval {
+			approvalWaits.WithLabelValues(p.outcome).Observe(p.seconds())
 		}
 	}
-	r.show(rel)
+	r.updateGauges(rel)
 	measureSwitch(before.Switch, now.Switch)
 }
 
-func measureSwitch(had, sw *v1alpha1.SwitchStatus) {
+func measureSwitch(before, sw *v1alpha1.SwitchStatus) {
 	if sw == nil {
 		return
 	}
-	if had == nil || had.Epoch != sw.Epoch {
-		had = &v1alpha1.SwitchStatus{}
+	if before == nil || before.Epoch != sw.Epoch {
+		before = &v1alpha1.SwitchStatus{}
 	}
-	if sw.PatchTime != nil && had.PatchTime == nil {
-		switches.WithLabelValues(string(sw.Reason), "patch").Observe(sw.PatchTime.Sub(sw.StartTime.Time).Seconds())
+	if sw.PatchTime != nil && before.PatchTime == nil {
+		switchDurations.WithLabelValues(string(sw.Reason), "patch").Observe(sw.PatchTime.Sub(sw.StartTime.Time).Seconds())
 		switch {
 		case sw.Reason == v1alpha1.SwitchRollback && sw.AskedBy != "":
 			rollbacks.WithLabelValues(triggerRequest).Inc()
@@ -137,66 +151,68 @@ func measureSwitch(had, sw *v1alpha1.SwitchStatus) {
 			breakGlass.Inc()
 		}
 	}
-	if sw.SettleTime != nil && had.SettleTime == nil {
-		switches.WithLabelValues(string(sw.Reason), "settle").Observe(sw.SettleTime.Sub(sw.StartTime.Time).Seconds())
+	if sw.SettleTime != nil && before.SettleTime == nil {
+		switchDurations.WithLabelValues(string(sw.Reason), "settle").Observe(sw.SettleTime.Sub(sw.StartTime.Time).Seconds())
 	}
 }
 
-// show updates the gauges of a Release. It also works for the first decision after a restart.
+// updateGauges updates the gauges of a Release. It also works for the first decision after a restart.
 //
 //guard:metrics
-func (r *Reporter) show(rel *v1alpha1.Release) {
+func (r *Reporter) updateGauges(rel *v1alpha1.Release) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	name, now := types.NamespacedName{Namespace: rel.Namespace, Name: rel.Name}, shown{phase: rel.Status.Phase}
+	name := types.NamespacedName{Namespace: rel.Namespace, Name: rel.Name}
+	now := seriesLabels{phase: rel.Status.Phase}
 	if c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionStalled); c != nil {
-		now.stalled = c.Reason
+		now.stalledReason = c.Reason
 	}
-	if was := r.shown[name]; was != now {
-		hide(name, was)
+	if was := r.series[name]; was != now {
+		deleteLabeledSeries(name, was)
 	}
-	if r.shown == nil {
-		r.shown = map[types.NamespacedName]shown{}
+	if r.series == nil {
+		r.series = map[types.NamespacedName]seriesLabels{}
 	}
-	r.shown[name] = now
-	phase.WithLabelValues(name.Namespace, name.Name, string(now.phase)).Set(1)
-	if now.stalled != "" {
-		stalled.WithLabelValues(name.Namespace, name.Name, now.stalled).Set(1)
+	r.series[name] = now
+
+	phaseGauge.WithLabelValues(name.Namespace, name.Name, string(now.phase)).Set(1)
+	if now.stalledReason != "" {
+		stalledGauge.WithLabelValues(name.Namespace, name.Name, now.stalledReason).Set(1)
 	}
 	since := 0.0
 	if at := waitingSince(&rel.Status); at != nil {
 		since = float64(at.Unix())
 	}
-	showIf(waiting, name, since)
-	showIf(overdue, name, overdueReviews(rel))
-	showIf(outdated, name, float64(len(rel.Status.OutdatedSecrets)))
+	setOrDelete(waitingSinceGauge, name, since)
+	setOrDelete(overdueReviewsGauge, name, overdueReviews(rel))
+	setOrDelete(outdatedSecretsGauge, name, float64(len(rel.Status.OutdatedSecrets)))
 }
 
-// showIf sets a series. If the value is 0, it removes the series.
-func showIf(of *prometheus.GaugeVec, name types.NamespacedName, value float64) {
+// setOrDelete sets a series. If the value is 0, it removes the series.
+func setOrDelete(gauge *prometheus.GaugeVec, name types.NamespacedName, value float64) {
 	if value == 0 {
-		of.DeleteLabelValues(name.Namespace, name.Name)
+		gauge.DeleteLabelValues(name.Namespace, name.Name)
 		return
 	}
-	of.WithLabelValues(name.Namespace, name.Name).Set(value)
+	gauge.WithLabelValues(name.Namespace, name.Name).Set(value)
 }
 
-func hide(name types.NamespacedName, was shown) {
-	phase.DeleteLabelValues(name.Namespace, name.Name, string(was.phase))
-	stalled.DeleteLabelValues(name.Namespace, name.Name, was.stalled)
+func deleteLabeledSeries(name types.NamespacedName, was seriesLabels) {
+	phaseGauge.DeleteLabelValues(name.Namespace, name.Name, string(was.phase))
+	stalledGauge.DeleteLabelValues(name.Namespace, name.Name, was.stalledReason)
 }
 
-// forget removes the series of a deleted Release.
+// deleteSeries removes the series of a deleted Release.
 //
 //guard:metrics
-func (r *Reporter) forget(name types.NamespacedName) {
+func (r *Reporter) deleteSeries(name types.NamespacedName) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	hide(name, r.shown[name])
-	delete(r.shown, name)
-	showIf(waiting, name, 0)
-	showIf(overdue, name, 0)
-	showIf(outdated, name, 0)
+	deleteLabeledSeries(name, r.series[name])
+	delete(r.series, name)
+	setOrDelete(waitingSinceGauge, name, 0)
+	setOrDelete(overdueReviewsGauge, name, 0)
+	setOrDelete(outdatedSecretsGauge, name, 0)
 }
 
 func overdueReviews(rel *v1alpha1.Release) (n float64) {

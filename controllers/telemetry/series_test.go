@@ -80,8 +80,8 @@ func TestSeriesOfARelease(t *testing.T) {
 	expect("gone", "a")
 	expect("the other", "b", "release_phase Stable=1")
 	reporter.Gone(types.NamespacedName{Namespace: "b", Name: "series"})
-	if len(reporter.shown) != 0 {
-		t.Errorf("it remembers %v", reporter.shown)
+	if len(reporter.series) != 0 {
+		t.Errorf("it remembers %v", reporter.series)
 	}
 }
 
@@ -89,19 +89,19 @@ func TestSeriesOfARelease(t *testing.T) {
 func TestSeriesLastAsLongAsTheRelease(t *testing.T) {
 	var r Reporter
 	show := func(name string) {
-		r.show(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "lasting", Name: name}, Status: v1alpha1.ReleaseStatus{Phase: v1alpha1.PhaseStable}})
+		r.updateGauges(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "lasting", Name: name}, Status: v1alpha1.ReleaseStatus{Phase: v1alpha1.PhaseStable}})
 	}
 	show("a")
-	series := phase.WithLabelValues("lasting", "a", "Stable")
-	if show("a"); phase.WithLabelValues("lasting", "a", "Stable") != series {
+	series := phaseGauge.WithLabelValues("lasting", "a", "Stable")
+	if show("a"); phaseGauge.WithLabelValues("lasting", "a", "Stable") != series {
 		t.Error("the series was deleted and created again")
 	}
 	show("b")
-	waiting.WithLabelValues("lasting", "a").Set(1)
-	overdue.WithLabelValues("lasting", "a").Set(1)
-	r.forget(types.NamespacedName{Namespace: "lasting", Name: "a"})
-	r.forget(types.NamespacedName{Namespace: "lasting", Name: "b"})
-	for name, gauge := range map[string]*prometheus.GaugeVec{"phase": phase, "waiting": waiting, "overdue": overdue} {
+	waitingSinceGauge.WithLabelValues("lasting", "a").Set(1)
+	overdueReviewsGauge.WithLabelValues("lasting", "a").Set(1)
+	r.deleteSeries(types.NamespacedName{Namespace: "lasting", Name: "a"})
+	r.deleteSeries(types.NamespacedName{Namespace: "lasting", Name: "b"})
+	for name, gauge := range map[string]*prometheus.GaugeVec{"phase": phaseGauge, "waiting": waitingSinceGauge, "overdue": overdueReviewsGauge} {
 		if n := gauge.DeletePartialMatch(prometheus.Labels{"namespace": "lasting"}); n > 0 {
 			t.Errorf("%d series of %s are left", n, name)
 		}

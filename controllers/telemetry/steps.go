@@ -9,23 +9,30 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// stepStages returns a stage for each step that has just ended.
-func stepStages(before, now *v1alpha1.ReleaseStatus) (stages []stage) {
+// stepPhases returns a phase RunningSteps for each step that has just ended.
+func stepPhases(before, now *v1alpha1.ReleaseStatus) (phases []revisionPhase) {
 	for _, step := range now.Steps {
-		known := slices.ContainsFunc(before.Steps, func(s v1alpha1.StepStatus) bool { return s.Job.Name == step.Job.Name && s.CompletionTime != nil })
-		if step.CompletionTime == nil || known {
+		endedBefore := slices.ContainsFunc(before.Steps, func(s v1alpha1.StepStatus) bool {
+			return s.Job.Name == step.Job.Name && s.CompletionTime != nil
+		})
+		if step.CompletionTime == nil || endedBefore {
 			continue
 		}
-		s := stage{phase: v1alpha1.PhaseRunningSteps, from: step.StartTime.Time, to: step.CompletionTime.Time, outcome: failed}
+		p := revisionPhase{
+			phase:   v1alpha1.PhaseRunningSteps,
+			from:    step.StartTime.Time,
+			to:      step.CompletionTime.Time,
+			outcome: outcomeFailed,
+		}
 		if step.State == v1alpha1.StepSucceeded {
-			s.outcome = passed
+			p.outcome = outcomePassed
 		}
 		if c := before.Candidate; c != nil && c.Digest == step.Digest {
-			s.revisionNumber = c.RevisionNumber
+			p.revisionNumber = c.RevisionNumber
 		}
-		stages = append(stages, s)
+		phases = append(phases, p)
 	}
-	return stages
+	return phases
 }
 
 // lastStep returns the last step that began for the candidate, or nil.
@@ -36,17 +43,23 @@ func lastStep(st *v1alpha1.ReleaseStatus) *v1alpha1.StepStatus {
 	return nil
 }
 
-// afterSteps shortens the stages of a candidate, so that the time of its steps does not count as waiting for people.
-func afterSteps(before *v1alpha1.ReleaseStatus, stages []stage) []stage {
+// withoutStepTime shortens the phases of a candidate, so that the time of its steps does not count as waiting for people.
+func withoutStepTime(before *v1alpha1.ReleaseStatus, phases []revisionPhase) []revisionPhase {
 	step := lastStep(before)
-	for i := range stages {
-		switch s := &stages[i]; {
-		case step == nil || s.revisionNumber != before.Candidate.RevisionNumber:
+	if step == nil {
+		return phases
+	}
+	for i := range phases {
+		p := &phases[i]
+		if p.revisionNumber != before.Candidate.RevisionNumber {
+			continue
+		}
+		switch {
 		case step.CompletionTime == nil:
-			s.from = s.to
-		case step.CompletionTime.After(s.from):
-			s.from = step.CompletionTime.Time
+			p.from = p.to
+		case step.CompletionTime.After(p.from):
+			p.from = step.CompletionTime.Time
 		}
 	}
-	return stages
+	return phases
 }

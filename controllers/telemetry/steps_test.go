@@ -22,7 +22,7 @@ func TestStepsAreNoWaitForPeople(t *testing.T) {
 	all := []*v1alpha1.ReleaseStatus{status(v1alpha1.NoSize), status(v1alpha1.NoSize, running), status(v1alpha1.NoSize, done), status(v1alpha1.FullSize, done)}
 	var got []string
 	for i, now := range all[1:] {
-		for _, s := range ended(all[i], now, second(71).Time) {
+		for _, s := range finishedPhases(all[i], now, second(71).Time) {
 			got = append(got, describe(s))
 		}
 	}

@@ -43,27 +43,24 @@ type Reporter struct {
 	// Notifier sends events to another system. It must not block. Optional.
 	Notifier Notifier
 
-	mu    sync.Mutex
-	shown map[types.NamespacedName]shown
+	mu     sync.Mutex
+	series map[types.NamespacedName]seriesLabels
 }
 
 // Report reports one committed decision.
 func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Notice) {
-	stages := ended(&before, &rel.Status, r.Now())
-	r.measure(rel, before, stages)
-	r.Traces.send(rel, &before, stages)
+	phases := finishedPhases(&before, &rel.Status, r.Now())
+	r.updateMetrics(rel, before, phases)
+	r.Traces.sendPhases(rel, &before, phases)
+
 	for _, n := range notices {
-		kind := corev1.EventTypeNormal
+		eventType := corev1.EventTypeNormal
 		if n.Warning {
-			kind = corev1.EventTypeWarning
+			eventType = corev1.EventTypeWarning
 		}
-		link := ""
-		if rel.Status.URL != "" {
-			link = "\n" + rel.Status.URL // on its own line, because many messages end with a command
-		}
-		note := strings.ToValidUTF8(n.Message[:min(len(n.Message), noteLimit-len(link))], "") + link
+		note := eventNote(n.Message, rel.Status.URL)
 		if n.Warning || !effect.Routine(n.Reason) {
-			r.Recorder.Eventf(rel, nil, kind, n.Reason, action(n), "%s", note)
+			r.Recorder.Eventf(rel, nil, eventType, n.Reason, eventAction(n), "%s", note)
 		}
 		r.Log.WithValues(rel.LogValues()...).Info(n.Message, "reason", n.Reason)
 		if r.Notifier != nil {
@@ -72,17 +69,27 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 	}
 }
 
-// action returns a different action for each message. Kubernetes merges events with the same
+// eventNote returns a message with the URL of its Release. It shortens the message, so that both fit into an event.
+func eventNote(message, url string) string {
+	link := ""
+	if url != "" {
+		link = "\n" + url // on its own line, because many messages end with a command
+	}
+	length := min(len(message), noteLimit-len(link))
+	return strings.ToValidUTF8(message[:length], "") + link
+}
+
+// eventAction returns a different action for each message. Kubernetes merges events with the same
 // reason and action, and keeps only the first note.
-func action(n effect.Notice) string {
+func eventAction(n effect.Notice) string {
 	sum := sha256.Sum256([]byte(n.Message))
 	return n.Reason + "-" + hex.EncodeToString(sum[:8])
 }
 
 // Gone removes the metrics of a deleted Release.
 func (r *Reporter) Gone(release types.NamespacedName) {
-	r.forget(release)
-	r.Traces.forget(release)
+	r.deleteSeries(release)
+	r.Traces.forgetRelease(release)
 }
 
 // Conflict counts a write that failed because the object had changed.

@@ -118,7 +118,7 @@ func TestEveryNoteIsAnEvent(t *testing.T) {
 // The API server refuses an event if its action is longer than 128 characters.
 func TestActionsAreShort(t *testing.T) {
 	for _, reason := range []string{effect.NoticeRolledBack, effect.NoticeBreakGlassReviewed} {
-		a, b := action(effect.Notice{Reason: reason, Message: strings.Repeat("x", 2000)}), action(effect.Notice{Reason: reason, Message: strings.Repeat("x", 2001)})
+		a, b := eventAction(effect.Notice{Reason: reason, Message: strings.Repeat("x", 2000)}), eventAction(effect.Notice{Reason: reason, Message: strings.Repeat("x", 2001)})
 		if a == b || len(a) > 128 || !strings.HasPrefix(a, reason) {
 			t.Errorf("the actions are %q and %q", a, b)
 		}
@@ -248,7 +248,7 @@ func TestBreakGlassMetrics(t *testing.T) {
 func scrapeOverdue(t *testing.T) string {
 	t.Helper()
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(overdue)
+	registry.MustRegister(overdueReviewsGauge)
 	return scrape(t, registry)
 }
 

@@ -22,7 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Traces sends a trace for each release of a revision. Each finished stage is a span, with the
+// Traces sends a trace for each release of a revision. Each finished phase is a span, with the
 // times from the status. The IDs are hashes of the Release and the revision, so all leaders add
 // to the same trace. Spans wait in a queue with a limited length, and are dropped if it is full.
 type Traces struct {
@@ -30,31 +30,37 @@ type Traces struct {
 	tracer   trace.Tracer
 
 	mu sync.Mutex
-	// began remembers when each candidate was created, because the status no longer has this
+	// startTimes remembers when each candidate was created, because the status no longer has this
 	// time after the promotion.
-	began map[types.NamespacedName]map[int64]time.Time
+	startTimes map[types.NamespacedName]map[int64]time.Time
 }
 
-// beganLimit is the maximum number of revisions to remember for each Release.
-const beganLimit = 4
+// startTimesLimit is the maximum number of revisions to remember for each Release.
+const startTimesLimit = 4
 
 // NewTraces returns a client for an OTLP collector. The environment variables
 // OTEL_EXPORTER_OTLP_* set other options, such as headers and certificates.
 //
 //guard:metrics
 func NewTraces(ctx context.Context, endpoint, cluster, version string) (*Traces, error) {
-	if u, err := url.Parse(endpoint); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	u, err := url.Parse(endpoint)
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Host == "" {
 		return nil, fmt.Errorf("--traces-endpoint %q is not a URL; use one such as http://collector:4318/v1/traces", endpoint)
 	}
 	exporter, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint))
 	if err != nil {
 		return nil, fmt.Errorf("set up traces: %w", err)
 	}
-	t := &Traces{began: map[types.NamespacedName]map[int64]time.Time{}}
+	t := &Traces{startTimes: map[types.NamespacedName]map[int64]time.Time{}}
 	t.provider = sdktrace.NewTracerProvider(
-		sdktrace.WithBatcher(exporter), sdktrace.WithIDGenerator(named{}), sdktrace.WithSampler(sdktrace.AlwaysSample()),
+		sdktrace.WithBatcher(exporter),
+		sdktrace.WithIDGenerator(contextIDGenerator{}),
+		sdktrace.WithSampler(sdktrace.AlwaysSample()),
 		sdktrace.WithResource(resource.NewSchemaless(
-			attribute.String("service.name", "countersign"), attribute.String("service.version", version), attribute.String("k8s.cluster.uid", cluster),
+			attribute.String("service.name", "countersign"),
+			attribute.String("service.version", version),
+			attribute.String("k8s.cluster.uid", cluster),
 		)),
 	)
 	t.tracer = t.provider.Tracer("github.com/countersign/countersign")
@@ -69,65 +75,90 @@ func (t *Traces) Close(ctx context.Context) error {
 	return t.provider.Shutdown(ctx)
 }
 
-// send sends a span for each finished stage.
-func (t *Traces) send(rel *v1alpha1.Release, before *v1alpha1.ReleaseStatus, stages []stage) {
+// sendPhases sends a span for each finished phase.
+func (t *Traces) sendPhases(rel *v1alpha1.Release, before *v1alpha1.ReleaseStatus, phases []revisionPhase) {
 	if t == nil {
 		return
 	}
-	t.remember(rel)
-	for _, s := range stages {
-		if s.revisionNumber == 0 {
-			continue
-		}
-		life := lifeOf(rel, s.revisionNumber)
-		attributes := []attribute.KeyValue{
-			attribute.String("k8s.namespace.name", rel.Namespace), attribute.String("countersign.release", rel.Name),
-			attribute.Int64("countersign.revision_number", s.revisionNumber), attribute.String("countersign.digest", digestOf(s.revisionNumber, before, &rel.Status)),
-		}
-		span := t.begin(life, string(s.phase), s.from, append(attributes, attribute.String("countersign.outcome", s.outcome))...)
-		annotate(span, s, rel, before)
-		conclude(span, s)
-		if sw := rel.Status.Switch; sw != nil && s.phase == v1alpha1.PhaseSwitching && s.outcome == passed && sw.PatchTime != nil {
-			under := life
-			under.parent = life.span(string(s.phase), s.from)
-			t.begin(under, "patch", s.from, attributes...).End(trace.WithTimestamp(sw.PatchTime.Time))
-			t.begin(under, "settle", sw.PatchTime.Time, attributes...).End(trace.WithTimestamp(s.to))
-		}
-		if s.last {
-			from, known := t.recall(rel, s)
-			root := t.begin(ids{trace: life.trace}, "release", from, append(attributes, attribute.Bool("countersign.begin_known", known), attribute.String("countersign.outcome", s.outcome))...)
-			conclude(root, s)
+	t.rememberStartTime(rel)
+	for _, p := range phases {
+		if p.revisionNumber != 0 {
+			t.sendPhase(rel, before, p)
 		}
 	}
 }
 
-func conclude(span trace.Span, s stage) {
-	switch s.outcome {
-	case passed, grown, started, superseded, string(v1alpha1.SwitchPromote), string(v1alpha1.SwitchBreakGlass):
+// sendPhase sends the span of a phase, and the spans that end together with that phase.
+func (t *Traces) sendPhase(rel *v1alpha1.Release, before *v1alpha1.ReleaseStatus, p revisionPhase) {
+	underRoot := underRootSpan(rel, p.revisionNumber)
+	attributes := []attribute.KeyValue{
+		attribute.String("k8s.namespace.name", rel.Namespace),
+		attribute.String("countersign.release", rel.Name),
+		attribute.Int64("countersign.revision_number", p.revisionNumber),
+		attribute.String("countersign.digest", digestOf(p.revisionNumber, before, &rel.Status)),
+	}
+	outcome := attribute.String("countersign.outcome", p.outcome)
+	span := t.startSpan(underRoot, string(p.phase), p.from, append(attributes, outcome)...)
+	addSpanEvents(span, p, rel, before)
+	endSpan(span, p)
+
+	// A successful switch has two child spans: until the Services are patched, and until their endpoints have settled.
+	sw := rel.Status.Switch
+	switched := p.phase == v1alpha1.PhaseSwitching && p.outcome == outcomePassed
+	if switched && sw != nil && sw.PatchTime != nil {
+		underPhase := spanPosition{trace: underRoot.trace, parent: underRoot.spanID(string(p.phase), p.from)}
+		t.startSpan(underPhase, "patch", p.from, attributes...).End(trace.WithTimestamp(sw.PatchTime.Time))
+		t.startSpan(underPhase, "settle", sw.PatchTime.Time, attributes...).End(trace.WithTimestamp(p.to))
+	}
+
+	// The root span covers the whole release, so it is sent last.
+	if p.last {
+		from, known := t.takeStartTime(rel, p)
+		beginKnown := attribute.Bool("countersign.begin_known", known)
+		root := t.startSpan(spanPosition{trace: underRoot.trace}, "release", from, append(attributes, beginKnown, outcome)...)
+		endSpan(root, p)
+	}
+}
+
+// endSpan ends a span at the end of a phase. The span gets the status Error if the outcome is a failure.
+func endSpan(span trace.Span, p revisionPhase) {
+	switch p.outcome {
+	case outcomePassed, outcomeGrown, outcomeStarted, outcomeSuperseded, string(v1alpha1.SwitchPromote), string(v1alpha1.SwitchBreakGlass):
 	default:
-		span.SetStatus(codes.Error, s.outcome)
+		span.SetStatus(codes.Error, p.outcome)
 	}
-	span.End(trace.WithTimestamp(s.to))
+	span.End(trace.WithTimestamp(p.to))
 }
 
-// annotate adds the votes or the results of checks to a span. It does not include the names of
+// addSpanEvents adds the votes or the results of checks to a span. It does not include the names of
 // voters, because these must not leave the cluster.
-func annotate(span trace.Span, s stage, rel *v1alpha1.Release, before *v1alpha1.ReleaseStatus) {
-	if s.phase == v1alpha1.PhaseAwaitingApproval {
+func addSpanEvents(span trace.Span, p revisionPhase, rel *v1alpha1.Release, before *v1alpha1.ReleaseStatus) {
+	if p.phase == v1alpha1.PhaseAwaitingApproval {
 		for _, v := range rel.Status.Votes {
 			if v.Time != nil {
 				span.AddEvent("vote", trace.WithTimestamp(v.Time.Time), trace.WithAttributes(
-					attribute.String("slot", v.Slot), attribute.String("decision", v.Decision), attribute.Bool("counted", v.Counted), attribute.String("rule", v.Rule)))
+					attribute.String("slot", v.Slot),
+					attribute.String("decision", v.Decision),
+					attribute.Bool("counted", v.Counted),
+					attribute.String("rule", v.Rule),
+				))
 			}
 		}
 		return
 	}
-	of := map[v1alpha1.Phase]v1alpha1.CheckStage{v1alpha1.PhaseTesting: v1alpha1.StageBeforeSwitch, v1alpha1.PhaseObserving: v1alpha1.StageAfterSwitch}[s.phase]
-	digest := digestOf(s.revisionNumber, before, &rel.Status)
+
+	checkStage := map[v1alpha1.Phase]v1alpha1.CheckStage{
+		v1alpha1.PhaseTesting:   v1alpha1.StageBeforeSwitch,
+		v1alpha1.PhaseObserving: v1alpha1.StageAfterSwitch,
+	}[p.phase]
+	digest := digestOf(p.revisionNumber, before, &rel.Status)
 	for _, c := range rel.Status.Checks {
-		if c.Stage == of && c.Digest == digest {
+		if c.Stage == checkStage && c.Digest == digest {
 			span.AddEvent("check", trace.WithTimestamp(c.Time.Time), trace.WithAttributes(
-				attribute.String("name", c.Name), attribute.String("state", string(c.State)), attribute.String("message", c.Message)))
+				attribute.String("name", c.Name),
+				attribute.String("state", string(c.State)),
+				attribute.String("message", c.Message),
+			))
 		}
 	}
 }
@@ -145,8 +176,8 @@ func digestOf(revisionNumber int64, statuses ...*v1alpha1.ReleaseStatus) string 
 	return ""
 }
 
-// remember saves the time when a candidate was created.
-func (t *Traces) remember(rel *v1alpha1.Release) {
+// rememberStartTime saves the time when a candidate was created.
+func (t *Traces) rememberStartTime(rel *v1alpha1.Release) {
 	c := rel.Status.Candidate
 	if c == nil || c.Halted != nil {
 		return
@@ -154,90 +185,100 @@ func (t *Traces) remember(rel *v1alpha1.Release) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	name := types.NamespacedName{Namespace: rel.Namespace, Name: rel.Name}
-	if t.began[name] == nil {
-		t.began[name] = map[int64]time.Time{}
+	if t.startTimes[name] == nil {
+		t.startTimes[name] = map[int64]time.Time{}
 	}
-	maps.DeleteFunc(t.began[name], func(revisionNumber int64, _ time.Time) bool { return revisionNumber <= c.RevisionNumber-beganLimit })
-	t.began[name][c.RevisionNumber] = c.StartTime.Time
+	maps.DeleteFunc(t.startTimes[name], func(revisionNumber int64, _ time.Time) bool {
+		return revisionNumber <= c.RevisionNumber-startTimesLimit
+	})
+	t.startTimes[name][c.RevisionNumber] = c.StartTime.Time
 }
 
-// recall returns the time when the candidate was created. If that is unknown, it returns the
-// start of the stage.
-func (t *Traces) recall(rel *v1alpha1.Release, s stage) (from time.Time, known bool) {
+// takeStartTime returns the time when the candidate was created. If that is unknown, it returns the
+// start of the phase.
+func (t *Traces) takeStartTime(rel *v1alpha1.Release, p revisionPhase) (from time.Time, known bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	name := types.NamespacedName{Namespace: rel.Namespace, Name: rel.Name}
-	from, known = t.began[name][s.revisionNumber]
+	from, known = t.startTimes[name][p.revisionNumber]
 	if !known {
-		return s.from, false
+		return p.from, false
 	}
-	delete(t.began[name], s.revisionNumber)
+	delete(t.startTimes[name], p.revisionNumber)
 	return from, true
 }
 
-func (t *Traces) forget(name types.NamespacedName) {
+func (t *Traces) forgetRelease(name types.NamespacedName) {
 	if t == nil {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.began, name)
+	delete(t.startTimes, name)
 }
 
-// ids identify a span and its parent.
-type ids struct {
+// spanPosition says where a new span belongs: in which trace, and under which span. The root span has no parent.
+type spanPosition struct {
 	trace  trace.TraceID
 	parent trace.SpanID
 }
 
-// lifeOf returns the trace of a revision, with the root span as parent.
+// underRootSpan returns the trace of a revision, with the root span as parent.
 //
 //guard:metrics
-func lifeOf(rel *v1alpha1.Release, revisionNumber int64) ids {
+func underRootSpan(rel *v1alpha1.Release, revisionNumber int64) spanPosition {
 	sum := sha256.Sum256(fmt.Appendf(nil, "countersign/release/%s/%d", rel.UID, revisionNumber))
-	life := ids{trace: trace.TraceID(sum[:16])}
-	life.parent = life.span("release", time.Time{})
-	return life
+	position := spanPosition{trace: trace.TraceID(sum[:16])}
+	position.parent = position.spanID("release", time.Time{})
+	return position
 }
 
-// span returns the ID of a span. The ID of the root does not depend on its start, because other
+// spanID returns the ID of a span. The ID of the root does not depend on its start, because other
 // spans refer to it before that is known.
-func (i ids) span(name string, from time.Time) trace.SpanID {
+func (p spanPosition) spanID(name string, from time.Time) trace.SpanID {
 	nanos := int64(0)
 	if !from.IsZero() {
 		nanos = from.UnixNano()
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s/%d", i.trace, name, nanos))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s/%d", p.trace, name, nanos))
 	return trace.SpanID(sum[:8])
 }
 
-func (t *Traces) begin(i ids, name string, from time.Time, attributes ...attribute.KeyValue) trace.Span {
-	ctx, own := context.Background(), i.span(name, from)
-	if i.parent.IsValid() {
+func (t *Traces) startSpan(position spanPosition, name string, from time.Time, attributes ...attribute.KeyValue) trace.Span {
+	ctx := context.Background()
+	var spanID trace.SpanID
+	if position.parent.IsValid() {
+		spanID = position.spanID(name, from)
 		ctx = trace.ContextWithSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{
-			TraceID: i.trace, SpanID: i.parent, TraceFlags: trace.FlagsSampled, Remote: true,
+			TraceID: position.trace, SpanID: position.parent, TraceFlags: trace.FlagsSampled, Remote: true,
 		}))
 	} else {
-		own = i.span(name, time.Time{})
+		spanID = position.spanID(name, time.Time{})
 	}
-	ctx = context.WithValue(ctx, idsKey{}, ids{trace: i.trace, parent: own})
+	ctx = context.WithValue(ctx, spanIDsKey{}, spanIDs{trace: position.trace, span: spanID})
 	_, span := t.tracer.Start(ctx, name, trace.WithTimestamp(from), trace.WithAttributes(attributes...))
 	return span
 }
 
-type idsKey struct{}
+// spanIDs are the IDs that a new span gets. startSpan puts them into the context, under the key spanIDsKey.
+type spanIDs struct {
+	trace trace.TraceID
+	span  trace.SpanID
+}
 
-// named takes the ID of a span from its context.
-type named struct{}
+type spanIDsKey struct{}
+
+// contextIDGenerator takes the IDs of a span from its context, instead of generating random IDs.
+type contextIDGenerator struct{}
 
 // NewIDs implements sdktrace.IDGenerator.
-func (named) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
-	i, _ := ctx.Value(idsKey{}).(ids)
-	return i.trace, i.parent
+func (contextIDGenerator) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
+	own, _ := ctx.Value(spanIDsKey{}).(spanIDs)
+	return own.trace, own.span
 }
 
 // NewSpanID implements sdktrace.IDGenerator.
-func (named) NewSpanID(ctx context.Context, _ trace.TraceID) trace.SpanID {
-	i, _ := ctx.Value(idsKey{}).(ids)
-	return i.parent
+func (contextIDGenerator) NewSpanID(ctx context.Context, _ trace.TraceID) trace.SpanID {
+	own, _ := ctx.Value(spanIDsKey{}).(spanIDs)
+	return own.span
 }

@@ -169,7 +169,7 @@ func TestTracesSurviveRestarts(t *testing.T) {
 	}
 }
 
-// A failed stage has the status error.
+// A failed phase has the status error.
 func TestTracesOfWhatFails(t *testing.T) {
 	c := newCollector(t)
 	reporter := &Reporter{Recorder: events.NewFakeRecorder(9), Log: logr.Discard(), Now: time.Now, Traces: traces(t, c.URL)}
@@ -208,11 +208,11 @@ func TestTracesWaitForNobody(t *testing.T) {
 	case <-time.After(20 * time.Second):
 		t.Fatal("it waits for the collector")
 	}
-	if n := len(reporter.Traces.began[types.NamespacedName{}]); n > beganLimit {
+	if n := len(reporter.Traces.startTimes[types.NamespacedName{}]); n > startTimesLimit {
 		t.Errorf("it remembers %d contents of one Release", n)
 	}
 	reporter.Gone(types.NamespacedName{})
-	if len(reporter.Traces.began) != 0 {
+	if len(reporter.Traces.startTimes) != 0 {
 		t.Error("it remembers a Release that is gone")
 	}
 	ended, cancel := context.WithCancel(t.Context())

@@ -23,21 +23,21 @@ const retryAfterLimit = 10 * time.Minute
 // errGone means that the endpoint wants no more notifications.
 var errGone = errors.New("the endpoint answered 410 Gone; when it is available again, restart the operator")
 
-// refusal is an answer that a retry would not change.
-type refusal struct{ status string }
+// refusalError is an answer that a retry would not change.
+type refusalError struct{ status string }
 
-func (r refusal) Error() string { return "the endpoint answered " + r.status }
+func (r refusalError) Error() string { return "the endpoint answered " + r.status }
 
-// attempt sends a notification once.
-func (s *Sender) attempt(ctx context.Context, m message) error {
+// sendOnce sends a notification once.
+func (s *Sender) sendOnce(ctx context.Context, m message) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.options.URL, bytes.NewReader(m.body))
 	if err != nil {
-		return backoff.Permanent(refusal{"nothing, because the request is invalid"})
+		return backoff.Permanent(refusalError{"nothing, because the request is invalid"})
 	}
 	now := s.options.Now()
-	signature, err := sign(s.options.KeyFile, m, now)
+	signature, err := signMessage(s.options.KeyFile, m, now)
 	if err != nil {
-		return failure(err)
+		return countFailure(err)
 	}
 	request.Header.Set("Content-Type", "application/cloudevents+json; charset=UTF-8")
 	request.Header.Set("User-Agent", "countersign")
@@ -46,34 +46,35 @@ func (s *Sender) attempt(ctx context.Context, m message) error {
 	request.Header.Set(standardwebhooks.HeaderWebhookSignature, signature)
 	response, err := s.client.Do(request)
 	if err != nil {
-		return failure(err)
+		return countFailure(err)
 	}
 	defer func() { _ = response.Body.Close() }()
 	_, _ = io.CopyN(io.Discard, response.Body, 4096) // the connection can then be reused
-	return s.judge(response)
+	return s.checkResponse(response)
 }
 
-// judge returns an error unless the endpoint accepted the notification. A permanent error
+// checkResponse returns an error unless the endpoint accepted the notification. A permanent error
 // prevents retries.
 //
 //guard:notify
-func (s *Sender) judge(response *http.Response) error {
+func (s *Sender) checkResponse(response *http.Response) error {
 	switch code := response.StatusCode; {
 	case code >= 200 && code < 300:
 		return nil
 	case code == http.StatusGone:
-		return failure(backoff.Permanent(errGone))
+		return countFailure(backoff.Permanent(errGone))
 	case code >= 300 && code < 400, code == http.StatusBadRequest, code == http.StatusRequestEntityTooLarge,
 		code == http.StatusUnsupportedMediaType, code == http.StatusUnprocessableEntity:
-		return failure(backoff.Permanent(refusal{response.Status}))
+		return countFailure(backoff.Permanent(refusalError{response.Status}))
 	}
 	if wait := retryAfter(response.Header.Get("Retry-After"), s.options.Now()); wait > 0 {
-		return failure(&backoff.RetryAfterError{Duration: wait})
+		return countFailure(&backoff.RetryAfterError{Duration: wait})
 	}
-	return failure(fmt.Errorf("the endpoint answered %s", response.Status))
+	return countFailure(fmt.Errorf("the endpoint answered %s", response.Status))
 }
 
-func failure(err error) error {
+// countFailure counts a failed attempt, and returns its error.
+func countFailure(err error) error {
 	failed.Inc()
 	return err
 }

@@ -18,8 +18,8 @@ import (
 // typePrefix is the first part of the type of each CloudEvent. The reason follows.
 const typePrefix = "dev.countersign.release."
 
-// data is the data of a CloudEvent.
-type data struct {
+// eventData is the data of a CloudEvent.
+type eventData struct {
 	Namespace string `json:"namespace"`
 	Release   string `json:"release"`
 	Reason    string `json:"reason"`
@@ -39,13 +39,19 @@ type data struct {
 	Next    string `json:"next,omitempty"`
 }
 
-// compose returns a CloudEvent in structured mode. Its ID is a hash of the event and the version
+// composeMessage returns a CloudEvent in structured mode. Its ID is a hash of the event and the version
 // of the Release, so receivers can ignore a repeated notification.
 //
 //guard:notify
-func (s *Sender) compose(rel *v1alpha1.Release, n effect.Notice) (message, error) {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s", s.options.Cluster, rel.UID, rel.ResourceVersion, n.Reason, n.Message))
-	m := message{id: hex.EncodeToString(sum[:16]), about: append(rel.LogValues(), "reason", n.Reason), since: s.options.Now()}
+func (s *Sender) composeMessage(rel *v1alpha1.Release, n effect.Notice) (message, error) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s",
+		s.options.Cluster, rel.UID, rel.ResourceVersion, n.Reason, n.Message))
+	m := message{
+		id:        hex.EncodeToString(sum[:16]),
+		logValues: append(rel.LogValues(), "reason", n.Reason),
+		created:   s.options.Now(),
+	}
+
 	explained, _ := effect.Explain(n.Reason)
 	digest := rel.Status.NewestDigest()
 	var steps []string
@@ -56,16 +62,27 @@ func (s *Sender) compose(rel *v1alpha1.Release, n effect.Notice) (message, error
 			steps = append(steps, step.Name)
 		}
 	}
+
 	e := cloudevents.New()
 	e.SetID(m.id)
 	e.SetType(typePrefix + n.Reason)
 	e.SetSource(fmt.Sprintf("/clusters/%s/namespaces/%s/releases/%s", s.options.Cluster, rel.Namespace, rel.Name))
 	e.SetSubject(digest) // without a digest, the event has no subject
-	e.SetTime(m.since)
-	err := e.SetData("application/json", data{
-		Namespace: rel.Namespace, Release: rel.Name, Reason: n.Reason, Warning: n.Warning, Digest: digest, Phase: string(rel.Status.Phase),
-		WaitingFor: rel.Status.WaitingFor, URL: rel.Status.URL, Tested: tested, Steps: steps,
-		Message: n.Message, Meaning: explained.Means, Next: explained.NextFor(rel.Namespace, rel.Name),
+	e.SetTime(m.created)
+	err := e.SetData("application/json", eventData{
+		Namespace:  rel.Namespace,
+		Release:    rel.Name,
+		Reason:     n.Reason,
+		Warning:    n.Warning,
+		Digest:     digest,
+		Phase:      string(rel.Status.Phase),
+		WaitingFor: rel.Status.WaitingFor,
+		URL:        rel.Status.URL,
+		Tested:     tested,
+		Steps:      steps,
+		Message:    n.Message,
+		Meaning:    explained.Means,
+		Next:       explained.NextFor(rel.Namespace, rel.Name),
 	})
 	if err := cmp.Or(err, e.Validate()); err != nil {
 		return m, fmt.Errorf("compose the notification: %w", err)

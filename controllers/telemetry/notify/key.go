@@ -15,10 +15,10 @@ import (
 
 const (
 	keyPrefix = "whsec_"
-	// keyLeast is the minimum length of a key in bytes, as Standard Webhooks requires.
-	keyLeast = 24
-	// keyLimit is the maximum number of keys in the file.
-	keyLimit = 4
+	// minKeyBytes is the minimum length of a key in bytes, as Standard Webhooks requires.
+	minKeyBytes = 24
+	// maxKeys is the maximum number of keys in the file.
+	maxKeys = 4
 )
 
 // readKeys reads the keys from a file with one key per line.
@@ -31,9 +31,9 @@ func readKeys(file string) (keys []*standardwebhooks.Webhook, err error) {
 	}
 	for _, line := range strings.Fields(string(text)) {
 		raw, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(line, keyPrefix))
-		if err != nil || len(raw) < keyLeast || !strings.HasPrefix(line, keyPrefix) {
+		if err != nil || len(raw) < minKeyBytes || !strings.HasPrefix(line, keyPrefix) {
 			return nil, fmt.Errorf("%s has an invalid key. A key is %s and at least %d random bytes in base64. "+
-				"To create one: echo %s$(openssl rand -base64 32)", file, keyPrefix, keyLeast, keyPrefix)
+				"To create one: echo %s$(openssl rand -base64 32)", file, keyPrefix, minKeyBytes, keyPrefix)
 		}
 		key, err := standardwebhooks.NewWebhookRaw(raw)
 		if err != nil {
@@ -41,16 +41,16 @@ func readKeys(file string) (keys []*standardwebhooks.Webhook, err error) {
 		}
 		keys = append(keys, key)
 	}
-	if len(keys) == 0 || len(keys) > keyLimit {
-		return nil, fmt.Errorf("%s has %d keys; use one, or up to %d during a rotation, each on its own line", file, len(keys), keyLimit)
+	if len(keys) == 0 || len(keys) > maxKeys {
+		return nil, fmt.Errorf("%s has %d keys; use one, or up to %d during a rotation, each on its own line", file, len(keys), maxKeys)
 	}
 	return keys, nil
 }
 
-// sign signs the ID, the time and the body. It returns one signature for each key.
+// signMessage signs the ID, the time and the body. It returns one signature for each key.
 //
 //guard:notify
-func sign(file string, m message, at time.Time) (string, error) {
+func signMessage(file string, m message, at time.Time) (string, error) {
 	keys, err := readKeys(file)
 	if err != nil {
 		return "", err

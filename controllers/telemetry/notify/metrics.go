@@ -17,7 +17,8 @@ const (
 var (
 	sent = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_notifications_sent_total",
-		Help: "Notifications that the endpoint in --notify-url accepted. If it stays at 0, look at countersign_notifications_dropped_total.",
+		Help: "Notifications that the endpoint in --notify-url accepted. " +
+			"If it stays at 0, look at countersign_notifications_dropped_total.",
 	})
 	failed = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_notification_failures_total",
@@ -25,7 +26,9 @@ var (
 	})
 	dropped = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_notifications_dropped_total",
-		Help: "Notifications that were not delivered. Reasons: the queue was full (full), the retries took too long (expired), the endpoint refused them (refused, gone), or the operator stopped (stopped). The log of the operator lists them. To see their events: kubectl get events",
+		Help: "Notifications that were not delivered. Reasons: the queue was full (full), the retries took too long (expired), " +
+			"the endpoint refused them (refused, gone), or the operator stopped (stopped). The log of the operator lists them. " +
+			"To see their events: kubectl get events",
 	}, []string{"reason"})
 	waiting = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_notifications_waiting",

@@ -39,8 +39,8 @@ const (
 	// workers is the number of notifications to send at the same time, so that a retry does not
 	// delay the others.
 	workers = 4
-	// attemptLimit is the time limit of one attempt.
-	attemptLimit = 10 * time.Second
+	// attemptTimeout is the time limit of one attempt.
+	attemptTimeout = 10 * time.Second
 )
 
 // Options configures a Sender.
@@ -70,17 +70,18 @@ type Sender struct {
 	queue   chan message
 	// gone is true after the endpoint answered 410 Gone.
 	gone atomic.Bool
-	// pause returns the delays between attempts.
-	pause func() backoff.BackOff
+	// newBackOff returns the delays between attempts.
+	newBackOff func() backoff.BackOff
 }
 
 // message is a notification in the queue.
 type message struct {
 	id   string
 	body []byte
-	// about contains values for the log: the Release and the reason of the event.
-	about []any
-	since time.Time
+	// logValues contains values for the log: the Release and the reason of the event.
+	logValues []any
+	// created is the time when the notification was created.
+	created time.Time
 }
 
 // New returns a Sender. It fails if an option is invalid or the key file has no key.
@@ -88,7 +89,8 @@ type message struct {
 //guard:notify
 func New(o Options) (*Sender, error) {
 	u, err := url.Parse(o.URL)
-	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+	isHTTP := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+	if !isHTTP || u.Host == "" {
 		return nil, errors.New("--notify-url is not a URL; use one such as https://hooks.example.com/countersign")
 	}
 	if _, err := readKeys(o.KeyFile); err != nil {
@@ -99,9 +101,12 @@ func New(o Options) (*Sender, error) {
 			return nil, fmt.Errorf("--notify-reasons: unknown event %q; docs/observability.md lists all events", reason)
 		}
 	}
+
 	transport := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: workers, IdleConnTimeout: time.Minute,
-		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
+		Proxy:               http.ProxyFromEnvironment,
+		MaxIdleConnsPerHost: workers,
+		IdleConnTimeout:     time.Minute,
+		TLSClientConfig:     &tls.Config{MinVersion: tls.VersionTLS12},
 	}
 	if o.CAFile != "" {
 		pem, err := os.ReadFile(o.CAFile)
@@ -113,11 +118,13 @@ func New(o Options) (*Sender, error) {
 			return nil, fmt.Errorf("--notify-ca-file: %s contains no PEM certificate", o.CAFile)
 		}
 	}
+
 	return &Sender{
-		options: o, queue: make(chan message, queueLimit),
-		pause: func() backoff.BackOff { return backoff.NewExponentialBackOff() },
+		options:    o,
+		queue:      make(chan message, queueLimit),
+		newBackOff: func() backoff.BackOff { return backoff.NewExponentialBackOff() },
 		client: &http.Client{
-			Transport: transport, Timeout: attemptLimit,
+			Transport: transport, Timeout: attemptTimeout,
 			// The signature is for this endpoint only, so the client does not follow redirects.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
@@ -129,25 +136,25 @@ func (s *Sender) Notify(rel *v1alpha1.Release, n effect.Notice) {
 	if len(s.options.Reasons) > 0 && !slices.Contains(s.options.Reasons, n.Reason) {
 		return
 	}
-	m, err := s.compose(rel, n)
+	m, err := s.composeMessage(rel, n)
 	if err != nil {
-		s.drop(m, dropRefused, err)
+		s.dropMessage(m, dropRefused, err)
 		return
 	}
 	if s.gone.Load() {
-		s.drop(m, dropGone, errGone)
+		s.dropMessage(m, dropGone, errGone)
 		return
 	}
-	s.put(m)
+	s.enqueueOrDrop(m)
 }
 
 //guard:notify
-func (s *Sender) put(m message) {
+func (s *Sender) enqueueOrDrop(m message) {
 	select {
 	case s.queue <- m:
 		waiting.Set(float64(len(s.queue)))
 	default:
-		s.drop(m, dropFull, fmt.Errorf("the queue is full: %d notifications wait", queueLimit))
+		s.dropMessage(m, dropFull, fmt.Errorf("the queue is full: %d notifications wait", queueLimit))
 	}
 }
 
@@ -165,7 +172,7 @@ func (s *Sender) Start(ctx context.Context) error {
 					return
 				case m := <-s.queue:
 					waiting.Set(float64(len(s.queue)))
-					s.deliver(ctx, m)
+					s.sendWithRetries(ctx, m)
 				}
 			}
 		})
@@ -176,59 +183,63 @@ func (s *Sender) Start(ctx context.Context) error {
 
 // Close tries to send each waiting notification once, until ctx ends.
 func (s *Sender) Close(ctx context.Context) error {
-	left := 0
+	unsent := 0
 	for {
 		select {
 		case m := <-s.queue:
-			if err := s.attempt(ctx, m); err != nil {
-				s.drop(m, dropStopped, err)
-				left++
+			if err := s.sendOnce(ctx, m); err != nil {
+				s.dropMessage(m, dropStopped, err)
+				unsent++
 				continue
 			}
 			sent.Inc()
 		default:
 			waiting.Set(0)
-			if left > 0 {
-				return fmt.Errorf("%d notifications were not sent before the operator stopped", left)
+			if unsent > 0 {
+				return fmt.Errorf("%d notifications were not sent before the operator stopped", unsent)
 			}
 			return nil
 		}
 	}
 }
 
-// deliver retries a notification until the endpoint accepts or refuses it, or the time is over.
+// sendWithRetries retries a notification until the endpoint accepts or refuses it, or the time is over.
 // If ctx ends first, it puts the notification back into the queue for Close.
 //
 //guard:notify
-func (s *Sender) deliver(ctx context.Context, m message) {
+func (s *Sender) sendWithRetries(ctx context.Context, m message) {
 	if s.gone.Load() {
-		s.drop(m, dropGone, errGone)
+		s.dropMessage(m, dropGone, errGone)
 		return
 	}
-	_, err := backoff.Retry(ctx, func() (struct{}, error) { return struct{}{}, s.attempt(ctx, m) },
-		backoff.WithBackOff(s.pause()),
-		// The time in the queue counts. After a long wait, there is one attempt.
-		backoff.WithMaxElapsedTime(max(s.options.RetryFor-s.options.Now().Sub(m.since), time.Nanosecond)),
+
+	// The time in the queue counts. After a long wait, there is one attempt.
+	waited := s.options.Now().Sub(m.created)
+	remaining := max(s.options.RetryFor-waited, time.Nanosecond)
+	_, err := backoff.Retry(ctx, func() (struct{}, error) { return struct{}{}, s.sendOnce(ctx, m) },
+		backoff.WithBackOff(s.newBackOff()),
+		backoff.WithMaxElapsedTime(remaining),
 		backoff.WithNotify(func(err error, _ time.Duration) {
-			s.options.Log.V(1).WithValues(m.about...).Info("Retrying a notification", "id", m.id, "error", err.Error())
+			s.options.Log.V(1).WithValues(m.logValues...).Info("Retrying a notification", "id", m.id, "error", err.Error())
 		}))
-	var no refusal
+
+	var refused refusalError
 	switch {
 	case err == nil:
 		sent.Inc()
 	case ctx.Err() != nil:
-		s.put(m)
+		s.enqueueOrDrop(m)
 	case errors.Is(err, errGone):
 		s.gone.Store(true)
-		s.drop(m, dropGone, err)
-	case errors.As(err, &no):
-		s.drop(m, dropRefused, err)
+		s.dropMessage(m, dropGone, err)
+	case errors.As(err, &refused):
+		s.dropMessage(m, dropRefused, err)
 	default:
-		s.drop(m, dropExpired, err)
+		s.dropMessage(m, dropExpired, err)
 	}
 }
 
-func (s *Sender) drop(m message, why string, err error) {
+func (s *Sender) dropMessage(m message, why string, err error) {
 	dropped.WithLabelValues(why).Inc()
-	s.options.Log.WithValues(m.about...).Info("Dropped a notification", "id", m.id, "reason", why, "error", err.Error())
+	s.options.Log.WithValues(m.logValues...).Info("Dropped a notification", "id", m.id, "reason", why, "error", err.Error())
 }

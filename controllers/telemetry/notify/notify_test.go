@@ -106,7 +106,7 @@ func sender(t *testing.T, url string, change ...func(*Options)) *Sender {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.pause = func() backoff.BackOff { return backoff.NewConstantBackOff(time.Millisecond) }
+	s.newBackOff = func() backoff.BackOff { return backoff.NewConstantBackOff(time.Millisecond) }
 	return s
 }
 
@@ -192,7 +192,7 @@ func TestNotification(t *testing.T) {
 	if err := json.Unmarshal(r.body, &event); err != nil {
 		t.Fatal(err)
 	}
-	var said data
+	var said eventData
 	if err := event.DataAs(&said); err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +231,7 @@ func TestSignature(t *testing.T) {
 func TestIDs(t *testing.T) {
 	s := sender(t, "http://127.0.0.1:1")
 	of := func(version string, n effect.Notice) string {
-		m, err := s.compose(shop(version), n)
+		m, err := s.composeMessage(shop(version), n)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -359,7 +359,7 @@ func TestRefusals(t *testing.T) {
 func TestStatusCodes(t *testing.T) {
 	s := sender(t, "http://127.0.0.1:1")
 	for code, permanent := range map[int]bool{101: false, 413: true, 415: true, 422: true, 503: false} {
-		err := s.judge(&http.Response{StatusCode: code, Status: http.StatusText(code)})
+		err := s.checkResponse(&http.Response{StatusCode: code, Status: http.StatusText(code)})
 		if err == nil || !strings.Contains(err.Error(), http.StatusText(code)) || errors.As(err, new(*backoff.PermanentError)) != permanent {
 			t.Errorf("%d: got %v, want a permanent error: %t", code, err, permanent)
 		}
@@ -387,8 +387,8 @@ func TestGoneWhileWaiting(t *testing.T) {
 	e := newEndpoint(t, status(http.StatusGone))
 	s, gone := sender(t, e.URL), dropped.WithLabelValues(dropGone)
 	before := value(t, gone)
-	s.deliver(t.Context(), message{id: "first"})
-	s.deliver(t.Context(), message{id: "second"})
+	s.sendWithRetries(t.Context(), message{id: "first"})
+	s.sendWithRetries(t.Context(), message{id: "second"})
 	if n := value(t, gone) - before; n != 2 || len(e.requests) != 1 {
 		t.Errorf("it dropped %v notifications and sent %d", n, len(e.requests))
 	}
@@ -399,7 +399,7 @@ func TestRetriesAreLogged(t *testing.T) {
 	s := sender(t, newEndpoint(t, status(http.StatusBadGateway)).URL, func(o *Options) {
 		o.Log = funcr.New(func(_, args string) { logged += args }, funcr.Options{Verbosity: 1})
 	})
-	s.deliver(t.Context(), message{id: "first", since: time.Now()})
+	s.sendWithRetries(t.Context(), message{id: "first", created: time.Now()})
 	if !strings.Contains(logged, "Retrying a notification") || !strings.Contains(logged, "502") {
 		t.Errorf("it logs %q", logged)
 	}
@@ -425,17 +425,17 @@ func TestExpiry(t *testing.T) {
 	s := sender(t, e.URL, func(o *Options) { o.RetryFor = 20 * time.Millisecond })
 	expired := dropped.WithLabelValues(dropExpired)
 	before := value(t, expired)
-	m, err := s.compose(shop("7"), rolledBack)
+	m, err := s.composeMessage(shop("7"), rolledBack)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.since = m.since.Add(-time.Hour)
-	s.deliver(t.Context(), m)
+	m.created = m.created.Add(-time.Hour)
+	s.sendWithRetries(t.Context(), m)
 	if n := len(e.requests); n != 1 || value(t, expired)-before != 1 {
 		t.Errorf("it was tried %d times, and dropped %v times", n, value(t, expired)-before)
 	}
-	m.since = time.Now()
-	s.deliver(t.Context(), m)
+	m.created = time.Now()
+	s.sendWithRetries(t.Context(), m)
 	if value(t, expired)-before != 2 {
 		t.Error("it is not dropped")
 	}
@@ -500,14 +500,14 @@ func TestTLS(t *testing.T) {
 	ca := filepath.Join(t.TempDir(), "ca.crt")
 	write(t, ca, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: e.Certificate().Raw})))
 	trusted := sender(t, e.URL, func(o *Options) { o.CAFile = ca })
-	m, err := trusted.compose(shop("7"), rolledBack)
+	m, err := trusted.composeMessage(shop("7"), rolledBack)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := trusted.attempt(t.Context(), m); err != nil {
+	if err := trusted.sendOnce(t.Context(), m); err != nil {
 		t.Error(err)
 	}
-	if err := sender(t, e.URL).attempt(t.Context(), m); err == nil || len(e.requests) != 1 {
+	if err := sender(t, e.URL).sendOnce(t.Context(), m); err == nil || len(e.requests) != 1 {
 		t.Errorf("an endpoint that nobody vouches for is trusted: %v", err)
 	}
 }

@@ -49,7 +49,7 @@ func active(revisionNumber int64, since, finished int) *v1alpha1.ActiveStatus {
 	return a
 }
 
-func describe(s stage) string {
+func describe(s revisionPhase) string {
 	text := fmt.Sprintf("%d %s %v-%v %s", s.revisionNumber, s.phase, s.from.Sub(began).Seconds(), s.to.Sub(began).Seconds(), s.outcome)
 	if s.last {
 		text += ", the last"
@@ -57,7 +57,7 @@ func describe(s stage) string {
 	return text
 }
 
-// Each case is a list of consecutive statuses, with the stages that they finish.
+// Each case is a list of consecutive statuses, with the phases that they finish.
 func TestStages(t *testing.T) {
 	type status = v1alpha1.ReleaseStatus
 	halted := candidate(2, 1, 3, 0)
@@ -130,7 +130,7 @@ func TestStages(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var got []string
 			for i := range tc.life[1:] {
-				for _, s := range ended(&tc.life[i], &tc.life[i+1], second(99).Time) {
+				for _, s := range finishedPhases(&tc.life[i], &tc.life[i+1], second(99).Time) {
 					got = append(got, describe(s))
 				}
 			}
