@@ -26,7 +26,7 @@ func AttestationKeys(policies []Policy) (keys []string) {
 			keys = append(keys, a.PublicKeys...)
 		}
 	}
-	return set(keys)
+	return sortedSet(keys)
 }
 
 // AttestsImage reports whether an image needs an attestation. names are the ways to write its repository.
@@ -34,18 +34,20 @@ func AttestationKeys(policies []Policy) (keys []string) {
 //guard:i6
 func AttestsImage(a *v1alpha1.Attestations, names ...string) bool {
 	return slices.ContainsFunc(a.Images, func(pattern string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return matches(strings.ToLower(pattern), name) })
+		return slices.ContainsFunc(names, func(name string) bool { return matchesPattern(strings.ToLower(pattern), name) })
 	})
 }
 
-func normalAttestations(a *v1alpha1.Attestations) *v1alpha1.Attestations {
-	if a = a.DeepCopy(); a == nil {
+func normalizeAttestations(a *v1alpha1.Attestations) *v1alpha1.Attestations {
+	if a == nil {
 		return nil
 	}
+	a = a.DeepCopy()
 	for i, key := range a.PublicKeys {
 		a.PublicKeys[i] = strings.TrimSpace(key)
 	}
-	a.PublicKeys, a.Images = set(a.PublicKeys), set(a.Images)
+	a.PublicKeys = sortedSet(a.PublicKeys)
+	a.Images = sortedSet(a.Images)
 	return a
 }
 
@@ -56,32 +58,42 @@ func attestationProblems(a *v1alpha1.Attestations) (problems []string) {
 	const field = "requirements.attestations."
 	for _, key := range a.PublicKeys {
 		if _, err := attestation.ParsePublicKey(key); err != nil {
-			problems = append(problems, fmt.Sprintf("%spublicKeys has an invalid key (%v); write the output of: openssl pkey -in KEY -pubout", field, err))
+			problems = append(problems, fmt.Sprintf("%spublicKeys has an invalid key (%v); "+
+				"write the output of: openssl pkey -in KEY -pubout", field, err))
 		}
 	}
 	for _, image := range a.Images {
-		if name := image[strings.LastIndex(image, "/")+1:]; strings.ContainsAny(name, ":@") || strings.Contains(image, "://") {
-			problems = append(problems, fmt.Sprintf("%simages has %q; write it without scheme, tag and digest, as in registry.example.com/shop/*", field, image))
+		name := image[strings.LastIndex(image, "/")+1:]
+		hasTagOrDigest := strings.ContainsAny(name, ":@")
+		hasScheme := strings.Contains(image, "://")
+		if hasTagOrDigest || hasScheme {
+			problems = append(problems, fmt.Sprintf("%simages has %q; "+
+				"write it without scheme, tag and digest, as in registry.example.com/shop/*", field, image))
 		}
 	}
 	if _, err := regexp.Compile(a.TicketPattern); err != nil {
-		problems = append(problems, fmt.Sprintf("%sticketPattern is not valid (%v); write a regular expression such as ^SHOP-[0-9]+$", field, err))
+		problems = append(problems, fmt.Sprintf("%sticketPattern is not valid (%v); "+
+			"write a regular expression such as ^SHOP-[0-9]+$", field, err))
 	}
 	return problems
 }
 
-// contributors are the authors that attestations name.
-type contributors struct {
-	byAccount, byPerson map[string]v1alpha1.Contributor
-	// unlisted is the first account that no policy lists in people. Each voter whom they do not list could own it.
-	unlisted string
+// contributorIndex has the commit authors that attestations name.
+type contributorIndex struct {
+	// byAccount has each author under each spelling of their account.
+	byAccount map[string]v1alpha1.Contributor
+	// byPerson has the authors that a policy lists in spec.people, by the ID of the person.
+	byPerson map[string]v1alpha1.Contributor
+	// unlistedAccount is the first author that no policy lists in spec.people. This account could belong to any
+	// voter who is not listed either.
+	unlistedAccount string
 }
 
-// spellings returns the names by which an attestation and a policy can mean the same account: its login and its ID.
+// accountSpellings returns the names by which an attestation and a policy can mean the same account: its login and its ID.
 // The API server can add a prefix to an email address.
 //
 //guard:i6
-func spellings(user string) []string {
+func accountSpellings(user string) []string {
 	if _, address, prefixed := strings.Cut(user, ":"); prefixed && strings.Contains(address, "@") {
 		user = address
 	}
@@ -92,79 +104,88 @@ func spellings(user string) []string {
 	return []string{login, id}
 }
 
+// indexContributors finds the person behind each commit author. It skips the authors that are unknown.
+//
 //guard:i6
-func (p persons) contributors(all []v1alpha1.Contributor) (c contributors) {
+func (p personIndex) indexContributors(all []v1alpha1.Contributor) (index contributorIndex) {
 	if len(all) == 0 {
-		return c
+		return index
 	}
-	c.byAccount, c.byPerson = map[string]v1alpha1.Contributor{}, map[string]v1alpha1.Contributor{}
-	for _, one := range all {
-		if one.Account == "" || one.Account == attestation.UnknownAuthor {
+	index.byAccount = map[string]v1alpha1.Contributor{}
+	index.byPerson = map[string]v1alpha1.Contributor{}
+	for _, contributor := range all {
+		if contributor.Account == "" || contributor.Account == attestation.UnknownAuthor {
 			continue
 		}
 		listed := false
-		for _, name := range spellings(one.Account) {
-			c.byAccount[name] = one
-			for _, person := range p.spelled[name] {
-				c.byPerson[person], listed = one, true
+		for _, name := range accountSpellings(contributor.Account) {
+			index.byAccount[name] = contributor
+			for _, person := range p.idsBySpelling[name] {
+				index.byPerson[person] = contributor
+				listed = true
 			}
 		}
 		if !listed {
-			c.unlisted = cmp.Or(c.unlisted, one.Account)
+			index.unlistedAccount = cmp.Or(index.unlistedAccount, contributor.Account)
 		}
 	}
-	return c
+	return index
 }
 
-// contributor returns what an attestation says about this person, if it names them.
+// findContributor returns what an attestation says about this person, if it names them.
 //
 //guard:i6
-func (e *electorate) contributor(user string) (c v1alpha1.Contributor, is bool) {
-	if len(e.attested.byAccount) == 0 {
-		return c, false
+func (e *electorate) findContributor(user string) (v1alpha1.Contributor, bool) {
+	if len(e.contributors.byAccount) == 0 {
+		return v1alpha1.Contributor{}, false
 	}
-	if c, is = e.attested.byPerson[e.persons.of(user)]; is {
+	if c, found := e.contributors.byPerson[e.persons.personID(user)]; found {
 		return c, true
 	}
-	for _, name := range spellings(user) {
-		if c, is = e.attested.byAccount[name]; is {
+	for _, name := range accountSpellings(user) {
+		if c, found := e.contributors.byAccount[name]; found {
 			return c, true
 		}
 	}
-	return c, false
+	return v1alpha1.Contributor{}, false
 }
 
-// excludedByAttestation says why the attestations keep a user from approving.
+// whyExcludedByAttestation says why the attestations keep a user from approving.
 //
 //guard:i6
-func (e *electorate) excludedByAttestation(user string) Explanation {
-	if c, is := e.contributor(user); is {
-		return Explanation{Reason: fmt.Sprintf("%s wrote %s%s", user, commitOf(c), alias(user, c.Account)), Advice: "ask another person to approve it"}
-	}
-	if _, listed := e.persons.key[user]; !listed && e.attested.unlisted != "" {
+func (e *electorate) whyExcludedByAttestation(user string) Explanation {
+	if c, found := e.findContributor(user); found {
 		return Explanation{
-			Reason: fmt.Sprintf("no policy lists %s in spec.people, so they could be the commit author %s", user, e.attested.unlisted),
+			Reason: fmt.Sprintf("%s wrote %s%s", user, describeCommit(c), aliasSuffix(user, c.Account)),
+			Advice: "ask another person to approve it",
+		}
+	}
+	_, userIsListed := e.persons.idByAccount[user]
+	unlistedAuthor := e.contributors.unlistedAccount
+	if !userIsListed && unlistedAuthor != "" {
+		return Explanation{
+			Reason: fmt.Sprintf("no policy lists %s in spec.people, so they could be the commit author %s", user, unlistedAuthor),
 			Advice: "ask the platform team to add this person with all their accounts",
 		}
 	}
 	return Explanation{}
 }
 
-func commitOf(c v1alpha1.Contributor) string {
+func describeCommit(c v1alpha1.Contributor) string {
 	if c.Title == "" {
 		return "commit " + c.Commit
 	}
 	return fmt.Sprintf("commit %s %q", c.Commit, c.Title)
 }
 
-// unknownContributor describes a commit of which the Git host could not name all authors, or an image without an
-// attestation. It is empty if there is neither.
+// describeUnknownContributor describes a commit of which the Git host could not name all authors, or an image
+// without an attestation. It returns an empty string if there is neither.
 //
 //guard:i6
-func (s Subject) unknownContributor() string {
+func (s Subject) describeUnknownContributor() string {
 	for _, c := range s.Contributors {
 		if c.Account == attestation.UnknownAuthor {
-			return "it is unknown who wrote " + commitOf(c)
+			return "it is unknown who wrote " + describeCommit(c)
 		}
 	}
 	for _, p := range s.Provenance {
@@ -175,11 +196,12 @@ func (s Subject) unknownContributor() string {
 	return ""
 }
 
-// uncut describes an attestation that may lack earlier authors, or is empty. It costs an approver, but no policy
-// refuses it, because the first release under a policy is always like this.
+// describeUncutAttestation describes an attestation that does not list the commit of the active revision, or returns
+// an empty string. Such an attestation can lack earlier authors, so each policy requires one more approval. But no
+// policy refuses the candidate, because the first release under a policy always has such an attestation.
 //
 //guard:i6
-func (s Subject) uncut() string {
+func (s Subject) describeUncutAttestation() string {
 	for _, p := range s.Provenance {
 		if p.Uncut {
 			return "the attestation of " + ShortSubject(p.Subject) + " does not list the commit of the active revision"
@@ -188,17 +210,18 @@ func (s Subject) uncut() string {
 	return ""
 }
 
-// unattested says what the attestations lack, or is empty.
+// describeMissingAttestation says what the attestations lack, or is empty.
 //
 //guard:i6
-func (s Subject) unattested(policies []Policy) string {
+func (s Subject) describeMissingAttestation(policies []Policy) string {
 	switch {
 	case !RequiresAttestations(policies):
 		return ""
 	case len(s.Provenance) == 0:
 		return "the operator has not read the attestations yet"
 	case len(s.Contributors) > MaxContributors:
-		return "the attestations name more authors than the status can hold; apply the active revision, then release fewer changes at once"
+		return "the attestations name more authors than the status can hold; " +
+			"apply the active revision, then release fewer changes at once"
 	}
 	for _, p := range s.Provenance {
 		if p.Problem != "" && !p.VotesSuffice {
@@ -214,7 +237,7 @@ func ShortSubject(subject string) string {
 		return "the manifests"
 	}
 	if name, digest, has := strings.Cut(subject, "@"); has {
-		return "image " + name + "@" + short(digest)
+		return "image " + name + "@" + shortDigest(digest)
 	}
 	return "image " + subject
 }
@@ -224,11 +247,12 @@ func (b *ballot) attestationNotes() (notes string) {
 	if r := b.subject.CodeReviews; r != nil && r.Problem != "" {
 		notes = "; " + NotStandard(r)
 	}
-	if why := cmp.Or(b.subject.unknownContributor(), b.subject.uncut()); why != "" {
+	if why := cmp.Or(b.subject.describeUnknownContributor(), b.subject.describeUncutAttestation()); why != "" {
 		notes += "; " + why
 	}
-	if b.attested.unlisted != "" {
-		notes += "; no policy lists the commit author " + b.attested.unlisted + " in spec.people, so only the users in that list can approve"
+	if b.contributors.unlistedAccount != "" {
+		notes += "; no policy lists the commit author " + b.contributors.unlistedAccount +
+			" in spec.people, so only the users in that list can approve"
 	}
 	return notes
 }

@@ -11,13 +11,15 @@ import (
 	"github.com/countersign/countersign/controllers/rules/identity"
 )
 
-// unknown describes the first change without a known human author, for example one that a program
-// made. It is empty if every author is known. An attestation of the manifests names the people behind programs,
-// and UnknownAuthor has any change that it does not explain.
+// describeUnknownAuthor describes the first change without a known human author, such as a change by a program.
+// It returns an empty string if every author is known.
+//
+// If the manifests are attested, the attestation names the people behind a program. A change that the attestation
+// does not explain is then in UnknownAuthor.
 //
 //guard:i6
-func (s Subject) unknown() string {
-	for _, author := range set(s.Authors) {
+func (s Subject) describeUnknownAuthor() string {
+	for _, author := range sortedSet(s.Authors) {
 		if !s.People.IsPerson(author) && !ManifestsAttested(s.Provenance) {
 			return author + " changed this release for an unknown person"
 		}
@@ -35,7 +37,8 @@ func ManifestsAttested(all []v1alpha1.Provenance) bool {
 	return slices.ContainsFunc(all, func(p v1alpha1.Provenance) bool { return p.Subject == v1alpha1.ManifestsSubject && p.Commit != "" })
 }
 
-// explainRefusal adds why the manifests have no attestation, because one could name the unknown author.
+// explainRefusal returns the message for a policy that refuses an unknown author. An attestation of the manifests
+// could name that author, so the message also says why there is no such attestation.
 func (s Subject) explainRefusal(refusal Explanation) string {
 	for _, p := range s.Provenance {
 		if p.Subject == v1alpha1.ManifestsSubject && p.Commit == "" {
@@ -53,20 +56,25 @@ func (s Subject) explainRefusal(refusal Explanation) string {
 //
 //guard:i6
 func (e *electorate) requireExtraApproval() {
-	if e.unknown == "" {
+	if e.unknownAuthor == "" {
 		return
 	}
 	for i := range e.policies {
-		extra := place{policy: i, seats: 1, rule: Rule{Name: RuleUnknownAuthor}, broken: "nobody can satisfy any rule of the policy"}
-		for _, where := range e.places {
-			if where.policy == i && where.broken == "" {
-				extra.broken = ""
-				extra.among = append(extra.among, where.among...)
-				extra.rule.Users = append(extra.rule.Users, where.rule.Users...)
-				extra.rule.Groups = append(extra.rule.Groups, where.rule.Groups...)
+		extra := seatGroup{
+			policyIndex: i,
+			seats:       1,
+			rule:        Rule{Name: RuleUnknownAuthor},
+			problem:     "nobody can satisfy any rule of the policy",
+		}
+		for _, group := range e.seatGroups {
+			if group.policyIndex == i && group.problem == "" {
+				extra.problem = ""
+				extra.acceptedRules = append(extra.acceptedRules, group.acceptedRules...)
+				extra.rule.Users = append(extra.rule.Users, group.rule.Users...)
+				extra.rule.Groups = append(extra.rule.Groups, group.rule.Groups...)
 			}
 		}
-		e.places = append(e.places, extra)
+		e.seatGroups = append(e.seatGroups, extra)
 	}
 }
 
@@ -84,4 +92,6 @@ func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha1.UnknownAut
 // Unknown describes a change of the subject whose author could be any approver. It is empty if there is none.
 //
 //guard:i6
-func Unknown(s Subject) string { return cmp.Or(s.unknown(), s.unknownContributor(), s.uncut()) }
+func Unknown(s Subject) string {
+	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor(), s.describeUncutAttestation())
+}

@@ -64,22 +64,38 @@ func ParseBreakGlass(value string) (BreakGlassValue, error) {
 	case err != nil:
 		return BreakGlassValue{}, err
 	case decision != Approve:
-		return BreakGlassValue{}, Explanation{Reason: "it begins with reject:, which only a vote can", Advice: "write <digest>;<ticket>;<reason>"}
-	}
-	for _, field := range []struct {
-		name, value string
-		limit       int
-	}{{"ticket", parts[1], maxTicket}, {"reason", parts[2], maxReason}} {
-		switch {
-		case strings.TrimSpace(field.value) == "":
-			return BreakGlassValue{}, Explanation{Reason: fmt.Sprintf("it has no %s", field.name), Advice: "write <digest>;<ticket>;<reason>"}
-		case len(field.value) > field.limit:
-			return BreakGlassValue{}, Explanation{Reason: fmt.Sprintf("its %s has %d bytes, and the limit is %d", field.name, len(field.value), field.limit), Advice: "write it shorter"}
-		case OneLine(field.value) != field.value:
-			return BreakGlassValue{}, Explanation{Reason: fmt.Sprintf("its %s has control characters or line breaks", field.name), Advice: "write it in one line"}
+		return BreakGlassValue{}, Explanation{
+			Reason: "it begins with reject:, which only a vote can",
+			Advice: "write <digest>;<ticket>;<reason>",
 		}
 	}
-	return BreakGlassValue{Digest: digest, Ticket: parts[1], Reason: parts[2]}, nil
+	ticket := parts[1]
+	if err := checkBreakGlassField("ticket", ticket, maxTicket); err != nil {
+		return BreakGlassValue{}, err
+	}
+	reason := parts[2]
+	if err := checkBreakGlassField("reason", reason, maxReason); err != nil {
+		return BreakGlassValue{}, err
+	}
+	return BreakGlassValue{Digest: digest, Ticket: ticket, Reason: reason}, nil
+}
+
+// checkBreakGlassField returns an Explanation unless the value is one line of text with at most limit bytes.
+//
+//guard:i6
+func checkBreakGlassField(name, value string, limit int) error {
+	switch {
+	case strings.TrimSpace(value) == "":
+		return Explanation{Reason: fmt.Sprintf("it has no %s", name), Advice: "write <digest>;<ticket>;<reason>"}
+	case len(value) > limit:
+		return Explanation{
+			Reason: fmt.Sprintf("its %s has %d bytes, and the limit is %d", name, len(value), limit),
+			Advice: "write it shorter",
+		}
+	case OneLine(value) != value:
+		return Explanation{Reason: fmt.Sprintf("its %s has control characters or line breaks", name), Advice: "write it in one line"}
+	}
+	return nil
 }
 
 // OneLine replaces control characters, line separators and changes of the text direction by spaces.
@@ -88,7 +104,10 @@ func ParseBreakGlass(value string) (BreakGlassValue, error) {
 //guard:i16
 func OneLine(s string) string {
 	return strings.Map(func(c rune) rune {
-		if c < 0x20 || c >= 0x7F && c <= 0x9F || c == 0x2028 || c == 0x2029 || c >= 0x202A && c <= 0x202E || c >= 0x2066 && c <= 0x2069 {
+		isControl := c < 0x20 || (c >= 0x7F && c <= 0x9F)
+		separatesLines := c == 0x2028 || c == 0x2029
+		changesDirection := (c >= 0x202A && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069)
+		if isControl || separatesLines || changesDirection {
 			return ' '
 		}
 		return c
@@ -101,39 +120,67 @@ func OneLine(s string) string {
 //guard:i6
 func MayBreakGlass(policies []Policy, subject Subject, user string, groups []string) (ok bool, why Explanation) {
 	switch {
-	case !slices.ContainsFunc(policies, Policy.enables):
+	case !slices.ContainsFunc(policies, Policy.allowsPromotions):
 		return false, noPolicy
 	case !subject.authorsKnown():
 		return false, noAuthors
 	}
-	if why := notAPerson(subject.People, user); why.Reason != "" {
+	if why := whyNotPerson(subject.People, user); why.Reason != "" {
 		return false, why
 	}
+
+	// The user must not be an author, so all authors have to be known.
 	e := newElectorate(policies, subject)
-	if account, is := e.author(user); is {
-		return false, Explanation{Reason: fmt.Sprintf("%s changed this release%s, so they cannot use break-glass", user, alias(user, account)), Advice: "ask another person"}
-	}
-	if unknown := subject.unknown(); unknown != "" { // it needs no attestation, so an incomplete one cannot matter
+	if account, isAuthor := e.findAuthorAccount(user); isAuthor {
 		return false, Explanation{
-			Reason: unknown + ", so break-glass is not possible",
-			Advice: "get the missing approvals. Or make a person the author: suspend your GitOps tool, apply the active revision with its ConfigMaps and Secrets by hand, and then apply the change",
+			Reason: fmt.Sprintf("%s changed this release%s, so they cannot use break-glass", user, aliasSuffix(user, account)),
+			Advice: "ask another person",
 		}
 	}
+	// Break-glass needs no attestation, so it does not matter whether an attestation names all its authors.
+	if unknown := subject.describeUnknownAuthor(); unknown != "" {
+		return false, Explanation{
+			Reason: unknown + ", so break-glass is not possible",
+			Advice: "get the missing approvals. Or make a person the author: suspend your GitOps tool, " +
+				"apply the active revision with its ConfigMaps and Secrets by hand, and then apply the change",
+		}
+	}
+
 	for i := range policies {
-		p := &policies[i]
-		switch {
-		case !p.enables() && !p.Windows.Restrict() && p.BreakGlass == nil:
-		case p.BreakGlass == nil || len(set(p.BreakGlass.Groups)) == 0:
-			return false, Explanation{Reason: "policy " + p.Name + " has no breakGlass, so the release needs all approvals and an open change window"}
-		case !slices.ContainsFunc(set(p.BreakGlass.Groups), func(g string) bool { return slices.Contains(groups, g) }):
-			return false, Explanation{Reason: fmt.Sprintf("only members of %s can use break-glass under policy %s", list(set(p.BreakGlass.Groups)), p.Name), Advice: "ask one of them"}
+		if why := policies[i].whyNoBreakGlass(groups); why.Reason != "" {
+			return false, why
 		}
 	}
 	return true, Explanation{}
 }
 
-// alias names the author's account if the user voted with another account of the same person.
-func alias(user, account string) string {
+// whyNoBreakGlass says why the policy refuses break-glass to a user with these groups. It is empty if the policy does not.
+//
+//guard:i6
+func (p Policy) whyNoBreakGlass(groups []string) Explanation {
+	hasNothingToOverride := !p.allowsPromotions() && !p.Windows.Restrict()
+	if hasNothingToOverride && p.BreakGlass == nil {
+		return Explanation{}
+	}
+	var allowedGroups []string
+	if p.BreakGlass != nil {
+		allowedGroups = sortedSet(p.BreakGlass.Groups)
+	}
+	if len(allowedGroups) == 0 {
+		return Explanation{Reason: "policy " + p.Name + " has no breakGlass, so the release needs all approvals and an open change window"}
+	}
+	isMember := slices.ContainsFunc(allowedGroups, func(group string) bool { return slices.Contains(groups, group) })
+	if !isMember {
+		return Explanation{
+			Reason: fmt.Sprintf("only members of %s can use break-glass under policy %s", joinNames(allowedGroups), p.Name),
+			Advice: "ask one of them",
+		}
+	}
+	return Explanation{}
+}
+
+// aliasSuffix names the author's account if the user voted with another account of the same person.
+func aliasSuffix(user, account string) string {
 	if user == account {
 		return ""
 	}
@@ -149,17 +196,18 @@ func BreakGlassInvalid(policies []Policy, subject Subject, g BreakGlassRequest, 
 	case g.Invalid != "":
 		return g.Invalid
 	case subject.Digest == "" || g.Digest != subject.Digest:
-		return fmt.Sprintf("it is for %s, and the candidate is %s; review the candidate and write it again", short(g.Digest), short(subject.Digest))
+		return fmt.Sprintf("it is for %s, and the candidate is %s; review the candidate and write it again",
+			shortDigest(g.Digest), shortDigest(subject.Digest))
 	case g.User == "" || g.Ticket == "" || g.Reason == "":
 		return "its receipt names no user, ticket or reason; write it again"
 	}
 	if ok, why := MayBreakGlass(policies, subject, g.User, g.Groups); !ok {
 		return why.String()
 	}
-	switch end := BreakGlassExpiry(policies, g); {
+	switch {
 	case g.At.After(now.Add(ClockSkew)):
-		return ahead
-	case !now.Before(end):
+		return messageFromFuture
+	case !now.Before(BreakGlassExpiry(policies, g)):
 		return "it has expired; remove it and write it again"
 	}
 	return ""
@@ -171,7 +219,11 @@ func BreakGlassInvalid(policies []Policy, subject Subject, g BreakGlassRequest, 
 //guard:i6
 func (v Verdict) BreakGlassHelps() bool {
 	switch v.Reason {
-	case v1alpha1.ReasonAwaitingApproval, v1alpha1.ReasonUnsatisfiable, v1alpha1.ReasonOutsideWindow, v1alpha1.ReasonQuorumMet, v1alpha1.ReasonAttestationMissing:
+	case v1alpha1.ReasonAwaitingApproval,
+		v1alpha1.ReasonUnsatisfiable,
+		v1alpha1.ReasonOutsideWindow,
+		v1alpha1.ReasonQuorumMet,
+		v1alpha1.ReasonAttestationMissing:
 		return len(v.Vetoes) == 0
 	}
 	return false
@@ -181,11 +233,11 @@ func (v Verdict) BreakGlassHelps() bool {
 //
 //guard:i6
 func BreakGlassExpiry(policies []Policy, g BreakGlassRequest) time.Time {
-	lasts := BreakGlassLifetime
+	lifetime := BreakGlassLifetime
 	for i := range policies {
-		lasts = min(lasts, policies[i].ValidFor)
+		lifetime = min(lifetime, policies[i].ValidFor)
 	}
-	return g.At.Add(lasts)
+	return g.At.Add(lifetime)
 }
 
 // ReviewWithin returns the time limit for a review, which is the shortest limit of all policies.
@@ -223,29 +275,37 @@ type BreakGlassReview struct {
 //
 //guard:i6
 func MayReview(policies []Policy, subject Subject, by, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
-	if !slices.ContainsFunc(policies, Policy.enables) {
+	if !slices.ContainsFunc(policies, Policy.allowsPromotions) {
 		return false, noPolicy
 	}
-	if why := notAPerson(subject.People, user); why.Reason != "" {
+	if why := whyNotPerson(subject.People, user); why.Reason != "" {
 		return false, why
 	}
-	var accounts []v1alpha1.Contributor
-	for _, author := range subject.Authors { // a pending review has the accounts of attestations among its authors
-		accounts = append(accounts, v1alpha1.Contributor{Account: author})
+
+	// A pending review keeps the commit authors in its list of authors, so each author also counts as a contributor.
+	// The real contributors come last, because the last entry of an account wins, and only they name a commit.
+	var authors []v1alpha1.Contributor
+	for _, author := range subject.Authors {
+		authors = append(authors, v1alpha1.Contributor{Account: author})
 	}
-	subject.Contributors = append(accounts, subject.Contributors...) // the last entry of an account names its commit
+	subject.Contributors = append(authors, subject.Contributors...)
 	e := newElectorate(policies, subject)
-	if e.persons.of(user) == e.persons.of(by) {
-		return false, Explanation{Reason: fmt.Sprintf("%s used break-glass%s", user, alias(user, by)), Advice: "ask another person to review it"}
+
+	const advice = "ask another person to review it"
+	if e.persons.personID(user) == e.persons.personID(by) {
+		return false, Explanation{Reason: fmt.Sprintf("%s used break-glass%s", user, aliasSuffix(user, by)), Advice: advice}
 	}
-	if c, is := e.contributor(user); is && c.Commit != "" {
-		return false, Explanation{Reason: fmt.Sprintf("%s wrote %s%s", user, commitOf(c), alias(user, c.Account)), Advice: "ask another person to review it"}
+	if c, found := e.findContributor(user); found && c.Commit != "" {
+		return false, Explanation{
+			Reason: fmt.Sprintf("%s wrote %s%s", user, describeCommit(c), aliasSuffix(user, c.Account)),
+			Advice: advice,
+		}
 	}
-	if account, is := e.author(user); is {
-		return false, Explanation{Reason: fmt.Sprintf("%s changed this release%s", user, alias(user, account)), Advice: "ask another person to review it"}
+	if account, isAuthor := e.findAuthorAccount(user); isAuthor {
+		return false, Explanation{Reason: fmt.Sprintf("%s changed this release%s", user, aliasSuffix(user, account)), Advice: advice}
 	}
-	if len(e.places) > 0 && !slices.Contains(e.admission(user, groups, permitted), true) {
-		return false, e.unnamed(user)
+	if len(e.seatGroups) > 0 && !slices.Contains(e.matchingSeatGroups(user, groups, permitted), true) {
+		return false, e.explainNoMatchingRule(user)
 	}
 	return true, Explanation{}
 }

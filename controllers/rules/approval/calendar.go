@@ -6,99 +6,103 @@ package approval
 import "time"
 
 const (
-	// maxLooks limits the search for the next change, counted in evaluated windows of all policies
-	// together. People write the windows, and those of two policies can alternate every minute for
-	// years.
-	maxLooks = 3000
-	// horizon is how far into the future the search goes.
-	horizon = 5 * 366 * 24 * time.Hour
+	// maxWindowEvaluations limits the search for the next change, counted in evaluated windows of all
+	// policies together. People write the windows, and those of two policies can alternate every minute
+	// for years.
+	maxWindowEvaluations = 3000
+	// searchHorizon is how far into the future the search goes.
+	searchHorizon = 5 * 366 * 24 * time.Hour
 )
 
-// state says whether windows are open, and until when this is certain. until is zero if the state
-// never changes.
-type state struct {
-	open  bool
+// windowState says whether windows are open.
+type windowState struct {
+	open bool
+	// until is the earliest time at which open can change. It is zero if open never changes.
 	until time.Time
 }
 
-// and combines two states that both have to be open.
+// intersectWith combines two states that both have to be open.
 //
 //guard:i1
-func (s state) and(other state) state {
+func (s windowState) intersectWith(other windowState) windowState {
 	switch {
 	case !s.open:
 		return s
 	case !other.open:
 		return other
 	}
-	return state{true, Earliest(s.until, other.until)}
+	return windowState{open: true, until: Earliest(s.until, other.until)}
 }
 
-// at returns whether the policy's windows are open at a time.
+// stateAt returns whether the policy's windows are open at a time.
 //
 //guard:i1
-func (c calendar) at(t time.Time) state {
-	all := c.allowed(t)
+func (c calendar) stateAt(t time.Time) windowState {
+	state := c.allowStateAt(t)
 	for _, s := range c.exclude {
-		excluded := c.covers(s, t)
-		all = all.and(state{!excluded.open, excluded.until})
+		excluded := c.spanStateAt(s, t)
+		state = state.intersectWith(windowState{open: !excluded.open, until: excluded.until})
 	}
-	return all
+	return state
 }
 
-// allowed returns whether any of the allowed windows is open. Without allowed windows, every time
+// allowStateAt returns whether any of the allowed windows is open. Without allowed windows, every time
 // is allowed.
 //
 //guard:i1
-func (c calendar) allowed(t time.Time) (now state) {
-	now.open = len(c.allow) == 0
+func (c calendar) allowStateAt(t time.Time) (state windowState) {
+	state.open = len(c.allow) == 0
 	for _, s := range c.allow {
-		one := c.covers(s, t)
-		if one.open {
-			return one
+		allowed := c.spanStateAt(s, t)
+		if allowed.open {
+			return allowed
 		}
-		now.until = Earliest(now.until, one.until)
+		state.until = Earliest(state.until, allowed.until)
 	}
-	return now
+	return state
 }
 
 // calendars are the windows of several policies. Traffic can move only when all of them are open.
 type calendars []calendar
 
-func (all calendars) at(t time.Time) state {
-	now := state{open: true}
+func (all calendars) stateAt(t time.Time) windowState {
+	state := windowState{open: true}
 	for _, c := range all {
-		now = now.and(c.at(t))
+		state = state.intersectWith(c.stateAt(t))
 	}
-	return now
+	return state
 }
 
-// changes returns when the windows open or close next. If the search ends without an answer, it
-// returns when to search again. It returns zero if nothing changes within the horizon.
+// nextChange returns when the windows open or close next. If the search ends without an answer, it
+// returns when to search again. It returns zero if nothing changes within searchHorizon.
 //
 //guard:i18
-func (all calendars) changes(t time.Time) time.Time {
+func (all calendars) nextChange(t time.Time) time.Time {
 	windows := 1
 	for _, c := range all {
 		windows += len(c.allow) + len(c.exclude)
 	}
-	now, end := all.at(t), t.Add(horizon)
-	for range maxLooks / windows {
-		if now.until.IsZero() || now.until.After(end) {
+	state := all.stateAt(t)
+	searchEnd := t.Add(searchHorizon)
+	for range maxWindowEvaluations / windows {
+		if state.until.IsZero() || state.until.After(searchEnd) {
 			return time.Time{}
 		}
-		next := all.at(now.until)
-		if next.open != now.open {
+		next := all.stateAt(state.until)
+		if next.open != state.open {
 			break
 		}
-		now = next
+		state = next
 	}
-	return now.until
+	return state.until
 }
 
 // Earliest returns the earlier time and ignores zero times.
 func Earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	if a.IsZero() {
+		return b
+	}
+	if !b.IsZero() && b.Before(a) {
 		return b
 	}
 	return a

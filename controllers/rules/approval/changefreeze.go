@@ -16,49 +16,59 @@ import (
 //
 //guard:i1
 func ChangeFreeze(policies []Policy) Explanation {
-	for _, p := range byName(policies) {
+	for _, p := range sortedByName(policies) {
 		if p.ChangeFreeze == "" {
 			continue
 		}
-		end := "kubectl patch approvalpolicy " + p.Name + ` --type=merge -p '{"spec":{"changeFreeze":null}}'`
-		if reflect.DeepEqual(p, Policy{Name: p.Name, ValidFor: p.ValidFor, ChangeFreeze: p.ChangeFreeze}) {
-			end = "kubectl delete approvalpolicy " + p.Name
+		command := "kubectl patch approvalpolicy " + p.Name + ` --type=merge -p '{"spec":{"changeFreeze":null}}'`
+		hasOnlyFreeze := reflect.DeepEqual(p, Policy{Name: p.Name, ValidFor: p.ValidFor, ChangeFreeze: p.ChangeFreeze})
+		if hasOnlyFreeze {
+			command = "kubectl delete approvalpolicy " + p.Name
 		}
-		return Explanation{Reason: "policy " + p.Name + " has a change freeze: " + p.ChangeFreeze, Advice: "its owners end it with", Command: end}
+		return Explanation{
+			Reason:  "policy " + p.Name + " has a change freeze: " + p.ChangeFreeze,
+			Advice:  "its owners end it with",
+			Command: command,
+		}
 	}
 	return Explanation{}
 }
 
-// Closed says which policy's windows are closed now. It is empty if all are open. changes is when
+// Closed says which policy's windows are closed now. It is empty if all are open. nextChange is when
 // to ask again, or zero if the answer never changes.
 //
 //guard:i1
-func Closed(policies []Policy, now time.Time) (why Explanation, changes time.Time) {
-	by := ""
+func Closed(policies []Policy, now time.Time) (why Explanation, nextChange time.Time) {
+	closedPolicy := ""
 	var all calendars
-	for _, p := range byName(policies) {
+	for _, p := range sortedByName(policies) {
 		if !p.Windows.Restrict() {
 			continue
 		}
-		c, problem := p.Windows.calendar()
+		c, problem := p.Windows.parseCalendar()
 		if problem != "" {
-			return Explanation{Reason: fmt.Sprintf("policy %s blocks all promotions, because its %s: ask its owners to fix it", p.Name, problem)}, time.Time{}
+			reason := fmt.Sprintf("policy %s blocks all promotions, because its %s: ask its owners to fix it", p.Name, problem)
+			return Explanation{Reason: reason}, time.Time{}
 		}
-		if by == "" && !c.at(now).open {
-			by = p.Name
+		if closedPolicy == "" && !c.stateAt(now).open {
+			closedPolicy = p.Name
 		}
 		all = append(all, c)
 	}
-	switch changes = all.changes(now); {
-	case by == "":
-		return Explanation{}, changes
-	case changes.IsZero():
-		return Explanation{Reason: fmt.Sprintf("the windows of policy %s are closed, and none opens later: ask its owners to fix them", by)}, changes
+
+	nextChange = all.nextChange(now)
+	switch {
+	case closedPolicy == "":
+		return Explanation{}, nextChange
+	case nextChange.IsZero():
+		reason := fmt.Sprintf("the windows of policy %s are closed, and none opens later: ask its owners to fix them", closedPolicy)
+		return Explanation{Reason: reason}, nextChange
 	}
 	return Explanation{
-		Reason: "the windows of policy " + by + " are closed now", Advice: "the release continues automatically when the next window opens",
-		Command: "kubectl get approvalpolicy " + by + " -o yaml",
-	}, changes
+		Reason:  "the windows of policy " + closedPolicy + " are closed now",
+		Advice:  "the release continues automatically when the next window opens",
+		Command: "kubectl get approvalpolicy " + closedPolicy + " -o yaml",
+	}, nextChange
 }
 
 // NextWindow says when the next window opens. It is empty if all are open, or if the search for the
@@ -83,6 +93,6 @@ func Opening(policies []Policy, at time.Time) string {
 	return at.UTC().Format("2006-01-02 15:04 UTC")
 }
 
-func byName(policies []Policy) []Policy {
+func sortedByName(policies []Policy) []Policy {
 	return slices.SortedStableFunc(slices.Values(policies), func(a, b Policy) int { return cmp.Compare(a.Name, b.Name) })
 }

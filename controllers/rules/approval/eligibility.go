@@ -24,17 +24,17 @@ func Eligibility(policies []Policy, subject Subject, user string, groups []strin
 		return false, noPolicy
 	case !subject.authorsKnown():
 		return false, noAuthors
-	case e.refuses.Reason != "":
-		return false, e.refuses
+	case e.unknownAuthorRefusal.Reason != "":
+		return false, e.unknownAuthorRefusal
 	}
-	if why := notAPerson(subject.People, user); why.Reason != "" {
+	if why := whyNotPerson(subject.People, user); why.Reason != "" {
 		return false, why
 	}
-	if why := e.excluded(user); why.Reason != "" {
+	if why := e.whyExcluded(user); why.Reason != "" {
 		return false, why
 	}
-	if !slices.Contains(e.admission(user, groups, permitted), true) {
-		return false, e.unnamed(user)
+	if !slices.Contains(e.matchingSeatGroups(user, groups, permitted), true) {
+		return false, e.explainNoMatchingRule(user)
 	}
 	return true, Explanation{}
 }
@@ -57,26 +57,27 @@ func MayReject(policies []Policy, subject Subject, user string, groups []string,
 	if len(e.policies) == 0 {
 		return false, noPolicy
 	}
-	if why := notAPerson(subject.People, user); why.Reason != "" {
+	if why := whyNotPerson(subject.People, user); why.Reason != "" {
 		return false, why
 	}
 	// The person's other accounts could be in a group that a rule names. Only the groups of this
 	// account are known here.
-	if _, is := e.author(user); is || e.persons.several(user) {
+	_, isAuthor := e.findAuthorAccount(user)
+	if isAuthor || e.persons.hasOtherAccounts(user) {
 		return true, Explanation{}
 	}
-	for _, where := range e.places {
-		if where.admits(user, groups, permitted) {
+	for _, group := range e.seatGroups {
+		if group.acceptsVoter(user, groups, permitted) {
 			return true, Explanation{}
 		}
 	}
-	return false, e.unnamed(user)
+	return false, e.explainNoMatchingRule(user)
 }
 
-// notAPerson says why the user cannot vote at all.
+// whyNotPerson says why the user cannot vote at all.
 //
 //guard:i6
-func notAPerson(rule identity.Rule, user string) Explanation {
+func whyNotPerson(rule identity.Rule, user string) Explanation {
 	switch {
 	case user == "":
 		return Explanation{Reason: "the user has no name", Advice: "vote with your own credentials"}
@@ -86,10 +87,10 @@ func notAPerson(rule identity.Rule, user string) Explanation {
 	return Explanation{}
 }
 
-// several reports whether a policy lists other accounts of the same person.
-func (p persons) several(user string) bool {
-	for account := range p.key {
-		if account != user && p.of(account) == p.of(user) {
+// hasOtherAccounts reports whether a policy lists other accounts of the same person.
+func (p personIndex) hasOtherAccounts(user string) bool {
+	for account := range p.idByAccount {
+		if account != user && p.personID(account) == p.personID(user) {
 			return true
 		}
 	}

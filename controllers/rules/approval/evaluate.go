@@ -18,16 +18,17 @@ type ballot struct {
 	subject Subject
 	// votes has the votes that people have cast, sorted by slot, and then one entry for each code review.
 	votes []ExplainedVote
-	cast  int
-	// reviews has the positions in votes of the code reviews, for each change.
-	reviews [][]int
-	// admitted says whether the voter matches the rule, by vote and place. It is false for all
+	// castCount is how many votes people have cast. So it is also the index of the first code review in votes.
+	castCount int
+	// reviewsByChange has the indexes in votes of the code reviews, for each change.
+	reviewsByChange [][]int
+	// matchesRule says whether the voter matches the rule, by vote and seat group. It is false for all
 	// voters if nobody can satisfy the rule.
-	admitted [][]bool
-	// approvals are the votes that count unless they have expired, the earliest first.
+	matchesRule [][]bool
+	// approvals has the indexes in votes of the approvals that count unless they have expired, the earliest first.
 	approvals []int
-	// rejects has the slot of a rejection, by person.
-	rejects map[string]string
+	// rejectionSlots has the slot of a rejection, by the ID of the person.
+	rejectionSlots map[string]string
 }
 
 // Evaluate judges the votes on a subject. It returns a verdict for any input. The outcome is
@@ -52,56 +53,81 @@ type ballot struct {
 func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) Verdict {
 	b := newBallot(policies, subject, votes)
 	if outcome, reason, message := b.whyNotReady(); reason != "" {
-		return b.unjudged(outcome, reason, message)
+		return b.unjudgedVerdict(outcome, reason, message)
 	}
-	b.classify()
+
+	b.classifyVotes()
 	b.addReviews()
-	filling := b.fill(now)
-	b.explainApprovals(filling)
+	seating := b.fillSeats(now)
+	b.explainApprovals(seating)
+
 	verdict := Verdict{
-		Outcome: Pending, Reason: v1alpha1.ReasonAwaitingApproval,
-		Seats: filling.seats(), Reviewers: b.reviewers(), Votes: b.votes[:b.cast], Missing: filling.missing(), Vetoes: b.vetoes(),
+		Outcome:   Pending,
+		Reason:    v1alpha1.ReasonAwaitingApproval,
+		Seats:     seating.filledSeats(),
+		Reviewers: b.countedReviewers(),
+		Votes:     b.votes[:b.castCount],
+		Missing:   seating.missingApprovals(),
+		Vetoes:    b.vetoingUsers(),
 	}
-	verdict.Filled, verdict.Total = filling.count()
-	// No policy with rules is left only if one needs no approval.
-	verdict.QuorumMet = (filling.complete() || len(b.policies) == 0) && len(verdict.Vetoes) == 0
-	b.conclude(&verdict, policies, now)
+	verdict.Filled, verdict.Total = seating.countSeats()
+	// whyNotReady has checked that a policy allows promotions. If no policy has seats, that policy needs no approval.
+	needsNoApproval := len(b.policies) == 0
+	hasEnoughApprovals := seating.isComplete() || needsNoApproval
+	verdict.QuorumMet = hasEnoughApprovals && len(verdict.Vetoes) == 0
+	b.setOutcome(&verdict, policies, now)
 	return verdict
 }
 
-// conclude computes the outcome from the votes, the change freezes and the windows.
+// setOutcome computes the outcome from the votes, the change freezes and the windows.
 //
 //guard:i6
-func (b *ballot) conclude(v *Verdict, policies []Policy, now time.Time) {
+func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 	freeze := ChangeFreeze(policies)
-	closed, changes := Closed(policies, now)
-	unattested := b.subject.unattested(policies)
+	closed, nextWindowChange := Closed(policies, now)
+	missingAttestation := b.subject.describeMissingAttestation(policies)
+
 	switch {
 	case len(v.Vetoes) > 0:
-		v.Outcome, v.Reason, v.Message = Rejected, v1alpha1.ReasonRejected, b.rejectedMessage()
+		v.Outcome = Rejected
+		v.Reason = v1alpha1.ReasonRejected
+		v.Message = b.rejectedMessage()
 	case freeze.Reason != "":
-		v.Reason, v.Message = v1alpha1.ReasonChangeFreeze, freeze.String()
+		v.Reason = v1alpha1.ReasonChangeFreeze
+		v.Message = freeze.String()
 		if !v.QuorumMet {
 			v.Message += "; people can vote meanwhile: " + missingMessage(v.Missing)
 		}
-	case unattested != "":
-		v.Reason, v.Message = v1alpha1.ReasonAttestationMissing, unattested
+	case missingAttestation != "":
+		v.Reason = v1alpha1.ReasonAttestationMissing
+		v.Message = missingAttestation
 	case !v.QuorumMet:
 		v.Message = missingMessage(v.Missing)
-		if never := b.unsatisfiable(); len(never) > 0 {
-			v.Reason, v.Message = v1alpha1.ReasonUnsatisfiable, atMost(maxSentences, never)
+		if unsatisfiable := b.unsatisfiableRequirements(); len(unsatisfiable) > 0 {
+			v.Reason = v1alpha1.ReasonUnsatisfiable
+			v.Message = joinAtMost(maxSentences, unsatisfiable)
 		}
 		v.Message += b.attestationNotes()
 	case closed.Reason != "":
-		v.Reason, v.Message, v.OpensAt, v.ValidUntil = v1alpha1.ReasonOutsideWindow, closed.String(), changes, b.until(now)
+		v.Reason = v1alpha1.ReasonOutsideWindow
+		v.Message = closed.String()
+		v.OpensAt = nextWindowChange
+		v.ValidUntil = b.quorumExpiry(now)
 	default:
-		v.Outcome, v.Reason, v.Message = Approved, v1alpha1.ReasonQuorumMet, v.approvedMessage()
-		v.ValidUntil = Earliest(b.until(now), changes)
+		v.Outcome = Approved
+		v.Reason = v1alpha1.ReasonQuorumMet
+		v.Message = v.approvedMessage()
+		v.ValidUntil = Earliest(b.quorumExpiry(now), nextWindowChange)
 	}
 }
 
 func newBallot(policies []Policy, subject Subject, votes []Vote) *ballot {
-	b := &ballot{electorate: newElectorate(policies, subject), subject: subject, rejects: map[string]string{}, cast: len(votes)}
+	b := &ballot{
+		electorate:     newElectorate(policies, subject),
+		subject:        subject,
+		rejectionSlots: map[string]string{},
+		castCount:      len(votes),
+	}
 	for _, v := range votes {
 		b.votes = append(b.votes, ExplainedVote{Vote: v})
 	}
@@ -113,26 +139,31 @@ func newBallot(policies []Policy, subject Subject, votes []Vote) *ballot {
 // matters.
 func compareVotes(a, b Vote) int {
 	return cmp.Or(
-		strings.Compare(a.Slot, b.Slot), a.At.Compare(b.At), strings.Compare(a.User, b.User),
-		strings.Compare(string(a.Decision), string(b.Decision)), strings.Compare(a.Digest, b.Digest),
-		strings.Compare(a.Invalid, b.Invalid), strings.Compare(a.Comment, b.Comment),
-		slices.Compare(a.Groups, b.Groups), slices.Compare(a.Permitted, b.Permitted),
+		strings.Compare(a.Slot, b.Slot),
+		a.At.Compare(b.At),
+		strings.Compare(a.User, b.User),
+		strings.Compare(string(a.Decision), string(b.Decision)),
+		strings.Compare(a.Digest, b.Digest),
+		strings.Compare(a.Invalid, b.Invalid),
+		strings.Compare(a.Comment, b.Comment),
+		slices.Compare(a.Groups, b.Groups),
+		slices.Compare(a.Permitted, b.Permitted),
 	)
 }
 
 // whyNotReady says why votes cannot be judged yet. The reason is empty if they can.
 //
 //guard:i6
-func (b *ballot) whyNotReady() (Outcome, string, string) {
+func (b *ballot) whyNotReady() (outcome Outcome, reason, message string) {
 	switch {
-	case !b.enabled:
+	case !b.allowsPromotions:
 		return Blocked, v1alpha1.ReasonNoPolicy, noPolicy.String()
 	case b.subject.Digest == "":
-		return Pending, v1alpha1.ReasonAwaitingApproval, noDigest
+		return Pending, v1alpha1.ReasonAwaitingApproval, messageNoDigest
 	case !b.subject.authorsKnown():
 		return Blocked, v1alpha1.ReasonAuthorsUnknown, noAuthors.String()
-	case b.refuses.Reason != "":
-		return Blocked, v1alpha1.ReasonAuthorsUnknown, b.subject.explainRefusal(b.refuses)
+	case b.unknownAuthorRefusal.Reason != "":
+		return Blocked, v1alpha1.ReasonAuthorsUnknown, b.subject.explainRefusal(b.unknownAuthorRefusal)
 	}
 	return Pending, "", ""
 }
@@ -145,80 +176,91 @@ func (s Subject) authorsKnown() bool {
 	return s.AuthorsKnown && !s.tooManyAuthors && len(s.Authors) > 0 && !slices.Contains(s.Authors, "")
 }
 
-// unjudged returns a verdict for votes that cannot be judged yet, and gives each of them the
+// unjudgedVerdict returns a verdict for votes that cannot be judged yet, and gives each of them the
 // reason.
-func (b *ballot) unjudged(outcome Outcome, reason, message string) Verdict {
+func (b *ballot) unjudgedVerdict(outcome Outcome, reason, message string) Verdict {
 	for i := range b.votes {
 		b.votes[i].Why = cmp.Or(b.votes[i].Invalid, "it does not count yet: "+message)
 	}
 	return Verdict{Outcome: outcome, Reason: reason, Votes: b.votes, Message: message}
 }
 
-// classify finds the vetoes, and the approvals that count unless they have expired. It explains why
+// classifyVotes finds the vetoes, and the approvals that count unless they have expired. It explains why
 // each other vote has no effect.
-func (b *ballot) classify() {
-	proven := make([]int, 0, len(b.votes))
+func (b *ballot) classifyVotes() {
+	valid := make([]int, 0, len(b.votes))
 	for i := range b.votes {
-		if b.votes[i].Why = b.whyInvalid(b.votes[i].Vote); b.votes[i].Why == "" {
-			proven = append(proven, i)
+		v := &b.votes[i]
+		v.Why = b.whyInvalid(v.Vote)
+		if v.Why == "" {
+			valid = append(valid, i)
 		}
 	}
-	for _, i := range proven {
+
+	// Rejections come first, because a rejection cancels the approvals of the same person.
+	for _, i := range valid {
 		if b.votes[i].Decision == Reject {
-			b.reject(i)
+			b.applyRejection(i)
 		}
 	}
-	b.admitted = make([][]bool, len(b.votes))
-	for _, i := range proven {
-		if v := &b.votes[i]; v.Decision == Approve {
-			b.admitted[i] = b.admission(v.User, v.Groups, v.Permitted)
-			if v.Why = b.whyIneligible(i); v.Why == "" {
-				b.approvals = append(b.approvals, i)
-			}
+
+	b.matchesRule = make([][]bool, len(b.votes))
+	for _, i := range valid {
+		v := &b.votes[i]
+		if v.Decision != Approve {
+			continue
+		}
+		b.matchesRule[i] = b.matchingSeatGroups(v.User, v.Groups, v.Permitted)
+		v.Why = b.whyIneligible(i)
+		if v.Why == "" {
+			b.approvals = append(b.approvals, i)
 		}
 	}
 	slices.SortStableFunc(b.approvals, func(x, y int) int { return b.votes[x].At.Compare(b.votes[y].At) })
 }
 
-// admission returns whether the voter matches the rule, by place.
+// matchingSeatGroups returns for each seat group whether the voter matches its rule.
 //
 //guard:i6
-func (e *electorate) admission(user string, groups, permitted []string) []bool {
-	admitted := make([]bool, len(e.places))
-	for at, where := range e.places {
-		admitted[at] = where.broken == "" && where.admits(user, groups, permitted)
+func (e *electorate) matchingSeatGroups(user string, groups, permitted []string) []bool {
+	matches := make([]bool, len(e.seatGroups))
+	for i, group := range e.seatGroups {
+		matches[i] = group.problem == "" && group.acceptsVoter(user, groups, permitted)
 	}
-	return admitted
+	return matches
 }
 
-// reject records a rejection, and whether it is a veto.
+// applyRejection remembers that the voter rejects the candidate, and decides whether the rejection is a veto.
 //
 //guard:i6
-func (b *ballot) reject(i int) {
-	v := &b.votes[i]
-	b.rejects[b.persons.of(v.User)] = v.Slot
-	if _, is := b.author(v.User); is {
-		v.Counted, v.Why = true, vetoOfAuthor
+func (b *ballot) applyRejection(vote int) {
+	v := &b.votes[vote]
+	b.rejectionSlots[b.persons.personID(v.User)] = v.Slot
+	if _, isAuthor := b.findAuthorAccount(v.User); isAuthor {
+		v.Counted = true
+		v.Why = messageAuthorVeto
 		return
 	}
-	for _, where := range b.places {
-		if b.mayVeto(where, v.User, v.Groups, v.Permitted) {
-			v.Counted, v.Rule, v.Why = true, b.label(where), vetoOfRule
+	for _, group := range b.seatGroups {
+		if b.mayVeto(group, v.User, v.Groups, v.Permitted) {
+			v.Counted = true
+			v.Rule = b.ruleLabel(group)
+			v.Why = messageRuleVeto
 			return
 		}
 	}
-	v.Why = noVeto
+	v.Why = messageNoVeto
 }
 
-// vetoes returns the users whose rejections block the candidate.
+// vetoingUsers returns the users whose rejections block the candidate.
 //
 //guard:i6
-func (b *ballot) vetoes() []string {
+func (b *ballot) vetoingUsers() []string {
 	var users []string
 	for i := range b.votes {
 		if b.votes[i].Counted && b.votes[i].Decision == Reject {
 			users = append(users, b.votes[i].User)
 		}
 	}
-	return set(users)
+	return sortedSet(users)
 }

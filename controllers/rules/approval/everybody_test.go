@@ -23,12 +23,12 @@ func fewVote(t *testing.T) {
 		p.Rules = []Rule{{Name: "r", RequiredApprovals: 1, Groups: groups}}
 		policies = append(policies, p)
 	}
-	all := newBallot(policies, Subject{}, nil).everybody()
+	all := newBallot(policies, Subject{}, nil).unanimousBallot()
 	if len(all.votes) > 2*MaxVotes {
 		t.Errorf("%d people vote", len(all.votes))
 	}
-	for _, where := range all.places {
-		if n := len(where.among[0].Groups); n != 1 {
+	for _, where := range all.seatGroups {
+		if n := len(where.acceptedRules[0].Groups); n != 1 {
 			t.Errorf("each vote is compared with %d groups of %s", n, where.rule.Name)
 		}
 	}
@@ -41,10 +41,10 @@ func TestEverybodyWithManyUsers(t *testing.T) {
 		rule.Users = append(rule.Users, fmt.Sprint("user", i))
 	}
 	b := newBallot([]Policy{{Name: "p", ValidFor: 1, Rules: []Rule{rule}}}, Subject{}, nil)
-	if n := len(b.everybody().votes); n > 2*MaxVotes {
+	if n := len(b.unanimousBallot().votes); n > 2*MaxVotes {
 		t.Errorf("%d people vote", n)
 	}
-	if got := b.places[0].among[0]; len(got.Users) != len(rule.Users) {
+	if got := b.seatGroups[0].acceptedRules[0]; len(got.Users) != len(rule.Users) {
 		t.Errorf("the rule of the real ballot is now %+v", got)
 	}
 }

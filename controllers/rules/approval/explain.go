@@ -33,17 +33,24 @@ func (e Explanation) String() string {
 func (e Explanation) Error() string { return e.String() }
 
 var (
-	noPolicy  = Explanation{Reason: "no ApprovalPolicy with rules covers the namespace", Advice: "ask the platform team to add the namespace to one"}
-	noAuthors = Explanation{Reason: "it is unknown who changed this release, so no approval can count", Advice: "apply the active revision, then apply the change again"}
+	noPolicy = Explanation{
+		Reason: "no ApprovalPolicy with rules covers the namespace",
+		Advice: "ask the platform team to add the namespace to one",
+	}
+	noAuthors = Explanation{
+		Reason: "it is unknown who changed this release, so no approval can count",
+		Advice: "apply the active revision, then apply the change again",
+	}
 )
 
 const (
-	noDigest     = "the candidate has no digest yet; people can vote as soon as it has one"
-	vetoOfAuthor = "it blocks the candidate, because its voter changed this release; it counts until the voter withdraws it or the release changes"
-	vetoOfRule   = "it blocks the candidate; it counts until the voter withdraws it or the release changes"
-	noVeto       = "it does not block the candidate, because its voter has no veto; ask a person who has one"
-	reserve      = "it is in reserve, because other people fill every seat that its voter could take"
-	ahead        = "its time is in the future; fix the clocks of the control plane, then withdraw it and cast it again"
+	messageNoDigest   = "the candidate has no digest yet; people can vote as soon as it has one"
+	messageAuthorVeto = "it blocks the candidate, because its voter changed this release; " +
+		"it counts until the voter withdraws it or the release changes"
+	messageRuleVeto   = "it blocks the candidate; it counts until the voter withdraws it or the release changes"
+	messageNoVeto     = "it does not block the candidate, because its voter has no veto; ask a person who has one"
+	messageInReserve  = "it is in reserve, because other people fill every seat that its voter could take"
+	messageFromFuture = "its time is in the future; fix the clocks of the control plane, then withdraw it and cast it again"
 )
 
 // Unrestricted says why administrators are not approvers. A role that allows everything does not
@@ -67,120 +74,145 @@ func (b *ballot) whyInvalid(v Vote) string {
 	case v.Decision != Approve && v.Decision != Reject:
 		return "it does not approve or reject; write the digest of the candidate, with reject: before it to reject"
 	case !b.subject.Concerns(v):
-		return fmt.Sprintf("it is for %s, and the candidate is %s; review the candidate and vote on it", short(v.Digest), short(b.subject.Digest))
+		return fmt.Sprintf("it is for %s, and the candidate is %s; review the candidate and vote on it",
+			shortDigest(v.Digest), shortDigest(b.subject.Digest))
 	}
-	return notAPerson(b.people, v.User).String()
+	return whyNotPerson(b.personRule, v.User).String()
 }
 
 // whyIneligible says why an approval can never count, or returns an empty string.
 //
 //guard:i6
-func (b *ballot) whyIneligible(i int) string {
-	v := &b.votes[i]
-	if slot, ok := b.rejects[b.persons.of(v.User)]; ok {
+func (b *ballot) whyIneligible(vote int) string {
+	v := &b.votes[vote]
+	if slot, ok := b.rejectionSlots[b.persons.personID(v.User)]; ok {
 		return fmt.Sprintf("the same person rejects as %s; withdraw the rejection so that this vote counts", slot)
 	}
-	if why := b.excluded(v.User); why.Reason != "" {
+	if why := b.whyExcluded(v.User); why.Reason != "" {
 		return why.String()
 	}
-	if slices.Contains(b.admitted[i], true) {
+	if slices.Contains(b.matchesRule[vote], true) {
 		return ""
 	}
-	return b.unnamed(v.User).String() + "; if a policy has added this voter since the vote, withdraw it and cast it again"
+	return b.explainNoMatchingRule(v.User).String() +
+		"; if a policy has added this voter since the vote, withdraw it and cast it again"
 }
 
-// excluded says why the user cannot approve this revision. Authors cannot.
+// whyExcluded says why the user cannot approve this revision. Authors cannot.
 //
 //guard:i6
-func (e *electorate) excluded(user string) Explanation {
-	account, is := e.authors[e.persons.of(user)]
+func (e *electorate) whyExcluded(user string) Explanation {
+	account, isAuthor := e.authors[e.persons.personID(user)]
 	switch {
-	case !is:
-		return e.excludedByAttestation(user)
+	case !isAuthor:
+		return e.whyExcludedByAttestation(user)
 	case account == user:
 		return Explanation{Reason: fmt.Sprintf("%s changed this release, so they cannot approve it", user), Advice: "ask another person"}
 	}
-	return Explanation{Reason: fmt.Sprintf("%s is the same person as %s, who changed this release", user, account), Advice: "ask another person to approve it"}
+	return Explanation{
+		Reason: fmt.Sprintf("%s is the same person as %s, who changed this release", user, account),
+		Advice: "ask another person to approve it",
+	}
 }
 
-func (e *electorate) unnamed(user string) Explanation {
-	var names []string
-	for _, where := range e.places {
-		if where.broken == "" {
-			names = append(names, e.label(where))
+// explainNoMatchingRule says that no rule accepts the user, and lists the rules that other people can satisfy.
+func (e *electorate) explainNoMatchingRule(user string) Explanation {
+	var rules []string
+	for _, group := range e.seatGroups {
+		if group.problem == "" {
+			rules = append(rules, e.ruleLabel(group))
 		}
 	}
-	if len(names) == 0 {
+	if len(rules) == 0 {
 		return Explanation{Reason: "nobody can satisfy any rule", Advice: "ask the owners of the policies to fix them"}
 	}
+	reason := "no rule names " + user + " or one of their groups"
 	if len(RulesByRBAC(e.policies)) > 0 {
-		return Explanation{
-			Reason: "no rule names " + user + " or one of their groups, and RBAC does not let them approve under any",
-			Advice: "ask an approver of one of these rules: " + list(names),
-		}
+		reason += ", and RBAC does not let them approve under any"
 	}
-	return Explanation{Reason: "no rule names " + user + " or one of their groups", Advice: "ask an approver of one of these rules: " + list(names)}
+	return Explanation{Reason: reason, Advice: "ask an approver of one of these rules: " + joinNames(rules)}
 }
 
-// explainApprovals says why each other approval counts, has expired, or is not needed.
-func (b *ballot) explainApprovals(f *filling) {
+// explainApprovals says for each of b.approvals why it counts, has expired, or is not needed. A later step
+// overwrites the explanation of an earlier step.
+func (b *ballot) explainApprovals(s *seating) {
 	for _, vote := range b.approvals {
-		if v := &b.votes[vote]; v.At.After(f.at.Add(ClockSkew)) {
-			v.Why = ahead
-		} else if !f.validAnywhere(vote) {
-			v.Why = b.expired(vote)
-		} else if len(b.reviews) > 0 { // for a vote that matchReviews leaves out
-			v.Why = "no policy lists the ID of the voter's Git account in spec.people, so the voter could be one of the reviewers; ask the platform team to add it"
+		v := &b.votes[vote]
+		switch {
+		case v.At.After(s.now.Add(ClockSkew)):
+			v.Why = messageFromFuture
+		case !s.isValidForAnySeat(vote):
+			v.Why = b.explainExpiry(vote)
+		case len(b.reviewsByChange) > 0: // This text stays only for a vote that assignSeatsForChange leaves out.
+			v.Why = "no policy lists the ID of the voter's Git account in spec.people, so the voter could be one of the reviewers; " +
+				"ask the platform team to add it"
 		}
 	}
-	for _, change := range f.changes {
+	for _, change := range s.perChange {
 		b.explainSeats(change)
 	}
-	b.explainSeats(f)
-	for _, who := range f.voters {
-		counts := who.votes[0]
-		for _, vote := range who.votes {
-			if b.votes[vote].Counted {
-				counts = vote
-			}
-		}
-		for _, vote := range who.votes {
-			if v := &b.votes[vote]; !v.Counted && vote == counts {
-				v.Why = reserve
-			} else if !v.Counted && counts >= b.cast {
-				v.Why = "the same person already fills a seat with a code review, and each person counts once"
-			} else if !v.Counted {
-				v.Why = fmt.Sprintf("the same person also votes as %s, and each person counts once", b.votes[counts].Slot)
-			}
-		}
+	b.explainSeats(s)
+	for _, person := range s.voters {
+		b.explainUnusedApprovals(person)
 	}
 }
 
-func (b *ballot) explainSeats(f *filling) {
-	for at, holders := range f.holders {
-		for _, who := range holders {
-			v := &b.votes[f.approvalFor(who, at)]
-			v.Counted, v.Rule = true, b.label(b.places[at])
+// explainSeats marks the approvals that fill a seat as counted.
+func (b *ballot) explainSeats(s *seating) {
+	for groupIndex, holders := range s.holders {
+		for _, holder := range holders {
+			v := &b.votes[s.approvalFor(holder, groupIndex)]
+			v.Counted = true
+			v.Rule = b.ruleLabel(b.seatGroups[groupIndex])
 			v.Why = "it fills a seat of " + v.Rule
 		}
 	}
 }
 
-// expired says that an approval has expired. It names the matching policy in which approvals are
-// valid longest.
-func (b *ballot) expired(vote int) string {
-	longest := -1
-	for at, where := range b.places {
-		if b.admitted[vote][at] && (longest < 0 || b.policies[where.policy].ValidFor > b.policies[longest].ValidFor) {
-			longest = where.policy
+// explainUnusedApprovals explains the valid approvals of one person that fill no seat.
+func (b *ballot) explainUnusedApprovals(person voter) {
+	// The primary approval of a person fills a seat. If the person has no seat, their first approval is the primary one.
+	primary := person.votes[0]
+	for _, vote := range person.votes {
+		if b.votes[vote].Counted {
+			primary = vote
 		}
 	}
-	p := &b.policies[longest]
-	return fmt.Sprintf("it has expired, because approvals under policy %s are valid for %s; withdraw it and cast it again", p.Name, p.ValidFor)
+	for _, vote := range person.votes {
+		v := &b.votes[vote]
+		if v.Counted {
+			continue
+		}
+		switch {
+		case vote == primary:
+			v.Why = messageInReserve
+		case b.isCodeReview(primary):
+			v.Why = "the same person already fills a seat with a code review, and each person counts once"
+		default:
+			v.Why = fmt.Sprintf("the same person also votes as %s, and each person counts once", b.votes[primary].Slot)
+		}
+	}
 }
 
-// short shortens a digest for messages.
-func short(digest string) string {
+// explainExpiry says that an approval has expired. It names the matching policy in which approvals are
+// valid longest.
+func (b *ballot) explainExpiry(vote int) string {
+	var longest *Policy
+	for groupIndex, group := range b.seatGroups {
+		if !b.matchesRule[vote][groupIndex] {
+			continue
+		}
+		p := &b.policies[group.policyIndex]
+		if longest == nil || p.ValidFor > longest.ValidFor {
+			longest = p
+		}
+	}
+	return fmt.Sprintf("it has expired, because approvals under policy %s are valid for %s; withdraw it and cast it again",
+		longest.Name, longest.ValidFor)
+}
+
+// shortDigest shortens a digest for messages.
+func shortDigest(digest string) string {
 	hex, ok := strings.CutPrefix(digest, digestPrefix)
 	switch {
 	case digest == "":
@@ -194,8 +226,8 @@ func short(digest string) string {
 // maxListed limits how many names a sentence has.
 const maxListed = 4
 
-// list joins names and shortens long lists.
-func list(names []string) string {
+// joinNames joins names and shortens long lists.
+func joinNames(names []string) string {
 	if len(names) > maxListed {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
 	}

@@ -82,24 +82,24 @@ type Policy struct {
 	OtherWorkloads v1alpha1.OtherWorkloads `json:"-"`
 }
 
-// seatless reports whether the policy requires no approval itself.
+// hasNoSeats reports whether the policy requires no approval itself.
 //
 //guard:i8
-func (p Policy) seatless() bool { return len(p.Rules) == 0 && p.Name != ExcessName }
+func (p Policy) hasNoSeats() bool { return len(p.Rules) == 0 && p.Name != ExcessName }
 
-// enables reports whether the policy is enough for a promotion if it is the only one. Other policies only restrict.
+// allowsPromotions reports whether the policy is enough for a promotion if it is the only one. Other policies only restrict.
 //
 //guard:i8
-func (p Policy) enables() bool { return !p.seatless() || p.WithoutApproval }
+func (p Policy) allowsPromotions() bool { return !p.hasNoSeats() || p.WithoutApproval }
 
 // NeedNone reports whether the policies allow promotions without any approval.
 func NeedNone(policies []Policy) bool {
-	return !AcceptsVotes(policies) && slices.ContainsFunc(policies, Policy.enables)
+	return !AcceptsVotes(policies) && slices.ContainsFunc(policies, Policy.allowsPromotions)
 }
 
 // AcceptsVotes reports whether any policy requires approvals.
 func AcceptsVotes(policies []Policy) bool {
-	return slices.ContainsFunc(policies, func(p Policy) bool { return !p.seatless() })
+	return slices.ContainsFunc(policies, func(p Policy) bool { return !p.hasNoSeats() })
 }
 
 // FromSpec converts the spec of an ApprovalPolicy. Lists are sorted and have neither duplicates nor
@@ -126,8 +126,13 @@ func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 	}
 	for _, r := range spec.Rules {
 		p.Rules = append(p.Rules, Rule{
-			Name: r.Name, RequiredApprovals: int(r.RequiredApprovals), Users: r.Users, Groups: r.Groups, RBAC: r.Approvers == v1alpha1.ByRBAC, CanVeto: r.CanVeto,
-			CodeReviews: r.CodeReviews,
+			Name:              r.Name,
+			RequiredApprovals: int(r.RequiredApprovals),
+			Users:             r.Users,
+			Groups:            r.Groups,
+			RBAC:              r.Approvers == v1alpha1.ByRBAC,
+			CanVeto:           r.CanVeto,
+			CodeReviews:       r.CodeReviews,
 		})
 	}
 	if spec.ChangeFreeze != nil {
@@ -139,38 +144,44 @@ func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 	if breakGlass := spec.BreakGlass; breakGlass != nil {
 		p.BreakGlass = &BreakGlass{Groups: breakGlass.Groups, ReviewWithin: breakGlass.ReviewWithin.Duration}
 	}
-	return normal(p)
+	return normalizePolicy(p)
 }
 
-// normal sorts all lists. The result shares no memory with the argument.
-func normal(p Policy) Policy {
-	p.Rules, p.Persons = slices.Concat(p.Rules), slices.Concat(p.Persons) // empty lists become nil
+// normalizePolicy sorts all lists. The result shares no memory with the argument.
+func normalizePolicy(p Policy) Policy {
+	p.Rules = slices.Concat(p.Rules) // Unlike Clone, Concat turns an empty list into nil.
 	for i := range p.Rules {
-		p.Rules[i].Users = set(p.Rules[i].Users)
-		p.Rules[i].Groups = set(p.Rules[i].Groups)
+		p.Rules[i].Users = sortedSet(p.Rules[i].Users)
+		p.Rules[i].Groups = sortedSet(p.Rules[i].Groups)
 		if r := p.Rules[i].CodeReviews; r != nil {
-			p.Rules[i].CodeReviews = &v1alpha1.CodeReviewers{Accounts: set(r.Accounts), Teams: set(r.Teams)}
+			p.Rules[i].CodeReviews = &v1alpha1.CodeReviewers{Accounts: sortedSet(r.Accounts), Teams: sortedSet(r.Teams)}
 		}
 	}
 	slices.SortStableFunc(p.Rules, func(a, b Rule) int { return cmp.Compare(a.Name, b.Name) })
+
+	p.Persons = slices.Concat(p.Persons)
 	for i := range p.Persons {
-		p.Persons[i].Users = set(p.Persons[i].Users)
+		p.Persons[i].Users = sortedSet(p.Persons[i].Users)
 	}
 	slices.SortStableFunc(p.Persons, func(a, b Person) int { return cmp.Compare(a.Name, b.Name) })
-	p.CheckTemplates, p.OtherWorkloads = set(p.CheckTemplates), *p.OtherWorkloads.DeepCopy()
-	p.Attestations = normalAttestations(p.Attestations)
+
+	p.CheckTemplates = sortedSet(p.CheckTemplates)
+	p.OtherWorkloads = *p.OtherWorkloads.DeepCopy()
+	p.Attestations = normalizeAttestations(p.Attestations)
 	p.Programs = slices.Clone(p.Programs)
 	for i := range p.Programs {
 		p.Programs[i].May = slices.Clone(p.Programs[i].May)
 	}
 	if p.BreakGlass != nil {
-		p.BreakGlass = &BreakGlass{Groups: set(p.BreakGlass.Groups), ReviewWithin: p.BreakGlass.ReviewWithin}
+		p.BreakGlass = &BreakGlass{Groups: sortedSet(p.BreakGlass.Groups), ReviewWithin: p.BreakGlass.ReviewWithin}
 	}
 	return p
 }
 
-// set returns the names sorted, without duplicates and empty ones. It returns nil if none is left.
-func set(members []string) []string { return slices.Sorted(maps.Keys(sets.New(members...).Delete(""))) }
+// sortedSet returns the names sorted, without duplicates and empty ones. It returns nil if none is left.
+func sortedSet(members []string) []string {
+	return slices.Sorted(maps.Keys(sets.New(members...).Delete("")))
+}
 
 // Applicable returns the policies that cover a namespace, sorted by name. All of them have to be
 // satisfied.
@@ -178,40 +189,42 @@ func set(members []string) []string { return slices.Sorted(maps.Keys(sets.New(me
 //guard:i6
 func Applicable(policies []v1alpha1.ApprovalPolicy, namespace string) []Policy {
 	var covering []*v1alpha1.ApprovalPolicy
-	var total amount
+	var total policySize
 	for i := range policies {
 		if Covers(&policies[i], namespace) {
 			covering = append(covering, &policies[i])
 			total.add(&policies[i].Spec)
 		}
 	}
-	if total.excessive() {
-		return excess(covering)
+	if total.exceedsLimits() {
+		return replaceExcessivePolicies(covering)
 	}
 	var applicable []Policy
 	for _, p := range covering {
 		applicable = append(applicable, FromSpec(p.Name, p.Spec))
 	}
-	return byName(applicable)
+	return sortedByName(applicable)
 }
 
 // Covers reports whether a policy applies to a namespace.
 func Covers(p *v1alpha1.ApprovalPolicy, namespace string) bool {
-	return slices.ContainsFunc(p.Spec.Namespaces, func(pattern string) bool { return matches(pattern, namespace) })
+	return slices.ContainsFunc(p.Spec.Namespaces, func(pattern string) bool { return matchesPattern(pattern, namespace) })
 }
 
-// excess replaces the rules of policies that are together too large by one policy that nobody can satisfy. Their
-// requirements stay, because these decide which Pods may start before an approval.
+// replaceExcessivePolicies handles policies that are together too large. It drops their rules, and adds one policy that
+// nobody can satisfy. Their requirements stay, because these decide which Pods may start before an approval.
 //
 //guard:i1
-func excess(policies []*v1alpha1.ApprovalPolicy) []Policy {
-	few := []Policy{{Name: ExcessName}}
+func replaceExcessivePolicies(policies []*v1alpha1.ApprovalPolicy) []Policy {
+	replacements := []Policy{{Name: ExcessName}}
 	for _, p := range policies {
-		few = append(few, FromSpec(p.Name, v1alpha1.ApprovalPolicySpec{
-			Promotion: v1alpha1.WithoutApproval, ChangeFreeze: p.Spec.ChangeFreeze, Requirements: p.Spec.Requirements,
+		replacements = append(replacements, FromSpec(p.Name, v1alpha1.ApprovalPolicySpec{
+			Promotion:    v1alpha1.WithoutApproval,
+			ChangeFreeze: p.Spec.ChangeFreeze,
+			Requirements: p.Spec.Requirements,
 		}))
 	}
-	return few
+	return replacements
 }
 
 // ExcessName is the name of a policy that nobody can satisfy. It replaces the rules of the policies of a
@@ -221,52 +234,56 @@ const ExcessName = "ALL"
 
 // maxNames and maxWindows are limits for all policies of a namespace together. There can be at most
 // MaxVotes rules, because each one needs a vote.
-const maxNames, maxWindows = 4096, 128
+const (
+	maxNames   = 4096
+	maxWindows = 128
+)
 
-// amount is the size of policies.
-type amount struct{ rules, names, windows int }
+// policySize counts the rules, names and windows of several policies.
+type policySize struct{ rules, names, windows int }
 
-func (a *amount) add(spec *v1alpha1.ApprovalPolicySpec) {
-	a.rules += len(spec.Rules)
+func (s *policySize) add(spec *v1alpha1.ApprovalPolicySpec) {
+	s.rules += len(spec.Rules)
 	for i := range spec.Rules {
-		a.names += len(spec.Rules[i].Users) + len(spec.Rules[i].Groups)
+		s.names += len(spec.Rules[i].Users) + len(spec.Rules[i].Groups)
 		if r := spec.Rules[i].CodeReviews; r != nil {
-			a.names += len(r.Accounts) + len(r.Teams)
+			s.names += len(r.Accounts) + len(r.Teams)
 		}
 	}
 	for i := range spec.People {
-		a.names += len(spec.People[i].Users)
+		s.names += len(spec.People[i].Users)
 	}
 	if spec.BreakGlass != nil {
-		a.names += len(spec.BreakGlass.Groups)
+		s.names += len(spec.BreakGlass.Groups)
 	}
 	if spec.Windows != nil {
-		a.windows += len(spec.Windows.Allow) + len(spec.Windows.Exclude)
+		s.windows += len(spec.Windows.Allow) + len(spec.Windows.Exclude)
 	}
 }
 
 //guard:i18
-func (a *amount) excessive() bool {
-	return a.rules > MaxVotes || a.names > maxNames || a.windows > maxWindows
+func (s *policySize) exceedsLimits() bool {
+	return s.rules > MaxVotes || s.names > maxNames || s.windows > maxWindows
 }
 
-// matches reports whether a namespace matches a pattern. A star stands for any characters or none.
-// There are no other wildcards.
+// matchesPattern reports whether the name of a namespace or an image matches a pattern. A star stands for any
+// characters or none. There are no other wildcards.
 //
 //guard:i6
-func matches(pattern, namespace string) bool {
-	first, rest, star := strings.Cut(pattern, "*")
-	if !star {
-		return namespace != "" && pattern == namespace
+func matchesPattern(pattern, name string) bool {
+	prefix, rest, hasStar := strings.Cut(pattern, "*")
+	if !hasStar {
+		return name != "" && pattern == name
 	}
-	tail, ok := strings.CutPrefix(namespace, first)
-	if !ok || namespace == "" {
+	tail, ok := strings.CutPrefix(name, prefix)
+	if !ok || name == "" {
 		return false
 	}
 	parts := strings.Split(rest, "*")
 	last := len(parts) - 1
 	for _, part := range parts[:last] {
-		if _, tail, ok = strings.Cut(tail, part); !ok {
+		_, tail, ok = strings.Cut(tail, part)
+		if !ok {
 			return false
 		}
 	}
@@ -285,7 +302,7 @@ func GroupsNamed(policies []Policy) []string {
 			groups = append(groups, breakGlass.Groups...)
 		}
 	}
-	return set(groups)
+	return sortedSet(groups)
 }
 
 // RulesByRBAC returns the IDs of the rules that accept approvers by RBAC.
@@ -298,11 +315,11 @@ func RulesByRBAC(policies []Policy) []string {
 			}
 		}
 	}
-	return set(ids)
+	return sortedSet(ids)
 }
 
 // RequiresImageDigests returns the first policy that requires image digests, or an empty string.
-// The approval before the start does, because no Pod can resolve a tag.
+// A policy with approval before the start also requires them, because no Pod runs yet that could resolve a tag.
 //
 //guard:i6
 func RequiresImageDigests(policies []Policy) string {
@@ -314,7 +331,11 @@ func RequiresImageDigests(policies []Policy) string {
 	return ""
 }
 
-const baseline, restricted = "baseline", "restricted"
+// These are the Pod Security levels that a policy can require.
+const (
+	baseline   = "baseline"
+	restricted = "restricted"
+)
 
 func podSecurityOf(level string) string {
 	if level == "" || level == baseline {
@@ -327,11 +348,12 @@ func podSecurityOf(level string) string {
 // of that policy. Both are empty if no policy requires one.
 func RequiresPodSecurity(policies []Policy) (level, policy string) {
 	for i := range policies {
-		if stricter(policies[i].PodSecurity, level) {
-			level, policy = policies[i].PodSecurity, policies[i].Name
+		if isStricterLevel(policies[i].PodSecurity, level) {
+			level = policies[i].PodSecurity
+			policy = policies[i].Name
 		}
 	}
 	return level, policy
 }
 
-func stricter(a, b string) bool { return a != b && (a == restricted || b == "") }
+func isStricterLevel(a, b string) bool { return a != b && (a == restricted || b == "") }

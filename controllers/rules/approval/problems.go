@@ -17,21 +17,27 @@ import (
 //guard:i1
 func Problems(p Policy, now time.Time) (problems []string) {
 	problems = append(attestationProblems(p.Attestations), reviewProblems(p)...)
-	for _, at := range placesOf(0, normal(p)) {
-		if at.broken != "" {
-			problems = append(problems, fmt.Sprintf("rule %s cannot be satisfied, because %s", at.rule.Name, at.broken))
+	for _, group := range seatGroupsOf(0, normalizePolicy(p)) {
+		if group.problem != "" {
+			problems = append(problems, fmt.Sprintf("rule %s cannot be satisfied, because %s", group.rule.Name, group.problem))
 		}
 	}
 	if !p.Windows.Restrict() {
 		return problems
 	}
-	c, problem := p.Windows.calendar()
+	c, problem := p.Windows.parseCalendar()
 	if problem != "" {
 		return append(problems, problem)
 	}
 	all := calendars{c}
-	if opens := all.changes(now); !all.at(now).open && (opens.IsZero() || !all.at(opens).open) {
-		problems = append(problems, "windows never open, because no allowed time exists or all of them are excluded; allow a time that is not excluded")
+	if all.stateAt(now).open {
+		return problems
+	}
+	nextChange := all.nextChange(now)
+	opensLater := !nextChange.IsZero() && all.stateAt(nextChange).open
+	if !opensLater {
+		problems = append(problems, "windows never open, because no allowed time exists or all of them are excluded; "+
+			"allow a time that is not excluded")
 	}
 	return problems
 }

@@ -17,16 +17,18 @@ import (
 func TrustedTo(policies []Policy, action v1alpha1.ProgramAction) []string {
 	var users []string
 	for _, p := range policies {
-		if p.enables() {
+		if p.allowsPromotions() {
 			users = append(users, p.trustedTo(action)...)
 		}
 	}
 	for _, p := range policies {
-		if named := p.trustedTo(action); !p.seatless() || !p.enables() && len(p.Programs) > 0 {
+		restrictsWithOwnList := !p.allowsPromotions() && len(p.Programs) > 0
+		if !p.hasNoSeats() || restrictsWithOwnList {
+			named := p.trustedTo(action)
 			users = slices.DeleteFunc(users, func(user string) bool { return !slices.Contains(named, user) })
 		}
 	}
-	return set(users)
+	return sortedSet(users)
 }
 
 func (p Policy) trustedTo(action v1alpha1.ProgramAction) (users []string) {

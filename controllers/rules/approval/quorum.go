@@ -16,105 +16,127 @@ type voter struct {
 	votes []int // indexes into ballot.votes
 }
 
-// filling assigns voters to seats at one point in time.
-type filling struct {
-	ballot  *ballot
-	at      time.Time
-	voters  []voter // sorted by earliest approval
-	holders [][]int // the voters with a seat, by place
-	// changes has the filling of each change that has code reviews. This one has the fewest seats of them.
-	changes []*filling
+// seating assigns voters to seats at one point in time.
+type seating struct {
+	ballot *ballot
+	// now is the time at which the approvals have to be valid.
+	now time.Time
+	// voters are the people with a valid approval, sorted by their earliest approval.
+	voters []voter
+	// holders has the people with a seat as indexes into voters, by seat group.
+	holders [][]int
+	// perChange has the seating of each change that has code reviews. Only the seating that fillSeats returns has this list.
+	perChange []*seating
 }
 
-// valid reports whether an approval is valid for a place.
+// isCodeReview reports whether an entry of b.votes is a code review, and not a vote that a person has cast.
 //
 //guard:i6
-func (b *ballot) valid(vote, at int, now time.Time) bool {
-	v, where := &b.votes[vote], &b.places[at]
-	review := vote >= b.cast // it is for a commit, and does not expire
-	return b.admitted[vote][at] && (review || !v.At.After(now.Add(ClockSkew)) && now.Before(v.At.Add(b.policies[where.policy].ValidFor)))
+func (b *ballot) isCodeReview(vote int) bool { return vote >= b.castCount }
+
+// isValidFor reports whether an approval is valid for a seat group.
+//
+//guard:i6
+func (b *ballot) isValidFor(vote, groupIndex int, now time.Time) bool {
+	if !b.matchesRule[vote][groupIndex] {
+		return false
+	}
+	if b.isCodeReview(vote) {
+		return true // A code review is for a commit, and does not expire.
+	}
+	castAt := b.votes[vote].At
+	policy := &b.policies[b.seatGroups[groupIndex].policyIndex]
+	isFromFuture := castAt.After(now.Add(ClockSkew))
+	hasExpired := !now.Before(castAt.Add(policy.ValidFor))
+	return !isFromFuture && !hasExpired
 }
 
-// fill assigns the seats. With code reviews, it returns the filling of the change that lacks the most approvals.
+// fillSeats assigns the seats. With code reviews, it returns the seating of the change that lacks the most approvals.
 //
 //guard:i6
-func (b *ballot) fill(now time.Time) *filling {
-	if len(b.reviews) == 0 {
-		return b.match(now, b.approvals)
+func (b *ballot) fillSeats(now time.Time) *seating {
+	if len(b.reviewsByChange) == 0 {
+		return b.assignSeats(now, b.approvals)
 	}
-	var changes []*filling
-	for _, reviews := range b.reviews {
-		changes = append(changes, b.matchReviews(now, reviews))
+	var perChange []*seating
+	for _, reviews := range b.reviewsByChange {
+		perChange = append(perChange, b.assignSeatsForChange(now, reviews))
 	}
-	worst := slices.MinFunc(changes, byFilledSeats)
-	worst.changes = changes
+	worst := slices.MinFunc(perChange, byFilledSeats)
+	worst.perChange = perChange
 	return worst
 }
 
-func byFilledSeats(a, b *filling) int {
-	x, _ := a.count()
-	y, _ := b.count()
-	return x - y
+func byFilledSeats(a, b *seating) int {
+	filledInA, _ := a.countSeats()
+	filledInB, _ := b.countSeats()
+	return filledInA - filledInB
 }
 
-// match assigns as many seats as possible. A voter who matches several rules gets the seat that
+// assignSeats assigns as many seats as possible. A voter who matches several rules gets the seat that
 // helps most. This is a maximum bipartite matching of people and seats over all policies. People
 // who approved earlier get their seats first.
-func (b *ballot) match(now time.Time, approvals []int) *filling {
-	f := &filling{ballot: b, at: now, holders: make([][]int, len(b.places))}
-	f.gather(approvals)
-	for i := range f.voters {
-		f.seat(i, make([]bool, len(b.places)))
+func (b *ballot) assignSeats(now time.Time, approvals []int) *seating {
+	s := &seating{ballot: b, now: now, holders: make([][]int, len(b.seatGroups))}
+	s.groupByPerson(approvals)
+	for i := range s.voters {
+		s.findSeat(i, make([]bool, len(b.seatGroups)))
 	}
-	return f
+	return s
 }
 
-// gather groups the valid approvals by person.
+// groupByPerson groups the valid approvals by person.
 //
 //guard:i6
-func (f *filling) gather(approvals []int) {
-	byPerson := map[string]int{}
+func (s *seating) groupByPerson(approvals []int) {
+	voterIndexByPerson := map[string]int{}
 	for _, vote := range approvals { // earliest first
-		if !f.validAnywhere(vote) {
+		if !s.isValidForAnySeat(vote) {
 			continue
 		}
-		key := f.ballot.persons.of(f.ballot.votes[vote].User)
-		i, ok := byPerson[key]
+		person := s.ballot.persons.personID(s.ballot.votes[vote].User)
+		i, ok := voterIndexByPerson[person]
 		if !ok {
-			i = len(f.voters)
-			byPerson[key] = i
-			f.voters = append(f.voters, voter{})
+			i = len(s.voters)
+			voterIndexByPerson[person] = i
+			s.voters = append(s.voters, voter{})
 		}
-		f.voters[i].votes = append(f.voters[i].votes, vote)
+		s.voters[i].votes = append(s.voters[i].votes, vote)
 	}
 }
 
-func (f *filling) validAnywhere(vote int) bool {
-	for at := range f.ballot.places {
-		if f.ballot.valid(vote, at, f.at) {
+func (s *seating) isValidForAnySeat(vote int) bool {
+	for groupIndex := range s.ballot.seatGroups {
+		if s.ballot.isValidFor(vote, groupIndex, s.now) {
 			return true
 		}
 	}
 	return false
 }
 
-// seat finds a seat for a voter. If all are taken, it moves other voters to other seats where
-// possible. None of them loses a seat. In terms of the matching, this is one augmenting path.
+// findSeat gives a voter a seat, and reports whether that was possible. If all seats are taken, it moves other voters
+// to other seats where possible. None of them loses a seat. In terms of the matching, this is one augmenting path.
+// visited has the seat groups that this search has already tried.
+//
+// For example, the rules qa and security have one seat each. Alice matches both rules, and Bob matches only qa.
+// Alice approves first, and gets the seat of qa. For Bob, findSeat finds that seat taken, and calls itself for Alice.
+// She moves to security, because qa is visited. Bob then gets the seat of qa.
 //
 //guard:i6
-func (f *filling) seat(who int, asked []bool) bool {
-	for at := range f.ballot.places {
-		if asked[at] || f.approvalFor(who, at) < 0 {
+func (s *seating) findSeat(voterIndex int, visited []bool) bool {
+	for groupIndex := range s.ballot.seatGroups {
+		if visited[groupIndex] || s.approvalFor(voterIndex, groupIndex) < 0 {
 			continue
 		}
-		asked[at] = true
-		if len(f.holders[at]) < f.ballot.places[at].seats {
-			f.holders[at] = append(f.holders[at], who)
+		visited[groupIndex] = true
+		if len(s.holders[groupIndex]) < s.ballot.seatGroups[groupIndex].seats {
+			s.holders[groupIndex] = append(s.holders[groupIndex], voterIndex)
 			return true
 		}
-		for k, holder := range f.holders[at] {
-			if f.seat(holder, asked) {
-				f.holders[at][k] = who
+		for seat, holder := range s.holders[groupIndex] {
+			holderMoved := s.findSeat(holder, visited)
+			if holderMoved {
+				s.holders[groupIndex][seat] = voterIndex
 				return true
 			}
 		}
@@ -122,47 +144,49 @@ func (f *filling) seat(who int, asked []bool) bool {
 	return false
 }
 
-// approvalFor returns the voter's earliest approval that is valid for a place, or -1.
-func (f *filling) approvalFor(who, at int) int {
-	for _, vote := range f.voters[who].votes {
-		if f.ballot.valid(vote, at, f.at) {
+// approvalFor returns the voter's earliest approval that is valid for a seat group, or -1.
+func (s *seating) approvalFor(voterIndex, groupIndex int) int {
+	for _, vote := range s.voters[voterIndex].votes {
+		if s.ballot.isValidFor(vote, groupIndex, s.now) {
 			return vote
 		}
 	}
 	return -1
 }
 
-// complete reports whether every policy is satisfied and there is at least one.
+// isComplete reports whether every policy is satisfied and there is at least one.
 //
 //guard:i6
-func (f *filling) complete() bool {
-	filled, total := f.count()
+func (s *seating) isComplete() bool {
+	filled, total := s.countSeats()
 	return filled == total && total > 0
 }
 
-// until returns when the quorum will be lost because approvals expire. Not every expiry has this
+// quorumExpiry returns when the quorum will be lost because approvals expire. Not every expiry has this
 // effect, because another approver may take over the seat.
 //
 //guard:i6
-func (b *ballot) until(now time.Time) time.Time {
+func (b *ballot) quorumExpiry(now time.Time) time.Time {
 	if len(b.policies) == 0 {
 		return time.Time{} // no approval is required, so none can expire
 	}
-	var ends []time.Time
+
+	var expiries []time.Time
 	for _, vote := range b.approvals {
 		for p := range b.policies {
-			if end := b.votes[vote].At.Add(b.policies[p].ValidFor); end.After(now) {
-				ends = append(ends, end)
+			if expiry := b.votes[vote].At.Add(b.policies[p].ValidFor); expiry.After(now) {
+				expiries = append(expiries, expiry)
 			}
 		}
 	}
-	slices.SortFunc(ends, time.Time.Compare)
-	for _, end := range slices.CompactFunc(ends, time.Time.Equal) {
-		if !b.fill(end).complete() {
-			return end
+	slices.SortFunc(expiries, time.Time.Compare)
+
+	for _, expiry := range slices.CompactFunc(expiries, time.Time.Equal) {
+		if !b.fillSeats(expiry).isComplete() {
+			return expiry
 		}
 	}
-	if len(b.reviews) > 0 {
+	if len(b.reviewsByChange) > 0 {
 		return time.Time{} // code reviews fill all seats
 	}
 	return now

@@ -29,7 +29,7 @@ func RequiredTemplates(policies []Policy) (names []string) {
 	for i := range policies {
 		names = append(names, policies[i].CheckTemplates...)
 	}
-	return set(names)
+	return sortedSet(names)
 }
 
 // LacksTemplates returns the first policy whose CheckTemplates a spec omits or weakens, with what to write. It checks

@@ -27,7 +27,9 @@ func Slot(user string, taken func(slot string) bool) string {
 }
 
 func slotCharacter(c rune) rune {
-	if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '.' || c == '_' {
+	isLetter := (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
+	isDigit := c >= '0' && c <= '9'
+	if isLetter || isDigit || c == '.' || c == '_' {
 		return c
 	}
 	return '-'

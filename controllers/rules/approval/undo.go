@@ -11,29 +11,34 @@ import (
 
 // WhyNoUndo says why a person cannot undo a rollback. It is empty if they can. The candidate can be nil.
 //
-// An undo needs no votes. If other people approved the revision, and only the operator decided against it, everybody may undo that.
-// Otherwise, an author could overrule the person who rolled back, or serve code that no approver has seen. A policy that requires no
-// approvals excludes no author.
+// An undo needs no votes. If other people approved the revision, and the operator rolled it back by itself, everybody may
+// undo the rollback. Otherwise authors may not: they could overrule the person who rolled back, or serve code that no
+// approver has seen. If the policies require no approvals, authors may always undo a rollback.
 //
 //guard:i6
 func WhyNoUndo(policies []Policy, back *v1alpha1.RolledBackStatus, c *v1alpha1.CandidateStatus, user string) Explanation {
-	cause := "somebody requested the rollback"
-	if back.BreakGlassID != "" {
+	var cause string
+	switch {
+	case back.BreakGlassID != "":
 		cause = "only break-glass promoted it"
-	} else if !back.Requested {
+	case back.Requested:
+		cause = "somebody requested the rollback"
+	default:
 		return Explanation{}
 	}
+
 	subject := Subject{Authors: back.Authors}
 	if c != nil {
 		subject.Contributors = c.Contributors
 	}
 	e := newElectorate(policies, subject)
-	account, is := e.author(user)
-	if !is || e.enabled && len(e.places) == 0 {
+	account, isAuthor := e.findAuthorAccount(user)
+	needsNoApproval := e.allowsPromotions && len(e.seatGroups) == 0
+	if !isAuthor || needsNoApproval {
 		return Explanation{}
 	}
 	return Explanation{
-		Reason: fmt.Sprintf("%s is an author of the revision%s, and %s", user, alias(user, account), cause),
+		Reason: fmt.Sprintf("%s is an author of the revision%s, and %s", user, aliasSuffix(user, account), cause),
 		Advice: "ask a person who is not an author to undo the rollback, such as an approver or the person on call",
 	}
 }

@@ -20,83 +20,98 @@ import (
 // mistakes before they vote.
 func Unsatisfiable(policies []Policy, subject Subject) []string {
 	b := newBallot(policies, subject, nil)
-	return b.unsatisfiable()
+	return b.unsatisfiableRequirements()
 }
 
 // MaxVotes is how many votes a Release can have.
 const MaxVotes = 32
 
-// unsatisfiable simulates that everybody who can approve does, and returns what is still missing.
+// unsatisfiableRequirements simulates that everybody who can approve does, and returns what is still missing.
 // The time for that grows fast with the number of seats, and the owner of a policy must not be able
 // to slow down the operator. So it does not simulate more seats than there can be votes.
 //
 //guard:i18
-func (b *ballot) unsatisfiable() []string {
-	if needed := b.needed(); needed > MaxVotes {
-		return []string{fmt.Sprintf("the policies require %d approvals in total, and a Release can have only %d votes: ask the owners of the policies to require fewer",
-			needed, MaxVotes)}
+func (b *ballot) unsatisfiableRequirements() []string {
+	if needed := b.totalSeats(); needed > MaxVotes {
+		return []string{fmt.Sprintf("the policies require %d approvals in total, and a Release can have only %d votes: "+
+			"ask the owners of the policies to require fewer", needed, MaxVotes)}
 	}
-	all := b.everybody()
-	all.cast = len(all.votes)
-	all.classify()
-	missing := all.fill(time.Time{}).missing()
+	all := b.unanimousBallot()
+	all.castCount = len(all.votes)
+	all.classifyVotes()
+	missing := all.fillSeats(time.Time{}).missingApprovals()
 	for i := range missing { // all members have approved already
-		missing[i].Groups, missing[i].ByRBAC = nil, nil
+		missing[i].Groups = nil
+		missing[i].ByRBAC = nil
 	}
-	return sentences(missing)
+	return missingSentences(missing)
 }
 
-// needed returns how many people have to approve at least.
-func (e *electorate) needed() (seats int) {
-	for _, where := range e.places {
-		seats += where.seats
+// totalSeats returns how many people have to approve at least.
+func (e *electorate) totalSeats() (seats int) {
+	for _, group := range e.seatGroups {
+		seats += group.seats
 	}
 	return seats
 }
 
-// everybody returns a ballot in which everybody approves. Rules with groups, RBAC or many users are
+// unanimousBallot returns a ballot in which everybody approves. Rules with groups, RBAC or many users are
 // assumed to have enough people, and the same invented voters match all of them.
 //
 //guard:i18
-func (e *electorate) everybody() *ballot {
-	const digest, member = "any", "member of any group"
-	all := &ballot{electorate: *e, subject: Subject{Digest: digest}, rejects: map[string]string{}}
-	all.places, all.people = slices.Clone(e.places), identity.Rule{} // the invented voters have no real names
-	all.attested.unlisted = ""
+func (e *electorate) unanimousBallot() *ballot {
+	const (
+		digest        = "any"
+		inventedGroup = "member of any group"
+	)
+	all := &ballot{electorate: *e, subject: Subject{Digest: digest}, rejectionSlots: map[string]string{}}
+	all.seatGroups = slices.Clone(e.seatGroups)
+	// The invented voters have no real names, and no policy lists them. They have to count anyway.
+	all.personRule = identity.Rule{}
+	all.contributors.unlistedAccount = ""
+
+	// A rule that is assumed to have enough people accepts only the invented group. Other rules keep their users.
+	var namedUsers []string
+	for i := range all.seatGroups {
+		rules := slices.Clone(all.seatGroups[i].acceptedRules)
+		for j, r := range rules {
+			hasEnoughPeople := len(r.Groups) > 0 || r.RBAC || len(r.Users) > MaxVotes
+			if hasEnoughPeople {
+				rules[j].Users = nil
+				rules[j].Groups = []string{inventedGroup}
+				rules[j].RBAC = false
+			} else {
+				namedUsers = append(namedUsers, r.Users...)
+			}
+		}
+		all.seatGroups[i].acceptedRules = rules
+	}
+
 	approve := func(user string, groups ...string) {
 		all.votes = append(all.votes, ExplainedVote{Vote: Vote{Decision: Approve, Digest: digest, User: user, Groups: groups}})
 	}
-	var named []string
-	for i := range all.places {
-		among := slices.Clone(all.places[i].among)
-		for j, r := range among {
-			if len(r.Groups) > 0 || r.RBAC || len(r.Users) > MaxVotes {
-				among[j].Users, among[j].Groups, among[j].RBAC = nil, []string{member}, false
-			} else {
-				named = append(named, r.Users...)
-			}
-		}
-		all.places[i].among = among
-	}
-	for _, user := range set(named) {
-		if e.people.IsPerson(user) && e.excludedByAttestation(user).Reason == "" {
+	for _, user := range sortedSet(namedUsers) {
+		if e.personRule.IsPerson(user) && e.whyExcludedByAttestation(user).Reason == "" {
 			approve(user)
 		}
 	}
-	for _, user := range e.members() {
-		approve(user, member)
+	for _, user := range e.possibleGroupMembers() {
+		approve(user, inventedGroup)
 	}
 	return all
 }
 
-// members returns the users who may be in any group. They are invented, unless only a few listed people can approve.
+// possibleGroupMembers returns the users who are assumed to be in every group. Usually it invents one user for each seat.
+// But if spec.people lacks a commit author, only the users in spec.people can approve. It returns those, if they are few.
 //
 //guard:i18
-func (e *electorate) members() (users []string) {
-	if e.attested.unlisted != "" && len(e.persons.key) <= 2*MaxVotes {
-		return slices.DeleteFunc(slices.Sorted(maps.Keys(e.persons.key)), func(user string) bool { return e.excluded(user).Reason != "" })
+func (e *electorate) possibleGroupMembers() (users []string) {
+	onlyListedUsersCanApprove := e.contributors.unlistedAccount != ""
+	if onlyListedUsersCanApprove && len(e.persons.idByAccount) <= 2*MaxVotes {
+		listed := slices.Sorted(maps.Keys(e.persons.idByAccount))
+		return slices.DeleteFunc(listed, func(user string) bool { return e.whyExcluded(user).Reason != "" })
 	}
-	for i := range e.needed() {
+	for i := range e.totalSeats() {
 		users = append(users, fmt.Sprintf("member %d", i))
 	}
 	return users

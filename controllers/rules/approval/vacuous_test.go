@@ -9,11 +9,11 @@ import (
 )
 
 // A quorum without any requirements must not count as complete. Evaluate never asks for this, so
-// the test calls complete directly.
+// the test calls isComplete directly.
 func TestEmptyQuorumIsNotComplete(t *testing.T) {
 	b := newBallot(nil, Subject{Digest: "d", Authors: []string{"dev"}, AuthorsKnown: true}, nil)
-	b.classify()
-	if b.fill(time.Time{}).complete() {
+	b.classifyVotes()
+	if b.fillSeats(time.Time{}).isComplete() {
 		t.Error("the quorum is complete without a policy")
 	}
 	if (Verdict{}).Outcome == Approved {

@@ -19,9 +19,10 @@ type Subject struct {
 	EarlierDigests []string
 	// Authors are the users who changed the revision since the last promotion.
 	Authors []string
-	// Contributors are the authors that attestations have named. Provenance is what the current ones say.
+	// Contributors are the authors that attestations have named, also if somebody has deleted the attestation since.
 	Contributors []v1alpha1.Contributor
-	Provenance   []v1alpha1.Provenance
+	// Provenance has the result of the current attestations, for each image and for the manifests.
+	Provenance []v1alpha1.Provenance
 	// CodeReviews is the result of CountReviews for the candidate, or nil.
 	CodeReviews *v1alpha1.CodeReviews
 	// AuthorsKnown is true if Authors is complete. Otherwise the candidate is blocked.
@@ -35,14 +36,24 @@ type Subject struct {
 }
 
 // The status of a candidate lists this many authors and contributors. A longer list can lack names, so no approval counts.
-const MaxAuthors, MaxContributors = 64, 1000
+const (
+	MaxAuthors      = 64
+	MaxContributors = 1000
+)
 
 // SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.
 //
 //guard:i6
 func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
-	s := Subject{Digest: c.Digest, Authors: slices.Clone(c.Authors), UnknownAuthor: c.UnknownAuthor, tooManyAuthors: len(c.Authors) > MaxAuthors}
-	s.Contributors, s.Provenance, s.CodeReviews = c.Contributors, c.Provenance, c.CodeReviews
+	s := Subject{
+		Digest:         c.Digest,
+		Authors:        slices.Clone(c.Authors),
+		Contributors:   c.Contributors,
+		Provenance:     c.Provenance,
+		CodeReviews:    c.CodeReviews,
+		tooManyAuthors: len(c.Authors) > MaxAuthors,
+		UnknownAuthor:  c.UnknownAuthor,
+	}
 	for digest, revision := range st.Rejected {
 		if revision == c.RevisionHash {
 			s.EarlierDigests = append(s.EarlierDigests, digest)
@@ -56,7 +67,10 @@ func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject 
 //
 //guard:i6
 func (s Subject) Concerns(v Vote) bool {
-	return v.Digest == s.Digest || v.Decision == Reject && slices.Contains(s.EarlierDigests, v.Digest)
+	if v.Digest == s.Digest {
+		return true
+	}
+	return v.Decision == Reject && slices.Contains(s.EarlierDigests, v.Digest)
 }
 
 // Outcome is the result of a vote. Only Approved allows a promotion.

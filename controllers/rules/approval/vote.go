@@ -55,7 +55,10 @@ type Vote struct {
 //guard:i6
 func ParseVote(value string) (Decision, string, error) {
 	if value == "" {
-		return "", "", Explanation{Reason: "the vote is empty", Advice: "write the digest of the candidate, or end the name of the annotation with a minus sign to withdraw the vote"}
+		return "", "", Explanation{
+			Reason: "the vote is empty",
+			Advice: "write the digest of the candidate, or end the name of the annotation with a minus sign to withdraw the vote",
+		}
 	}
 	decision := Approve
 	digest, rejects := strings.CutPrefix(value, v1alpha1.RejectPrefix)
@@ -65,11 +68,20 @@ func ParseVote(value string) (Decision, string, error) {
 	hex, ok := strings.CutPrefix(digest, digestPrefix)
 	switch {
 	case !ok:
-		return "", "", Explanation{Reason: "the vote does not begin with sha256: or reject:sha256:", Advice: "write the whole digest of the candidate, with reject: before it to reject"}
+		return "", "", Explanation{
+			Reason: "the vote does not begin with sha256: or reject:sha256:",
+			Advice: "write the whole digest of the candidate, with reject: before it to reject",
+		}
 	case len(hex) != digestHex:
-		return "", "", Explanation{Reason: "the digest in the vote does not have 64 hex digits after sha256:", Advice: "write the whole digest of the candidate and nothing after it"}
+		return "", "", Explanation{
+			Reason: "the digest in the vote does not have 64 hex digits after sha256:",
+			Advice: "write the whole digest of the candidate and nothing after it",
+		}
 	case strings.Trim(hex, "0123456789abcdef") != "":
-		return "", "", Explanation{Reason: "the digest in the vote has characters other than 0-9 and a-f", Advice: "write the digest of the candidate just as it is shown, in lower case"}
+		return "", "", Explanation{
+			Reason: "the digest in the vote has characters other than 0-9 and a-f",
+			Advice: "write the digest of the candidate just as it is shown, in lower case",
+		}
 	}
 	return decision, digest, nil
 }

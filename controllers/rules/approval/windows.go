@@ -69,27 +69,30 @@ type span struct {
 	Window
 }
 
-// calendar parses the windows. If it fails, problem names the field and says what to write.
+// parseCalendar parses the windows. If it fails, problem names the field and says what to write.
 //
 //guard:i1
-func (w Windows) calendar() (c calendar, problem string) {
+func (w Windows) parseCalendar() (c calendar, problem string) {
 	zone, err := time.LoadLocation(w.TimeZone)
 	if err != nil || w.TimeZone == "Local" {
-		return c, fmt.Sprintf("windows.timeZone %q is not in the time zone database; write one such as Europe/Berlin, or leave it out for UTC", w.TimeZone)
+		return c, fmt.Sprintf("windows.timeZone %q is not in the time zone database; "+
+			"write one such as Europe/Berlin, or leave it out for UTC", w.TimeZone)
 	}
 	c.zone = zone
-	if c.allow, problem = spans("windows.allow", w.Allow); problem == "" {
-		c.exclude, problem = spans("windows.exclude", w.Exclude)
+	c.allow, problem = parseSpans("windows.allow", w.Allow)
+	if problem != "" {
+		return c, problem
 	}
+	c.exclude, problem = parseSpans("windows.exclude", w.Exclude)
 	return c, problem
 }
 
-// spans parses the windows in a field.
+// parseSpans parses the windows in a field.
 //
 //guard:i1
-func spans(field string, windows []Window) (all []span, problem string) {
+func parseSpans(field string, windows []Window) (all []span, problem string) {
 	for i, window := range windows {
-		s, problem := window.span()
+		s, problem := window.parseSpan()
 		if problem != "" {
 			return nil, fmt.Sprintf("%s[%d]%s", field, i, problem)
 		}
@@ -103,15 +106,19 @@ const (
 	scheduleLetters = "0123456789*/,-? ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 )
 
+// parseSpan parses one window. If it fails, problem continues a sentence that begins with the path of the window.
+//
 //guard:i1
-func (w Window) span() (s span, problem string) {
+func (w Window) parseSpan() (s span, problem string) {
 	s.Window = w
-	if w.Schedule == "" && !w.From.IsZero() && w.From.Before(w.To) {
+	occursOnce := w.Schedule == "" && !w.From.IsZero() && w.From.Before(w.To)
+	if occursOnce {
 		return s, ""
 	}
 	if !w.From.IsZero() || !w.To.IsZero() {
 		return s, " needs either schedule and duration, or from and a later to"
 	}
+
 	// The parser would also accept a time zone and words such as @daily.
 	if strings.Trim(w.Schedule, scheduleLetters) != "" {
 		return s, fmt.Sprintf(".schedule %q has invalid characters; write five fields, such as 0 9 * * 1-5", w.Schedule)
@@ -129,68 +136,76 @@ func (w Window) span() (s span, problem string) {
 		return s, fmt.Sprintf(".schedule %q never occurs, because no year has this day; write another day, such as 0 9 28 2 *", w.Schedule)
 	}
 	s.schedule = schedule
-	s.join()
+	s.mergeAdjacentWindows()
 	return s, ""
 }
 
-// join merges windows without a gap between them into one window a day. An example is a window of
-// one minute that starts every minute. The search for the next change is fast then.
-func (s *span) join() {
-	daily, is := s.schedule.(*cron.SpecSchedule)
-	if !is {
+// mergeAdjacentWindows turns the windows of a day into one window, if there is no gap between them. The search for the
+// next change is fast then. For example, the schedule "* 9-16 * * *" with the duration 1m has 480 windows a day.
+// It becomes "0 9 * * *" with the duration 8h.
+func (s *span) mergeAdjacentWindows() {
+	spec, ok := s.schedule.(*cron.SpecSchedule)
+	if !ok {
 		return
 	}
-	first, last := -1, 0
+	// firstStart and lastStart are minutes since midnight. The fields of spec have one bit for each hour or minute.
+	firstStart := -1
+	lastStart := 0
 	for minute := range 24 * 60 {
-		switch {
-		case daily.Hour&(1<<(minute/60)) == 0 || daily.Minute&(1<<(minute%60)) == 0:
+		startsWindow := spec.Hour&(1<<(minute/60)) != 0 && spec.Minute&(1<<(minute%60)) != 0
+		if !startsWindow {
 			continue
-		case first < 0:
-			first = minute
-		case time.Duration(minute-last)*time.Minute > s.Duration:
-			return
 		}
-		last = minute
+		if firstStart < 0 {
+			firstStart = minute
+		} else if time.Duration(minute-lastStart)*time.Minute > s.Duration {
+			return // There is a gap before this window.
+		}
+		lastStart = minute
 	}
-	daily.Hour, daily.Minute = 1<<(first/60), 1<<(first%60)
-	s.Duration += time.Duration(last-first) * time.Minute
+	spec.Hour = 1 << (firstStart / 60)
+	spec.Minute = 1 << (firstStart % 60)
+	s.Duration += time.Duration(lastStart-firstStart) * time.Minute
 }
 
-// wall returns the local time, stored as if it were UTC. So daylight-saving changes neither skip
+// wallClock returns the local time, stored as if it were UTC. So daylight-saving changes neither skip
 // nor repeat an hour.
-func (c calendar) wall(t time.Time) time.Time {
+func (c calendar) wallClock(t time.Time) time.Time {
 	t = t.In(c.zone)
 	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), time.UTC)
 }
 
-// when converts a later local time to a point in time. If the clock changes before that, it returns
-// the time of the clock change.
-func (c calendar) when(t, wall time.Time) time.Time {
-	at := t.Add(wall.Sub(c.wall(t)))
-	if _, end := t.In(c.zone).ZoneBounds(); !end.IsZero() && end.Before(at) {
-		return end
+// instantOf returns when the wall clock, which is at t now, will show a later local time. If daylight-saving time
+// begins or ends before that, it returns the time of that change.
+func (c calendar) instantOf(t, wall time.Time) time.Time {
+	instant := t.Add(wall.Sub(c.wallClock(t)))
+	_, zoneEnd := t.In(c.zone).ZoneBounds()
+	if !zoneEnd.IsZero() && zoneEnd.Before(instant) {
+		return zoneEnd
 	}
-	return at
+	return instant
 }
 
-// covers returns whether t is within the span, and when this changes.
-func (c calendar) covers(s span, t time.Time) state {
+// spanStateAt returns whether t is within the span, and when this changes.
+func (c calendar) spanStateAt(s span, t time.Time) windowState {
 	if s.schedule == nil {
 		switch {
 		case t.Before(s.From):
-			return state{false, s.From}
+			return windowState{open: false, until: s.From}
 		case t.Before(s.To):
-			return state{true, s.To}
+			return windowState{open: true, until: s.To}
 		}
-		return state{}
+		return windowState{}
 	}
-	wall := c.wall(t)
-	switch begins := s.schedule.Next(wall.Add(-s.Duration)); {
+
+	wall := c.wallClock(t)
+	begins := s.schedule.Next(wall.Add(-s.Duration)) // the first window that has not ended yet
+	switch {
 	case begins.IsZero():
-		return state{}
+		return windowState{}
 	case begins.After(wall):
-		return state{false, c.when(t, begins)}
+		return windowState{open: false, until: c.instantOf(t, begins)}
 	default:
-		return state{true, c.when(t, begins.Add(s.Duration))}
+		return windowState{open: true, until: c.instantOf(t, begins.Add(s.Duration))}
 	}
 }

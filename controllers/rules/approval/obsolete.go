@@ -11,12 +11,17 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// Spent reports whether the vote beside this receipt no longer has an effect. It was withdrawn, is
-// unreadable, or is about none of the given digests or IDs. Then it is only a record, and another person
-// may use its slot. The admission policies compare the same parts of the receipt.
+// Spent reports whether the vote beside this receipt no longer has an effect. That is so if the vote was withdrawn, is
+// unreadable, or is about none of the given digests or IDs. Another person may then use its slot. The admission
+// policies compare the same parts of the receipt.
 func Spent(receipt string, digests ...string) bool {
 	for _, digest := range digests {
-		if digest != "" && (strings.Contains(receipt, " "+digest+" ") || strings.Contains(receipt, " "+v1alpha1.RejectPrefix+digest+" ")) {
+		if digest == "" {
+			continue
+		}
+		approves := strings.Contains(receipt, " "+digest+" ")
+		rejects := strings.Contains(receipt, " "+v1alpha1.RejectPrefix+digest+" ")
+		if approves || rejects {
 			return false
 		}
 	}
