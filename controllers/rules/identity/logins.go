@@ -14,8 +14,8 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 )
 
-// Logins are the entries that count: the value of the entry with this key has to begin with this
-// prefix. One entry is enough. Without any, nobody can vote.
+// Logins says which entries in the extra information of a user prove a personal login. It maps the key of an entry
+// to the prefix that its value has to begin with. One matching entry is enough. If Logins is empty, nobody can vote.
 type Logins map[string]string
 
 // CredentialID is the key under which the API server identifies the credential of the user.
@@ -37,19 +37,19 @@ var safeLogin = regexp.MustCompile(`^[A-Za-z0-9._/:=@-]{0,128}$`)
 
 // ParseLogins reads the flag --logins.
 func ParseLogins(text string) (Logins, error) {
-	var p Logins
-	if err := json.Unmarshal([]byte(text), &p); err != nil {
+	var logins Logins
+	if err := json.Unmarshal([]byte(text), &logins); err != nil {
 		return nil, fmt.Errorf("--logins is not a JSON object such as %s: %w", DefaultLogins, err)
 	}
-	if len(p) == 0 {
+	if len(logins) == 0 {
 		return nil, errors.New("--logins is empty, so nobody could vote; leave it out, or see docs/identity.md")
 	}
-	for key, prefix := range p {
+	for key, prefix := range logins {
 		if key == "" || !safeLogin.MatchString(key) || !safeLogin.MatchString(prefix) {
 			return nil, fmt.Errorf("--logins has the entry %q: %q; use only letters, digits and ._/:=@-", key, prefix)
 		}
 	}
-	return p, nil
+	return logins, nil
 }
 
 // String returns the text that the admission policies have.

@@ -16,7 +16,9 @@ const DefaultPeople = `([^:/@]+:)?[^:/@]+@[^:/@]+`
 // Rule says which users are people. The zero value is for readers who cannot know the rule of the
 // cluster: it excludes only the users who are programs everywhere.
 type Rule struct {
+	// People and Programs are the patterns of the flags --people and --programs.
 	People, Programs string
+	// people and programs are the compiled patterns. They are nil in the zero value.
 	people, programs *regexp.Regexp
 }
 
@@ -25,17 +27,17 @@ var safePattern = regexp.MustCompile(`^[!-#%&(-~]{0,1000}$`)
 
 // ParseRule reads the flags --people and --programs. Each is a regular expression for the whole username.
 func ParseRule(people, programs string) (r Rule, err error) {
-	r.People, r.Programs = people, programs
-	if r.people, err = compile("people", people); err != nil {
+	r = Rule{People: people, Programs: programs}
+	if r.people, err = compileFlag("people", people); err != nil {
 		return Rule{}, err
 	}
-	if r.programs, err = compile("programs", programs); err != nil {
+	if r.programs, err = compileFlag("programs", programs); err != nil {
 		return Rule{}, err
 	}
 	return r, nil
 }
 
-func compile(flag, pattern string) (*regexp.Regexp, error) {
+func compileFlag(flag, pattern string) (*regexp.Regexp, error) {
 	if !safePattern.MatchString(pattern) {
 		return nil, fmt.Errorf("--%s can have 1000 ASCII characters, without spaces, $ and single quotes", flag)
 	}
@@ -52,7 +54,10 @@ func (r Rule) IsPerson(user string) bool {
 	if OfKubernetes(user) || strings.HasSuffix(user, ".gserviceaccount.com") {
 		return false
 	}
-	return r.people == nil || r.people.MatchString(user) && !r.programs.MatchString(user)
+	if r.people == nil {
+		return true // This is the zero value, which knows no patterns.
+	}
+	return r.people.MatchString(user) && !r.programs.MatchString(user)
 }
 
 // NamesProgram reports whether the flag --programs matches a user.

@@ -21,42 +21,47 @@ import (
 //guard:i6
 func Image(image string) Subject {
 	parsed := speccheck.ParseImage(image)
-	written, digest := strings.ToLower(parsed.Name), parsed.Digest
-	s := Subject{Name: written + "@" + digest, Repository: written, Immutable: true}
+	repository := strings.ToLower(parsed.Name)
+	digest := parsed.Digest
+	s := Subject{Name: repository + "@" + digest, Repository: repository, Immutable: true}
 	s.Flag = "--image " + s.Name
 	s.Required = func(a *v1alpha1.Attestations) bool {
-		return written == "" || approval.AttestsImage(a, spellings(written)...)
+		return repository == "" || approval.AttestsImage(a, repositorySpellings(repository)...)
 	}
 	s.Matches = func(statement *attestation.Statement) (about bool, difference string) {
 		for _, subject := range statement.Subject {
 			if "sha256:"+subject.Digest["sha256"] != digest {
 				continue
 			}
-			// A mirror keeps the end of the name. The list of another image must not be cut at the commit of this one.
-			if path.Base(speccheck.ParseImage(subject.Name).Name) == path.Base(written) {
+			// A mirror changes the registry and the path of an image, but keeps the last part of its name. If that part
+			// differs, the attestation lists the changes of another image, and must not be cut at the commit of this image.
+			if path.Base(speccheck.ParseImage(subject.Name).Name) == path.Base(repository) {
 				return true, ""
 			}
-			about, difference = true, "it is for the image "+line(subject.Name, 256)
+			about = true
+			difference = "it is for the image " + shortLine(subject.Name, 256)
 		}
 		return about, difference
 	}
 	if digest == "" {
-		s.Name, s.Problem = image, "its digest is unknown, so no attestation can match. Write the digest, as in NAME@sha256:<64 hex digits>"
+		s.Name = image
+		s.Problem = "its digest is unknown, so no attestation can match. Write the digest, as in NAME@sha256:<64 hex digits>"
 	}
 	return s
 }
 
-// spellings returns the names of one repository, so that a policy applies however somebody writes the image. A container
+// repositorySpellings returns the names of one repository, so that a policy applies however somebody writes the image. A container
 // runtime adds the default registry, and ignores the default port.
 //
 //guard:i6
-func spellings(name string) []string {
+func repositorySpellings(name string) []string {
 	full, err := reference.ParseNormalizedNamed(name)
 	if err != nil {
 		return []string{name}
 	}
 	host, port, _ := strings.Cut(reference.Domain(full), ":")
-	if port = strings.TrimLeft(port, "0"); port != "" && port != "443" {
+	port = strings.TrimLeft(port, "0")
+	if port != "" && port != "443" {
 		host += ":" + port
 	}
 	return []string{name, reference.FamiliarName(full), host + "/" + reference.Path(full)}
@@ -72,17 +77,12 @@ func Pin(policies []approval.Policy, images, pinned []string, read Attestations)
 		if speccheck.ParseImage(image).Tag == "" {
 			continue
 		}
-		var attested []string
-		for _, found := range read.Found {
-			trusted := func(p approval.Policy) bool { return found.SignedFor(p) && Image(image).Required(p.Attestations) }
-			for _, subject := range found.Statement.Subject {
-				if subject.Name == image && slices.ContainsFunc(policies, trusted) {
-					attested = append(attested, image+"@sha256:"+subject.Digest["sha256"])
-				}
-			}
+		attested := attestedDigests(policies, image, read)
+		if len(attested) == 0 {
+			continue
 		}
-		switch i := slices.IndexFunc(pinned, func(p string) bool { return p == image || strings.HasPrefix(p, image+"@") }); {
-		case len(attested) == 0:
+		i := slices.IndexFunc(pinned, func(p string) bool { return p == image || strings.HasPrefix(p, image+"@") })
+		switch {
 		case i < 0:
 			pinned = append(pinned, attested[0])
 		case !slices.Contains(attested, pinned[i]):
@@ -90,4 +90,20 @@ func Pin(policies []approval.Policy, images, pinned []string, read Attestations)
 		}
 	}
 	return pinned
+}
+
+// attestedDigests returns NAME:TAG@DIGEST for each attestation that names the tag of an image, newest first. An attestation
+// counts only if it is signed for a policy that requires an attestation of this image.
+//
+//guard:i1
+func attestedDigests(policies []approval.Policy, image string, read Attestations) (attested []string) {
+	for _, found := range read.Found {
+		trustsAttestation := func(p approval.Policy) bool { return found.SignedFor(p) && Image(image).Required(p.Attestations) }
+		for _, subject := range found.Statement.Subject {
+			if subject.Name == image && slices.ContainsFunc(policies, trustsAttestation) {
+				attested = append(attested, image+"@sha256:"+subject.Digest["sha256"])
+			}
+		}
+	}
+	return attested
 }

@@ -51,13 +51,18 @@ type Found struct {
 //
 //guard:i6
 func (f Found) SignedFor(policy approval.Policy) bool {
-	return policy.Attestations != nil && slices.ContainsFunc(f.Keys, func(key string) bool { return slices.Contains(policy.Attestations.PublicKeys, key) })
+	if policy.Attestations == nil {
+		return false
+	}
+	return slices.ContainsFunc(f.Keys, func(key string) bool { return slices.Contains(policy.Attestations.PublicKeys, key) })
 }
 
 // Subject is an image or the manifests of a revision.
 type Subject struct {
-	// Name is the subject of the Provenance. Repository is its part before an @, which stays the same between revisions.
-	Name, Repository string
+	// Name is the subject of the Provenance.
+	Name string
+	// Repository is the part of Name before an @. It stays the same between revisions.
+	Repository string
 	// Immutable is true if Name identifies the content. An active revision with the same Name then makes an attestation needless.
 	Immutable bool
 	// Required reports whether a policy requires an attestation of the subject.
@@ -74,8 +79,10 @@ type Subject struct {
 type Result struct {
 	// Provenance has all new changes of each subject.
 	Provenance []v1alpha1.Provenance
-	// Commits is where the changes of the next revision begin. Origins has the origin of those that this revision was built from.
-	Commits, Origins map[string]string
+	// Commits has the commit after which the changes of the next revision begin, by subject.
+	Commits map[string]string
+	// Origins has the origin of each of these commits that this revision was built from, by subject.
+	Origins map[string]string
 	// Used are the attestations that the changes come from.
 	Used []Found
 }
@@ -86,33 +93,48 @@ type Result struct {
 func Trace(policies []approval.Policy, subjects []Subject, read Attestations, active *v1alpha1.Revision) (r Result) {
 	active = cmp.Or(active, &v1alpha1.Revision{})
 	for _, s := range subjects {
-		requiring := slices.DeleteFunc(slices.Clone(policies), func(p approval.Policy) bool { return p.Attestations == nil || !s.Required(p.Attestations) })
-		before := s.in(active.Commits)
-		p, head, origin := v1alpha1.Provenance{Subject: s.Name}, "", ""
-		switch commits := values(before); {
+		requiring := slices.DeleteFunc(slices.Clone(policies), func(p approval.Policy) bool {
+			return p.Attestations == nil || !s.Required(p.Attestations)
+		})
+		commits := s.entriesIn(active.Commits)
+		activeCommits := distinctValues(commits)
+		// The active revision can run several images of one repository. If their commits differ, this image could replace
+		// an older one, and so bring new changes.
+		isUnchanged := s.Immutable && commits[s.Name] != "" && len(activeCommits) == 1
+
+		p := v1alpha1.Provenance{Subject: s.Name}
+		var latestCommit, origin string
+		switch {
 		case len(requiring) == 0:
-			p.Vendor, before = true, nil
+			p.Vendor = true
+			commits = nil
 		case s.Problem != "":
-			p.Problem, p.VotesSuffice = s.Problem, approval.VotesSuffice(requiring...)
-		case s.Immutable && before[s.Name] != "" && len(commits) == 1: // otherwise it could replace an older image of its repository
-			p.Commit, head, origin = before[s.Name], before[s.Name], active.Origins[s.Name]
+			p.Problem = s.Problem
+			p.VotesSuffice = approval.VotesSuffice(requiring...)
+		case isUnchanged:
+			p.Commit = commits[s.Name]
+			latestCommit = commits[s.Name]
+			origin = active.Origins[s.Name]
 		default:
-			p, head, origin = r.trace(s, requiring, read, commits)
+			p, latestCommit, origin = r.traceSubject(s, requiring, read, activeCommits)
 		}
-		if head != "" {
-			before = map[string]string{s.Name: head}
+
+		// If the latest commit is unknown, as after break-glass, the commits of the active revision stay. The next revision
+		// then lists the same changes again.
+		if latestCommit != "" {
+			commits = map[string]string{s.Name: latestCommit}
+			if origin != "" {
+				r.Origins = addEntries(r.Origins, map[string]string{s.Name: origin})
+			}
 		}
-		if head != "" && origin != "" {
-			r.Origins = with(r.Origins, map[string]string{s.Name: origin})
-		}
-		// Without a head, as after break-glass, the next revision lists the same changes again.
-		r.Commits, r.Provenance = with(r.Commits, before), append(r.Provenance, p)
+		r.Commits = addEntries(r.Commits, commits)
+		r.Provenance = append(r.Provenance, p)
 	}
 	return r
 }
 
-// in returns the entries of a revision's Commits or Origins for all versions of the subject.
-func (s Subject) in(all map[string]string) map[string]string {
+// entriesIn returns the entries of a revision's Commits or Origins for all versions of the subject.
+func (s Subject) entriesIn(all map[string]string) map[string]string {
 	some := maps.Clone(all)
 	maps.DeleteFunc(some, func(name, _ string) bool {
 		repository, _, _ := strings.Cut(name, "@")
@@ -121,10 +143,12 @@ func (s Subject) in(all map[string]string) map[string]string {
 	return some
 }
 
-func values(m map[string]string) []string { return slices.Compact(slices.Sorted(maps.Values(m))) }
+func distinctValues(m map[string]string) []string {
+	return slices.Compact(slices.Sorted(maps.Values(m)))
+}
 
-// with adds entries to a map. An empty map stays nil, as in a status from the API server.
-func with(m, more map[string]string) map[string]string {
+// addEntries adds entries to a map. An empty map stays nil, as in a status from the API server.
+func addEntries(m, more map[string]string) map[string]string {
 	if m == nil && len(more) > 0 {
 		m = map[string]string{}
 	}
@@ -132,62 +156,95 @@ func with(m, more map[string]string) map[string]string {
 	return m
 }
 
-// trace joins all attestations of the subject. head is their latest change, or empty if one is missing or they disagree.
-// origin is empty if they disagree about it.
+// traceSubject merges the new changes from all attestations of the subject, and adds these attestations to r.Used.
+// latestCommit is empty if a policy lacks an attestation, or if the attestations disagree about their latest change.
+// origin is empty if they disagree about the origin.
 //
 //guard:i6
-func (r *Result) trace(s Subject, policies []approval.Policy, read Attestations, active []string) (p v1alpha1.Provenance, head, origin string) {
+func (r *Result) traceSubject(
+	s Subject, policies []approval.Policy, read Attestations, activeCommits []string,
+) (p v1alpha1.Provenance, latestCommit, origin string) {
 	p.Subject = s.Name
+
+	// Each policy needs an attestation that one of its own keys has signed.
 	var all []Found
 	var lacking []approval.Policy
 	for _, policy := range policies {
-		signed, problem := s.attested(policy, read)
-		if all, p.Problem = append(all, signed...), cmp.Or(p.Problem, problem); problem != "" {
+		signed, problem := s.signedAttestations(policy, read)
+		all = append(all, signed...)
+		if problem != "" {
+			p.Problem = cmp.Or(p.Problem, problem)
 			lacking = append(lacking, policy)
 		}
 	}
-	heads, origins := map[string]bool{}, map[string]bool{}
+
+	latestCommits := map[string]bool{}
+	origins := map[string]bool{}
 	for _, found := range all {
-		said := &found.Statement.Predicate
-		end := len(said.Changes) - 1 // the oldest active commit: an image of a test can be newer than the one that serves
-		for end >= 0 && !slices.Contains(active, said.Changes[end].Commit) {
-			end--
+		predicate := &found.Statement.Predicate
+		changes, listsActiveCommit := cutAtActiveCommit(predicate.Changes, activeCommits)
+		if !listsActiveCommit {
+			p.Uncut = true
 		}
-		if end < 0 {
-			end, p.Uncut = len(said.Changes), true
-		}
-		p.Changes = join(p.Changes, said.Changes[:end])
-		p.Repository, p.Commit = cmp.Or(p.Repository, said.Repository), cmp.Or(p.Commit, said.Commit)
-		head, origin = said.Changes[0].Commit, said.Origin()
-		heads[head], origins[origin] = true, true
+		p.Changes = mergeChanges(p.Changes, changes)
+		p.Repository = cmp.Or(p.Repository, predicate.Repository)
+		p.Commit = cmp.Or(p.Commit, predicate.Commit)
+
+		latestCommit = predicate.Changes[0].Commit
+		latestCommits[latestCommit] = true
+		origin = predicate.Origin()
+		origins[origin] = true
+
 		if !slices.ContainsFunc(r.Used, func(used Found) bool { return used.Statement == found.Statement }) {
 			r.Used = append(r.Used, found)
 		}
 	}
-	if len(heads) != 1 || p.Problem != "" {
-		head = ""
+	if len(latestCommits) != 1 || p.Problem != "" {
+		latestCommit = ""
 	}
 	if len(origins) != 1 {
 		origin = ""
 	}
+
 	for _, policy := range policies {
-		if problem := withoutTicket(p, policy); problem != "" {
-			p.Problem, lacking = cmp.Or(p.Problem, problem), append(lacking, policy)
+		if problem := describeMissingTicket(p, policy); problem != "" {
+			p.Problem = cmp.Or(p.Problem, problem)
+			lacking = append(lacking, policy)
 		}
 	}
 	p.VotesSuffice = approval.VotesSuffice(lacking...)
-	return p, head, origin
+	return p, latestCommit, origin
 }
 
-// attested returns the attestations about the subject that a key of the policy has signed, or why there are none.
+// cutAtActiveCommit returns the changes that are newer than the oldest active commit. If the list has no active commit,
+// it returns all changes.
+//
+// The image of a test can be newer than the image that serves, so there can be several active commits. For example, an
+// attestation lists 9f2c, 41d0, 77ab and c3e1, newest first. If 41d0 and 77ab are active, the result is 9f2c and 41d0.
 //
 //guard:i6
-func (s Subject) attested(policy approval.Policy, read Attestations) (signed []Found, problem string) {
+func cutAtActiveCommit(changes []v1alpha1.Change, activeCommits []string) (newer []v1alpha1.Change, found bool) {
+	for i, change := range slices.Backward(changes) {
+		if slices.Contains(activeCommits, change.Commit) {
+			return changes[:i], true
+		}
+	}
+	return changes, false
+}
+
+// signedAttestations returns the attestations about the subject that a key of the policy has signed, or why there are none.
+//
+//guard:i6
+func (s Subject) signedAttestations(policy approval.Policy, read Attestations) (signed []Found, problem string) {
 	for _, found := range read.Found {
-		switch about, difference := s.Matches(found.Statement); {
-		case !about:
+		about, difference := s.Matches(found.Statement)
+		if !about {
+			continue
+		}
+		switch {
 		case !found.SignedFor(policy):
-			problem = cmp.Or(problem, fmt.Sprintf("no key of policy %s signed the attestation in ConfigMap %s", policy.Name, found.ConfigMap))
+			problem = cmp.Or(problem,
+				fmt.Sprintf("no key of policy %s signed the attestation in ConfigMap %s", policy.Name, found.ConfigMap))
 		case difference != "":
 			problem = cmp.Or(problem, fmt.Sprintf("the attestation in ConfigMap %s does not match: %s", found.ConfigMap, difference))
 		default:
@@ -197,6 +254,7 @@ func (s Subject) attested(policy approval.Policy, read Attestations) (signed []F
 	if len(signed) > 0 {
 		return signed, ""
 	}
+
 	problem = cmp.Or(problem, "policy "+policy.Name+" requires an attestation, and there is none")
 	if n := len(read.Ignored); n > 0 {
 		problem += ". The operator ignores " + strings.Join(read.Ignored[:min(n, 2)], ". It ignores ")
@@ -207,10 +265,10 @@ func (s Subject) attested(policy approval.Policy, read Attestations) (signed []F
 	return nil, problem + ". Let the pipeline apply the output of: kubectl countersign attest --key KEY " + s.Flag
 }
 
-// join adds changes to a list. A change that is already there gets the further people and tickets.
+// mergeChanges adds changes to a list. If the list already has a commit, that entry gets the authors, reviewers and tickets of both.
 //
 //guard:i6
-func join(all, more []v1alpha1.Change) []v1alpha1.Change {
+func mergeChanges(all, more []v1alpha1.Change) []v1alpha1.Change {
 	for _, c := range more {
 		if len(c.Authors) == 0 {
 			c.Authors = []string{attestation.UnknownAuthor}
@@ -220,15 +278,18 @@ func join(all, more []v1alpha1.Change) []v1alpha1.Change {
 			all = append(all, c)
 			continue
 		}
-		all[i].Authors, all[i].Reviewers, all[i].Tickets = union(all[i].Authors, c.Authors), union(all[i].Reviewers, c.Reviewers), union(all[i].Tickets, c.Tickets)
-		if !reflect.DeepEqual(all[i].ImageUpdate, c.ImageUpdate) {
-			all[i].ImageUpdate = nil
+		merged := &all[i]
+		merged.Authors = appendMissing(merged.Authors, c.Authors)
+		merged.Reviewers = appendMissing(merged.Reviewers, c.Reviewers)
+		merged.Tickets = appendMissing(merged.Tickets, c.Tickets)
+		if !reflect.DeepEqual(merged.ImageUpdate, c.ImageUpdate) {
+			merged.ImageUpdate = nil
 		}
 	}
 	return all
 }
 
-func union[T comparable](a, b []T) []T {
+func appendMissing[T comparable](a, b []T) []T {
 	for _, v := range b {
 		if !slices.Contains(a, v) {
 			a = append(slices.Clip(a), v)
@@ -237,21 +298,23 @@ func union[T comparable](a, b []T) []T {
 	return a
 }
 
-// withoutTicket names the first new change without a ticket. An uncut list has old changes that nobody can fix, so
-// only its latest change needs a ticket.
-func withoutTicket(p v1alpha1.Provenance, policy approval.Policy) string {
-	pattern, changes := policy.Attestations.TicketPattern, p.Changes
+// describeMissingTicket names the first new change without a ticket. If an attestation does not list the active commit, it
+// can have old changes that nobody can fix. So only its latest change needs a ticket.
+func describeMissingTicket(p v1alpha1.Provenance, policy approval.Policy) string {
+	pattern := policy.Attestations.TicketPattern
 	if pattern == "" {
 		return ""
 	}
+	changes := p.Changes
 	if p.Uncut {
 		changes = changes[:1]
 	}
 	valid, err := regexp.Compile(pattern)
 	for _, c := range changes {
 		if err != nil || !slices.ContainsFunc(c.Tickets, func(t v1alpha1.Ticket) bool { return valid.MatchString(t.ID) }) {
-			return fmt.Sprintf("commit %.12s %q names no ticket that matches %s, which policy %s requires. Add one to its pull request, and attest again",
-				c.Commit, line(c.Title, titleLength), pattern, policy.Name)
+			return fmt.Sprintf("commit %.12s %q names no ticket that matches %s, which policy %s requires. "+
+				"Add one to its pull request, and attest again",
+				c.Commit, shortLine(c.Title, titleLength), pattern, policy.Name)
 		}
 	}
 	return ""

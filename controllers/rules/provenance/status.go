@@ -13,12 +13,18 @@ import (
 	"github.com/countersign/countersign/controllers/rules/attestation"
 )
 
-// The limits of the status. Records have the full lists.
+// These are the limits of the status. AuditRecords have the full lists.
 const (
-	maxTitles                 = 200
-	maxChanges, maxPerSubject = 60, 20
-	maxNames                  = 8
-	titleLength               = 100
+	// maxTitles is how many contributors have the title of their commit.
+	maxTitles = 200
+	// maxChanges is how many changes all subjects have together.
+	maxChanges = 60
+	// maxPerSubject is how many changes one subject has.
+	maxPerSubject = 20
+	// maxNames is how many authors, reviewers or images one change has.
+	maxNames = 8
+	// titleLength is how many bytes the title of a commit has.
+	titleLength = 100
 )
 
 // Contributors adds the authors of all changes to those of earlier decisions. If there are too many, it keeps
@@ -26,21 +32,23 @@ const (
 //
 //guard:i6
 func (r Result) Contributors(earlier []v1alpha1.Contributor) []v1alpha1.Contributor {
-	all, known := slices.Clip(earlier), map[string]bool{}
+	all := slices.Clip(earlier)
+	known := map[string]bool{}
 	for _, c := range earlier {
 		known[c.Account] = true
 	}
 	for _, p := range r.Provenance {
 		for _, change := range p.Changes {
 			for _, author := range change.Authors {
-				c := v1alpha1.Contributor{Account: line(strings.ToLower(author), 253), Commit: line(change.Commit, 12)}
-				switch {
-				case known[c.Account] || c.Account == "" || len(all) > approval.MaxContributors:
+				c := v1alpha1.Contributor{Account: shortLine(strings.ToLower(author), 253), Commit: shortLine(change.Commit, 12)}
+				if known[c.Account] || c.Account == "" || len(all) > approval.MaxContributors {
 					continue
-				case len(all) < maxTitles:
-					c.Title = line(change.Title, titleLength)
 				}
-				all, known[c.Account] = append(all, c), true
+				if len(all) < maxTitles {
+					c.Title = shortLine(change.Title, titleLength)
+				}
+				all = append(all, c)
+				known[c.Account] = true
 			}
 		}
 	}
@@ -55,46 +63,55 @@ func (r Result) Brief() (brief []v1alpha1.Provenance) {
 	for _, p := range r.Provenance {
 		changes := p.Changes[:min(len(p.Changes), maxPerSubject, room)]
 		room -= len(changes)
-		p.Omitted, p.Changes = int32(len(p.Changes)-len(changes)), nil
-		p.Subject, p.Repository, p.Problem = line(p.Subject, 512), line(p.Repository, 256), line(p.Problem, 1024)
+
+		p.Subject = shortLine(p.Subject, 512)
+		p.Repository = shortLine(p.Repository, 256)
+		p.Problem = shortLine(p.Problem, 1024)
+		p.Omitted = int32(len(p.Changes) - len(changes))
+		p.Changes = nil
 		for _, c := range changes {
-			p.Changes = append(p.Changes, shorten(c))
+			p.Changes = append(p.Changes, shortenChange(c))
 		}
 		brief = append(brief, p)
 	}
 	return brief
 }
 
-func shorten(c v1alpha1.Change) v1alpha1.Change {
+func shortenChange(c v1alpha1.Change) v1alpha1.Change {
 	short := v1alpha1.Change{
-		Commit: c.Commit, Title: line(c.Title, titleLength), URL: link(c.URL), Authors: names(c.Authors), Reviewers: names(c.Reviewers), Note: line(c.Note, 256),
+		Commit:    c.Commit,
+		Title:     shortLine(c.Title, titleLength),
+		URL:       dropLongURL(c.URL),
+		Authors:   shortenNames(c.Authors),
+		Reviewers: shortenNames(c.Reviewers),
+		Note:      shortLine(c.Note, 256),
 	}
 	if c.ImageUpdate != nil {
-		short.ImageUpdate = &v1alpha1.ImageUpdate{Images: names(c.ImageUpdate.Images)}
+		short.ImageUpdate = &v1alpha1.ImageUpdate{Images: shortenNames(c.ImageUpdate.Images)}
 	}
 	for _, t := range c.Tickets[:min(len(c.Tickets), maxNames/2)] {
-		short.Tickets = append(short.Tickets, v1alpha1.Ticket{ID: line(t.ID, 64), URL: link(t.URL)})
+		short.Tickets = append(short.Tickets, v1alpha1.Ticket{ID: shortLine(t.ID, 64), URL: dropLongURL(t.URL)})
 	}
 	return short
 }
 
-func names(all []string) (some []string) {
+func shortenNames(all []string) (some []string) {
 	for _, name := range all[:min(len(all), maxNames)] {
-		some = append(some, line(name, 100))
+		some = append(some, shortLine(name, 100))
 	}
 	return some
 }
 
-// link drops a long address, because its start would open another page.
-func link(url string) string {
+// dropLongURL returns a URL, or an empty string if it is too long. A shortened URL would open another page.
+func dropLongURL(url string) string {
 	if len(url) > 256 {
 		return ""
 	}
 	return url
 }
 
-// line makes a text of developers safe for messages. It has at most n bytes.
-func line(s string, n int) string {
+// shortLine makes a text that developers wrote safe for messages. The result is one line of at most n bytes.
+func shortLine(s string, n int) string {
 	s = approval.OneLine(s)
 	return strings.ToValidUTF8(s[:min(len(s), n)], "")
 }
@@ -104,16 +121,18 @@ const maxEvidence = 1 << 20
 
 // Envelopes returns the attestations for an AuditRecord. It leaves out those that do not fit.
 func (r Result) Envelopes() (envelopes []json.RawMessage) {
-	for _, found := range r.fitting() {
+	for _, found := range r.usedThatFit() {
 		envelopes = append(envelopes, attestation.Envelope(found.Statement.Payload, found.Signatures...))
 	}
 	return envelopes
 }
 
-func (r Result) fitting() []Found {
+// usedThatFit returns as many of the first attestations in Used as fit into an AuditRecord.
+func (r Result) usedThatFit() []Found {
 	size := 0
 	for i, found := range r.Used {
-		if size += len(found.Statement.Payload); size > maxEvidence {
+		size += len(found.Statement.Payload)
+		if size > maxEvidence {
 			return r.Used[:i]
 		}
 	}
