@@ -404,11 +404,14 @@ func (c *Checks) Jobs() iter.Seq2[string, *JobCheck] {
 			return
 		}
 		for i, check := range slices.Concat(c.BeforeSwitch, c.AfterSwitch) {
+			if check.Job == nil {
+				continue
+			}
 			stage := "beforeSwitch"
 			if i >= len(c.BeforeSwitch) {
 				stage = "afterSwitch"
 			}
-			if check.Job != nil && !yield("spec.checks."+stage+"[name="+check.Name+"].job", check.Job) {
+			if !yield("spec.checks."+stage+"[name="+check.Name+"].job", check.Job) {
 				return
 			}
 		}

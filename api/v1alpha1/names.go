@@ -193,16 +193,25 @@ func (c Color) Other() Color {
 // in the Pod template, so that approvers see each change of it, and its author.
 const PreviewURLAnnotation = "preview.countersign.dev/url"
 
+// maxSiteLength is the limit for the address of the web pages, so that the address of each page fits into status.url.
+const maxSiteLength = 300
+
 // ParseSite validates the address of the web pages, and removes a final slash.
 func ParseSite(text string) (string, error) {
 	text = strings.TrimSuffix(text, "/")
-	if u, err := url.Parse(text); err != nil || u.Host == "" || text != "https://"+u.Host || len(text) > 300 {
+	if !isHTTPSOrigin(text) || len(text) > maxSiteLength {
 		return "", errors.New("write an address with https and without a path, such as https://countersign.example.com")
 	}
 	return text, nil
 }
 
-// PageURL returns the address of the Release's page on a site. It is empty if site is.
+// isHTTPSOrigin reports whether an address has only the scheme https, a host and an optional port.
+func isHTTPSOrigin(address string) bool {
+	parsed, err := url.Parse(address)
+	return err == nil && parsed.Host != "" && address == "https://"+parsed.Host
+}
+
+// PageURL returns the address of the Release's page on a site. It is empty if site is empty.
 func (r *Release) PageURL(site string) string {
 	if site == "" {
 		return ""

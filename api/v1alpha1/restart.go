@@ -52,21 +52,29 @@ func (r *RestartStatus) Last() int64 {
 
 // RestartRequest returns the next valid value of RestartAnnotation for this revision:
 // its digest and a number.
-func (c *Revision) RestartRequest() string {
-	return c.Digest + "/" + strconv.FormatInt(c.Restart.Last()+1, 10)
+func (r *Revision) RestartRequest() string {
+	return r.Digest + "/" + strconv.FormatInt(r.Restart.Last()+1, 10)
 }
 
 // RestartNumber returns the number in the value of RestartAnnotation. It returns 0 if
 // the request is for another revision, or if its number is not a valid next one.
 //
+// For example, the revision sha256:abc was last restarted with the number 4. The request sha256:abc/5
+// returns 5, and sha256:abc/9 returns 9. The requests sha256:abc/4 and sha256:def/5 return 0.
+//
 //guard:i2
-func (c *Revision) RestartNumber(request string) int64 {
+func (r *Revision) RestartNumber(request string) int64 {
 	digest, number, _ := strings.Cut(request, "/")
-	last := c.Restart.Last()
-	if n := ParseNumber(number); digest == c.Digest && digest != "" && n > last && n-last <= maxRestartStep {
-		return n
+	if digest == "" || digest != r.Digest {
+		return 0
 	}
-	return 0
+
+	requested := ParseNumber(number)
+	last := r.Restart.Last()
+	if requested <= last || requested-last > maxRestartStep {
+		return 0
+	}
+	return requested
 }
 
 // ParseNumber parses the value of RestartsAnnotation or WrittenAnnotation: up to 18

@@ -10,6 +10,7 @@ import "k8s.io/apimachinery/pkg/util/sets"
 func (s *ReleaseStatus) RollbackTarget() string {
 	switch {
 	case s.Active == nil:
+		return ""
 	case s.Previous != nil:
 		return s.Previous.Digest
 	case s.Active.Retired != nil:

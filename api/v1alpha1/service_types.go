@@ -52,7 +52,7 @@ type RoutedService struct {
 	SwitchedPorts ServicePorts `json:"switchedPorts,omitempty"`
 }
 
-// Routed returns Services of a spec as those of a revision that changes no ports.
+// Routed converts the Services of a spec to the Services of a revision that changes no ports.
 func Routed(refs []ServiceRef) (services []RoutedService) {
 	for _, ref := range refs {
 		services = append(services, RoutedService{ServiceRef: ref})
@@ -61,8 +61,8 @@ func Routed(refs []ServiceRef) (services []RoutedService) {
 }
 
 // ServiceRefs returns the Services of the revision as its spec named them.
-func (c *Revision) ServiceRefs() (refs []ServiceRef) {
-	for _, s := range c.Services {
+func (r *Revision) ServiceRefs() (refs []ServiceRef) {
+	for _, s := range r.Services {
 		refs = append(refs, s.ServiceRef)
 	}
 	return refs
@@ -78,11 +78,11 @@ func (s ServiceRef) PreviewServiceName() string {
 	return cmp.Or(s.PreviewName, ShortName(s.Name, s.Name, "-preview", MaxName))
 }
 
-func (s ServiceRef) named(name string) bool { return s.Name == name }
+func (s ServiceRef) hasName(name string) bool { return s.Name == name }
 
 // HasService reports whether the Services of a spec or a revision have one with this name.
-func HasService[S interface{ named(string) bool }](services []S, name string) bool {
-	return slices.ContainsFunc(services, func(s S) bool { return s.named(name) })
+func HasService[S interface{ hasName(string) bool }](services []S, name string) bool {
+	return slices.ContainsFunc(services, func(s S) bool { return s.hasName(name) })
 }
 
 // Routes reports whether the active revision has a Service. Without an active revision,
@@ -144,9 +144,14 @@ type ServicePort struct {
 	AppProtocol string `json:"appProtocol,omitempty"`
 }
 
-// asServed returns the port with the defaults that the API server fills in.
-func (p ServicePort) asServed() corev1.ServicePort {
-	out := corev1.ServicePort{Name: p.Name, Port: p.Port, Protocol: cmp.Or(p.Protocol, corev1.ProtocolTCP), TargetPort: ptr.Deref(p.TargetPort, intstr.FromInt32(p.Port))}
+// withDefaults returns the port with the defaults that the API server fills in.
+func (p ServicePort) withDefaults() corev1.ServicePort {
+	out := corev1.ServicePort{
+		Name:       p.Name,
+		Port:       p.Port,
+		Protocol:   cmp.Or(p.Protocol, corev1.ProtocolTCP),
+		TargetPort: ptr.Deref(p.TargetPort, intstr.FromInt32(p.Port)),
+	}
 	if p.AppProtocol != "" {
 		out.AppProtocol = &p.AppProtocol
 	}
@@ -156,18 +161,18 @@ func (p ServicePort) asServed() corev1.ServicePort {
 // Served returns the ports with the defaults that the API server fills in, or nil if there are none.
 func (ports ServicePorts) Served() (served []corev1.ServicePort) {
 	for _, p := range ports {
-		served = append(served, p.asServed())
+		served = append(served, p.withDefaults())
 	}
 	return served
 }
 
-// ApprovedPorts returns the ports that an approval covers: those that the switch gives the Service,
-// or else the given ones that the Service has.
-func (s RoutedService) ApprovedPorts(ofService []corev1.ServicePort) []corev1.ServicePort {
+// ApprovedPorts returns the ports that an approval covers. If the switch gives the Service new ports, these are
+// the new ports. Otherwise, they are the current ports of the Service.
+func (s RoutedService) ApprovedPorts(current []corev1.ServicePort) []corev1.ServicePort {
 	if len(s.SwitchedPorts) > 0 {
 		return s.SwitchedPorts.Served()
 	}
-	return ofService
+	return current
 }
 
 // MaxServicePorts is the largest number of ports in a RoutedService.

@@ -15,15 +15,15 @@ func (r *RolledBackStatus) Undoable(now time.Time) bool {
 //
 //guard:i6
 func (s *ReleaseStatus) WhyNoUndo(now time.Time) string {
-	const again = " Apply the version with a changed annotation in its template, and get it approved."
-	switch r := s.RolledBack; {
-	case r == nil:
+	const applyAgain = " Apply the version with a changed annotation in its template, and get it approved."
+	switch rolledBack := s.RolledBack; {
+	case rolledBack == nil:
 		return "There was no rollback since the last promotion."
-	case r.UndoDeadline == nil:
-		return "Only the first rollback of a promotion can be undone." + again
-	case !r.Undoable(now):
-		return "The time for it ended at " + r.UndoDeadline.UTC().Format(time.RFC3339) + "." + again
-	case s.Candidate == nil || s.Candidate.RevisionHash != r.RevisionHash:
+	case rolledBack.UndoDeadline == nil:
+		return "Only the first rollback of a promotion can be undone." + applyAgain
+	case !rolledBack.Undoable(now):
+		return "The time for it ended at " + rolledBack.UndoDeadline.UTC().Format(time.RFC3339) + "." + applyAgain
+	case s.Candidate == nil || s.Candidate.RevisionHash != rolledBack.RevisionHash:
 		return "The spec or its configuration has changed since then. First apply the revision that was rolled back."
 	}
 	return ""
