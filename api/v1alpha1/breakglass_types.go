@@ -55,6 +55,7 @@ type PendingReview struct {
 	Digest string `json:"digest"`
 	// started is true if the use started steps or Pods, or if a canceled switch may have moved traffic.
 	// The use then needs its review even without a promotion.
+	// Internal: a later version can change this field.
 	// +optional
 	Started bool `json:"started,omitempty"`
 	// by is the user who used break-glass.

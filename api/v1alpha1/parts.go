@@ -92,14 +92,17 @@ type PartStatus struct {
 	Message string `json:"message,omitempty"`
 	// written identifies what the operator last wrote, and what admission made of it. Unset until the
 	// object has the content of the active revision.
+	// Internal: a later version can change this field.
 	// +optional
 	Written string `json:"written,omitempty"`
 	// unreadyTime is since when the part fails or has no ready Pod during the observation. Unset
 	// otherwise, and while its Pods wait for quota, a node or a volume.
+	// Internal: a later version can change this field.
 	// +optional
 	UnreadyTime *metav1.Time `json:"unreadyTime,omitempty"`
 	// failedBefore is true if the worker already failed with its earlier content. Its failure then
 	// causes no rollback.
+	// Internal: a later version can change this field.
 	// +optional
 	FailedBefore bool `json:"failedBefore,omitempty"`
 }

@@ -26,10 +26,12 @@ type ReleaseStatus struct {
 	WorkloadObservedGeneration int64 `json:"workloadObservedGeneration,omitempty"`
 	// writes is the number of times that the operator changed this status. Each change
 	// tests the number, so that only one of two concurrent changes succeeds.
+	// Internal: a later version can change this field.
 	// +optional
 	Writes int64 `json:"writes,omitempty"`
 	// uid is the UID of the Release for which the operator wrote this status. The operator
 	// ignores the revisions in a status with another UID, because it comes from a backup.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:MaxLength=128
 	UID string `json:"uid,omitempty"`
@@ -82,9 +84,11 @@ type ReleaseStatus struct {
 	Selector string `json:"selector,omitempty"`
 
 	// revisionNumber is the last number that a candidate got.
+	// Internal: a later version can change this field.
 	// +optional
 	RevisionNumber int64 `json:"revisionNumber,omitempty"`
 	// epoch is the last number that a switch got.
+	// Internal: a later version can change this field.
 	// +optional
 	Epoch int64 `json:"epoch,omitempty"`
 	// active is the revision to which traffic was last switched. Unset until the first
@@ -100,6 +104,7 @@ type ReleaseStatus struct {
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
 	// arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
 	// arrived. Unset if they ran nothing, and after the first promotion.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:MaxLength=71
 	Arrived string `json:"arrived,omitempty"`
@@ -123,6 +128,7 @@ type ReleaseStatus struct {
 	Votes []VoteStatus `json:"votes,omitempty"`
 	// rejected maps the digest of each rejected candidate since the last promotion to its
 	// revisionHash. If that revision returns with a new digest, its rejections count again.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Rejected map[string]string `json:"rejected,omitempty"`
@@ -147,11 +153,13 @@ type ReleaseStatus struct {
 	OutdatedSecrets []string `json:"outdatedSecrets,omitempty"`
 	// unrecorded lists the records that the operator still has to store as AuditRecords, earliest
 	// first. Each has the format of the archive. Promotions wait for them. Usually unset.
+	// Internal: a later version can change this field.
 	// +optional
 	// +listType=atomic
 	Unrecorded []runtime.RawExtension `json:"unrecorded,omitempty"`
 	// serviceUIDs has the UID of each Service of the active revision, by its name. If a Service
 	// loses its UID, the operator writes an AuditRecord. Unset without an active revision.
+	// Internal: a later version can change this field.
 	// +optional
 	ServiceUIDs map[string]string `json:"serviceUIDs,omitempty"`
 	// history lists the last five switches and recent repairs, latest first. The AuditRecords
@@ -202,11 +210,14 @@ type Revision struct {
 	Digest string `json:"digest"`
 	// revisionHash identifies the spec and the configuration that the revision was created
 	// from.
+	// Internal: a later version can change this field.
 	RevisionHash string `json:"revisionHash"`
 	// specHash identifies the spec without the configuration.
+	// Internal: a later version can change this field.
 	// +optional
 	SpecHash string `json:"specHash,omitempty"`
 	// sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -217,6 +228,7 @@ type Revision struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Config []ConfigCopy `json:"config,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
+	// Internal: a later version can change this field.
 	TemplateHash string `json:"templateHash"`
 	// images lists the images that the spec names by tag, each with the digest that the
 	// first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
@@ -230,10 +242,12 @@ type Revision struct {
 	Authors []string `json:"authors,omitempty"`
 	// commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
 	// changes of the next candidate begin there.
+	// Internal: a later version can change this field.
 	// +optional
 	Commits map[string]string `json:"commits,omitempty"`
 	// origins has the Git repository and the paths of these commits. It lacks an image or manifests
 	// that this revision had no attestation for. Code reviews count only for changes from the same origin.
+	// Internal: a later version can change this field.
 	// +optional
 	Origins map[string]string `json:"origins,omitempty"`
 	// approvers lists the people whose votes or code reviews counted when the revision was
@@ -251,22 +265,26 @@ type Revision struct {
 	Services []RoutedService `json:"services,omitempty"`
 	// removedServices lists those of these Services that the approved spec does not name, because it has removed them,
 	// or because they are newer. They route to the active revision until somebody deletes them.
+	// Internal: a later version can change this field.
 	// +optional
 	RemovedServices []string `json:"removedServices,omitempty"`
 	// portHashes has a hash of the approved ports of each of these Services. If somebody
 	// deletes a Service and creates it again, the operator routes it only with the same
 	// ports.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	PortHashes map[string]string `json:"portHashes,omitempty"`
 	// replacedPorts lists the ports that Services had before the switch to the revision
 	// changed them. A rollback restores them.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	ReplacedPorts []RoutedService `json:"replacedPorts,omitempty"`
 	// afterSwitch lists the approved checks for the observation.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -275,18 +293,24 @@ type Revision struct {
 	// +optional
 	Irreversible bool `json:"irreversible,omitempty"`
 	// observationSeconds is the approved value of spec.observationSeconds.
+	// Internal: a later version can change this field.
 	ObservationSeconds int32 `json:"observationSeconds"`
 	// overlapSeconds is the approved value of spec.overlapSeconds.
+	// Internal: a later version can change this field.
 	// +optional
 	OverlapSeconds int32 `json:"overlapSeconds,omitempty"`
 	// scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+	// Internal: a later version can change this field.
 	ScaleDownDelaySeconds int32 `json:"scaleDownDelaySeconds"`
 	// readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+	// Internal: a later version can change this field.
 	ReadinessGraceSeconds int32 `json:"readinessGraceSeconds"`
 	// minReadySeconds is the approved value of spec.minReadySeconds.
+	// Internal: a later version can change this field.
 	// +optional
 	MinReadySeconds int32 `json:"minReadySeconds,omitempty"`
 	// progressDeadlineSeconds is the approved value of spec.progressDeadlineSeconds.
+	// Internal: a later version can change this field.
 	// +optional
 	ProgressDeadlineSeconds int32 `json:"progressDeadlineSeconds,omitempty"`
 	// restart is the last request to restart the Pods. Unset if there was none.
@@ -296,17 +320,17 @@ type Revision struct {
 
 // RollbackRequest returns the value of RollbackAnnotation that requests a rollback from
 // this revision.
-func (c *Revision) RollbackRequest() string {
-	if c.Irreversible {
-		return IrreversiblePrefix + c.Digest
+func (r *Revision) RollbackRequest() string {
+	if r.Irreversible {
+		return IrreversiblePrefix + r.Digest
 	}
-	return c.Digest
+	return r.Digest
 }
 
 // OfSpec reports whether the revision was created from the spec that the argument
 // identifies. The data of its ConfigMaps and Secrets does not matter.
-func (c *Revision) OfSpec(specHash string) bool {
-	return c.SpecHash == specHash
+func (r *Revision) OfSpec(specHash string) bool {
+	return r.SpecHash == specHash
 }
 
 // ActiveStatus is the revision to which traffic was last switched.
@@ -322,10 +346,12 @@ type ActiveStatus struct {
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
 	// replaced is the digest of the revision that the promotion of this one replaced. Only
 	// a rollback to it needs no approval. Unset after a rollback.
+	// Internal: a later version can change this field.
 	// +optional
 	Replaced string `json:"replaced,omitempty"`
 	// retired is the replaced revision, once no color runs it any more. A rollback then starts its
 	// Pods again. Unset if that revision failed, and after a rollback.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -333,22 +359,27 @@ type ActiveStatus struct {
 	Retired *Revision `json:"retired,omitempty"`
 	// restored is true if a person made the revision active again by undoing its rollback.
 	// Nobody can undo another rollback of it.
+	// Internal: a later version can change this field.
 	// +optional
 	Restored bool `json:"restored,omitempty"`
 	// observedSeconds is the number of seconds for which the operator saw the revision healthy.
 	// The operator updates it in the middle of the observation, and at its end. A failure resets it to 0.
+	// Internal: a later version can change this field.
 	// +optional
 	ObservedSeconds int32 `json:"observedSeconds,omitempty"`
 	// observedTime is when the operator last updated observedSeconds. Unset while time does not
 	// count, for example because a check has no result.
+	// Internal: a later version can change this field.
 	// +optional
 	ObservedTime *metav1.MicroTime `json:"observedTime,omitempty"`
 	// unreadyTime is since when a Pod of the revision fails during the observation, or none is
 	// ready. Evicted Pods do not fail, and new ones have progressDeadlineSeconds to start.
+	// Internal: a later version can change this field.
 	// +optional
 	UnreadyTime *metav1.Time `json:"unreadyTime,omitempty"`
 	// failureTime is when the revision began to fail, if automatic rollback is not
 	// possible. Unset otherwise.
+	// Internal: a later version can change this field.
 	// +optional
 	FailureTime *metav1.Time `json:"failureTime,omitempty"`
 	// failed says why the observation failed, if the revision stayed active
@@ -356,6 +387,7 @@ type ActiveStatus struct {
 	// +optional
 	Failed string `json:"failed,omitempty"`
 	// shortage is set while some Pods of the revision wait for quota, a node or a volume.
+	// Internal: a later version can change this field.
 	// +optional
 	Shortage *ShortageStatus `json:"shortage,omitempty"`
 }
@@ -392,6 +424,7 @@ type PreviousStatus struct {
 	Unhealthy string `json:"unhealthy,omitempty"`
 	// restartTime is when the operator restarted the Pods, because they have failed a check since the
 	// switch. Unset if it did not.
+	// Internal: a later version can change this field.
 	// +optional
 	RestartTime *metav1.Time `json:"restartTime,omitempty"`
 }
@@ -403,6 +436,7 @@ type RolledBackStatus struct {
 	Time metav1.Time `json:"time"`
 	// requested is true if somebody requested the rollback. The authors of the revision then cannot
 	// undo it. Unset for an automatic rollback.
+	// Internal: a later version can change this field.
 	// +optional
 	Requested bool `json:"requested,omitempty"`
 	// undoDeadline is until when a person can undo the rollback with the annotation
@@ -428,17 +462,21 @@ type AdoptedStatus struct {
 	// name is the name of the Deployment.
 	Name string `json:"name"`
 	// podTemplateHash is the label pod-template-hash of the Pods that serve. Unset if there are none.
+	// Internal: a later version can change this field.
 	// +optional
 	PodTemplateHash string `json:"podTemplateHash,omitempty"`
 	// revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
 	// revision, because a rollback restores a copy of its Pods. Unset if the operator needs no copy.
+	// Internal: a later version can change this field.
 	// +optional
 	RevisionHash string `json:"revisionHash,omitempty"`
 	// copyTemplateHash identifies the Pod template of that copy. If it changes, the
 	// operator writes the copy again.
+	// Internal: a later version can change this field.
 	// +optional
 	CopyTemplateHash string `json:"copyTemplateHash,omitempty"`
 	// services lists the Services that selected the Pods of the Deployment.
+	// Internal: a later version can change this field.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Services []AdoptedService `json:"services"`
@@ -454,11 +492,11 @@ type AdoptedService struct {
 
 // Selector returns the selector that a Service had. It returns nil if the Service did
 // not select the Pods of the adopted Deployment.
-func (o *AdoptedStatus) Selector(service string) map[string]string {
-	if o == nil {
+func (a *AdoptedStatus) Selector(service string) map[string]string {
+	if a == nil {
 		return nil
 	}
-	for _, s := range o.Services {
+	for _, s := range a.Services {
 		if s.Name == service {
 			return s.Selector
 		}
@@ -476,11 +514,14 @@ type CandidateStatus struct {
 	Digest string `json:"digest,omitempty"`
 	// revisionHash identifies the spec and the configuration that the candidate is created
 	// from.
+	// Internal: a later version can change this field.
 	RevisionHash string `json:"revisionHash"`
 	// specHash identifies the spec without the configuration.
+	// Internal: a later version can change this field.
 	// +optional
 	SpecHash string `json:"specHash,omitempty"`
 	// sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
+	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -491,6 +532,7 @@ type CandidateStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Config []ConfigCopy `json:"config,omitempty"`
 	// templateHash is the hash of the Deployment's Pod template.
+	// Internal: a later version can change this field.
 	// +optional
 	TemplateHash string `json:"templateHash,omitempty"`
 	// images lists the images that the spec names by tag, each with the digest that the
@@ -501,6 +543,7 @@ type CandidateStatus struct {
 	// overwrittenTemplateHash is the hash of the foreign template that the operator last overwrote
 	// in the candidate's Deployment. Unset while the Deployment has the template of the
 	// candidate.
+	// Internal: a later version can change this field.
 	// +optional
 	OverwrittenTemplateHash string `json:"overwrittenTemplateHash,omitempty"`
 	// revisionNumber grows with each change that needs approval.
@@ -542,10 +585,12 @@ type CandidateStatus struct {
 	// size is the number of Pods that the candidate should have: None (it starts after its
 	// approval), Preview (spec.previewReplicas) or Full (spec.replicas). Unset until the
 	// operator prepares the candidate.
+	// Internal: a later version can change this field.
 	// +optional
 	Size CandidateSize `json:"size,omitempty"`
 	// attempt counts how often the beforeSwitch checks began again, from 0. They begin again
 	// when the candidate was scaled up. Results of earlier attempts do not count.
+	// Internal: a later version can change this field.
 	// +optional
 	Attempt int32 `json:"attempt,omitempty"`
 	// readyTime is when all Pods of the candidate first were available. Unset again when
@@ -554,6 +599,7 @@ type CandidateStatus struct {
 	ReadyTime *metav1.Time `json:"readyTime,omitempty"`
 	// testedReplicas is the minimum number of Pods that the checks of this attempt test.
 	// Once testTime is set, that many Pods have passed. Unset before the checks run.
+	// Internal: a later version can change this field.
 	// +optional
 	TestedReplicas int32 `json:"testedReplicas,omitempty"`
 	// testTime is when all beforeSwitch checks had passed. Unset again when the
@@ -565,6 +611,7 @@ type CandidateStatus struct {
 	GateTime *metav1.Time `json:"gateTime,omitempty"`
 	// progressTime is when the time of progressDeadlineSeconds began. Unset while the
 	// release waits for people.
+	// Internal: a later version can change this field.
 	// +optional
 	ProgressTime *metav1.Time `json:"progressTime,omitempty"`
 	// ignored lists the break-glass requests for the candidate that do not count, each
@@ -573,6 +620,7 @@ type CandidateStatus struct {
 	// +optional
 	Ignored []string `json:"ignored,omitempty"`
 	// vetoTime is when the operator saw a veto of the candidate. Unset without one.
+	// Internal: a later version can change this field.
 	// +optional
 	VetoTime *metav1.Time `json:"vetoTime,omitempty"`
 	// halted says why the candidate was halted. Unset otherwise.
@@ -702,6 +750,7 @@ type SwitchStatus struct {
 	Epoch int64 `json:"epoch"`
 	// firstEpoch is the epoch in the AuditRecord of the switch. Unset unless the switch needed a
 	// new epoch, because somebody changed a Service.
+	// Internal: a later version can change this field.
 	// +optional
 	FirstEpoch int64 `json:"firstEpoch,omitempty"`
 	// reason is why traffic moves: Promote, BreakGlass, Undo, Restore, Rollback, Repair, Join or EndOverlap.
@@ -717,6 +766,7 @@ type SwitchStatus struct {
 	// overlapSeconds is the number of seconds for which the Services select both colors.
 	// Afterwards, another switch makes them select only the target. Unset without an
 	// overlap.
+	// Internal: a later version can change this field.
 	// +optional
 	OverlapSeconds int32 `json:"overlapSeconds,omitempty"`
 	// message explains the cause of the switch.
@@ -815,6 +865,7 @@ type CheckStatus struct {
 	Message string `json:"message,omitempty"`
 	// failures is the number of failed runs since the last successful one, at most
 	// failureThreshold. The count continues after a restart of the operator.
+	// Internal: a later version can change this field.
 	// +optional
 	Failures int32 `json:"failures,omitempty"`
 	// time is when the state or the message last changed.
@@ -831,18 +882,22 @@ type JobStatus struct {
 	Name string `json:"name"`
 	// uid is the UID of the Job. The operator creates each Job suspended, and writes the UID here
 	// before it starts the Job. So the Job has never run while uid is unset.
+	// Internal: a later version can change this field.
 	// +optional
 	UID string `json:"uid,omitempty"`
 	// run is the number of this run, from 1. The operator runs a check again if the
 	// last run proved nothing. Unset for a step, which runs only once.
+	// Internal: a later version can change this field.
 	// +optional
 	Run int32 `json:"run,omitempty"`
 	// trouble is the last problem that kept the Pods of the Job from working. Unset if
 	// there was none.
+	// Internal: a later version can change this field.
 	// +optional
 	Trouble string `json:"trouble,omitempty"`
 	// previousUnhealthy is true if the previous revision was unhealthy during or after this run.
 	// A failure then causes no rollback. The operator repeats the Job when that revision recovers.
+	// Internal: a later version can change this field.
 	// +optional
 	PreviousUnhealthy bool `json:"previousUnhealthy,omitempty"`
 }

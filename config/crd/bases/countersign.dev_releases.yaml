@@ -1701,7 +1701,9 @@ spec:
                   switch.
                 properties:
                   afterSwitch:
-                    description: afterSwitch lists the approved checks for the observation.
+                    description: |-
+                      afterSwitch lists the approved checks for the observation.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   approvers:
                     description: |-
@@ -1731,6 +1733,7 @@ spec:
                     description: |-
                       commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
                       changes of the next candidate begin there.
+                      Internal: a later version can change this field.
                     type: object
                   completionTime:
                     description: |-
@@ -1758,6 +1761,7 @@ spec:
                     description: |-
                       failureTime is when the revision began to fail, if automatic rollback is not
                       possible. Unset otherwise.
+                      Internal: a later version can change this field.
                     format: date-time
                     type: string
                   images:
@@ -1772,23 +1776,29 @@ spec:
                     description: irreversible is the approved value of spec.irreversible.
                     type: boolean
                   minReadySeconds:
-                    description: minReadySeconds is the approved value of spec.minReadySeconds.
+                    description: |-
+                      minReadySeconds is the approved value of spec.minReadySeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   observationSeconds:
-                    description: observationSeconds is the approved value of spec.observationSeconds.
+                    description: |-
+                      observationSeconds is the approved value of spec.observationSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   observedSeconds:
                     description: |-
                       observedSeconds is the number of seconds for which the operator saw the revision healthy.
                       The operator updates it in the middle of the observation, and at its end. A failure resets it to 0.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   observedTime:
                     description: |-
                       observedTime is when the operator last updated observedSeconds. Unset while time does not
                       count, for example because a check has no result.
+                      Internal: a later version can change this field.
                     format: date-time
                     type: string
                   origins:
@@ -1797,9 +1807,12 @@ spec:
                     description: |-
                       origins has the Git repository and the paths of these commits. It lacks an image or manifests
                       that this revision had no attestation for. Code reviews count only for changes from the same origin.
+                      Internal: a later version can change this field.
                     type: object
                   overlapSeconds:
-                    description: overlapSeconds is the approved value of spec.overlapSeconds.
+                    description: |-
+                      overlapSeconds is the approved value of spec.overlapSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   portHashes:
@@ -1807,20 +1820,25 @@ spec:
                       portHashes has a hash of the approved ports of each of these Services. If somebody
                       deletes a Service and creates it again, the operator routes it only with the same
                       ports.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   progressDeadlineSeconds:
-                    description: progressDeadlineSeconds is the approved value of
-                      spec.progressDeadlineSeconds.
+                    description: |-
+                      progressDeadlineSeconds is the approved value of spec.progressDeadlineSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   readinessGraceSeconds:
-                    description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                    description: |-
+                      readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   removedServices:
                     description: |-
                       removedServices lists those of these Services that the approved spec does not name, because it has removed them,
                       or because they are newer. They route to the active revision until somebody deletes them.
+                      Internal: a later version can change this field.
                     items:
                       type: string
                     type: array
@@ -1828,11 +1846,13 @@ spec:
                     description: |-
                       replaced is the digest of the revision that the promotion of this one replaced. Only
                       a rollback to it needs no approval. Unset after a rollback.
+                      Internal: a later version can change this field.
                     type: string
                   replacedPorts:
                     description: |-
                       replacedPorts lists the ports that Services had before the switch to the revision
                       changed them. A rollback restores them.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   restart:
                     description: restart is the last request to restart the Pods.
@@ -1868,17 +1888,20 @@ spec:
                     description: |-
                       restored is true if a person made the revision active again by undoing its rollback.
                       Nobody can undo another rollback of it.
+                      Internal: a later version can change this field.
                     type: boolean
                   retired:
                     description: |-
                       retired is the replaced revision, once no color runs it any more. A rollback then starts its
                       Pods again. Unset if that revision failed, and after a rollback.
+                      Internal: a later version can change this field.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   revisionHash:
                     description: |-
                       revisionHash identifies the spec and the configuration that the revision was created
                       from.
+                      Internal: a later version can change this field.
                     type: string
                   revisionNumber:
                     description: revisionNumber is the number of the revision, which
@@ -1886,15 +1909,18 @@ spec:
                     format: int64
                     type: integer
                   scaleDownDelaySeconds:
-                    description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                    description: |-
+                      scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
                   shortage:
-                    description: shortage is set while some Pods of the revision wait
-                      for quota, a node or a volume.
+                    description: |-
+                      shortage is set while some Pods of the revision wait for quota, a node or a volume.
+                      Internal: a later version can change this field.
                     properties:
                       idleReplicas:
                         description: |-
@@ -1914,24 +1940,29 @@ spec:
                         type: string
                     type: object
                   sources:
-                    description: sources lists the Deployments and CronJobs in the
-                      workloadRefs, each with a hash of its content.
+                    description: |-
+                      sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   specHash:
-                    description: specHash identifies the spec without the configuration.
+                    description: |-
+                      specHash identifies the spec without the configuration.
+                      Internal: a later version can change this field.
                     type: string
                   startTime:
                     description: startTime is when all Services selected the revision.
                     format: date-time
                     type: string
                   templateHash:
-                    description: templateHash is the hash of the Deployment's Pod
-                      template.
+                    description: |-
+                      templateHash is the hash of the Deployment's Pod template.
+                      Internal: a later version can change this field.
                     type: string
                   unreadyTime:
                     description: |-
                       unreadyTime is since when a Pod of the revision fails during the observation, or none is
                       ready. Evicted Pods do not fail, and new ones have progressDeadlineSeconds to start.
+                      Internal: a later version can change this field.
                     format: date-time
                     type: string
                 type: object
@@ -1944,22 +1975,26 @@ spec:
                     description: |-
                       copyTemplateHash identifies the Pod template of that copy. If it changes, the
                       operator writes the copy again.
+                      Internal: a later version can change this field.
                     type: string
                   name:
                     description: name is the name of the Deployment.
                     type: string
                   podTemplateHash:
-                    description: podTemplateHash is the label pod-template-hash of
-                      the Pods that serve. Unset if there are none.
+                    description: |-
+                      podTemplateHash is the label pod-template-hash of the Pods that serve. Unset if there are none.
+                      Internal: a later version can change this field.
                     type: string
                   revisionHash:
                     description: |-
                       revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
                       revision, because a rollback restores a copy of its Pods. Unset if the operator needs no copy.
+                      Internal: a later version can change this field.
                     type: string
                   services:
-                    description: services lists the Services that selected the Pods
-                      of the Deployment.
+                    description: |-
+                      services lists the Services that selected the Pods of the Deployment.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               approvals:
@@ -1972,6 +2007,7 @@ spec:
                 description: |-
                   arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
                   arrived. Unset if they ran nothing, and after the first promotion.
+                  Internal: a later version can change this field.
                 maxLength: 71
                 type: string
               candidate:
@@ -1982,6 +2018,7 @@ spec:
                     description: |-
                       attempt counts how often the beforeSwitch checks began again, from 0. They begin again
                       when the candidate was scaled up. Results of earlier attempts do not count.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   authors:
@@ -2079,11 +2116,13 @@ spec:
                       overwrittenTemplateHash is the hash of the foreign template that the operator last overwrote
                       in the candidate's Deployment. Unset while the Deployment has the template of the
                       candidate.
+                      Internal: a later version can change this field.
                     type: string
                   progressTime:
                     description: |-
                       progressTime is when the time of progressDeadlineSeconds began. Unset while the
                       release waits for people.
+                      Internal: a later version can change this field.
                     format: date-time
                     type: string
                   provenance:
@@ -2101,6 +2140,7 @@ spec:
                     description: |-
                       revisionHash identifies the spec and the configuration that the candidate is created
                       from.
+                      Internal: a later version can change this field.
                     type: string
                   revisionNumber:
                     description: revisionNumber grows with each change that needs
@@ -2112,21 +2152,26 @@ spec:
                       size is the number of Pods that the candidate should have: None (it starts after its
                       approval), Preview (spec.previewReplicas) or Full (spec.replicas). Unset until the
                       operator prepares the candidate.
+                      Internal: a later version can change this field.
                     type: string
                   sources:
-                    description: sources lists the Deployments and CronJobs in the
-                      workloadRefs, each with a hash of its content.
+                    description: |-
+                      sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   specHash:
-                    description: specHash identifies the spec without the configuration.
+                    description: |-
+                      specHash identifies the spec without the configuration.
+                      Internal: a later version can change this field.
                     type: string
                   startTime:
                     description: startTime is when the operator first saw this revision.
                     format: date-time
                     type: string
                   templateHash:
-                    description: templateHash is the hash of the Deployment's Pod
-                      template.
+                    description: |-
+                      templateHash is the hash of the Deployment's Pod template.
+                      Internal: a later version can change this field.
                     type: string
                   testTime:
                     description: |-
@@ -2138,6 +2183,7 @@ spec:
                     description: |-
                       testedReplicas is the minimum number of Pods that the checks of this attempt test.
                       Once testTime is set, that many Pods have passed. Unset before the checks run.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   unknownAuthor:
@@ -2147,8 +2193,9 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   vetoTime:
-                    description: vetoTime is when the operator saw a veto of the candidate.
-                      Unset without one.
+                    description: |-
+                      vetoTime is when the operator saw a veto of the candidate. Unset without one.
+                      Internal: a later version can change this field.
                     format: date-time
                     type: string
                 type: object
@@ -2164,6 +2211,7 @@ spec:
                       description: |-
                         failures is the number of failed runs since the last successful one, at most
                         failureThreshold. The count continues after a restart of the operator.
+                        Internal: a later version can change this field.
                       format: int32
                       type: integer
                     job:
@@ -2179,22 +2227,26 @@ spec:
                           description: |-
                             previousUnhealthy is true if the previous revision was unhealthy during or after this run.
                             A failure then causes no rollback. The operator repeats the Job when that revision recovers.
+                            Internal: a later version can change this field.
                           type: boolean
                         run:
                           description: |-
                             run is the number of this run, from 1. The operator runs a check again if the
                             last run proved nothing. Unset for a step, which runs only once.
+                            Internal: a later version can change this field.
                           format: int32
                           type: integer
                         trouble:
                           description: |-
                             trouble is the last problem that kept the Pods of the Job from working. Unset if
                             there was none.
+                            Internal: a later version can change this field.
                           type: string
                         uid:
                           description: |-
                             uid is the UID of the Job. The operator creates each Job suspended, and writes the UID here
                             before it starts the Job. So the Job has never run while uid is unset.
+                            Internal: a later version can change this field.
                           type: string
                       type: object
                     message:
@@ -2285,7 +2337,9 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               epoch:
-                description: epoch is the last number that a switch got.
+                description: |-
+                  epoch is the last number that a switch got.
+                  Internal: a later version can change this field.
                 format: int64
                 type: integer
               history:
@@ -2403,6 +2457,7 @@ spec:
                       description: |-
                         failedBefore is true if the worker already failed with its earlier content. Its failure then
                         causes no rollback.
+                        Internal: a later version can change this field.
                       type: boolean
                     kind:
                       description: kind is Worker or CronJob.
@@ -2431,6 +2486,7 @@ spec:
                       description: |-
                         unreadyTime is since when the part fails or has no ready Pod during the observation. Unset
                         otherwise, and while its Pods wait for quota, a node or a volume.
+                        Internal: a later version can change this field.
                       format: date-time
                       type: string
                     upToDate:
@@ -2442,6 +2498,7 @@ spec:
                       description: |-
                         written identifies what the operator last wrote, and what admission made of it. Unset until the
                         object has the content of the active revision.
+                        Internal: a later version can change this field.
                       type: string
                   type: object
                 type: array
@@ -2468,7 +2525,9 @@ spec:
                   kept for a rollback.
                 properties:
                   afterSwitch:
-                    description: afterSwitch lists the approved checks for the observation.
+                    description: |-
+                      afterSwitch lists the approved checks for the observation.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   approvers:
                     description: |-
@@ -2498,6 +2557,7 @@ spec:
                     description: |-
                       commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
                       changes of the next candidate begin there.
+                      Internal: a later version can change this field.
                     type: object
                   config:
                     description: config lists the ConfigMaps and Secrets of the revision.
@@ -2522,11 +2582,15 @@ spec:
                     description: irreversible is the approved value of spec.irreversible.
                     type: boolean
                   minReadySeconds:
-                    description: minReadySeconds is the approved value of spec.minReadySeconds.
+                    description: |-
+                      minReadySeconds is the approved value of spec.minReadySeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   observationSeconds:
-                    description: observationSeconds is the approved value of spec.observationSeconds.
+                    description: |-
+                      observationSeconds is the approved value of spec.observationSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   origins:
@@ -2535,9 +2599,12 @@ spec:
                     description: |-
                       origins has the Git repository and the paths of these commits. It lacks an image or manifests
                       that this revision had no attestation for. Code reviews count only for changes from the same origin.
+                      Internal: a later version can change this field.
                     type: object
                   overlapSeconds:
-                    description: overlapSeconds is the approved value of spec.overlapSeconds.
+                    description: |-
+                      overlapSeconds is the approved value of spec.overlapSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   portHashes:
@@ -2545,20 +2612,25 @@ spec:
                       portHashes has a hash of the approved ports of each of these Services. If somebody
                       deletes a Service and creates it again, the operator routes it only with the same
                       ports.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   progressDeadlineSeconds:
-                    description: progressDeadlineSeconds is the approved value of
-                      spec.progressDeadlineSeconds.
+                    description: |-
+                      progressDeadlineSeconds is the approved value of spec.progressDeadlineSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   readinessGraceSeconds:
-                    description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                    description: |-
+                      readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   removedServices:
                     description: |-
                       removedServices lists those of these Services that the approved spec does not name, because it has removed them,
                       or because they are newer. They route to the active revision until somebody deletes them.
+                      Internal: a later version can change this field.
                     items:
                       type: string
                     type: array
@@ -2566,6 +2638,7 @@ spec:
                     description: |-
                       replacedPorts lists the ports that Services had before the switch to the revision
                       changed them. A rollback restores them.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   restart:
                     description: restart is the last request to restart the Pods.
@@ -2601,12 +2674,14 @@ spec:
                     description: |-
                       restartTime is when the operator restarted the Pods, because they have failed a check since the
                       switch. Unset if it did not.
+                      Internal: a later version can change this field.
                     format: date-time
                     type: string
                   revisionHash:
                     description: |-
                       revisionHash identifies the spec and the configuration that the revision was created
                       from.
+                      Internal: a later version can change this field.
                     type: string
                   revisionNumber:
                     description: revisionNumber is the number of the revision, which
@@ -2614,7 +2689,9 @@ spec:
                     format: int64
                     type: integer
                   scaleDownDelaySeconds:
-                    description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                    description: |-
+                      scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   scaleDownTime:
@@ -2627,15 +2704,19 @@ spec:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
                   sources:
-                    description: sources lists the Deployments and CronJobs in the
-                      workloadRefs, each with a hash of its content.
+                    description: |-
+                      sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   specHash:
-                    description: specHash identifies the spec without the configuration.
+                    description: |-
+                      specHash identifies the spec without the configuration.
+                      Internal: a later version can change this field.
                     type: string
                   templateHash:
-                    description: templateHash is the hash of the Deployment's Pod
-                      template.
+                    description: |-
+                      templateHash is the hash of the Deployment's Pod template.
+                      Internal: a later version can change this field.
                     type: string
                   unhealthy:
                     description: |-
@@ -2649,6 +2730,7 @@ spec:
                 description: |-
                   rejected maps the digest of each rejected candidate since the last promotion to its
                   revisionHash. If that revision returns with a new digest, its rejections count again.
+                  Internal: a later version can change this field.
                 maxProperties: 32
                 type: object
               replicas:
@@ -2714,6 +2796,7 @@ spec:
                       description: |-
                         started is true if the use started steps or Pods, or if a canceled switch may have moved traffic.
                         The use then needs its review even without a promotion.
+                        Internal: a later version can change this field.
                       type: boolean
                     ticket:
                       description: ticket is the ticket of the emergency.
@@ -2721,7 +2804,9 @@ spec:
                   type: object
                 type: array
               revisionNumber:
-                description: revisionNumber is the last number that a candidate got.
+                description: |-
+                  revisionNumber is the last number that a candidate got.
+                  Internal: a later version can change this field.
                 format: int64
                 type: integer
               rolledBack:
@@ -2730,7 +2815,9 @@ spec:
                   promotion.
                 properties:
                   afterSwitch:
-                    description: afterSwitch lists the approved checks for the observation.
+                    description: |-
+                      afterSwitch lists the approved checks for the observation.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   approvers:
                     description: |-
@@ -2765,6 +2852,7 @@ spec:
                     description: |-
                       commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
                       changes of the next candidate begin there.
+                      Internal: a later version can change this field.
                     type: object
                   config:
                     description: config lists the ConfigMaps and Secrets of the revision.
@@ -2784,11 +2872,15 @@ spec:
                     description: irreversible is the approved value of spec.irreversible.
                     type: boolean
                   minReadySeconds:
-                    description: minReadySeconds is the approved value of spec.minReadySeconds.
+                    description: |-
+                      minReadySeconds is the approved value of spec.minReadySeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   observationSeconds:
-                    description: observationSeconds is the approved value of spec.observationSeconds.
+                    description: |-
+                      observationSeconds is the approved value of spec.observationSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   origins:
@@ -2797,9 +2889,12 @@ spec:
                     description: |-
                       origins has the Git repository and the paths of these commits. It lacks an image or manifests
                       that this revision had no attestation for. Code reviews count only for changes from the same origin.
+                      Internal: a later version can change this field.
                     type: object
                   overlapSeconds:
-                    description: overlapSeconds is the approved value of spec.overlapSeconds.
+                    description: |-
+                      overlapSeconds is the approved value of spec.overlapSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   portHashes:
@@ -2807,20 +2902,25 @@ spec:
                       portHashes has a hash of the approved ports of each of these Services. If somebody
                       deletes a Service and creates it again, the operator routes it only with the same
                       ports.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   progressDeadlineSeconds:
-                    description: progressDeadlineSeconds is the approved value of
-                      spec.progressDeadlineSeconds.
+                    description: |-
+                      progressDeadlineSeconds is the approved value of spec.progressDeadlineSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   readinessGraceSeconds:
-                    description: readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                    description: |-
+                      readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   removedServices:
                     description: |-
                       removedServices lists those of these Services that the approved spec does not name, because it has removed them,
                       or because they are newer. They route to the active revision until somebody deletes them.
+                      Internal: a later version can change this field.
                     items:
                       type: string
                     type: array
@@ -2828,11 +2928,13 @@ spec:
                     description: |-
                       replacedPorts lists the ports that Services had before the switch to the revision
                       changed them. A rollback restores them.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   requested:
                     description: |-
                       requested is true if somebody requested the rollback. The authors of the revision then cannot
                       undo it. Unset for an automatic rollback.
+                      Internal: a later version can change this field.
                     type: boolean
                   restart:
                     description: restart is the last request to restart the Pods.
@@ -2868,6 +2970,7 @@ spec:
                     description: |-
                       revisionHash identifies the spec and the configuration that the revision was created
                       from.
+                      Internal: a later version can change this field.
                     type: string
                   revisionNumber:
                     description: revisionNumber is the number of the revision, which
@@ -2875,22 +2978,28 @@ spec:
                     format: int64
                     type: integer
                   scaleDownDelaySeconds:
-                    description: scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                    description: |-
+                      scaleDownDelaySeconds is the approved value of spec.scaleDownDelaySeconds.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
                   sources:
-                    description: sources lists the Deployments and CronJobs in the
-                      workloadRefs, each with a hash of its content.
+                    description: |-
+                      sources lists the Deployments and CronJobs in the workloadRefs, each with a hash of its content.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   specHash:
-                    description: specHash identifies the spec without the configuration.
+                    description: |-
+                      specHash identifies the spec without the configuration.
+                      Internal: a later version can change this field.
                     type: string
                   templateHash:
-                    description: templateHash is the hash of the Deployment's Pod
-                      template.
+                    description: |-
+                      templateHash is the hash of the Deployment's Pod template.
+                      Internal: a later version can change this field.
                     type: string
                   time:
                     description: time is when all Services selected the restored revision.
@@ -2914,6 +3023,7 @@ spec:
                 description: |-
                   serviceUIDs has the UID of each Service of the active revision, by its name. If a Service
                   loses its UID, the operator writes an AuditRecord. Unset without an active revision.
+                  Internal: a later version can change this field.
                 type: object
               steps:
                 description: steps lists the steps that the operator started for the
@@ -2931,7 +3041,9 @@ spec:
                         to.
                       type: string
                     irreversible:
-                      description: irreversible is the approved value of spec.irreversible.
+                      description: |-
+                        irreversible is the approved value of spec.irreversible.
+                        Internal: a later version can change this field.
                       type: boolean
                     job:
                       description: job is the Job that runs the step.
@@ -2944,22 +3056,26 @@ spec:
                           description: |-
                             previousUnhealthy is true if the previous revision was unhealthy during or after this run.
                             A failure then causes no rollback. The operator repeats the Job when that revision recovers.
+                            Internal: a later version can change this field.
                           type: boolean
                         run:
                           description: |-
                             run is the number of this run, from 1. The operator runs a check again if the
                             last run proved nothing. Unset for a step, which runs only once.
+                            Internal: a later version can change this field.
                           format: int32
                           type: integer
                         trouble:
                           description: |-
                             trouble is the last problem that kept the Pods of the Job from working. Unset if
                             there was none.
+                            Internal: a later version can change this field.
                           type: string
                         uid:
                           description: |-
                             uid is the UID of the Job. The operator creates each Job suspended, and writes the UID here
                             before it starts the Job. So the Job has never run while uid is unset.
+                            Internal: a later version can change this field.
                           type: string
                       type: object
                     message:
@@ -3032,6 +3148,7 @@ spec:
                     description: |-
                       firstEpoch is the epoch in the AuditRecord of the switch. Unset unless the switch needed a
                       new epoch, because somebody changed a Service.
+                      Internal: a later version can change this field.
                     format: int64
                     type: integer
                   from:
@@ -3046,6 +3163,7 @@ spec:
                       overlapSeconds is the number of seconds for which the Services select both colors.
                       Afterwards, another switch makes them select only the target. Unset without an
                       overlap.
+                      Internal: a later version can change this field.
                     format: int32
                     type: integer
                   patchTime:
@@ -3081,12 +3199,14 @@ spec:
                 description: |-
                   uid is the UID of the Release for which the operator wrote this status. The operator
                   ignores the revisions in a status with another UID, because it comes from a backup.
+                  Internal: a later version can change this field.
                 maxLength: 128
                 type: string
               unrecorded:
                 description: |-
                   unrecorded lists the records that the operator still has to store as AuditRecords, earliest
                   first. Each has the format of the archive. Promotions wait for them. Usually unset.
+                  Internal: a later version can change this field.
                 items:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
@@ -3161,6 +3281,7 @@ spec:
                 description: |-
                   writes is the number of times that the operator changed this status. Each change
                   tests the number, so that only one of two concurrent changes succeeds.
+                  Internal: a later version can change this field.
                 format: int64
                 type: integer
             type: object
