@@ -47,7 +47,7 @@ func BenchmarkList(b *testing.B) {
 			}
 			lines.WriteString(l.line(r))
 		}
-		if err := save(dir, record.SegmentName(int64(first+1), l.last), strings.NewReader(lines.String())); err != nil {
+		if err := saveSegment(dir, record.SegmentName(int64(first+1), l.last), strings.NewReader(lines.String())); err != nil {
 			b.Fatal(err)
 		}
 		size += lines.Len()

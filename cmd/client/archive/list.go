@@ -37,26 +37,38 @@ type Query struct {
 	Namespace string
 }
 
-func (q Query) title() string {
+func (q Query) documentTitle() string {
 	title := map[string]string{
-		"changes": "Changes", "emergencies": "Emergency changes", "control": "Changes of the control", "inventory": "Inventories", "all": "Records",
+		"changes":     "Changes",
+		"emergencies": "Emergency changes",
+		"control":     "Changes of the control",
+		"inventory":   "Inventories",
+		"all":         "Records",
 	}[q.Kind]
 	const layout = time.DateTime + " UTC"
-	return title + labeled(" in namespace", q.Namespace) + labeled(" from", timeIn(layout, q.From)) + labeled(" before", timeIn(layout, q.Before))
+	return title +
+		withLabel(" in namespace", q.Namespace) +
+		withLabel(" from", formatUTC(layout, q.From)) +
+		withLabel(" before", formatUTC(layout, q.Before))
 }
 
-func (q Query) covers(row records.Row) bool {
-	return !row.Time.Before(q.From) && (q.Before.IsZero() || row.Time.Before(q.Before)) &&
-		(q.Namespace == "" || row.Namespace == "" || row.Namespace == q.Namespace)
+func (q Query) coversRow(row records.Row) bool {
+	tooEarly := row.Time.Before(q.From)
+	tooLate := !q.Before.IsZero() && !row.Time.Before(q.Before)
+	inOtherNamespace := q.Namespace != "" && row.Namespace != "" && row.Namespace != q.Namespace
+	return !tooEarly && !tooLate && !inOtherNamespace
 }
 
 // List is a verified list. Its rows wait in a temporary file, so that it prints exactly the bytes that it verified.
 type List struct {
 	*Verification
 	query Query
-	rows  *os.File
-	keys  map[string]bool
-	err   error
+	// rows is the temporary file, with one row in each line.
+	rows *os.File
+	// seenKeys has the public keys that the records so far have announced.
+	seenKeys map[string]bool
+	// err is set if allRows could not read the file.
+	err error
 }
 
 // NewList verifies an archive, and selects its rows. The caller must close the list.
@@ -65,11 +77,11 @@ func NewList(ctx context.Context, dir fs.FS, trust Trust, q Query) (*List, error
 	if err != nil {
 		return nil, fmt.Errorf("create a file for the rows: %w", err)
 	}
-	l, buffer := &List{query: q, rows: file, keys: map[string]bool{}}, bufio.NewWriter(file)
+	l := &List{query: q, rows: file, seenKeys: map[string]bool{}}
+	buffer := bufio.NewWriter(file)
 	l.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
-		unchanged := !l.announcesKey(r) && len(row.Changes) == 0 && (r.Inventory != nil || r.Control != nil && r.Control.Repeated)
-		revokes := r.Switch != nil && r.Switch.Canceled // the row of the earlier record says so
-		if !q.covers(row) || revokes && q.Kind != "all" || unchanged && q.Kind == "control" {
+		hasNewKey := l.rememberKeys(r)
+		if !q.coversRow(row) || q.omitsAsRedundant(r, row, hasNewKey) {
 			return nil
 		}
 		return json.NewEncoder(buffer).Encode(row)
@@ -81,25 +93,42 @@ func NewList(ctx context.Context, dir fs.FS, trust Trust, q Query) (*List, error
 		l.Close()
 		return nil, err
 	}
-	if q.exceeds(l.FirstTime, l.LastTime) {
-		l.Notes = append(l.Notes, "The period exceeds the archive. The list says nothing about the time before its first record, or after its last one.")
+	if q.reachesOutside(l.FirstTime, l.LastTime) {
+		l.Notes = append(l.Notes, "The period exceeds the archive. "+
+			"The list says nothing about the time before its first record, or after its last one.")
 	}
 	return l, nil
 }
 
-// exceeds reports whether a limit of the period is outside these times.
-func (q Query) exceeds(first, last time.Time) bool {
+// omitsAsRedundant reports whether a record adds nothing to this kind of list.
+func (q Query) omitsAsRedundant(r *record.Record, row records.Row, hasNewKey bool) bool {
+	// The row of the earlier record already says that its switch was canceled.
+	isCancellation := r.Switch != nil && r.Switch.Canceled
+	if isCancellation && q.Kind != "all" {
+		return true
+	}
+	isRepeated := r.Control != nil && r.Control.Repeated
+	isRoutine := r.Inventory != nil || isRepeated
+	changesControl := hasNewKey || len(row.Changes) > 0
+	return q.Kind == "control" && isRoutine && !changesControl
+}
+
+// reachesOutside reports whether a limit of the period is outside these times.
+func (q Query) reachesOutside(first, last time.Time) bool {
 	return slices.ContainsFunc([]time.Time{q.From, q.Before}, func(limit time.Time) bool {
 		return !limit.IsZero() && (limit.Before(first) || limit.After(last))
 	})
 }
 
-// announcesKey reports whether a record is the first one with a key.
-func (l *List) announcesKey(r *record.Record) (first bool) {
-	for _, key := range announcedBy(r) {
-		first, l.keys[key.Public] = first || !l.keys[key.Public], true
+// rememberKeys adds the keys that a record announces to seenKeys. It reports whether one of these keys is new.
+func (l *List) rememberKeys(r *record.Record) (hasNewKey bool) {
+	for _, key := range keysAnnouncedBy(r) {
+		if !l.seenKeys[key.Public] {
+			hasNewKey = true
+		}
+		l.seenKeys[key.Public] = true
 	}
-	return first
+	return hasNewKey
 }
 
 // Close removes the temporary file.
@@ -108,7 +137,7 @@ func (l *List) Close() {
 	_ = os.Remove(l.rows.Name())
 }
 
-func (l *List) shows(row records.Row) bool {
+func (l *List) showsRow(row records.Row) bool {
 	switch l.query.Kind {
 	case "changes":
 		return row.Name != "" && row.Type != record.TypeReview
@@ -122,13 +151,14 @@ func (l *List) shows(row records.Row) bool {
 	return true
 }
 
-// each yields the rows of the list.
-func (l *List) each(yield func(records.Row) bool) {
+// allRows yields the rows in the temporary file. The totals count all of them, but the list prints only those for which showsRow is true.
+func (l *List) allRows(yield func(records.Row) bool) {
 	if _, err := l.rows.Seek(0, io.SeekStart); err != nil {
 		l.err = err
 		return
 	}
-	for decoder := json.NewDecoder(l.rows); ; {
+	decoder := json.NewDecoder(l.rows)
+	for {
 		var row records.Row
 		if err := decoder.Decode(&row); err != nil {
 			if !errors.Is(err, io.EOF) {
@@ -136,7 +166,8 @@ func (l *List) each(yield func(records.Row) bool) {
 			}
 			return
 		}
-		if l.links.Complete(&row); !yield(row) {
+		l.links.Complete(&row)
+		if !yield(row) {
 			return
 		}
 	}
@@ -145,24 +176,28 @@ func (l *List) each(yield func(records.Row) bool) {
 // Print writes the list in one of Formats. A CSV file has only the rows, so the rest goes to the second writer.
 func (l *List) Print(out, aside io.Writer, format string) error {
 	var totals records.Totals
-	for row := range l.each {
+	for row := range l.allRows {
 		totals.Add(row)
 	}
 	if format == "json" {
 		return errors.Join(l.printJSON(out, totals.Summary()), l.err)
 	}
-	header, cells := columns(format)
-	d := document{Title: l.query.title(), Verification: l.Verification, Sections: []section{{Header: header, Rows: l.cells(cells)}}}
+	header, cellsOf := columnsOf(format)
+	d := document{
+		Title:        l.query.documentTitle(),
+		Verification: l.Verification,
+		Sections:     []section{{Header: header, Rows: l.shownCells(cellsOf)}},
+	}
 	if l.query.Kind != "control" && l.query.Kind != "inventory" {
 		d.Summary = totals.Summary().Text()
 	}
 	return errors.Join(d.print(out, aside, format), l.err)
 }
 
-func (l *List) cells(of func(records.Row) []string) iter.Seq[[]string] {
+func (l *List) shownCells(cellsOf func(records.Row) []string) iter.Seq[[]string] {
 	return func(yield func([]string) bool) {
-		for row := range l.each {
-			if l.shows(row) && !yield(of(row)) {
+		for row := range l.allRows {
+			if l.showsRow(row) && !yield(cellsOf(row)) {
 				return
 			}
 		}
@@ -174,10 +209,12 @@ func (l *List) printJSON(out io.Writer, totals records.Summary) error {
 	if err != nil {
 		return err
 	}
-	w, comma := bufio.NewWriter(out), ""
+	// The rows can be too many for the memory. So this removes the closing brace, and appends one row at a time.
+	w := bufio.NewWriter(out)
 	_, _ = fmt.Fprintf(w, `%s,"rows":[`, start[:len(start)-1]) // Flush returns the error
-	for row := range l.each {
-		if !l.shows(row) {
+	comma := ""
+	for row := range l.allRows {
+		if !l.showsRow(row) {
 			continue
 		}
 		line, err := json.Marshal(row)
@@ -191,55 +228,87 @@ func (l *List) printJSON(out io.Writer, totals records.Summary) error {
 	return w.Flush()
 }
 
-// columns returns the header of a format, and the function that makes the cells of a row.
-func columns(format string) ([]string, func(records.Row) []string) {
+// columnsOf returns the header of a format, and the function that makes the cells of a row.
+func columnsOf(format string) ([]string, func(records.Row) []string) {
 	if format == "csv" {
-		return strings.Fields("record time type event canceled namespace release uid epoch from to object approval images authors unknownAuthor unattested tests " +
-				"approvers tickets waitSeconds by message emergency breakGlassID dueTime reviewer reviewTime keys problem standard codeReviewers"),
-			func(r records.Row) []string {
-				wait := ""
-				if r.WaitSeconds != nil {
-					wait = strconv.FormatInt(*r.WaitSeconds, 10)
-				}
-				return []string{
-					number(r.Record), stamp(r.Time), string(r.Type), r.Event, strconv.FormatBool(r.Canceled), r.Namespace, r.Name, r.UID, number(r.Epoch),
-					r.From, r.To, r.Object, number(r.Approval), join(r.Images), join(r.Authors), r.UnknownAuthor, strconv.FormatBool(r.Unattested), join(r.Tests),
-					join(r.Approvers), join(r.Tickets), wait, r.Actor(), message(r),
-					strconv.FormatBool(r.Emergency), r.BreakGlassID, stamp(r.DueTime), r.Reviewer, stamp(r.ReviewTime), join(r.Keys), r.Problem,
-					strconv.FormatBool(r.Standard), join(r.Reviewers),
-				}
-			}
+		return csvHeader, csvCells
 	}
-	header := []string{"RECORD", "TIME (UTC)", "EVENT", "RELEASE", "EPOCH", "DIGEST", "IMAGES", "AUTHORS", "TESTS", "APPROVERS", "DETAILS"}
-	return header, func(r records.Row) []string {
-		digest, images := cmp.Or(r.To, r.From), join(r.Images)
-		if format != "wide" {
-			digest, images = longDigest.ReplaceAllString(digest, "$1"), longDigest.ReplaceAllString(images, "$1")
-		}
-		if r.Canceled {
-			r.Event += " (canceled)"
-		}
-		if r.UnknownAuthor != "" {
-			r.Authors = append(r.Authors, "an unknown author")
-		}
-		return []string{
-			number(r.Record), clock(r.Time), r.Event, strings.Trim(r.Namespace+"/"+r.Name, "/"), number(r.Epoch), digest, images, join(r.Authors), join(r.Tests),
-			cmp.Or(join(r.Approvers), labeled("see record", number(r.Approval))), details(r),
-		}
+	return tableHeader, func(r records.Row) []string { return tableCells(r, format == "wide") }
+}
+
+// csvHeader names the cells of csvCells, line by line.
+var csvHeader = []string{
+	"record", "time", "type", "event", "canceled",
+	"namespace", "release", "uid", "epoch",
+	"from", "to", "object", "approval", "images",
+	"authors", "unknownAuthor", "unattested", "tests",
+	"approvers", "tickets", "waitSeconds", "by", "message",
+	"emergency", "breakGlassID", "dueTime", "reviewer", "reviewTime",
+	"keys", "problem", "standard", "codeReviewers",
+}
+
+func csvCells(r records.Row) []string {
+	wait := ""
+	if r.WaitSeconds != nil {
+		wait = strconv.FormatInt(*r.WaitSeconds, 10)
+	}
+	return []string{
+		formatNonZero(r.Record), formatRFC3339(r.Time), string(r.Type), r.Event, strconv.FormatBool(r.Canceled),
+		r.Namespace, r.Name, r.UID, formatNonZero(r.Epoch),
+		r.From, r.To, r.Object, formatNonZero(r.Approval), commaList(r.Images),
+		commaList(r.Authors), r.UnknownAuthor, strconv.FormatBool(r.Unattested), commaList(r.Tests),
+		commaList(r.Approvers), commaList(r.Tickets), wait, r.Actor(), messageOf(r),
+		strconv.FormatBool(r.Emergency), r.BreakGlassID, formatRFC3339(r.DueTime), r.Reviewer, formatRFC3339(r.ReviewTime),
+		commaList(r.Keys), r.Problem, strconv.FormatBool(r.Standard), commaList(r.Reviewers),
+	}
+}
+
+// tableHeader names the cells of tableCells.
+var tableHeader = []string{
+	"RECORD", "TIME (UTC)", "EVENT", "RELEASE", "EPOCH", "DIGEST", "IMAGES", "AUTHORS", "TESTS", "APPROVERS", "DETAILS",
+}
+
+func tableCells(r records.Row, fullDigests bool) []string {
+	digest := cmp.Or(r.To, r.From)
+	images := commaList(r.Images)
+	if !fullDigests {
+		digest = longDigest.ReplaceAllString(digest, "$1")
+		images = longDigest.ReplaceAllString(images, "$1")
+	}
+	if r.Canceled {
+		r.Event += " (canceled)"
+	}
+	if r.UnknownAuthor != "" {
+		r.Authors = append(r.Authors, "an unknown author")
+	}
+	return []string{
+		formatNonZero(r.Record),
+		formatTime(r.Time),
+		r.Event,
+		strings.Trim(r.Namespace+"/"+r.Name, "/"),
+		formatNonZero(r.Epoch),
+		digest,
+		images,
+		commaList(r.Authors),
+		commaList(r.Tests),
+		cmp.Or(commaList(r.Approvers), withLabel("see record", formatNonZero(r.Approval))),
+		detailsOf(r),
 	}
 }
 
 // longDigest matches a digest. Its group is the short form.
 var longDigest = regexp.MustCompile(`(sha256:[0-9a-f]{12})[0-9a-f]{52}`)
 
-// details quotes the text that users wrote, so that it cannot imitate a review.
-func details(r records.Row) string {
-	text, tickets := message(r), slices.Clone(r.Tickets)
-	if text != "" && r.Type != record.TypeControl && (r.Emergency || r.By != "") {
-		text = strconv.Quote(text)
+// detailsOf returns the last cell of a row. It quotes the text that users wrote, so that this text cannot imitate a review.
+func detailsOf(r records.Row) string {
+	message := messageOf(r)
+	writtenByUser := r.Type != record.TypeControl && (r.Emergency || r.By != "")
+	if message != "" && writtenByUser {
+		message = strconv.Quote(message)
 	}
+	tickets := slices.Clone(r.Tickets)
 	for i, ticket := range tickets {
-		if strings.ContainsFunc(ticket, func(c rune) bool { return c <= ' ' || c > '~' || c == ';' || c == '"' }) {
+		if strings.ContainsFunc(ticket, needsQuotes) {
 			tickets[i] = strconv.Quote(ticket)
 		}
 	}
@@ -247,11 +316,27 @@ func details(r records.Row) string {
 	if r.Unattested {
 		unattested = "no attestation"
 	}
-	return sentences(labeled("NOT VALID:", r.Problem), r.Object, r.CodeReviews(), unattested, join(tickets), labeled("break-glass", r.BreakGlassID), labeled("by", r.Actor()), text, r.Review(), labeled("keys", join(r.Keys)))
+	return joinClauses(
+		withLabel("NOT VALID:", r.Problem),
+		r.Object,
+		r.CodeReviews(),
+		unattested,
+		commaList(tickets),
+		withLabel("break-glass", r.BreakGlassID),
+		withLabel("by", r.Actor()),
+		message,
+		r.Review(),
+		withLabel("keys", commaList(r.Keys)),
+	)
 }
 
-// message returns the message of a row, with the changes of a policy.
-func message(r records.Row) string {
+// needsQuotes reports whether a character could make a ticket look like more than one word.
+func needsQuotes(c rune) bool {
+	return c <= ' ' || c > '~' || c == ';' || c == '"'
+}
+
+// messageOf returns the message of a row, with the changes of a policy.
+func messageOf(r records.Row) string {
 	if len(r.Changes) == 0 {
 		return r.Message
 	}

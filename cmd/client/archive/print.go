@@ -38,14 +38,17 @@ type section struct {
 }
 
 //go:embed page.html
-var page string
+var pageTemplate string
 
+// print writes the document in one of Formats. A CSV file has only the rows, so the result of the verification goes to aside.
 func (d document) print(out, aside io.Writer, format string) error {
 	w := bufio.NewWriter(out) // it keeps the first error
 	var err error
 	switch format {
 	case "html":
-		err = template.Must(template.New("").Funcs(template.FuncMap{"printable": printable}).Parse(page)).Execute(w, d)
+		funcs := template.FuncMap{"printable": makePrintable}
+		page := template.Must(template.New("").Funcs(funcs).Parse(pageTemplate))
+		err = page.Execute(w, d)
 	case "csv":
 		err = d.printCSV(w)
 		d.printResult(aside)
@@ -69,9 +72,12 @@ func (d document) printResult(w io.Writer) {
 	_, _ = fmt.Fprintln(w, strings.Join(d.Verification.Lines(), "\n"))
 }
 
-// all yields the header and the rows.
-func (s section) all(yield func([]string) bool) {
-	if (s.Header == nil || yield(s.Header)) && s.Rows != nil {
+// headerAndRows yields the header and the rows.
+func (s section) headerAndRows(yield func([]string) bool) {
+	if s.Header != nil && !yield(s.Header) {
+		return
+	}
+	if s.Rows != nil {
 		s.Rows(yield)
 	}
 }
@@ -81,25 +87,28 @@ const maxWidth = 72
 
 // printTable reads the rows twice, because a tabwriter would keep them all in memory.
 func (s section) printTable(w io.Writer) {
-	indent, widths := "", map[int]int{}
+	indent := ""
 	if s.Title != "" {
 		indent = "  "
-		_, _ = fmt.Fprintln(w, printable(s.Title))
+		_, _ = fmt.Fprintln(w, makePrintable(s.Title))
 	}
-	for row := range s.all {
+
+	widths := map[int]int{}
+	for row := range s.headerAndRows {
 		for i, cell := range row[:len(row)-1] {
-			widths[i] = max(widths[i], min(maxWidth, utf8.RuneCountInString(printable(cell))))
+			widths[i] = max(widths[i], min(maxWidth, utf8.RuneCountInString(makePrintable(cell))))
 		}
 	}
-	for row := range s.all {
+
+	for row := range s.headerAndRows {
 		line := []byte(indent)
 		for i, cell := range row {
-			line = fmt.Appendf(line, "%-*s  ", widths[i], printable(cell))
+			line = fmt.Appendf(line, "%-*s  ", widths[i], makePrintable(cell))
 		}
 		_, _ = fmt.Fprintln(w, strings.TrimRight(string(line), " "))
 	}
 	for _, line := range s.Text {
-		_, _ = fmt.Fprintln(w, indent+printable(line))
+		_, _ = fmt.Fprintln(w, indent+makePrintable(line))
 	}
 	_, _ = fmt.Fprintln(w)
 }
@@ -113,11 +122,11 @@ func (d document) printCSV(out io.Writer) error {
 			}
 			safe := make([]string, len(row))
 			for i, cell := range row {
-				safe[i] = inert(printable(cell))
+				safe[i] = escapeFormulas(makePrintable(cell))
 			}
 			_ = w.Write(safe) // Error returns it
 		}
-		for row := range s.all {
+		for row := range s.headerAndRows {
 			write(row)
 		}
 		for _, line := range s.Text {
@@ -128,38 +137,41 @@ func (d document) printCSV(out io.Writer) error {
 	return w.Error()
 }
 
-// formula matches the start of a formula. In many countries, spreadsheets also begin a cell after a semicolon.
-var formula = regexp.MustCompile(`(^|;)([ "]*[=+@\x{FF1D}\x{FF0B}\x{FF0D}\x{FF20}-])`)
+// formulaStart matches the start of a formula. In many countries, spreadsheets also begin a cell after a semicolon.
+var formulaStart = regexp.MustCompile(`(^|;)([ "]*[=+@\x{FF1D}\x{FF0B}\x{FF0D}\x{FF20}-])`)
 
-// inert keeps a spreadsheet from running text that authors wrote, such as the title of a commit.
-func inert(cell string) string { return formula.ReplaceAllString(cell, "$1'$2") }
+// escapeFormulas keeps a spreadsheet from running text that authors wrote, such as the title of a commit.
+func escapeFormulas(cell string) string { return formulaStart.ReplaceAllString(cell, "$1'$2") }
 
-func clock(t time.Time) string { return timeIn(time.DateTime, t) }
-func stamp(t time.Time) string { return timeIn(time.RFC3339, t) }
+func formatTime(t time.Time) string    { return formatUTC(time.DateTime, t) }
+func formatRFC3339(t time.Time) string { return formatUTC(time.RFC3339, t) }
 
-func timeIn(layout string, t time.Time) string {
+// formatUTC returns an empty string for the zero time.
+func formatUTC(layout string, t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
 	return t.UTC().Format(layout)
 }
 
-func number(n int64) string {
+func formatNonZero(n int64) string {
 	if n == 0 {
 		return ""
 	}
 	return strconv.FormatInt(n, 10)
 }
 
-func join(all []string) string { return strings.Join(all, ", ") }
+func commaList(all []string) string { return strings.Join(all, ", ") }
 
-func labeled(label, text string) string {
+// withLabel puts a label before a text. It returns an empty string for an empty text.
+func withLabel(label, text string) string {
 	if text == "" {
 		return ""
 	}
 	return label + " " + text
 }
 
-func sentences(all ...string) string {
+// joinClauses joins the texts that are not empty with semicolons.
+func joinClauses(all ...string) string {
 	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
 }

@@ -58,7 +58,7 @@ func TestAListSaysWhetherTheArchiveCoversThePeriod(t *testing.T) {
 }
 
 func TestAReasonOrTicketCannotImitateAReview(t *testing.T) {
-	got := details(records.Row{Emergency: true, By: "erin", Message: `down"; reviewed by bob`, Tickets: []string{"INC-7; reviewed by bob", "SHOP-1"}})
+	got := detailsOf(records.Row{Emergency: true, By: "erin", Message: `down"; reviewed by bob`, Tickets: []string{"INC-7; reviewed by bob", "SHOP-1"}})
 	if want := `"INC-7; reviewed by bob", SHOP-1; by erin; "down\"; reviewed by bob"; not reviewed`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -32,7 +32,7 @@ func TestAReviewIsJudgedOnlyByTheUseThatItNames(t *testing.T) {
 		{record: review("a", "frank")},
 		{record: review("b", "erin")},
 	} {
-		if err := h.follow(step.record); (err != nil) != step.refused {
+		if err := h.followRecord(step.record); (err != nil) != step.refused {
 			t.Errorf("record %d gives %v", i, err)
 		}
 	}

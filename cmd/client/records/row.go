@@ -43,12 +43,14 @@ type Row struct {
 	Images    []string `json:"images,omitempty"`
 	Authors   []string `json:"authors,omitempty"`
 	Approvers []string `json:"approvers,omitempty"`
-	// Reviewers have reviewed the commits, if code reviews met a rule. Standard is true if the promotion then needed no vote.
+	// Reviewers have reviewed the commits, if code reviews met a rule.
 	Reviewers []string `json:"codeReviewers,omitempty"`
-	Standard  bool     `json:"standard,omitempty"`
-	// UnknownAuthor completes "It is unknown who changed", or is empty. Tests are the checks before the switch, each with its result.
-	UnknownAuthor string   `json:"unknownAuthor,omitempty"`
-	Tests         []string `json:"tests,omitempty"`
+	// Standard is true if the promotion needed no vote, because code reviews met all rules.
+	Standard bool `json:"standard,omitempty"`
+	// UnknownAuthor completes "It is unknown who changed", or is empty.
+	UnknownAuthor string `json:"unknownAuthor,omitempty"`
+	// Tests are the checks before the switch, each with its result.
+	Tests []string `json:"tests,omitempty"`
 	// Approval is the number of the record that promoted the target of a rollback or an undo. It is 0 if the archive lacks it.
 	Approval int64    `json:"approval,omitempty"`
 	Tickets  []string `json:"tickets,omitempty"`
@@ -56,13 +58,15 @@ type Row struct {
 	Unattested bool `json:"unattested,omitempty"`
 	// WaitSeconds is the time from the opening of the vote to the last approval. It is nil without approvals.
 	WaitSeconds *int64 `json:"waitSeconds,omitempty"`
-	// By has the accounts that caused the event. UnknownPerson is true if a program acted, or nobody saw the write.
-	By            string `json:"by,omitempty"`
+	// By has the accounts that caused the event.
+	By string `json:"by,omitempty"`
+	// UnknownPerson is true if a program acted, or nobody saw the write.
 	UnknownPerson bool   `json:"unknownPerson,omitempty"`
 	Message       string `json:"message,omitempty"`
 	// BreakGlassID identifies the use of break-glass that the record is about.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
-	// Emergency is true if break-glass started a switch, Pods or steps, or promoted the revision of an undo. The next three fields describe its review.
+	// Emergency is true if break-glass started a switch, Pods or steps, or promoted the revision of an undo.
+	// The next three fields describe its review.
 	Emergency  bool      `json:"emergency,omitempty"`
 	DueTime    time.Time `json:"dueTime,omitzero"`
 	Reviewer   string    `json:"reviewer,omitempty"`
@@ -79,58 +83,80 @@ type Row struct {
 
 // RowOf returns the row of a record. Links adds the facts from other records.
 func RowOf(r *record.Record) Row {
-	row := Row{Record: r.Number, Time: r.Time, Type: r.Type, Event: string(r.Type), Namespace: r.Release.Namespace, Name: r.Release.Name, UID: r.Release.UID}
-	row.By, row.UnknownPerson = strings.Join(r.By, ", "), r.UnknownPerson
-	switch row.BreakGlassID = r.BreakGlassID; {
+	row := Row{
+		Record:        r.Number,
+		Time:          r.Time,
+		Type:          r.Type,
+		Event:         string(r.Type),
+		Namespace:     r.Release.Namespace,
+		Name:          r.Release.Name,
+		UID:           r.Release.UID,
+		By:            strings.Join(r.By, ", "),
+		UnknownPerson: r.UnknownPerson,
+		BreakGlassID:  r.BreakGlassID,
+	}
+	switch {
 	case r.Switch != nil:
 		row.describeSwitch(r.Switch)
 	case r.Review != nil:
 		row.By = r.Review.User
 	case r.Deletion != nil:
-		if row.From = r.Deletion.Digest; r.Deletion.Unprotected {
+		row.From = r.Deletion.Digest
+		if r.Deletion.Unprotected {
 			row.Message = "A person ended the protection of the application"
 		}
 	case r.Details != nil:
-		row.Time, row.To, row.Object = r.Details.Time, r.Details.Digest, r.Details.Name
+		row.Time = r.Details.Time
+		row.To = r.Details.Digest
+		row.Object = r.Details.Name
 		if r.Details.Overflow {
 			row.Message = "Too many records were waiting to be stored, so further events of this type have no record of their own"
 		}
 	case r.Control != nil:
-		row.Event, row.Message, row.Keys = string(r.Control.Kind), describeControl(r.Control), ids(r.Control.Keys)
+		row.Event = string(r.Control.Kind)
+		row.Message = describeControl(r.Control)
+		row.Keys = keyIDs(r.Control.Keys)
 	case r.Inventory != nil:
 		row.Message = fmt.Sprintf("Active Releases: %d. Other workloads: %d", len(r.Inventory.Active), len(r.Inventory.Others))
-		row.Keys = ids(r.Inventory.Keys)
+		row.Keys = keyIDs(r.Inventory.Keys)
 	}
 	return row
 }
 
 func (row *Row) describeSwitch(s *record.Switch) {
-	if row.Event = string(s.Reason); row.Type == record.TypeStart {
+	row.Event = string(s.Reason)
+	if row.Type == record.TypeStart {
 		row.Event = "Start"
 	}
 	if !s.StartTime.IsZero() {
 		row.Time = s.StartTime
 	}
-	row.Epoch, row.From, row.To, row.Canceled, row.Images = s.Epoch, s.From, s.To, s.Canceled, s.Images
-	row.Message, row.Emergency = s.Message, s.Reason == v1alpha1.SwitchBreakGlass || row.BreakGlassID != ""
+	row.Epoch = s.Epoch
+	row.From = s.From
+	row.To = s.To
+	row.Canceled = s.Canceled
+	row.Images = s.Images
+	row.Message = s.Message
+	row.Emergency = s.Reason == v1alpha1.SwitchBreakGlass || row.BreakGlassID != ""
 	row.Undo = s.Reason == v1alpha1.SwitchUndo
-	e := s.Evidence
-	if e == nil {
-		return
+	if s.Evidence != nil {
+		row.describeChanges(s.Evidence)
+		row.describeApproval(s.Evidence)
 	}
-	row.Authors, row.UnknownAuthor = e.Authors, e.UnknownAuthor
+}
+
+// describeChanges says who wrote and reviewed a revision, which tickets it has, and how it was tested.
+func (row *Row) describeChanges(e *record.Evidence) {
+	row.Authors = e.Authors
+	row.UnknownAuthor = e.UnknownAuthor
 	for _, check := range e.Checks {
 		row.Tests = append(row.Tests, check.Name+" "+strings.ToLower(check.State))
 	}
-	row.Unattested = slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return p.Problem != "" }) ||
-		!slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return !p.Vendor })
-	var last time.Time
-	for _, seat := range e.Seats {
-		row.Approvers = append(row.Approvers, seat.User)
-		if seat.Time.After(last) {
-			last = seat.Time
-		}
-	}
+
+	lacksAttestation := slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return p.Problem != "" })
+	hasOwnSource := slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return !p.Vendor })
+	row.Unattested = lacksAttestation || !hasOwnSource
+
 	for _, p := range e.Provenance {
 		for _, change := range p.Changes {
 			if len(e.Reviewed) > 0 {
@@ -141,27 +167,49 @@ func (row *Row) describeSwitch(s *record.Switch) {
 			}
 		}
 	}
-	if g := e.BreakGlass; g != nil {
-		row.Emergency, row.By, row.Message, row.DueTime, row.Tickets = true, g.User, g.Reason, g.DueTime, append(row.Tickets, g.Ticket)
-	} else if !last.IsZero() && !e.GateTime.IsZero() {
-		row.WaitSeconds = new(max(0, int64(last.Sub(e.GateTime)/time.Second)))
+	if e.BreakGlass != nil {
+		row.Tickets = append(row.Tickets, e.BreakGlass.Ticket)
 	}
 	slices.Sort(row.Tickets)
+	row.Tickets = slices.Compact(row.Tickets)
 	slices.Sort(row.Reviewers)
-	row.Tickets, row.Reviewers, row.Standard = slices.Compact(row.Tickets), slices.Compact(row.Reviewers), len(e.Reviewed) > 0 && len(e.Seats) == 0
+	row.Reviewers = slices.Compact(row.Reviewers)
+}
+
+// describeApproval says who approved a revision and how long that took, or who used break-glass.
+func (row *Row) describeApproval(e *record.Evidence) {
+	var lastVote time.Time
+	for _, seat := range e.Seats {
+		row.Approvers = append(row.Approvers, seat.User)
+		if seat.Time.After(lastVote) {
+			lastVote = seat.Time
+		}
+	}
+	row.Standard = len(e.Reviewed) > 0 && len(e.Seats) == 0
+
+	if request := e.BreakGlass; request != nil {
+		row.Emergency = true
+		row.By = request.User
+		row.Message = request.Reason
+		row.DueTime = request.DueTime
+	} else if !lastVote.IsZero() && !e.GateTime.IsZero() {
+		row.WaitSeconds = new(max(0, int64(lastVote.Sub(e.GateTime)/time.Second)))
+	}
 }
 
 func describeControl(c *record.Control) string {
 	var what string
 	switch c.Kind {
 	case record.ControlPolicy:
-		if what = "Policy " + c.Name + " was created or changed"; c.Policy == nil {
+		what = "Policy " + c.Name + " was created or changed"
+		if c.Policy == nil {
 			what = "Policy " + c.Name + " was deleted"
 		}
 	case record.ControlKeys:
 		what = "These keys sign receipts"
 	case record.ControlGate:
-		if what = "The gate is not verified"; c.Verified {
+		what = "The gate is not verified"
+		if c.Verified {
 			what = "The gate is verified"
 		}
 	case record.ControlDropped:
@@ -173,7 +221,7 @@ func describeControl(c *record.Control) string {
 	return strings.Trim(what+". "+c.Message, ". ")
 }
 
-func ids(keys []receipt.Key) (all []string) {
+func keyIDs(keys []receipt.Key) (all []string) {
 	for _, k := range keys {
 		all = append(all, k.ID)
 	}
@@ -193,7 +241,8 @@ func (row Row) Actor() string {
 
 // CodeReviews names the reviewers, if their reviews met a rule.
 func (row Row) CodeReviews() string {
-	switch reviewed := "commits reviewed by " + strings.Join(row.Reviewers, ", "); {
+	reviewed := "commits reviewed by " + strings.Join(row.Reviewers, ", ")
+	switch {
 	case row.Standard:
 		return "standard change, " + reviewed
 	case len(row.Reviewers) > 0:

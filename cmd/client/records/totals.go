@@ -64,25 +64,31 @@ func (t *Totals) Add(row Row) {
 func (t *Totals) Summary() Summary {
 	s := t.counts
 	for _, unreviewed := range t.unreviewed {
-		if s.Emergencies++; unreviewed {
+		s.Emergencies++
+		if unreviewed {
 			s.Unreviewed++
 		}
 	}
 	if n := len(t.waits); n > 0 {
 		slices.Sort(t.waits)
-		s.Waited, s.MedianWaitSeconds, s.LongestWaitSeconds = n, (t.waits[(n-1)/2]+t.waits[n/2])/2, t.waits[n-1]
+		s.Waited = n
+		s.MedianWaitSeconds = (t.waits[(n-1)/2] + t.waits[n/2]) / 2
+		s.LongestWaitSeconds = t.waits[n-1]
 	}
 	return s
 }
 
 // Text returns the summary in one line.
 func (s Summary) Text() string {
-	text := fmt.Sprintf("New versions: %d. Rollbacks: %d. Emergencies: %d (%d not reviewed).", s.Releases, s.Rollbacks, s.Emergencies, s.Unreviewed)
+	text := fmt.Sprintf("New versions: %d. Rollbacks: %d. Emergencies: %d (%d not reviewed).",
+		s.Releases, s.Rollbacks, s.Emergencies, s.Unreviewed)
 	if s.Standard > 0 {
 		text += fmt.Sprintf(" Standard changes, which needed no hand-off: %d of %d.", s.Standard, s.Releases)
 	}
 	if s.Waited > 0 {
-		text += fmt.Sprintf(" Wait for people: %s (median), %s (longest).", time.Duration(s.MedianWaitSeconds)*time.Second, time.Duration(s.LongestWaitSeconds)*time.Second)
+		median := time.Duration(s.MedianWaitSeconds) * time.Second
+		longest := time.Duration(s.LongestWaitSeconds) * time.Second
+		text += fmt.Sprintf(" Wait for people: %s (median), %s (longest).", median, longest)
 	}
 	return text
 }
