@@ -27,43 +27,57 @@ import (
 // rowsInList is the number of Releases on one page of a long list.
 const rowsInList = 25
 
-// waiting lets the API server leave out the Releases that wait for nothing. The phase cannot do that,
+// waitingSelector lets the API server leave out the Releases that wait for nothing. The phase cannot do that,
 // because a Stable Release can also need attention.
-var waiting = fields.OneTermNotEqualSelector("status.waitingReason", "")
+var waitingSelector = fields.OneTermNotEqualSelector("status.waitingReason", "")
 
 // scope is the part of the cluster that a list covers.
 type scope struct {
-	// Namespaces are those that the list is limited to, if Limited is true. Filter is the one that the person chose.
+	// Limited is true if the list does not cover the whole cluster.
+	Limited bool
+	// Namespaces are those that a limited list covers.
 	Namespaces []string
-	Limited    bool
-	Filter     string
+	// Filter is the namespace that the person chose, or empty.
+	Filter string
 	// Next is the query of the next page, or empty.
-	Next     string
+	Next string
+	// sessions has one session for each of Namespaces, or one for the whole cluster.
 	sessions []*session.Session
 }
 
-func (v *visit) filter() string { return v.r.URL.Query().Get("namespace") }
+func (v *visit) namespaceFilter() string { return v.r.URL.Query().Get("namespace") }
 
-// scope returns the whole cluster, or else the known namespaces in which the person may list Releases.
-func (v *visit) scope(ctx context.Context) (*scope, error) {
-	if name := v.filter(); name != "" {
-		return &scope{Namespaces: []string{name}, Limited: true, Filter: name, sessions: []*session.Session{v.session.In(name)}}, nil
+// findScope returns the whole cluster, or else the known namespaces in which the person may list Releases.
+func (v *visit) findScope(ctx context.Context) (*scope, error) {
+	if name := v.namespaceFilter(); name != "" {
+		return &scope{
+			Limited:    true,
+			Namespaces: []string{name},
+			Filter:     name,
+			sessions:   []*session.Session{v.session.In(name)},
+		}, nil
 	}
-	if may, err := v.session.MayList(ctx); may || err != nil {
+
+	mayListAll, err := v.session.MayList(ctx)
+	if mayListAll || err != nil {
 		return &scope{sessions: []*session.Session{v.session}}, err
 	}
+
 	s := &scope{Limited: true}
 	for _, name := range v.Namespaces {
-		if may, err := v.session.In(name).MayList(ctx); err != nil {
+		mayList, err := v.session.In(name).MayList(ctx)
+		if err != nil {
 			return nil, err
-		} else if may {
-			s.Namespaces, s.sessions = append(s.Namespaces, name), append(s.sessions, v.session.In(name))
+		}
+		if mayList {
+			s.Namespaces = append(s.Namespaces, name)
+			s.sessions = append(s.sessions, v.session.In(name))
 		}
 	}
 	return s, nil
 }
 
-func (s *scope) releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {
+func (s *scope) listReleases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {
 	return func(yield func(*v1alpha1.Release, error) bool) {
 		for _, in := range s.sessions {
 			for rel, err := range in.Releases(ctx, selector) {
@@ -85,26 +99,34 @@ type row struct {
 	Approvable bool
 }
 
-func (v *visit) row(rel *v1alpha1.Release) row {
-	return row{Summary: view.SummaryOf(&view.World{Release: *rel}), Link: v.link(rel)}
+func (v *visit) rowOf(rel *v1alpha1.Release) row {
+	return row{Summary: view.SummaryOf(&view.World{Release: *rel}), Link: v.releaseLink(rel)}
 }
 
+// inboxPage is the data of templates/inbox.html.
 type inboxPage struct {
-	Scope                *scope
-	Yours, Stuck, Moving []row
-	Rest                 int
-	// Several are the first Releases that need an approval of the person.
-	Several []row
+	Scope *scope
+	// WaitingForYou are the Releases that need a vote or a review of the person.
+	WaitingForYou []row
+	// NeedAttention are the other Releases that have a problem, or lack the review of a break-glass.
+	NeedAttention []row
+	// InProgress are the other Releases that wait for something.
+	InProgress []row
+	// OtherCount is the number of Releases that wait for nothing.
+	OtherCount int
+	// Selectable are the first Releases that need an approval of the person, who can decide on them together.
+	Selectable []row
 }
 
-func (v *visit) inbox(ctx context.Context) (err error) {
+func (v *visit) serveInbox(ctx context.Context) (err error) {
 	var page inboxPage
-	if page.Scope, err = v.scope(ctx); err != nil {
+	if page.Scope, err = v.findScope(ctx); err != nil {
 		return err
 	}
+
 	// The API server can delay each list by 100 ms, so they run at the same time.
 	requests, ctx := errgroup.WithContext(ctx)
-	requests.Go(func() error { return v.sortWaiting(ctx, &page) })
+	requests.Go(func() error { return v.groupWaitingReleases(ctx, &page) })
 	var total atomic.Int64
 	for _, in := range page.Scope.sessions {
 		requests.Go(func() error {
@@ -116,61 +138,78 @@ func (v *visit) inbox(ctx context.Context) (err error) {
 	if err := requests.Wait(); err != nil {
 		return err
 	}
-	slices.SortStableFunc(page.Yours, func(a, b row) int { return a.Candidate.Since.Compare(b.Candidate.Since) })
-	page.Several = slices.DeleteFunc(slices.Clone(page.Yours), func(r row) bool { return !r.Approvable })
-	page.Several = page.Several[:min(len(page.Several), mostTogether)]
-	page.Rest = max(0, int(total.Load())-len(page.Yours)-len(page.Stuck)-len(page.Moving))
-	return v.render(http.StatusOK, "inbox", frame{Title: "Inbox", Refresh: v.Base + v.r.URL.RequestURI(), Page: page})
+
+	slices.SortStableFunc(page.WaitingForYou, func(a, b row) int { return a.Candidate.Since.Compare(b.Candidate.Since) })
+	approvable := slices.DeleteFunc(slices.Clone(page.WaitingForYou), func(r row) bool { return !r.Approvable })
+	page.Selectable = approvable[:min(len(approvable), maxSelected)]
+	listed := len(page.WaitingForYou) + len(page.NeedAttention) + len(page.InProgress)
+	page.OtherCount = max(0, int(total.Load())-listed)
+	return v.renderPage(http.StatusOK, "inbox", frame{Title: "Inbox", Refresh: v.Base + v.r.URL.RequestURI(), Page: page})
 }
 
-// sortWaiting adds each Release that waits for something to its group.
-func (v *visit) sortWaiting(ctx context.Context, page *inboxPage) error {
+// groupWaitingReleases adds each Release that waits for something to its group.
+func (v *visit) groupWaitingReleases(ctx context.Context, page *inboxPage) error {
 	w := &view.World{Now: v.session.Now(), People: v.People, Logins: v.Logins}
-	policies := sync.OnceValue(func() error { return v.session.Policies(ctx, w) })
-	go func() { _ = policies() }() // the loop waits for it before it uses w
-	rights := map[string]*view.Person{}
-	for rel, err := range page.Scope.releases(ctx, waiting) {
-		if err := cmp.Or(err, policies()); err != nil {
+	readPolicies := sync.OnceValue(func() error { return v.session.Policies(ctx, w) })
+	go func() { _ = readPolicies() }() // the loop waits for it before it uses w
+	knownRights := map[string]*view.Person{}
+	for rel, err := range page.Scope.listReleases(ctx, waitingSelector) {
+		if err := cmp.Or(err, readPolicies()); err != nil {
 			return err
 		}
-		r := v.row(rel)
-		if w.Release = *rel; digest.OfCandidate(rel) != "" || len(rel.Status.Reviews) > 0 {
-			key := fmt.Sprint(rel.Namespace, approval.RulesByRBAC(w.Applicable()))
-			if w.Person = rights[key]; w.Person == nil {
-				w.Person = new(*v.person)
-				rights[key] = w.Person
-				if err := v.session.In(rel.Namespace).Rights(ctx, w); err != nil {
-					return err
-				}
+
+		r := v.rowOf(rel)
+		w.Release = *rel
+		needsReview := len(rel.Status.Reviews) > 0
+		if digest.OfCandidate(rel) != "" || needsReview {
+			if err := v.readRightsOnce(ctx, w, knownRights); err != nil {
+				return err
 			}
 			you := view.YouOf(w)
-			if r.Seat, r.Approvable = you.Seat, you.MayApprove; len(you.Reviews) > 0 {
+			r.Seat = you.Seat
+			r.Approvable = you.MayApprove
+			if len(you.Reviews) > 0 {
 				r.Seat = "review of a break-glass"
 			}
 		}
+
 		switch {
 		case r.Seat != "":
-			page.Yours = append(page.Yours, r)
-		case r.Wrong || len(rel.Status.Reviews) > 0:
-			page.Stuck = append(page.Stuck, r)
+			page.WaitingForYou = append(page.WaitingForYou, r)
+		case r.Wrong || needsReview:
+			page.NeedAttention = append(page.NeedAttention, r)
 		default:
-			page.Moving = append(page.Moving, r)
+			page.InProgress = append(page.InProgress, r)
 		}
 	}
 	return nil
 }
 
-func (v *visit) all(ctx context.Context) (err error) {
+// readRightsOnce sets w.Person to the person with their rights for w.Release. Releases with the same namespace and the same
+// RBAC rules share the answer in known, so that a long list needs few requests.
+func (v *visit) readRightsOnce(ctx context.Context, w *view.World, known map[string]*view.Person) error {
+	namespace := w.Release.Namespace
+	key := fmt.Sprint(namespace, approval.RulesByRBAC(w.Applicable()))
+	w.Person = known[key]
+	if w.Person != nil {
+		return nil
+	}
+	w.Person = new(*v.person)
+	known[key] = w.Person
+	return v.session.In(namespace).Rights(ctx, w)
+}
+
+func (v *visit) serveAllReleases(ctx context.Context) (err error) {
 	var page struct {
 		Scope *scope
 		All   []row
 	}
-	if page.Scope, err = v.scope(ctx); err != nil {
+	if page.Scope, err = v.findScope(ctx); err != nil {
 		return err
 	}
 	skip, _ := strconv.Atoi(v.r.FormValue("skip")) // anything else is the first page
 	seen := 0
-	for rel, err := range page.Scope.releases(ctx, nil) {
+	for rel, err := range page.Scope.listReleases(ctx, nil) {
 		if err != nil {
 			return err
 		}
@@ -178,9 +217,10 @@ func (v *visit) all(ctx context.Context) (err error) {
 			page.Scope.Next = "?" + url.Values{"namespace": {page.Scope.Filter}, "skip": {strconv.Itoa(seen)}}.Encode()
 			break
 		}
-		if seen++; seen > skip {
-			page.All = append(page.All, v.row(rel))
+		seen++
+		if seen > skip {
+			page.All = append(page.All, v.rowOf(rel))
 		}
 	}
-	return v.render(http.StatusOK, "releases", frame{Title: "All releases", Page: page})
+	return v.renderPage(http.StatusOK, "releases", frame{Title: "All releases", Page: page})
 }

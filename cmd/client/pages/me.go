@@ -15,17 +15,33 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-func (v *visit) me(ctx context.Context) error {
+// loginPage is the data of templates/me.html.
+type loginPage struct {
+	Person *view.Person
+	// Problem says why this login cannot vote, or is empty.
+	Problem string
+	// LoginsKnown is true if the page knows which logins can vote.
+	LoginsKnown bool
+	// PoliciesHidden is true if the person may not list the ApprovalPolicies.
+	PoliciesHidden bool
+	// Hosted is true on a server that many people share.
+	Hosted bool
+	// Rules are the approval rules for which the person can vote.
+	Rules []string
+}
+
+func (v *visit) serveLoginDetails(ctx context.Context) error {
 	var w view.World
 	if err := v.session.Policies(ctx, &w); err != nil {
 		return err
 	}
-	page := struct {
-		Person                *view.Person
-		Problem               string
-		Known, Hidden, Hosted bool
-		Rules                 []string
-	}{Person: v.person, Problem: v.person.LoginProblem(v.Logins, v.People), Known: v.Logins != nil, Hidden: w.PoliciesHidden, Hosted: v.Host != nil}
+	page := loginPage{
+		Person:         v.person,
+		Problem:        v.person.LoginProblem(v.Logins, v.People),
+		LoginsKnown:    v.Logins != nil,
+		PoliciesHidden: w.PoliciesHidden,
+		Hosted:         v.Host != nil,
+	}
 	for _, p := range w.Policies {
 		for _, r := range p.Spec.Rules {
 			rule := fmt.Sprintf("%s/%s, in %s", p.Name, r.Name, strings.Join(p.Spec.Namespaces, ", "))
@@ -36,5 +52,5 @@ func (v *visit) me(ctx context.Context) error {
 			}
 		}
 	}
-	return v.render(http.StatusOK, "me", frame{Title: "Your login", Page: page})
+	return v.renderPage(http.StatusOK, "me", frame{Title: "Your login", Page: page})
 }

@@ -50,7 +50,7 @@ func TestPageShowsStepsAndParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.w = inbox
-	if err := v.render(http.StatusOK, "inbox", frame{Page: inboxPage{Scope: &scope{}, Yours: []row{v.row(&w.Release)}}}); err != nil {
+	if err := v.renderPage(http.StatusOK, "inbox", frame{Page: inboxPage{Scope: &scope{}, WaitingForYou: []row{v.rowOf(&w.Release)}}}); err != nil {
 		t.Fatal(err)
 	}
 	for page, texts := range map[*httptest.ResponseRecorder][]string{
@@ -88,7 +88,7 @@ func TestPagesShowCommits(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.w = inbox
-	if err := v.render(http.StatusOK, "inbox", frame{Page: inboxPage{Scope: &scope{}, Yours: []row{v.row(&w.Release)}}}); err != nil {
+	if err := v.renderPage(http.StatusOK, "inbox", frame{Page: inboxPage{Scope: &scope{}, WaitingForYou: []row{v.rowOf(&w.Release)}}}); err != nil {
 		t.Fatal(err)
 	}
 	for page, texts := range map[*httptest.ResponseRecorder][]string{
@@ -111,7 +111,7 @@ func TestPagesShowCommits(t *testing.T) {
 
 func TestExcerpt(t *testing.T) {
 	same := strings.Repeat("x\n", 10)
-	c := excerpt(view.Change{Path: "file", Before: jsondiff.ValueOf(same + "a\n" + same), After: jsondiff.ValueOf(same + "b\nc\n" + same)})
+	c := trimUnchangedLines(view.Change{Path: "file", Before: jsondiff.ValueOf(same + "a\n" + same), After: jsondiff.ValueOf(same + "b\nc\n" + same)})
 	if c.Path != "file, from line 8 (unchanged lines that only kubectl countersign diff shows: 15)" || c.Before.String() != "x\nx\nx\na\nx\nx\nx" || c.After.String() != "x\nx\nx\nb\nc\nx\nx\nx" {
 		t.Errorf("got %s", c)
 	}

@@ -30,7 +30,7 @@ type frame struct {
 	Page any
 }
 
-var functions = template.FuncMap{
+var templateFuncs = template.FuncMap{
 	"join":      func(all []string) string { return strings.Join(all, ", ") },
 	"digest":    view.Style{}.Digest,
 	"image":     view.Style{}.Image,
@@ -39,7 +39,7 @@ var functions = template.FuncMap{
 	"unchanged": view.Unchanged,
 	"checked":   view.CheckLevel,
 	"verified":  func() string { return view.Verified },
-	"ago":       ago,
+	"ago":       formatAge,
 	"clock":     func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") },
 	"phase":     func(p v1alpha1.Phase) string { return cmp.Or(wordStart.ReplaceAllString(string(p), " $0"), "New") },
 }
@@ -51,18 +51,21 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 	all := map[string]*template.Template{}
 	entries, _ := files.ReadDir("templates") // it is embedded
 	for _, file := range entries {
-		all[strings.TrimSuffix(file.Name(), ".html")] = template.Must(template.New("frame.html").Funcs(functions).
+		all[strings.TrimSuffix(file.Name(), ".html")] = template.Must(template.New("frame.html").Funcs(templateFuncs).
 			ParseFS(files, "templates/frame.html", "templates/shared.html", "templates/"+file.Name()))
 	}
 	return all
 })
 
-// render writes a page. It filters the finished HTML, so that no template can forget to reveal hidden characters.
-func (v *visit) render(status int, name string, f frame) error {
-	if f.Base, f.Cluster, f.Stopped = v.Base, v.Cluster, v.stopped; v.person != nil {
+// renderPage writes a page. It filters the finished HTML, so that no template can forget to reveal hidden characters.
+func (v *visit) renderPage(status int, name string, f frame) error {
+	f.Base = v.Base
+	f.Cluster = v.Cluster
+	f.Stopped = v.operatorStopped
+	if v.person != nil {
 		f.User = v.person.User
 	}
-	var html limited
+	var html limitedBuffer
 	if err := templates()[name].Execute(&html, f); err != nil {
 		return fmt.Errorf("write page %s: %w", name, err)
 	}
@@ -72,54 +75,67 @@ func (v *visit) render(status int, name string, f frame) error {
 	return nil
 }
 
-// limited collects up to pageBytes.
-type limited struct{ strings.Builder }
+// limitedBuffer collects up to pageBytes.
+type limitedBuffer struct{ strings.Builder }
 
-func (l *limited) Write(p []byte) (int, error) {
+func (l *limitedBuffer) Write(p []byte) (int, error) {
 	if l.Len()+len(p) > pageBytes {
 		return 0, errTooLarge
 	}
 	return l.Builder.Write(p)
 }
 
-// shorten cuts long texts down to their changed lines. It removes all changes if they still do not fit on a page.
-func shorten(d *view.Diff) {
+// shortenDiff cuts long texts down to their changed lines. It removes all changes if they still do not fit on a page.
+func shortenDiff(d *view.Diff) {
 	for _, part := range d.Parts {
 		for i, c := range part.Changes {
-			part.Changes[i] = excerpt(c)
+			part.Changes[i] = trimUnchangedLines(c)
 		}
 	}
 	if footprint.Of(d.Parts) > changeBytes {
-		d.Unseen, d.Parts = view.TooLarge, []view.Part{{Name: "NOT SHOWN", Says: []string{view.TooLarge}}}
+		d.Unseen = view.TooLarge
+		d.Parts = []view.Part{{Name: "NOT SHOWN", Says: []string{view.TooLarge}}}
 	}
 }
 
-// excerpt leaves out the equal lines at the beginning and the end of a long text, except for three on each side.
-func excerpt(c view.Change) view.Change {
-	const context = 3
-	was, is := strings.Split(c.Before.String(), "\n"), strings.Split(c.After.String(), "\n")
-	head, tail, shorter := 0, 0, min(len(was), len(is))
-	for head < shorter && was[head] == is[head] {
-		head++
+// trimUnchangedLines leaves out the equal lines at the beginning and the end of a long text, except for three on each side.
+//
+// For example, if only line 50 of 100 has changed, the result has lines 47 to 53. Its path says "from line 47", and counts the other 93.
+func trimUnchangedLines(c view.Change) view.Change {
+	const contextLines = 3
+	before := strings.Split(c.Before.String(), "\n")
+	after := strings.Split(c.After.String(), "\n")
+	shorter := min(len(before), len(after))
+
+	equalAtStart := 0
+	for equalAtStart < shorter && before[equalAtStart] == after[equalAtStart] {
+		equalAtStart++
 	}
-	for head+tail < shorter && was[len(was)-1-tail] == is[len(is)-1-tail] {
-		tail++
+	equalAtEnd := 0
+	for equalAtStart+equalAtEnd < shorter && before[len(before)-1-equalAtEnd] == after[len(after)-1-equalAtEnd] {
+		equalAtEnd++
 	}
-	if head, tail = max(0, head-context), max(0, tail-context); head+tail == 0 {
+
+	cutAtStart := max(0, equalAtStart-contextLines)
+	cutAtEnd := max(0, equalAtEnd-contextLines)
+	if cutAtStart+cutAtEnd == 0 {
 		return c
 	}
+	path := fmt.Sprintf("%s, from line %d (unchanged lines that only kubectl countersign diff shows: %d)",
+		c.Path, cutAtStart+1, cutAtStart+cutAtEnd)
 	return view.Change{
-		Path:   fmt.Sprintf("%s, from line %d (unchanged lines that only kubectl countersign diff shows: %d)", c.Path, head+1, head+tail),
-		Before: jsondiff.ValueOf(strings.Join(was[head:len(was)-tail], "\n")), After: jsondiff.ValueOf(strings.Join(is[head:len(is)-tail], "\n")),
+		Path:   path,
+		Before: jsondiff.ValueOf(strings.Join(before[cutAtStart:len(before)-cutAtEnd], "\n")),
+		After:  jsondiff.ValueOf(strings.Join(after[cutAtStart:len(after)-cutAtEnd], "\n")),
 	}
 }
 
-// link returns the path of a Release's page.
-func (v *visit) link(rel *v1alpha1.Release) string {
+// releaseLink returns the path of a Release's page.
+func (v *visit) releaseLink(rel *v1alpha1.Release) string {
 	return v.Base + "/" + rel.Namespace + "/" + rel.Name
 }
 
-func ago(t time.Time) string {
+func formatAge(t time.Time) string {
 	switch d := time.Since(t); {
 	case d < 2*time.Minute:
 		return "just now"

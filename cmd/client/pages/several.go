@@ -16,50 +16,66 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// mostTogether limits the Releases of one decision, so that its form and its requests fit the limits of a page.
-const mostTogether = 20
+// maxSelected limits the Releases of one decision, so that its form and its requests fit the limits of a page.
+const maxSelected = 20
 
 var errSelection = Problem{
-	Status: http.StatusBadRequest, Title: "The selection is not valid",
-	Advice: "Choose 1 to " + strconv.Itoa(mostTogether) + " releases in the inbox.",
+	Status: http.StatusBadRequest,
+	Title:  "The selection is not valid",
+	Advice: "Choose 1 to " + strconv.Itoa(maxSelected) + " releases in the inbox.",
 }
 
+// severalPage is the data of templates/several.html.
 type severalPage struct {
 	// Action is the address of the form.
 	Action   string
 	Releases view.Members
 	Review   view.Together
-	// Seen has a value for each Release that the form votes on. Ready is the number of those that can get an approval.
-	Seen  []string
+	// Seen has a value of formatSeen for each Release that the form votes on.
+	Seen []string
+	// Ready is the number of Releases that can get an approval.
 	Ready int
 	// Voted is true if the person has a vote to withdraw.
 	Voted bool
-	// Result is what the last form did, if it failed for a Release. Cast is the number of votes that it changed.
-	Result  view.Members
-	Cast    int
+	// Result is what the last form did, if it failed for a Release.
+	Result view.Members
+	// ChangedVotes is the number of votes that the last form changed.
+	ChangedVotes int
+	// Comment is the comment that the person typed.
 	Comment string
 }
 
-// members parses values of the form NAMESPACE/NAME, or NAMESPACE/NAME/DIGEST/ACTIVE/REJECTED.
-func members(values []string, fields int) (all []view.Member, err error) {
+// The number of fields in a value for parseMembers.
+const (
+	selectionFields = 2 // NAMESPACE/NAME
+	seenFields      = 5 // NAMESPACE/NAME/DIGEST/ACTIVE/REJECTED
+)
+
+// parseMembers parses values that have selectionFields or seenFields. It leaves out duplicates.
+func parseMembers(values []string, fieldCount int) (all []view.Member, err error) {
 	for _, value := range values {
 		f := strings.Split(value, "/")
-		if len(f) != fields || validation.IsDNS1123Label(f[0]) != nil || validation.IsDNS1123Subdomain(f[1]) != nil {
+		if len(f) != fieldCount || validation.IsDNS1123Label(f[0]) != nil || validation.IsDNS1123Subdomain(f[1]) != nil {
 			return nil, errSelection
 		}
-		f = append(f, "", "", "")
-		if m := (view.Member{Namespace: f[0], Name: f[1], Digest: f[2], Active: f[3], Rejected: f[4] == "true"}); !slices.Contains(all, m) {
+		m := view.Member{Namespace: f[0], Name: f[1]}
+		if fieldCount == seenFields {
+			m.Digest = f[2]
+			m.Active = f[3]
+			m.Rejected = f[4] == "true"
+		}
+		if !slices.Contains(all, m) {
 			all = append(all, m)
 		}
 	}
-	if len(all) == 0 || len(all) > mostTogether {
+	if len(all) == 0 || len(all) > maxSelected {
 		return nil, errSelection
 	}
 	return all, nil
 }
 
-// seen returns the value with which the form names what the page has shown of a Release.
-func seen(m view.Member) string {
+// formatSeen returns the value with which the form names what the page has shown of a Release.
+func formatSeen(m view.Member) string {
 	if m.State == view.StateFailed {
 		m.Active = "unreviewed" // the page may not have shown its changes, so this form can never approve it
 	}
@@ -71,56 +87,67 @@ func (v *visit) severalLink() string {
 	return v.Base + "/several?" + url.Values{"release": v.r.URL.Query()["release"]}.Encode()
 }
 
-// several shows the Releases that the person chose in the inbox.
-func (v *visit) several(ctx context.Context) error {
-	return v.showSeveral(ctx, severalPage{Comment: v.draft()})
+// serveSeveral shows the Releases that the person chose in the inbox.
+func (v *visit) serveSeveral(ctx context.Context) error {
+	return v.showSeveral(ctx, severalPage{Comment: v.takeDraft()})
 }
 
 func (v *visit) showSeveral(ctx context.Context, page severalPage) error {
-	chosen, err := members(v.r.URL.Query()["release"], 2)
+	chosen, err := parseMembers(v.r.URL.Query()["release"], selectionFields)
 	if err != nil {
 		return err
 	}
-	b := &session.Batch{Verb: session.VerbApprove, Shorten: shorten}
+
+	// This batch is never sent. It only finds out which Releases the person can approve.
+	batch := &session.Batch{Verb: session.VerbApprove, Shorten: shortenDiff}
 	for _, m := range chosen {
-		it := b.AddVote(ctx, v.session.In(m.Namespace), "", m.Name)
-		if it.Digest != "" || it.State == view.StateFailed {
-			page.Seen = append(page.Seen, seen(it.Member))
+		item := batch.AddVote(ctx, v.session.In(m.Namespace), "", m.Name)
+		if item.Digest != "" || item.State == view.StateFailed {
+			page.Seen = append(page.Seen, formatSeen(item.Member))
 		}
-		page.Voted = page.Voted || it.Voted
+		page.Voted = page.Voted || item.Voted
 	}
-	page.Action, page.Releases, page.Ready = v.severalLink(), b.Members(), b.Count(view.StateReady)
+	page.Action = v.severalLink()
+	page.Releases = batch.Members()
+	page.Ready = batch.Count(view.StateReady)
 	page.Review = view.TogetherOf(page.Releases)
+
 	status := http.StatusOK
 	if page.Result != nil {
 		status = http.StatusConflict
 	}
-	return v.render(status, "several", frame{Title: "Several releases", Page: page})
+	return v.renderPage(status, "several", frame{Title: "Several releases", Page: page})
 }
 
 // voteOnSeveral handles the form. It votes only on the digests in the form, and only if the Releases are still as the page showed them.
 func (v *visit) voteOnSeveral(ctx context.Context) error {
-	b := v.batch()
 	if v.r.PostFormValue("do") == "review" { // the button on the page of a problem
-		return v.showSeveral(ctx, severalPage{Comment: v.comment()})
+		return v.showSeveral(ctx, severalPage{Comment: v.formComment()})
 	}
-	shown, err := members(v.r.PostForm["seen"], 5)
-	if _, invalid := members(v.r.URL.Query()["release"], 2); err != nil || invalid != nil || b == nil {
+	batch := v.batchFromForm()
+	shown, seenErr := parseMembers(v.r.PostForm["seen"], seenFields)
+	_, selectionErr := parseMembers(v.r.URL.Query()["release"], selectionFields)
+	if batch == nil || seenErr != nil || selectionErr != nil {
 		return errForm
 	}
+
 	for _, m := range shown {
-		it := b.AddVote(ctx, v.session.In(m.Namespace), "", m.Name)
-		b.Expect(it, m)
-		it.Diff = nil // it can be large, and the answer reads it again
+		item := batch.AddVote(ctx, v.session.In(m.Namespace), "", m.Name)
+		batch.Expect(item, m)
+		item.Diff = nil // it can be large, and the answer reads it again
 	}
-	b.DryRun(ctx)
-	if b.Send(ctx); b.Count(view.StateFailed) == 0 {
+	batch.DryRun(ctx)
+	batch.Send(ctx)
+	if batch.Count(view.StateFailed) == 0 {
 		http.Redirect(v.w, v.r, v.severalLink(), http.StatusSeeOther)
 		return nil
 	}
-	if err := v.showSeveral(ctx, severalPage{Result: b.Members(), Cast: b.Count(view.StateDone), Comment: v.comment()}); err != nil {
+
+	changedVotes := batch.Count(view.StateDone)
+	page := severalPage{Result: batch.Members(), ChangedVotes: changedVotes, Comment: v.formComment()}
+	if err := v.showSeveral(ctx, page); err != nil {
 		p := v.problemOf(err)
-		p.Unsure = b.Count(view.StateDone) > 0
+		p.Unsure = changedVotes > 0
 		return p
 	}
 	return nil

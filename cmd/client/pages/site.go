@@ -36,8 +36,16 @@ const (
 	formBytes = 16 << 10
 	// HeaderBytes is the size limit of the headers of a request, which contain the cookies.
 	HeaderBytes = 32 << 10
-	// Authors decide how large a Release is. So these limit the revisions and ConfigMaps that a page reads, the changes that it shows, and its HTML.
-	configBytes, changeBytes, pageBytes = 4 << 20, 256 << 10, 4 << 20
+)
+
+// Authors decide how large a Release is, so a page has these limits.
+const (
+	// configBytes limits the revisions and ConfigMaps that a page reads.
+	configBytes = 4 << 20
+	// changeBytes limits the changes that a page shows.
+	changeBytes = 256 << 10
+	// pageBytes limits the HTML of a page.
+	pageBytes = 4 << 20
 )
 
 // Options are the settings that both programs have.
@@ -83,8 +91,8 @@ type visit struct {
 	r       *http.Request
 	session *session.Session
 	person  *view.Person
-	// stopped is true if the operator does not run.
-	stopped bool
+	// operatorStopped is true if the operator does not run.
+	operatorStopped bool
 }
 
 //go:embed static templates
@@ -93,31 +101,32 @@ var files embed.FS
 // Routes lists the pages. Give a new one a path of one segment, because a longer one would hide a Release.
 func (s *Site) Routes() *http.ServeMux {
 	mux := http.NewServeMux()
-	for pattern, page := range map[string]func(*visit, context.Context) error{
-		"GET /{$}":                 (*visit).inbox,
-		"GET /releases":            (*visit).all,
-		"GET /me":                  (*visit).me,
-		"GET /several":             (*visit).several,
+	routes := map[string]func(*visit, context.Context) error{
+		"GET /{$}":                 (*visit).serveInbox,
+		"GET /releases":            (*visit).serveAllReleases,
+		"GET /me":                  (*visit).serveLoginDetails,
+		"GET /several":             (*visit).serveSeveral,
 		"POST /several":            (*visit).voteOnSeveral,
-		"GET /{namespace}/{name}":  (*visit).release,
-		"POST /{namespace}/{name}": (*visit).vote,
-	} {
-		mux.Handle(pattern, s.handler(func(v *visit, ctx context.Context) error { return v.signedIn(ctx, page) }))
+		"GET /{namespace}/{name}":  (*visit).serveRelease,
+		"POST /{namespace}/{name}": (*visit).voteOnRelease,
+	}
+	for pattern, page := range routes {
+		mux.Handle(pattern, s.limitedHandler(func(v *visit, ctx context.Context) error { return v.serveSignedIn(ctx, page) }))
 	}
 	for _, name := range []string{"style.css", "live.js"} {
 		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "static/"+name) })
 	}
-	mux.Handle("GET /", s.handler(func(*visit, context.Context) error { return errNoPage }))
+	mux.Handle("GET /", s.limitedHandler(func(*visit, context.Context) error { return errNoPage }))
 	return mux
 }
 
 // Public serves a page of the Host that needs no login. It shows an error as a page.
 func (s *Site) Public(page func(context.Context, http.ResponseWriter, *http.Request) error) http.Handler {
-	return s.handler(func(v *visit, ctx context.Context) error { return page(ctx, v.w, v.r) })
+	return s.limitedHandler(func(v *visit, ctx context.Context) error { return page(ctx, v.w, v.r) })
 }
 
-// handler limits the time and the form of a request.
-func (s *Site) handler(page func(*visit, context.Context) error) http.Handler {
+// limitedHandler limits the time and the form of a request.
+func (s *Site) limitedHandler(page func(*visit, context.Context) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), pageTimeout)
 		defer cancel()
@@ -126,21 +135,24 @@ func (s *Site) handler(page func(*visit, context.Context) error) http.Handler {
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, formBytes)
 		v := &visit{Site: s, w: w, r: r}
-		if r.ParseForm() != nil {
-			v.fail(errForm)
-		} else if err := page(v, ctx); err != nil {
-			v.fail(err)
+		if err := r.ParseForm(); err != nil {
+			v.showProblem(errForm)
+			return
+		}
+		if err := page(v, ctx); err != nil {
+			v.showProblem(err)
 		}
 	})
 }
 
-// signedIn asks the API server who sent the request, and then serves the page.
-func (v *visit) signedIn(ctx context.Context, page func(*visit, context.Context) error) error {
-	for _, name := range []string{v.r.PathValue("namespace"), v.r.PathValue("name"), v.filter()} {
+// serveSignedIn asks the API server who sent the request, and then serves the page.
+func (v *visit) serveSignedIn(ctx context.Context, page func(*visit, context.Context) error) error {
+	for _, name := range []string{v.r.PathValue("namespace"), v.r.PathValue("name"), v.namespaceFilter()} {
 		if name != "" && validation.IsDNS1123Subdomain(name) != nil {
 			return errNoPage
 		}
 	}
+
 	s, err := v.Connect(v.r)
 	if err != nil {
 		return err
@@ -150,8 +162,9 @@ func (v *visit) signedIn(ctx context.Context, page func(*visit, context.Context)
 	if v.person, err = s.WhoAmI(ctx); err != nil {
 		return err
 	}
+
 	serve := func() error {
-		v.stopped = s.OperatorStopped(ctx, v.SystemNamespace)
+		v.operatorStopped = s.OperatorStopped(ctx, v.SystemNamespace)
 		return page(v, ctx)
 	}
 	if v.Host == nil {
