@@ -37,11 +37,11 @@ import (
 )
 
 const (
-	// writeTime limits the requests for one record, because other records wait for them. It is shorter than the wait of
-	// a promotion, so the promotions behind a record that gets no answer still have time for their own records.
-	writeTime = 3 * time.Second
-	// loadTime limits the search for the head.
-	loadTime = time.Minute
+	// writeTimeout limits the requests for one record, because other records wait for them. A promotion waits longer
+	// than this for its record. So if one request gets no answer, the promotions behind it still have time for their own records.
+	writeTimeout = 3 * time.Second
+	// loadTimeout limits the search for the head.
+	loadTimeout = time.Minute
 	// pageSize is the number of objects in one answer of the API server.
 	pageSize = 500
 )
@@ -61,13 +61,15 @@ type Chain struct {
 	// HasBucket says that promotions wait at the bound. Otherwise, the Keeper drops the oldest records.
 	HasBucket bool
 
-	once sync.Once
-	// turn has a value while somebody appends. That caller owns the next three fields.
-	turn   chan struct{}
-	loaded bool
-	head   int64
-	hash   string
+	createLock sync.Once
+	// appendLock holds a value while somebody appends. It is a channel, so that a caller can stop waiting when its context
+	// ends. It protects the next three fields.
+	appendLock chan struct{}
+	loaded     bool
+	headNumber int64
+	headHash   string
 
+	// mu protects index.
 	mu    sync.Mutex
 	index index
 }
@@ -75,11 +77,11 @@ type Chain struct {
 // Append sets the version, number, previous hash, time and cluster of r, and stores it. Usually that is one request.
 // It never refuses a record for lack of room. After an error the record may exist, and the caller appends it again.
 func (c *Chain) Append(ctx context.Context, r *record.Record) error {
-	err := c.inTurn(ctx, func() error {
-		if err := c.announce(ctx, keysOf(r)); err != nil {
+	err := c.withAppendLock(ctx, func() error {
+		if err := c.announceKeysIfNew(ctx, keysOf(r)); err != nil {
 			return err
 		}
-		return c.write(ctx, r)
+		return c.writeRecord(ctx, r)
 	})
 	if err != nil {
 		return fmt.Errorf("write the audit record: %w", err)
@@ -89,41 +91,43 @@ func (c *Chain) Append(ctx context.Context, r *record.Record) error {
 
 // Full returns why promotions must wait, or an empty string.
 func (c *Chain) Full() string {
-	if !c.HasBucket || c.Limit == 0 || c.size() < c.Limit {
+	if !c.HasBucket || c.Limit == 0 || c.totalSize() < c.Limit {
 		return ""
 	}
 	return "The cluster has no room for more audit records until the bucket accepts them. Ask the platform team to fix the bucket"
 }
 
-func (c *Chain) size() int64 {
+func (c *Chain) totalSize() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.index.size
 }
 
-// inTurn calls do when the head is known and nobody else in this process appends.
-func (c *Chain) inTurn(ctx context.Context, do func() error) error {
-	c.once.Do(func() { c.turn = make(chan struct{}, 1) })
+// withAppendLock calls do when the head is known and nobody else in this process appends.
+func (c *Chain) withAppendLock(ctx context.Context, do func() error) error {
+	c.createLock.Do(func() { c.appendLock = make(chan struct{}, 1) })
 	select {
-	case c.turn <- struct{}{}:
-		defer func() { <-c.turn }()
+	case c.appendLock <- struct{}{}:
+		defer func() { <-c.appendLock }()
 	case <-ctx.Done():
 		return fmt.Errorf("earlier records are still waiting for the API server: %w", ctx.Err())
 	}
 	if !c.loaded {
-		if err := c.load(ctx); err != nil {
+		if err := c.loadIndex(ctx); err != nil {
 			return fmt.Errorf("find the last record: %w", err)
 		}
 	}
 	return do()
 }
 
-// load reads the metadata of all records, and the content of the last one.
-func (c *Chain) load(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, loadTime)
+// loadIndex reads the metadata of all records, and the content of the last one.
+func (c *Chain) loadIndex(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
+
 	var found index
-	for next := ""; ; {
+	next := ""
+	for {
 		page := &metav1.PartialObjectMetadataList{}
 		page.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("AuditRecordList"))
 		if err := c.Client.List(ctx, page, client.Limit(pageSize), client.Continue(next)); err != nil {
@@ -132,26 +136,32 @@ func (c *Chain) load(ctx context.Context) error {
 		for i := range page.Items {
 			found.add(&page.Items[i].ObjectMeta)
 		}
-		if next = page.Continue; next == "" {
+		next = page.Continue
+		if next == "" {
 			break
 		}
 	}
-	if n := len(found.entries); n > 0 {
-		_, line, err := c.read(ctx, found.entries[n-1].number)
+
+	if len(found.entries) > 0 {
+		last := found.entries[len(found.entries)-1].number
+		_, line, err := c.readRecord(ctx, last)
 		if err != nil {
 			return err
 		}
-		c.head, c.hash = found.entries[n-1].number, record.Hash(line)
+		c.headNumber = last
+		c.headHash = record.Hash(line)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.index, c.loaded = found, true
+	c.index = found
+	c.loaded = true
 	return nil
 }
 
-// read returns a record and its line. For damaged data, it returns that data as the line. The chain then
+// readRecord returns a record and its line. For damaged data, it returns that data as the line. The chain then
 // continues, and the verifier names the record.
-func (c *Chain) read(ctx context.Context, number int64) (*v1alpha1.AuditRecord, []byte, error) {
+func (c *Chain) readRecord(ctx context.Context, number int64) (*v1alpha1.AuditRecord, []byte, error) {
 	stored := &v1alpha1.AuditRecord{}
 	if err := c.Client.Get(ctx, client.ObjectKey{Name: v1alpha1.AuditRecordName(number)}, stored); err != nil {
 		return nil, nil, err
@@ -163,83 +173,100 @@ func (c *Chain) read(ctx context.Context, number int64) (*v1alpha1.AuditRecord, 
 	return stored, line, nil
 }
 
-// write stores r after the head. The caller has the turn.
-func (c *Chain) write(ctx context.Context, r *record.Record) error {
-	ctx, cancel := context.WithTimeout(ctx, writeTime)
+// writeRecord stores r after the head. The caller holds appendLock.
+//
+// For example, the head is record 41, and the API server answers that record 42 already exists. writeRecord then reads
+// record 42. If that record equals r except for its time, an earlier request has stored r. Otherwise, writeRecord tries number 43.
+func (c *Chain) writeRecord(ctx context.Context, r *record.Record) error {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	for {
-		r.Version, r.Number, r.Previous, r.Time, r.Cluster = record.Version, c.head+1, c.hash, c.Now().UTC(), c.Cluster
+		r.Version = record.Version
+		r.Number = c.headNumber + 1
+		r.Previous = c.headHash
+		r.Time = c.Now().UTC()
+		r.Cluster = c.Cluster
 		line, err := r.Line()
 		if err != nil {
 			return err
 		}
-		object := c.object(r, line)
-		if err = c.Client.Create(ctx, object); err == nil {
-			c.advance(object, line)
+
+		object := c.newAuditRecord(r, line)
+		err = c.Client.Create(ctx, object)
+		if err == nil {
+			c.advanceHead(object, line)
+			return nil
 		}
 		if !apierrors.IsAlreadyExists(err) {
 			return err
 		}
+
 		// Another leader wrote this number, or the answer to an earlier request was lost.
-		if object, line, err = c.read(ctx, r.Number); err != nil {
+		existing, existingLine, err := c.readRecord(ctx, r.Number)
+		if err != nil {
 			return err
 		}
-		c.advance(object, line)
-		if theirs, err := record.Parse(line); err == nil {
-			r.Time = theirs.Time
-			if ours, _ := r.Line(); bytes.Equal(ours, line) {
+		c.advanceHead(existing, existingLine)
+		if parsed, err := record.Parse(existingLine); err == nil {
+			r.Time = parsed.Time
+			if ownLine, _ := r.Line(); bytes.Equal(ownLine, existingLine) {
 				return nil
 			}
 		}
 	}
 }
 
-func (c *Chain) advance(object *v1alpha1.AuditRecord, line []byte) {
-	c.head, c.hash = c.head+1, record.Hash(line)
+func (c *Chain) advanceHead(object *v1alpha1.AuditRecord, line []byte) {
+	c.headNumber++
+	c.headHash = record.Hash(line)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.index.add(&object.ObjectMeta)
 }
 
-// announce records the keys if one of them is new. The verifier trusts only keys that an earlier record has announced.
-// The caller has the turn.
-func (c *Chain) announce(ctx context.Context, used []receipt.Key) error {
-	known := strings.Fields(c.latest(keysSubject).state)
+// announceKeysIfNew records the keys if one of them is new. The verifier trusts only keys that an earlier record has announced.
+// The caller holds appendLock.
+func (c *Chain) announceKeysIfNew(ctx context.Context, used []receipt.Key) error {
+	known := strings.Fields(c.latestOf(keysSubject).state)
 	if !slices.ContainsFunc(used, func(k receipt.Key) bool { return !slices.Contains(known, k.ID) }) {
 		return nil
 	}
-	all := slices.Clone(c.keys())
+	all := slices.Clone(c.currentKeys())
 	for _, key := range used {
 		if !slices.ContainsFunc(all, func(k receipt.Key) bool { return k.ID == key.ID }) {
 			all = append(all, key)
 		}
 	}
-	return c.write(ctx, control(record.Control{Kind: record.ControlKeys, Keys: all}))
+	return c.writeRecord(ctx, newControlRecord(record.Control{Kind: record.ControlKeys, Keys: all}))
 }
 
-// announceCurrent records the current keys if one of them is new.
-func (c *Chain) announceCurrent(ctx context.Context) error {
-	return c.inTurn(ctx, func() error { return c.announce(ctx, c.keys()) })
+// announceCurrentKeysIfNew records the current keys if one of them is new.
+func (c *Chain) announceCurrentKeysIfNew(ctx context.Context) error {
+	return c.withAppendLock(ctx, func() error { return c.announceKeysIfNew(ctx, c.currentKeys()) })
 }
 
-func (c *Chain) keys() []receipt.Key {
+func (c *Chain) currentKeys() []receipt.Key {
 	if c.Keys == nil {
 		return nil
 	}
 	return c.Keys()
 }
 
-func (c *Chain) latest(subject string) mark {
+func (c *Chain) latestOf(subject string) subjectState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.index.latest[subject]
 }
 
-// snapshot returns a copy of the index.
-func (c *Chain) snapshot() index {
+// copyIndex returns a copy of the index.
+func (c *Chain) copyIndex() index {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return index{slices.Clip(c.index.entries), c.index.size, maps.Clone(c.index.latest)} // entries never change
+	return index{
+		entries: slices.Clip(c.index.entries), // entries never change
+		size:    c.index.size,
+		latest:  maps.Clone(c.index.latest),
+	}
 }
 
 func keysOf(r *record.Record) []receipt.Key {
@@ -252,18 +279,20 @@ func keysOf(r *record.Record) []receipt.Key {
 	return nil
 }
 
-func control(c record.Control) *record.Record {
+func newControlRecord(c record.Control) *record.Record {
 	return &record.Record{Type: record.TypeControl, Control: &c}
 }
 
-// object returns the AuditRecord for a line.
-func (c *Chain) object(r *record.Record, line []byte) *v1alpha1.AuditRecord {
-	o := &v1alpha1.AuditRecord{Data: record.Pack(line), Summary: summary(r)}
+// newAuditRecord returns the AuditRecord for a line.
+func (c *Chain) newAuditRecord(r *record.Record, line []byte) *v1alpha1.AuditRecord {
+	o := &v1alpha1.AuditRecord{Data: record.Pack(line), Summary: summaryOf(r)}
 	o.Name = v1alpha1.AuditRecordName(r.Number)
 	o.Labels = map[string]string{v1alpha1.RecordTypeLabel: string(r.Type)}
 	if r.Release.Name != "" {
-		o.Labels[v1alpha1.RecordNamespaceLabel], o.Labels[v1alpha1.ReleaseLabel] = r.Release.Namespace, r.Release.Name
+		o.Labels[v1alpha1.RecordNamespaceLabel] = r.Release.Namespace
+		o.Labels[v1alpha1.ReleaseLabel] = r.Release.Name
 	}
+
 	size := int64(len(o.Data))*4/3 + overhead // etcd has the data in base64
 	o.Annotations = map[string]string{record.SizeAnnotation: strconv.FormatInt(size, 10)}
 	if c.Limit > 0 {
@@ -273,12 +302,13 @@ func (c *Chain) object(r *record.Record, line []byte) *v1alpha1.AuditRecord {
 		o.Annotations[record.BucketAnnotation] = "true"
 	}
 	if subject, state := stateOf(r); subject != "" {
-		o.Annotations[subjectAnnotation], o.Annotations[stateAnnotation] = subject, state
+		o.Annotations[subjectAnnotation] = subject
+		o.Annotations[stateAnnotation] = state
 	}
 	return o
 }
 
-func summary(r *record.Record) string {
+func summaryOf(r *record.Record) string {
 	text := string(r.Type)
 	switch {
 	case r.Switch != nil && r.Switch.Canceled:

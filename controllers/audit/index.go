@@ -19,7 +19,7 @@ const (
 	stateAnnotation   = "countersign.dev/state"
 )
 
-// A subject is something whose state the chain follows. Each policy is one, with its name after the prefix.
+// A subject is something whose state the chain follows. Each policy is a subject of its own, such as Policy/prod.
 const (
 	policyPrefix     = "Policy/"
 	keysSubject      = "Keys"
@@ -36,14 +36,17 @@ const overhead = 1024
 type index struct {
 	// entries are sorted by number.
 	entries []entry
-	size    int64
+	// size is the sum of the sizes of the entries, in bytes.
+	size int64
 	// latest has the last record of each subject.
-	latest map[string]mark
+	latest map[string]subjectState
 }
 
+// entry is the number of a record, and its size in etcd.
 type entry struct{ number, size int64 }
 
-type mark struct {
+// subjectState is the number of the last record of a subject, and the state that stateOf returned for that record.
+type subjectState struct {
 	number int64
 	state  string
 }
@@ -55,12 +58,13 @@ func (x *index) add(o *metav1.ObjectMeta) {
 	}
 	size, _ := strconv.ParseInt(o.Annotations[record.SizeAnnotation], 10, 64)
 	size = max(size, overhead)
-	x.entries, x.size = append(x.entries, entry{number, size}), x.size+size
+	x.entries = append(x.entries, entry{number, size})
+	x.size += size
 	if subject := o.Annotations[subjectAnnotation]; subject != "" {
 		if x.latest == nil {
-			x.latest = map[string]mark{}
+			x.latest = map[string]subjectState{}
 		}
-		x.latest[subject] = mark{number, o.Annotations[stateAnnotation]}
+		x.latest[subject] = subjectState{number, o.Annotations[stateAnnotation]}
 	}
 }
 

@@ -22,32 +22,38 @@ const (
 	maxOthers      = 100 // workloads of a namespace
 	maxImages      = 10  // images of a workload
 	maxImageLength = 256
-	podPage        = 10
+	podPageSize    = 10
 )
 
-// partSize is the number of entries in one record. With the limits above, a record stays below 1 MiB.
-const partSize = 250
+// entriesPerRecord is the number of entries in one record. With the limits above, a record stays below 1 MiB.
+const entriesPerRecord = 250
 
 // moreWorkloads is the name of the last entry of a namespace that has more than maxOthers workloads.
 const moreWorkloads = "more/not-listed"
 
-// recordInventory writes one inventory for each day in UTC.
-func (k *Keeper) recordInventory(ctx context.Context) (err error) {
-	if len(k.parts) == 0 && k.Chain.latest(inventorySubject).state != k.Chain.Now().UTC().Format(time.DateOnly) {
-		if k.parts, err = k.inventory(ctx); err != nil {
+// recordInventoryIfDue writes one inventory for each day in UTC. After an error, the next call writes the remaining records.
+func (k *Keeper) recordInventoryIfDue(ctx context.Context) (err error) {
+	if len(k.pendingInventory) == 0 && !k.hasInventoryOfToday() {
+		if k.pendingInventory, err = k.collectInventory(ctx); err != nil {
 			return err
 		}
 	}
-	for ; len(k.parts) > 0; k.parts = k.parts[1:] {
-		if err := k.Chain.Append(ctx, &record.Record{Type: record.TypeInventory, Inventory: k.parts[0]}); err != nil {
+	for len(k.pendingInventory) > 0 {
+		if err := k.Chain.Append(ctx, &record.Record{Type: record.TypeInventory, Inventory: k.pendingInventory[0]}); err != nil {
 			return err
 		}
+		k.pendingInventory = k.pendingInventory[1:]
 	}
-	k.parts = nil
+	k.pendingInventory = nil
 	return nil
 }
 
-func (k *Keeper) inventory(ctx context.Context) ([]*record.Inventory, error) {
+func (k *Keeper) hasInventoryOfToday() bool {
+	return k.Chain.latestOf(inventorySubject).state == k.Chain.Now().UTC().Format(time.DateOnly)
+}
+
+// collectInventory lists the active revisions and the other workloads. It returns the content of one or more records.
+func (k *Keeper) collectInventory(ctx context.Context) ([]*record.Inventory, error) {
 	var policies v1alpha1.ApprovalPolicyList
 	var namespaces corev1.NamespaceList
 	for _, list := range []client.ObjectList{&policies, &namespaces} {
@@ -55,13 +61,17 @@ func (k *Keeper) inventory(ctx context.Context) ([]*record.Inventory, error) {
 			return nil, err
 		}
 	}
-	parts := []*record.Inventory{{Keys: k.Chain.keys()}}
-	last := func() *record.Inventory {
-		if part := parts[len(parts)-1]; len(part.Active)+len(part.Others) == partSize {
-			part.Continues, parts = true, append(parts, &record.Inventory{})
+
+	chunks := []*record.Inventory{{Keys: k.Chain.currentKeys()}}
+	chunkWithRoom := func() *record.Inventory {
+		last := chunks[len(chunks)-1]
+		if len(last.Active)+len(last.Others) == entriesPerRecord {
+			last.Continues = true
+			chunks = append(chunks, &record.Inventory{})
 		}
-		return parts[len(parts)-1]
+		return chunks[len(chunks)-1]
 	}
+
 	slices.SortFunc(namespaces.Items, func(a, b corev1.Namespace) int { return strings.Compare(a.Name, b.Name) })
 	for i := range namespaces.Items {
 		namespace := namespaces.Items[i].Name
@@ -69,44 +79,50 @@ func (k *Keeper) inventory(ctx context.Context) ([]*record.Inventory, error) {
 		if err := k.Cache.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 			return nil, err
 		}
-		var names []string
+		var releaseNames []string
 		for j := range releases.Items {
 			r := &releases.Items[j]
-			names = append(names, r.Name)
+			releaseNames = append(releaseNames, r.Name)
 			if r.Status.Active != nil {
-				part := last()
-				part.Active = append(part.Active, record.Active{
-					Release: record.Release{Namespace: namespace, Name: r.Name, UID: string(r.UID)}, Digest: r.Status.Active.Digest, Epoch: r.Status.Active.Epoch,
+				chunk := chunkWithRoom()
+				chunk.Active = append(chunk.Active, record.Active{
+					Release: record.Release{Namespace: namespace, Name: r.Name, UID: string(r.UID)},
+					Digest:  r.Status.Active.Digest,
+					Epoch:   r.Status.Active.Epoch,
 				})
 			}
 		}
+
 		if !otherworkloads.RulesOf(policies.Items, namespace).Apply {
 			continue
 		}
-		others, err := k.others(ctx, namespace, names)
+		others, err := k.listOtherWorkloads(ctx, namespace, releaseNames)
 		if err != nil {
 			return nil, err
 		}
 		for _, name := range slices.Sorted(maps.Keys(others)) {
-			part := last()
-			part.Others = append(part.Others, record.Other{Namespace: namespace, Name: name, Images: others[name]})
+			chunk := chunkWithRoom()
+			chunk.Others = append(chunk.Others, record.Other{Namespace: namespace, Name: name, Images: others[name]})
 		}
 	}
-	return parts, nil
+	return chunks, nil
 }
 
-// others returns the images of the workloads that belong to none of the Releases. It includes those with an exception.
-func (k *Keeper) others(ctx context.Context, namespace string, releases []string) (map[string][]string, error) {
+// listOtherWorkloads returns the images of the workloads that belong to none of the Releases, by the name of the workload.
+// It includes the workloads for which a policy makes an exception.
+func (k *Keeper) listOtherWorkloads(ctx context.Context, namespace string, releases []string) (map[string][]string, error) {
 	found := map[string][]string{}
-	for next := ""; ; {
+	withoutExceptions := otherworkloads.Rules{Apply: true}
+	next := ""
+	for {
 		var pods corev1.PodList
-		err := k.Pods.List(ctx, &pods, client.InNamespace(namespace), client.Limit(podPage), client.Continue(next),
+		err := k.Pods.List(ctx, &pods, client.InNamespace(namespace), client.Limit(podPageSize), client.Continue(next),
 			client.MatchingLabelsSelector{Selector: otherworkloads.Selector(releases)})
 		if err != nil {
 			return nil, err
 		}
 		for i := range pods.Items {
-			for _, name := range (otherworkloads.Rules{Apply: true}).List(releases, pods.Items[i:i+1]) {
+			for _, name := range withoutExceptions.List(releases, pods.Items[i:i+1]) {
 				if found[name] == nil && len(found) == maxOthers {
 					found[moreWorkloads] = nil
 					return found, nil
@@ -114,7 +130,8 @@ func (k *Keeper) others(ctx context.Context, namespace string, releases []string
 				found[name] = withImages(found[name], &pods.Items[i].Spec)
 			}
 		}
-		if next = pods.Continue; next == "" {
+		next = pods.Continue
+		if next == "" {
 			return found, nil
 		}
 	}
@@ -122,7 +139,8 @@ func (k *Keeper) others(ctx context.Context, namespace string, releases []string
 
 func withImages(images []string, pod *corev1.PodSpec) []string {
 	for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
-		if image := c.Image[:min(len(c.Image), maxImageLength)]; len(images) < maxImages && !slices.Contains(images, image) {
+		image := c.Image[:min(len(c.Image), maxImageLength)]
+		if len(images) < maxImages && !slices.Contains(images, image) {
 			images = append(images, strings.Clone(image))
 		}
 	}

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// controlPeriod is the time between two comparisons of the control with its records. They need no request.
+	// controlPeriod is how often the Keeper compares the policies, the keys and the gate with their records. That needs no request.
 	controlPeriod = 500 * time.Millisecond
 	// storePeriod is the time between two uploads. A shorter one would fill the bucket with tiny files.
 	storePeriod = 5 * time.Second
@@ -33,7 +33,7 @@ const (
 	settleTime = time.Minute
 )
 
-// Keeper writes the records about the control and the daily inventory, and keeps all records within their bound.
+// Keeper records the daily inventory, and each change of a policy, the keys or the gate. It keeps all records within their size limit.
 // Add it to the manager. It runs only in the leader.
 type Keeper struct {
 	Chain *Chain
@@ -43,25 +43,29 @@ type Keeper struct {
 	Pods client.Reader
 	// Gate returns the result of the self-test.
 	Gate func() world.Gate
-	// Verifier verifies who changed a policy, and People says which users are people.
+	// Verifier verifies who changed a policy.
 	Verifier *receipt.Verifier
-	People   identity.Rule
+	// People says which users are people.
+	People identity.Rule
 	// Bucket may be nil.
 	Bucket *bucket.Bucket
 	// Changed is called when the result of Chain.Full changes. It may be nil.
 	Changed func()
 
+	// mu protects pendingPolicies.
 	mu sync.Mutex
-	// policies are the changes that wait for their records, oldest first.
-	policies []policyChange
+	// pendingPolicies are the changes that wait for their records, oldest first.
+	pendingPolicies []policyChange
 
 	gate gateHistory
-	full string
-	// parts of the inventory wait for their records.
-	parts []*record.Inventory
-	// folder is empty until the Keeper has compared the bucket with the cluster. The bucket has all records through uploaded.
-	folder   string
-	uploaded int64
+	// lastFullReason is the result of Chain.Full at the last call of Changed.
+	lastFullReason string
+	// pendingInventory has the content of the inventory records that are not written yet.
+	pendingInventory []*record.Inventory
+	// folder is the folder of this chain in the bucket. It is empty until the Keeper has compared the bucket with the cluster.
+	folder string
+	// uploadedThrough is the number of the last record that the folder has.
+	uploadedThrough int64
 }
 
 // policyChange is a version of a policy. The policy is nil after its deletion.
@@ -78,25 +82,27 @@ func (k *Keeper) Start(ctx context.Context) error {
 	if err := k.watchPolicies(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("watch the ApprovalPolicies: %w", err)
 	}
-	until(ctx, "Could not record the deleted policies", k.findDeleted)
+	retryUntilSuccess(ctx, "Could not record the deleted policies", k.recordDeletedPolicies)
 	var all sync.WaitGroup
-	all.Go(func() { every(ctx, controlPeriod, "Could not record a change of the control", k.recordControl) })
-	all.Go(func() { every(ctx, time.Minute, "Could not record the inventory", k.recordInventory) })
-	all.Go(func() { every(ctx, storePeriod, "Could not upload or delete audit records", k.Store) })
+	all.Go(func() {
+		runPeriodically(ctx, controlPeriod, "Could not record a change of the control", k.recordControl)
+	})
+	all.Go(func() { runPeriodically(ctx, time.Minute, "Could not record the inventory", k.recordInventoryIfDue) })
+	all.Go(func() { runPeriodically(ctx, storePeriod, "Could not upload or delete audit records", k.Store) })
 	all.Wait()
 	return nil
 }
 
-// every repeats work until ctx ends.
-func every(ctx context.Context, period time.Duration, failure string, work func(context.Context) error) {
+// runPeriodically repeats work until ctx ends.
+func runPeriodically(ctx context.Context, period time.Duration, failure string, work func(context.Context) error) {
 	for ctx.Err() == nil {
-		until(ctx, failure, work)
+		retryUntilSuccess(ctx, failure, work)
 		sleep(ctx, period)
 	}
 }
 
-// until repeats work until it succeeds or ctx ends.
-func until(ctx context.Context, failure string, work func(context.Context) error) {
+// retryUntilSuccess repeats work until it succeeds or ctx ends.
+func retryUntilSuccess(ctx context.Context, failure string, work func(context.Context) error) {
 	for pause := time.Second; ctx.Err() == nil; pause = min(2*pause, 30*time.Second) {
 		err := work(ctx)
 		if err == nil || ctx.Err() != nil {
@@ -131,27 +137,29 @@ func (k *Keeper) watchPolicies(ctx context.Context) error {
 		}
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		k.policies = append(k.policies, change)
+		k.pendingPolicies = append(k.pendingPolicies, change)
 	}
 	_, err = informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{
-		AddFunc: func(o any) { queue(o, true) }, UpdateFunc: func(_, o any) { queue(o, true) }, DeleteFunc: func(o any) { queue(o, false) },
+		AddFunc:    func(o any) { queue(o, true) },
+		UpdateFunc: func(_, o any) { queue(o, true) },
+		DeleteFunc: func(o any) { queue(o, false) },
 	})
 	return err
 }
 
-// findDeleted records the policies that were deleted while no operator ran.
-func (k *Keeper) findDeleted(ctx context.Context) error {
-	if err := k.Chain.announceCurrent(ctx); err != nil {
+// recordDeletedPolicies records the policies that were deleted while no operator ran.
+func (k *Keeper) recordDeletedPolicies(ctx context.Context) error {
+	if err := k.Chain.announceCurrentKeysIfNew(ctx); err != nil {
 		return err
 	}
-	for subject := range k.Chain.snapshot().latest {
-		name, is := strings.CutPrefix(subject, policyPrefix)
-		if !is {
+	for subject := range k.Chain.copyIndex().latest {
+		name, isPolicy := strings.CutPrefix(subject, policyPrefix)
+		if !isPolicy {
 			continue
 		}
 		err := k.Cache.Get(ctx, client.ObjectKey{Name: name}, &v1alpha1.ApprovalPolicy{})
 		if apierrors.IsNotFound(err) {
-			err = k.notePolicy(ctx, policyChange{name: name})
+			err = k.recordPolicyIfChanged(ctx, policyChange{name: name})
 		}
 		if err != nil {
 			return err
@@ -160,88 +168,125 @@ func (k *Keeper) findDeleted(ctx context.Context) error {
 	return nil
 }
 
-// note appends a record, unless the chain already has this state.
-func (k *Keeper) note(ctx context.Context, r *record.Record) error {
-	if subject, state := stateOf(r); k.Chain.latest(subject).state == state {
+// appendIfChanged appends a record, unless the chain already has this state.
+func (k *Keeper) appendIfChanged(ctx context.Context, r *record.Record) error {
+	if subject, state := stateOf(r); k.Chain.latestOf(subject).state == state {
 		return nil
 	}
 	return k.Chain.Append(ctx, r)
 }
 
-// notePolicy records a policy with the authors of all changes since its last record. There are several if no operator ran in
-// between. The webhook cannot sign a deletion, because no object remains, so that person is always unknown.
+// recordPolicyIfChanged records a policy with the authors of all changes since its last record. There are several changes if no
+// operator ran in between. The webhook cannot sign a deletion, because no object remains, so that person is always unknown.
 //
 //guard:i22
-func (k *Keeper) notePolicy(ctx context.Context, change policyChange) error {
-	r := control(record.Control{Kind: record.ControlPolicy, Name: change.name})
+func (k *Keeper) recordPolicyIfChanged(ctx context.Context, change policyChange) error {
+	r := newControlRecord(record.Control{Kind: record.ControlPolicy, Name: change.name})
 	var authors []string
 	if p := change.policy; p != nil {
 		r.Control.Policy = &p.Spec
 		for _, c := range k.Verifier.ConfigChanges(k.Chain.Cluster, receipt.PolicyKind, p, record.PolicyVersion(p)) {
-			if hash, _, _ := strings.Cut(c.Hash, "/"); hash == k.Chain.latest(policyPrefix+change.name).state {
-				authors = nil
-			} else if authors = append(authors, c.Authors...); len(c.Authors) == 0 {
-				authors = append(authors, "")
+			hash, _, _ := strings.Cut(c.Hash, "/")
+			if hash == k.Chain.latestOf(policyPrefix+change.name).state {
+				authors = nil // the last record has this spec, so only later changes count
+				continue
+			}
+			authors = append(authors, c.Authors...)
+			if len(c.Authors) == 0 {
+				authors = append(authors, "") // a write that the webhook did not see
 			}
 		}
 	}
 	r.Attribute(k.People, authors...)
-	return k.note(ctx, r)
+	return k.appendIfChanged(ctx, r)
 }
 
+// recordControl records the changes of the policies, the gate and the keys.
 func (k *Keeper) recordControl(ctx context.Context) error {
-	if full := k.Chain.Full(); full != k.full && k.Changed != nil {
-		k.full = full
+	k.reportUsage()
+	if err := k.recordPendingPolicies(ctx); err != nil {
+		return err
+	}
+	recordedIntact := k.Chain.latestOf(gateSubject).state != "false"
+	if change := k.gate.observe(k.Gate(), recordedIntact, k.Chain.Now()); change != nil {
+		if err := k.appendIfChanged(ctx, newControlRecord(*change)); err != nil {
+			return err
+		}
+	}
+	return k.Chain.announceCurrentKeysIfNew(ctx)
+}
+
+// reportUsage updates the metric of the size, and calls Changed if the result of Chain.Full has changed.
+func (k *Keeper) reportUsage() {
+	reason := k.Chain.Full()
+	if reason != k.lastFullReason && k.Changed != nil {
+		k.lastFullReason = reason
 		k.Changed()
 	}
 	if k.Chain.Limit > 0 {
-		usage.Set(float64(k.Chain.size()) / float64(k.Chain.Limit))
+		usageRatio.Set(float64(k.Chain.totalSize()) / float64(k.Chain.Limit))
 	}
+}
+
+// recordPendingPolicies records the queued changes of policies. After an error, the change stays in the queue.
+func (k *Keeper) recordPendingPolicies(ctx context.Context) error {
 	for {
 		k.mu.Lock()
-		waiting := k.policies
+		pending := k.pendingPolicies
 		k.mu.Unlock()
-		if len(waiting) == 0 {
-			break
+		if len(pending) == 0 {
+			return nil
 		}
-		if err := k.notePolicy(ctx, waiting[0]); err != nil {
+		if err := k.recordPolicyIfChanged(ctx, pending[0]); err != nil {
 			return err
 		}
 		k.mu.Lock()
-		k.policies = slices.Delete(k.policies, 0, 1)
+		k.pendingPolicies = slices.Delete(k.pendingPolicies, 0, 1)
 		k.mu.Unlock()
 	}
-	recorded := k.Chain.latest(gateSubject).state != "false"
-	if change := k.gate.observe(k.Gate(), recorded, k.Chain.Now()); change != nil {
-		if err := k.note(ctx, control(*change)); err != nil {
-			return err
-		}
-	}
-	return k.Chain.announceCurrent(ctx)
 }
 
-// gateHistory says since when the gate has its state, and since when the process observes it.
+// gateHistory is what this process has seen of the gate.
 type gateHistory struct {
-	intact       bool
-	start, since time.Time
+	// intact is the current state of the gate.
+	intact bool
+	// since is when the gate got this state.
+	since time.Time
+	// firstSeen is when this process first observed the gate.
+	firstSeen time.Time
 }
 
-// observe returns the record that the gate needs, or nil. A failed guard gets one at once, except during the start of
-// an installation. Other states have to last, so that restarts and overload make no records.
-func (h *gateHistory) observe(gate world.Gate, recorded bool, now time.Time) *record.Control {
-	if h.start.IsZero() {
-		h.start, h.since = now, now
+// observe returns the record that the gate needs, or nil. Restarts and overload change the state of the gate for a moment,
+// so a new state has to last for settleTime. But a failed self-test gets its record at once, unless the process has just
+// started, because an installation may not be complete yet.
+func (h *gateHistory) observe(gate world.Gate, recordedIntact bool, now time.Time) *record.Control {
+	if h.firstSeen.IsZero() {
+		h.firstSeen = now
+		h.since = now
 	}
 	if gate.Intact != h.intact {
-		h.intact, h.since = gate.Intact, now
+		h.intact = gate.Intact
+		h.since = now
 	}
-	failed := !gate.Intact && !gate.Untested && now.Sub(h.start) >= settleTime
-	if gate.Intact == recorded || !failed && now.Sub(h.since) < settleTime {
+	if gate.Intact == recordedIntact {
 		return nil
 	}
+
+	failedSelfTest := !gate.Intact && !gate.Untested
+	justStarted := now.Sub(h.firstSeen) < settleTime
+	isUrgent := failedSelfTest && !justStarted
+	hasSettled := now.Sub(h.since) >= settleTime
+	if !isUrgent && !hasSettled {
+		return nil
+	}
+
 	why := gate.Why
 	if gate.Intact {
 		why = "the gate passes its self-test"
 	}
-	return &record.Control{Kind: record.ControlGate, Verified: gate.Intact, Message: "Since " + h.since.UTC().Format(time.RFC3339) + ": " + why}
+	return &record.Control{
+		Kind:     record.ControlGate,
+		Verified: gate.Intact,
+		Message:  "Since " + h.since.UTC().Format(time.RFC3339) + ": " + why,
+	}
 }

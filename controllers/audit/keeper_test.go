@@ -85,7 +85,7 @@ func TestRecordOfAPolicyNamesItsAuthors(t *testing.T) {
 				user, spec, isWrite := strings.Cut(write, ":")
 				var err error
 				if was := record.PolicyVersion(p); !isWrite {
-					err = k.notePolicy(t.Context(), policyChange{p.Name, p})
+					err = k.recordPolicyIfChanged(t.Context(), policyChange{p.Name, p})
 				} else if p.Generation, p.Spec.Namespaces = p.Generation+1, []string{spec}; user != "" {
 					user = strings.Replace(user, ".", ":", 1)
 					const key = v1alpha1.ConfigAuthorsAnnotation

@@ -25,54 +25,63 @@ const (
 	// A segment ends at segmentRecords, or with the record that reaches segmentBytes.
 	segmentRecords = 1000
 	segmentBytes   = 2 << 20
-	// segmentTime limits the requests for one segment.
-	segmentTime = 2 * time.Minute
+	// segmentTimeout limits the requests for one segment.
+	segmentTimeout = 2 * time.Minute
 	// minRecords is how many of the latest records always stay, besides one for each subject.
 	minRecords = 10
 )
 
 var (
-	usage = prometheus.NewGauge(prometheus.GaugeOpts{
+	usageRatio = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_audit_usage_ratio",
-		Help: "Size of the audit records in the cluster, divided by --audit-max-size. At 1, the operator drops the oldest records. With a bucket, promotions wait instead. Only the value of the leading replica is current.",
+		Help: "Size of the audit records in the cluster, divided by --audit-max-size. " +
+			"At 1, the operator drops the oldest records. With a bucket, promotions wait instead. " +
+			"Only the value of the leading replica is current.",
 	})
-	failing = prometheus.NewGauge(prometheus.GaugeOpts{
+	uploadFailing = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_audit_upload_failing",
-		Help: "1 if the last upload of audit records to the bucket failed, 0 otherwise. The log of the operator says why. Only the value of the leading replica is current.",
+		Help: "1 if the last upload of audit records to the bucket failed, 0 otherwise. " +
+			"The log of the operator says why. Only the value of the leading replica is current.",
 	})
 )
 
 // Collectors returns the metrics of the records.
-func Collectors() []prometheus.Collector { return []prometheus.Collector{usage, failing} }
+func Collectors() []prometheus.Collector { return []prometheus.Collector{usageRatio, uploadFailing} }
 
 // Store uploads the new records, and deletes old ones. Start calls it periodically.
 func (k *Keeper) Store(ctx context.Context) error {
-	if err := k.Chain.inTurn(ctx, func() error { return nil }); err != nil {
+	// Taking the lock loads the index, if nobody has done that yet.
+	if err := k.Chain.withAppendLock(ctx, func() error { return nil }); err != nil {
 		return err
 	}
 	if k.Bucket == nil {
-		return k.drop(ctx)
+		return k.dropOldestIfFull(ctx)
 	}
-	for more := true; more; {
-		var err error
-		if more, err = k.upload(ctx); err != nil {
-			failing.Set(1)
+
+	for {
+		more, err := k.uploadSegment(ctx)
+		if err != nil {
+			uploadFailing.Set(1)
 			k.folder = "" // the segment may have arrived, or another leader may have written one
 			return err
 		}
+		if !more {
+			break
+		}
 	}
-	failing.Set(0)
+	uploadFailing.Set(0)
+
 	// A quarter of the size limit stays for the web page. The rest is room for an outage of the bucket.
-	x := k.Chain.snapshot()
+	x := k.Chain.copyIndex()
 	if k.Chain.Limit == 0 || x.size <= k.Chain.Limit/4 {
 		return nil
 	}
-	through, _ := x.oldest(k.Chain.Limit / 5)
-	return k.remove(ctx, min(through, k.uploaded-1)) // locate needs the last uploaded record
+	through, _ := x.selectOldest(k.Chain.Limit / 5)
+	return k.deleteThrough(ctx, min(through, k.uploadedThrough-1)) // selectFolder needs the last uploaded record
 }
 
-// oldest returns the last record to delete, so that the others have at most this size. It also returns the freed bytes.
-func (x index) oldest(size int64) (through, freed int64) {
+// selectOldest returns the last record to delete, so that the others have at most this size. It also returns the freed bytes.
+func (x index) selectOldest(size int64) (through, freed int64) {
 	keep := minRecords
 	for _, m := range x.latest {
 		if m.state != "" {
@@ -83,48 +92,57 @@ func (x index) oldest(size int64) (through, freed int64) {
 		if x.size-freed <= size {
 			break
 		}
-		through, freed = e.number, freed+e.size
+		through = e.number
+		freed += e.size
 	}
 	return through, freed
 }
 
-// drop deletes the oldest records at the size limit. A record announces that first.
-func (k *Keeper) drop(ctx context.Context) error {
-	announced, _ := strconv.ParseInt(k.Chain.latest(droppedSubject).state, 10, 64)
-	if err := k.remove(ctx, announced); err != nil {
+// dropOldestIfFull deletes the oldest records at the size limit. A record announces that first.
+func (k *Keeper) dropOldestIfFull(ctx context.Context) error {
+	// An earlier call can have announced a drop without finishing it.
+	announced, _ := strconv.ParseInt(k.Chain.latestOf(droppedSubject).state, 10, 64)
+	if err := k.deleteThrough(ctx, announced); err != nil {
 		return err
 	}
-	x, limit := k.Chain.snapshot(), k.Chain.Limit
+
+	x := k.Chain.copyIndex()
+	limit := k.Chain.Limit
 	if limit == 0 || x.size <= limit {
 		return nil
 	}
-	through, freed := x.oldest(limit - limit/10)
+	through, freed := x.selectOldest(limit - limit/10)
 	if freed < limit/10 { // the latest records alone are too large, and each drop would add another
 		return nil
 	}
-	_, line, err := k.Chain.read(ctx, through)
+
+	_, line, err := k.Chain.readRecord(ctx, through)
 	if client.IgnoreNotFound(err) != nil {
 		return err
 	}
-	dropped := record.Control{Kind: record.ControlDropped, Through: through, Message: "The records reached their size limit, and no bucket is configured"}
+	dropped := record.Control{
+		Kind:    record.ControlDropped,
+		Through: through,
+		Message: "The records reached their size limit, and no bucket is configured",
+	}
 	if err == nil {
 		dropped.Hash = record.Hash(line)
 	}
-	if err := k.note(ctx, control(dropped)); err != nil {
+	if err := k.appendIfChanged(ctx, newControlRecord(dropped)); err != nil {
 		return err
 	}
-	return k.remove(ctx, through)
+	return k.deleteThrough(ctx, through)
 }
 
-// remove deletes the records through a number, oldest first, so that no gap opens.
-func (k *Keeper) remove(ctx context.Context, through int64) error {
+// deleteThrough deletes the records through a number, oldest first, so that no gap opens.
+func (k *Keeper) deleteThrough(ctx context.Context, through int64) error {
 	c := k.Chain
-	x := c.snapshot()
+	x := c.copyIndex()
 	if len(x.entries) == 0 || x.entries[0].number > through {
 		return nil
 	}
 	for subject := range x.latest {
-		if err := c.inTurn(ctx, func() error { return c.repeat(ctx, subject, through) }); err != nil {
+		if err := c.withAppendLock(ctx, func() error { return c.repeatIfNeeded(ctx, subject, through) }); err != nil {
 			return err
 		}
 	}
@@ -138,109 +156,141 @@ func (k *Keeper) remove(ctx context.Context, through int64) error {
 			return err
 		}
 		c.mu.Lock()
-		c.index.entries, c.index.size = c.index.entries[1:], c.index.size-e.size
+		c.index.entries = c.index.entries[1:]
+		c.index.size -= e.size
 		c.mu.Unlock()
 	}
 	return nil
 }
 
-// repeat appends the last record of a policy, the keys or the gate again, if it is about to be deleted. So the next
-// leader still finds what changed while no operator ran. The caller has the turn.
-func (c *Chain) repeat(ctx context.Context, subject string, through int64) error {
-	m := c.latest(subject)
-	applies := subject == keysSubject || subject == gateSubject || strings.HasPrefix(subject, policyPrefix) && m.state != ""
-	if !applies || m.number > through {
+// repeatIfNeeded appends the last record of a policy, the keys or the gate again, if it is about to be deleted. So the next
+// leader still finds what changed while no operator ran. The caller holds appendLock.
+func (c *Chain) repeatIfNeeded(ctx context.Context, subject string, through int64) error {
+	latest := c.latestOf(subject)
+	isExistingPolicy := strings.HasPrefix(subject, policyPrefix) && latest.state != ""
+	stillApplies := subject == keysSubject || subject == gateSubject || isExistingPolicy
+	if !stillApplies || latest.number > through {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*writeTime)
+
+	ctx, cancel := context.WithTimeout(ctx, 2*writeTimeout)
 	defer cancel()
-	_, line, err := c.read(ctx, m.number)
+	_, line, err := c.readRecord(ctx, latest.number)
 	if err != nil {
 		return client.IgnoreNotFound(err)
 	}
-	if r, _ := record.Parse(line); r != nil && r.Control != nil {
-		r.Control.Repeated, r.By, r.UnknownPerson = true, nil, false
-		return c.write(ctx, r)
+	r, _ := record.Parse(line)
+	if r == nil || r.Control == nil {
+		return nil
 	}
-	return nil
+	r.Control.Repeated = true
+	r.By = nil
+	r.UnknownPerson = false
+	return c.writeRecord(ctx, r)
 }
 
-// upload writes the next segment. It returns true if more records wait.
-func (k *Keeper) upload(ctx context.Context) (more bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, segmentTime)
+// uploadSegment writes the next segment. It returns true if more records wait.
+func (k *Keeper) uploadSegment(ctx context.Context) (more bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
 	defer cancel()
 	if k.folder == "" {
-		if err := k.locate(ctx); err != nil {
+		if err := k.selectFolder(ctx); err != nil {
 			return false, err
 		}
 	}
-	waiting := k.Chain.snapshot().entries
-	first := slices.IndexFunc(waiting, func(e entry) bool { return e.number > k.uploaded })
+
+	entries := k.Chain.copyIndex().entries
+	first := slices.IndexFunc(entries, func(e entry) bool { return e.number > k.uploadedThrough })
 	if first < 0 {
 		return false, nil
 	}
-	waiting = waiting[first:]
-	var segment []byte
-	n := 0
-	for ; n < min(len(waiting), segmentRecords) && len(segment) < segmentBytes && waiting[n].number == waiting[0].number+int64(n); n++ {
-		_, line, err := k.Chain.read(ctx, waiting[n].number)
+	waiting := entries[first:]
+	segment, count, err := k.buildSegment(ctx, waiting)
+	if err != nil {
+		return false, err
+	}
+	if count > 0 {
+		name := record.SegmentName(waiting[0].number, waiting[count-1].number)
+		if err := k.Bucket.Create(ctx, k.folder, name, segment); err != nil {
+			return false, err
+		}
+	}
+
+	// The segment is empty if the first waiting record no longer exists. The next segment then begins after that record.
+	done := max(count, 1)
+	k.uploadedThrough = waiting[done-1].number
+	return done < len(waiting), nil
+}
+
+// buildSegment returns the lines of the first waiting records, and how many they are. The segment ends at its limits, or at a gap.
+func (k *Keeper) buildSegment(ctx context.Context, waiting []entry) (segment []byte, count int, err error) {
+	for _, e := range waiting {
+		isFull := count >= segmentRecords || len(segment) >= segmentBytes
+		followsGap := e.number != waiting[0].number+int64(count)
+		if isFull || followsGap {
+			break
+		}
+		_, line, err := k.Chain.readRecord(ctx, e.number)
 		if apierrors.IsNotFound(err) { // an administrator deleted it, and the gap shows that
 			break
 		}
 		if err != nil {
-			return false, err
+			return nil, 0, err
 		}
-		segment = append(append(segment, line...), '\n')
+		segment = append(segment, line...)
+		segment = append(segment, '\n')
+		count++
 	}
-	if n > 0 {
-		if err := k.Bucket.Create(ctx, k.folder, record.SegmentName(waiting[0].number, waiting[n-1].number), segment); err != nil {
-			return false, err
-		}
-	}
-	n = max(n, 1)
-	k.uploaded = waiting[n-1].number
-	return n < len(waiting), nil
+	return segment, count, nil
 }
 
-// locate finds the folder of this chain, and its last record. The newest folder of the cluster continues only if the
-// cluster has that same record. Otherwise, etcd was restored or records were deleted, and a new folder begins.
-func (k *Keeper) locate(ctx context.Context) error {
+// selectFolder finds the folder of this chain in the bucket, and the last record in that folder.
+//
+// After a restore of etcd, or if somebody deleted records, the bucket can have newer records than the cluster. For example,
+// folder CLUSTER-001 ends at record 90. If the cluster has the same record 90, the uploads continue in that folder. Otherwise,
+// selectFolder records the restore, and the uploads begin again in CLUSTER-002.
+func (k *Keeper) selectFolder(ctx context.Context) error {
 	folders, err := k.Bucket.Chains(ctx)
 	if err != nil {
 		return err
 	}
-	name := func(n int) string { return fmt.Sprintf("%s-%03d", k.Chain.Cluster, n) }
+	folderName := func(n int) string { return fmt.Sprintf("%s-%03d", k.Chain.Cluster, n) }
 	newest := 0
 	for _, folder := range folders {
-		if n, _ := strconv.Atoi(strings.TrimPrefix(folder, k.Chain.Cluster+"-")); folder == name(n) {
+		n, _ := strconv.Atoi(strings.TrimPrefix(folder, k.Chain.Cluster+"-"))
+		if folder == folderName(n) {
 			newest = max(newest, n)
 		}
 	}
+
 	if newest > 0 {
-		last, err := k.lastShared(ctx, name(newest))
+		last, err := k.lastSharedRecord(ctx, folderName(newest))
 		if err != nil {
 			return err
 		}
 		if last > 0 {
-			k.folder, k.uploaded = name(newest), last
+			k.folder = folderName(newest)
+			k.uploadedThrough = last
 			return nil
 		}
-		err = k.note(ctx, control(record.Control{
-			Kind: record.ControlRestore, Name: name(newest + 1),
-			Message: "The cluster lacks the last record of folder " + name(newest) + ". It was restored, or its records were deleted",
+		err = k.appendIfChanged(ctx, newControlRecord(record.Control{
+			Kind:    record.ControlRestore,
+			Name:    folderName(newest + 1),
+			Message: "The cluster lacks the last record of folder " + folderName(newest) + ". It was restored, or its records were deleted",
 		}))
 		if err != nil {
 			return err
 		}
 	}
-	k.folder, k.uploaded = name(newest+1), 0
+	k.folder = folderName(newest + 1)
+	k.uploadedThrough = 0
 	return nil
 }
 
-// lastShared returns the number of the last record in a folder if the cluster has the same record, and 0 otherwise.
-func (k *Keeper) lastShared(ctx context.Context, folder string) (last int64, err error) {
+// lastSharedRecord returns the number of the last record in a folder if the cluster has the same record, and 0 otherwise.
+func (k *Keeper) lastSharedRecord(ctx context.Context, folder string) (last int64, err error) {
 	after := ""
-	if entries := k.Chain.snapshot().entries; len(entries) > 0 && entries[0].number > segmentRecords {
+	if entries := k.Chain.copyIndex().entries; len(entries) > 0 && entries[0].number > segmentRecords {
 		after = v1alpha1.AuditRecordName(entries[0].number - segmentRecords) // a year of segments would take long to list
 	}
 	files, err := k.Bucket.Files(ctx, folder, after)
@@ -250,14 +300,18 @@ func (k *Keeper) lastShared(ctx context.Context, folder string) (last int64, err
 	newest := ""
 	for _, file := range files {
 		var from, to int64
-		if _, err := fmt.Sscanf(file, "%d-%d", &from, &to); err == nil && file == record.SegmentName(from, to) && to > last {
-			newest, last = file, to
+		_, err := fmt.Sscanf(file, "%d-%d", &from, &to)
+		isSegment := err == nil && file == record.SegmentName(from, to)
+		if isSegment && to > last {
+			newest = file
+			last = to
 		}
 	}
 	if last == 0 {
 		return 0, nil
 	}
-	_, line, err := k.Chain.read(ctx, last)
+
+	_, line, err := k.Chain.readRecord(ctx, last)
 	if err != nil {
 		return 0, client.IgnoreNotFound(err)
 	}

@@ -52,8 +52,10 @@ func PolicyHash(spec *v1alpha1.ApprovalPolicySpec) string {
 	return Hash(text)
 }
 
-// PolicyVersion identifies one write of the spec of a policy, and begins with its PolicyHash. So if somebody restores an earlier
-// spec while the webhook is down, the receipt for that spec does not name its first author again. It is empty before the creation.
+// PolicyVersion identifies one write of the spec of a policy. It begins with the PolicyHash, and is empty before the policy exists.
+//
+// Somebody can restore an earlier spec while the webhook is down. The hash alone would then match the old receipt, and
+// name the first author of that spec again. So the version also has the UID and the generation.
 func PolicyVersion(p *v1alpha1.ApprovalPolicy) string {
 	switch p.Generation {
 	case 0:

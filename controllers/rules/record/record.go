@@ -58,10 +58,11 @@ type Record struct {
 	Release Release `json:"release,omitzero"`
 	// BreakGlassID identifies a use of break-glass. The records of its start, switch, cancellation, review and undo have the same one.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
-	// By has the accounts that caused an event for which no evidence or review names people. UnknownPerson is true if one of
-	// them is a program, or if nobody saw a write. Both are unset if the operator acted by itself.
-	By            []string `json:"by,omitempty"`
-	UnknownPerson bool     `json:"unknownPerson,omitempty"`
+	// By has the accounts that caused an event for which no evidence or review names people.
+	By []string `json:"by,omitempty"`
+	// UnknownPerson is true if one of these accounts is a program, or if nobody saw a write. If the operator acted by itself,
+	// By and UnknownPerson are unset.
+	UnknownPerson bool `json:"unknownPerson,omitempty"`
 
 	Switch    *Switch    `json:"switch,omitempty"`
 	Review    *Review    `json:"review,omitempty"`
@@ -115,19 +116,22 @@ type Evidence struct {
 	RevisionNumber int64 `json:"revisionNumber"`
 	// Content is the revision, as its ControllerRevision stores it. Its SHA-256 is the digest.
 	Content string `json:"content"`
-	// RequestTime is when the operator first saw the revision, and GateTime since when people could vote on it.
+	// RequestTime is when the operator first saw the revision.
 	RequestTime time.Time `json:"requestTime"`
-	GateTime    time.Time `json:"gateTime,omitzero"`
-	// Policies are the names of the ApprovalPolicies that applied. Required is the number of seats that they demanded.
+	// GateTime is since when people could vote on the revision.
+	GateTime time.Time `json:"gateTime,omitzero"`
+	// Policies are the names of the ApprovalPolicies that applied.
 	Policies []string `json:"policies,omitempty"`
-	Required int      `json:"required"`
+	// Required is the number of seats that these policies required.
+	Required int `json:"required"`
 	// PolicyContents are these policies as they were at the switch, except for their people. The digest does not cover them.
 	PolicyContents []approval.Policy `json:"policyContents,omitempty"`
 	// People are the people with several accounts.
 	People []v1alpha1.Person `json:"people,omitempty"`
-	// Authors are usernames and accounts of Git hosts. UnknownAuthor completes "It is unknown who changed", or is empty.
-	Authors       []string `json:"authors,omitempty"`
-	UnknownAuthor string   `json:"unknownAuthor,omitempty"`
+	// Authors are usernames and accounts of Git hosts.
+	Authors []string `json:"authors,omitempty"`
+	// UnknownAuthor completes "It is unknown who changed", or is empty.
+	UnknownAuthor string `json:"unknownAuthor,omitempty"`
 	// Seats are the approvals that counted.
 	Seats      []Seat      `json:"seats,omitempty"`
 	BreakGlass *BreakGlass `json:"breakGlass,omitempty"`
@@ -135,10 +139,10 @@ type Evidence struct {
 	Keys []receipt.Key `json:"keys,omitempty"`
 	// Provenance has all changes, also those that the status omits. A Problem marks a missing attestation.
 	Provenance []v1alpha1.Provenance `json:"provenance,omitempty"`
-	// Attestations are the DSSE envelopes that Provenance comes from, up to 1 MiB of statements. Commits has the latest
-	// change of each subject, where the changes of the next revision begin.
+	// Attestations are the DSSE envelopes that Provenance comes from, up to 1 MiB of statements.
 	Attestations []json.RawMessage `json:"attestations,omitempty"`
-	Commits      map[string]string `json:"commits,omitempty"`
+	// Commits has the latest commit of each subject. The changes of the next revision begin at these commits.
+	Commits map[string]string `json:"commits,omitempty"`
 	// Reviewed are the rules that code reviews met, as POLICY/RULE. Without Seats, the revision was a standard change.
 	Reviewed []string `json:"reviewed,omitempty"`
 	Checks   []Result `json:"checks,omitempty"`
@@ -184,11 +188,13 @@ type Review struct {
 // Deletion is the end of a Release that had an active revision.
 type Deletion struct {
 	Digest string `json:"digest"`
-	// Unprotected is true if the person in Record.By ended the protection of the application. Otherwise, what still serves stays protected.
+	// Unprotected is true if the person in Record.By ended the protection of the application.
+	// Otherwise, the active color stays protected as long as it serves.
 	Unprotected bool `json:"unprotected,omitempty"`
 }
 
-// Details describe something that took effect at once, and is no switch. The record also stands for the repeats with its ID.
+// Details describe a veto, a rotation or a lost Service. These events take effect at once, and the operator stores their record
+// afterward. If the event happens again with the same ID, this record also stands for the repetition.
 type Details struct {
 	// Time is when the operator saw it first.
 	Time time.Time `json:"time"`
