@@ -43,26 +43,38 @@ const (
 	maxText    = 200
 )
 
-// Options says what to read. The flags of attest describe the fields.
+// Options says what to read. Most fields come from the flags of attest.
 type Options struct {
-	Checkout, Repository     string
-	Paths, Bots, Teams       []string
-	TicketPattern, TicketURL string
-	TrustCommits             bool
-	// Earlier is a directory with the rendered manifests of commits, in files named COMMIT.yaml. It can be empty.
-	Earlier string
+	// Checkout is a directory in the Git checkout.
+	Checkout string
+	// Repository is the address of the repository. It defaults to the remote origin.
+	Repository string
+	// Paths limit the changes to those that touch these files or directories.
+	Paths []string
+	// Bots are the accounts or email addresses of trusted bots, which developers cannot control.
+	Bots []string
+	// Teams are the teams whose reviewers a policy accepts, such as acme/reviewers.
+	Teams []string
+	// TicketPattern is a regular expression that finds tickets. The default finds names like SHOP-42.
+	TicketPattern string
+	// TicketURL is the page of a ticket, with {id} for its name.
+	TicketURL string
+	// TrustCommits accepts the email addresses in commits as authors if there is no token for the host.
+	TrustCommits bool
+	// RenderedCommits is a directory with the rendered manifests of commits, in files named COMMIT.yaml. It is optional.
+	RenderedCommits string
 	// Getenv returns the tokens and addresses of the Git hosts.
 	Getenv func(string) string
 
-	// members are the accounts in Teams.
-	members []string
+	// teamMembers are the accounts in Teams.
+	teamMembers []string
 }
 
 var (
-	anyTicket = regexp.MustCompile(`\b[A-Z][A-Z0-9]+-[0-9]+\b`)
-	noTicket  = regexp.MustCompile(`^(CVE|ISO|RFC|SHA|UTF)-`)
-	// bots matches GitHub's apps, Gitea's Actions and deploy keys, and GitLab's access tokens and service accounts.
-	bots = regexp.MustCompile(`^(github|gitea):.*\[bot\](#|$)|^gitlab:((project|group)_[0-9]+_bot|service_account_)`)
+	defaultTicketPattern = regexp.MustCompile(`\b[A-Z][A-Z0-9]+-[0-9]+\b`)
+	notATicket           = regexp.MustCompile(`^(CVE|ISO|RFC|SHA|UTF)-`)
+	// botAccount matches GitHub's apps, Gitea's Actions and deploy keys, and GitLab's access tokens and service accounts.
+	botAccount = regexp.MustCompile(`^(github|gitea):.*\[bot\](#|$)|^gitlab:((project|group)_[0-9]+_bot|service_account_)`)
 )
 
 // Result is what Read has found.
@@ -84,187 +96,263 @@ type Update struct {
 
 // Read returns the latest changes.
 func Read(ctx context.Context, o Options) (r Result, err error) {
-	pattern := anyTicket
-	if o.TicketPattern != "" {
-		if pattern, err = regexp.Compile(o.TicketPattern); err != nil {
-			return r, fmt.Errorf("--ticket-pattern is not a regular expression: %w", err)
-		}
-	}
-	if o.TicketURL != "" && !strings.Contains(o.TicketURL, "{id}") {
-		return r, fmt.Errorf("--ticket-url %s lacks {id}. Write it like https://jira.example.com/browse/{id}", o.TicketURL)
+	ticketPattern, err := o.parseTicketFlags()
+	if err != nil {
+		return r, err
 	}
 	h, err := readHistory(ctx, o.Checkout, o.Paths)
 	if err != nil {
 		return r, err
 	}
-	r.Predicate = attestation.Predicate{Repository: address(cmp.Or(o.Repository, h.origin)), Commit: h.head, Paths: o.Paths, Complete: h.complete}
-	h.repository = r.Repository
+	h.repository = webAddress(cmp.Or(o.Repository, h.origin))
+	r.Predicate = attestation.Predicate{Repository: h.repository, Commit: h.head, Paths: o.Paths, Complete: h.complete}
+
+	// Find out who pushed, merged and reviewed each change.
 	host, kind, commitPage := hostOf(r.Repository, o.Getenv)
-	switch {
-	case host != nil:
-		if err = ask(ctx, host, h); err == nil {
-			r.Teams, err = o.teams(ctx, host, kind, h)
+	if host != nil {
+		if err := addAccountsFromHost(ctx, host, h); err != nil {
+			return r, err
 		}
+		r.Teams, err = o.readTeams(ctx, host, kind, h)
 		if err != nil {
 			return r, err
 		}
-	case !o.TrustCommits:
-		r.Warnings = append(r.Warnings, "no token matches the host of the repository, so each change has an unknown author. "+
-			"Set GITHUB_TOKEN, GITLAB_TOKEN, or GITEA_TOKEN with GITEA_SERVER_URL. If your Git server verifies the email addresses of committers, add --trust-commits")
 	}
+	allAuthorsUnknown := host == nil && !o.TrustCommits
+	if allAuthorsUnknown {
+		r.Warnings = append(r.Warnings, "no token matches the host of the repository, so each change has an unknown author. "+
+			"Set GITHUB_TOKEN, GITLAB_TOKEN, or GITEA_TOKEN with GITEA_SERVER_URL. "+
+			"If your Git server verifies the email addresses of committers, add --trust-commits")
+	}
+
 	r.Updates = map[string]Update{}
 	for i, c := range h.changes {
 		if host == nil {
-			c.accounts, c.mergers, c.note = c.names(), c.signers(), "the pipeline had no token to ask the Git host"
-			if !o.TrustCommits {
-				c.unknown = c.note
-			}
+			c.setAccountsFromCommits(o.TrustCommits)
 		} else {
-			c.addOwners(host)
+			c.addEmailOwners(host)
 		}
-		update, is := o.update(ctx, h, i)
-		if is {
+		update, isUpdate := o.findImageUpdate(ctx, h, i)
+		if isUpdate {
 			r.Updates[c.id] = update
 		}
-		change := v1alpha1.Change{Commit: c.id, Authors: o.authors(c), Tickets: o.tickets(c, pattern)}
-		change.Reviewers, change.Note = o.reviewers(c)
-		if !is && update.Before != nil && update.After != nil && change.Note != "" { // people expect that a bot's commit needs no review
-			change.Note = "a bot's commit needs a review if it does more than replace a tag or a digest, for example if it adds a digest to a tag; " + change.Note
-		}
-		subject, _, _ := strings.Cut(strings.TrimSpace(c.message), "\n")
-		change.Title, change.URL = fmt.Sprintf("%.*s", maxText, strings.TrimSpace(cmp.Or(c.title, subject))), c.url
-		if c.url == "" && commitPage != "" {
-			change.URL = commitPage + c.id
-		}
-		if _, updates := r.Updates[c.id]; c.unknown != "" && !updates && (host != nil || o.TrustCommits) {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("commit %.12s has an unknown author: %s", c.id, c.unknown))
+
+		change := o.describeChange(c, ticketPattern, commitPage)
+		// People expect that a bot's commit needs no review, so the note says why this commit needs one.
+		botChangedMore := !isUpdate && update.Before != nil && update.After != nil
+		if botChangedMore && change.Note != "" {
+			change.Note = "a bot's commit needs a review if it does more than replace a tag or a digest, " +
+				"for example if it adds a digest to a tag; " + change.Note
 		}
 		r.Changes = append(r.Changes, change)
+
+		if c.whyAuthorUnknown != "" && !isUpdate && !allAuthorsUnknown {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("commit %.12s has an unknown author: %s", c.id, c.whyAuthorUnknown))
+		}
 	}
 	return r, nil
 }
 
-// addOwners notes the accounts that the host knows behind the email addresses in the commits.
-func (c *change) addOwners(host host) {
-	for _, name := range c.names() {
-		c.owners = append(c.owners, host.owner(name))
+// parseTicketFlags validates TicketPattern and TicketURL, and returns the pattern that finds tickets.
+func (o Options) parseTicketFlags() (pattern *regexp.Regexp, err error) {
+	pattern = defaultTicketPattern
+	if o.TicketPattern != "" {
+		pattern, err = regexp.Compile(o.TicketPattern)
+		if err != nil {
+			return nil, fmt.Errorf("--ticket-pattern is not a regular expression: %w", err)
+		}
+	}
+	if o.TicketURL != "" && !strings.Contains(o.TicketURL, "{id}") {
+		return nil, fmt.Errorf("--ticket-url %s lacks {id}. Write it like https://jira.example.com/browse/{id}", o.TicketURL)
+	}
+	return pattern, nil
+}
+
+// describeChange returns the entry of a change in the attestation.
+func (o Options) describeChange(c *change, ticketPattern *regexp.Regexp, commitPage string) v1alpha1.Change {
+	subject, _, _ := strings.Cut(strings.TrimSpace(c.message), "\n")
+	change := v1alpha1.Change{
+		Commit:  c.id,
+		Title:   fmt.Sprintf("%.*s", maxText, strings.TrimSpace(cmp.Or(c.title, subject))),
+		URL:     c.url,
+		Authors: o.resolveAuthors(c),
+		Tickets: o.findTickets(c, ticketPattern),
+	}
+	change.Reviewers, change.Note = o.acceptedReviewers(c)
+	if c.url == "" && commitPage != "" {
+		change.URL = commitPage + c.id
+	}
+	return change
+}
+
+// setAccountsFromCommits uses the names in the commits as accounts, for a pipeline that cannot ask the host.
+func (c *change) setAccountsFromCommits(trustCommits bool) {
+	const noToken = "the pipeline had no token to ask the Git host"
+	c.accounts = c.namesInCommits()
+	c.mergers = c.authorAndCommitter()
+	c.whyNoReviewers = noToken
+	if !trustCommits {
+		c.whyAuthorUnknown = noToken
 	}
 }
 
-// teams returns the members of each team who have reviewed a change.
-func (o *Options) teams(ctx context.Context, host host, kind string, h *history) (map[string][]string, error) {
+// addEmailOwners notes the accounts that the host knows behind the email addresses in the commits.
+func (c *change) addEmailOwners(host host) {
+	for _, name := range c.namesInCommits() {
+		c.emailOwners = append(c.emailOwners, host.accountOfEmail(name))
+	}
+}
+
+// readTeams returns the members of each team who have reviewed a change.
+func (o *Options) readTeams(ctx context.Context, host host, kind string, h *history) (map[string][]string, error) {
 	teams := map[string][]string{}
 	for _, team := range o.Teams {
-		members := host.members(ctx, team)
+		members := host.listTeamMembers(ctx, team)
 		if len(members) == 0 {
-			return nil, errors.Join(host.failure(), fmt.Errorf("--team %s has no members that the token can see. Write it like acme/reviewers", team))
+			noMembers := fmt.Errorf("--team %s has no members that the token can see. Write it like acme/reviewers", team)
+			return nil, errors.Join(host.requestError(), noMembers)
 		}
-		o.members = append(o.members, members...)
-		teams[kind+":"+strings.ToLower(team)] = slices.DeleteFunc(sorted(members), func(member string) bool {
+		o.teamMembers = append(o.teamMembers, members...)
+		teams[kind+":"+strings.ToLower(team)] = slices.DeleteFunc(sortedUnique(members), func(member string) bool {
 			return !slices.ContainsFunc(h.changes, func(c *change) bool { return slices.Contains(c.reviewers, member) })
 		})
 	}
-	return teams, host.failure()
+	return teams, host.requestError()
 }
 
-// reviewers returns the people who approved a change, or why none counts. A reviewer can make a bot write anything, unless the
-// owner of the pipeline vouches for that bot. Call it after authors.
+// acceptedReviewers returns the people who approved a change, or why no review counts. A review does not count
+// if the reviewer could have written the change under another name. Call it after resolveAuthors, which
+// can set whyAuthorUnknown.
 //
 //guard:i6
-func (o Options) reviewers(c *change) (accounts []string, note string) {
-	if i := slices.IndexFunc(c.accounts, func(a string) bool { return bots.MatchString(a) && !o.named(a) }); i >= 0 && c.unknown == "" {
-		return nil, "the bot " + c.accounts[i] + " wrote a part of it, and a reviewer could control that bot"
+func (o Options) acceptedReviewers(c *change) (accounts []string, note string) {
+	if c.whyAuthorUnknown != "" {
+		return o.onlyPeople(c.reviewers), c.whyAuthorUnknown
 	}
-	// Anybody can create an account and a fork, so a reviewer could pose as a stranger.
-	if i := slices.IndexFunc(c.accounts, func(a string) bool { return !slices.Contains(o.members, a) && !o.named(a) }); i >= 0 && c.fork && c.unknown == "" {
-		return nil, "it comes from a fork, and its author " + c.accounts[i] + " is in no team that --team names"
+	// A reviewer can make a bot write anything, unless the owner of the pipeline trusts that bot.
+	for _, account := range c.accounts {
+		if botAccount.MatchString(account) && !o.isTrustedBot(account) {
+			return nil, "the bot " + account + " wrote a part of it, and a reviewer could control that bot"
+		}
 	}
-	return o.people(c.reviewers), cmp.Or(c.unknown, c.note)
+	// Anybody can create an account and a fork, so a reviewer could pose as an outside contributor.
+	for _, account := range c.accounts {
+		if c.fromFork && !slices.Contains(o.teamMembers, account) && !o.isTrustedBot(account) {
+			return nil, "it comes from a fork, and its author " + account + " is in no team that --team names"
+		}
+	}
+	return o.onlyPeople(c.reviewers), c.whyNoReviewers
 }
 
-// update returns the change with an index, if only bots wrote it, and it replaces only versions. Call it before authors.
+// findImageUpdate reports whether only bots wrote h.changes[i], and replaced only versions. If the bots changed
+// more, the Update still has the rendered manifests. Call it before resolveAuthors, which can set whyAuthorUnknown.
 //
 //guard:i6
-func (o Options) update(ctx context.Context, h *history, i int) (u Update, is bool) {
+func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Update, isUpdate bool) {
 	c := h.changes[i]
-	if o.Earlier == "" || i+1 == len(h.changes) || c.unknown != "" || len(c.accounts) == 0 || slices.Contains(c.accounts, "") || len(o.people(c.accounts)) > 0 {
+	isOldest := i+1 == len(h.changes)
+	if o.RenderedCommits == "" || isOldest {
 		return u, false
 	}
-	before, errBefore := os.ReadFile(filepath.Join(o.Earlier, h.changes[i+1].id+".yaml"))
-	after, errAfter := os.ReadFile(filepath.Join(o.Earlier, c.id+".yaml"))
-	u = Update{Authors: sorted(slices.Concat(c.accounts, o.people(c.mergers))), Before: before, After: after}
-	return u, errBefore == nil && errAfter == nil && h.dir.changesOnlyVersions(ctx, c, o.Paths, slices.Concat(before, []byte("\n"), after))
+	accountsKnown := c.whyAuthorUnknown == "" && len(c.accounts) > 0 && !slices.Contains(c.accounts, "")
+	if !accountsKnown || len(o.onlyPeople(c.accounts)) > 0 {
+		return u, false
+	}
+
+	before, errBefore := os.ReadFile(filepath.Join(o.RenderedCommits, h.changes[i+1].id+".yaml"))
+	after, errAfter := os.ReadFile(filepath.Join(o.RenderedCommits, c.id+".yaml"))
+	u = Update{Authors: sortedUnique(slices.Concat(c.accounts, o.onlyPeople(c.mergers))), Before: before, After: after}
+	if errBefore != nil || errAfter != nil {
+		return u, false
+	}
+	return u, h.dir.changesOnlyVersions(ctx, c, o.Paths, slices.Concat(before, []byte("\n"), after))
 }
 
-func (o Options) named(account string) bool {
+// isTrustedBot reports whether --bot names the account. If the flag has the ID of an account, only that ID counts.
+func (o Options) isTrustedBot(account string) bool {
 	login, id := attestation.SplitAccount(account)
 	return slices.ContainsFunc(o.Bots, func(bot string) bool {
 		if _, botID := attestation.SplitAccount(bot); botID != "" {
 			return botID == id
 		}
-		return strings.EqualFold(bot, login) || identity(bot) == account
+		return strings.EqualFold(bot, login) || nameOfEmail(bot) == account
 	})
 }
 
-func (o Options) people(accounts []string) []string {
-	return slices.DeleteFunc(sorted(accounts), func(a string) bool { return a == "" || bots.MatchString(a) || o.named(a) })
+// onlyPeople returns the sorted accounts, without bots and deleted accounts.
+func (o Options) onlyPeople(accounts []string) []string {
+	return slices.DeleteFunc(sortedUnique(accounts), func(account string) bool {
+		return account == "" || botAccount.MatchString(account) || o.isTrustedBot(account)
+	})
 }
 
-// authors returns the people who wrote a change. It notes in the change why one of them is unknown.
-func (o Options) authors(c *change) []string {
+// resolveAuthors returns the people who wrote a change. It notes in the change why one of them is unknown.
+func (o Options) resolveAuthors(c *change) []string {
 	if slices.Contains(c.accounts, "") {
-		c.unknown = cmp.Or(c.unknown, "an account was deleted, or a commit has no email address")
+		c.whyAuthorUnknown = cmp.Or(c.whyAuthorUnknown, "an account was deleted, or a commit has no email address")
 	}
 	// Only accounts decide whether bots wrote a change. A name in a commit must not clear the person who merged it.
-	authors := o.people(c.accounts)
+	authors := o.onlyPeople(c.accounts)
 	if len(authors) == 0 {
-		authors = o.people(c.mergers)
+		authors = o.onlyPeople(c.mergers)
 	}
 	if len(authors) == 0 {
-		// A person can make a bot write anything, unless the owner of the pipeline vouches for the bot.
-		all := slices.Concat(c.accounts, c.mergers)
-		if len(all) > 0 && !slices.ContainsFunc(all, func(a string) bool { return a == "" || !o.named(a) }) {
-			authors = all
+		// A person can make a bot write anything, unless the owner of the pipeline trusts the bot.
+		bots := slices.Concat(c.accounts, c.mergers)
+		hasUntrustedBot := slices.ContainsFunc(bots, func(account string) bool { return account == "" || !o.isTrustedBot(account) })
+		if len(bots) > 0 && !hasUntrustedBot {
+			authors = bots
 		} else {
-			c.unknown = cmp.Or(c.unknown, "only bots wrote and merged it. If developers cannot control them, name them with --bot")
+			c.whyAuthorUnknown = cmp.Or(c.whyAuthorUnknown,
+				"only bots wrote and merged it. If developers cannot control them, name them with --bot")
 		}
 	}
+
+	// The names in the commits count as further authors.
 	accounts := authors
-	authors = sorted(slices.Concat(accounts, o.people(c.names()), o.people(c.owners)))
+	authors = sortedUnique(slices.Concat(accounts, o.onlyPeople(c.namesInCommits()), o.onlyPeople(c.emailOwners)))
 	if len(authors) > maxNames {
 		// Invented names must not displace those of the commit itself, or the accounts.
-		authors = slices.Concat(o.people(c.signers()), accounts, authors)[:maxNames]
-		c.unknown = cmp.Or(c.unknown, fmt.Sprintf("it has more than %d authors", maxNames))
+		authors = slices.Concat(o.onlyPeople(c.authorAndCommitter()), accounts, authors)[:maxNames]
+		c.whyAuthorUnknown = cmp.Or(c.whyAuthorUnknown, fmt.Sprintf("it has more than %d authors", maxNames))
 	}
-	if c.unknown != "" {
+	if c.whyAuthorUnknown != "" {
 		authors = append(authors, attestation.UnknownAuthor)
 	}
-	return sorted(authors)
+	return sortedUnique(authors)
 }
 
-func (o Options) tickets(c *change, pattern *regexp.Regexp) (tickets []v1alpha1.Ticket) {
+func (o Options) findTickets(c *change, pattern *regexp.Regexp) (tickets []v1alpha1.Ticket) {
 	texts := []string{c.title, c.message}
-	for _, merged := range c.merged {
+	for _, merged := range c.mergedCommits {
 		texts = append(texts, merged.message)
 	}
 	for _, id := range pattern.FindAllString(strings.Join(texts, "\n"), -1) {
-		ticket := v1alpha1.Ticket{ID: id, URL: strings.ReplaceAll(o.TicketURL, "{id}", url.PathEscape(strings.TrimPrefix(id, "#")))}
-		if id == "" || len(id) > maxText || pattern == anyTicket && noTicket.MatchString(id) || slices.Contains(tickets, ticket) {
+		isStandard := pattern == defaultTicketPattern && notATicket.MatchString(id) // such as SHA-256
+		if id == "" || len(id) > maxText || isStandard {
 			continue
 		}
-		if tickets = append(tickets, ticket); len(tickets) == maxTickets {
+		ticket := v1alpha1.Ticket{ID: id, URL: strings.ReplaceAll(o.TicketURL, "{id}", url.PathEscape(strings.TrimPrefix(id, "#")))}
+		if slices.Contains(tickets, ticket) {
+			continue
+		}
+		tickets = append(tickets, ticket)
+		if len(tickets) == maxTickets {
 			break
 		}
 	}
 	return tickets
 }
 
-func sorted(values []string) []string { return slices.Compact(slices.Sorted(slices.Values(values))) }
+func sortedUnique(values []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(values)))
+}
 
+// scpLike matches a remote such as git@github.com:acme/shop.git.
 var scpLike = regexp.MustCompile(`^(?:[^@/]+@)?([^:/]+):([^/].*)$`)
 
-// address returns the web address of a remote, without credentials.
-func address(remote string) string {
+// webAddress returns the web address of a remote, without credentials.
+func webAddress(remote string) string {
 	u, err := url.Parse(scpLike.ReplaceAllString(remote, "ssh://$1/$2"))
 	if err != nil {
 		return ""
@@ -273,7 +361,8 @@ func address(remote string) string {
 		return u.Path
 	}
 	if u.Scheme != "http" && u.Scheme != "https" {
-		u.Scheme, u.Host = "https", u.Hostname()
+		u.Scheme = "https"
+		u.Host = u.Hostname()
 	}
 	return u.Scheme + "://" + strings.ToLower(u.Host) + strings.TrimSuffix(strings.TrimSuffix(u.Path, "/"), ".git")
 }

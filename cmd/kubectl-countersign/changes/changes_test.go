@@ -193,7 +193,7 @@ func TestTheAddressHasNoCredentials(t *testing.T) {
 	for _, remote := range []string{
 		"https://user:secret@example.com/a/b.git", "git@example.com:a/b.git", "ssh://git@example.com:2222/a/b", "https://Example.com/a/b/?token=secret",
 	} {
-		if got := address(remote); got != "https://example.com/a/b" {
+		if got := webAddress(remote); got != "https://example.com/a/b" {
 			t.Errorf("%s has the address %s", remote, got)
 		}
 	}

@@ -20,51 +20,72 @@ import (
 )
 
 type commit struct {
-	id, author, committer, message string
-	parents                        []string
+	id string
+	// author and committer are email addresses.
+	author, committer string
+	message           string
+	parents           []string
 }
 
 // change is a commit of the first-parent history, and all that is known about it.
 type change struct {
 	commit
-	merged []commit
+	// mergedCommits are the commits that a merge commit adds to the history.
+	mergedCommits []commit
 	// plainMerge is true for a merge commit that has no content of its own.
 	plainMerge bool
-	// byHost is true if the host made the commit from a pull request. Its committer then only pressed a button.
-	byHost bool
-	// fork is true if a pull request of the change comes from another repository.
-	fork bool
+	// mergedByHost is true if the host made the commit from a pull request. Its committer then only pressed a button.
+	mergedByHost bool
+	// fromFork is true if a pull request of the change comes from another repository.
+	fromFork bool
 
+	// title and url are those of its pull request.
 	title, url string
 	// accounts wrote the change. The empty string is an account without a name.
-	accounts, mergers, reviewers []string
-	// owners are the accounts behind the names in its commits, as far as the host knows them.
-	owners []string
-	// unknown says why accounts can be incomplete, and note why there are no reviewers.
-	unknown, note string
+	accounts []string
+	// mergers merged its pull requests.
+	mergers []string
+	// reviewers approved its pull requests.
+	reviewers []string
+	// emailOwners are the accounts behind the names in its commits, as far as the host knows them.
+	emailOwners []string
+	// whyAuthorUnknown says why accounts can be incomplete, or is empty.
+	whyAuthorUnknown string
+	// whyNoReviewers says why reviewers is empty.
+	whyNoReviewers string
 }
 
+// history is the first-parent history of a checkout.
 type history struct {
-	dir                  checkout
-	head, branch, origin string
+	dir checkout
+	// head is the commit that is checked out.
+	head string
+	// branch is the branch that is checked out. It is empty for a detached HEAD.
+	branch string
+	// origin is the address of the remote origin, or empty.
+	origin string
 	// repository is the address that the attestation names.
 	repository string
-	changes    []*change
-	complete   bool
-	// age numbers the whole first-parent history, from 1 for the head.
+	// changes are the latest changes, newest first.
+	changes []*change
+	// complete is true if there are no older changes.
+	complete bool
+	// age numbers the whole first-parent history, from 1 for the head. Every other commit has the age 0.
 	age map[string]int
 }
 
+// checkout is the directory of a Git checkout.
 type checkout string
 
 func (dir checkout) git(ctx context.Context, args ...string) (string, error) {
-	return dir.gitWith(ctx, nil, args...)
+	return dir.gitWithEnv(ctx, nil, args...)
 }
 
-func (dir checkout) gitWith(ctx context.Context, env []string, args ...string) (string, error) {
+func (dir checkout) gitWithEnv(ctx context.Context, env []string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", string(dir)}, args...)...)
 	// Replacements and grafts would show another history than the one that was built.
-	cmd.Env = append(append(os.Environ(), env...), "GIT_NO_REPLACE_OBJECTS=1", "GIT_GRAFT_FILE="+os.DevNull+"/none", "GIT_LITERAL_PATHSPECS=1")
+	cmd.Env = append(os.Environ(), env...)
+	cmd.Env = append(cmd.Env, "GIT_NO_REPLACE_OBJECTS=1", "GIT_GRAFT_FILE="+os.DevNull+"/none", "GIT_LITERAL_PATHSPECS=1")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -74,10 +95,10 @@ func (dir checkout) gitWith(ctx context.Context, env []string, args ...string) (
 	return strings.TrimSuffix(string(out), "\n"), nil
 }
 
-// merges reports whether a commit has the same files as a merge of the head into the base. It needs Git 2.38.
+// isMergeResult reports whether a commit has the same files as a merge of the head into the base. It needs Git 2.38.
 //
 //guard:i6
-func (dir checkout) merges(ctx context.Context, base, head, result string) bool {
+func (dir checkout) isMergeResult(ctx context.Context, base, head, result string) bool {
 	want, err := dir.git(ctx, "merge-tree", "--write-tree", "--end-of-options", base, head)
 	have, _ := dir.git(ctx, "rev-parse", "--verify", "--end-of-options", result+"^{tree}")
 	return err == nil && have == want
@@ -93,22 +114,28 @@ var renderedImage = regexp.MustCompile(`image"?: *["']?[\w.:/-]*?(?::(\w[\w.-]*)
 func (dir checkout) changesOnlyVersions(ctx context.Context, c *change, paths []string, rendered []byte) bool {
 	versions := map[string]bool{}
 	for _, m := range renderedImage.FindAllSubmatch(rendered, -1) {
-		versions[string(m[1])], versions[strings.TrimPrefix(string(m[2]), "sha256:")] = true, true
+		tag := string(m[1])
+		imageDigest := strings.TrimPrefix(string(m[2]), "sha256:")
+		versions[tag] = true
+		versions[imageDigest] = true
 	}
-	diff, err := dir.git(ctx, append([]string{"diff-tree", "--patch", "--text", "--unified=0", "--no-renames", c.id + "^", c.id, "--"}, paths...)...)
-	hide := func(w string) string {
+	args := []string{"diff-tree", "--patch", "--text", "--unified=0", "--no-renames", c.id + "^", c.id, "--"}
+	diff, err := dir.git(ctx, append(args, paths...)...)
+	maskVersion := func(w string) string {
 		if versions[w] {
 			return "\x00"
 		}
 		return w
 	}
-	// Each hunk has to add the lines that it removes. A file that is new, deleted or has another mode has further headers.
+
+	// Apart from the versions, each hunk has to add the lines that it removes. A file that is new, deleted or has
+	// another mode has further headers, which end up in the default case.
 	for _, hunk := range hunkStart.Split(diff+"\n", -1) {
 		var removed, added string
 		for line := range strings.Lines(hunk) {
 			rest := line[1:]
 			if key := versionKey.FindString(rest); key != "" {
-				rest = key + word.ReplaceAllStringFunc(rest[len(key):], hide)
+				rest = key + word.ReplaceAllStringFunc(rest[len(key):], maskVersion)
 			}
 			switch line[0] {
 			case '-':
@@ -134,16 +161,19 @@ var (
 	hunkStart  = regexp.MustCompile(`(?m)^(diff --git .*\nindex .*\n--- .*\n\+\+\+ .*\n)?@@ .*\n`)
 )
 
-// log separates fields with NUL, the only byte that no message can contain. The placeholders ignore .mailmap, which developers write.
-func (dir checkout) log(ctx context.Context, args ...string) (commits []commit, err error) {
-	out, err := dir.git(ctx, append([]string{"log", "-z", "--no-show-signature", "--no-follow", "--encoding=UTF-8", "--format=%H%x00%P%x00%ae%x00%ce%x00%B%x00%e"}, args...)...)
+// readCommits runs git log. It separates fields with NUL, the only byte that no message can contain. The placeholders
+// ignore .mailmap, which developers write.
+func (dir checkout) readCommits(ctx context.Context, args ...string) (commits []commit, err error) {
+	const format = "--format=%H%x00%P%x00%ae%x00%ce%x00%B%x00%e"
+	out, err := dir.git(ctx, append([]string{"log", "-z", "--no-show-signature", "--no-follow", "--encoding=UTF-8", format}, args...)...)
 	if err != nil {
 		return nil, err
 	}
-	for f := strings.Split(out, "\x00"); len(f) >= 6; f = f[6:] {
-		c := commit{id: f[0], parents: strings.Fields(f[1]), author: f[2], committer: f[3], message: f[4]}
-		if f[5] != "" {
-			if c.author, c.committer, err = dir.rawAddresses(ctx, c.id); err != nil {
+	for fields := strings.Split(out, "\x00"); len(fields) >= 6; fields = fields[6:] {
+		c := commit{id: fields[0], parents: strings.Fields(fields[1]), author: fields[2], committer: fields[3], message: fields[4]}
+		if encoding := fields[5]; encoding != "" {
+			c.author, c.committer, err = dir.rawAddresses(ctx, c.id)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -168,55 +198,82 @@ func (dir checkout) rawAddresses(ctx context.Context, id string) (author, commit
 	return addresses["author"], addresses["committer"], err
 }
 
-func readHistory(ctx context.Context, path string, paths []string) (*history, error) {
+// openCheckout returns the root of the checkout that contains a directory. It refuses a shallow clone.
+func openCheckout(ctx context.Context, path string) (checkout, error) {
 	dir := checkout(path)
-	switch shallow, err := dir.git(ctx, "rev-parse", "--is-shallow-repository"); {
-	case err != nil:
-		return nil, fmt.Errorf("%w\nInstall Git, and run attest in a checkout, or name one with --checkout", err)
-	case shallow != "false":
-		return nil, errors.New("the clone is shallow, so authors would be missing\n" +
+	shallow, err := dir.git(ctx, "rev-parse", "--is-shallow-repository")
+	if err != nil {
+		return "", fmt.Errorf("%w\nInstall Git, and run attest in a checkout, or name one with --checkout", err)
+	}
+	if shallow != "false" {
+		return "", errors.New("the clone is shallow, so authors would be missing\n" +
 			"Set fetch-depth: 0 in GitHub Actions or GIT_DEPTH: 0 in GitLab CI, or run: git fetch --unshallow")
 	}
 	if root, _ := dir.git(ctx, "rev-parse", "--show-toplevel"); root != "" { // a bare repository has none
-		dir = checkout(root)
+		return checkout(root), nil
 	}
-	line, err := dir.git(ctx, "rev-list", "--first-parent", "HEAD", "--")
+	return dir, nil
+}
+
+// readHistory reads the latest changes that touch the paths, without asking the host.
+func readHistory(ctx context.Context, path string, paths []string) (*history, error) {
+	dir, err := openCheckout(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	firstParents, err := dir.git(ctx, "rev-list", "--first-parent", "HEAD", "--")
 	if err != nil {
 		return nil, err
 	}
 	h := &history{dir: dir, age: map[string]int{}}
-	for i, id := range strings.Fields(line) {
-		h.head, h.age[id] = cmp.Or(h.head, id), i+1
+	for i, id := range strings.Fields(firstParents) {
+		h.head = cmp.Or(h.head, id)
+		h.age[id] = i + 1
 	}
 	h.origin, _ = dir.git(ctx, "config", "--get", "remote.origin.url") // both are optional
 	h.branch, _ = dir.git(ctx, "symbolic-ref", "--quiet", "HEAD")
 	h.branch = strings.TrimPrefix(h.branch, "refs/heads/")
+
 	for _, p := range paths {
 		// A typing error would silently hide the authors of the right path.
-		if found, err := dir.log(ctx, "--first-parent", "-1", h.head, "--", p); err != nil || len(found) == 0 {
+		if found, err := dir.readCommits(ctx, "--first-parent", "-1", h.head, "--", p); err != nil || len(found) == 0 {
 			return nil, errors.Join(err, fmt.Errorf("no commit touches --path %s. Write it relative to the root of the repository", p))
 		}
 	}
-	commits, err := dir.log(ctx, append([]string{"--first-parent", "-" + strconv.Itoa(attestation.MaxChanges+1), h.head, "--"}, paths...)...)
+
+	limit := "-" + strconv.Itoa(attestation.MaxChanges+1) // the additional commit shows whether there are older changes
+	commits, err := dir.readCommits(ctx, append([]string{"--first-parent", limit, h.head, "--"}, paths...)...)
 	if err != nil {
 		return nil, err
 	}
 	h.complete = len(commits) <= attestation.MaxChanges
-	for _, first := range commits[:min(len(commits), attestation.MaxChanges)] {
-		c := &change{commit: first}
-		if len(c.parents) > 1 {
-			if c.merged, err = dir.log(ctx, slices.Concat(c.parents[1:], []string{"^" + c.parents[0], "--"})...); err != nil {
-				return nil, err
-			}
-		}
-		if len(c.parents) == 2 {
-			// Git merges again, and lists the files that differ. Before 2.36 it fails, and the person who merged is an author.
-			own, err := dir.git(ctx, "show", "--remerge-diff", "--no-show-signature", "--ignore-submodules=none", "--format=", "--name-only", c.id, "--")
-			c.plainMerge = err == nil && own == ""
+	for _, firstParent := range commits[:min(len(commits), attestation.MaxChanges)] {
+		c, err := dir.readChange(ctx, firstParent)
+		if err != nil {
+			return nil, err
 		}
 		h.changes = append(h.changes, c)
 	}
 	return h, nil
+}
+
+// readChange returns a commit of the first-parent history, together with the commits that it merges.
+func (dir checkout) readChange(ctx context.Context, firstParent commit) (*change, error) {
+	c := &change{commit: firstParent}
+	if len(c.parents) > 1 {
+		merged, err := dir.readCommits(ctx, slices.Concat(c.parents[1:], []string{"^" + c.parents[0], "--"})...)
+		if err != nil {
+			return nil, err
+		}
+		c.mergedCommits = merged
+	}
+	if len(c.parents) == 2 {
+		// Git merges again, and lists the files that differ. Before 2.36 it fails, and the person who merged is an author.
+		editedFiles, err := dir.git(ctx,
+			"show", "--remerge-diff", "--no-show-signature", "--ignore-submodules=none", "--format=", "--name-only", c.id, "--")
+		c.plainMerge = err == nil && editedFiles == ""
+	}
+	return c, nil
 }
 
 // gitHubCommitter is in each commit that GitHub makes for a user.
@@ -226,12 +283,14 @@ var (
 	coAuthor      = regexp.MustCompile(`(?im)^[ \t]*co-authored-by:[^<\n]*<([^<>\n]*)>`)
 	emailAddress  = regexp.MustCompile(`^[^\s\pC@:]{1,64}@[^\s\pC@]{1,128}$`)
 	gitHubAddress = regexp.MustCompile(`^(?:[0-9]+\+)?([^@]+)@users\.noreply\.github\.com$`)
-	gitLabAddress = regexp.MustCompile(`^(?:[0-9]+-([^@]+)@users\.|((?:project|group)_[0-9]+_bot[^@]*|service_account_[^@]+)@)noreply\.[^@]*$`)
+	gitLabAddress = regexp.MustCompile(
+		`^(?:[0-9]+-([^@]+)@users\.|((?:project|group)_[0-9]+_bot[^@]*|service_account_[^@]+)@)noreply\.[^@]*$`)
 )
 
-// identity returns an email address in lower case, or the account of a host's private address. It is empty for other text.
-func identity(email string) string {
-	if email = strings.ToLower(strings.TrimSpace(email)); !emailAddress.MatchString(email) {
+// nameOfEmail returns an email address in lower case, or the account of a host's private address. It is empty for other text.
+func nameOfEmail(email string) string {
+	email = strings.ToLower(strings.TrimSpace(email))
+	if !emailAddress.MatchString(email) {
 		return ""
 	}
 	if m := gitHubAddress.FindStringSubmatch(email); m != nil {
@@ -243,35 +302,36 @@ func identity(email string) string {
 	return email
 }
 
-// signers returns the author and the committer.
-func (c commit) signers() []string {
+// authorAndCommitter returns the two names in the header of a commit. It leaves out GitHub as a committer.
+func (c commit) authorAndCommitter() []string {
 	if c.committer == gitHubCommitter {
-		return []string{identity(c.author)}
+		return []string{nameOfEmail(c.author)}
 	}
-	return []string{identity(c.author), identity(c.committer)}
+	return []string{nameOfEmail(c.author), nameOfEmail(c.committer)}
 }
 
 func (c commit) coAuthors() (names []string) {
 	for _, m := range coAuthor.FindAllStringSubmatch(c.message, -1) {
-		if name := identity(m[1]); name != "" {
+		if name := nameOfEmail(m[1]); name != "" {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// names returns everybody who wrote the change according to its commits.
-func (c *change) names() []string {
+// namesInCommits returns everybody who wrote the change according to its commits.
+func (c *change) namesInCommits() []string {
 	names := c.coAuthors()
 	switch {
-	case c.plainMerge:
-	case c.byHost:
-		names = append(names, identity(c.author))
+	case c.plainMerge: // the person who merged wrote nothing
+	case c.mergedByHost:
+		names = append(names, nameOfEmail(c.author))
 	default:
-		names = append(names, c.signers()...)
+		names = append(names, c.authorAndCommitter()...)
 	}
-	for _, merged := range c.merged {
-		names = append(append(names, merged.signers()...), merged.coAuthors()...)
+	for _, merged := range c.mergedCommits {
+		names = append(names, merged.authorAndCommitter()...)
+		names = append(names, merged.coAuthors()...)
 	}
 	return names
 }

@@ -24,10 +24,10 @@ type gitea struct {
 	api
 	server, name string
 	history      *history
-	// organization is the ID of the organization that owns the repository, or 0. Gitea records a deploy key under that account.
-	organization int64
-	pulls        *list[giteaPull]
-	feeds        map[string][]push
+	// organizationID is the ID of the organization that owns the repository, or 0. Gitea records a deploy key under that account.
+	organizationID int64
+	pulls          *pagedList[giteaPull]
+	feeds          map[string][]push
 }
 
 func newGitea(server, name, token string) *gitea {
@@ -40,17 +40,19 @@ type giteaUser struct {
 	Login, Email string
 }
 
-// account is empty for a deleted user. Gitea Actions and deploy keys are bots.
-func (g *gitea) account(u giteaUser) string {
-	const actions = -2
+// rememberAccount returns the account of a user, and stores its email address. The account is empty for a deleted user.
+// Gitea Actions and deploy keys are bots.
+func (g *gitea) rememberAccount(u giteaUser) string {
+	const actionsID = -2
+	isDeployKey := u.ID > 0 && u.ID == g.organizationID
 	switch {
-	case u.ID == actions, u.ID > 0 && u.ID == g.organization:
+	case u.ID == actionsID || isDeployKey:
 		u.Login += "[bot]"
 	case u.ID <= 0:
 		return ""
 	}
 	account := accountOf("gitea", u.Login, u.ID)
-	g.know(u.Email, account)
+	g.rememberEmail(u.Email, account)
 	return account
 }
 
@@ -72,29 +74,48 @@ type giteaPull struct {
 	Merged  time.Time `json:"merged_at"`
 }
 
-func giteaList[T any](g *gitea, address, query string) *list[T] {
-	return &list[T]{api: &g.api, address: g.server + "/api/v1/" + address, query: query + "limit=50", unlinked: true}
+type giteaReview struct {
+	User  giteaUser
+	State string
+	// Official is true if the user may approve, and this is their latest review.
+	Official  bool
+	Dismissed bool
+	Commit    string    `json:"commit_id"`
+	Time      time.Time `json:"submitted_at"`
 }
 
-func (g *gitea) begin(ctx context.Context, h *history) string {
+type giteaTeam struct {
+	ID   int64
+	Name string
+}
+
+func giteaList[T any](g *gitea, address, query string) *pagedList[T] {
+	return &pagedList[T]{api: &g.api, address: g.server + "/api/v1/" + address, query: query + "limit=50", hasNoLinks: true}
+}
+
+func (g *gitea) loadRepository(ctx context.Context, h *history) string {
 	var repository struct {
 		Main  string `json:"default_branch"`
 		Owner giteaUser
 	}
 	var organization struct{ ID int64 }
-	g.call(ctx, g.server+"/api/v1/repos/"+g.name, nil, false, &repository)
-	g.call(ctx, g.server+"/api/v1/orgs/"+repository.Owner.Login, nil, true, &organization)
-	g.history, g.organization, g.pulls = h, organization.ID, giteaList[giteaPull](g, "repos/"+g.name+"/pulls", "state=closed&sort=recentupdate&")
+	g.sendRequest(ctx, g.server+"/api/v1/repos/"+g.name, nil, false, &repository)
+	g.sendRequest(ctx, g.server+"/api/v1/orgs/"+repository.Owner.Login, nil, true, &organization)
+	g.history = h
+	g.organizationID = organization.ID
+	g.pulls = giteaList[giteaPull](g, "repos/"+g.name+"/pulls", "state=closed&sort=recentupdate&")
 	if g.err == nil {
-		g.err = g.fetch(ctx, h)
+		g.err = g.fetchPullHeads(ctx, h)
 	}
 	return repository.Main
 }
 
-func (g *gitea) fetch(ctx context.Context, h *history) error { return g.fetchHeads(ctx, h, "pull") }
+func (g *gitea) fetchPullHeads(ctx context.Context, h *history) error {
+	return g.fetchHeads(ctx, h, "pull")
+}
 
-// pushes returns those to all branches of a repository, latest first.
-func (g *gitea) pushes(ctx context.Context, repository string) []push {
+// readPushes returns the pushes to all branches of a repository, latest first.
+func (g *gitea) readPushes(ctx context.Context, repository string) []push {
 	if all, known := g.feeds[repository]; known {
 		return all
 	}
@@ -109,36 +130,39 @@ func (g *gitea) pushes(ctx context.Context, repository string) []push {
 	feed := giteaList[action](g, "repos/"+repository+"/activities/feeds", "")
 	feed.optional = repository != g.name
 	var all []push
-	created := map[string]bool{}
-	// The feed has the creation of a branch, and then its first push.
+	justCreated := map[string]bool{}
+	// For a new branch, the feed has an action without content, and then the first push.
 	for _, a := range slices.SortedFunc(feed.all(ctx), func(a, b action) int { return cmp.Compare(a.ID, b.ID) }) {
+		p := push{branch: strings.TrimPrefix(a.Ref, "refs/heads/"), account: g.rememberAccount(a.User), time: a.Created}
+		if a.Type != "commit_repo" {
+			continue
+		}
 		var content struct {
 			HeadCommit struct{ Sha1 string }
 			CompareURL string
 		}
-		p := push{branch: strings.TrimPrefix(a.Ref, "refs/heads/"), account: g.account(a.User), time: a.Created}
-		switch {
-		case a.Type != "commit_repo":
-		case json.Unmarshal([]byte(a.Content), &content) != nil:
-			created[p.branch] = true
-		default:
-			if p.after = content.HeadCommit.Sha1; !created[p.branch] && content.CompareURL != "" {
-				p.before, _, _ = strings.Cut(path.Base(content.CompareURL), "...")
-			}
-			all, created[p.branch] = append(all, p), false
+		if err := json.Unmarshal([]byte(a.Content), &content); err != nil {
+			justCreated[p.branch] = true
+			continue
 		}
+		p.after = content.HeadCommit.Sha1
+		if !justCreated[p.branch] && content.CompareURL != "" {
+			p.before, _, _ = strings.Cut(path.Base(content.CompareURL), "...")
+		}
+		justCreated[p.branch] = false
+		all = append(all, p)
 	}
 	slices.Reverse(all)
 	g.feeds[repository] = all
 	return all
 }
 
-func (g *gitea) updates(ctx context.Context, branch string) iter.Seq[push] {
-	return slices.Values(slices.DeleteFunc(slices.Clone(g.pushes(ctx, g.name)), func(p push) bool { return p.branch != branch }))
+func (g *gitea) listPushesTo(ctx context.Context, branch string) iter.Seq[push] {
+	return slices.Values(slices.DeleteFunc(slices.Clone(g.readPushes(ctx, g.name)), func(p push) bool { return p.branch != branch }))
 }
 
 //guard:i6
-func (g *gitea) requests(ctx context.Context, _ *change, arrival *push) (requests []*request, onlyMerged bool) {
+func (g *gitea) findPullRequests(ctx context.Context, _ *change, arrival *push) (requests []*pullRequest, onlyMerged bool) {
 	if arrival == nil {
 		return nil, false
 	}
@@ -149,60 +173,64 @@ func (g *gitea) requests(ctx context.Context, _ *change, arrival *push) (request
 		if pull.Result != arrival.after || pull.Merged.IsZero() {
 			continue
 		}
-		r := g.request(ctx, pull)
-		requests, onlyMerged = append(requests, r), onlyMerged || r.base == arrival.branch && g.history.dir.merges(ctx, arrival.before, r.head, arrival.after)
+		r := g.readPullRequest(ctx, pull)
+		requests = append(requests, r)
+		if !onlyMerged && r.base == arrival.branch {
+			onlyMerged = g.history.dir.isMergeResult(ctx, arrival.before, r.head, arrival.after)
+		}
 	}
 	return requests, onlyMerged
 }
 
-func (g *gitea) request(ctx context.Context, pull giteaPull) *request {
-	r := &request{
-		title: pull.Title, url: pull.URL, merger: g.account(pull.Merger), accounts: []string{g.account(pull.User)},
-		source: pull.Head.Repo.Name, branch: pull.Head.Label, base: pull.Base.Label, opened: pull.Created, merged: pull.Merged,
+func (g *gitea) readPullRequest(ctx context.Context, pull giteaPull) *pullRequest {
+	r := &pullRequest{
+		title:    pull.Title,
+		url:      pull.URL,
+		merger:   g.rememberAccount(pull.Merger),
+		accounts: []string{g.rememberAccount(pull.User)},
+		source:   pull.Head.Repo.Name,
+		fromFork: !strings.EqualFold(pull.Head.Repo.Name, g.name),
+		branch:   pull.Head.Label,
+		base:     pull.Base.Label,
+		openedAt: pull.Created,
+		mergedAt: pull.Merged,
 	}
-	r.fork = !strings.EqualFold(r.source, g.name)
-	r.head, _ = g.history.dir.git(ctx, "rev-parse", "--verify", "--quiet", fmt.Sprint(pullRefs, pull.Number)) // without it, no merge matches
-	// A review is official if its user may approve, and it is their latest one.
-	for v := range giteaList[struct {
-		User                giteaUser
-		State               string
-		Official, Dismissed bool
-		Commit              string    `json:"commit_id"`
-		Time                time.Time `json:"submitted_at"`
-	}](g, fmt.Sprint("repos/", g.name, "/pulls/", pull.Number, "/reviews"), "").all(ctx) {
+	// If the head is missing, no merge matches the pull request.
+	r.head, _ = g.history.dir.git(ctx, "rev-parse", "--verify", "--quiet", fmt.Sprint(pullRefs, pull.Number))
+
+	reviews := giteaList[giteaReview](g, fmt.Sprint("repos/", g.name, "/pulls/", pull.Number, "/reviews"), "")
+	for v := range reviews.all(ctx) {
 		if v.State == "APPROVED" && v.Official && !v.Dismissed && v.Commit != "" {
-			r.reviews = append(r.reviews, review{g.account(v.User), v.Commit, v.Time})
+			r.reviews = append(r.reviews, review{account: g.rememberAccount(v.User), commit: v.Commit, time: v.Time})
 		}
 	}
+
 	var timeline []struct { // without a page, the answer has all events
 		Type string
 		Time time.Time `json:"created_at"`
 	}
-	g.call(ctx, fmt.Sprint(g.server, "/api/v1/repos/", g.name, "/issues/", pull.Number, "/timeline"), nil, false, &timeline)
+	g.sendRequest(ctx, fmt.Sprint(g.server, "/api/v1/repos/", g.name, "/issues/", pull.Number, "/timeline"), nil, false, &timeline)
 	for _, event := range timeline {
 		if event.Type == "change_target_branch" {
-			r.retargeted = event.Time
+			r.baseChangedAt = event.Time
 		}
 	}
 	return r
 }
 
-func (g *gitea) pushers(ctx context.Context, r *request) ([]string, string) {
+func (g *gitea) findPushers(ctx context.Context, r *pullRequest) ([]string, string) {
 	if r.source == "" {
-		return nil, noPushes
+		return nil, pushesIncomplete
 	}
-	return follow(r, slices.Values(g.pushes(ctx, r.source)))
+	return tracePushers(r, slices.Values(g.readPushes(ctx, r.source)))
 }
 
-func (g *gitea) members(ctx context.Context, team string) (accounts []string) {
+func (g *gitea) listTeamMembers(ctx context.Context, team string) (accounts []string) {
 	organization, name, _ := strings.Cut(team, "/")
-	for t := range giteaList[struct {
-		ID   int64
-		Name string
-	}](g, "orgs/"+url.PathEscape(organization)+"/teams", "").all(ctx) {
+	for t := range giteaList[giteaTeam](g, "orgs/"+url.PathEscape(organization)+"/teams", "").all(ctx) {
 		if strings.EqualFold(t.Name, name) {
 			for member := range giteaList[giteaUser](g, fmt.Sprint("teams/", t.ID, "/members"), "").all(ctx) {
-				accounts = append(accounts, g.account(member))
+				accounts = append(accounts, g.rememberAccount(member))
 			}
 		}
 	}

@@ -17,15 +17,25 @@ import (
 // A pull request itself names only those who force-pushed.
 type gitHub struct {
 	api
-	base, name string
-	pulls      map[string][]*request
-	activities map[[2]string]*list[gitHubActivity]
+	// base is the address of the REST API.
+	base string
+	// name is that of the repository, such as acme/shop.
+	name string
+	// pulls has the merged pull requests of each change, by its commit.
+	pulls map[string][]*pullRequest
+	// activities has the pushes, by repository and branch.
+	activities map[[2]string]*pagedList[gitHubActivity]
 }
 
 func newGitHub(base, name, token string) *gitHub {
+	advice := "GITHUB_TOKEN needs read access to the contents and pull requests of " + name + ". " +
+		"For --team, it also needs to read the members of the organization"
 	return &gitHub{
-		api:  newAPI(token, "GITHUB_TOKEN needs read access to the contents and pull requests of "+name+". For --team, it also needs to read the members of the organization"),
-		base: base, name: name, pulls: map[string][]*request{}, activities: map[[2]string]*list[gitHubActivity]{},
+		api:        newAPI(token, advice),
+		base:       base,
+		name:       name,
+		pulls:      map[string][]*pullRequest{},
+		activities: map[[2]string]*pagedList[gitHubActivity]{},
 	}
 }
 
@@ -35,8 +45,8 @@ type gitHubActor struct {
 	ID          int64
 }
 
-// account gives each bot its suffix, which only the REST API has.
-func (a gitHubActor) account() string {
+// accountName gives each bot its suffix, which only the REST API has.
+func (a gitHubActor) accountName() string {
 	if a.Login == "" || a.Login == "ghost" {
 		return ""
 	}
@@ -92,25 +102,18 @@ type gitHubPull struct {
 	TimelineItems nodes[struct{ CreatedAt time.Time }]
 }
 
-func (g *gitHub) begin(ctx context.Context, h *history) (main string) {
+func (g *gitHub) loadRepository(ctx context.Context, h *history) (defaultBranch string) {
 	owner, name, _ := strings.Cut(g.name, "/")
-	asked := map[string]bool{}
+	address := strings.TrimSuffix(g.base, "/v3") + "/graphql"
+	queriedAuthors := map[string]bool{}
 	for batch := range slices.Chunk(h.changes, 50) {
-		query := "query($owner: String!, $name: String!) { repository(owner: $owner, name: $name) { defaultBranchRef { name }\n"
-		for _, c := range batch {
-			query += fmt.Sprintf("c%s: object(oid: %q) { ...pulls ...authors }\n", c.id, c.id)
-			for _, merged := range c.merged { // one commit is enough to learn the account of an address
-				if names := fmt.Sprint(merged.author, merged.coAuthors()); !asked[names] {
-					query, asked[names] = query+fmt.Sprintf("m%s: object(oid: %q) { ...authors }\n", merged.id, merged.id), true
-				}
-			}
-		}
 		var data struct{ Repository map[string]gitHubObject }
-		g.graphQL(ctx, strings.TrimSuffix(g.base, "/v3")+"/graphql", query+"} }\n"+gitHubPulls, map[string]any{"owner": owner, "name": name}, &data)
-		main = data.Repository["defaultBranchRef"].Name
+		g.graphQL(ctx, address, buildGitHubQuery(batch, queriedAuthors), map[string]any{"owner": owner, "name": name}, &data)
+
+		defaultBranch = data.Repository["defaultBranchRef"].Name
 		for _, object := range data.Repository {
 			for _, author := range object.Authors.Nodes {
-				g.know(author.Email, author.User.account())
+				g.rememberEmail(author.Email, author.User.accountName())
 			}
 		}
 		for _, c := range batch {
@@ -118,56 +121,91 @@ func (g *gitHub) begin(ctx context.Context, h *history) (main string) {
 			for _, pull := range pulls {
 				// Anybody can merge the same commit in a fork.
 				if !pull.MergedAt.IsZero() && strings.EqualFold(pull.BaseRepository.NameWithOwner, g.name) {
-					g.pulls[c.id] = append(g.pulls[c.id], pull.request(len(pulls) < maxPulls))
+					g.pulls[c.id] = append(g.pulls[c.id], pull.toPullRequest(len(pulls) < maxPulls))
 				}
 			}
 		}
 	}
-	return main
+	return defaultBranch
 }
 
-// request has no reviews unless the list of pull requests is complete. Otherwise, reviewed ones could hide the one that was merged.
-func (pull gitHubPull) request(complete bool) *request {
-	r := &request{
-		title: pull.Title, url: pull.URL, merger: pull.MergedBy.account(), accounts: []string{pull.Author.account()}, base: pull.BaseRefName,
-		source: pull.HeadRepository.NameWithOwner, branch: pull.HeadRefName, head: pull.HeadRefOid, opened: pull.CreatedAt, merged: pull.MergedAt,
+// buildGitHubQuery asks for the pull requests and the authors of some changes. One commit is enough to learn the account of
+// an email address. So it skips a merged commit whose authors are in queriedAuthors, and adds the others to that set.
+func buildGitHubQuery(changes []*change, queriedAuthors map[string]bool) string {
+	query := "query($owner: String!, $name: String!) { repository(owner: $owner, name: $name) { defaultBranchRef { name }\n"
+	for _, c := range changes {
+		query += fmt.Sprintf("c%s: object(oid: %q) { ...pulls ...authors }\n", c.id, c.id)
+		for _, merged := range c.mergedCommits {
+			authors := fmt.Sprint(merged.author, merged.coAuthors())
+			if !queriedAuthors[authors] {
+				queriedAuthors[authors] = true
+				query += fmt.Sprintf("m%s: object(oid: %q) { ...authors }\n", merged.id, merged.id)
+			}
+		}
 	}
-	r.fork = r.source != pull.BaseRepository.NameWithOwner
+	return query + "} }\n" + gitHubPulls
+}
+
+// toPullRequest keeps the reviews only if GitHub has listed all pull requests of the commit. Otherwise, reviewed pull
+// requests could hide the pull request that was merged.
+func (pull gitHubPull) toPullRequest(listIsComplete bool) *pullRequest {
+	r := &pullRequest{
+		title:    pull.Title,
+		url:      pull.URL,
+		merger:   pull.MergedBy.accountName(),
+		accounts: []string{pull.Author.accountName()},
+		source:   pull.HeadRepository.NameWithOwner,
+		fromFork: pull.HeadRepository.NameWithOwner != pull.BaseRepository.NameWithOwner,
+		branch:   pull.HeadRefName,
+		head:     pull.HeadRefOid,
+		base:     pull.BaseRefName,
+		openedAt: pull.CreatedAt,
+		mergedAt: pull.MergedAt,
+	}
 	for _, v := range pull.LatestOpinionatedReviews.Nodes {
-		if v.State == "APPROVED" && v.Commit.Oid != "" && complete {
-			r.reviews = append(r.reviews, review{v.Author.account(), v.Commit.Oid, v.SubmittedAt})
+		if v.State == "APPROVED" && v.Commit.Oid != "" && listIsComplete {
+			r.reviews = append(r.reviews, review{account: v.Author.accountName(), commit: v.Commit.Oid, time: v.SubmittedAt})
 		}
 	}
 	for _, event := range pull.TimelineItems.Nodes {
-		r.retargeted = event.CreatedAt
+		r.baseChangedAt = event.CreatedAt
 	}
 	return r
 }
 
-func (g *gitHub) fetch(ctx context.Context, h *history) error { return g.fetchHeads(ctx, h, "pull") }
+func (g *gitHub) fetchPullHeads(ctx context.Context, h *history) error {
+	return g.fetchHeads(ctx, h, "pull")
+}
 
-func (g *gitHub) members(ctx context.Context, team string) (accounts []string) {
+func (g *gitHub) listTeamMembers(ctx context.Context, team string) (accounts []string) {
 	organization, slug, _ := strings.Cut(team, "/")
-	all := list[gitHubActor]{api: &g.api, address: g.base + "/orgs/" + url.PathEscape(organization) + "/teams/" + url.PathEscape(slug) + "/members", query: "per_page=100"}
-	for member := range all.all(ctx) {
-		accounts = append(accounts, member.account())
+	members := pagedList[gitHubActor]{
+		api:     &g.api,
+		address: g.base + "/orgs/" + url.PathEscape(organization) + "/teams/" + url.PathEscape(slug) + "/members",
+		query:   "per_page=100",
+	}
+	for member := range members.all(ctx) {
+		accounts = append(accounts, member.accountName())
 	}
 	return accounts
 }
 
-// pushes lists those to one branch, or to all if it is empty.
-func (g *gitHub) pushes(ctx context.Context, repository, branch string) iter.Seq[push] {
+// listPushes returns the pushes to a branch, latest first. Without a branch, it returns the pushes to all branches.
+func (g *gitHub) listPushes(ctx context.Context, repository, branch string) iter.Seq[push] {
 	key := [2]string{strings.ToLower(repository), branch}
 	if g.activities[key] == nil {
 		query := url.Values{"per_page": {"100"}}
 		if branch != "" {
 			query.Set("ref", "refs/heads/"+branch)
 		}
-		g.activities[key] = &list[gitHubActivity]{
-			api: &g.api, address: g.base + "/repos/" + repository + "/activity", query: query.Encode(), optional: !strings.EqualFold(repository, g.name),
+		g.activities[key] = &pagedList[gitHubActivity]{
+			api:      &g.api,
+			address:  g.base + "/repos/" + repository + "/activity",
+			query:    query.Encode(),
+			optional: !strings.EqualFold(repository, g.name),
 		}
 	}
-	commit := func(id string) string {
+	emptyIfZeros := func(id string) string {
 		if strings.Trim(id, "0") == "" {
 			return ""
 		}
@@ -175,34 +213,39 @@ func (g *gitHub) pushes(ctx context.Context, repository, branch string) iter.Seq
 	}
 	return func(yield func(push) bool) {
 		for a := range g.activities[key].all(ctx) {
-			if !yield(push{
-				branch: strings.TrimPrefix(a.Ref, "refs/heads/"), before: commit(a.Before), after: commit(a.After),
-				account: a.Actor.account(), time: a.Timestamp, merge: a.Type == "pr_merge" || a.Type == "merge_queue_merge",
-			}) {
+			p := push{
+				branch:  strings.TrimPrefix(a.Ref, "refs/heads/"),
+				before:  emptyIfZeros(a.Before),
+				after:   emptyIfZeros(a.After),
+				account: a.Actor.accountName(),
+				time:    a.Timestamp,
+				isMerge: a.Type == "pr_merge" || a.Type == "merge_queue_merge",
+			}
+			if !yield(p) {
 				return
 			}
 		}
 	}
 }
 
-func (g *gitHub) updates(ctx context.Context, branch string) iter.Seq[push] {
-	return g.pushes(ctx, g.name, branch)
+func (g *gitHub) listPushesTo(ctx context.Context, branch string) iter.Seq[push] {
+	return g.listPushes(ctx, g.name, branch)
 }
 
-// requests goes by the kind of the push. GitHub also calls a pull request merged after a person has pushed a merge of it.
-func (g *gitHub) requests(_ context.Context, c *change, arrival *push) ([]*request, bool) {
-	return g.pulls[c.id], arrival != nil && arrival.merge
+// findPullRequests goes by the kind of the push. GitHub also calls a pull request merged after a person has pushed a merge of it.
+func (g *gitHub) findPullRequests(_ context.Context, c *change, arrival *push) ([]*pullRequest, bool) {
+	return g.pulls[c.id], arrival != nil && arrival.isMerge
 }
 
-func (g *gitHub) pushers(ctx context.Context, r *request) ([]string, string) {
+func (g *gitHub) findPushers(ctx context.Context, r *pullRequest) ([]string, string) {
 	if r.source == "" {
-		return nil, noPushes
+		return nil, pushesIncomplete
 	}
 	// One page of the whole repository covers many pull requests.
 	if strings.EqualFold(r.source, g.name) {
-		if accounts, unknown := follow(r, g.pushes(ctx, g.name, "")); unknown != noPushes {
-			return accounts, unknown
+		if accounts, whyIncomplete := tracePushers(r, g.listPushes(ctx, g.name, "")); whyIncomplete != pushesIncomplete {
+			return accounts, whyIncomplete
 		}
 	}
-	return follow(r, g.pushes(ctx, r.source, r.branch))
+	return tracePushers(r, g.listPushes(ctx, r.source, r.branch))
 }

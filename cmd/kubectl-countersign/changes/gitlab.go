@@ -21,20 +21,23 @@ import (
 // no event, and a fork can be deleted. So the notes of a merge request add those who pushed while it was open.
 type gitLab struct {
 	api
-	server, name string
-	id           int
-	history      *history
-	merged       *list[gitLabRequest]
-	events       map[string]*list[gitLabEvent]
-	details      map[string]gitLabDetails
+	server, name   string
+	projectID      int
+	history        *history
+	mergedRequests *pagedList[gitLabRequest]
+	events         map[string]*pagedList[gitLabEvent]
+	details        map[string]gitLabDetails
 	// writers are the members of the project who can push.
 	writers []string
 }
 
 func newGitLab(server, name, token string) *gitLab {
 	return &gitLab{
-		api:    newAPI(token, "GITLAB_TOKEN needs the scope read_api and the role Reporter in "+name+". A job token is not enough"),
-		server: server, name: name, events: map[string]*list[gitLabEvent]{}, details: map[string]gitLabDetails{},
+		api:     newAPI(token, "GITLAB_TOKEN needs the scope read_api and the role Reporter in "+name+". A job token is not enough"),
+		server:  server,
+		name:    name,
+		events:  map[string]*pagedList[gitLabEvent]{},
+		details: map[string]gitLabDetails{},
 	}
 }
 
@@ -47,8 +50,8 @@ type gitLabUser struct {
 	Role  int    `json:"access_level"`
 }
 
-// account is empty for a deleted user. GitLab moves their work to the user ghost, whose name on gitlab.com is ghost1.
-func (u gitLabUser) account() string {
+// accountName is empty for a deleted user. GitLab moves their work to the user ghost, whose name on gitlab.com is ghost1.
+func (u gitLabUser) accountName() string {
 	if u.Username == "" || u.Username == "ghost" || u.Username == "ghost1" {
 		return ""
 	}
@@ -72,6 +75,9 @@ type gitLabRequest struct {
 	Updated           time.Time  `json:"updated_at"`
 	Merged            time.Time  `json:"merged_at"`
 }
+
+// resultCommit returns the commit that the target branch had after the merge.
+func (m gitLabRequest) resultCommit() string { return cmp.Or(m.MergeCommit, m.SquashCommit, m.SHA) }
 
 type gitLabEvent struct {
 	Author  gitLabUser
@@ -100,53 +106,67 @@ type gitLabDetails struct {
 	}
 }
 
-func (g *gitLab) project(id string) string {
+func (g *gitLab) projectURL(id string) string {
 	return g.server + "/api/v4/projects/" + url.PathEscape(id)
 }
 
-func (g *gitLab) begin(ctx context.Context, h *history) string {
+// ownProjectURL returns the address of the repository's project in the API. Call loadRepository first.
+func (g *gitLab) ownProjectURL() string { return g.projectURL(strconv.Itoa(g.projectID)) }
+
+func (g *gitLab) loadRepository(ctx context.Context, h *history) string {
 	var project struct {
 		ID   int
 		Main string `json:"default_branch"`
 	}
-	g.call(ctx, g.project(g.name), nil, false, &project)
-	g.id, g.history = project.ID, h
-	g.merged = &list[gitLabRequest]{api: &g.api, address: g.project(strconv.Itoa(g.id)) + "/merge_requests", query: "state=merged&order_by=updated_at&per_page=100"}
-	g.writers = g.developers(ctx, g.project(strconv.Itoa(g.id)))
+	g.sendRequest(ctx, g.projectURL(g.name), nil, false, &project)
+	g.projectID = project.ID
+	g.history = h
+	g.mergedRequests = &pagedList[gitLabRequest]{
+		api:     &g.api,
+		address: g.ownProjectURL() + "/merge_requests",
+		query:   "state=merged&order_by=updated_at&per_page=100",
+	}
+	g.writers = g.listDevelopers(ctx, g.ownProjectURL())
 	return project.Main
 }
 
-// developers returns the members of a project or group with the role Developer or a higher one.
-func (g *gitLab) developers(ctx context.Context, of string) (accounts []string) {
+// listDevelopers returns the members of a project or group with the role Developer or a higher one.
+func (g *gitLab) listDevelopers(ctx context.Context, projectOrGroupURL string) (accounts []string) {
 	const developer = 30
-	all := list[gitLabUser]{api: &g.api, address: of + "/members/all", query: "per_page=100"}
-	for member := range all.all(ctx) {
-		if g.know(member.Email, member.account()); member.Role >= developer {
-			accounts = append(accounts, member.account())
+	members := pagedList[gitLabUser]{api: &g.api, address: projectOrGroupURL + "/members/all", query: "per_page=100"}
+	for member := range members.all(ctx) {
+		g.rememberEmail(member.Email, member.accountName())
+		if member.Role >= developer {
+			accounts = append(accounts, member.accountName())
 		}
 	}
 	return accounts
 }
 
-func (g *gitLab) fetch(ctx context.Context, h *history) error {
+func (g *gitLab) fetchPullHeads(ctx context.Context, h *history) error {
 	return g.fetchHeads(ctx, h, "merge-requests")
 }
 
-func (g *gitLab) members(ctx context.Context, team string) []string {
-	return g.developers(ctx, g.server+"/api/v4/groups/"+url.PathEscape(team))
+func (g *gitLab) listTeamMembers(ctx context.Context, team string) []string {
+	return g.listDevelopers(ctx, g.server+"/api/v4/groups/"+url.PathEscape(team))
 }
 
-func (g *gitLab) pushes(ctx context.Context, project, branch string) iter.Seq[push] {
+func (g *gitLab) listPushes(ctx context.Context, project, branch string) iter.Seq[push] {
 	if g.events[project] == nil {
-		g.events[project] = &list[gitLabEvent]{api: &g.api, address: g.project(project) + "/events", query: "action=pushed&per_page=100", optional: project != strconv.Itoa(g.id)}
+		g.events[project] = &pagedList[gitLabEvent]{
+			api:      &g.api,
+			address:  g.projectURL(project) + "/events",
+			query:    "action=pushed&per_page=100",
+			optional: project != strconv.Itoa(g.projectID),
+		}
 	}
 	return func(yield func(push) bool) {
 		for e := range g.events[project].all(ctx) {
 			if e.Push.Type != "branch" || e.Push.Ref != branch {
 				continue
 			}
-			p := push{branch: branch, before: e.Push.From, after: e.Push.To, account: e.Author.account(), time: e.Created}
-			p.merge = g.mergedBy(ctx, p) != nil
+			p := push{branch: branch, before: e.Push.From, after: e.Push.To, account: e.Author.accountName(), time: e.Created}
+			p.isMerge = g.mergeRequestOfPush(ctx, p) != nil
 			if !yield(p) {
 				return
 			}
@@ -154,62 +174,73 @@ func (g *gitLab) pushes(ctx context.Context, project, branch string) iter.Seq[pu
 	}
 }
 
-// mergedBy returns the merge request whose result the push has, because events do not say that they are merges.
-func (g *gitLab) mergedBy(ctx context.Context, p push) *gitLabRequest {
-	for m := range g.merged.all(ctx) {
+// mergeRequestOfPush returns the merge request whose result the push has, because events do not say that they are merges.
+func (g *gitLab) mergeRequestOfPush(ctx context.Context, p push) *gitLabRequest {
+	for m := range g.mergedRequests.all(ctx) {
 		if m.Updated.Before(p.time.Add(-time.Hour)) { // GitLab writes events with a delay
 			break
 		}
-		if m.TargetBranch == p.branch && cmp.Or(m.MergeCommit, m.SquashCommit, m.SHA) == p.after {
+		if m.TargetBranch == p.branch && m.resultCommit() == p.after {
 			return &m
 		}
 	}
 	return nil
 }
 
-func (g *gitLab) updates(ctx context.Context, branch string) iter.Seq[push] {
-	return g.pushes(ctx, strconv.Itoa(g.id), branch)
+func (g *gitLab) listPushesTo(ctx context.Context, branch string) iter.Seq[push] {
+	return g.listPushes(ctx, strconv.Itoa(g.projectID), branch)
 }
 
-func (g *gitLab) requests(ctx context.Context, c *change, arrival *push) (requests []*request, onlyMerged bool) {
-	if arrival != nil && arrival.merge {
+func (g *gitLab) findPullRequests(ctx context.Context, c *change, arrival *push) (requests []*pullRequest, onlyMerged bool) {
+	if arrival != nil && arrival.isMerge {
 		// A person can push a merge, too. It is harmless if it joins exactly the merge request and the previous head.
-		m := g.mergedBy(ctx, *arrival)
-		plain := c.id == m.MergeCommit && c.plainMerge && c.parents[0] == arrival.before && c.parents[1] == cmp.Or(m.SquashCommit, m.SHA)
-		if plain || m.MergeCommit == "" {
-			return []*request{g.request(ctx, *m)}, true
+		m := g.mergeRequestOfPush(ctx, *arrival)
+		joinsOnlyRequest := c.id == m.MergeCommit && c.plainMerge &&
+			c.parents[0] == arrival.before && c.parents[1] == cmp.Or(m.SquashCommit, m.SHA)
+		if joinsOnlyRequest || m.MergeCommit == "" {
+			return []*pullRequest{g.readPullRequest(ctx, *m)}, true
 		}
 		if c.id == m.MergeCommit {
-			return []*request{g.request(ctx, *m)}, false
+			return []*pullRequest{g.readPullRequest(ctx, *m)}, false
 		}
 	}
 	var found []gitLabRequest
-	g.call(ctx, g.project(strconv.Itoa(g.id))+"/repository/commits/"+c.id+"/merge_requests", nil, true, &found)
+	g.sendRequest(ctx, g.ownProjectURL()+"/repository/commits/"+c.id+"/merge_requests", nil, true, &found)
 	for _, m := range found {
-		if m.State == "merged" && m.Target == g.id {
-			requests = append(requests, g.request(ctx, m))
+		if m.State == "merged" && m.Target == g.projectID {
+			requests = append(requests, g.readPullRequest(ctx, m))
 		}
 	}
 	return requests, false
 }
 
-func (g *gitLab) request(ctx context.Context, m gitLabRequest) *request {
-	r := &request{
-		title: m.Title, url: m.URL, merger: m.Merger.account(), accounts: []string{m.Author.account()},
-		branch: m.SourceBranch, base: m.TargetBranch, head: m.SHA, opened: m.Created, merged: m.Merged,
+func (g *gitLab) readPullRequest(ctx context.Context, m gitLabRequest) *pullRequest {
+	r := &pullRequest{
+		title:    m.Title,
+		url:      m.URL,
+		merger:   m.Merger.accountName(),
+		accounts: []string{m.Author.accountName()},
+		fromFork: m.Source != m.Target,
+		branch:   m.SourceBranch,
+		head:     m.SHA,
+		base:     m.TargetBranch,
+		openedAt: m.Created,
+		mergedAt: m.Merged,
 	}
-	if r.fork = m.Source != m.Target; m.Source != 0 {
+	if m.Source != 0 {
 		r.source = strconv.Itoa(m.Source)
 	}
+
 	notes := g.detailsOf(ctx, strconv.Itoa(m.IID)).Notes
 	for _, note := range notes.Nodes {
 		if note.SystemNoteIconName == "commit" {
-			r.accounts = append(r.accounts, note.Author.account())
+			r.accounts = append(r.accounts, note.Author.accountName())
 		}
-		if strings.Contains(note.Body, "target branch from") && note.CreatedAt.After(r.retargeted) {
-			r.retargeted = note.CreatedAt
+		if strings.Contains(note.Body, "target branch from") && note.CreatedAt.After(r.baseChangedAt) {
+			r.baseChangedAt = note.CreatedAt
 		}
 	}
+
 	// GitLab does not say which commit an approval is for. Old versions do not say when it was given either, and then none counts.
 	var approvals struct {
 		By []struct {
@@ -217,25 +248,28 @@ func (g *gitLab) request(ctx context.Context, m gitLabRequest) *request {
 			Time time.Time `json:"approved_at"`
 		} `json:"approved_by"`
 	}
-	g.call(ctx, fmt.Sprint(g.project(strconv.Itoa(g.id)), "/merge_requests/", m.IID, "/approvals"), nil, true, &approvals)
+	g.sendRequest(ctx, fmt.Sprint(g.ownProjectURL(), "/merge_requests/", m.IID, "/approvals"), nil, true, &approvals)
 	for _, approval := range approvals.By {
-		if account := approval.User.account(); slices.Contains(g.writers, account) && !notes.PageInfo.HasNextPage {
+		if account := approval.User.accountName(); slices.Contains(g.writers, account) && !notes.PageInfo.HasNextPage {
 			r.reviews = append(r.reviews, review{account: account, time: approval.Time})
 		}
 	}
 	return r
 }
 
-// detailsOf also asks for the merge requests of further changes, which saves most requests.
+// detailsOf returns the notes of a merge request. It also reads the notes for further changes, which saves most calls of the API.
 func (g *gitLab) detailsOf(ctx context.Context, iid string) gitLabDetails {
 	if details, ok := g.details[iid]; ok {
 		return details
 	}
 	iids := []string{iid}
-	for _, m := range g.merged.items {
-		other, result := strconv.Itoa(m.IID), cmp.Or(m.MergeCommit, m.SquashCommit, m.SHA)
+	for _, m := range g.mergedRequests.items {
+		other := strconv.Itoa(m.IID)
 		_, known := g.details[other]
-		if !known && other != iid && len(iids) < 20 && slices.ContainsFunc(g.history.changes, func(c *change) bool { return c.id == result }) {
+		if known || other == iid || len(iids) >= 20 {
+			continue
+		}
+		if slices.ContainsFunc(g.history.changes, func(c *change) bool { return c.id == m.resultCommit() }) {
 			iids = append(iids, other)
 		}
 	}
@@ -249,9 +283,9 @@ func (g *gitLab) detailsOf(ctx context.Context, iid string) gitLabDetails {
 	return g.details[iid]
 }
 
-func (g *gitLab) pushers(ctx context.Context, r *request) ([]string, string) {
+func (g *gitLab) findPushers(ctx context.Context, r *pullRequest) ([]string, string) {
 	if r.source == "" {
-		return nil, noPushes
+		return nil, pushesIncomplete
 	}
-	return follow(r, g.pushes(ctx, r.source, r.branch))
+	return tracePushers(r, g.listPushes(ctx, r.source, r.branch))
 }

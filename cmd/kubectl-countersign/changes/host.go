@@ -22,45 +22,68 @@ import (
 
 // push is one update of a branch, by an account that the host authenticated. Hosts keep it after the branch is deleted.
 type push struct {
-	// before is empty if the push created the branch, and after if it deleted the branch.
-	branch, before, after, account string
-	time                           time.Time
-	// merge is true if the host merged a pull request.
-	merge bool
+	branch string
+	// before is the commit that the branch had. It is empty if the push created the branch.
+	before string
+	// after is the commit that the branch got. It is empty if the push deleted the branch.
+	after   string
+	account string
+	time    time.Time
+	// isMerge is true if the host merged a pull request.
+	isMerge bool
 }
 
-// request is a merged pull request or merge request.
-type request struct {
-	title, url, merger string
+// pullRequest is a merged pull request or merge request.
+type pullRequest struct {
+	title, url string
+	// accounts are those who opened the pull request, or pushed to it according to its own history.
+	accounts []string
+	// merger is the account that merged it.
+	merger string
+	// reviews are the approvals of people with write access.
+	reviews []review
+
 	// source is the repository of the branch, as the host's API names it. It is empty for a deleted fork.
-	source, branch, head string
-	// base is the branch that it was merged into.
-	base           string
-	opened, merged time.Time
-	accounts       []string
-	// reviews are the approvals of people with write access. retargeted is when the base last changed. The head
-	// arrived first at firstPushed, and last at pushed.
-	reviews                         []review
-	retargeted, firstPushed, pushed time.Time
-	// fork is true if the branch is in another repository.
-	fork bool
+	source string
+	// fromFork is true if the branch is in another repository.
+	fromFork bool
+	// branch has the commits of the pull request.
+	branch string
+	// head is the final commit of the branch.
+	head string
+	// base is the branch that the pull request was merged into.
+	base string
+
+	openedAt, mergedAt time.Time
+	// baseChangedAt is when the base last changed, or zero.
+	baseChangedAt time.Time
+	// headFirstPushedAt and headLastPushedAt differ if somebody pushed the head, replaced it, and pushed it again.
+	headFirstPushedAt, headLastPushedAt time.Time
 }
 
-// review is an approval of a pull request. commit is empty if the host does not say which commit it is for.
+// review is an approval of a pull request.
 type review struct {
-	account, commit string
-	time            time.Time
+	account string
+	// commit is empty if the host does not say which commit the approval is for.
+	commit string
+	time   time.Time
 }
 
-// approvers returns the people who saw what was merged. With another base, the same commit shows other changes, and
-// a reviewer can still have the old page open. So the commit has to be newer than its base.
+// approversOfHead returns the people who saw what was merged. With another base, the same commit shows other changes, and
+// a reviewer can still have the old page open. So the commit has to be newer than the last change of the base.
 //
 //guard:i6
-func (r *request) approvers() (accounts []string) {
-	for _, v := range r.reviews {
-		final := v.commit == r.head || v.commit == "" && !r.pushed.IsZero() && v.time.After(r.pushed)
-		if final && v.account != "" && (r.retargeted.IsZero() || r.firstPushed.After(r.retargeted)) {
-			accounts = append(accounts, v.account)
+func (r *pullRequest) approversOfHead() (accounts []string) {
+	headIsNewerThanBase := r.baseChangedAt.IsZero() || r.headFirstPushedAt.After(r.baseChangedAt)
+	if !headIsNewerThanBase {
+		return nil
+	}
+	for _, review := range r.reviews {
+		// If the host does not name the approved commit, the time of the approval decides.
+		followsLastPush := review.commit == "" && !r.headLastPushedAt.IsZero() && review.time.After(r.headLastPushedAt)
+		approvesHead := review.commit == r.head || followsLastPush
+		if approvesHead && review.account != "" {
+			accounts = append(accounts, review.account)
 		}
 	}
 	return accounts
@@ -75,28 +98,31 @@ func accountOf(host, login string, id int64) string {
 	return account
 }
 
-// host is GitHub, GitLab or Gitea. After a failed request its methods return nothing, and failure returns the error.
+// host is GitHub, GitLab or Gitea. After a failed request its methods return nothing, and requestError returns the error.
 type host interface {
-	// begin returns the default branch.
-	begin(ctx context.Context, h *history) string
-	// updates returns the pushes to a branch of the repository, latest first.
-	updates(ctx context.Context, branch string) iter.Seq[push]
-	// requests returns the pull requests of a change that arrived with the push. It also
+	// loadRepository reads what the other methods need, so call it first. It returns the default branch.
+	loadRepository(ctx context.Context, h *history) string
+	// listPushesTo returns the pushes to a branch of the repository, latest first.
+	listPushesTo(ctx context.Context, branch string) iter.Seq[push]
+	// findPullRequests returns the pull requests of a change that arrived with the push. It also
 	// says whether the push added nothing to them.
-	requests(ctx context.Context, c *change, arrival *push) (requests []*request, onlyMerged bool)
-	// pushers returns everybody who pushed to a pull request, and why that list can be incomplete.
-	pushers(ctx context.Context, r *request) (accounts []string, unknown string)
-	// fetch fetches the heads of all pull requests. After a squash or a rebase, the checkout lacks them.
-	fetch(ctx context.Context, h *history) error
-	// members returns the accounts in a team, which is named like acme/reviewers.
-	members(ctx context.Context, team string) []string
-	// owner returns the account with an email address, if the host has named one.
-	owner(address string) string
-	failure() error
+	findPullRequests(ctx context.Context, c *change, arrival *push) (requests []*pullRequest, onlyMerged bool)
+	// findPushers returns everybody who pushed to a pull request, and why that list can be incomplete.
+	findPushers(ctx context.Context, r *pullRequest) (accounts []string, whyIncomplete string)
+	// fetchPullHeads fetches the heads of all pull requests. After a squash or a rebase, the checkout lacks them.
+	fetchPullHeads(ctx context.Context, h *history) error
+	// listTeamMembers returns the accounts in a team, which is named like acme/reviewers.
+	listTeamMembers(ctx context.Context, team string) []string
+	// accountOfEmail returns the account with an email address, if the host has named one.
+	accountOfEmail(address string) string
+	requestError() error
 }
 
-// hostOf sends a token only to the server that it belongs to. GitHub and GitLab set the variables for their own servers.
-// Gitea comes first, because its Actions also set those of GitHub. kind begins the accounts of the host.
+// hostOf returns the host of a repository, or nil if there is no token for it. A token goes only to the server that it
+// belongs to. kind is the prefix of the host's accounts, and commitPage plus the ID of a commit is the page of that commit.
+//
+// The pipelines of GitHub and GitLab set the variables for their own servers. Gitea comes first, because its Actions also
+// set the variables of GitHub.
 func hostOf(repository string, getenv func(string) string) (h host, kind, commitPage string) {
 	server := strings.TrimSuffix(getenv("GITEA_SERVER_URL"), "/")
 	if name, ok := strings.CutPrefix(repository, server+"/"); ok && server != "" {
@@ -126,165 +152,219 @@ func hostOf(repository string, getenv func(string) string) (h host, kind, commit
 	return nil, "", ""
 }
 
-// ask adds the accounts to each change: of its pull requests, and of the push that brought it to the branch.
-func ask(ctx context.Context, host host, h *history) error {
-	main := host.begin(ctx, h)
+// addAccountsFromHost adds the accounts to each change: those of its pull requests, and of the push that brought it to
+// the branch. That push is the arrival of the change.
+func addAccountsFromHost(ctx context.Context, host host, h *history) error {
+	defaultBranch := host.loadRepository(ctx, h)
 	for _, c := range h.changes {
-		arrival := h.arrival(c, host.updates(ctx, main))
-		if arrival == nil && h.branch != "" && h.branch != main {
-			arrival = h.arrival(c, host.updates(ctx, h.branch))
+		arrival := h.findArrival(c, host.listPushesTo(ctx, defaultBranch))
+		if arrival == nil && h.branch != "" && h.branch != defaultBranch {
+			arrival = h.findArrival(c, host.listPushesTo(ctx, h.branch))
 		}
-		requests, onlyMerged := host.requests(ctx, c, arrival)
-		c.byHost = onlyMerged && len(requests) > 0
+		requests, onlyMerged := host.findPullRequests(ctx, c, arrival)
+		c.mergedByHost = onlyMerged && len(requests) > 0
+
+		// Unless the host merged the change, the person who pushed it is an author.
 		switch {
 		case arrival == nil:
-			c.unknown = "the host does not say who pushed it"
-		case !c.byHost:
+			c.whyAuthorUnknown = "the host does not say who pushed it"
+		case !c.mergedByHost:
 			c.accounts = append(c.accounts, arrival.account)
 			if h.age[arrival.before] == 0 && len(c.parents) > 0 {
-				c.unknown = "it came with a force push or a new branch"
+				c.whyAuthorUnknown = "it came with a force push or a new branch"
 			} else if onlyMerged {
-				c.unknown = "the host does not name its pull request"
+				c.whyAuthorUnknown = "the host does not name its pull request"
 			}
 		}
 		for _, r := range requests {
-			pushers, unknown := host.pushers(ctx, r)
-			c.title, c.url, c.unknown = cmp.Or(c.title, r.title), cmp.Or(c.url, r.url), cmp.Or(c.unknown, unknown)
-			c.accounts, c.mergers, c.fork = slices.Concat(c.accounts, r.accounts, pushers), append(c.mergers, r.merger), c.fork || r.fork
-			if c.byHost && len(c.parents) == 2 && c.parents[1] != r.head { // the host has rebased the commits
-				for i := range c.merged {
-					c.merged[i].committer = c.merged[i].author
-				}
-			}
+			c.addPullRequest(ctx, host, r)
 		}
-		if c.note = "it reached the branch without a pull request, or differs from that pull request"; c.byHost {
-			c.reviewers, c.note = h.reviewers(ctx, host, c, requests, arrival)
+
+		if c.mergedByHost {
+			c.reviewers, c.whyNoReviewers = h.findReviewers(ctx, host, c, requests, arrival)
+		} else {
+			c.whyNoReviewers = "it reached the branch without a pull request, or differs from that pull request"
 		}
 	}
-	return host.failure()
+	return host.requestError()
 }
 
-// reviewers returns who approved a change that the host has merged, or why nobody did. If several pull
+// addPullRequest adds everybody who opened a pull request, pushed to it or merged it. The first pull request of a change
+// provides its title.
+func (c *change) addPullRequest(ctx context.Context, host host, r *pullRequest) {
+	pushers, whyIncomplete := host.findPushers(ctx, r)
+	c.title = cmp.Or(c.title, r.title)
+	c.url = cmp.Or(c.url, r.url)
+	c.whyAuthorUnknown = cmp.Or(c.whyAuthorUnknown, whyIncomplete)
+	c.accounts = slices.Concat(c.accounts, r.accounts, pushers)
+	c.mergers = append(c.mergers, r.merger)
+	c.fromFork = c.fromFork || r.fromFork
+
+	// If the host has rebased the commits, their committer only pressed a button.
+	rebasedByHost := c.mergedByHost && len(c.parents) == 2 && c.parents[1] != r.head
+	if rebasedByHost {
+		for i := range c.mergedCommits {
+			c.mergedCommits[i].committer = c.mergedCommits[i].author
+		}
+	}
+}
+
+// findReviewers returns who approved a change that the host has merged, or why nobody did. If several pull
 // requests have brought it to the branch, a reviewer must have approved each of them.
 //
 //guard:i6
-func (h *history) reviewers(ctx context.Context, host host, c *change, requests []*request, arrival *push) (accounts []string, note string) {
-	requests = slices.DeleteFunc(slices.Clone(requests), func(r *request) bool { return r.base != arrival.branch })
+func (h *history) findReviewers(
+	ctx context.Context, host host, c *change, requests []*pullRequest, arrival *push,
+) (accounts []string, note string) {
+	requests = slices.DeleteFunc(slices.Clone(requests), func(r *pullRequest) bool { return r.base != arrival.branch })
 	for i, r := range requests {
 		if len(r.reviews) > 0 {
-			if note = h.checkBase(ctx, host, r, arrival); note != "" {
-				return nil, note
+			if problem := h.checkBase(ctx, host, r, arrival); problem != "" {
+				return nil, problem
 			}
 			// A rebase drops merge commits, so its result can have other files. A merge queue pushes several results at once.
-			if !h.dir.merges(ctx, arrival.before, r.head, arrival.after) && !h.dir.merges(ctx, c.id+"^", r.head, c.id) {
+			if !h.dir.isMergeResult(ctx, arrival.before, r.head, arrival.after) && !h.dir.isMergeResult(ctx, c.id+"^", r.head, c.id) {
 				return nil, "its files differ from the result of merging its pull request"
 			}
 		}
-		if approvers := r.approvers(); i == 0 {
+		approvers := r.approversOfHead()
+		if i == 0 {
 			accounts = approvers
 		} else {
-			accounts = slices.DeleteFunc(accounts, func(a string) bool { return !slices.Contains(approvers, a) })
+			accounts = slices.DeleteFunc(accounts, func(account string) bool { return !slices.Contains(approvers, account) })
 		}
 	}
 	if len(accounts) == 0 {
-		note = "nobody with write access approved the final commit of its pull request, or the base of the pull request changed after the approval"
+		note = "nobody with write access approved the final commit of its pull request, " +
+			"or the base of the pull request changed after the approval"
 	}
 	return accounts, note
 }
 
-// checkBase says why a pull request can have shown other changes than its merge made, or is empty. A host shows the
-// difference from one merge base. So there must be exactly one, in the first-parent history. If that commit reached the branch
-// while the pull request was open, checkBase notes it as a change of the base.
+// checkBase says why a pull request can have shown other changes than its merge made, or returns the empty string.
+//
+// A host shows reviewers the difference from one merge base. So there must be exactly one merge base, and it must be in
+// the first-parent history. If that commit reached the branch while the pull request was open, checkBase sets baseChangedAt.
+//
+// For example, a pull request into main has the commits x and y. On Tuesday, somebody pushes x to main. The merge base is
+// now x, and the host shows only y. So approvals count only for a head that was first pushed after that time.
 //
 //guard:i6
-func (h *history) checkBase(ctx context.Context, host host, r *request, arrival *push) string {
-	mergeBase := func() (string, error) {
+func (h *history) checkBase(ctx context.Context, host host, r *pullRequest, arrival *push) string {
+	findMergeBase := func() (string, error) {
 		return h.dir.git(ctx, "merge-base", "--all", "--end-of-options", arrival.before, r.head)
 	}
-	base, err := mergeBase()
-	if err != nil && host.fetch(ctx, h) == nil {
-		base, err = mergeBase()
+	mergeBase, err := findMergeBase()
+	if err != nil && host.fetchPullHeads(ctx, h) == nil {
+		mergeBase, err = findMergeBase()
 	}
-	age := h.age[base] // 0 for several commits
-	switch {
-	case err != nil:
+	if err != nil {
 		return "the token cannot fetch the commits of its pull request"
-	case age == 0:
-		return "its pull request builds on commits of another one, so reviewers can have seen other changes; update such a branch before its review"
 	}
-	for p := range host.updates(ctx, arrival.branch) {
-		switch {
-		case p.time.Before(r.opened):
+	baseAge := h.age[mergeBase] // also 0 if there are several merge bases
+	if baseAge == 0 {
+		return "its pull request builds on commits of another one, so reviewers can have seen other changes; " +
+			"update such a branch before its review"
+	}
+
+	for p := range host.listPushesTo(ctx, arrival.branch) {
+		if p.time.Before(r.openedAt) {
 			return ""
-		case p.time.After(arrival.time.Add(time.Minute)) || p.before == "" || h.age[p.after] == 0: // hosts list pushes with a delay
-		case h.age[p.before] < h.age[p.after]: // it removed commits, which the pull request did not show and can bring back
+		}
+		ageBefore := h.age[p.before]
+		ageAfter := h.age[p.after]
+		followsMerge := p.time.After(arrival.time.Add(time.Minute)) // hosts list pushes with a delay
+		if followsMerge || p.before == "" || ageAfter == 0 {
+			continue
+		}
+		if ageBefore < ageAfter {
+			// The push removed commits. The pull request did not show those commits, and can add them again.
 			return "somebody force-pushed to " + arrival.branch + " while its pull request was open"
-		case h.age[p.after] <= age && age < h.age[p.before] && p.time.After(r.opened) && p.time.After(r.retargeted):
-			r.retargeted = p.time
+		}
+		broughtMergeBase := ageAfter <= baseAge && baseAge < ageBefore
+		if broughtMergeBase && p.time.After(r.openedAt) && p.time.After(r.baseChangedAt) {
+			r.baseChangedAt = p.time
 		}
 	}
 	return ""
 }
 
-// arrival returns the push that moved the branch over the change. A force push only accounts for its own head.
-func (h *history) arrival(c *change, pushes iter.Seq[push]) *push {
+// findArrival returns the push that brought a change to the branch, or nil.
+//
+// For example, the history is A-B-C-D. A push that moved the branch from A to C is the arrival of B and C. A force
+// push to C from a commit outside this history is the arrival of C only, because another person can have pushed B earlier.
+func (h *history) findArrival(c *change, pushes iter.Seq[push]) *push {
 	age := h.age[c.id]
 	for p := range pushes {
-		after, before := h.age[p.after], h.age[p.before]
-		if before != 0 && before < after {
-			continue // it removed commits
+		ageBefore := h.age[p.before]
+		ageAfter := h.age[p.after]
+		removedCommits := ageBefore != 0 && ageBefore < ageAfter
+		if removedCommits {
+			continue
 		}
-		if after == age || after != 0 && after < age && age < before {
+		endsAtChange := ageAfter == age
+		passesChange := ageAfter != 0 && ageAfter < age && age < ageBefore
+		if endsAtChange || passesChange {
 			return &p
 		}
 	}
 	return nil
 }
 
-const noPushes = "the host does not list all pushes to its pull request, for example in a deleted or private fork, on a renamed branch, or by a user who hides their activity"
+const pushesIncomplete = "the host does not list all pushes to its pull request, " +
+	"for example in a deleted or private fork, on a renamed branch, or by a user who hides their activity"
 
-// follow walks from the head of a pull request to the creation of its branch. Each push has to start where the previous one ended.
-// It notes in the pull request when the head arrived.
-func follow(r *request, pushes iter.Seq[push]) (accounts []string, unknown string) {
-	want := r.head
+// tracePushers returns who pushed to the branch of a pull request, and notes in the pull request when its head arrived.
+// It walks from the head to the creation of the branch. Each push has to start where the previous push ended.
+//
+// For example, Alice creates the branch at x, Bob moves it from x to y, and Carol from y to the head z. The result is
+// Carol, Bob and Alice. If the host hides the push of Bob, then no push ends at y, and the list is incomplete.
+func tracePushers(r *pullRequest, pushes iter.Seq[push]) (accounts []string, whyIncomplete string) {
+	expected := r.head
 	for p := range pushes {
-		if p.branch != r.branch || p.time.After(r.merged) && p.after != want {
+		isLaterWork := p.time.After(r.mergedAt) && p.after != expected
+		if p.branch != r.branch || isLaterWork {
 			continue
 		}
 		if p.after == r.head {
-			r.firstPushed, r.pushed = p.time, cmp.Or(r.pushed, p.time)
+			r.headFirstPushedAt = p.time
+			r.headLastPushedAt = cmp.Or(r.headLastPushedAt, p.time)
 		}
-		if p.merge {
-			unknown = "another pull request was merged into its branch"
-		} else if p.after != want {
-			unknown = cmp.Or(unknown, noPushes)
+		if p.isMerge {
+			whyIncomplete = "another pull request was merged into its branch"
+		} else if p.after != expected {
+			whyIncomplete = cmp.Or(whyIncomplete, pushesIncomplete)
 		}
-		if want = p.before; p.after != "" {
+		expected = p.before
+		if p.after != "" {
 			accounts = append(accounts, p.account)
 		}
-		// A later creation has only restored the branch.
-		if p.before == "" && !p.time.After(r.opened) {
-			return accounts, unknown
+		// If the pull request was already open, the creation of the branch has only restored it.
+		if p.before == "" && !p.time.After(r.openedAt) {
+			return accounts, whyIncomplete
 		}
 	}
-	return accounts, cmp.Or(unknown, noPushes)
+	return accounts, cmp.Or(whyIncomplete, pushesIncomplete)
 }
 
 // api sends requests until the first one fails.
 type api struct {
-	token, advice string
-	err           error
-	// owners has the accounts behind email addresses.
-	owners map[string]string
+	token string
+	// advice says which permissions the token needs.
+	advice string
+	// err is the error of the first request that failed.
+	err error
+	// accountsByEmail has the accounts behind email addresses.
+	accountsByEmail map[string]string
 	// fetched is true once fetchHeads has run.
 	fetched bool
 }
 
 func newAPI(token, advice string) api {
-	return api{token: token, advice: advice, owners: map[string]string{}}
+	return api{token: token, advice: advice, accountsByEmail: map[string]string{}}
 }
 
-func (a *api) owner(address string) string { return a.owners[address] }
+func (a *api) accountOfEmail(address string) string { return a.accountsByEmail[address] }
 
 const pullRefs = "refs/countersign/pull/"
 
@@ -294,20 +374,29 @@ func (a *api) fetchHeads(ctx context.Context, h *history, kind string) error {
 		return nil
 	}
 	a.fetched = true
-	key, header := "http."+h.repository+".git.extraHeader", "Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte("x-access-token:"+a.token))
-	env := []string{"GIT_TERMINAL_PROMPT=0", "GIT_CONFIG_COUNT=2", "GIT_CONFIG_KEY_0=" + key, "GIT_CONFIG_VALUE_0=", "GIT_CONFIG_KEY_1=" + key, "GIT_CONFIG_VALUE_1=" + header}
-	_, err := h.dir.gitWith(ctx, env, "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--prune", h.repository+".git", "+refs/"+kind+"/*/head:"+pullRefs+"*")
+
+	remote := h.repository + ".git"
+	key := "http." + remote + ".extraHeader"
+	header := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+a.token))
+	env := []string{
+		"GIT_TERMINAL_PROMPT=0",
+		"GIT_CONFIG_COUNT=2",
+		"GIT_CONFIG_KEY_0=" + key, "GIT_CONFIG_VALUE_0=", // an empty value removes the headers that the checkout has configured
+		"GIT_CONFIG_KEY_1=" + key, "GIT_CONFIG_VALUE_1=" + header,
+	}
+	refspec := "+refs/" + kind + "/*/head:" + pullRefs + "*"
+	_, err := h.dir.gitWithEnv(ctx, env, "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--prune", remote, refspec)
 	return err
 }
 
-// know remembers whose email address that is.
-func (a *api) know(email, account string) {
-	if address := identity(email); address != "" && account != "" {
-		a.owners[address] = account
+// rememberEmail stores the account that an email address belongs to.
+func (a *api) rememberEmail(email, account string) {
+	if address := nameOfEmail(email); address != "" && account != "" {
+		a.accountsByEmail[address] = account
 	}
 }
 
-func (a *api) failure() error {
+func (a *api) requestError() error {
 	if a.err != nil {
 		return fmt.Errorf("%w\n%s", a.err, a.advice)
 	}
@@ -316,8 +405,9 @@ func (a *api) failure() error {
 
 var nextPage = regexp.MustCompile(`<[^>?]*\?([^>]*)>;\s*rel="next"`)
 
-// call returns the query of the next page. If the resource is optional, it can be missing or forbidden.
-func (a *api) call(ctx context.Context, address string, body []byte, optional bool, into any) (next string) {
+// sendRequest decodes the answer, and returns the query of the next page. If the resource is optional, it can be missing
+// or forbidden.
+func (a *api) sendRequest(ctx context.Context, address string, body []byte, optional bool, into any) (next string) {
 	if a.err != nil {
 		return ""
 	}
@@ -340,18 +430,23 @@ func (a *api) call(ctx context.Context, address string, body []byte, optional bo
 		return ""
 	}
 	defer resp.Body.Close()
-	limited := resp.Header.Get("Retry-After") != "" || resp.Header.Get("X-RateLimit-Remaining") == "0"
-	switch code := resp.StatusCode; {
-	case optional && (code == http.StatusNotFound || code == http.StatusForbidden && !limited):
-	case code != http.StatusOK:
+
+	rateLimited := resp.Header.Get("Retry-After") != "" || resp.Header.Get("X-RateLimit-Remaining") == "0"
+	forbidden := resp.StatusCode == http.StatusForbidden && !rateLimited
+	if optional && (resp.StatusCode == http.StatusNotFound || forbidden) {
+		return ""
+	}
+	if resp.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, maxText))
 		a.err = fmt.Errorf("%s answers %s: %q", address, resp.Status, text)
-	default:
-		if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
-			a.err = fmt.Errorf("read the answer of %s: %w", address, err)
-		} else if m := nextPage.FindStringSubmatch(resp.Header.Get("Link")); m != nil {
-			return m[1]
-		}
+		return ""
+	}
+	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
+		a.err = fmt.Errorf("read the answer of %s: %w", address, err)
+		return ""
+	}
+	if m := nextPage.FindStringSubmatch(resp.Header.Get("Link")); m != nil {
+		return m[1]
 	}
 	return ""
 }
@@ -362,7 +457,8 @@ func (a *api) graphQL(ctx context.Context, address, query string, variables map[
 		Data   any
 		Errors []struct{ Message string }
 	}{Data: into}
-	if a.call(ctx, address, body, false, &answer); len(answer.Errors) > 0 {
+	a.sendRequest(ctx, address, body, false, &answer)
+	if len(answer.Errors) > 0 {
 		a.err = errors.New(address + " answers: " + answer.Errors[0].Message)
 	}
 }
@@ -370,37 +466,48 @@ func (a *api) graphQL(ctx context.Context, address, query string, variables map[
 // maxPages bounds a list, at 50 or 100 items for each page. Older pushes have unknown authors.
 const maxPages = 60
 
-// list reads each page once, and only when a caller gets that far.
-type list[T any] struct {
-	api            *api
-	address, query string
-	optional       bool
-	// unlinked is true if the host sends no link to the next page. The list then ends with an empty page.
-	unlinked bool
-	items    []T
-	pages    int
+// pagedList reads each page once, and only when a caller gets that far.
+type pagedList[T any] struct {
+	api     *api
+	address string
+	// query selects the next page. It is empty after the last page.
+	query string
+	// optional is true if the list can be missing or forbidden.
+	optional bool
+	// hasNoLinks is true if the host sends no link to the next page. The list then ends with an empty page.
+	hasNoLinks bool
+	items      []T
+	pagesRead  int
 }
 
-func (l *list[T]) all(ctx context.Context) iter.Seq[T] {
+func (l *pagedList[T]) all(ctx context.Context) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for i := 0; ; i++ {
 			for i == len(l.items) {
-				if l.query == "" || l.pages == maxPages {
+				if l.query == "" || l.pagesRead == maxPages {
 					return
 				}
-				var page []T
-				if !l.unlinked {
-					l.query = l.api.call(ctx, l.address+"?"+l.query, nil, l.optional, &page)
-				} else if l.api.call(ctx, fmt.Sprint(l.address, "?", l.query, "&page=", l.pages+1), nil, l.optional, &page); len(page) == 0 {
-					l.query = ""
-				}
-				l.items, l.pages = append(l.items, page...), l.pages+1
+				l.readNextPage(ctx)
 			}
 			if !yield(l.items[i]) {
 				return
 			}
 		}
 	}
+}
+
+func (l *pagedList[T]) readNextPage(ctx context.Context) {
+	var page []T
+	if l.hasNoLinks {
+		l.api.sendRequest(ctx, fmt.Sprint(l.address, "?", l.query, "&page=", l.pagesRead+1), nil, l.optional, &page)
+		if len(page) == 0 {
+			l.query = ""
+		}
+	} else {
+		l.query = l.api.sendRequest(ctx, l.address+"?"+l.query, nil, l.optional, &page)
+	}
+	l.items = append(l.items, page...)
+	l.pagesRead++
 }
 
 // nodes is a list in GraphQL.

@@ -165,7 +165,7 @@ func TestGitLabNamesTheAccounts(t *testing.T) {
 
 func TestGitLabHasNoAccountForDeletedUsers(t *testing.T) {
 	for username, want := range map[string]string{"ghost": "", "ghost1": "", "ghostwriter": "gitlab:ghostwriter"} {
-		if got := (gitLabUser{Username: username}).account(); got != want {
+		if got := (gitLabUser{Username: username}).accountName(); got != want {
 			t.Errorf("%s has the account %q, want %q", username, got, want)
 		}
 	}
@@ -173,10 +173,10 @@ func TestGitLabHasNoAccountForDeletedUsers(t *testing.T) {
 
 func TestAReviewerCouldControlABot(t *testing.T) {
 	c := &change{accounts: []string{"github:bob#2", "github:github-actions[bot]#7"}, reviewers: []string{"github:mallory#3", "github:copilot[bot]#8"}}
-	if got, note := (Options{}).reviewers(c); len(got) > 0 || !strings.Contains(note, "github-actions") {
+	if got, note := (Options{}).acceptedReviewers(c); len(got) > 0 || !strings.Contains(note, "github-actions") {
 		t.Errorf("the reviews of %v count: %s", got, note)
 	}
-	if got, _ := (Options{Bots: []string{"github:renamed#7"}}).reviewers(c); !slices.Equal(got, c.reviewers[:1]) {
+	if got, _ := (Options{Bots: []string{"github:renamed#7"}}).acceptedReviewers(c); !slices.Equal(got, c.reviewers[:1]) {
 		t.Errorf("with a trusted bot, the reviews of %v count", got)
 	}
 }
