@@ -28,9 +28,12 @@ type auditOptions struct {
 	keyFiles []string
 }
 
-func (o *auditOptions) addTo(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringVar(&o.Head, "head", "", "Hash of a record from an independent source, as export prints it. Without it, the plugin cannot detect that somebody rewrote the whole archive")
-	cmd.Flags().StringArrayVar(&o.keyFiles, "attestation-key", nil, "File with the public key of a pipeline, in PEM format. Repeatable. Defaults to the keys in the recorded policies")
+func (o *auditOptions) addFlags(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().StringVar(&o.Head, "head", "",
+		"Hash of a record from an independent source, as export prints it. "+
+			"Without it, the plugin cannot detect that somebody rewrote the whole archive")
+	cmd.Flags().StringArrayVar(&o.keyFiles, "attestation-key", nil,
+		"File with the public key of a pipeline, in PEM format. Repeatable. Defaults to the keys in the recorded policies")
 	cmd.Flags().StringVarP(&o.format, "output", "o", "", "Output format: wide, csv, json or html. The default is a table")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if o.format != "" && !slices.Contains(archive.Formats, o.format) {
@@ -39,7 +42,7 @@ func (o *auditOptions) addTo(cmd *cobra.Command) *cobra.Command {
 		for _, file := range o.keyFiles {
 			text, err := os.ReadFile(file)
 			key, invalid := attestation.ParsePublicKey(string(text))
-			if err = cmp.Or(err, invalid); err != nil {
+			if err := cmp.Or(err, invalid); err != nil {
 				return fmt.Errorf("--attestation-key %s: %w", file, err)
 			}
 			o.AttestationKeys = append(o.AttestationKeys, key)
@@ -50,13 +53,17 @@ func (o *auditOptions) addTo(cmd *cobra.Command) *cobra.Command {
 }
 
 func (p *plugin) auditCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "audit", Short: "Export the records of the cluster, and verify and read them offline", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	cmd := &cobra.Command{
+		Use:   "audit",
+		Short: "Export the records of the cluster, and verify and read them offline",
+		Args:  cobra.NoArgs,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
 	cmd.AddCommand(p.auditExportCommand(), p.auditListCommand(), p.auditShowCommand())
 	return cmd
 }
 
-func oneDirectory(cmd *cobra.Command, args []string) error {
+func requireOneDirectory(cmd *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return fmt.Errorf("exactly one directory is required\nUsage: kubectl countersign audit %s", cmd.Use)
 	}
@@ -66,9 +73,11 @@ func oneDirectory(cmd *cobra.Command, args []string) error {
 func (p *plugin) auditExportCommand() *cobra.Command {
 	var address string
 	cmd := &cobra.Command{
-		Use: "export DIR", Short: "Add the new records to an archive, verify it, and print its head", Args: oneDirectory,
+		Use:   "export DIR",
+		Short: "Add the new records to an archive, verify it, and print its head",
+		Args:  requireOneDirectory,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			added, err := p.export(cmd.Context(), address, args[0])
+			added, err := p.exportRecords(cmd.Context(), address, args[0])
 			if err != nil {
 				return err
 			}
@@ -78,17 +87,18 @@ func (p *plugin) auditExportCommand() *cobra.Command {
 			}
 			lines := v.Lines()
 			for _, line := range lines[:len(lines)-1] {
-				p.say("%s", line)
+				p.printLine("%s", line)
 			}
-			p.say("Added %d records to %s, which has records %d to %d.\nHead: %s", added, args[0], v.First, v.Last, v.Head)
+			p.printLine("Added %d records to %s, which has records %d to %d.\nHead: %s", added, args[0], v.First, v.Last, v.Head)
 			return v.Err()
 		},
 	}
-	cmd.Flags().StringVar(&address, "bucket", "", "Read this bucket instead of the cluster, as in https://HOST/BUCKET/PREFIX. Credentials come from the usual AWS variables")
+	cmd.Flags().StringVar(&address, "bucket", "",
+		"Read this bucket instead of the cluster, as in https://HOST/BUCKET/PREFIX. Credentials come from the usual AWS variables")
 	return cmd
 }
 
-func (p *plugin) export(ctx context.Context, address, dir string) (int64, error) {
+func (p *plugin) exportRecords(ctx context.Context, address, dir string) (int64, error) {
 	if address != "" {
 		b, err := bucket.Open(address)
 		if err != nil {
@@ -108,12 +118,14 @@ func (p *plugin) auditListCommand() *cobra.Command {
 	var q archive.Query
 	var from, to string
 	cmd := &cobra.Command{
-		Use: "list DIR", Short: "Verify an archive, and list its changes", Args: oneDirectory,
+		Use:   "list DIR",
+		Short: "Verify an archive, and list its changes",
+		Args:  requireOneDirectory,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if !slices.Contains(archive.Kinds, q.Kind) {
 				return fmt.Errorf("unknown kind %q: use %s", q.Kind, strings.Join(archive.Kinds, ", "))
 			}
-			if q.From, q.Before, err = period(from, to); err != nil {
+			if q.From, q.Before, err = parsePeriod(from, to); err != nil {
 				return err
 			}
 			list, err := archive.NewList(cmd.Context(), os.DirFS(args[0]), o.Trust, q)
@@ -128,21 +140,23 @@ func (p *plugin) auditListCommand() *cobra.Command {
 	cmd.Flags().StringVar(&from, "from", "", "First day in UTC, as in 2027-01-01, or a time in RFC 3339")
 	cmd.Flags().StringVar(&to, "to", "", "Last day in UTC, or a time in RFC 3339")
 	cmd.Flags().StringVarP(&q.Namespace, "namespace", "n", "", "List only the Releases of this namespace. The default is all namespaces")
-	return o.addTo(cmd)
+	return o.addFlags(cmd)
 }
 
-// period returns the first moment of a period, and the first one after it. A zero time means no limit.
-func period(from, to string) (start, end time.Time, err error) {
-	start, _, fromErr := span(from)
-	_, end, toErr := span(to)
-	if err = cmp.Or(fromErr, toErr); err == nil && to != "" && !start.Before(end) {
+// parsePeriod returns the first moment of a period, and the first moment after it. A zero time means no limit.
+// For example, --from 2027-01-01 --to 2027-01-31 begins on January 1 at 00:00 UTC, and ends on February 1 at 00:00 UTC.
+func parsePeriod(from, to string) (start, end time.Time, err error) {
+	start, _, fromErr := parseDayOrSecond(from)
+	_, end, toErr := parseDayOrSecond(to)
+	err = cmp.Or(fromErr, toErr)
+	if err == nil && to != "" && !start.Before(end) {
 		err = errors.New("--to is before --from")
 	}
 	return start, end, err
 }
 
-// span returns the start and the end of the day or the second in a flag.
-func span(text string) (start, end time.Time, err error) {
+// parseDayOrSecond returns the start and the end of the day or the second in a flag.
+func parseDayOrSecond(text string) (start, end time.Time, err error) {
 	if day, err := time.Parse(time.DateOnly, text); err == nil {
 		return day, day.Add(24 * time.Hour), nil
 	}
@@ -157,8 +171,9 @@ func span(text string) (start, end time.Time, err error) {
 
 func (p *plugin) auditShowCommand() *cobra.Command {
 	var o auditOptions
-	return o.addTo(&cobra.Command{
-		Use: "show DIR (NAMESPACE/NAME EPOCH | RECORD)", Short: "Verify an archive, and show the evidence of one switch or record",
+	return o.addFlags(&cobra.Command{
+		Use:   "show DIR (NAMESPACE/NAME EPOCH | RECORD)",
+		Short: "Verify an archive, and show the evidence of one switch or record",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var selector archive.Selector
 			switch {
@@ -169,7 +184,8 @@ func (p *plugin) auditShowCommand() *cobra.Command {
 				selector.Epoch, _ = strconv.ParseInt(args[2], 10, 64)
 			}
 			if selector.Record < 1 && selector.Epoch < 1 {
-				return fmt.Errorf("a Release with an epoch, or the number of a record, is required\nUsage: kubectl countersign audit %s", cmd.Use)
+				return fmt.Errorf("a Release with an epoch, or the number of a record, is required\n"+
+					"Usage: kubectl countersign audit %s", cmd.Use)
 			}
 			sample, err := archive.NewSample(cmd.Context(), os.DirFS(args[0]), o.Trust, selector)
 			if err != nil {

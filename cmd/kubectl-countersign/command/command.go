@@ -24,10 +24,13 @@ import (
 // plugin holds the streams and options that all commands share.
 type plugin struct {
 	genericiooptions.IOStreams
+	// connectTo connects to a context of the kubeconfig. The empty name is the current context.
 	connectTo session.Connect
-	output    string
-	terminal  Terminal
-	warned    sync.Once
+	// output is the value of --output.
+	output   string
+	terminal Terminal
+	// versionWarning keeps a command from warning twice about the version of the operator.
+	versionWarning sync.Once
 }
 
 // Terminal describes the terminal of the user.
@@ -47,7 +50,7 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 	p.connectTo = func(kubeContext string) (*session.Session, error) {
 		s, err := connect(kubeContext)
 		if err == nil {
-			s.SawOperator = p.checkVersion
+			s.SawOperator = p.warnIfVersionDiffers
 		}
 		return s, err
 	}
@@ -56,8 +59,9 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 		Short: "Review, approve and roll back Releases",
 		Long: "Review, approve and roll back Releases.\n\n" +
 			"Plain kubectl can do the same: votes and requests are annotations on the Release.",
-		SilenceUsage: true, SilenceErrors: true,
-		Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl countersign"},
+		SilenceUsage:  true,
+		SilenceErrors: true,
+		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl countersign"},
 		PersistentPreRunE: func(*cobra.Command, []string) error {
 			switch p.output {
 			case "", "wide", "json", "yaml":
@@ -71,11 +75,28 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 	root.SetOut(streams.Out)
 	root.SetErr(streams.ErrOut)
 	root.AddCommand(
-		p.statusCommand(), p.explainCommand(), p.diffCommand(), p.historyCommand(), p.policiesCommand(), p.doctorCommand(), p.waitCommand(),
+		p.statusCommand(),
+		p.explainCommand(),
+		p.diffCommand(),
+		p.historyCommand(),
+		p.policiesCommand(),
+		p.doctorCommand(),
+		p.waitCommand(),
 		p.voteCommand(session.VerbApprove, "Approve the candidate"),
-		p.voteCommand(session.VerbReject, "Reject the candidate (blocks it if you have a veto)"), p.withdrawCommand(), p.commentCommand(),
-		p.breakGlassCommand(), p.reviewCommand(), p.webCommand(), p.auditCommand(), p.attestCommand(), p.versionCommand(),
-		p.rollbackCommand(), p.undoCommand(), p.restartCommand(), p.runCommand(), p.restoreCommand(),
+		p.voteCommand(session.VerbReject, "Reject the candidate (blocks it if you have a veto)"),
+		p.withdrawCommand(),
+		p.commentCommand(),
+		p.breakGlassCommand(),
+		p.reviewCommand(),
+		p.webCommand(),
+		p.auditCommand(),
+		p.attestCommand(),
+		p.versionCommand(),
+		p.rollbackCommand(),
+		p.undoCommand(),
+		p.restartCommand(),
+		p.runCommand(),
+		p.restoreCommand(),
 		p.candidateCommand("abort", "Abort the candidate", v1alpha1.AbortAnnotation),
 		p.candidateCommand("retry", "Retry a halted candidate without changes", v1alpha1.RetryAnnotation),
 		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),
@@ -86,11 +107,11 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 
 func (p *plugin) connect() (*session.Session, error) { return p.connectTo("") }
 
-func (p *plugin) style() view.Style {
+func (p *plugin) outputStyle() view.Style {
 	return view.Style{Wide: p.output == "wide", Color: p.terminal.Color}
 }
 
-func (p *plugin) print(r report) error {
+func (p *plugin) printReport(r report) error {
 	switch p.output {
 	case "json":
 		encoder := json.NewEncoder(p.Out)
@@ -105,24 +126,29 @@ func (p *plugin) print(r report) error {
 		_, err = p.Out.Write(raw)
 		return err
 	}
-	_, err := fmt.Fprint(p.Out, r.Text(p.style()))
+	_, err := fmt.Fprint(p.Out, r.Text(p.outputStyle()))
 	return err
 }
 
-func (p *plugin) say(format string, args ...any) { _, _ = fmt.Fprintf(p.Out, format+"\n", args...) }
+func (p *plugin) printLine(format string, args ...any) {
+	_, _ = fmt.Fprintf(p.Out, format+"\n", args...)
+}
 
 // action is what a command does with one Release. T is the name of the Release, or what the plugin has read about it.
 type action[T any] func(context.Context, *session.Session, T) error
 
 // withRelease reads the Release for an action.
 func withRelease(run action[*v1alpha1.Release]) action[string] {
-	return reading((*session.Session).Release, run)
+	return withResultOf((*session.Session).Release, run)
 }
 
 // withWorld reads the Release and the objects around it for an action.
-func withWorld(run action[*view.World]) action[string] { return reading((*session.Session).World, run) }
+func withWorld(run action[*view.World]) action[string] {
+	return withResultOf((*session.Session).World, run)
+}
 
-func reading[T any](read func(*session.Session, context.Context, string) (T, error), run action[T]) action[string] {
+// withResultOf returns an action that takes the name of a Release, calls read, and passes the result to run.
+func withResultOf[T any](read func(*session.Session, context.Context, string) (T, error), run action[T]) action[string] {
 	return func(ctx context.Context, s *session.Session, name string) error {
 		found, err := read(s, ctx, name)
 		if err != nil {
@@ -132,40 +158,43 @@ func reading[T any](read func(*session.Session, context.Context, string) (T, err
 	}
 }
 
-// about returns a command whose only argument is the name of a Release.
-func (p *plugin) about(use, short string, run action[string]) *cobra.Command {
+// newReleaseCommand returns a command whose only argument is the name of a Release.
+func (p *plugin) newReleaseCommand(use, short string, run action[string]) *cobra.Command {
 	return &cobra.Command{
-		Use: use + " RELEASE", Short: short, ValidArgsFunction: p.names,
+		Use:               use + " RELEASE",
+		Short:             short,
+		ValidArgsFunction: p.completeName,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return fmt.Errorf("exactly one Release name is required\nUsage: kubectl countersign %s RELEASE", use)
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return p.run(cmd.Context(), args[0], run) },
+		RunE: func(cmd *cobra.Command, args []string) error { return p.runOnRelease(cmd.Context(), args[0], run) },
 	}
 }
 
-// run connects to the cluster, and runs an action on the Release that an argument names.
-func (p *plugin) run(ctx context.Context, argument string, run action[string]) error {
-	s, err := p.open(ctx)
+// runOnRelease connects to the cluster, and runs an action on the Release that an argument names.
+func (p *plugin) runOnRelease(ctx context.Context, argument string, run action[string]) error {
+	s, err := p.connectAndCheckOperator(ctx)
 	if err != nil {
 		return err
 	}
-	return run(ctx, s, nameOf(argument))
+	return run(ctx, s, releaseNameOf(argument))
 }
 
-// nameOf accepts both shop and release/shop, as kubectl get -o name prints it.
-func nameOf(argument string) string {
+// releaseNameOf accepts both shop and release/shop, as kubectl get -o name prints it.
+func releaseNameOf(argument string) string {
 	kind, name, _ := strings.Cut(argument, "/")
-	if kind, _, _ = strings.Cut(kind, "."); name != "" && slices.Contains([]string{"rel", "release", "releases"}, kind) {
+	kind, _, _ = strings.Cut(kind, ".") // without the API group
+	if name != "" && slices.Contains([]string{"rel", "release", "releases"}, kind) {
 		return name
 	}
 	return argument
 }
 
-// names lists the Releases of the namespace for shell completion.
-func (p *plugin) names(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+// completeName lists the Releases of the namespace for shell completion.
+func (p *plugin) completeName(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}

@@ -25,9 +25,9 @@ import (
 // systemNamespace is where the operator runs by default.
 const systemNamespace = "countersign-system"
 
-// open connects to the cluster. It warns if the operator is not running, because then nothing follows
-// from a request, and the status is old. It does not warn if the user may not read its Deployment.
-func (p *plugin) open(ctx context.Context) (*session.Session, error) {
+// connectAndCheckOperator connects to the cluster. It warns if the operator is not running, because then nothing follows
+// from a request, and the status is old. It does not warn if the user may not read the operator's Deployment.
+func (p *plugin) connectAndCheckOperator(ctx context.Context) (*session.Session, error) {
 	s, err := p.connect()
 	if err != nil {
 		return nil, err
@@ -41,7 +41,10 @@ func (p *plugin) open(ctx context.Context) (*session.Session, error) {
 func (p *plugin) doctorCommand() *cobra.Command {
 	var system string
 	cmd := &cobra.Command{
-		Use: "doctor [RELEASE]", Short: "Check whether the approval gate is intact", ValidArgsFunction: p.names, Args: cobra.MaximumNArgs(1),
+		Use:               "doctor [RELEASE]",
+		Short:             "Check whether the approval gate is intact",
+		ValidArgsFunction: p.completeName,
+		Args:              cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := p.connect()
 			if err != nil {
@@ -52,7 +55,7 @@ func (p *plugin) doctorCommand() *cobra.Command {
 				return err
 			}
 			checkup := view.CheckupOf(gate)
-			if err := p.print(checkup); err != nil || checkup.Intact() {
+			if err := p.printReport(checkup); err != nil || checkup.Intact() {
 				return err
 			}
 			return ErrBroken
@@ -63,34 +66,15 @@ func (p *plugin) doctorCommand() *cobra.Command {
 }
 
 // readGate reads the parts of the approval gate that the user is allowed to read.
-func readGate(ctx context.Context, s *session.Session, system string, args []string) (*view.Gate, error) {
-	g := &view.Gate{Unread: map[string]string{}}
+func readGate(ctx context.Context, s *session.Session, operatorNamespace string, args []string) (*view.Gate, error) {
+	g := &view.Gate{Namespace: s.Namespace, Unread: map[string]string{}}
 	var err error
-	if g.Releases, err = selected(ctx, s, args); err != nil {
+	if g.Releases, err = readReleases(ctx, s, args); err != nil {
 		return nil, err
 	}
-	index, processes, namespace := &v1alpha1.ReleaseIndex{}, &appsv1.DeploymentList{}, &corev1.Namespace{}
 	g.Logins, g.People = s.Voters(ctx)
-	var impersonation error
-	if g.Logins.TrustImpersonation() {
-		g.Impersonators, impersonation = s.Impersonators(ctx)
-	}
-	for _, part := range []struct {
-		guard, resource string
-		read            error
-	}{
-		{view.GuardProxies, "ClusterRoles and their bindings", impersonation},
-		{view.GuardSelfTest, "the result of the self-test", s.Client.Get(ctx, client.ObjectKey{Namespace: v1alpha1.ProbeNamespace, Name: v1alpha1.IndexName}, index)},
-		{view.GuardProcesses, "deployments of namespace " + system, s.Client.List(ctx, processes, client.InNamespace(system))},
-		{view.GuardPodSecurity, "namespace " + s.Namespace, s.Client.Get(ctx, client.ObjectKey{Name: s.Namespace}, namespace)},
-	} {
-		switch {
-		case part.read == nil || apierrors.IsNotFound(part.read):
-		case apierrors.IsForbidden(part.read):
-			g.Unread[part.guard] = "You are not allowed to read " + part.resource + ". Ask the platform team to run: kubectl countersign doctor"
-		default:
-			return nil, s.Explain(part.read, "get", part.resource)
-		}
+	if err := readRestrictedParts(ctx, s, operatorNamespace, g); err != nil {
+		return nil, err
 	}
 	w := &view.World{}
 	if err := s.Policies(ctx, w); err != nil {
@@ -106,9 +90,46 @@ func readGate(ctx context.Context, s *session.Session, system string, args []str
 	if g.Person, err = s.WhoAmI(ctx); err != nil {
 		return nil, err
 	}
-	g.SelfTest, g.Processes, g.Namespace, g.PodSecurity = index.Annotations, processes.Items, s.Namespace, namespace.Labels[api.EnforceLevelLabel]
-	g.Unlabeled = namespace.Name != "" && namespace.Labels[v1alpha1.GovernedLabel] != "true"
 	return g, nil
+}
+
+// readRestrictedParts adds the objects that many users may not read. If a read is forbidden, g.Unread says so.
+func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamespace string, g *view.Gate) error {
+	var impersonatorsErr error
+	if g.Logins.TrustImpersonation() {
+		g.Impersonators, impersonatorsErr = s.Impersonators(ctx)
+	}
+	index := &v1alpha1.ReleaseIndex{}
+	indexErr := s.Client.Get(ctx, client.ObjectKey{Namespace: v1alpha1.ProbeNamespace, Name: v1alpha1.IndexName}, index)
+	deployments := &appsv1.DeploymentList{}
+	deploymentsErr := s.Client.List(ctx, deployments, client.InNamespace(operatorNamespace))
+	namespace := &corev1.Namespace{}
+	namespaceErr := s.Client.Get(ctx, client.ObjectKey{Name: s.Namespace}, namespace)
+
+	for _, read := range []struct {
+		guard, resource string
+		err             error
+	}{
+		{view.GuardProxies, "ClusterRoles and their bindings", impersonatorsErr},
+		{view.GuardSelfTest, "the result of the self-test", indexErr},
+		{view.GuardProcesses, "deployments of namespace " + operatorNamespace, deploymentsErr},
+		{view.GuardPodSecurity, "namespace " + s.Namespace, namespaceErr},
+	} {
+		switch {
+		case read.err == nil || apierrors.IsNotFound(read.err):
+		case apierrors.IsForbidden(read.err):
+			g.Unread[read.guard] = "You are not allowed to read " + read.resource + ". " +
+				"Ask the platform team to run: kubectl countersign doctor"
+		default:
+			return s.Explain(read.err, "get", read.resource)
+		}
+	}
+
+	g.SelfTest = index.Annotations
+	g.Processes = deployments.Items
+	g.PodSecurity = namespace.Labels[api.EnforceLevelLabel]
+	g.Unlabeled = namespace.Name != "" && namespace.Labels[v1alpha1.GovernedLabel] != "true"
+	return nil
 }
 
 // readRecordStore adds up the sizes of the audit records, if the user is allowed to list them.
@@ -123,19 +144,23 @@ func readRecordStore(ctx context.Context, s *session.Session) (store view.Record
 			return store, s.Explain(err, "list", "auditrecords")
 		}
 		for i := range page.Items {
-			says := page.Items[i].Annotations
-			size, _ := strconv.ParseInt(says[record.SizeAnnotation], 10, 64)
-			store.Limit, _ = strconv.ParseInt(says[record.LimitAnnotation], 10, 64)
-			store.Count, store.Size, store.HasBucket = store.Count+1, store.Size+size, says[record.BucketAnnotation] == "true"
+			annotations := page.Items[i].Annotations
+			size, _ := strconv.ParseInt(annotations[record.SizeAnnotation], 10, 64)
+			store.Count++
+			store.Size += size
+			// The last record of the list decides about the limit and the bucket.
+			store.Limit, _ = strconv.ParseInt(annotations[record.LimitAnnotation], 10, 64)
+			store.HasBucket = annotations[record.BucketAnnotation] == "true"
 		}
-		if next = page.Continue; next == "" {
+		next = page.Continue
+		if next == "" {
 			return store, nil
 		}
 	}
 }
 
-// selected returns the named Release or, without a name, all Releases of the namespace.
-func selected(ctx context.Context, s *session.Session, args []string) ([]v1alpha1.Release, error) {
+// readReleases returns the named Release or, without a name, all Releases of the namespace.
+func readReleases(ctx context.Context, s *session.Session, args []string) ([]v1alpha1.Release, error) {
 	if len(args) == 1 {
 		rel, err := s.Release(ctx, args[0])
 		if err != nil {

@@ -25,25 +25,29 @@ func ListenLocally(s *session.Session, o pages.Options, port int) (_ net.Listene
 	if err != nil {
 		return nil, nil, "", fmt.Errorf("open the port of the pages: %w", err)
 	}
-	host, base := listener.Addr().String(), "/"+rand.Text()
-	site := &pages.Site{Options: o, Base: base, Connect: func(*http.Request) (*session.Session, error) { return s, nil }}
-	routes := http.StripPrefix(base, site.Routes())
-	return listener, pages.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		begins := r.URL.Path[:min(len(r.URL.Path), len(base)+1)]
-		if r.Host != host || subtle.ConstantTimeCompare([]byte(begins), []byte(base+"/")) != 1 {
+	host := listener.Addr().String()
+	secretPath := "/" + rand.Text()
+	site := &pages.Site{Options: o, Base: secretPath, Connect: func(*http.Request) (*session.Session, error) { return s, nil }}
+	routes := http.StripPrefix(secretPath, site.Routes())
+	handler := pages.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		prefix := r.URL.Path[:min(len(r.URL.Path), len(secretPath)+1)]
+		if r.Host != host || subtle.ConstantTimeCompare([]byte(prefix), []byte(secretPath+"/")) != 1 {
 			http.Error(w, "Use the address that kubectl countersign web has printed.", http.StatusForbidden)
 			return
 		}
 		routes.ServeHTTP(w, r)
-	})), "http://" + host + base + "/", nil
+	}))
+	return listener, handler, "http://" + host + secretPath + "/", nil
 }
 
 // Serve serves the result of ListenLocally until ctx ends.
 func Serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
 	server := &http.Server{Handler: handler, MaxHeaderBytes: pages.HeaderBytes, ReadTimeout: 10 * time.Second}
-	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-	if err := server.Serve(listener); ctx.Err() == nil {
-		return err
+	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
+	defer stop()
+	err := server.Serve(listener)
+	if ctx.Err() != nil {
+		return nil // the user pressed Ctrl+C
 	}
-	return nil
+	return err
 }

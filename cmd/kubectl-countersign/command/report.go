@@ -19,44 +19,51 @@ import (
 )
 
 func (p *plugin) statusCommand() *cobra.Command {
-	var follow, partial bool
+	var watch, partial bool
 	var chosen selection
-	once := withWorld(func(_ context.Context, _ *session.Session, w *view.World) error { return p.print(view.ReportOf(w)) })
+	printStatus := withWorld(func(_ context.Context, _ *session.Session, w *view.World) error {
+		return p.printReport(view.ReportOf(w))
+	})
 	cmd := &cobra.Command{
-		Use: "status [RELEASE...]", Short: "Show the state of one Release, or list several", ValidArgsFunction: p.moreNames,
+		Use:               "status [RELEASE...]",
+		Short:             "Show the state of one Release, or list several",
+		ValidArgsFunction: p.completeNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			switch one := chosen.isOne(args); {
-			case one && follow:
-				return p.run(cmd.Context(), args[0], p.watch)
-			case one:
-				return p.run(cmd.Context(), args[0], once)
-			case follow:
+			oneRelease := chosen.namesOneRelease(args)
+			switch {
+			case oneRelease && watch:
+				return p.runOnRelease(cmd.Context(), args[0], p.watchStatus)
+			case oneRelease:
+				return p.runOnRelease(cmd.Context(), args[0], printStatus)
+			case watch:
 				return errors.New("--watch requires the name of one Release\nUsage: kubectl countersign status RELEASE --watch")
 			}
-			return p.overview(cmd, &chosen, args, partial)
+			return p.printOverview(cmd, &chosen, args, partial)
 		},
 	}
 	chosen.addFlags(cmd)
 	cmd.Flags().BoolVar(&partial, "partial", false, "Succeed even if a cluster does not answer")
-	cmd.Flags().BoolVarP(&follow, "watch", "w", false, "Print the state again after each change")
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "Print the state again after each change")
 	return cmd
 }
 
-// watch prints the status after each change until the context ends. The API server ends
-// each watch after some minutes, so watch starts a new one.
-func (p *plugin) watch(ctx context.Context, s *session.Session, name string) error {
-	for last := ""; ; {
-		switch err := p.follow(ctx, s, name, &last); {
-		case ctx.Err() != nil:
+// watchStatus prints the status after each change until the context ends. The API server ends
+// each watch after some minutes, so watchStatus starts a new watch.
+func (p *plugin) watchStatus(ctx context.Context, s *session.Session, name string) error {
+	last := "" // the status that was printed last, as JSON
+	for {
+		err := p.watchStatusOnce(ctx, s, name, &last)
+		if ctx.Err() != nil {
 			return nil // the user pressed Ctrl+C
-		case err != nil:
+		}
+		if err != nil {
 			return err
 		}
 	}
 }
 
-// follow prints the status after each event until the API server ends the watch.
-func (p *plugin) follow(ctx context.Context, s *session.Session, name string, last *string) error {
+// watchStatusOnce prints the status after each event until the API server ends the watch.
+func (p *plugin) watchStatusOnce(ctx context.Context, s *session.Session, name string, last *string) error {
 	events, err := s.Client.Watch(ctx, &v1alpha1.ReleaseList{}, client.InNamespace(s.Namespace),
 		client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", name)})
 	if err != nil {
@@ -64,7 +71,7 @@ func (p *plugin) follow(ctx context.Context, s *session.Session, name string, la
 	}
 	defer events.Stop()
 	for open := true; open; {
-		if err := p.again(ctx, s, name, last); err != nil {
+		if err := p.printStatusIfChanged(ctx, s, name, last); err != nil {
 			return err
 		}
 		select {
@@ -76,54 +83,60 @@ func (p *plugin) follow(ctx context.Context, s *session.Session, name string, la
 	return nil
 }
 
-// again prints the status unless it equals the last one, as after a change of labels.
-func (p *plugin) again(ctx context.Context, s *session.Session, name string, last *string) error {
+// printStatusIfChanged prints the status unless it equals the last one, as after a change of labels.
+func (p *plugin) printStatusIfChanged(ctx context.Context, s *session.Session, name string, last *string) error {
 	w, err := s.World(ctx, name)
 	if err != nil {
 		return err
 	}
 	status := view.ReportOf(w)
 	raw, err := json.Marshal(status)
-	switch {
-	case err != nil || string(raw) == *last:
+	if err != nil || string(raw) == *last {
 		return err
-	case *last == "":
+	}
+	switch {
+	case *last == "": // the first status needs no separator
 	case p.terminal.Color:
 		_, _ = fmt.Fprint(p.Out, "\x1b[H\x1b[2J") // clear the screen
 	default:
-		p.say("---")
+		p.printLine("---")
 	}
 	*last = string(raw)
-	return p.print(status)
+	return p.printReport(status)
 }
 
 func (p *plugin) explainCommand() *cobra.Command {
-	return p.about("explain", "Show why each vote counts or not, and who can still approve", withWorld(func(ctx context.Context, s *session.Session, w *view.World) error {
+	explain := func(ctx context.Context, s *session.Session, w *view.World) error {
 		if err := s.People(ctx, w); err != nil {
 			return err
 		}
-		return p.print(view.ReportOf(w))
-	}))
+		return p.printReport(view.ReportOf(w))
+	}
+	return p.newReleaseCommand("explain", "Show why each vote counts or not, and who can still approve", withWorld(explain))
 }
 
 func (p *plugin) diffCommand() *cobra.Command {
-	return p.about("diff", "Compare the candidate with the active revision, and verify its digest", withWorld(func(ctx context.Context, s *session.Session, w *view.World) error {
+	diff := func(ctx context.Context, s *session.Session, w *view.World) error {
 		if err := s.Contents(ctx, w); err != nil {
 			return err
 		}
-		return p.print(view.DiffOf(w))
-	}))
+		return p.printReport(view.DiffOf(w))
+	}
+	return p.newReleaseCommand("diff", "Compare the candidate with the active revision, and verify its digest", withWorld(diff))
 }
 
 func (p *plugin) historyCommand() *cobra.Command {
-	return p.about("history", "Show past switches, and the revisions that you can roll back to", withRelease(func(_ context.Context, _ *session.Session, rel *v1alpha1.Release) error {
-		return p.print(view.HistoryOf(&view.World{Release: *rel}))
-	}))
+	history := func(_ context.Context, _ *session.Session, rel *v1alpha1.Release) error {
+		return p.printReport(view.HistoryOf(&view.World{Release: *rel}))
+	}
+	return p.newReleaseCommand("history", "Show past switches, and the revisions that you can roll back to", withRelease(history))
 }
 
 func (p *plugin) policiesCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "policies", Short: "Show who must approve Releases in the namespace", Args: cobra.NoArgs,
+		Use:   "policies",
+		Short: "Show who must approve Releases in the namespace",
+		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := p.connect()
 			if err != nil {
@@ -132,12 +145,13 @@ func (p *plugin) policiesCommand() *cobra.Command {
 			var policies v1alpha1.ApprovalPolicyList
 			err = s.Client.List(cmd.Context(), &policies)
 			if apierrors.IsForbidden(err) {
-				return fmt.Errorf("you are not allowed to list ApprovalPolicies\nAsk an administrator for a ClusterRoleBinding to ClusterRole policy-viewer\nDetails: %w", err)
+				return fmt.Errorf("you are not allowed to list ApprovalPolicies\n"+
+					"Ask an administrator for a ClusterRoleBinding to ClusterRole policy-viewer\nDetails: %w", err)
 			}
 			if err != nil {
 				return s.Explain(err, "list", "approvalpolicies")
 			}
-			return p.print(view.PoliciesOf(policies.Items, s.Namespace, s.Now()))
+			return p.printReport(view.PoliciesOf(policies.Items, s.Namespace, s.Now()))
 		},
 	}
 }

@@ -18,12 +18,15 @@ import (
 func (p *plugin) restoreCommand() *cobra.Command {
 	var everywhere, yes bool
 	cmd := &cobra.Command{
-		Use: "restore [RELEASE]", Short: "Confirm that Releases come from your backup (for cluster administrators)", ValidArgsFunction: p.names, Args: cobra.MaximumNArgs(1),
+		Use:               "restore [RELEASE]",
+		Short:             "Confirm that Releases come from your backup (for cluster administrators)",
+		ValidArgsFunction: p.completeName,
+		Args:              cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && everywhere {
 				return errors.New("--all-namespaces takes no name\nUsage: kubectl countersign restore -A")
 			}
-			s, err := p.open(cmd.Context())
+			s, err := p.connectAndCheckOperator(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -31,18 +34,19 @@ func (p *plugin) restoreCommand() *cobra.Command {
 			if everywhere {
 				s.Namespace = ""
 			} else if len(args) > 0 {
-				selector = fields.OneTermEqualSelector("metadata.name", nameOf(args[0]))
+				selector = fields.OneTermEqualSelector("metadata.name", releaseNameOf(args[0]))
 			}
-			return p.restore(cmd.Context(), s, selector, yes)
+			return p.confirmRestores(cmd.Context(), s, selector, yes)
 		},
 	}
 	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Confirm the Releases of all namespaces")
-	cmd.Flags().BoolVar(&yes, "yes", false, "Do not ask. Use it only if no tenant could write to the cluster before Countersign was installed")
+	cmd.Flags().BoolVar(&yes, "yes", false,
+		"Do not ask. Use it only if no tenant could write to the cluster before Countersign was installed")
 	return cmd
 }
 
-// restore lists the Releases that wait for a confirmation, and confirms exactly these revisions.
-func (p *plugin) restore(ctx context.Context, s *session.Session, selector fields.Selector, yes bool) error {
+// confirmRestores lists the Releases that wait for a confirmation, and confirms exactly these revisions.
+func (p *plugin) confirmRestores(ctx context.Context, s *session.Session, selector fields.Selector, yes bool) error {
 	var waiting []*v1alpha1.Release
 	table := tabwriter.NewWriter(p.Out, 0, 0, 3, ' ', 0)
 	_, _ = fmt.Fprintln(table, "NAMESPACE\tRELEASE\tCOLOR\tIMAGE")
@@ -56,12 +60,13 @@ func (p *plugin) restore(ctx context.Context, s *session.Session, selector field
 		}
 	}
 	if len(waiting) == 0 {
-		p.say("No Release waits for the confirmation of a restore.")
+		p.printLine("No Release waits for the confirmation of a restore.")
 		return nil
 	}
 	err := table.Flush()
 	if !yes {
-		err = errors.Join(err, p.confirm("These revisions become active without votes. Do they come from your backup?", "--yes", "Check that these revisions come from your backup, then add --yes"))
+		const question = "These revisions become active without votes. Do they come from your backup?"
+		err = errors.Join(err, p.askToConfirm(question, "--yes", "Check that these revisions come from your backup, then add --yes"))
 	}
 	if err != nil {
 		return err
@@ -72,6 +77,6 @@ func (p *plugin) restore(ctx context.Context, s *session.Session, selector field
 			failed = append(failed, fmt.Errorf("confirm Release %s in namespace %s: %w", rel.Name, rel.Namespace, err))
 		}
 	}
-	p.say("Confirmed %d of %d restores.", len(waiting)-len(failed), len(waiting))
+	p.printLine("Confirmed %d of %d restores.", len(waiting)-len(failed), len(waiting))
 	return errors.Join(failed...)
 }

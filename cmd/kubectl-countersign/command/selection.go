@@ -22,48 +22,75 @@ import (
 
 // selection has the flags that choose several Releases.
 type selection struct {
-	labels     string
-	everywhere bool
-	contexts   []string
+	labelSelector string
+	allNamespaces bool
+	contexts      []string
 }
 
 func (o *selection) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVarP(&o.labels, "selector", "l", "", "Choose the Releases with these labels, for example app.kubernetes.io/part-of=shop")
-	cmd.Flags().BoolVarP(&o.everywhere, "all-namespaces", "A", false, "Choose Releases in all namespaces")
+	cmd.Flags().StringVarP(&o.labelSelector, "selector", "l", "",
+		"Choose the Releases with these labels, for example app.kubernetes.io/part-of=shop")
+	cmd.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "Choose Releases in all namespaces")
 	cmd.Flags().StringSliceVar(&o.contexts, "contexts", nil, "Choose Releases in these contexts of your kubeconfig, for example prod,dr")
 }
 
-// isOne reports whether the user has named exactly one Release.
-func (o *selection) isOne(args []string) bool {
-	return len(args) == 1 && o.labels == "" && !o.everywhere && len(o.contexts) == 0
+// namesOneRelease reports whether the user has named exactly one Release.
+func (o *selection) namesOneRelease(args []string) bool {
+	return len(args) == 1 && o.labelSelector == "" && !o.allNamespaces && len(o.contexts) == 0
 }
 
-// moreNames completes the names of a command that takes several.
-func (p *plugin) moreNames(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-	return p.names(cmd, nil, begun)
+// completeNames completes the names of a command that takes several.
+func (p *plugin) completeNames(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+	return p.completeName(cmd, nil, begun)
 }
 
-// found has the chosen Releases of one cluster. With an error, some or all are missing.
-type found struct {
-	context  string
-	session  *session.Session
-	releases []v1alpha1.Release
-	stopped  bool
-	err      error
+// clusterReleases has the chosen Releases of one cluster. With an error, some or all are missing.
+type clusterReleases struct {
+	// context is the name in the kubeconfig, or empty for the current context.
+	context string
+	// session is nil if the plugin could not connect.
+	session         *session.Session
+	releases        []v1alpha1.Release
+	operatorStopped bool
+	err             error
 }
 
-// find evaluates the selection, in all clusters at the same time. It also returns an error for each name that no cluster has.
-func (p *plugin) find(cmd *cobra.Command, o *selection, args []string) (clusters []*found, missing []error, err error) {
-	selector, err := o.check(cmd, args)
+// findReleases evaluates the selection in all clusters. It also returns an error for each name that no cluster has.
+func (p *plugin) findReleases(cmd *cobra.Command, o *selection, args []string) (clusters []*clusterReleases, missing []error, err error) {
+	selector, err := o.validateFlags(cmd, args)
 	if err != nil {
 		return nil, nil, err
 	}
 	var names []string
 	for _, argument := range args {
-		if name := nameOf(argument); !slices.Contains(names, name) {
+		if name := releaseNameOf(argument); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
+	clusters = p.readClusters(cmd.Context(), o, names, selector)
+
+	for _, c := range clusters {
+		if c.operatorStopped {
+			warning := fmt.Errorf("%s\nDetails: kubectl countersign doctor", view.Stopped)
+			_, _ = fmt.Fprintf(p.ErrOut, "Warning: %s\n", session.OneLine(warning, c.context))
+		}
+	}
+	for _, name := range names {
+		if !slices.ContainsFunc(clusters, func(c *clusterReleases) bool { return c.mayHaveRelease(name) }) {
+			notFound := fmt.Errorf("Release %s %w\nSearch all namespaces: kubectl get releases -A", name, session.ErrNotFound)
+			missing = append(missing, notFound)
+		}
+	}
+	return clusters, missing, nil
+}
+
+// mayHaveRelease reports whether the cluster has a Release, or the plugin could not find out.
+func (c *clusterReleases) mayHaveRelease(name string) bool {
+	return c.err != nil || slices.ContainsFunc(c.releases, func(rel v1alpha1.Release) bool { return rel.Name == name })
+}
+
+// readClusters reads the chosen Releases of all chosen contexts at the same time.
+func (p *plugin) readClusters(ctx context.Context, o *selection, names []string, selector labels.Selector) (clusters []*clusterReleases) {
 	contexts := o.contexts
 	if len(contexts) == 0 {
 		contexts = []string{""}
@@ -73,64 +100,58 @@ func (p *plugin) find(cmd *cobra.Command, o *selection, args []string) (clusters
 		if slices.Contains(contexts[:i], name) {
 			continue
 		}
-		c := &found{context: name}
+		c := &clusterReleases{context: name}
 		clusters = append(clusters, c)
-		if c.session, c.err = p.connectTo(name); c.err != nil {
+		c.session, c.err = p.connectTo(name)
+		if c.err != nil {
 			continue
 		}
-		if o.everywhere {
+		if o.allNamespaces {
 			c.session.Namespace = ""
 		}
 		reads.Go(func() {
-			c.err = c.read(cmd.Context(), names, selector)
-			c.stopped = c.err == nil && c.session.OperatorStopped(cmd.Context(), systemNamespace)
+			c.err = c.readReleases(ctx, names, selector)
+			c.operatorStopped = c.err == nil && c.session.OperatorStopped(ctx, systemNamespace)
 		})
 	}
 	reads.Wait()
-	for _, c := range clusters {
-		if c.stopped {
-			_, _ = fmt.Fprintf(p.ErrOut, "Warning: %s\n", session.OneLine(fmt.Errorf("%s\nDetails: kubectl countersign doctor", view.Stopped), c.context))
-		}
-		names = slices.DeleteFunc(names, func(name string) bool {
-			return c.err != nil || slices.ContainsFunc(c.releases, func(rel v1alpha1.Release) bool { return rel.Name == name })
-		})
-	}
-	for _, name := range names {
-		missing = append(missing, fmt.Errorf("Release %s %w\nSearch all namespaces: kubectl get releases -A", name, session.ErrNotFound))
-	}
-	return clusters, missing, nil
+	return clusters
 }
 
-// check refuses flags that contradict each other, and returns the selector.
-func (o *selection) check(cmd *cobra.Command, args []string) (labels.Selector, error) {
-	if len(args) > 0 && o.labels != "" {
+// validateFlags refuses flags that contradict each other, and returns the selector.
+func (o *selection) validateFlags(cmd *cobra.Command, args []string) (labels.Selector, error) {
+	if len(args) > 0 && o.labelSelector != "" {
 		return nil, errors.New("names and --selector exclude each other\nUse only one of them")
 	}
 	// An empty value is often an unset variable of a script. It must not choose the current cluster, or all Releases.
-	if slices.Contains(o.contexts, "") || cmd.Flags().Changed("contexts") && len(o.contexts) == 0 {
+	contextsAreEmpty := cmd.Flags().Changed("contexts") && len(o.contexts) == 0
+	if contextsAreEmpty || slices.Contains(o.contexts, "") {
 		return nil, errors.New("--contexts has an empty name\nList your contexts: kubectl config get-contexts")
 	}
-	if cmd.Flags().Changed("selector") && strings.TrimSpace(o.labels) == "" {
+	if cmd.Flags().Changed("selector") && strings.TrimSpace(o.labelSelector) == "" {
 		return nil, errors.New("--selector is empty\nExample: -l app.kubernetes.io/part-of=shop")
 	}
 	for _, flag := range []string{"context", "cluster", "server", "token"} {
 		if len(o.contexts) > 0 && cmd.Flags().Changed(flag) {
-			return nil, fmt.Errorf("--contexts and --%s exclude each other\nEach context of your kubeconfig has its own cluster and login", flag)
+			return nil, fmt.Errorf("--contexts and --%s exclude each other\n"+
+				"Each context of your kubeconfig has its own cluster and login", flag)
 		}
 	}
-	selector, err := labels.Parse(o.labels)
+	selector, err := labels.Parse(o.labelSelector)
 	if err != nil {
 		return nil, fmt.Errorf("--selector is not valid: %w\nExample: -l app.kubernetes.io/part-of=shop", err)
 	}
 	return selector, nil
 }
 
-func (c *found) read(ctx context.Context, names []string, selector labels.Selector) error {
+func (c *clusterReleases) readReleases(ctx context.Context, names []string, selector labels.Selector) error {
 	s := c.session
 	if len(names) == 0 || s.Namespace == "" {
 		var list v1alpha1.ReleaseList
 		err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace), client.MatchingLabelsSelector{Selector: selector})
-		c.releases = slices.DeleteFunc(list.Items, func(rel v1alpha1.Release) bool { return len(names) > 0 && !slices.Contains(names, rel.Name) })
+		c.releases = slices.DeleteFunc(list.Items, func(rel v1alpha1.Release) bool {
+			return len(names) > 0 && !slices.Contains(names, rel.Name)
+		})
 		return s.Explain(err, "list", "releases")
 	}
 	var forbidden error
@@ -148,32 +169,33 @@ func (c *found) read(ctx context.Context, names []string, selector labels.Select
 	return s.Explain(forbidden, "get", "releases")
 }
 
-// overview lists the chosen Releases. It shows the clusters that answer, even if others do not.
-func (p *plugin) overview(cmd *cobra.Command, o *selection, args []string, partial bool) error {
-	clusters, failures, err := p.find(cmd, o, args)
+// printOverview lists the chosen Releases. It shows the clusters that answer, even if others do not.
+func (p *plugin) printOverview(cmd *cobra.Command, o *selection, args []string, partial bool) error {
+	clusters, failures, err := p.findReleases(cmd, o, args)
 	if err != nil {
 		return err
 	}
 	var all view.Clusters
 	for _, c := range clusters {
-		one := view.Cluster{Context: c.context}
+		cluster := view.Cluster{Context: c.context}
 		if c.session != nil {
-			one.Overview = view.OverviewOf(c.session.Namespace, c.releases)
+			cluster.Overview = view.OverviewOf(c.session.Namespace, c.releases)
 		}
 		if c.err != nil && c.context == "" {
 			return c.err
 		}
 		if c.err != nil {
-			one.Error = session.OneLine(c.err, c.context)
+			cluster.Error = session.OneLine(c.err, c.context)
 			failures = append(failures, fmt.Errorf("the list of context %s is not complete", c.context))
 		}
-		all.Contexts = append(all.Contexts, one)
+		all.Contexts = append(all.Contexts, cluster)
 	}
+
 	var r report = all
 	if len(o.contexts) == 0 {
 		r = all.Contexts[0].Overview
 	}
-	if err := p.print(r); err != nil || partial {
+	if err := p.printReport(r); err != nil || partial {
 		return err
 	}
 	return errors.Join(failures...)

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// several has the flags of one decision for one or more Releases.
-type several struct {
+// batchOptions has the flags of one decision for one or more Releases.
+type batchOptions struct {
 	selection
 	batch session.Batch
 	// digests are the candidates that the user has reviewed.
@@ -24,22 +24,25 @@ type several struct {
 	yes, irreversible bool
 }
 
-// forSeveral lets a command take several names, a selector and several clusters. If the command can run already,
-// it keeps handling a single name without a digest.
-func (p *plugin) forSeveral(cmd *cobra.Command, o *several) *cobra.Command {
-	verb, one := o.batch.Verb, cmd.RunE
-	cmd.Use, cmd.Args, cmd.ValidArgsFunction = cmd.Use+"...", nil, p.moreNames
+// acceptSeveralReleases lets a command take several names, a selector and several clusters. If the command already
+// has a RunE, that function still handles a single name without --digest.
+func (p *plugin) acceptSeveralReleases(cmd *cobra.Command, o *batchOptions) *cobra.Command {
+	verb := o.batch.Verb
+	runForOne := cmd.RunE
+	cmd.Use += "..."
+	cmd.Args = nil
+	cmd.ValidArgsFunction = p.completeNames
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 && o.labels == "" && !o.everywhere {
+		if len(args) == 0 && o.labelSelector == "" && !o.allNamespaces {
 			return fmt.Errorf("a Release name, --selector or --all-namespaces is required\nUsage: kubectl countersign %s RELEASE...", verb)
 		}
-		if _, err := o.check(cmd, args); err != nil {
+		if _, err := o.validateFlags(cmd, args); err != nil {
 			return err
 		}
-		if one != nil && o.isOne(args) && len(o.digests) == 0 {
-			return one(cmd, args)
+		if runForOne != nil && o.namesOneRelease(args) && len(o.digests) == 0 {
+			return runForOne(cmd, args)
 		}
-		return p.decide(cmd, o, args)
+		return p.runBatch(cmd, o, args)
 	}
 	o.addFlags(cmd)
 	if verb == session.VerbRollback {
@@ -47,51 +50,66 @@ func (p *plugin) forSeveral(cmd *cobra.Command, o *several) *cobra.Command {
 		cmd.Flags().Bool("partial", false, "No effect: a Release or a cluster that fails never stops the other rollbacks")
 		return cmd
 	}
-	cmd.Flags().StringSliceVar(&o.digests, "digest", nil, "Full digest of each candidate that you reviewed, separated by commas. Without it, the plugin shows what it would do, and asks you to confirm")
-	cmd.Flags().BoolVar(&o.batch.Partial, "partial", false, "Continue with the other Releases if some would refuse, or if a cluster does not answer")
+	cmd.Flags().StringSliceVar(&o.digests, "digest", nil,
+		"Full digest of each candidate that you reviewed, separated by commas. "+
+			"Without it, the plugin shows what it would do, and asks you to confirm")
+	cmd.Flags().BoolVar(&o.batch.Partial, "partial", false,
+		"Continue with the other Releases if some would refuse, or if a cluster does not answer")
 	return cmd
 }
 
-// decide evaluates the selection once, shows it, asks once, and sends the decision to exactly those Releases.
-func (p *plugin) decide(cmd *cobra.Command, o *several, args []string) error {
-	ctx, b, votes := cmd.Context(), &o.batch, o.batch.Verb != session.VerbRollback
-	clusters, missing, err := p.find(cmd, &o.selection, args)
+// runBatch evaluates the selection once, shows it, asks once, and sends the decision to exactly those Releases.
+//
+// For example, kubectl countersign approve -l team=shop finds the Releases cart and search. The plugin shows their changes,
+// sends both votes as a dry run, and asks. After the answer, it reads cart and search again and repeats the dry run,
+// because a candidate can have changed meanwhile. If cart would refuse the vote, search gets no vote either, except with --partial.
+func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) error {
+	ctx := cmd.Context()
+	b := &o.batch
+	isVote := b.Verb != session.VerbRollback
+	clusters, missing, err := p.findReleases(cmd, &o.selection, args)
 	if err != nil {
 		return err
 	}
 	for _, err := range missing {
 		b.AddFailure("", err)
 	}
-	o.add(ctx, clusters)
-	named := len(o.digests) > 0
-	if named {
+	o.addReleases(ctx, clusters)
+
+	// A user who names digests has already reviewed the candidates. Everybody else sees the changes now.
+	hasDigests := len(o.digests) > 0
+	switch {
+	case hasDigests:
 		o.expectDigests()
+	case o.namesOneRelease(args) && b.Items[0].Diff != nil:
+		p.printLine("%s", b.Items[0].Diff.Text(p.outputStyle()))
+	default:
+		_, _ = fmt.Fprint(p.Out, view.TogetherOf(b.Members()).Text(p.outputStyle()))
 	}
-	if !named && o.isOne(args) && b.Items[0].Diff != nil {
-		p.say("%s", b.Items[0].Diff.Text(p.style()))
-	} else if !named {
-		_, _ = fmt.Fprint(p.Out, view.TogetherOf(b.Members()).Text(p.style()))
-	}
-	if votes {
+	if isVote {
 		b.DryRun(ctx)
 	}
-	if !named && !o.yes && !b.Blocked() && b.Count(view.StateReady) > 0 {
+
+	confirmedByFlag := hasDigests || o.yes
+	if !confirmedByFlag && !b.Blocked() && b.Count(view.StateReady) > 0 {
 		if err := p.confirmBatch(b); err != nil {
 			return err
 		}
-		if votes {
+		if isVote {
 			b.Reread(ctx)
 			b.DryRun(ctx)
 		}
 	}
-	if b.Send(ctx); o.isOne(args) && b.Items[0].Err != nil {
+
+	b.Send(ctx)
+	if o.namesOneRelease(args) && b.Items[0].Err != nil {
 		return b.Items[0].Err
 	}
-	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.style()))
-	return p.conclude(b)
+	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.outputStyle()))
+	return p.reportOutcome(b)
 }
 
-func (o *several) add(ctx context.Context, clusters []*found) {
+func (o *batchOptions) addReleases(ctx context.Context, clusters []*clusterReleases) {
 	for _, c := range clusters {
 		if c.err == nil && len(c.releases) == 0 { // a wrong namespace or label must not look like success
 			c.err = errors.New("no Release matches\nSee their namespaces and labels: kubectl get releases -A --show-labels")
@@ -101,7 +119,8 @@ func (o *several) add(ctx context.Context, clusters []*found) {
 		}
 		for i := range c.releases {
 			rel := &c.releases[i]
-			if s := c.session.In(rel.Namespace); o.batch.Verb == session.VerbRollback {
+			s := c.session.In(rel.Namespace)
+			if o.batch.Verb == session.VerbRollback {
 				o.batch.AddRollback(s, c.context, rel, o.irreversible)
 			} else {
 				o.batch.AddVote(ctx, s, c.context, rel.Name)
@@ -111,21 +130,25 @@ func (o *several) add(ctx context.Context, clusters []*found) {
 }
 
 // expectDigests leaves out each candidate that the user has not named, and reports each digest without a candidate.
-func (o *several) expectDigests() {
+func (o *batchOptions) expectDigests() {
 	b := &o.batch
 	for _, it := range b.Items {
 		if it.State == view.StateReady && (it.Digest == "" || !slices.Contains(o.digests, it.Digest)) {
-			it.Fail(fmt.Errorf("--digest does not name the full digest of the current candidate\nReview it: kubectl countersign diff %s -n %s", it.Name, it.Namespace))
+			it.Fail(fmt.Errorf("--digest does not name the full digest of the current candidate\n"+
+				"Review it: kubectl countersign diff %s -n %s", it.Name, it.Namespace))
 		}
 	}
 	if b.Count(view.StateFailed) > 0 {
 		return // the other digests can belong to these failures
 	}
+	asksForPromotion := b.Verb == session.VerbApprove || b.Verb == session.VerbBreakGlass
 	for _, digest := range o.digests {
-		promoted := slices.ContainsFunc(b.Items, func(it *session.Item) bool { return it.Active == digest })
-		switch waits := slices.ContainsFunc(b.Items, func(it *session.Item) bool { return it.Digest == digest }); {
-		case waits || promoted && (b.Verb == session.VerbApprove || b.Verb == session.VerbBreakGlass):
-		case promoted:
+		isCandidate := slices.ContainsFunc(b.Items, func(it *session.Item) bool { return it.Digest == digest })
+		isActive := slices.ContainsFunc(b.Items, func(it *session.Item) bool { return it.Active == digest })
+		switch {
+		case isCandidate:
+		case isActive && asksForPromotion: // the user has what they asked for
+		case isActive:
 			b.AddFailure("", fmt.Errorf("%s is already promoted\nTo revert that, roll it back", digest))
 		default:
 			b.AddFailure("", fmt.Errorf("%s is not the full digest of a chosen candidate", digest))
@@ -133,8 +156,13 @@ func (o *several) expectDigests() {
 	}
 }
 
-// wording has the question about a decision, the sentence that reports it, and the command that follows for one Release.
-var wording = map[session.Verb]struct{ ask, did, next, verb string }{
+// wording has the texts of each decision.
+var wording = map[session.Verb]struct {
+	// question begins the question before the decision, and report begins the sentence after it.
+	question, report string
+	// nextStep introduces nextCommand, which the plugin suggests after a decision about one Release.
+	nextStep, nextCommand string
+}{
 	session.VerbApprove:    {"Approve", "Approved", "See the result", "explain"},
 	session.VerbReject:     {"Reject", "Rejected", "To take that back", "withdraw"},
 	session.VerbWithdraw:   {"Withdraw your vote on", "Withdrew your vote on", "See the result", "explain"},
@@ -144,34 +172,38 @@ var wording = map[session.Verb]struct{ ask, did, next, verb string }{
 
 // confirmBatch lists the Releases, and asks the only question.
 func (p *plugin) confirmBatch(b *session.Batch) error {
-	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.style()))
+	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.outputStyle()))
 	what := view.Plural(b.Count(view.StateReady), "Release")
 	if b.Verb == session.VerbRollback {
-		return p.confirm("Roll back "+what+"?", "--yes", "Check the list, then add --yes")
+		return p.askToConfirm("Roll back "+what+"?", "--yes", "Check the list, then add --yes")
 	}
 	if it := b.Items[0]; len(b.Items) == 1 {
 		what = fmt.Sprintf("candidate %s of Release %s in namespace %s", it.Digest, it.Name, it.Namespace)
 	}
-	return p.confirm(wording[b.Verb].ask+" "+what+"?", "--digest", "Review the changes, then add the full digest of each candidate: --digest DIGEST")
+	question := wording[b.Verb].question + " " + what + "?"
+	return p.askToConfirm(question, "--digest", "Review the changes, then add the full digest of each candidate: --digest DIGEST")
 }
 
-// conclude says what the plugin did. It returns an error unless the decision has reached every Release.
-func (p *plugin) conclude(b *session.Batch) error {
-	words, done, failed := wording[b.Verb], b.Count(view.StateDone), b.Count(view.StateFailed)
+// reportOutcome says what the plugin did. It returns an error unless the decision has reached every Release.
+func (p *plugin) reportOutcome(b *session.Batch) error {
+	words := wording[b.Verb]
+	done := b.Count(view.StateDone)
+	failed := b.Count(view.StateFailed)
 	if done > 0 {
-		p.say("%s %s.", words.did, view.Plural(done, "Release"))
+		p.printLine("%s %s.", words.report, view.Plural(done, "Release"))
 	}
 	switch {
 	case failed > 0 && done > 0:
 		return errors.New("the decision did not reach every Release\nFix the failures in the list, then repeat the command")
 	case failed > 0 && b.Count(view.StateReady) > 0:
-		return errors.New("the plugin changed no vote, because of the failures in the list\nFix them, or add --partial to continue with the Releases that are ready")
+		return errors.New("the plugin changed no vote, because of the failures in the list\n" +
+			"Fix them, or add --partial to continue with the Releases that are ready")
 	case failed > 0:
 		return errors.New("the plugin changed nothing\nFix the failures in the list, then repeat the command")
 	case done == 0:
-		p.say("There is nothing to do.")
+		p.printLine("There is nothing to do.")
 	case len(b.Items) == 1 && b.Items[0].Context == "":
-		p.say("%s: kubectl countersign %s %s -n %s", words.next, words.verb, b.Items[0].Name, b.Items[0].Namespace)
+		p.printLine("%s: kubectl countersign %s %s -n %s", words.nextStep, words.nextCommand, b.Items[0].Name, b.Items[0].Namespace)
 	}
 	return nil
 }

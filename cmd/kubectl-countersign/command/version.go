@@ -18,14 +18,16 @@ import (
 func (p *plugin) versionCommand() *cobra.Command {
 	var offline bool
 	cmd := &cobra.Command{
-		Use: "version", Short: "Print the versions of the plugin and of the operator", Args: cobra.NoArgs,
+		Use:   "version",
+		Short: "Print the versions of the plugin and of the operator",
+		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			versions := view.Versions{Plugin: v1alpha1.Version}
 			if !offline {
 				versions.Operator, err = p.operatorVersion(cmd.Context())
 			}
-			err = errors.Join(p.print(versions), err)
-			p.checkVersion(versions.Operator)
+			err = errors.Join(p.printReport(versions), err)
+			p.warnIfVersionDiffers(versions.Operator)
 			return err
 		},
 	}
@@ -41,20 +43,21 @@ func (p *plugin) operatorVersion(ctx context.Context) (string, error) {
 		return "", err
 	}
 	index := &v1alpha1.ReleaseIndex{}
-	if err := s.Client.Get(ctx, client.ObjectKey{Namespace: v1alpha1.ProbeNamespace, Name: v1alpha1.IndexName}, index); !apierrors.IsForbidden(err) {
+	err = s.Client.Get(ctx, client.ObjectKey{Namespace: v1alpha1.ProbeNamespace, Name: v1alpha1.IndexName}, index)
+	if !apierrors.IsForbidden(err) {
 		return index.Annotations[v1alpha1.VersionAnnotation], s.Explain(err, "get", "releaseindexes")
 	}
-	releases, err := selected(ctx, s, nil)
+	releases, err := readReleases(ctx, s, nil)
 	if len(releases) == 0 {
 		return "", err
 	}
 	return releases[0].Status.OperatorVersion, nil
 }
 
-// checkVersion warns if the plugin does not fit the operator, once for each command. It does not refuse, because a
+// warnIfVersionDiffers warns if the plugin does not fit the operator, once for each command. It does not refuse, because a
 // rollback must always work.
-func (p *plugin) checkVersion(operator string) {
+func (p *plugin) warnIfVersionDiffers(operator string) {
 	if problem := view.VersionProblem(operator); problem != "" {
-		p.warned.Do(func() { _, _ = fmt.Fprintln(p.ErrOut, "Warning:", problem) })
+		p.versionWarning.Do(func() { _, _ = fmt.Fprintln(p.ErrOut, "Warning:", problem) })
 	}
 }

@@ -17,20 +17,21 @@ import (
 )
 
 func (p *plugin) voteCommand(verb session.Verb, short string) *cobra.Command {
-	o := &several{batch: session.Batch{Verb: verb}}
+	o := &batchOptions{batch: session.Batch{Verb: verb}}
 	cmd := &cobra.Command{Use: string(verb) + " RELEASE", Short: short}
 	cmd.Flags().StringVarP(&o.batch.Comment, "comment", "m", "", "Comment on your vote, in one line")
-	return p.forSeveral(cmd, o)
+	return p.acceptSeveralReleases(cmd, o)
 }
 
-// confirm asks the user a question. A script has no terminal, so it must pass a flag instead, as advice says.
-func (p *plugin) confirm(question, flag, advice string) error {
+// askToConfirm asks the user a question. A script has no terminal, so it must pass a flag instead, as advice says.
+func (p *plugin) askToConfirm(question, flag, advice string) error {
 	if !p.terminal.Asks {
 		return fmt.Errorf("%s is required without a terminal\n%s", flag, advice)
 	}
 	_, _ = fmt.Fprintf(p.Out, "%s [y/N] ", question)
 	answer, _ := bufio.NewReader(p.In).ReadString('\n') // no answer is no
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	if answer != "y" && answer != "yes" {
 		return errors.New("canceled: the plugin changed nothing")
 	}
 	return nil
@@ -38,7 +39,7 @@ func (p *plugin) confirm(question, flag, advice string) error {
 
 // withdrawCommand needs no question for one Release, and also removes a vote on an earlier candidate.
 func (p *plugin) withdrawCommand() *cobra.Command {
-	cmd := p.about("withdraw", "Withdraw your vote", func(ctx context.Context, s *session.Session, name string) error {
+	cmd := p.newReleaseCommand("withdraw", "Withdraw your vote", func(ctx context.Context, s *session.Session, name string) error {
 		rel, slot, err := s.OwnVote(ctx, name)
 		if err != nil {
 			return err
@@ -47,20 +48,20 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 		if err := s.Withdraw(ctx, rel, slot); err != nil {
 			return err
 		}
-		p.say("Your vote on Release %s is withdrawn (slot %s).", name, slot)
+		p.printLine("Your vote on Release %s is withdrawn (slot %s).", name, slot)
 		if a := rel.Status.Active; a != nil && a.Digest == voted {
-			p.say("The revision already receives traffic. To roll it back: %s", view.Line(rel, "rollback"))
+			p.printLine("The revision already receives traffic. To roll it back: %s", view.Line(rel, "rollback"))
 			return nil
 		}
-		p.say("See the result: %s", view.Line(rel, "explain"))
+		p.printLine("See the result: %s", view.Line(rel, "explain"))
 		return nil
 	})
-	return p.forSeveral(cmd, &several{batch: session.Batch{Verb: session.VerbWithdraw}})
+	return p.acceptSeveralReleases(cmd, &batchOptions{batch: session.Batch{Verb: session.VerbWithdraw}})
 }
 
 func (p *plugin) commentCommand() *cobra.Command {
 	var message string
-	cmd := p.about("comment", "Add a comment to your vote", func(ctx context.Context, s *session.Session, name string) error {
+	cmd := p.newReleaseCommand("comment", "Add a comment to your vote", func(ctx context.Context, s *session.Session, name string) error {
 		if message == "" {
 			return fmt.Errorf("a comment is required\nUsage: kubectl countersign comment %s -n %s -m \"...\"", name, s.Namespace)
 		}
@@ -71,7 +72,7 @@ func (p *plugin) commentCommand() *cobra.Command {
 		if err := s.Annotate(ctx, rel, map[string]any{v1alpha1.CommentPrefix + slot: message}); err != nil {
 			return err
 		}
-		p.say("Added the comment to your vote on Release %s (slot %s).", name, slot)
+		p.printLine("Added the comment to your vote on Release %s (slot %s).", name, slot)
 		return nil
 	})
 	cmd.Flags().StringVarP(&message, "comment", "m", "", "Comment, in one line")

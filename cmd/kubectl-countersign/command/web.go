@@ -21,9 +21,12 @@ func (p *plugin) webCommand() *cobra.Command {
 	var port int
 	var open bool
 	cmd := &cobra.Command{
-		Use: "web [RELEASE]", Short: "Review and approve Releases in your browser", ValidArgsFunction: p.names, Args: cobra.MaximumNArgs(1),
+		Use:               "web [RELEASE]",
+		Short:             "Review and approve Releases in your browser",
+		ValidArgsFunction: p.completeName,
+		Args:              cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := p.open(cmd.Context())
+			s, err := p.connectAndCheckOperator(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -31,18 +34,21 @@ func (p *plugin) webCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.Cluster, o.Namespaces = strings.TrimPrefix(s.Server, "https://"), []string{s.Namespace}
+			o.Cluster = strings.TrimPrefix(s.Server, "https://")
+			o.Namespaces = []string{s.Namespace}
 			o.Logins, o.People = s.Voters(cmd.Context())
 			listener, handler, address, err := ListenLocally(s, o, port)
 			if err != nil {
 				return err
 			}
 			if len(args) == 1 {
-				address += s.Namespace + "/" + nameOf(args[0])
+				address += s.Namespace + "/" + releaseNameOf(args[0])
 			}
-			p.say("Open %s\nKeep this address private: it lets people on this machine vote as %s. Press Ctrl+C to stop.", address, person.User)
+			p.printLine("Open %s\nKeep this address private: it lets people on this machine vote as %s. Press Ctrl+C to stop.",
+				address, person.User)
 			if open {
-				defer p.openBrowser(address)()
+				removeFile := p.openBrowser(address)
+				defer removeFile()
 			}
 			return Serve(cmd.Context(), listener, handler)
 		},
@@ -54,7 +60,7 @@ func (p *plugin) webCommand() *cobra.Command {
 }
 
 // openBrowser passes the address in a private file, because all users of a machine can read the arguments of a process.
-func (p *plugin) openBrowser(address string) (remove func()) {
+func (p *plugin) openBrowser(address string) (removeFile func()) {
 	warn := func(err error) {
 		if err != nil {
 			_, _ = fmt.Fprintf(p.ErrOut, "Cannot start a browser, so open the address yourself: %v\n", err)
@@ -67,7 +73,8 @@ func (p *plugin) openBrowser(address string) (remove func()) {
 	}
 	_, err = fmt.Fprintf(file, `<!doctype html><meta http-equiv="refresh" content="0; url=%s">`, html.EscapeString(address))
 	warn(errors.Join(err, file.Close()))
-	browser.Stdout, browser.Stderr = io.Discard, io.Discard
+	browser.Stdout = io.Discard
+	browser.Stderr = io.Discard
 	go func() { warn(browser.OpenFile(file.Name())) }() // some browsers return only when they are closed
 	return func() { _ = os.Remove(file.Name()) }
 }
