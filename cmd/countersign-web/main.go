@@ -33,25 +33,36 @@ import (
 )
 
 type options struct {
-	site                            pages.Options
-	oidc                            server.OIDC
-	cluster                         rest.Config
-	address, healthAddress, secrets string
-	namespaces, scopes, logins      string
-	people, programs                string
+	site    pages.Options
+	oidc    server.OIDC
+	cluster rest.Config
+
+	address       string
+	healthAddress string
+	secretsDir    string
+
+	// complete parses these flags into site and oidc.
+	namespaces string
+	scopes     string
+	logins     string
+	people     string
+	programs   string
 }
 
 func main() {
-	o, flags := &options{}, flag.NewFlagSet("countersign-web", flag.ExitOnError)
+	o := &options{}
+	flags := flag.NewFlagSet("countersign-web", flag.ExitOnError)
 	inCluster := "https://" + net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
 	flags.StringVar(&o.oidc.URL, "url", "", "address at which people open the pages, such as https://countersign.example.com")
 	flags.StringVar(&o.oidc.Issuer, "issuer", "", "URL of the OpenID Connect issuer")
 	flags.StringVar(&o.oidc.ClientID, "client-id", "", "ID of the client at the issuer")
 	flags.StringVar(&o.scopes, "scopes", "email profile", "scopes in addition to openid, separated by spaces")
 	flags.BoolVar(&o.oidc.AccessToken, "access-token", false, "send the access token to the API server instead of the ID token")
-	flags.StringVar(&o.secrets, "secrets", "/etc/countersign/web", "directory with the file cookie-key, and optionally client-secret and the issuer's ca.crt")
+	flags.StringVar(&o.secretsDir, "secrets", "/etc/countersign/web",
+		"directory with the file cookie-key, and optionally client-secret and the issuer's ca.crt")
 	flags.StringVar(&o.cluster.Host, "api-server", inCluster, "URL of the API server")
-	flags.StringVar(&o.cluster.CAFile, "api-server-ca", "/etc/countersign/cluster/ca.crt", "file with the CA certificates of the API server")
+	flags.StringVar(&o.cluster.CAFile, "api-server-ca", "/etc/countersign/cluster/ca.crt",
+		"file with the CA certificates of the API server")
 	flags.StringVar(&o.site.Cluster, "cluster-name", "", "name of the cluster in the header of each page")
 	flags.StringVar(&o.site.SystemNamespace, "namespace", "countersign-system", "namespace of the operator")
 	flags.StringVar(&o.namespaces, "namespaces", "", "namespaces for people who may not list all Releases, separated by spaces")
@@ -63,6 +74,7 @@ func main() {
 	serve.Main(flags, o.run)
 }
 
+// complete validates the flags, and fills in the options that derive from them.
 func (o *options) complete() (err error) {
 	if o.oidc.URL, err = v1alpha1.ParseSite(o.oidc.URL); err != nil {
 		return fmt.Errorf("--url: %w", err)
@@ -76,15 +88,22 @@ func (o *options) complete() (err error) {
 	if o.site.People, err = identity.ParseRule(o.people, o.programs); err != nil {
 		return err
 	}
-	o.site.Namespaces, o.oidc.Scopes, o.cluster.DisableCompression = strings.Fields(o.namespaces), strings.Fields(o.scopes), true
-	if o.oidc.CookieKey, err = os.ReadFile(filepath.Join(o.secrets, "cookie-key")); err != nil {
+	o.site.Namespaces = strings.Fields(o.namespaces)
+	o.oidc.Scopes = strings.Fields(o.scopes)
+	o.cluster.DisableCompression = true
+	return o.readSecrets()
+}
+
+// readSecrets reads the key for cookies, and the optional files for the connection to the issuer.
+func (o *options) readSecrets() (err error) {
+	if o.oidc.CookieKey, err = os.ReadFile(filepath.Join(o.secretsDir, "cookie-key")); err != nil {
 		return fmt.Errorf("read the key for cookies: %w", err)
 	}
-	secret, err := os.ReadFile(filepath.Join(o.secrets, "client-secret"))
+	secret, err := os.ReadFile(filepath.Join(o.secretsDir, "client-secret"))
 	if err != nil && !os.IsNotExist(err) {
 		return fmt.Errorf("read the secret of the client: %w", err)
 	}
-	authorities, err := cert.NewPool(filepath.Join(o.secrets, "ca.crt"))
+	authorities, err := cert.NewPool(filepath.Join(o.secretsDir, "ca.crt"))
 	if err != nil && !os.IsNotExist(err) {
 		return fmt.Errorf("read the CA certificates of the issuer: %w", err)
 	}

@@ -23,37 +23,37 @@ const (
 	keyBytes   = 32
 )
 
-// jar keeps values in encrypted cookies, so that the replicas share only a key.
-type jar struct{ cipher.AEAD }
+// cookieJar keeps values in encrypted cookies, so that the replicas share only a key.
+type cookieJar struct{ cipher.AEAD }
 
-// sealed is the content of a cookie. It has its own expiration, because a thief would ignore that of the browser.
-type sealed struct {
+// cookieContent is the content of a cookie. It has its own expiration, because a thief would ignore that of the browser.
+type cookieContent struct {
 	Until time.Time
 	Value any
 }
 
-// newJar derives a key for one site, so that its cookies are not valid on another.
-func newJar(key []byte, site string) (jar, error) {
+// newCookieJar derives a key for one site, so that its cookies are not valid on another.
+func newCookieJar(key []byte, site string) (cookieJar, error) {
 	if len(key) < keyBytes {
-		return jar{}, fmt.Errorf("the key for cookies needs at least %d bytes. Create one: openssl rand -base64 32", keyBytes)
+		return cookieJar{}, fmt.Errorf("the key for cookies needs at least %d bytes. Create one: openssl rand -base64 32", keyBytes)
 	}
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(site))
 	block, err := aes.NewCipher(mac.Sum(nil))
 	if err != nil {
-		return jar{}, err
+		return cookieJar{}, err
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
-	return jar{aead}, err
+	return cookieJar{aead}, err
 }
 
-func chunk(name string, i int) *http.Cookie {
+func newChunkCookie(name string, i int) *http.Cookie {
 	return &http.Cookie{Name: fmt.Sprintf("__Host-%s-%d", name, i), Path: "/", Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode}
 }
 
-// put stores a value until a time, or until the browser is closed.
-func (j jar) put(w http.ResponseWriter, r *http.Request, name string, value any, until time.Time) error {
-	plain, err := json.Marshal(sealed{until, value})
+// setCookie stores a value until a time, or until the browser is closed.
+func (j cookieJar) setCookie(w http.ResponseWriter, r *http.Request, name string, value any, until time.Time) error {
+	plain, err := json.Marshal(cookieContent{until, value})
 	if err != nil {
 		return err
 	}
@@ -61,15 +61,18 @@ func (j jar) put(w http.ResponseWriter, r *http.Request, name string, value any,
 	if len(text) > maxChunks*chunkBytes {
 		return errors.New("the token is too large for cookies. Let the identity provider send fewer groups")
 	}
-	write(w, r, name, text)
+	writeChunks(w, r, name, text)
 	return nil
 }
 
-// write splits a text into cookies, and deletes those that are left from a longer one.
-func write(w http.ResponseWriter, r *http.Request, name, text string) {
+// writeChunks splits a text into cookies, and deletes those that are left from a longer one.
+func writeChunks(w http.ResponseWriter, r *http.Request, name, text string) {
 	for i := range maxChunks {
-		c, n := chunk(name, i), min(len(text), chunkBytes)
-		if c.Value, text = text[:n], text[n:]; n == 0 {
+		n := min(len(text), chunkBytes)
+		c := newChunkCookie(name, i)
+		c.Value = text[:n]
+		text = text[n:]
+		if n == 0 {
 			c.MaxAge = -1
 		}
 		if n > 0 || len(r.CookiesNamed(c.Name)) > 0 {
@@ -78,13 +81,15 @@ func write(w http.ResponseWriter, r *http.Request, name, text string) {
 	}
 }
 
-func (jar) drop(w http.ResponseWriter, r *http.Request, name string) { write(w, r, name, "") }
+func (cookieJar) deleteCookie(w http.ResponseWriter, r *http.Request, name string) {
+	writeChunks(w, r, name, "")
+}
 
-// get reports whether the request has a valid value.
-func (j jar) get(r *http.Request, name string, into any) bool {
+// readCookie decodes the value that setCookie has stored. It reports whether that value is authentic and has not expired.
+func (j cookieJar) readCookie(r *http.Request, name string, into any) bool {
 	text := ""
 	for i := range maxChunks {
-		if c, err := r.Cookie(chunk(name, i).Name); err == nil {
+		if c, err := r.Cookie(newChunkCookie(name, i).Name); err == nil {
 			text += c.Value
 		}
 	}
@@ -93,6 +98,12 @@ func (j jar) get(r *http.Request, name string, into any) bool {
 		return false
 	}
 	plain, err := j.Open(nil, nil, raw, []byte(name))
-	s := sealed{Value: into}
-	return err == nil && json.Unmarshal(plain, &s) == nil && time.Now().Before(s.Until)
+	if err != nil {
+		return false
+	}
+	content := cookieContent{Value: into}
+	if err := json.Unmarshal(plain, &content); err != nil {
+		return false
+	}
+	return time.Now().Before(content.Until)
 }

@@ -23,25 +23,28 @@ var errBusy = pages.Problem{Status: http.StatusServiceUnavailable, Title: "The s
 
 // limiter serves one request of each person at a time. So a person who sends many delays only their own pages.
 type limiter struct {
-	mu     sync.Mutex
-	pages  chan struct{}
-	people map[string]*queue
+	mu sync.Mutex
+	// pageSemaphore admits maxPages requests of all people.
+	pageSemaphore chan struct{}
+	// queues has an entry for each user with open requests.
+	queues map[string]*queue
 }
 
 // queue has the requests of one person.
 type queue struct {
 	length int
-	first  chan struct{}
+	// semaphore admits one request of the person.
+	semaphore chan struct{}
 }
 
 // Limit calls page when it is the turn of the request.
 func (l *limiter) Limit(ctx context.Context, user string, page func() error) error {
-	q, length := l.count(user, +1)
-	defer l.count(user, -1)
+	q, length := l.addToQueue(user, +1)
+	defer l.addToQueue(user, -1)
 	if length > maxRequestsOfPerson {
 		return errBusy
 	}
-	for _, semaphore := range []chan struct{}{q.first, l.pages} {
+	for _, semaphore := range []chan struct{}{q.semaphore, l.pageSemaphore} {
 		select {
 		case semaphore <- struct{}{}:
 			defer func() { <-semaphore }()
@@ -52,16 +55,19 @@ func (l *limiter) Limit(ctx context.Context, user string, page func() error) err
 	return page()
 }
 
-func (l *limiter) count(user string, change int) (_ *queue, length int) {
+// addToQueue changes the length of a user's queue, and forgets a queue that is empty.
+func (l *limiter) addToQueue(user string, change int) (_ *queue, length int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.people == nil {
-		l.people, l.pages = map[string]*queue{}, make(chan struct{}, maxPages)
+	if l.queues == nil {
+		l.queues = map[string]*queue{}
+		l.pageSemaphore = make(chan struct{}, maxPages)
 	}
-	q := cmp.Or(l.people[user], &queue{first: make(chan struct{}, 1)})
-	l.people[user] = q
-	if q.length += change; q.length == 0 {
-		delete(l.people, user)
+	q := cmp.Or(l.queues[user], &queue{semaphore: make(chan struct{}, 1)})
+	l.queues[user] = q
+	q.length += change
+	if q.length == 0 {
+		delete(l.queues, user)
 	}
 	return q, q.length
 }

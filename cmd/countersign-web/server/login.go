@@ -63,32 +63,33 @@ type OIDC struct {
 // host implements pages.Host. It signs people in with the authorization code flow and PKCE.
 type host struct {
 	OIDC
-	jar
+	cookieJar
 	limiter
 	provider atomic.Pointer[oidc.Provider]
 }
 
-// attempt ties the answer of the identity provider to the browser that began the login.
-type attempt struct{ State, Nonce, Verifier, Next string }
+// loginAttempt ties the answer of the identity provider to the browser that began the login.
+type loginAttempt struct{ State, Nonce, Verifier, Next string }
 
-// cookieOf returns one of eight names, so that several tabs can usually sign in at once. More could make the headers too large.
-func cookieOf(state string) string {
+// attemptCookieName returns one of eight names, so that several tabs can usually sign in at once. More could make the headers too large.
+func attemptCookieName(state string) string {
 	return fmt.Sprint(attemptCookie, sha256.Sum256([]byte(state))[0]%8)
 }
 
 // New returns the pages for people who sign in with OpenID Connect. It ignores all credentials in cluster.
 func New(cluster *rest.Config, o pages.Options, c OIDC) (http.Handler, error) {
-	cookies, err := newJar(c.CookieKey, c.URL)
+	cookies, err := newCookieJar(c.CookieKey, c.URL)
 	if err != nil {
 		return nil, err
 	}
-	h := &host{OIDC: c, jar: cookies}
+	h := &host{OIDC: c, cookieJar: cookies}
 	site := &pages.Site{Options: o, Host: h, Connect: func(r *http.Request) (*session.Session, error) {
 		config := rest.AnonymousClientConfig(cluster)
-		if !cookies.get(r, loginCookie, &config.BearerToken) {
+		if !cookies.readCookie(r, loginCookie, &config.BearerToken) {
 			return nil, pages.ErrNoLogin
 		}
-		config.UserAgent, config.WarningHandler = "countersign-web", rest.NoWarnings{}
+		config.UserAgent = "countersign-web"
+		config.WarningHandler = rest.NoWarnings{}
 		return session.New(config, "")
 	}}
 	mux := site.Routes()
@@ -98,8 +99,8 @@ func New(cluster *rest.Config, o pages.Options, c OIDC) (http.Handler, error) {
 	return pages.Protect(mux), nil
 }
 
-// discover reads the configuration of the issuer at the first login, so that the process can start without it.
-func (h *host) discover(ctx context.Context) (*oidc.Provider, *oauth2.Config, error) {
+// discoverProvider reads the configuration of the issuer at the first login, so that the process can start without it.
+func (h *host) discoverProvider(ctx context.Context) (*oidc.Provider, *oauth2.Config, error) {
 	if h.provider.Load() == nil {
 		found, err := oidc.NewProvider(oidc.ClientContext(ctx, h.Client), h.Issuer)
 		if err != nil {
@@ -109,8 +110,11 @@ func (h *host) discover(ctx context.Context) (*oidc.Provider, *oauth2.Config, er
 	}
 	p := h.provider.Load()
 	return p, &oauth2.Config{
-		ClientID: h.ClientID, ClientSecret: h.ClientSecret, Endpoint: p.Endpoint(), RedirectURL: h.URL + "/callback",
-		Scopes: append([]string{oidc.ScopeOpenID}, h.Scopes...),
+		ClientID:     h.ClientID,
+		ClientSecret: h.ClientSecret,
+		Endpoint:     p.Endpoint(),
+		RedirectURL:  h.URL + "/callback",
+		Scopes:       append([]string{oidc.ScopeOpenID}, h.Scopes...),
 	}, nil
 }
 
@@ -118,44 +122,46 @@ func (h *host) discover(ctx context.Context) (*oidc.Provider, *oauth2.Config, er
 var ownPath = regexp.MustCompile(`^/([a-z0-9][a-z0-9./-]{0,200})?(\?[a-z0-9=&-]{0,200})?$`)
 
 func (h *host) beginLogin(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
-	a := attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Next: "/"}
+	a := loginAttempt{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Next: "/"}
 	if next := r.FormValue("next"); ownPath.MatchString(next) {
 		a.Next = next
 	}
-	_, config, err := h.discover(ctx)
+	_, config, err := h.discoverProvider(ctx)
 	if err == nil {
-		err = h.put(w, r, cookieOf(a.State), a, time.Now().Add(attemptTime))
+		err = h.setCookie(w, r, attemptCookieName(a.State), a, time.Now().Add(attemptTime))
 	}
 	if err != nil {
-		return a.failed(err)
+		return a.problemFor(err)
 	}
 	http.Redirect(w, r, config.AuthCodeURL(a.State, oidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)), http.StatusSeeOther)
 	return nil
 }
 
 func (h *host) finishLogin(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
-	var a attempt
-	if state := r.FormValue("state"); !h.get(r, cookieOf(state), &a) || state != a.State {
-		return attempt{}.failed(errors.New("This browser did not begin the login, or it took too long. The browser has to allow cookies"))
+	var a loginAttempt
+	state := r.FormValue("state")
+	if !h.readCookie(r, attemptCookieName(state), &a) || state != a.State {
+		err := errors.New("This browser did not begin the login, or it took too long. The browser has to allow cookies")
+		return loginAttempt{}.problemFor(err)
 	}
-	h.drop(w, r, cookieOf(a.State))
+	h.deleteCookie(w, r, attemptCookieName(a.State))
 	if code := r.FormValue("error"); code != "" {
-		return a.failed(fmt.Errorf("The identity provider answered %s: %s", code, r.FormValue("error_description")))
+		return a.problemFor(fmt.Errorf("The identity provider answered %s: %s", code, r.FormValue("error_description")))
 	}
-	token, until, err := h.redeem(ctx, a, r.FormValue("code"))
+	token, until, err := h.redeemCode(ctx, a, r.FormValue("code"))
 	if err == nil {
-		err = h.put(w, r, loginCookie, token, until)
+		err = h.setCookie(w, r, loginCookie, token, until)
 	}
 	if err != nil {
-		return a.failed(err)
+		return a.problemFor(err)
 	}
 	http.Redirect(w, r, h.URL+a.Next, http.StatusSeeOther)
 	return nil
 }
 
-// redeem returns the token for the API server. It always verifies the ID token, and never keeps a refresh token.
-func (h *host) redeem(ctx context.Context, a attempt, code string) (token string, until time.Time, err error) {
-	provider, config, err := h.discover(ctx)
+// redeemCode returns the token for the API server. It always verifies the ID token, and never keeps a refresh token.
+func (h *host) redeemCode(ctx context.Context, a loginAttempt, code string) (token string, until time.Time, err error) {
+	provider, config, err := h.discoverProvider(ctx)
 	if err != nil {
 		return "", until, err
 	}
@@ -176,30 +182,40 @@ func (h *host) redeem(ctx context.Context, a attempt, code string) (token string
 	return token, id.Expiry, nil
 }
 
-func (a attempt) failed(err error) error {
+// problemFor returns the page for a failed login. Its link repeats the attempt.
+func (a loginAttempt) problemFor(err error) error {
 	return pages.Problem{
-		Status: http.StatusUnauthorized, Title: "The login failed", Advice: "Sign in again. If that fails, send these details to the platform team.",
-		Details: err.Error(), SignIn: "/login?next=" + url.QueryEscape(a.Next),
+		Status:  http.StatusUnauthorized,
+		Title:   "The login failed",
+		Advice:  "Sign in again. If that fails, send these details to the platform team.",
+		Details: err.Error(),
+		SignIn:  "/login?next=" + url.QueryEscape(a.Next),
 	}
 }
 
 func (h *host) logout(_ context.Context, w http.ResponseWriter, r *http.Request) error {
-	h.drop(w, r, loginCookie)
-	h.drop(w, r, draftCookie)
-	return pages.Problem{Status: http.StatusOK, Title: "You are signed out", Advice: "On a shared device, also sign out at your identity provider.", SignIn: "/login"}
+	h.deleteCookie(w, r, loginCookie)
+	h.deleteCookie(w, r, draftCookie)
+	return pages.Problem{
+		Status: http.StatusOK,
+		Title:  "You are signed out",
+		Advice: "On a shared device, also sign out at your identity provider.",
+		SignIn: "/login",
+	}
 }
 
 // Advice says what the API server needs to accept the token of a request.
 func (h *host) Advice(r *http.Request) string {
 	var token string
-	h.get(r, loginCookie, &token)
+	h.readCookie(r, loginCookie, &token)
 	claims := jwt.Claims{Issuer: h.Issuer, Audience: jwt.Audience{h.ClientID}}
 	if parts := strings.Split(token, "."); len(parts) == 3 { // an access token can have another issuer and audience
 		payload, _ := base64.RawURLEncoding.DecodeString(parts[1])
 		_ = json.Unmarshal(payload, &claims) // only for this message
 	}
 	return fmt.Sprintf("Ask the platform team to configure the API server with the issuer %s and the audience %s. "+
-		"Some clusters accept no OpenID Connect tokens, such as EKS with IAM, and GKE. There, run this on your own machine: kubectl countersign web",
+		"Some clusters accept no OpenID Connect tokens, such as EKS with IAM, and GKE. "+
+		"There, run this on your own machine: kubectl countersign web",
 		claims.Issuer, strings.Join(claims.Audience, ", "))
 }
 
@@ -208,15 +224,15 @@ type draft struct{ Path, Comment string }
 
 func (h *host) KeepDraft(w http.ResponseWriter, r *http.Request, comment string) {
 	if len(comment) <= 4*receipt.MaxComment { // the page shows a longer one, too
-		_ = h.put(w, r, draftCookie, draft{r.URL.Path, comment}, time.Now().Add(attemptTime))
+		_ = h.setCookie(w, r, draftCookie, draft{r.URL.Path, comment}, time.Now().Add(attemptTime))
 	}
 }
 
 func (h *host) TakeDraft(w http.ResponseWriter, r *http.Request) string {
 	var d draft
-	if !h.get(r, draftCookie, &d) || d.Path != r.URL.Path {
+	if !h.readCookie(r, draftCookie, &d) || d.Path != r.URL.Path {
 		return ""
 	}
-	h.drop(w, r, draftCookie)
+	h.deleteCookie(w, r, draftCookie)
 	return d.Comment
 }
