@@ -15,14 +15,15 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// partsOfKubernetes matches a list of Kubernetes' own controllers in a policy variable. Some
+// kubernetesControllerList matches a list of Kubernetes' own controllers in a policy variable. Some
 // clusters use other names for them, so people may adjust these variables. No person and no
 // ServiceAccount of a tenant can have such a name.
-var partsOfKubernetes = regexp.MustCompile(
-	`^\['system:(serviceaccount:kube-system:[a-z0-9-]+|kube-controller-manager)'(, *\s*'system:(serviceaccount:kube-system:[a-z0-9-]+|kube-controller-manager)')*\]$`)
+var kubernetesControllerList = regexp.MustCompile(`^\[` + kubernetesController + `(, *\s*` + kubernetesController + `)*\]$`)
 
-// adjustable are the names of these variables.
-var adjustable = []string{"controllers", "replicaSetControllers", "jobControllers", "cronJobControllers", "namespaceControllers"}
+const kubernetesController = `'system:(serviceaccount:kube-system:[a-z0-9-]+|kube-controller-manager)'`
+
+// adjustableVariables are the names of these variables.
+var adjustableVariables = []string{"controllers", "replicaSetControllers", "jobControllers", "cronJobControllers", "namespaceControllers"}
 
 // Getter reads the object with a name from the cluster.
 type Getter func(name string, into Object) error
@@ -53,7 +54,7 @@ func (m *Manifests) Compare(get Getter) error {
 	return m.compareWebhook(get)
 }
 
-func (get Getter) read(kind, name string, into Object) error {
+func (get Getter) readExisting(kind, name string, into Object) error {
 	err := get(name, into)
 	switch {
 	case apierrors.IsNotFound(err):
@@ -66,41 +67,43 @@ func (get Getter) read(kind, name string, into Object) error {
 	return nil
 }
 
-func differs(kind string, o Object, where string) error {
-	return Difference(fmt.Sprintf("%s %s was changed: %s differs from this version of Countersign. %s", kind, o.GetName(), where, Replace(kind, o.GetName())))
+func newDifference(kind string, o Object, where string) error {
+	return Difference(fmt.Sprintf("%s %s was changed: %s differs from this version of Countersign. %s",
+		kind, o.GetName(), where, Replace(kind, o.GetName())))
 }
 
 //guard:i1
 func comparePolicy(get Getter, want *admissionregistrationv1.ValidatingAdmissionPolicy) error {
 	const kind = "ValidatingAdmissionPolicy"
 	var have admissionregistrationv1.ValidatingAdmissionPolicy
-	if err := get.read(kind, want.Name, &have); err != nil {
+	if err := get.readExisting(kind, want.Name, &have); err != nil {
 		return err
 	}
-	a, b := have.Spec.DeepCopy(), want.Spec.DeepCopy()
-	for i := range a.Variables {
-		if v := &a.Variables[i]; i < len(b.Variables) &&
-			slices.Contains(adjustable, v.Name) && partsOfKubernetes.MatchString(v.Expression) {
-			b.Variables[i].Expression = v.Expression
+	haveSpec := have.Spec.DeepCopy()
+	wantSpec := want.Spec.DeepCopy()
+	for i, v := range haveSpec.Variables {
+		if i < len(wantSpec.Variables) &&
+			slices.Contains(adjustableVariables, v.Name) && kubernetesControllerList.MatchString(v.Expression) {
+			wantSpec.Variables[i].Expression = v.Expression
 		}
 	}
-	for _, spec := range []*admissionregistrationv1.ValidatingAdmissionPolicySpec{a, b} {
-		spec.MatchConstraints = normalMatch(spec.MatchConstraints)
+	for _, spec := range []*admissionregistrationv1.ValidatingAdmissionPolicySpec{haveSpec, wantSpec} {
+		spec.MatchConstraints = matchWithDefaults(spec.MatchConstraints)
 		spec.FailurePolicy = orValue(spec.FailurePolicy, admissionregistrationv1.Fail)
 	}
 	for _, part := range []struct {
 		where      string
 		have, want any
 	}{
-		{"spec.failurePolicy", a.FailurePolicy, b.FailurePolicy},
-		{"spec.paramKind", a.ParamKind, b.ParamKind},
-		{"spec.matchConstraints", a.MatchConstraints, b.MatchConstraints},
-		{"spec.matchConditions", a.MatchConditions, b.MatchConditions},
-		{"spec.variables", a.Variables, b.Variables},
-		{"spec.validations", a.Validations, b.Validations},
+		{"spec.failurePolicy", haveSpec.FailurePolicy, wantSpec.FailurePolicy},
+		{"spec.paramKind", haveSpec.ParamKind, wantSpec.ParamKind},
+		{"spec.matchConstraints", haveSpec.MatchConstraints, wantSpec.MatchConstraints},
+		{"spec.matchConditions", haveSpec.MatchConditions, wantSpec.MatchConditions},
+		{"spec.variables", haveSpec.Variables, wantSpec.Variables},
+		{"spec.validations", haveSpec.Validations, wantSpec.Validations},
 	} {
 		if !equality.Semantic.DeepEqual(part.have, part.want) {
-			return differs(kind, &have, part.where)
+			return newDifference(kind, &have, part.where)
 		}
 	}
 	return nil
@@ -110,17 +113,19 @@ func comparePolicy(get Getter, want *admissionregistrationv1.ValidatingAdmission
 func compareBinding(get Getter, want *admissionregistrationv1.ValidatingAdmissionPolicyBinding) error {
 	const kind = "ValidatingAdmissionPolicyBinding"
 	var have admissionregistrationv1.ValidatingAdmissionPolicyBinding
-	if err := get.read(kind, want.Name, &have); err != nil {
+	if err := get.readExisting(kind, want.Name, &have); err != nil {
 		return err
 	}
-	a, b := have.Spec.DeepCopy(), want.Spec.DeepCopy()
-	a.MatchResources, b.MatchResources = normalMatch(a.MatchResources), normalMatch(b.MatchResources)
-	if !slices.Contains(a.ValidationActions, admissionregistrationv1.Deny) {
-		return differs(kind, &have, "spec.validationActions")
+	haveSpec := have.Spec.DeepCopy()
+	wantSpec := want.Spec.DeepCopy()
+	haveSpec.MatchResources = matchWithDefaults(haveSpec.MatchResources)
+	wantSpec.MatchResources = matchWithDefaults(wantSpec.MatchResources)
+	if !slices.Contains(haveSpec.ValidationActions, admissionregistrationv1.Deny) {
+		return newDifference(kind, &have, "spec.validationActions")
 	}
-	a.ValidationActions = b.ValidationActions // additional actions do not weaken Deny
-	if !equality.Semantic.DeepEqual(a, b) {
-		return differs(kind, &have, "spec")
+	haveSpec.ValidationActions = wantSpec.ValidationActions // additional actions do not weaken Deny
+	if !equality.Semantic.DeepEqual(haveSpec, wantSpec) {
+		return newDifference(kind, &have, "spec")
 	}
 	return nil
 }
@@ -132,17 +137,17 @@ func compareBinding(get Getter, want *admissionregistrationv1.ValidatingAdmissio
 func (m *Manifests) compareWebhook(get Getter) error {
 	const kind = "MutatingWebhookConfiguration"
 	var have admissionregistrationv1.MutatingWebhookConfiguration
-	if err := get.read(kind, m.Webhook.Name, &have); err != nil {
+	if err := get.readExisting(kind, m.Webhook.Name, &have); err != nil {
 		return err
 	}
-	if !equality.Semantic.DeepEqual(normalWebhooks(have.Webhooks), normalWebhooks(m.Webhook.Webhooks)) {
-		return differs(kind, &have, "webhooks")
+	if !equality.Semantic.DeepEqual(normalizeWebhooks(have.Webhooks), normalizeWebhooks(m.Webhook.Webhooks)) {
+		return newDifference(kind, &have, "webhooks")
 	}
 	return nil
 }
 
-// normalMatch adds the defaults that the API server adds to a manifest.
-func normalMatch(m *admissionregistrationv1.MatchResources) *admissionregistrationv1.MatchResources {
+// matchWithDefaults adds the defaults that the API server adds to a manifest.
+func matchWithDefaults(m *admissionregistrationv1.MatchResources) *admissionregistrationv1.MatchResources {
 	if m == nil {
 		m = &admissionregistrationv1.MatchResources{}
 	}
@@ -158,7 +163,7 @@ func normalMatch(m *admissionregistrationv1.MatchResources) *admissionregistrati
 	return m
 }
 
-func normalWebhooks(webhooks []admissionregistrationv1.MutatingWebhook) []admissionregistrationv1.MutatingWebhook {
+func normalizeWebhooks(webhooks []admissionregistrationv1.MutatingWebhook) []admissionregistrationv1.MutatingWebhook {
 	normal := make([]admissionregistrationv1.MutatingWebhook, len(webhooks))
 	for i := range webhooks {
 		w := webhooks[i].DeepCopy()

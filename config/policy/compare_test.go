@@ -37,7 +37,7 @@ func store(t *testing.T, m *Manifests) stored {
 	}
 	for i := range m.Policies {
 		p := m.Policies[i].DeepCopy()
-		p.Spec.MatchConstraints = normalMatch(p.Spec.MatchConstraints)
+		p.Spec.MatchConstraints = matchWithDefaults(p.Spec.MatchConstraints)
 		s.policies[p.Name] = p
 	}
 	for i := range m.Bindings {
@@ -120,7 +120,7 @@ func TestWeakenedPoliciesAreFound(t *testing.T) {
 		"a replaced variable":   {func(s stored) { s.policies[votes].Spec.Variables[0] = controllers }, "spec.variables"},
 		"default failurePolicy": {func(s stored) { s.policies[votes].Spec.FailurePolicy = nil }, ""},
 		"binding with defaults": {func(s stored) {
-			s.bindings[votes].Spec.MatchResources = normalMatch(s.bindings[votes].Spec.MatchResources)
+			s.bindings[votes].Spec.MatchResources = matchWithDefaults(s.bindings[votes].Spec.MatchResources)
 		}, ""},
 		"a person as one": {func(s stored) {
 			s.set("workloads-run-as-approved.countersign.dev", "controllers", "['mallory@example.com']")

@@ -48,7 +48,7 @@ func Read(operatorUser string, variables map[string]string) (*Manifests, error) 
 			return nil, fmt.Errorf("read policy: %w", err)
 		}
 		text := installed.Replace(string(raw))
-		if err := m.add([]byte(text)); err != nil {
+		if err := m.addDocuments([]byte(text)); err != nil {
 			return nil, fmt.Errorf("read policy %s: %w", name, err)
 		}
 	}
@@ -57,7 +57,7 @@ func Read(operatorUser string, variables map[string]string) (*Manifests, error) 
 			m.Policies[i].Spec.Variables[j].Expression = cmp.Or(variables[v.Name], v.Expression)
 		}
 	}
-	if err := m.add(webhook.Configuration); err != nil {
+	if err := m.addDocuments(webhook.Configuration); err != nil {
 		return nil, fmt.Errorf("read the webhook's configuration: %w", err)
 	}
 	if len(m.Policies) == 0 || len(m.Bindings) == 0 || len(m.Webhook.Webhooks) == 0 {
@@ -66,13 +66,15 @@ func Read(operatorUser string, variables map[string]string) (*Manifests, error) 
 	return m, nil
 }
 
-func (m *Manifests) add(raw []byte) error {
+func (m *Manifests) addDocuments(raw []byte) error {
 	decoder := utilyaml.NewYAMLOrJSONDecoder(bytes.NewReader(raw), 4096)
 	for {
 		var document json.RawMessage
-		if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
+		err := decoder.Decode(&document)
+		if errors.Is(err, io.EOF) {
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		if err := m.addDocument(document); err != nil {

@@ -36,11 +36,12 @@ func main() {
 	if err != nil || os.Getenv("KEY") == "" {
 		log.Fatal("Set KEY to the key of the notifications")
 	}
-	server := &http.Server{Addr: ":8080", ReadTimeout: 10 * time.Second, Handler: relay(signatures, os.Getenv("SLACK_URL"), os.Getenv("TEAMS_URL"))}
+	handler := newRelayHandler(signatures, os.Getenv("SLACK_URL"), os.Getenv("TEAMS_URL"))
+	server := &http.Server{Addr: ":8080", ReadTimeout: 10 * time.Second, Handler: handler}
 	log.Fatal(server.ListenAndServe())
 }
 
-func relay(signatures *standardwebhooks.Webhook, slack, teams string) http.HandlerFunc {
+func newRelayHandler(signatures *standardwebhooks.Webhook, slack, teams string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var e event
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<20))
@@ -48,7 +49,8 @@ func relay(signatures *standardwebhooks.Webhook, slack, teams string) http.Handl
 			http.Error(w, "not a signed notification", http.StatusUnauthorized)
 			return
 		}
-		if e.Data.Reason != "ChecksPassed" && e.Data.Reason != "ApprovalRequested" || e.Data.Phase != "AwaitingApproval" {
+		asksForVotes := e.Data.Reason == "ChecksPassed" || e.Data.Reason == "ApprovalRequested"
+		if !asksForVotes || e.Data.Phase != "AwaitingApproval" {
 			return
 		}
 		state := "has not started yet,"
@@ -60,16 +62,17 @@ func relay(signatures *standardwebhooks.Webhook, slack, teams string) http.Handl
 		if len(e.Data.Steps) > 0 {
 			text += " After the approval, it runs these steps: " + strings.Join(e.Data.Steps, ", ") + "."
 		}
-		err = errors.Join(post(slack, object{"text": fmt.Sprintf("%s <%s|Review it>", text, e.Data.URL)}), post(teams, card(text, e.Data.URL)))
-		if err != nil {
+		slackErr := postMessage(slack, object{"text": fmt.Sprintf("%s <%s|Review it>", text, e.Data.URL)})
+		teamsErr := postMessage(teams, newTeamsCard(text, e.Data.URL))
+		if err := errors.Join(slackErr, teamsErr); err != nil {
 			log.Print(err)
 			w.WriteHeader(http.StatusBadGateway) // the operator retries
 		}
 	}
 }
 
-// card is the body for a webhook of Teams Workflows.
-func card(text, link string) object {
+// newTeamsCard is the body for a webhook of Teams Workflows.
+func newTeamsCard(text, link string) object {
 	return object{"type": "message", "attachments": []object{{
 		"contentType": "application/vnd.microsoft.card.adaptive",
 		"content": object{
@@ -80,7 +83,7 @@ func card(text, link string) object {
 	}}}
 }
 
-func post(address string, message object) error {
+func postMessage(address string, message object) error {
 	body, err := json.Marshal(message)
 	if err != nil || address == "" {
 		return err

@@ -34,7 +34,7 @@ func TestRelay(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(file, []byte(key), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	handler := relay(signatures, chat.URL+"/slack", chat.URL+"/teams")
+	handler := newRelayHandler(signatures, chat.URL+"/slack", chat.URL+"/teams")
 	handler(httptest.NewRecorder(), httptest.NewRequest("POST", "/", strings.NewReader(`{"data":{"reason":"ChecksPassed","phase":"AwaitingApproval"}}`)))
 	if len(posts) > 0 {
 		t.Fatal("it posts without a signature")
