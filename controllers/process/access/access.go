@@ -47,7 +47,11 @@ func New(c client.Client) Authorizer {
 
 // ForManager returns an Authorizer for the API server of a manager.
 func ForManager(mgr manager.Manager) (Authorizer, error) {
-	c, err := client.New(mgr.GetConfig(), client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper()})
+	c, err := client.New(mgr.GetConfig(), client.Options{
+		HTTPClient: mgr.GetHTTPClient(),
+		Scheme:     mgr.GetScheme(),
+		Mapper:     mgr.GetRESTMapper(),
+	})
 	if err != nil {
 		return Authorizer{}, fmt.Errorf("create a client for RBAC reviews: %w", err)
 	}
@@ -62,23 +66,23 @@ func (a Authorizer) Permits(ctx context.Context, who Person, namespace, rule str
 	if who.User == "" || strings.HasPrefix(who.User, "system:") {
 		return false, nil
 	}
-	return a.about(who).Permits(ctx, namespace, rule)
+	return a.questionAbout(who).Permits(ctx, namespace, rule)
 }
 
 // Unrestricted reports whether a person may do everything in a namespace.
 func (a Authorizer) Unrestricted(ctx context.Context, who Person, namespace string) (bool, error) {
-	return a.about(who).Unrestricted(ctx, namespace)
+	return a.questionAbout(who).Unrestricted(ctx, namespace)
 }
 
 // May reports whether RBAC allows a person or program something.
 func (a Authorizer) May(ctx context.Context, who Person, what authorizationv1.ResourceAttributes) (bool, error) {
-	return a.about(who)(ctx, what)
+	return a.questionAbout(who)(ctx, what)
 }
 
-// about returns the question for one person.
+// questionAbout returns the question for one person.
 //
 //guard:i6
-func (a Authorizer) about(who Person) Question {
+func (a Authorizer) questionAbout(who Person) Question {
 	return func(ctx context.Context, what authorizationv1.ResourceAttributes) (bool, error) {
 		review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: who.User, Groups: who.Groups, Extra: who.Extra, ResourceAttributes: &what,
@@ -91,8 +95,14 @@ func (a Authorizer) about(who Person) Question {
 	}
 }
 
-// approving returns the permission to approve under a rule. The resource does not exist in the API.
+// approvePermission returns the permission to approve under a rule. The resource does not exist in the API.
 // RBAC accepts any name.
-func approving(namespace, resource, rule string) authorizationv1.ResourceAttributes {
-	return authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "approve", Group: "countersign.dev", Resource: resource, Name: rule}
+func approvePermission(namespace, resource, rule string) authorizationv1.ResourceAttributes {
+	return authorizationv1.ResourceAttributes{
+		Namespace: namespace,
+		Verb:      "approve",
+		Group:     "countersign.dev",
+		Resource:  resource,
+		Name:      rule,
+	}
 }

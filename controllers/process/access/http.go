@@ -20,7 +20,7 @@ import (
 //guard:metrics
 func (a Authorizer) Protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
-		status, err := a.authorize(request.Context(), request.Header.Get("Authorization"), request.URL.Path)
+		status, err := a.authorizeRequest(request.Context(), request.Header.Get("Authorization"), request.URL.Path)
 		if err != nil {
 			log.FromContext(request.Context()).Error(err, "Cannot check the permission of a client", "path", request.URL.Path)
 		}
@@ -32,10 +32,10 @@ func (a Authorizer) Protect(next http.Handler) http.Handler {
 	})
 }
 
-// authorize returns the HTTP status for a request.
+// authorizeRequest returns the HTTP status for a request.
 //
 //guard:metrics
-func (a Authorizer) authorize(ctx context.Context, header, path string) (int, error) {
+func (a Authorizer) authorizeRequest(ctx context.Context, header, path string) (int, error) {
 	scheme, token, _ := strings.Cut(header, " ")
 	if !strings.EqualFold(scheme, "Bearer") || token == "" {
 		return http.StatusUnauthorized, nil
@@ -47,9 +47,13 @@ func (a Authorizer) authorize(ctx context.Context, header, path string) (int, er
 	if !login.Status.Authenticated {
 		return http.StatusUnauthorized, nil
 	}
+
 	user := login.Status.User
 	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
-		User: user.Username, UID: user.UID, Groups: user.Groups, Extra: map[string]authorizationv1.ExtraValue{},
+		User:                  user.Username,
+		UID:                   user.UID,
+		Groups:                user.Groups,
+		Extra:                 map[string]authorizationv1.ExtraValue{},
 		NonResourceAttributes: &authorizationv1.NonResourceAttributes{Verb: "get", Path: path},
 	}}
 	for key, values := range user.Extra {

@@ -17,7 +17,7 @@ type Question func(ctx context.Context, what authorizationv1.ResourceAttributes)
 //
 //guard:i6
 func (ask Question) Permits(ctx context.Context, namespace, rule string) (bool, error) {
-	allowed, err := ask(ctx, approving(namespace, "approvalrules", rule))
+	allowed, err := ask(ctx, approvePermission(namespace, "approvalrules", rule))
 	if err != nil || !allowed {
 		return false, err
 	}
@@ -31,5 +31,5 @@ func (ask Question) Permits(ctx context.Context, namespace, rule string) (bool, 
 // Unrestricted reports whether the person may do everything in a namespace. It asks for a resource
 // that no role names. Only a role with wildcards allows it.
 func (ask Question) Unrestricted(ctx context.Context, namespace string) (bool, error) {
-	return ask(ctx, approving(namespace, "nosuchresource", ""))
+	return ask(ctx, approvePermission(namespace, "nosuchresource", ""))
 }

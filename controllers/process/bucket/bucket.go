@@ -31,14 +31,15 @@ const CAVariable = "COUNTERSIGN_BUCKET_CA"
 
 // Bucket is a prefix in a bucket.
 type Bucket struct {
-	client       *minio.Client
-	name, prefix string
+	client *minio.Client
+	name   string
+	prefix string
 }
 
 // Open accepts an address such as https://HOST/BUCKET/PREFIX. It sends no request.
 func Open(address string) (*Bucket, error) {
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.User != nil || u.RawQuery != "" || strings.Trim(u.Path, "/") == "" {
+	if err != nil || !isBucketAddress(u) {
 		return nil, errors.New("write the address of the bucket as https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without credentials")
 	}
 	transport, err := minio.DefaultTransport(u.Scheme == "https")
@@ -51,11 +52,19 @@ func Open(address string) (*Bucket, error) {
 			return nil, errors.New(CAVariable + " has no certificate in PEM")
 		}
 	}
+
 	b := &Bucket{}
 	b.name, b.prefix, _ = strings.Cut(strings.Trim(u.Path, "/"), "/")
 	b.client, err = minio.New(u.Host, &minio.Options{
-		Secure: u.Scheme == "https", Transport: transport, Region: os.Getenv("AWS_REGION"), MaxRetries: 3,
-		Creds: credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{}}),
+		Secure:     u.Scheme == "https",
+		Transport:  transport,
+		Region:     os.Getenv("AWS_REGION"),
+		MaxRetries: 3,
+		Creds: credentials.NewChainCredentials([]credentials.Provider{
+			&credentials.EnvAWS{},
+			&credentials.FileAWSCredentials{},
+			&credentials.IAM{},
+		}),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("use the bucket %s: %w", address, err)
@@ -63,15 +72,23 @@ func Open(address string) (*Bucket, error) {
 	return b, nil
 }
 
+// isBucketAddress reports whether a URL uses HTTP or HTTPS, names a bucket, and has no credentials or query.
+func isBucketAddress(u *url.URL) bool {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	namesBucket := strings.Trim(u.Path, "/") != ""
+	return isHTTP && namesBucket && u.User == nil && u.RawQuery == ""
+}
+
 // Chains returns the names of the folders, sorted.
-func (b *Bucket) Chains(ctx context.Context) ([]string, error) { return b.list(ctx, "", "", true) }
+func (b *Bucket) Chains(ctx context.Context) ([]string, error) { return b.listNames(ctx, "", "", true) }
 
 // Files returns the names in a folder that sort after the given one, sorted. Both arguments may be empty.
 func (b *Bucket) Files(ctx context.Context, folder, after string) ([]string, error) {
-	return b.list(ctx, folder, after, false)
+	return b.listNames(ctx, folder, after, false)
 }
 
-func (b *Bucket) list(ctx context.Context, folder, after string, folders bool) (names []string, err error) {
+// listNames returns the sorted names of either the folders or the files in a folder.
+func (b *Bucket) listNames(ctx context.Context, folder, after string, wantFolders bool) (names []string, err error) {
 	options := minio.ListObjectsOptions{Prefix: strings.TrimPrefix(path.Join(b.prefix, folder)+"/", "/")}
 	if after != "" {
 		options.StartAfter = options.Prefix + after
@@ -80,7 +97,8 @@ func (b *Bucket) list(ctx context.Context, folder, after string, folders bool) (
 		if o.Err != nil {
 			return nil, fmt.Errorf("list the bucket %s: %w", b.name, o.Err)
 		}
-		if name, is := strings.CutSuffix(strings.TrimPrefix(o.Key, options.Prefix), "/"); is == folders && name != "" {
+		name, isFolder := strings.CutSuffix(strings.TrimPrefix(o.Key, options.Prefix), "/")
+		if isFolder == wantFolders && name != "" {
 			names = append(names, name)
 		}
 	}

@@ -37,8 +37,8 @@ const (
 	checkPeriod = 10 * time.Second
 	// retryDelay is how often it checks them after a failure. The replica is not ready during this time.
 	retryDelay = time.Second
-	// attempts limits how often a conflicting write is retried.
-	attempts = 10
+	// maxAttempts limits how often a conflicting write is retried.
+	maxAttempts = 10
 )
 
 // errNoWebhooks means that a webhook configuration is empty.
@@ -68,8 +68,8 @@ type Certificates struct {
 
 	mu   sync.RWMutex
 	leaf *tls.Certificate
-	// fault says why the API server cannot call the webhook now.
-	fault error
+	// lastErr says why the API server cannot call the webhook now.
+	lastErr error
 }
 
 // Ensure creates or renews the certificate, and writes its CA to the webhook
@@ -82,12 +82,12 @@ func Ensure(ctx context.Context, c client.Client, o Options) (*Certificates, err
 		o.Now = time.Now
 	}
 	certs := &Certificates{client: c, options: o}
-	err := certs.refresh(ctx)
+	err := certs.refreshCertificate(ctx)
 	if err != nil && !o.ReadOnly {
 		return nil, err
 	}
 	if err != nil {
-		certs.record(nil, err)
+		certs.saveResult(nil, err)
 	}
 	return certs, nil
 }
@@ -107,8 +107,8 @@ func (c *Certificates) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, e
 func (c *Certificates) Check(*http.Request) error {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if c.fault != nil {
-		return c.fault
+	if c.lastErr != nil {
+		return c.lastErr
 	}
 	if left := c.leaf.Leaf.NotAfter.Sub(c.options.Now()); left < 7*24*time.Hour {
 		return fmt.Errorf("the serving certificate expires in %s and was not renewed", left.Truncate(time.Hour))
@@ -126,29 +126,29 @@ func (c *Certificates) Start(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(c.pause()):
+		case <-time.After(c.nextDelay()):
 		}
-		if err := c.refresh(ctx); err != nil && ctx.Err() == nil {
+		if err := c.refreshCertificate(ctx); err != nil && ctx.Err() == nil {
 			log.FromContext(ctx).Error(err, "Could not refresh the webhook's certificate")
-			c.record(nil, err)
+			c.saveResult(nil, err)
 		}
 	}
 }
 
-// pause returns the time until the next check.
-func (c *Certificates) pause() time.Duration {
+// nextDelay returns the time until the next check.
+func (c *Certificates) nextDelay() time.Duration {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if c.fault != nil {
+	if c.lastErr != nil {
 		return retryDelay
 	}
 	return checkPeriod
 }
 
-// refresh loads the certificate. It uses a new one only after the webhook configuration trusts its
+// refreshCertificate loads the certificate. It uses a new one only after the webhook configuration trusts its
 // CA, so that no call fails.
-func (c *Certificates) refresh(ctx context.Context) error {
-	data, err := c.secret(ctx)
+func (c *Certificates) refreshCertificate(ctx context.Context) error {
+	data, err := c.loadSecret(ctx)
 	if err != nil {
 		return err
 	}
@@ -157,17 +157,22 @@ func (c *Certificates) refresh(ctx context.Context) error {
 		return fmt.Errorf("read serving certificate: %w", err)
 	}
 	name := c.options.WebhookConfiguration
-	if err = c.trust(ctx, name, data[authorityCert]); apierrors.IsNotFound(err) || errors.Is(err, errNoWebhooks) {
+	err = c.ensureCABundle(ctx, name, data[authorityCert])
+	switch {
+	case apierrors.IsNotFound(err) || errors.Is(err, errNoWebhooks):
+		// The process still starts and uses the certificate, but Check reports this error.
 		err = fmt.Errorf("the MutatingWebhookConfiguration %s is missing or has no webhooks; apply config/webhook", name)
-	} else if err != nil {
+	case err != nil:
 		return fmt.Errorf("trust the certificate in MutatingWebhookConfiguration %s: %w", name, err)
 	}
-	c.record(&leaf, err)
+	c.saveResult(&leaf, err)
 	return nil
 }
 
-func (c *Certificates) record(leaf *tls.Certificate, fault error) {
+// saveResult stores the result of a refresh. If leaf is nil, the previous certificate stays in use.
+func (c *Certificates) saveResult(leaf *tls.Certificate, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.leaf, c.fault = cmp.Or(leaf, c.leaf), fault
+	c.leaf = cmp.Or(leaf, c.leaf)
+	c.lastErr = err
 }

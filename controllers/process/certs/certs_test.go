@@ -143,7 +143,7 @@ func TestRefresh(t *testing.T) {
 	mine, other := ensured(t, c, &now), ensured(t, c, &now)
 	now = now.Add(61 * day)
 	for _, certs := range []*Certificates{other, mine} {
-		if err := certs.refresh(t.Context()); err != nil {
+		if err := certs.refreshCertificate(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -156,7 +156,7 @@ func TestRefresh(t *testing.T) {
 	if err := c.Update(t.Context(), changed); err != nil {
 		t.Fatal(err)
 	}
-	if err := mine.refresh(t.Context()); err != nil {
+	if err := mine.refreshCertificate(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	trustedByCluster(t, c, mine, now)
@@ -174,14 +174,14 @@ func TestTrustComesFirst(t *testing.T) {
 	certs := ensured(t, c, &now)
 	before, _ := certs.GetCertificate(nil)
 	now, broken = noon().Add(authorityLife), true
-	if err := certs.refresh(t.Context()); err == nil || !strings.Contains(err.Error(), "forbidden") {
+	if err := certs.refreshCertificate(t.Context()); err == nil || !strings.Contains(err.Error(), "forbidden") {
 		t.Fatalf("got %v", err)
 	}
 	if after, _ := certs.GetCertificate(nil); after != before {
 		t.Error("the webhook serves a certificate that is not trusted yet")
 	}
 	broken = false
-	if err := certs.refresh(t.Context()); err != nil {
+	if err := certs.refreshCertificate(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	trustedByCluster(t, c, certs, now)
@@ -199,7 +199,7 @@ func TestCertificateHealth(t *testing.T) {
 		}
 	}
 	wants("MutatingWebhookConfiguration countersign is missing")
-	if certs.pause() != retryDelay {
+	if certs.nextDelay() != retryDelay {
 		t.Error("the next check is too late after a failure")
 	}
 	if err := c.Create(t.Context(), configuration()); err != nil {
@@ -207,7 +207,7 @@ func TestCertificateHealth(t *testing.T) {
 	}
 	refresh := func() {
 		t.Helper()
-		if err := certs.refresh(t.Context()); err != nil {
+		if err := certs.refreshCertificate(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -221,7 +221,7 @@ func TestCertificateHealth(t *testing.T) {
 	}
 	refresh()
 	wants("")
-	if certs.pause() != checkPeriod {
+	if certs.nextDelay() != checkPeriod {
 		t.Error("the next check is too soon")
 	}
 	now = now.Add(leafLife - 8*day)
@@ -241,8 +241,8 @@ func TestStart(t *testing.T) {
 	if err := certs.Start(ctx); err != nil {
 		t.Errorf("the end of the process is an error: %v", err)
 	}
-	certs.record(nil, errors.New("no connection"))
-	if err := certs.Check(nil); err == nil || certs.pause() != retryDelay {
+	certs.saveResult(nil, errors.New("no connection"))
+	if err := certs.Check(nil); err == nil || certs.nextDelay() != retryDelay {
 		t.Errorf("got %v", err)
 	}
 	if served, err := certs.GetCertificate(nil); err != nil || served == nil {
@@ -304,7 +304,7 @@ func TestReadOnly(t *testing.T) {
 		t.Error("the webhook is ready without a certificate")
 	}
 	ensured(t, operator, &now)
-	if err := certs.refresh(t.Context()); err != nil {
+	if err := certs.refreshCertificate(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	trustedByCluster(t, operator, certs, now)
@@ -313,7 +313,7 @@ func TestReadOnly(t *testing.T) {
 	if err := operator.Update(t.Context(), c); err != nil {
 		t.Fatal(err)
 	}
-	if err := certs.refresh(t.Context()); err == nil || wrote {
+	if err := certs.refreshCertificate(t.Context()); err == nil || wrote {
 		t.Errorf("got %v, wrote %t, while the API server does not trust it", err, wrote)
 	}
 }

@@ -40,31 +40,39 @@ type hosts struct {
 	IPs      []net.IP
 }
 
-// renewed returns the data of the Secret with valid certificates, and whether it changed. A new CA
+// renewIfDue returns the data of the Secret with valid certificates, and whether it changed. A new CA
 // becomes the first one in the bundle. Earlier CAs stay in the bundle until they expire, because
 // replicas may still use their certificates.
-func renewed(data map[string][]byte, h hosts, now time.Time) (map[string][]byte, bool, error) {
-	bundle := trusted(data[authorityCert], now)
-	ca, key, err := authority(data)
-	if err != nil || due(ca, now) {
+//
+// For example, after 60 of its 90 days the serving certificate is due, and the same CA signs a new one. After 40 of
+// its 60 months the CA is due. A new CA then signs a new serving certificate, and the bundle has both CAs for 20 months.
+func renewIfDue(data map[string][]byte, h hosts, now time.Time) (map[string][]byte, bool, error) {
+	bundle := unexpiredAuthorities(data[authorityCert], now)
+	ca, key, err := currentAuthority(data)
+	if err != nil || isDueForRenewal(ca, now) {
 		if ca, key, err = newAuthority(now); err != nil {
 			return nil, false, err
 		}
 		bundle = append([]*x509.Certificate{ca}, bundle...)
 	}
-	leaf, leafKey := data[corev1.TLSCertKey], data[corev1.TLSPrivateKeyKey]
-	if !serves(leaf, leafKey, ca, h, now) {
+
+	leaf := data[corev1.TLSCertKey]
+	leafKey := data[corev1.TLSPrivateKeyKey]
+	if !canKeepLeaf(leaf, leafKey, ca, h, now) {
 		if leaf, leafKey, err = newLeaf(ca, key, h, now); err != nil {
 			return nil, false, err
 		}
 	}
+
 	keyPEM, err := encodeKey(key)
 	if err != nil {
 		return nil, false, err
 	}
 	next := map[string][]byte{
-		authorityCert: encodeCerts(bundle), authorityKey: keyPEM,
-		corev1.TLSCertKey: leaf, corev1.TLSPrivateKeyKey: leafKey,
+		authorityCert:           encodeCerts(bundle),
+		authorityKey:            keyPEM,
+		corev1.TLSCertKey:       leaf,
+		corev1.TLSPrivateKeyKey: leafKey,
 	}
 	changed := false
 	for name, value := range next {
@@ -73,8 +81,8 @@ func renewed(data map[string][]byte, h hosts, now time.Time) (map[string][]byte,
 	return next, changed, nil
 }
 
-// trusted returns the CAs in a bundle that have not expired.
-func trusted(bundle []byte, now time.Time) (certs []*x509.Certificate) {
+// unexpiredAuthorities returns the CAs in a bundle that have not expired.
+func unexpiredAuthorities(bundle []byte, now time.Time) (certs []*x509.Certificate) {
 	for block, rest := pem.Decode(bundle); block != nil; block, rest = pem.Decode(rest) {
 		if c, err := x509.ParseCertificate(block.Bytes); err == nil && c.IsCA && now.Before(c.NotAfter) {
 			certs = append(certs, c)
@@ -83,8 +91,8 @@ func trusted(bundle []byte, now time.Time) (certs []*x509.Certificate) {
 	return certs
 }
 
-// authority returns the first CA of the bundle and its key.
-func authority(data map[string][]byte) (*x509.Certificate, *ecdsa.PrivateKey, error) {
+// currentAuthority returns the first CA of the bundle and its key.
+func currentAuthority(data map[string][]byte) (*x509.Certificate, *ecdsa.PrivateKey, error) {
 	pair, err := tls.X509KeyPair(data[authorityCert], data[authorityKey])
 	if err != nil {
 		return nil, nil, err
@@ -96,16 +104,16 @@ func authority(data map[string][]byte) (*x509.Certificate, *ecdsa.PrivateKey, er
 	return pair.Leaf, key, nil
 }
 
-// due reports whether two thirds of a certificate's lifetime are over.
-func due(c *x509.Certificate, now time.Time) bool {
+// isDueForRenewal reports whether two thirds of a certificate's lifetime are over.
+func isDueForRenewal(c *x509.Certificate, now time.Time) bool {
 	return now.After(c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) * 2 / 3))
 }
 
-// serves reports whether the serving certificate can stay. Its key has to match, the CA has to have
+// canKeepLeaf reports whether the serving certificate can stay. Its key has to match, the CA has to have
 // signed it, and it has to cover all hosts.
-func serves(cert, key []byte, ca *x509.Certificate, h hosts, now time.Time) bool {
+func canKeepLeaf(cert, key []byte, ca *x509.Certificate, h hosts, now time.Time) bool {
 	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil || pair.Leaf.CheckSignatureFrom(ca) != nil || due(pair.Leaf, now) {
+	if err != nil || pair.Leaf.CheckSignatureFrom(ca) != nil || isDueForRenewal(pair.Leaf, now) {
 		return false
 	}
 	for _, name := range h.DNSNames {
@@ -122,11 +130,14 @@ func newAuthority(now time.Time) (*x509.Certificate, *ecdsa.PrivateKey, error) {
 		return nil, nil, fmt.Errorf("generate key: %w", err)
 	}
 	template := &x509.Certificate{
-		Subject:   pkix.Name{CommonName: "countersign-webhook-ca"},
-		NotBefore: now.Add(-clockSlack), NotAfter: now.Add(authorityLife),
-		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature, BasicConstraintsValid: true, IsCA: true,
+		Subject:               pkix.Name{CommonName: "countersign-webhook-ca"},
+		NotBefore:             now.Add(-clockSlack),
+		NotAfter:              now.Add(authorityLife),
+		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
+		BasicConstraintsValid: true,
+		IsCA:                  true,
 	}
-	cert, err := issue(template, template, key, key)
+	cert, err := issueCertificate(template, template, key, key)
 	return cert, key, err
 }
 
@@ -136,13 +147,16 @@ func newLeaf(ca *x509.Certificate, caKey *ecdsa.PrivateKey, h hosts, now time.Ti
 		return nil, nil, fmt.Errorf("generate key: %w", err)
 	}
 	template := &x509.Certificate{
-		Subject:  pkix.Name{CommonName: "countersign-webhook"},
-		DNSNames: h.DNSNames, IPAddresses: h.IPs,
-		NotBefore: now.Add(-clockSlack), NotAfter: now.Add(leafLife),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		Subject:               pkix.Name{CommonName: "countersign-webhook"},
+		DNSNames:              h.DNSNames,
+		IPAddresses:           h.IPs,
+		NotBefore:             now.Add(-clockSlack),
+		NotAfter:              now.Add(leafLife),
+		KeyUsage:              x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		BasicConstraintsValid: true,
 	}
-	leaf, err := issue(template, ca, leafKey, caKey)
+	leaf, err := issueCertificate(template, ca, leafKey, caKey)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -150,8 +164,8 @@ func newLeaf(ca *x509.Certificate, caKey *ecdsa.PrivateKey, h hosts, now time.Ti
 	return encodeCerts([]*x509.Certificate{leaf}), key, err
 }
 
-// issue creates a certificate for key, signed with the parent's key. Package x509 gives it a random serial number.
-func issue(template, parent *x509.Certificate, key, parentKey *ecdsa.PrivateKey) (*x509.Certificate, error) {
+// issueCertificate creates a certificate for key, signed with the parent's key. Package x509 gives it a random serial number.
+func issueCertificate(template, parent *x509.Certificate, key, parentKey *ecdsa.PrivateKey) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), parentKey)
 	if err != nil {
 		return nil, fmt.Errorf("issue certificate: %w", err)

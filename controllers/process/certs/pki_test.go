@@ -30,7 +30,7 @@ func issued(t *testing.T) map[string][]byte {
 
 func renew(t *testing.T, data map[string][]byte, h hosts, now time.Time, change bool) map[string][]byte {
 	t.Helper()
-	next, changed, err := renewed(data, h, now)
+	next, changed, err := renewIfDue(data, h, now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func leafOf(t *testing.T, data map[string][]byte) *x509.Certificate {
 func TestFirstCertificate(t *testing.T) {
 	data := issued(t)
 	leaf := leafOf(t, data)
-	if leaf.IsCA || len(trusted(data[authorityCert], noon())) != 1 {
+	if leaf.IsCA || len(unexpiredAuthorities(data[authorityCert], noon())) != 1 {
 		t.Errorf("the serving certificate is a CA (%v), or there is not exactly one CA", leaf.IsCA)
 	}
 	if err := trustedBy(data[authorityCert], leaf, "other.svc", noon()); err == nil {
@@ -112,7 +112,7 @@ func TestRenewLeaf(t *testing.T) {
 		"ForeignOne": {foreign(first, issued(t)), hostsOf("webhook.svc"), 0, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			next, changed, err := renewed(tc.data, tc.hosts, noon().Add(tc.after))
+			next, changed, err := renewIfDue(tc.data, tc.hosts, noon().Add(tc.after))
 			if err != nil || changed != tc.change {
 				t.Fatalf("changed %v, want %v (%v)", changed, tc.change, err)
 			}
@@ -142,11 +142,11 @@ func TestAuthoritiesOverlap(t *testing.T) {
 	life := authorityLife + clockSlack
 	due := noon().Add(life * 2 / 3)
 	before := renew(t, first, hostsOf("webhook.svc"), due.Add(-2*day), true)
-	if len(trusted(before[authorityCert], due)) != 1 {
+	if len(unexpiredAuthorities(before[authorityCert], due)) != 1 {
 		t.Fatal("the CA was replaced too early")
 	}
 	second := renew(t, before, hostsOf("webhook.svc"), due, true)
-	if n := len(trusted(second[authorityCert], due)); n != 2 {
+	if n := len(unexpiredAuthorities(second[authorityCert], due)); n != 2 {
 		t.Fatalf("%d CAs are trusted, want 2", n)
 	}
 	if err := trustedBy(second[authorityCert], leafOf(t, before), "webhook.svc", due); err != nil {
@@ -155,7 +155,7 @@ func TestAuthoritiesOverlap(t *testing.T) {
 	renew(t, second, hostsOf("webhook.svc"), due, false)
 	after := noon().Add(authorityLife + time.Minute)
 	third := renew(t, second, hostsOf("webhook.svc"), after, true)
-	if n := len(trusted(third[authorityCert], after)); n != 1 {
+	if n := len(unexpiredAuthorities(third[authorityCert], after)); n != 1 {
 		t.Errorf("%d CAs are trusted after the first has expired, want 1", n)
 	}
 }

@@ -19,7 +19,8 @@ import (
 // errUntrusted means that a webhook configuration has another CA bundle.
 var errUntrusted = errors.New("its caBundle does not match the certificate yet; the operator updates it")
 
-func (c *Certificates) secret(ctx context.Context) (map[string][]byte, error) {
+// loadSecret returns the data of the Secret. Unless ReadOnly is set, it first creates or renews the certificates.
+func (c *Certificates) loadSecret(ctx context.Context) (map[string][]byte, error) {
 	if !c.options.ReadOnly {
 		return c.ensureSecret(ctx)
 	}
@@ -36,14 +37,14 @@ func (c *Certificates) secret(ctx context.Context) (map[string][]byte, error) {
 func (c *Certificates) ensureSecret(ctx context.Context) (map[string][]byte, error) {
 	key := client.ObjectKey{Namespace: c.options.Namespace, Name: c.options.SecretName}
 	h := hosts{DNSNames: c.options.DNSNames, IPs: c.options.IPs}
-	for range attempts {
+	for range maxAttempts {
 		var secret corev1.Secret
 		err := c.client.Get(ctx, key, &secret)
 		absent := apierrors.IsNotFound(err)
 		if err != nil && !absent {
 			return nil, fmt.Errorf("get Secret %s: %w", key, err)
 		}
-		data, changed, err := renewed(secret.Data, h, c.options.Now())
+		data, changed, err := renewIfDue(secret.Data, h, c.options.Now())
 		if err != nil || !changed {
 			return data, err
 		}
@@ -62,12 +63,12 @@ func (c *Certificates) ensureSecret(ctx context.Context) (map[string][]byte, err
 			return nil, fmt.Errorf("write Secret %s: %w", key, err)
 		}
 	}
-	return nil, fmt.Errorf("write Secret %s: other clients changed it %d times", key, attempts)
+	return nil, fmt.Errorf("write Secret %s: other clients changed it %d times", key, maxAttempts)
 }
 
-// trust writes the CA bundle to all webhooks of a configuration. With ReadOnly, it fails if one has another bundle.
-func (c *Certificates) trust(ctx context.Context, name string, bundle []byte) error {
-	for range attempts {
+// ensureCABundle writes the CA bundle to all webhooks of a configuration. With ReadOnly, it fails if one has another bundle.
+func (c *Certificates) ensureCABundle(ctx context.Context, name string, bundle []byte) error {
+	for range maxAttempts {
 		var configuration admissionregistrationv1.MutatingWebhookConfiguration
 		if err := c.client.Get(ctx, client.ObjectKey{Name: name}, &configuration); err != nil {
 			return err
@@ -75,7 +76,8 @@ func (c *Certificates) trust(ctx context.Context, name string, bundle []byte) er
 		if len(configuration.Webhooks) == 0 {
 			return errNoWebhooks
 		}
-		before, changed := configuration.DeepCopy(), false
+		before := configuration.DeepCopy()
+		changed := false
 		for i := range configuration.Webhooks {
 			clientConfig := &configuration.Webhooks[i].ClientConfig
 			changed = changed || !bytes.Equal(clientConfig.CABundle, bundle)

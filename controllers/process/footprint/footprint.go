@@ -14,9 +14,9 @@ import (
 )
 
 // Of estimates the memory that an object refers to, in bytes.
-func Of(object any) int { return referenced(reflect.ValueOf(object)) }
+func Of(object any) int { return referencedBytes(reflect.ValueOf(object)) }
 
-func referenced(v reflect.Value) (bytes int) {
+func referencedBytes(v reflect.Value) (bytes int) {
 	switch v.Kind() {
 	case reflect.String:
 		return v.Len()
@@ -24,25 +24,25 @@ func referenced(v reflect.Value) (bytes int) {
 		if v.IsNil() {
 			return 0
 		}
-		return int(v.Elem().Type().Size()) + referenced(v.Elem())
+		return int(v.Elem().Type().Size()) + referencedBytes(v.Elem())
 	case reflect.Slice:
 		bytes = v.Len() * int(v.Type().Elem().Size())
 		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return bytes
 		}
 		for i := range v.Len() {
-			bytes += referenced(v.Index(i))
+			bytes += referencedBytes(v.Index(i))
 		}
 	case reflect.Map:
 		for entry := v.MapRange(); entry.Next(); {
-			bytes += int(v.Type().Key().Size()+v.Type().Elem().Size()) + referenced(entry.Key()) + referenced(entry.Value())
+			bytes += int(v.Type().Key().Size()+v.Type().Elem().Size()) + referencedBytes(entry.Key()) + referencedBytes(entry.Value())
 		}
 	case reflect.Struct:
 		if v.Type() == reflect.TypeFor[metav1.Time]() {
 			return 0 // all times share their time zone
 		}
 		for i := range v.NumField() {
-			bytes += referenced(v.Field(i))
+			bytes += referencedBytes(v.Field(i))
 		}
 	}
 	return bytes

@@ -33,7 +33,7 @@ type state int
 const (
 	notAdmitted state = iota // for the limiter
 	reading                  // for the rest of a request
-	handled                  // for the server
+	handling                 // for the server
 	idle                     // for the next request
 	closing                  // for the server to notice the end of the connection
 )
@@ -43,20 +43,26 @@ type limiter struct {
 	net.Listener
 	mu      sync.Mutex
 	clients map[netip.Addr]*client
-	// open is the number of admitted connections, and waiting the number of the others.
-	open, waiting int
-	later         *time.Timer
+	// open is the number of admitted connections.
+	open int
+	// waiting is the number of connections that are not admitted yet.
+	waiting int
+	// retryTimer calls admitWaiting again while connections wait at the limit.
+	retryTimer *time.Timer
 }
 
 // client contains the connections of one address, in order of arrival.
-type client struct{ open, waiting []*connection }
+type client struct {
+	open    []*connection
+	waiting []*connection
+}
 
 func newLimiter(opened net.Listener) *limiter {
 	l := &limiter{Listener: opened, clients: map[netip.Addr]*client{}}
-	l.later = time.AfterFunc(minHoldTime, func() {
+	l.retryTimer = time.AfterFunc(minHoldTime, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.admit()
+		l.admitWaiting()
 	})
 	return l
 }
@@ -80,7 +86,7 @@ func (l *limiter) Accept() (net.Conn, error) {
 }
 
 // enqueue makes a connection wait. If too many wait, the address with the most
-// waiting connections loses its last one.
+// waiting connections loses its last one. enqueue returns false if that connection is c.
 func (l *limiter) enqueue(c *connection) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -89,74 +95,101 @@ func (l *limiter) enqueue(c *connection) bool {
 		own = &client{}
 	}
 	if l.waiting >= maxWaiting {
-		most := own
+		longestQueue := own
 		for _, other := range l.clients {
-			if len(other.waiting) > len(most.waiting) {
-				most = other
+			if len(other.waiting) > len(longestQueue.waiting) {
+				longestQueue = other
 			}
 		}
-		if most == own {
+		if longestQueue == own {
 			return false
 		}
-		last := most.waiting[len(most.waiting)-1]
-		l.remove(last)
-		last.end()
+		last := longestQueue.waiting[len(longestQueue.waiting)-1]
+		l.removeConnection(last)
+		last.forceClose()
 	}
 	l.clients[c.address] = own
 	own.waiting = append(own.waiting, c)
 	l.waiting++
-	l.admit()
+	l.admitWaiting()
 	return true
 }
 
-// admit admits waiting connections, first those of the address with the fewest. At the limit, it
+// admitWaiting admits waiting connections, first those of the address with the fewest. At the limit, it
 // closes a connection of the address with the most.
 //
 //guard:i18
-func (l *limiter) admit() {
+func (l *limiter) admitWaiting() {
 	for l.waiting > 0 {
-		var next *client
-		for _, c := range l.clients {
-			if len(c.waiting) > 0 && (next == nil || cmp.Or(len(c.open)-len(next.open), c.waiting[0].since.Compare(next.waiting[0].since)) < 0) {
-				next = c
-			}
-		}
+		next := l.nextClient()
 		if l.open >= maxConnections {
-			if slow := l.slowest(next); slow != nil {
-				slow.end()
+			if slow := l.connectionToClose(next); slow != nil {
+				slow.forceClose()
 			}
-			l.later.Reset(minHoldTime)
+			l.retryTimer.Reset(minHoldTime)
 			return
 		}
 		c := next.waiting[0]
-		next.waiting, next.open = next.waiting[1:], append(next.open, c)
-		l.waiting, l.open = l.waiting-1, l.open+1
-		c.enter(reading)
+		next.waiting = next.waiting[1:]
+		next.open = append(next.open, c)
+		l.waiting--
+		l.open++
+		c.setState(reading)
 	}
 }
 
-// slowest returns the connection that is closed for the next client, or nil. It belongs to
+// nextClient returns the waiting client with the fewest open connections. Among equals, it returns the client that
+// has waited longest.
+//
+//guard:i18
+func (l *limiter) nextClient() *client {
+	var next *client
+	for _, c := range l.clients {
+		if len(c.waiting) == 0 {
+			continue
+		}
+		if next == nil || cmp.Or(len(c.open)-len(next.open), c.waiting[0].since.Compare(next.waiting[0].since)) < 0 {
+			next = c
+		}
+	}
+	return next
+}
+
+// connectionToClose returns the connection that is closed for the next client, or nil. It belongs to
 // the address with the most connections, and has waited longest for its client. While another
 // connection is closing, it returns nil.
-func (l *limiter) slowest(next *client) (slowest *connection) {
-	most := 0
+//
+// For example, a Pod has 62 connections with unfinished requests, and the API server has 2 connections. If the API
+// server is next, the Pod loses its slowest connection. If the Pod is next, no address has more connections than the
+// Pod. The Pod can then replace only an idle connection of its own, so it has to wait.
+func (l *limiter) connectionToClose(next *client) (slowest *connection) {
+	mostOpen := 0 // the number of connections at the address of slowest
 	for _, other := range l.clients {
+		open := len(other.open)
 		for _, c := range other.open {
-			switch {
-			case c.state == closing:
+			if c.state == closing {
 				return nil
-			case c.state == handled || time.Since(c.since) < minHoldTime:
-			case len(other.open) <= len(next.open) && (other != next || c.state != idle):
-			case len(other.open) > most || len(other.open) == most && c.since.Before(slowest.since):
-				slowest, most = c, len(other.open)
+			}
+			if c.state == handling || time.Since(c.since) < minHoldTime {
+				continue
+			}
+			hasMoreThanNext := open > len(next.open)
+			isIdleAndOfNext := other == next && c.state == idle
+			if !hasMoreThanNext && !isIdleAndOfNext {
+				continue
+			}
+			winsTie := open == mostOpen && c.since.Before(slowest.since)
+			if open > mostOpen || winsTie {
+				slowest = c
+				mostOpen = open
 			}
 		}
 	}
 	return slowest
 }
 
-// remove removes a connection from the limiter.
-func (l *limiter) remove(c *connection) {
+// removeConnection removes a connection from the limiter.
+func (l *limiter) removeConnection(c *connection) {
 	own := l.clients[c.address]
 	if own == nil {
 		return
@@ -186,23 +219,24 @@ type connection struct {
 	cancel   context.CancelFunc
 }
 
-// enter changes the state. The caller must hold l.mu.
-func (c *connection) enter(s state) {
+// setState changes the state. The caller must hold l.mu.
+func (c *connection) setState(s state) {
 	if c.state == notAdmitted {
 		close(c.admitted)
 	}
 	if c.state != closing {
-		c.state, c.since = s, time.Now()
+		c.state = s
+		c.since = time.Now()
 	}
 	if s == closing && c.cancel != nil {
 		c.cancel() // stops the server's work for this client
 	}
 }
 
-// end closes a connection that the server still uses.
-func (c *connection) end() {
-	c.enter(closing)
-	go c.Conn.Close() // it waits until nobody reads, and l.mu must not
+// forceClose closes a connection that the server still uses.
+func (c *connection) forceClose() {
+	c.setState(closing)
+	go c.Conn.Close() // Close waits for running reads, and the caller must not wait while it holds l.mu
 }
 
 // Read waits until the connection is admitted.
@@ -216,14 +250,14 @@ func (c *connection) Close() error {
 	err := c.Conn.Close()
 	c.limiter.mu.Lock()
 	defer c.limiter.mu.Unlock()
-	c.enter(closing)
-	c.limiter.remove(c)
-	c.limiter.admit()
+	c.setState(closing)
+	c.limiter.removeConnection(c)
+	c.limiter.admitWaiting()
 	return err
 }
 
-// context returns the context for all requests of a connection.
-func (c *connection) context(ctx context.Context) context.Context {
+// newContext returns the context for all requests of a connection.
+func (c *connection) newContext(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancel(context.WithValue(ctx, connectionKey{}, c))
 	c.limiter.mu.Lock()
 	defer c.limiter.mu.Unlock()
@@ -233,22 +267,22 @@ func (c *connection) context(ctx context.Context) context.Context {
 
 type connectionKey struct{}
 
-// track updates the state of a connection for each of its requests.
-func track(next http.Handler) http.Handler {
+// trackState updates the state of a connection for each of its requests.
+func trackState(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := r.Context().Value(connectionKey{}).(*connection)
-		enter := func(s state) {
+		setState := func(s state) {
 			c.limiter.mu.Lock()
 			defer c.limiter.mu.Unlock()
-			c.enter(s)
+			c.setState(s)
 		}
 		if r.ContentLength == 0 {
-			enter(handled)
+			setState(handling)
 		} else {
-			enter(reading)
-			r.Body = &body{r.Body, func() { enter(handled) }}
+			setState(reading)
+			r.Body = &body{r.Body, func() { setState(handling) }}
 		}
-		defer enter(idle)
+		defer setState(idle)
 		next.ServeHTTP(w, r)
 	})
 }

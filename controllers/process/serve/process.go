@@ -22,7 +22,9 @@ import (
 func Main(flags *flag.FlagSet, run func(context.Context) error) {
 	var logging zap.Options
 	logging.BindFlags(flags)
-	limit := flags.Int64("memory-limit", 0, "memory limit of the container in bytes; Go may use 90% of it, because it does not count all memory of the process; 0 means that GOMEMLIMIT applies")
+	limit := flags.Int64("memory-limit", 0,
+		"memory limit of the container in bytes; Go may use 90% of it, because it does not count all memory of the process; "+
+			"0 means that GOMEMLIMIT applies")
 	_ = flags.Parse(os.Args[1:]) // an error ends the process
 	if *limit > 0 {
 		debug.SetMemoryLimit(*limit / 10 * 9)

@@ -30,8 +30,9 @@ const (
 	// memory, headers can take 30 times their size. The longest header in use is a token.
 	headerBytes = 4 << 10
 	// headerTimeout is the time limit for the TLS handshake, and for the headers of a request.
+	headerTimeout = 5 * time.Second
 	// requestTimeout is the time limit for a whole request.
-	headerTimeout, requestTimeout = 5 * time.Second, 10 * time.Second
+	requestTimeout = 10 * time.Second
 	// responseTimeout is the time limit for an answer, and starts after the headers.
 	responseTimeout = 30 * time.Second
 	// idleTimeout is longer than the 90 seconds after which Go clients close an idle connection.
@@ -54,15 +55,21 @@ func Listen(name, address string, config *tls.Config, handler http.Handler) (*ma
 		config.NextProtos = []string{"http/1.1"}
 		listener = tls.NewListener(listener, config)
 	}
-	return &manager.Server{Name: name, Listener: listener, ShutdownTimeout: new(shutdownTimeout), Server: &http.Server{
-		Handler: track(handler), ConnContext: withConnection, MaxHeaderBytes: headerBytes,
-		ReadHeaderTimeout: headerTimeout, ReadTimeout: requestTimeout, WriteTimeout: responseTimeout, IdleTimeout: idleTimeout,
-	}}, nil
+	server := &http.Server{
+		Handler:           trackState(handler),
+		ConnContext:       withConnection,
+		MaxHeaderBytes:    headerBytes,
+		ReadHeaderTimeout: headerTimeout,
+		ReadTimeout:       requestTimeout,
+		WriteTimeout:      responseTimeout,
+		IdleTimeout:       idleTimeout,
+	}
+	return &manager.Server{Name: name, Server: server, Listener: listener, ShutdownTimeout: new(shutdownTimeout)}, nil
 }
 
 func withConnection(ctx context.Context, c net.Conn) context.Context {
 	if secure, ok := c.(*tls.Conn); ok {
 		c = secure.NetConn()
 	}
-	return c.(*connection).context(ctx)
+	return c.(*connection).newContext(ctx)
 }
