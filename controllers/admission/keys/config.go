@@ -41,14 +41,18 @@ func ConfigKey(ctx context.Context, c client.Reader, namespace string) ([]byte, 
 // have to decide on that.
 func EnsureConfigKey(ctx context.Context, c client.Client, namespace string) ([]byte, error) {
 	name := client.ObjectKey{Namespace: namespace, Name: ConfigKeyName}
-	for range attempts {
+	for range maxAttempts {
 		key, err := ConfigKey(ctx, c, namespace)
 		if !apierrors.IsNotFound(err) {
 			return key, err
 		}
 		key = make([]byte, configcopy.KeySize)
 		_, _ = rand.Read(key) // it never returns an error
-		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: ConfigKeyName}, Immutable: new(true), Data: map[string][]byte{configEntry: key}}
+		secret := &corev1.Secret{
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: ConfigKeyName},
+			Immutable:  new(true),
+			Data:       map[string][]byte{configEntry: key},
+		}
 		if err := c.Create(ctx, secret); client.IgnoreAlreadyExists(err) != nil {
 			return nil, fmt.Errorf("create Secret %s: %w", name, err)
 		}

@@ -26,5 +26,6 @@ const (
 	// with earlier keys become invalid at once. With another value, they stay valid during the
 	// overlap.
 	RotateAnnotation = "countersign.dev/rotate"
-	Compromised      = "compromised"
+	// Compromised is the value of RotateAnnotation that ends the trust in all earlier keys.
+	Compromised = "compromised"
 )

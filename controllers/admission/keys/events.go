@@ -15,7 +15,16 @@ const (
 // trusted keys.
 func Events() []effect.Explanation {
 	return []effect.Explanation{
-		{Reason: eventRestored, Means: "Somebody deleted the ConfigMap with the trusted keys for receipts. The operator restored it.", Next: "Find out in the audit log of the API server who deleted it."},
-		{Reason: eventRotated, Means: "The webhook signs receipts with a new key from now on. The message says why.", Next: "Nothing, if somebody requested the rotation or the previous key was old. Otherwise, find out who deleted the Secret of the previous key."},
+		{
+			Reason: eventRestored,
+			Means:  "Somebody deleted the ConfigMap with the trusted keys for receipts. The operator restored it.",
+			Next:   "Find out in the audit log of the API server who deleted it.",
+		},
+		{
+			Reason: eventRotated,
+			Means:  "The webhook signs receipts with a new key from now on. The message says why.",
+			Next: "Nothing, if somebody requested the rotation or the previous key was old. " +
+				"Otherwise, find out who deleted the Secret of the previous key.",
+		},
 	}
 }

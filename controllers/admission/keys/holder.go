@@ -30,15 +30,18 @@ type Holder struct {
 	Reader client.Reader
 	// Namespace is the namespace of the keys.
 	Namespace string
-	// Signer and Verifier get the keys.
-	Signer   *receipt.Signer
+	// Signer gets the current private key.
+	Signer *receipt.Signer
+	// Verifier gets the trusted public keys.
 	Verifier *receipt.Verifier
 	// Now returns the time.
 	Now func() time.Time
 
-	mu     sync.Mutex
+	mu sync.Mutex
+	// loaded is true after the first successful Refresh.
 	loaded bool
-	fault  error
+	// lastErr is the result of the last Refresh.
+	lastErr error
 }
 
 // NeedLeaderElection returns false, because all replicas sign receipts.
@@ -47,43 +50,44 @@ func (h *Holder) NeedLeaderElection() bool { return false }
 // Start reloads the keys until ctx ends. After a failure, it continues with the old keys and
 // retries, and Check reports the error.
 func (h *Holder) Start(ctx context.Context) error {
-	every(ctx, func() time.Duration {
+	repeatUntilDone(ctx, func() time.Duration {
 		err := h.Refresh(ctx)
 		if err != nil && ctx.Err() == nil {
 			log.FromContext(ctx).Error(err, "Could not load the keys for receipts")
 		}
-		return pause(err, reloadPeriod)
+		return nextDelay(err, reloadPeriod)
 	})
 	return nil
 }
 
 // Refresh loads the keys.
 func (h *Holder) Refresh(ctx context.Context) error {
-	err := h.refresh(ctx)
+	err := h.loadKeys(ctx)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.fault = err
+	h.lastErr = err
 	h.loaded = h.loaded || err == nil
 	return err
 }
 
-func (h *Holder) refresh(ctx context.Context) error {
-	set, _, err := read(ctx, h.Reader, h.Namespace)
+func (h *Holder) loadKeys(ctx context.Context) error {
+	set, _, err := readTrustedKeys(ctx, h.Reader, h.Namespace)
 	if err != nil {
 		return err
 	}
 	keys := set.At(h.Now())
 	h.Verifier.Use(keys)
+
 	current := set.Current()
 	if public := h.Signer.Public(); public != nil && receipt.KeyID(public) == current.ID {
-		return nil
+		return nil // the signer already has the current key
 	}
-	private, err := readPrivate(ctx, h.Reader, h.Namespace, current.Slot)
+	private, err := readPrivateKey(ctx, h.Reader, h.Namespace, current.Slot)
 	if err != nil {
 		return err
 	}
 	if err := checkPair(ctx, private, keys.Trusted[:1]...); err != nil {
-		return fmt.Errorf("Secret %s does not have the current key %s: %w", secretKey(h.Namespace, current.Slot), current.ID, err)
+		return fmt.Errorf("Secret %s does not have the current key %s: %w", secretName(h.Namespace, current.Slot), current.ID, err)
 	}
 	h.Signer.Use(private)
 	return nil
@@ -93,8 +97,8 @@ func (h *Holder) refresh(ctx context.Context) error {
 func (h *Holder) Check(*http.Request) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.fault == nil && !h.loaded {
+	if h.lastErr == nil && !h.loaded {
 		return errors.New("the keys for receipts are not loaded yet")
 	}
-	return h.fault
+	return h.lastErr
 }

@@ -66,7 +66,7 @@ func TestKeysEndWithInstallation(t *testing.T) {
 	t.Run("sec/194", func(t *testing.T) {
 		i := newInstall(t)
 		secret := &corev1.Secret{}
-		i.must(t, i.Get(t.Context(), secretKey(system, receipt.KeySlots[0]), secret))
+		i.must(t, i.Get(t.Context(), secretName(system, receipt.KeySlots[0]), secret))
 		for _, o := range []client.Object{i.configMap(t), secret} {
 			owner := metav1.OwnerReference{APIVersion: "v1", Kind: "ServiceAccount", Name: "countersign-operator", UID: "installation-1"}
 			if got := o.GetOwnerReferences(); len(got) != 1 || got[0] != owner {
@@ -85,7 +85,7 @@ func TestNoOwner(t *testing.T) {
 				return nil
 			},
 		}).Build()
-		if got, err := owners(t.Context(), c); err != nil || got != nil {
+		if got, err := ownerReferences(t.Context(), c); err != nil || got != nil {
 			t.Errorf("the owners are %v, %v for %+v", got, err, user)
 		}
 	}
@@ -102,7 +102,7 @@ func (i *install) must(t *testing.T, err error) {
 func (i *install) pass(t *testing.T, d time.Duration) {
 	t.Helper()
 	i.now = i.now.Add(d)
-	i.must(t, i.ring.maintain(t.Context()))
+	i.must(t, i.ring.maintainKeys(t.Context()))
 	i.must(t, i.holder.Refresh(t.Context()))
 }
 
@@ -226,7 +226,7 @@ func TestCompromise(t *testing.T) {
 func TestLostKey(t *testing.T) {
 	i := newInstall(t)
 	approval, first := i.vote(t, receipt.Approve), i.current()
-	i.must(t, deletePrivate(t.Context(), i, system, "a"))
+	i.must(t, deletePrivateKey(t.Context(), i, system, "a"))
 	i.pass(t, 0)
 	if i.current() == first {
 		t.Fatal("the key was not replaced")
@@ -243,8 +243,8 @@ func TestLostKey(t *testing.T) {
 	}
 	t.Run("the ConfigMap and the Secrets are lost", func(t *testing.T) {
 		i.must(t, i.Delete(t.Context(), i.configMap(t)))
-		i.must(t, deletePrivate(t.Context(), i, system, i.ring.set.Current().Slot))
-		i.must(t, deletePrivate(t.Context(), i, system, "a"))
+		i.must(t, deletePrivateKey(t.Context(), i, system, i.ring.set.Current().Slot))
+		i.must(t, deletePrivateKey(t.Context(), i, system, "a"))
 		again := &Ring{Client: i, Namespace: system, Verifier: receipt.NewVerifier(), Now: i.ring.Now}
 		i.must(t, again.Load(t.Context()))
 		if _, err := again.Verifier.Verify(receipt.Vote, approval); err == nil {
@@ -261,16 +261,16 @@ func TestForeignKeys(t *testing.T) {
 	more := i.configMap(t)
 	more.Data["more.json"] = more.Data[receipt.KeysEntry]
 	i.must(t, i.Update(t.Context(), more))
-	if err := i.ring.maintain(t.Context()); !errors.Is(err, ErrForeign) {
+	if err := i.ring.maintainKeys(t.Context()); !errors.Is(err, ErrForeign) {
 		t.Errorf("with another receipt.KeysEntry: %v", err)
 	}
 	attacker := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	text, err := receipt.KeySet{Keys: []receipt.Key{receipt.NewKey(publicOf(attacker), "a", i.now)}}.Format()
+	text, err := receipt.KeySet{Keys: []receipt.Key{receipt.NewKey(publicKeyOf(attacker), "a", i.now)}}.Format()
 	i.must(t, err)
 	c := i.configMap(t)
 	c.Data = map[string]string{receipt.KeysEntry: text}
 	i.must(t, i.Update(t.Context(), c))
-	for what, err := range map[string]error{"maintain": i.ring.maintain(t.Context()), "try": i.ring.Verify(t.Context())} {
+	for what, err := range map[string]error{"maintain": i.ring.maintainKeys(t.Context()), "try": i.ring.Verify(t.Context())} {
 		if !errors.Is(err, ErrForeign) || !strings.Contains(err.Error(), "countersign.dev/rotate=compromised") {
 			t.Errorf("%s: %v", what, err)
 		}
@@ -281,7 +281,7 @@ func TestForeignKeys(t *testing.T) {
 	c.Data["more.json"] = more.Data["more.json"] // the recovery below has to remove this entry, too
 	i.must(t, i.Update(t.Context(), c))
 	i.ask(t, "now")
-	if err := i.ring.maintain(t.Context()); !errors.Is(err, ErrForeign) {
+	if err := i.ring.maintainKeys(t.Context()); !errors.Is(err, ErrForeign) {
 		t.Errorf("an ordinary rotation replaced the changed ConfigMap: %v", err)
 	}
 	if err := i.holder.Refresh(t.Context()); err == nil || i.holder.Check(nil) == nil {
@@ -291,7 +291,7 @@ func TestForeignKeys(t *testing.T) {
 	i.pass(t, 0)
 	i.must(t, i.ring.Verify(t.Context()))
 	for _, k := range i.ring.set.Keys {
-		if k.ID == receipt.KeyID(publicOf(attacker)) {
+		if k.ID == receipt.KeyID(publicKeyOf(attacker)) {
 			t.Error("the attacker's key is in the set")
 		}
 	}
@@ -339,7 +339,7 @@ func TestNoKeyIsCreatedAfterAnError(t *testing.T) {
 	}
 	i := newInstall(t)
 	i.ring.Client = c
-	if i.ring.maintain(t.Context()) == nil || created {
+	if i.ring.maintainKeys(t.Context()) == nil || created {
 		t.Error("the operator maintains keys that it cannot read")
 	}
 }

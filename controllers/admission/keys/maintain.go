@@ -19,44 +19,46 @@ import (
 // ErrForeign means that another user changed the ConfigMap.
 var ErrForeign = errors.New("another user changed it")
 
-// maintain restores a deleted ConfigMap, performs requested rotations, and
+// maintainKeys restores a deleted ConfigMap, performs requested rotations, and
 // replaces keys that are too old or missing.
 //
 //guard:i6
-func (r *Ring) maintain(ctx context.Context) error {
+func (r *Ring) maintainKeys(ctx context.Context) error {
 	set := receipt.KeySet{Keys: r.Keys()}
-	configMap, err := r.compare(ctx, set)
+	configMap, err := r.compareConfigMap(ctx, set)
 	switch {
 	case apierrors.IsNotFound(err):
-		r.report(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: receipt.KeysConfigMap}},
-			eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", receipt.KeysConfigMap)
-		return r.create(ctx, set)
+		deleted := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: receipt.KeysConfigMap}}
+		r.recordEvent(deleted, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", receipt.KeysConfigMap)
+		return r.createConfigMap(ctx, set)
 	case err != nil && !errors.Is(err, ErrForeign):
 		return err
 	}
-	asked := configMap.Annotations[RotateAnnotation]
+
+	// If another user changed the ConfigMap, err is ErrForeign. The operator then accepts only the request Compromised.
+	request := configMap.Annotations[RotateAnnotation]
 	switch {
-	case asked == Compromised:
-		return r.rotate(ctx, set, configMap, r.Now(), "the previous keys are no longer trusted")
+	case request == Compromised:
+		return r.rotateKey(ctx, set, configMap, r.Now(), "the previous keys are no longer trusted")
 	case err != nil:
 		return err
-	case asked != "":
-		return r.rotate(ctx, set, configMap, r.Now().Add(r.Overlap), "somebody requested it")
+	case request != "":
+		return r.rotateKey(ctx, set, configMap, r.Now().Add(r.Overlap), "somebody requested it")
 	case r.Age > 0 && r.Now().Sub(set.Current().CreatedAt) >= r.Age:
-		return r.rotate(ctx, set, configMap, r.Now().Add(r.Overlap), "the previous key was too old")
+		return r.rotateKey(ctx, set, configMap, r.Now().Add(r.Overlap), "the previous key was too old")
 	}
 	return r.cleanUp(ctx, set, configMap)
 }
 
-// compare returns the ConfigMap. If it differs from the keys in memory, it also returns an error.
+// compareConfigMap returns the ConfigMap. If it differs from the keys in memory, it also returns an error.
 //
 //guard:i6
-func (r *Ring) compare(ctx context.Context, set receipt.KeySet) (*corev1.ConfigMap, error) {
+func (r *Ring) compareConfigMap(ctx context.Context, set receipt.KeySet) (*corev1.ConfigMap, error) {
 	want, err := set.Format()
 	if err != nil {
 		return nil, err
 	}
-	_, configMap, err := read(ctx, r.Client, r.Namespace)
+	_, configMap, err := readTrustedKeys(ctx, r.Client, r.Namespace)
 	if configMap == nil {
 		return nil, err
 	}
@@ -73,52 +75,59 @@ func (r *Ring) compare(ctx context.Context, set receipt.KeySet) (*corev1.ConfigM
 // whose overlap has ended.
 func (r *Ring) cleanUp(ctx context.Context, set receipt.KeySet, configMap *corev1.ConfigMap) error {
 	current := set.Current()
-	private, err := readPrivate(ctx, r.Client, r.Namespace, current.Slot)
-	if errors.Is(err, errNoKey) || err == nil && receipt.KeyID(publicOf(private)) != current.ID {
-		return r.rotate(ctx, set, configMap, r.Now().Add(r.Overlap), "the Secret of the previous key was missing")
+	private, err := readPrivateKey(ctx, r.Client, r.Namespace, current.Slot)
+	isWrongKey := err == nil && receipt.KeyID(publicKeyOf(private)) != current.ID
+	if errors.Is(err, errNoKey) || isWrongKey {
+		return r.rotateKey(ctx, set, configMap, r.Now().Add(r.Overlap), "the Secret of the previous key was missing")
 	}
 	if err != nil {
 		return err
 	}
-	r.use(set)
-	if r.cleared == current.ID || r.Now().Sub(current.CreatedAt) < loadTime {
+	r.trustKeys(set)
+
+	// Delete the previous private key once, after the webhooks have had time to load the current key.
+	if r.cleanedUpKeyID == current.ID || r.Now().Sub(current.CreatedAt) < loadTime {
 		return nil
 	}
-	if err := deletePrivate(ctx, r.Client, r.Namespace, other(current.Slot)); err != nil {
+	if err := deletePrivateKey(ctx, r.Client, r.Namespace, otherSlot(current.Slot)); err != nil {
 		return err
 	}
-	r.cleared = current.ID
+	r.cleanedUpKeyID = current.ID
 	return nil
 }
 
-// rotate creates a key in the unused slot. The operator trusts the key before the webhook uses it.
-func (r *Ring) rotate(ctx context.Context, set receipt.KeySet, configMap *corev1.ConfigMap, until time.Time, why string) error {
-	slot := other(set.Current().Slot)
-	if err := deletePrivate(ctx, r.Client, r.Namespace, slot); err != nil {
+// rotateKey creates a key in the unused slot. The operator trusts the key before the webhook uses it.
+// The earlier keys stay trusted until trustUntil at the latest.
+func (r *Ring) rotateKey(ctx context.Context, set receipt.KeySet, configMap *corev1.ConfigMap, trustUntil time.Time, why string) error {
+	slot := otherSlot(set.Current().Slot)
+	if err := deletePrivateKey(ctx, r.Client, r.Namespace, slot); err != nil {
 		return err
 	}
-	private, err := createPrivate(ctx, r.Client, r.Namespace, slot)
+	private, err := createPrivateKey(ctx, r.Client, r.Namespace, slot)
 	if err != nil {
 		return err
 	}
-	next := set.Rotated(receipt.NewKey(publicOf(private), slot, r.Now()), until)
+
+	next := set.Rotated(receipt.NewKey(publicKeyOf(private), slot, r.Now()), trustUntil)
 	text, err := next.Format()
 	if err != nil {
 		return err
 	}
 	configMap = configMap.DeepCopy()
-	configMap.Data, configMap.BinaryData = map[string]string{receipt.KeysEntry: text}, nil
+	configMap.Data = map[string]string{receipt.KeysEntry: text}
+	configMap.BinaryData = nil
 	delete(configMap.Annotations, RotateAnnotation)
 	if err := r.Client.Update(ctx, configMap); err != nil {
 		return fmt.Errorf("write ConfigMap %s/%s: %w", r.Namespace, receipt.KeysConfigMap, err)
 	}
-	r.use(next)
-	r.report(configMap, eventRotated, "The webhook signs receipts with key %s from now on: %s", next.Current().ID, why)
+
+	r.trustKeys(next)
+	r.recordEvent(configMap, eventRotated, "The webhook signs receipts with key %s from now on: %s", next.Current().ID, why)
 	log.FromContext(ctx).Info("The webhook signs receipts with a new key", "key", next.Current().ID, "why", why)
 	return nil
 }
 
-func (r *Ring) report(about *corev1.ConfigMap, reason, format string, args ...any) {
+func (r *Ring) recordEvent(about *corev1.ConfigMap, reason, format string, args ...any) {
 	if r.Recorder != nil {
 		r.Recorder.Eventf(about, nil, corev1.EventTypeNormal, reason, "Rotate", format, args...)
 	}

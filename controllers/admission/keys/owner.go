@@ -14,20 +14,21 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// owners returns the ServiceAccount of the operator. It owns the keys, so Kubernetes deletes them when
+// ownerReferences returns the ServiceAccount of the operator. It owns the keys, so Kubernetes deletes them when
 // somebody uninstalls Countersign. Until the next installation, anybody can restore votes that were
 // withdrawn, and these would count if the keys stayed. Outside a cluster, the operator has no such account.
 //
 //guard:i6
-func owners(ctx context.Context, c client.Client) ([]metav1.OwnerReference, error) {
+func ownerReferences(ctx context.Context, c client.Client) ([]metav1.OwnerReference, error) {
 	review := &authenticationv1.SelfSubjectReview{}
 	if err := c.Create(ctx, review); err != nil {
 		return nil, fmt.Errorf("ask the API server who the operator is: %w", err)
 	}
 	user := review.Status.UserInfo
-	account, is := strings.CutPrefix(user.Username, "system:serviceaccount:")
-	if _, name, _ := strings.Cut(account, ":"); is && user.UID != "" {
-		return []metav1.OwnerReference{{APIVersion: "v1", Kind: "ServiceAccount", Name: name, UID: types.UID(user.UID)}}, nil
+	account, isServiceAccount := strings.CutPrefix(user.Username, "system:serviceaccount:")
+	if !isServiceAccount || user.UID == "" {
+		return nil, nil
 	}
-	return nil, nil
+	_, name, _ := strings.Cut(account, ":") // account is NAMESPACE:NAME
+	return []metav1.OwnerReference{{APIVersion: "v1", Kind: "ServiceAccount", Name: name, UID: types.UID(user.UID)}}, nil
 }

@@ -28,13 +28,13 @@ const (
 // errNoKey means that a Secret is missing or has no valid key.
 var errNoKey = errors.New("it has no Ed25519 key in " + privateEntry)
 
-func secretKey(namespace, slot string) client.ObjectKey {
+func secretName(namespace, slot string) client.ObjectKey {
 	return client.ObjectKey{Namespace: namespace, Name: SecretPrefix + slot}
 }
 
-// readPrivate returns the private key in a slot.
-func readPrivate(ctx context.Context, c client.Reader, namespace, slot string) (ed25519.PrivateKey, error) {
-	key := secretKey(namespace, slot)
+// readPrivateKey returns the private key in a slot.
+func readPrivateKey(ctx context.Context, c client.Reader, namespace, slot string) (ed25519.PrivateKey, error) {
+	key := secretName(namespace, slot)
 	var secret corev1.Secret
 	if err := c.Get(ctx, key, &secret); err != nil {
 		return nil, fmt.Errorf("get Secret %s: %w", key, cmp.Or(client.IgnoreNotFound(err), errNoKey))
@@ -48,8 +48,8 @@ func readPrivate(ctx context.Context, c client.Reader, namespace, slot string) (
 	return nil, fmt.Errorf("read Secret %s: %w", key, errNoKey)
 }
 
-// createPrivate creates a private key in an empty slot.
-func createPrivate(ctx context.Context, c client.Client, namespace, slot string) (ed25519.PrivateKey, error) {
+// createPrivateKey creates a private key in an empty slot.
+func createPrivateKey(ctx context.Context, c client.Client, namespace, slot string) (ed25519.PrivateKey, error) {
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("generate key: %w", err)
@@ -58,11 +58,11 @@ func createPrivate(ctx context.Context, c client.Client, namespace, slot string)
 	if err != nil {
 		return nil, fmt.Errorf("encode key: %w", err)
 	}
-	owners, err := owners(ctx, c)
+	owners, err := ownerReferences(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	key := secretKey(namespace, slot)
+	key := secretName(namespace, slot)
 	err = c.Create(ctx, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name, OwnerReferences: owners},
 		Immutable:  new(true),
@@ -74,8 +74,8 @@ func createPrivate(ctx context.Context, c client.Client, namespace, slot string)
 	return private, nil
 }
 
-func deletePrivate(ctx context.Context, c client.Client, namespace, slot string) error {
-	key := secretKey(namespace, slot)
+func deletePrivateKey(ctx context.Context, c client.Client, namespace, slot string) error {
+	key := secretName(namespace, slot)
 	err := c.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}})
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete Secret %s: %w", key, err)
@@ -83,14 +83,14 @@ func deletePrivate(ctx context.Context, c client.Client, namespace, slot string)
 	return nil
 }
 
-// other returns the other slot.
-func other(slot string) string {
+// otherSlot returns b for a, and a for b.
+func otherSlot(slot string) string {
 	if slot == receipt.KeySlots[0] {
 		return receipt.KeySlots[1]
 	}
 	return receipt.KeySlots[0]
 }
 
-func publicOf(private ed25519.PrivateKey) ed25519.PublicKey {
+func publicKeyOf(private ed25519.PrivateKey) ed25519.PublicKey {
 	return receipt.NewSigner(private).Public()
 }

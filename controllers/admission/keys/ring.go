@@ -29,8 +29,8 @@ const loadTime = time.Minute
 // time at the latest.
 const maintainPeriod = 15 * time.Second
 
-// attempts limits how often a conflicting write is retried.
-const attempts = 10
+// maxAttempts limits how often a conflicting write is retried.
+const maxAttempts = 10
 
 // Ring creates and rotates the keys, and loads them into the operator's verifier. After the first
 // load, it trusts only the keys in its memory. If another user changes the ConfigMap, the operator
@@ -54,22 +54,25 @@ type Ring struct {
 	// Recorder writes events about the ConfigMap. It may be nil.
 	Recorder events.EventRecorder
 
-	mu       sync.Mutex
-	set      receipt.KeySet
-	receipts receipt.Keys
-	fault    error
-	// cleared is the ID of the current key if the operator has deleted the previous private key.
-	cleared string
+	mu sync.Mutex
+	// set has the keys that the operator has loaded or written. The ConfigMap must have the same keys.
+	set receipt.KeySet
+	// verifierKeys are the keys that the Verifier got last.
+	verifierKeys receipt.Keys
+	// lastErr is the result of the last attempt to load or maintain the keys.
+	lastErr error
+	// cleanedUpKeyID is the ID of the current key if the operator has deleted the previous private key.
+	cleanedUpKeyID string
 }
 
 // Load reads the keys. If there are none, it creates the first one. Replicas that start at the same
 // time use the same key.
 func (r *Ring) Load(ctx context.Context) error {
-	for range attempts {
-		set, configMap, err := read(ctx, r.Client, r.Namespace)
+	for range maxAttempts {
+		set, configMap, err := readTrustedKeys(ctx, r.Client, r.Namespace)
 		switch {
 		case err == nil:
-			r.use(set)
+			r.trustKeys(set)
 			return nil
 		case configMap != nil:
 			return fmt.Errorf("%w; create a new key, after which everybody has to vote again: kubectl delete configmap %s -n %s",
@@ -77,32 +80,33 @@ func (r *Ring) Load(ctx context.Context) error {
 		case !apierrors.IsNotFound(err):
 			return err
 		}
-		if err := r.createFirst(ctx); client.IgnoreAlreadyExists(err) != nil {
+		if err := r.createFirstKey(ctx); client.IgnoreAlreadyExists(err) != nil {
 			return err
 		}
 	}
 	return fmt.Errorf("ConfigMap %s/%s keeps disappearing", r.Namespace, receipt.KeysConfigMap)
 }
 
-// createFirst creates the list of trusted keys with the first key. If the Secret already has a key, it
+// createFirstKey creates the list of trusted keys with the first key. If the Secret already has a key, it
 // uses that one, because only the operator can write the Secret.
-func (r *Ring) createFirst(ctx context.Context) error {
-	private, err := readPrivate(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
+func (r *Ring) createFirstKey(ctx context.Context) error {
+	private, err := readPrivateKey(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
 	if errors.Is(err, errNoKey) {
-		private, err = createPrivate(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
+		private, err = createPrivateKey(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
 	}
 	if err != nil {
 		return err
 	}
-	return r.create(ctx, receipt.KeySet{Keys: []receipt.Key{receipt.NewKey(publicOf(private), receipt.KeySlots[0], r.Now())}})
+	key := receipt.NewKey(publicKeyOf(private), receipt.KeySlots[0], r.Now())
+	return r.createConfigMap(ctx, receipt.KeySet{Keys: []receipt.Key{key}})
 }
 
-func (r *Ring) create(ctx context.Context, set receipt.KeySet) error {
+func (r *Ring) createConfigMap(ctx context.Context, set receipt.KeySet) error {
 	text, err := set.Format()
 	if err != nil {
 		return err
 	}
-	owners, err := owners(ctx, r.Client)
+	owners, err := ownerReferences(ctx, r.Client)
 	if err != nil {
 		return err
 	}
@@ -116,13 +120,14 @@ func (r *Ring) create(ctx context.Context, set receipt.KeySet) error {
 	return nil
 }
 
-// use loads the keys that are trusted at this time.
-func (r *Ring) use(set receipt.KeySet) {
+// trustKeys loads the keys that are trusted at this time.
+func (r *Ring) trustKeys(set receipt.KeySet) {
 	r.mu.Lock()
-	receipts := set.At(r.Now())
-	changed := !reflect.DeepEqual(receipts, r.receipts)
-	r.set, r.receipts = set, receipts
-	r.Verifier.Use(receipts)
+	keys := set.At(r.Now())
+	changed := !reflect.DeepEqual(keys, r.verifierKeys)
+	r.set = set
+	r.verifierKeys = keys
+	r.Verifier.Use(keys)
 	r.mu.Unlock()
 	if changed && r.Changed != nil {
 		r.Changed()
@@ -133,12 +138,13 @@ func (r *Ring) use(set receipt.KeySet) {
 // Receipts are invalid then, but rollbacks do not need them.
 func (r *Ring) Start(ctx context.Context) error {
 	loaded := false
-	every(ctx, func() time.Duration {
+	repeatUntilDone(ctx, func() time.Duration {
 		var err error
 		if loaded {
-			err = r.maintain(ctx)
-		} else if err = r.Load(ctx); err == nil {
-			loaded = true
+			err = r.maintainKeys(ctx)
+		} else {
+			err = r.Load(ctx)
+			loaded = err == nil
 		}
 		if ctx.Err() != nil {
 			return maintainPeriod
@@ -148,8 +154,8 @@ func (r *Ring) Start(ctx context.Context) error {
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.fault = err
-		return pause(err, maintainPeriod)
+		r.lastErr = err
+		return nextDelay(err, maintainPeriod)
 	})
 	return nil
 }
@@ -168,7 +174,7 @@ func (r *Ring) Check(*http.Request) error {
 	if len(r.set.Keys) == 0 {
 		return errors.New("the keys for receipts are not loaded yet")
 	}
-	return r.fault
+	return r.lastErr
 }
 
 // Verify checks whether another user changed the ConfigMap.
@@ -177,6 +183,6 @@ func (r *Ring) Verify(ctx context.Context) error {
 	if len(set.Keys) == 0 {
 		return errors.New("the keys for receipts are not loaded yet")
 	}
-	_, err := r.compare(ctx, set)
+	_, err := r.compareConfigMap(ctx, set)
 	return err
 }

@@ -14,9 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// read returns the keys in the ConfigMap. If its data is invalid, it returns both the ConfigMap and
+// readTrustedKeys returns the keys in the ConfigMap. If its data is invalid, it returns both the ConfigMap and
 // an error.
-func read(ctx context.Context, c client.Reader, namespace string) (receipt.KeySet, *corev1.ConfigMap, error) {
+func readTrustedKeys(ctx context.Context, c client.Reader, namespace string) (receipt.KeySet, *corev1.ConfigMap, error) {
 	key := client.ObjectKey{Namespace: namespace, Name: receipt.KeysConfigMap}
 	var configMap corev1.ConfigMap
 	if err := c.Get(ctx, key, &configMap); err != nil {
@@ -41,8 +41,8 @@ func checkPair(ctx context.Context, private ed25519.PrivateKey, public ...ed2551
 	return err
 }
 
-// every calls f until ctx ends. The result of f is the time until the next call.
-func every(ctx context.Context, f func() (pause time.Duration)) {
+// repeatUntilDone calls f until ctx ends. The result of f is the time until the next call.
+func repeatUntilDone(ctx context.Context, f func() (pause time.Duration)) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -52,8 +52,8 @@ func every(ctx context.Context, f func() (pause time.Duration)) {
 	}
 }
 
-// pause returns the time until the next call, which is shorter after an error.
-func pause(err error, otherwise time.Duration) time.Duration {
+// nextDelay returns the time until the next call, which is shorter after an error.
+func nextDelay(err error, otherwise time.Duration) time.Duration {
 	if err != nil {
 		return retryDelay
 	}
