@@ -64,7 +64,7 @@ func startServers(t *testing.T, secure bool) (metrics, health string) {
 	s := started{t: t, addresses: map[string]string{}}
 	p := process{
 		options: options{metricsAddress: "127.0.0.1:0", metricsSecure: secure, healthAddress: "127.0.0.1:0"},
-		mgr:     s, ready: map[string]healthz.Checker{"caches": healthz.Ping},
+		mgr:     s, readyChecks: map[string]healthz.Checker{"caches": healthz.Ping},
 	}
 	if err := p.setUpServers(certificates); err != nil {
 		t.Fatal(err)
@@ -192,7 +192,7 @@ func newCertificates(t *testing.T) (*certs.Certificates, *process) {
 		options: options{controller: true, namespace: "countersign-system", webhookURL: "https://127.0.0.1", webhookHost: "127.0.0.1"},
 		direct:  fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(configuration, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "countersign-system"}}).Build(),
 	}
-	certificates, err := p.certificates(t.Context())
+	certificates, err := p.ensureCertificates(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +204,7 @@ func serveWebhook(t *testing.T, clientCA string) (address string) {
 	t.Helper()
 	certificates, p := newCertificates(t)
 	p.options.clientCA = clientCA
-	server, err := p.webhookServer(certificates)
+	server, err := p.newWebhookServer(certificates)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,7 +218,7 @@ func serveWebhook(t *testing.T, clientCA string) (address string) {
 			t.Error(err)
 		}
 	})
-	return "https://" + server.(webhookServer).open.Listener.Addr().String() + webhook.Path
+	return "https://" + server.(webhookServer).limited.Listener.Addr().String() + webhook.Path
 }
 
 // ask calls the webhook.

@@ -16,9 +16,6 @@ import (
 	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/identity"
-	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -46,42 +43,34 @@ const (
 	configIndex  = "spec.template.config"
 )
 
-// Options configures Setup.
+// Options configures SetupWithManager.
 type Options struct {
-	// Verifier verifies receipts.
-	Verifier *receipt.Verifier
-	// Gate is tested before each promotion.
-	Gate Gate
-	// Audit stores the records for auditors.
-	Audit Audit
 	// ReconcileAll triggers a reconcile of all Releases. It receives an event when the state of
 	// the gate or the trusted keys change. Optional.
 	ReconcileAll <-chan event.GenericEvent
-	// ConfigKey is the key for hashes of Secrets.
-	ConfigKey []byte
 	// Namespace is the operator's own. It has the logins and CA certificates of CheckTemplates.
 	Namespace string
-	// Cluster is the ID of the cluster.
-	Cluster string
-	// People says which users are people.
-	People identity.Rule
 	// Workers is the number of Releases to reconcile at the same time. Defaults to 1.
 	Workers int
-	// WebURL is the address of the web pages. Optional.
-	WebURL string
-	// Reporter reports events and metrics. Optional.
-	Reporter Reporter
 }
 
-// Setup adds the reconciler to a manager.
-func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
+// SetupWithManager adds the controller to a manager. It sets the fields that depend on the manager: Client, Live, Slices,
+// Sources, Checks, Authorizer, Memory and Background. The caller sets the other fields. Background work ends with ctx.
+func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
+	// Checks and background work cause a reconcile of their Release through this channel.
 	changed := make(chan event.GenericEvent, 256)
-	live := &caches.Lists{Reader: caches.Live{Reader: mgr.GetAPIReader()}, API: mgr.GetAPIReader(), EmptyNamespace: v1alpha1.ProbeNamespace}
 	wake := func(release types.NamespacedName) {
+		object := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: release.Namespace, Name: release.Name}}
 		select {
-		case changed <- event.GenericEvent{Object: &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: release.Namespace, Name: release.Name}}}:
+		case changed <- event.GenericEvent{Object: object}:
 		case <-ctx.Done():
 		}
+	}
+
+	live := &caches.Lists{
+		Reader:         caches.Live{Reader: mgr.GetAPIReader()},
+		API:            mgr.GetAPIReader(),
+		EmptyNamespace: v1alpha1.ProbeNamespace,
 	}
 	runner := checks.NewProber(live, o.Namespace, wake)
 	if err := mgr.Add(runner); err != nil {
@@ -99,18 +88,21 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if err != nil {
 		return err
 	}
-	r := &Reconciler{
-		Client: caches.NewClient(mgr.GetClient(), live), Live: live, Slices: foreign, Sources: sources, Checks: runner,
-		Verifier: o.Verifier, Hasher: configcopy.NewHasher(o.ConfigKey), Memory: &observe.Memory{}, Gate: o.Gate,
-		Cluster: o.Cluster, Now: time.Now, Reporter: o.Reporter,
-		Authorizer: authorizer, WebURL: o.WebURL, People: o.People, Audit: o.Audit,
-		Background: func(release types.NamespacedName, work func(context.Context)) {
-			go func() {
-				work(ctx)
-				wake(release)
-			}()
-		},
+
+	r.Client = caches.NewClient(mgr.GetClient(), live)
+	r.Live = live
+	r.Slices = foreign
+	r.Sources = sources
+	r.Checks = runner
+	r.Authorizer = authorizer
+	r.Memory = &observe.Memory{}
+	r.Background = func(release types.NamespacedName, work func(context.Context)) {
+		go func() {
+			work(ctx)
+			wake(release)
+		}()
 	}
+
 	if err := caches.Index(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err
 	}
@@ -121,8 +113,13 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	if err := mgr.GetFieldIndexer().IndexField(ctx, &v1alpha1.Release{}, configIndex, configNames); err != nil {
 		return fmt.Errorf("index Releases by ConfigMap and Secret: %w", err)
 	}
+
 	// The status of a PodDisruptionBudget changes with each Pod, so the operator ignores it.
-	specOrLabels := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
+	specOrLabels := builder.WithPredicates(predicate.Or[client.Object](
+		predicate.GenerationChangedPredicate{},
+		predicate.LabelChangedPredicate{},
+	))
+	policySpec := builder.WithPredicates(predicate.Funcs{UpdateFunc: policyChanged})
 	workers := max(1, o.Workers)
 	labeled := handler.EnqueueRequestsFromMapFunc(byLabel)
 	b := ctrl.NewControllerManagedBy(mgr).
@@ -139,7 +136,7 @@ func Setup(ctx context.Context, mgr ctrl.Manager, o Options) error {
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byAttestation)).
 		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
-		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy), builder.WithPredicates(predicate.Funcs{UpdateFunc: policyChanged})).
+		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy), policySpec).
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
 		WatchesRawSource(source.Kind[client.Object](foreign, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).

@@ -17,7 +17,8 @@
 // selector, and the operator routes it to the active color.
 //
 // A pipeline may delete Releases, so deleting a Release does not end this protection. The ReleaseIndex keeps the
-// Services and the last active revision for as long as one of the Services still selects a color (keepLeft).
+// Services and the last active revision for as long as one of the Services still selects a color. See
+// keepDeletedReleases.
 //
 // Until a namespace has its label, anybody can create objects there that look like those of the operator. So a
 // Release starts only after all of these steps:
@@ -62,104 +63,112 @@ const batchDelay = 20 * time.Millisecond
 // workers is the number of namespaces that the controller handles at once. An inspection can take seconds.
 const workers = 4
 
-// Setup adds the Reconciler to a manager. c reads from the cache and writes, and live reads from the API server.
-func Setup(mgr ctrl.Manager, c client.Client, live client.Reader) error {
-	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
-	later := func(o client.Object, q queue) {
-		q.AddAfter(request(cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace)), batchDelay) // Nodes and ServiceCIDRs have no namespace
-	}
-	changed := handler.Funcs{
-		CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { later(e.Object, q) },
-		UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) { later(e.ObjectNew, q) },
-		DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) { later(e.Object, q) },
-	}
-	r := &Reconciler{Client: c, Live: live, Now: time.Now}
-	if err := r.setUpCount(mgr); err != nil {
-		return err
-	}
-	b := ctrl.NewControllerManagedBy(mgr)
-	switch _, err := c.IsObjectNamespaced(&networkingv1.ServiceCIDR{}); { // Kubernetes before 1.33 does not know the kind
-	case err == nil:
-		b.Watches(&networkingv1.ServiceCIDR{}, changed)
-	case !meta.IsNoMatchError(err):
-		return fmt.Errorf("look up the kind ServiceCIDR: %w", err)
-	}
-	return b.Named("releaseindex").
-		Watches(&v1alpha1.Release{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: servicesChanged})).
-		Watches(&v1alpha1.ReleaseIndex{}, changed).
-		Watches(&corev1.Service{}, changed, builder.WithPredicates(lost)).
-		Watches(&corev1.Node{}, changed, builder.WithPredicates(predicate.Funcs{UpdateFunc: podRangesChanged})).
-		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(itself)).
-		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
-		WithOptions(controller.Options{
-			MaxConcurrentReconciles: workers,
-			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, time.Minute),
-		}).
-		Complete(r)
-}
-
-// itself finds the request for a namespace.
-func itself(_ context.Context, namespace client.Object) []reconcile.Request {
-	return []reconcile.Request{request(namespace.GetName())}
-}
-
-func request(namespace string) reconcile.Request {
-	return reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}
-}
-
-// servicesChanged reports whether a Release routes other Services than before. Most updates change only
-// the status.
-func servicesChanged(e event.UpdateEvent) bool {
-	before, after := e.ObjectOld.(*v1alpha1.Release), e.ObjectNew.(*v1alpha1.Release)
-	return after.DeletionTimestamp != nil || !equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices()) ||
-		!maps.Equal(before.Status.Active.PromotedPorts(), after.Status.Active.PromotedPorts())
-}
-
 // Reconciler writes the label and the index of a namespace.
 type Reconciler struct {
 	// Client reads from caches and writes to the API server.
 	Client client.Client
 	// Live reads from the API server.
 	Live client.Reader
-	Now  func() time.Time
+	// Now returns the time.
+	Now func() time.Time
 
-	// needless says since when a namespace has a label that it does not need, by its name.
-	needless sync.Map
+	// labelUnneededSince maps the name of a namespace to the time since which it has a label that it does not need.
+	labelUnneededSince sync.Map
+}
+
+// SetupWithManager adds the controller to a manager.
+func (r *Reconciler) SetupWithManager(mgr ctrl.Manager) error {
+	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+	enqueueLater := func(o client.Object, q queue) {
+		namespace := cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace) // Nodes and ServiceCIDRs have no namespace
+		q.AddAfter(requestFor(namespace), batchDelay)
+	}
+	batched := handler.Funcs{
+		CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { enqueueLater(e.Object, q) },
+		UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) { enqueueLater(e.ObjectNew, q) },
+		DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) { enqueueLater(e.Object, q) },
+	}
+	b := ctrl.NewControllerManagedBy(mgr)
+
+	// Kubernetes before 1.33 does not know the kind ServiceCIDR.
+	_, err := r.Client.IsObjectNamespaced(&networkingv1.ServiceCIDR{})
+	switch {
+	case err == nil:
+		b.Watches(&networkingv1.ServiceCIDR{}, batched)
+	case !meta.IsNoMatchError(err):
+		return fmt.Errorf("look up the kind ServiceCIDR: %w", err)
+	}
+
+	backoff := workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, time.Minute)
+	return b.Named("releaseindex").
+		Watches(&v1alpha1.Release{}, batched, builder.WithPredicates(predicate.Funcs{UpdateFunc: servicesChanged})).
+		Watches(&v1alpha1.ReleaseIndex{}, batched).
+		Watches(&corev1.Service{}, batched, builder.WithPredicates(serviceLeftRelease)).
+		Watches(&corev1.Node{}, batched, builder.WithPredicates(predicate.Funcs{UpdateFunc: podRangesChanged})).
+		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(enqueueNamespace)).
+		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(enqueueCoveredNamespaces(r.Client))).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: backoff}).
+		Complete(r)
+}
+
+// enqueueNamespace returns the request for a Namespace that has changed.
+func enqueueNamespace(_ context.Context, namespace client.Object) []reconcile.Request {
+	return []reconcile.Request{requestFor(namespace.GetName())}
+}
+
+func requestFor(namespace string) reconcile.Request {
+	return reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}
+}
+
+// servicesChanged reports whether a Release is terminating, or has other Services or promoted ports than before.
+// Most updates change only other parts of the status.
+func servicesChanged(e event.UpdateEvent) bool {
+	before := e.ObjectOld.(*v1alpha1.Release)
+	after := e.ObjectNew.(*v1alpha1.Release)
+	return after.DeletionTimestamp != nil ||
+		!equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices()) ||
+		!maps.Equal(before.Status.Active.PromotedPorts(), after.Status.Active.PromotedPorts())
 }
 
 // Reconcile updates one namespace.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
-	again, err := r.govern(ctx, req.Namespace)
+	requeueAfter, err := r.reconcileNamespace(ctx, req.Namespace)
 	switch {
 	case apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return reconcile.Result{RequeueAfter: batchDelay}, nil
-	case err != nil && strings.Contains(err.Error(), "does not see the label"): // policy only-the-operator-writes says so
+	case err != nil && strings.Contains(err.Error(), "does not see the label"):
+		// Policy only-the-operator-writes refuses the index until the API server sees the new label of the namespace.
 		return reconcile.Result{RequeueAfter: batchDelay}, nil
 	case err != nil:
 		return reconcile.Result{}, fmt.Errorf("govern namespace %s: %w", req.Namespace, err)
 	}
-	return reconcile.Result{RequeueAfter: again}, nil
+	return reconcile.Result{RequeueAfter: requeueAfter}, nil
 }
 
 // Write creates or updates the index of a labeled namespace, and returns it. It calls inspect
 // until that marks the index as inspected, and lists the Releases only then.
 //
 //guard:i3
-func Write(ctx context.Context, c client.Client, namespace string, inspect func(*v1alpha1.ReleaseIndex) error) (*v1alpha1.ReleaseIndex, error) {
+func Write(
+	ctx context.Context, c client.Client, namespace string, inspect func(*v1alpha1.ReleaseIndex) error,
+) (*v1alpha1.ReleaseIndex, error) {
 	var releases v1alpha1.ReleaseList
 	if err := c.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, err
 	}
-	have := blank(namespace)
-	err := c.Get(ctx, client.ObjectKeyFromObject(have), have)
+	stored := newIndex(namespace)
+	err := c.Get(ctx, client.ObjectKeyFromObject(stored), stored)
 	if apierrors.IsNotFound(err) {
-		err = c.Create(ctx, have) // an inspection proves nothing before the policies apply
+		err = c.Create(ctx, stored) // an inspection proves nothing before the policies apply
 	}
 	if err != nil {
 		return nil, err
 	}
-	next := have.DeepCopy()
-	if next.Planted = ""; !next.Inspected && len(releases.Items) > 0 {
+
+	// The first Release causes the inspection. Until the namespace passes it, the index lists no Release.
+	next := stored.DeepCopy()
+	next.Planted = ""
+	if !next.Inspected && len(releases.Items) > 0 {
 		if err := inspect(next); err != nil {
 			return nil, err
 		}
@@ -167,21 +176,29 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 	if !next.Inspected {
 		releases.Items = nil
 	}
-	next.Releases, next.Services, next.Promoted = names(releases.Items)
-	if err := keepLeft(ctx, c, have, next, releases.Items); err != nil {
+
+	// List the Releases and their Services.
+	next.Releases, next.Services, next.Promoted = collectNames(releases.Items)
+	if err := keepDeletedReleases(ctx, c, stored, next, releases.Items); err != nil {
 		return nil, err
 	}
 	maps.Copy(next.Services, next.Promoted)
-	next.Releases, next.Services, next.Promoted = fit(next.Releases, have.Releases), fit(next.Services, have.Services), fit(next.Promoted, have.Promoted)
+	next.Releases = limitEntries(next.Releases, stored.Releases)
+	next.Services = limitEntries(next.Services, stored.Services)
+	next.Promoted = limitEntries(next.Promoted, stored.Promoted)
+
+	// Copy the settings of the ApprovalPolicies that the admission policies need.
 	var policies v1alpha1.ApprovalPolicyList
 	if err := c.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, err
 	}
 	next.Resizers = approval.TrustedTo(approval.Applicable(policies.Items, namespace), v1alpha1.ResizePods)
 	next.Resizers = next.Resizers[:min(len(next.Resizers), v1alpha1.IndexLimit)]
-	others := otherworkloads.RulesOf(policies.Items, namespace)
-	next.Refusals, next.PodSecurity = others.Refusals, others.PodSecurity
+	workloadRules := otherworkloads.RulesOf(policies.Items, namespace)
+	next.Refusals = workloadRules.Refusals
+	next.PodSecurity = workloadRules.PodSecurity
 	next = next.DeepCopy() // the exceptions belong to the cache, and Update overwrites its argument
+
 	if namespace == v1alpha1.ProbeNamespace {
 		next.Services[v1alpha1.ProbeService] = v1alpha1.ProbeService
 		if next.PodNetworks, err = podNetworks(ctx, c); err != nil {
@@ -191,28 +208,32 @@ func Write(ctx context.Context, c client.Client, namespace string, inspect func(
 			return nil, fmt.Errorf("list ServiceCIDRs: %w", err)
 		}
 	}
-	if equality.Semantic.DeepEqual(have, next) {
+
+	if equality.Semantic.DeepEqual(stored, next) {
 		return next, nil
 	}
 	return next, c.Update(ctx, next)
 }
 
-func blank(namespace string) *v1alpha1.ReleaseIndex {
+func newIndex(namespace string) *v1alpha1.ReleaseIndex {
 	index := &v1alpha1.ReleaseIndex{}
-	index.Namespace, index.Name = namespace, v1alpha1.IndexName
-	index.Labels = map[string]string{v1alpha1.ExcludeFromBackupLabel: "true"} // it is true only for this cluster
+	index.Namespace = namespace
+	index.Name = v1alpha1.IndexName
+	index.Labels = map[string]string{v1alpha1.ExcludeFromBackupLabel: "true"} // an index is valid only in this cluster
 	return index
 }
 
-// names returns the names of the Releases, and two maps from Services to their Releases. If several
-// Releases name the same Service, the first one by name gets it.
-func names(releases []v1alpha1.Release) (known map[string]bool, services, promoted map[string]string) {
-	known, services, promoted = map[string]bool{}, map[string]string{}, map[string]string{}
+// collectNames returns the names of the Releases, and two maps from Services to their Releases. If several
+// Releases name the same Service, services has the first Release by name, and promoted has the last.
+func collectNames(releases []v1alpha1.Release) (known map[string]bool, services, promoted map[string]string) {
+	known = map[string]bool{}
+	services = map[string]string{}
+	promoted = map[string]string{}
 	for i := range releases {
 		release := releases[i].Name
 		known[release] = true
 		for name := range releases[i].Status.Active.PromotedPorts() {
-			if releases[i].DeletionTimestamp == nil { // otherwise keepLeft decides
+			if releases[i].DeletionTimestamp == nil { // otherwise keepDeletedReleases decides
 				promoted[name] = max(promoted[name], release)
 			}
 		}
@@ -227,19 +248,20 @@ func names(releases []v1alpha1.Release) (known map[string]bool, services, promot
 	return known, services, promoted
 }
 
-// fit reduces want to the size of an index. Entries that are already in the index stay. Otherwise a
+// limitEntries reduces wanted to the size of an index. Entries that are already in the index stay. Otherwise a
 // new Release could displace the Services of others.
-func fit[V any](want, have map[string]V) map[string]V {
-	if len(want) <= v1alpha1.IndexLimit {
-		return want
+func limitEntries[V any](wanted, stored map[string]V) map[string]V {
+	if len(wanted) <= v1alpha1.IndexLimit {
+		return wanted
 	}
-	out := map[string]V{}
-	for _, listed := range []bool{true, false} {
-		for _, name := range slices.Sorted(maps.Keys(want)) {
-			if _, is := have[name]; is == listed && len(out) < v1alpha1.IndexLimit {
-				out[name] = want[name]
+	kept := map[string]V{}
+	for _, takeStored := range []bool{true, false} { // first the stored entries, then the new ones
+		for _, name := range slices.Sorted(maps.Keys(wanted)) {
+			_, isStored := stored[name]
+			if isStored == takeStored && len(kept) < v1alpha1.IndexLimit {
+				kept[name] = wanted[name]
 			}
 		}
 	}
-	return out
+	return kept
 }

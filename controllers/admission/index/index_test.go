@@ -49,7 +49,7 @@ func reconciledAs(t *testing.T, c client.Client, namespace string) *v1alpha1.Rel
 		t.Fatal(err)
 	}
 	for range 2 { // the first call adds the label
-		if _, err := (&Reconciler{Client: c, Live: c, Now: time.Now}).Reconcile(t.Context(), request(namespace)); err != nil {
+		if _, err := (&Reconciler{Client: c, Live: c, Now: time.Now}).Reconcile(t.Context(), requestFor(namespace)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -114,7 +114,7 @@ func TestFullIndexKeepsItsEntries(t *testing.T) {
 	for i := range v1alpha1.IndexLimit {
 		want[fmt.Sprintf("flood-%04d", i)] = "flood"
 	}
-	got := fit(want, have)
+	got := limitEntries(want, have)
 	if len(got) != v1alpha1.IndexLimit || got["zoo"] != "zoo" || got["gone"] != "" || got["flood-2047"] != "" {
 		t.Errorf("it has %d names, zoo is %q, gone is %q", len(got), got["zoo"], got["gone"])
 	}

@@ -29,92 +29,121 @@ const pageSize = 10
 // copyName matches the name of a copy of a ConfigMap or Secret, in the JSON of a Pod.
 var copyName = regexp.MustCompile(`"([a-z0-9.-]{1,236}\.countersign-copy)"`)
 
-// inspection looks at the objects that people could write before a namespace had its label. No label
-// selects them, because the labels of Countersign can be in a template alone.
+// inspection looks at the objects that people could write before a namespace had its label. It cannot use a label
+// selector, because an object can have the labels of Countersign in its Pod template alone.
 //
 // A deleted Release or a backup can leave Deployments with ReplicaSets and Pods. Those may stay, because the
 // policies and the operator control them from now on. Their Pods never count as those of a candidate.
+//
+// For example, the first Release of a namespace is shop, and the inspection finds two objects:
+//
+//   - Deployment shop-blue has the name, the selector and the Pod labels that the operator would give it. It may
+//     stay, but no candidate can use the revision hash in its template.
+//   - ReplicaSet old has the same Pod labels, but no owner. It could run unapproved Pods behind the Service. So
+//     replicaset/old is the blocking object, and Release shop waits until somebody deletes it.
 type inspection struct {
-	// serving has the Releases with an active revision. The namespace had its label when they were promoted.
-	serving map[string]bool
+	// hasActiveRevision is true for each Release with an active revision. The namespace had its label when that
+	// revision was promoted.
+	hasActiveRevision map[string]bool
 	// selectors has the selector of each Deployment that the operator could have created.
 	selectors map[types.UID]map[string]string
-	spent     map[string]bool
-	planted   string
+	// untrustedNames has the revision hashes and the names of copies that the objects use. No candidate may use them.
+	untrustedNames map[string]bool
+	// blockingObject is the first object that people have to delete, such as replicaset/old.
+	blockingObject string
 }
 
-// inspect writes the result of an inspection to the index.
+// inspectNamespace writes the result of an inspection to the index.
 //
 //guard:i1
-func (r *Reconciler) inspect(ctx context.Context, index *v1alpha1.ReleaseIndex) error {
+func (r *Reconciler) inspectNamespace(ctx context.Context, index *v1alpha1.ReleaseIndex) error {
 	var releases v1alpha1.ReleaseList
 	if err := r.Client.List(ctx, &releases, client.InNamespace(index.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return err
 	}
-	in := inspection{serving: map[string]bool{}, selectors: map[types.UID]map[string]string{}, spent: map[string]bool{}}
+	in := inspection{
+		hasActiveRevision: map[string]bool{},
+		selectors:         map[types.UID]map[string]string{},
+		untrustedNames:    map[string]bool{},
+	}
 	for i := range releases.Items {
 		rel := &v1alpha1.Release{} // the list has only an outline of a large Release
 		if err := r.Client.Get(ctx, client.ObjectKeyFromObject(&releases.Items[i]), rel); client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		in.serving[releases.Items[i].Name] = rel.Status.Active != nil
+		in.hasActiveRevision[releases.Items[i].Name] = rel.Status.Active != nil
 	}
-	for _, list := range []client.ObjectList{&appsv1.DeploymentList{}, &appsv1.ReplicaSetList{}, &batchv1.CronJobList{}, &batchv1.JobList{}, &corev1.PodList{}} {
-		if err := r.each(ctx, index.Namespace, list, func(o runtime.Object) error { return in.look(ctx, r.Client, o) }); err != nil {
+
+	// Deployments come first, because the inspection of a ReplicaSet needs the selector of its owner.
+	kinds := []client.ObjectList{
+		&appsv1.DeploymentList{},
+		&appsv1.ReplicaSetList{},
+		&batchv1.CronJobList{},
+		&batchv1.JobList{},
+		&corev1.PodList{},
+	}
+	visit := func(o runtime.Object) error { return in.inspectObject(ctx, r.Client, o) }
+	for _, kind := range kinds {
+		if err := forEachObject(ctx, r.Live, index.Namespace, kind, visit); err != nil {
 			return err
 		}
 	}
-	if index.Planted, index.Inspected = in.planted, in.planted == ""; index.Inspected {
-		index.Spent = slices.Sorted(maps.Keys(in.spent))
+
+	index.Planted = in.blockingObject
+	index.Inspected = in.blockingObject == ""
+	if index.Inspected {
+		index.Spent = slices.Sorted(maps.Keys(in.untrustedNames))
 	}
 	return nil
 }
 
-// each calls visit for all objects of a kind in a namespace.
+// forEachObject calls visit for all objects of a kind in a namespace. It reads them from the API server in small pages.
 //
 //guard:i18
-func (r *Reconciler) each(ctx context.Context, namespace string, kind client.ObjectList, visit func(runtime.Object) error, only ...client.ListOption) error {
-	for next := ""; ; {
+func forEachObject(
+	ctx context.Context, live client.Reader, namespace string, kind client.ObjectList,
+	visit func(runtime.Object) error, filters ...client.ListOption,
+) error {
+	continueToken := ""
+	for {
 		page := kind.DeepCopyObject().(client.ObjectList)
-		if err := r.Live.List(ctx, page, append(only, client.InNamespace(namespace), client.Limit(pageSize), client.Continue(next))...); err != nil {
+		options := append(filters, client.InNamespace(namespace), client.Limit(pageSize), client.Continue(continueToken))
+		if err := live.List(ctx, page, options...); err != nil {
 			return err
 		}
 		if err := meta.EachListItem(page, visit); err != nil {
 			return err
 		}
-		if next = page.GetContinue(); next == "" {
+		continueToken = page.GetContinue()
+		if continueToken == "" {
 			return nil
 		}
 	}
 }
 
+// inspectObject adds one object to the inspection. An object is regular if the operator could have created it.
+//
 //guard:i1
-func (in *inspection) look(ctx context.Context, c client.Writer, o runtime.Object) error {
+func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runtime.Object) error {
 	switch o := o.(type) {
 	case *appsv1.Deployment:
 		name, selector := workloadOf(o.Spec.Template.Labels)
-		regular := o.Name == name && maps.Equal(o.Spec.Selector.MatchLabels, selector) && len(o.Spec.Selector.MatchExpressions) == 0 &&
-			o.DeletionTimestamp == nil && !slices.Contains(o.Finalizers, metav1.FinalizerOrphanDependents)
+		regular := isRegularDeployment(o, name, selector)
 		if regular {
 			in.selectors[o.UID] = selector
 		}
-		in.note("deployment/"+o.Name, o.Spec.Template.Labels, regular, nil)
+		in.addFinding("deployment/"+o.Name, o.Spec.Template.Labels, regular, nil)
 	case *appsv1.ReplicaSet:
-		owner := metav1.GetControllerOfNoCopy(o)
-		name, selector := workloadOf(o.Labels)
-		selected, _ := workloadOf(o.Spec.Selector.MatchLabels)
-		running, _ := workloadOf(o.Spec.Template.Labels)
-		// With a second owner, it would outlive its Deployment.
-		regular := owner != nil && len(o.OwnerReferences) == 1 && name != "" && owner.Kind == "Deployment" && owner.APIVersion == "apps/v1" &&
-			owner.Name == name && maps.Equal(in.selectors[owner.UID], selector) && selected == name && running == name
-		in.note("replicaset/"+o.Name, o.Spec.Template.Labels, regular, nil)
+		in.addFinding("replicaset/"+o.Name, o.Spec.Template.Labels, in.isRegularReplicaSet(o), nil)
 	case *batchv1.CronJob:
-		pod := o.Spec.JobTemplate.Spec.Template.Labels
-		name, selector := workloadOf(pod)
-		in.note("cronjob/"+o.Name, pod, o.Name == name && selector[v1alpha1.PartLabel] != "", nil)
+		podLabels := o.Spec.JobTemplate.Spec.Template.Labels
+		name, selector := workloadOf(podLabels)
+		regular := o.Name == name && selector[v1alpha1.PartLabel] != ""
+		in.addFinding("cronjob/"+o.Name, podLabels, regular, nil)
 	case *batchv1.Job:
 		// Its result could be forged, and people may not delete it. The operator runs a missing check again.
-		if release, has := o.Labels[v1alpha1.ReleaseLabel]; has && !in.serving[release] {
+		release, hasReleaseLabel := o.Labels[v1alpha1.ReleaseLabel]
+		if hasReleaseLabel && !in.hasActiveRevision[release] {
 			return client.IgnoreNotFound(c.Delete(ctx, o, client.PropagationPolicy(metav1.DeletePropagationBackground)))
 		}
 	case *corev1.Pod:
@@ -124,41 +153,79 @@ func (in *inspection) look(ctx context.Context, c client.Writer, o runtime.Objec
 		for _, match := range copyName.FindAllSubmatch(spec, v1alpha1.IndexLimit+1) {
 			copies = append(copies, string(match[1]))
 		}
-		check := o.Labels[v1alpha1.ColorLabel] == "" && o.Labels[v1alpha1.RoutableLabel] == "" && in.serving[o.Labels[v1alpha1.ReleaseLabel]]
+		getsNoTraffic := o.Labels[v1alpha1.ColorLabel] == "" && o.Labels[v1alpha1.RoutableLabel] == ""
+		belongsToCheck := getsNoTraffic && in.hasActiveRevision[o.Labels[v1alpha1.ReleaseLabel]]
 		name, _ := workloadOf(o.Labels)
-		in.note("pod/"+o.Name, o.Labels, name != "" || check, copies)
+		in.addFinding("pod/"+o.Name, o.Labels, name != "" || belongsToCheck, copies)
 	}
 	return nil
 }
 
-// note records an object whose Pods have these labels, and use these copies.
+// isRegularDeployment reports whether a Deployment has this name and exactly this selector, and will keep
+// its ReplicaSets.
 //
 //guard:i1
-func (in *inspection) note(object string, labels map[string]string, regular bool, copies []string) {
-	ours := slices.ContainsFunc(slices.Collect(maps.Keys(labels)), func(key string) bool { return strings.HasPrefix(key, "countersign.dev/") })
-	if ours && !regular {
-		in.planted = cmp.Or(in.planted, object)
+func isRegularDeployment(d *appsv1.Deployment, name string, selector map[string]string) bool {
+	if d.Name != name {
+		return false
 	}
-	if in.planted != "" || in.serving[labels[v1alpha1.ReleaseLabel]] {
+	sameSelector := maps.Equal(d.Spec.Selector.MatchLabels, selector) && len(d.Spec.Selector.MatchExpressions) == 0
+	keepsReplicaSets := d.DeletionTimestamp == nil && !slices.Contains(d.Finalizers, metav1.FinalizerOrphanDependents)
+	return sameSelector && keepsReplicaSets
+}
+
+// isRegularReplicaSet reports whether a ReplicaSet belongs to a regular Deployment. Its labels, its selector and its
+// Pod template must all name that Deployment.
+//
+//guard:i1
+func (in *inspection) isRegularReplicaSet(rs *appsv1.ReplicaSet) bool {
+	owner := metav1.GetControllerOfNoCopy(rs)
+	name, selector := workloadOf(rs.Labels)
+	nameInSelector, _ := workloadOf(rs.Spec.Selector.MatchLabels)
+	nameInTemplate, _ := workloadOf(rs.Spec.Template.Labels)
+	// With a second owner, the ReplicaSet would outlive its Deployment.
+	if owner == nil || len(rs.OwnerReferences) != 1 || name == "" {
+		return false
+	}
+	ownerIsDeployment := owner.Kind == "Deployment" && owner.APIVersion == "apps/v1"
+	ownerIsRegular := owner.Name == name && maps.Equal(in.selectors[owner.UID], selector)
+	return ownerIsDeployment && ownerIsRegular && nameInSelector == name && nameInTemplate == name
+}
+
+// addFinding adds an object whose Pods have these labels, and use these copies. The object blocks the namespace if it
+// is not regular and has labels of Countersign, or if the index has no room for its untrusted names.
+//
+//guard:i1
+func (in *inspection) addFinding(object string, labels map[string]string, regular bool, copies []string) {
+	hasOurLabels := slices.ContainsFunc(slices.Collect(maps.Keys(labels)), func(key string) bool {
+		return strings.HasPrefix(key, "countersign.dev/")
+	})
+	if hasOurLabels && !regular {
+		in.blockingObject = cmp.Or(in.blockingObject, object)
+	}
+	if in.blockingObject != "" || in.hasActiveRevision[labels[v1alpha1.ReleaseLabel]] {
 		return
 	}
 	revision, _, _ := strings.Cut(labels[v1alpha1.RevisionLabel], "-") // without the mark of a first Pod
 	for _, name := range append(copies, revision) {
 		if name != "" {
-			in.spent[name] = true
+			in.untrustedNames[name] = true
 		}
 	}
-	if len(in.spent) > v1alpha1.IndexLimit {
-		in.planted = object
+	if len(in.untrustedNames) > v1alpha1.IndexLimit {
+		in.blockingObject = object
 	}
 }
 
 // workloadOf returns the name of the color or part that runs Pods with these labels, and the two labels that select them.
 // The name is empty if the operator creates no such Pods.
 func workloadOf(labels map[string]string) (name string, selector map[string]string) {
-	release, color, part := labels[v1alpha1.ReleaseLabel], labels[v1alpha1.ColorLabel], labels[v1alpha1.PartLabel]
+	release := labels[v1alpha1.ReleaseLabel]
+	color := labels[v1alpha1.ColorLabel]
+	part := labels[v1alpha1.PartLabel]
 	switch {
 	case release == "":
+		return "", nil
 	case part == "" && (color == string(v1alpha1.Blue) || color == string(v1alpha1.Green)):
 		return release + "-" + color, map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.ColorLabel: color}
 	case part != "" && color == "" && labels[v1alpha1.RoutableLabel] == "":

@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
@@ -23,45 +24,49 @@ import (
 // a policy. Removing the label at once would make the authors of all ConfigMaps and Secrets unknown.
 const labelGrace = 20 * time.Second
 
-// inspectionPeriod is the time between two inspections of a namespace with a planted object.
+// inspectionPeriod is the time between two inspections of a namespace with a blocking object.
 const inspectionPeriod = 5 * time.Second
 
-// govern takes the next step for a namespace. again says when to repeat it without an event, or is zero.
+// reconcileNamespace takes the next step for a namespace: it adds or removes the label, or writes the index.
+// requeueAfter is zero if the next step needs an event.
 //
 //guard:i1
-func (r *Reconciler) govern(ctx context.Context, name string) (again time.Duration, err error) {
+func (r *Reconciler) reconcileNamespace(ctx context.Context, name string) (requeueAfter time.Duration, err error) {
 	namespace := &corev1.Namespace{}
 	err = r.Client.Get(ctx, client.ObjectKey{Name: name}, namespace)
 	if apierrors.IsNotFound(err) || namespace.DeletionTimestamp != nil {
-		r.needless.Delete(name)
+		r.labelUnneededSince.Delete(name)
 		return 0, nil
 	}
 	if err != nil {
 		return 0, err
 	}
+
 	needed, err := needsLabel(ctx, r.Client, name)
 	if err != nil {
 		return 0, err
 	}
-	if needed || !labeled(namespace) {
-		r.needless.Delete(name)
+	if needed || !hasGovernedLabel(namespace) {
+		r.labelUnneededSince.Delete(name)
 	} else {
-		since, _ := r.needless.LoadOrStore(name, r.Now())
-		if again = labelGrace - r.Now().Sub(since.(time.Time)); again <= 0 {
+		since, _ := r.labelUnneededSince.LoadOrStore(name, r.Now())
+		requeueAfter = labelGrace - r.Now().Sub(since.(time.Time))
+		if requeueAfter <= 0 {
 			return 0, r.removeLabel(ctx, namespace)
 		}
 	}
-	if !labeled(namespace) {
+	if !hasGovernedLabel(namespace) {
 		return 0, r.addLabel(ctx, namespace, needed)
 	}
-	index, err := Write(ctx, r.Client, name, func(index *v1alpha1.ReleaseIndex) error { return r.inspect(ctx, index) })
+
+	index, err := Write(ctx, r.Client, name, func(index *v1alpha1.ReleaseIndex) error { return r.inspectNamespace(ctx, index) })
 	if err == nil && index.Planted != "" {
-		again = inspectionPeriod
+		requeueAfter = inspectionPeriod
 	}
-	return again, err
+	return requeueAfter, err
 }
 
-func labeled(namespace *corev1.Namespace) bool {
+func hasGovernedLabel(namespace *corev1.Namespace) bool {
 	return namespace.Labels[v1alpha1.GovernedLabel] == "true"
 }
 
@@ -81,16 +86,16 @@ func needsLabel(ctx context.Context, c client.Reader, namespace string) (bool, e
 	return slices.ContainsFunc(policies.Items, func(p v1alpha1.ApprovalPolicy) bool { return approval.Covers(&p, namespace) }), nil
 }
 
-// addLabel labels a namespace that needs it. If somebody removed the label while the policies were
-// missing, the old index goes first. Its inspection and its receipts prove nothing any more.
+// addLabel labels a namespace that needs it. Somebody can remove the label while the admission policies are
+// missing. The inspection and the receipts of the old index then prove nothing, so addLabel first deletes that index.
 //
 //guard:i1
 func (r *Reconciler) addLabel(ctx context.Context, namespace *corev1.Namespace, needed bool) error {
-	index := blank(namespace.Name)
+	index := newIndex(namespace.Name)
 	err := r.Client.Get(ctx, client.ObjectKeyFromObject(index), index)
 	if err == nil {
-		if err := r.Live.Get(ctx, client.ObjectKeyFromObject(namespace), namespace); err != nil || labeled(namespace) {
-			return err // the cache is late, and an event follows
+		if err := r.Live.Get(ctx, client.ObjectKeyFromObject(namespace), namespace); err != nil || hasGovernedLabel(namespace) {
+			return err // if the namespace has its label, the cache is outdated, and an event follows
 		}
 		err = r.Client.Delete(ctx, index)
 	}
@@ -105,7 +110,7 @@ func (r *Reconciler) addLabel(ctx context.Context, namespace *corev1.Namespace, 
 //
 //guard:i1
 func (r *Reconciler) removeLabel(ctx context.Context, namespace *corev1.Namespace) error {
-	if err := r.Client.Delete(ctx, blank(namespace.Name)); client.IgnoreNotFound(err) != nil {
+	if err := r.Client.Delete(ctx, newIndex(namespace.Name)); client.IgnoreNotFound(err) != nil {
 		return err
 	}
 	if needed, err := needsLabel(ctx, r.Live, namespace.Name); needed || err != nil {
@@ -116,20 +121,24 @@ func (r *Reconciler) removeLabel(ctx context.Context, namespace *corev1.Namespac
 
 // setLabel writes the label, if the namespace is unchanged. The value is JSON.
 func (r *Reconciler) setLabel(ctx context.Context, namespace *corev1.Namespace, value string) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"labels":{%q:%s}}}`, namespace.ResourceVersion, v1alpha1.GovernedLabel, value)
+	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"labels":{%q:%s}}}`,
+		namespace.ResourceVersion, v1alpha1.GovernedLabel, value)
 	return r.Client.Patch(ctx, namespace, client.RawPatch(types.MergePatchType, patch))
 }
 
-// byPolicy finds the namespaces of an ApprovalPolicy.
-func (r *Reconciler) byPolicy(ctx context.Context, policy client.Object) (requests []reconcile.Request) {
-	var namespaces corev1.NamespaceList
-	if err := r.Client.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
-		log.FromContext(ctx).Error(err, "Cannot list the namespaces of an ApprovalPolicy")
-	}
-	for i := range namespaces.Items {
-		if name := namespaces.Items[i].Name; approval.Covers(policy.(*v1alpha1.ApprovalPolicy), name) {
-			requests = append(requests, request(name))
+// enqueueCoveredNamespaces maps an ApprovalPolicy to the requests for its namespaces.
+func enqueueCoveredNamespaces(c client.Reader) handler.MapFunc {
+	return func(ctx context.Context, policy client.Object) (requests []reconcile.Request) {
+		var namespaces corev1.NamespaceList
+		if err := c.List(ctx, &namespaces, client.UnsafeDisableDeepCopy); err != nil {
+			log.FromContext(ctx).Error(err, "Cannot list the namespaces of an ApprovalPolicy")
 		}
+		for i := range namespaces.Items {
+			name := namespaces.Items[i].Name
+			if approval.Covers(policy.(*v1alpha1.ApprovalPolicy), name) {
+				requests = append(requests, requestFor(name))
+			}
+		}
+		return requests
 	}
-	return requests
 }

@@ -48,12 +48,12 @@ func TestLabel(t *testing.T) {
 			}
 			for _, want := range []bool{tc.soon, tc.later} {
 				for range 2 {
-					if _, err := r.Reconcile(t.Context(), request("prod")); err != nil {
+					if _, err := r.Reconcile(t.Context(), requestFor("prod")); err != nil {
 						t.Fatal(err)
 					}
 				}
-				namespace, index := prod(nil), blank("prod")
-				if err := c.Get(t.Context(), client.ObjectKeyFromObject(namespace), namespace); err != nil || labeled(namespace) != want {
+				namespace, index := prod(nil), newIndex("prod")
+				if err := c.Get(t.Context(), client.ObjectKeyFromObject(namespace), namespace); err != nil || hasGovernedLabel(namespace) != want {
 					t.Errorf("the labels are %v (%v), want it labeled: %t", namespace.Labels, err, want)
 				}
 				if err := c.Get(t.Context(), client.ObjectKeyFromObject(index), index); !want && !apierrors.IsNotFound(err) {
@@ -67,7 +67,7 @@ func TestLabel(t *testing.T) {
 
 // Somebody can remove the label while the policies are missing.
 func TestLostLabelEndsTheIndex(t *testing.T) {
-	old := blank("prod")
+	old := newIndex("prod")
 	old.UID, old.Inspected = "old", true
 	if got := reconciled(t, cluster(t, prod(nil), covering("*"), old)); got.UID == "old" || got.Inspected {
 		t.Errorf("the index from before is still there: %v", got)

@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 )
 
-// lost passes the events in which a Service of a Release is deleted, or given to its team.
-var lost = predicate.Funcs{
+// serviceLeftRelease passes the events in which a Service of a Release is deleted, or given to its team.
+var serviceLeftRelease = predicate.Funcs{
 	CreateFunc: func(event.CreateEvent) bool { return false },
 	UpdateFunc: func(e event.UpdateEvent) bool {
 		return e.ObjectOld.GetLabels()[v1alpha1.ReleaseLabel] != "" && e.ObjectNew.GetLabels()[v1alpha1.ReleaseLabel] == ""
@@ -25,41 +25,62 @@ var lost = predicate.Funcs{
 	DeleteFunc: func(e event.DeleteEvent) bool { return e.Object.GetLabels()[v1alpha1.ReleaseLabel] != "" },
 }
 
-// keepLeft lists the applications of deleted Releases in next. It copies the active revision while the Release is
+// keepDeletedReleases lists the applications of deleted Releases in next. It copies the active revision while the Release is
 // terminating, and the finalizer of the Release waits for that. An entry ends with the last Service that selects a
 // color, or when a new Release with the same name has an active revision.
 //
+// For example, somebody deletes Release shop while Service shop selects blue. next.Left["shop"] gets the active
+// revision. After the Release is gone, each reconcile copies that entry from stored, until somebody deletes the Service.
+//
 //guard:i17
-func keepLeft(ctx context.Context, c client.Reader, have, next *v1alpha1.ReleaseIndex, releases []v1alpha1.Release) error {
-	left, services := map[string]v1alpha1.LeftRevision{}, sets.KeySet(have.Services)
-	maps.Copy(left, have.Left)
+func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1alpha1.ReleaseIndex, releases []v1alpha1.Release) error {
+	// Collect the last active revision of each deleted Release, and the Services that could still route to one.
+	lastRevisions := map[string]v1alpha1.LeftRevision{}
+	maps.Copy(lastRevisions, stored.Left)
+	services := sets.KeySet(stored.Services)
 	for i := range releases {
-		switch rel, a := &releases[i], releases[i].Status.Active; {
-		case a == nil:
-		case rel.DeletionTimestamp == nil:
-			delete(left, rel.Name)
-		default:
-			left[rel.Name] = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash, PortHashes: a.PromotedPorts()}
-			for _, ref := range rel.RoutedServices() {
-				services.Insert(ref.Name)
-			}
+		rel := &releases[i]
+		active := rel.Status.Active
+		if active == nil {
+			continue
+		}
+		if rel.DeletionTimestamp == nil {
+			delete(lastRevisions, rel.Name)
+			continue
+		}
+		lastRevisions[rel.Name] = v1alpha1.LeftRevision{
+			Digest:       active.Digest,
+			Color:        active.Color,
+			TemplateHash: active.TemplateHash,
+			PortHashes:   active.PromotedPorts(),
+		}
+		for _, ref := range rel.RoutedServices() {
+			services.Insert(ref.Name)
 		}
 	}
-	if next.Left = map[string]v1alpha1.LeftRevision{}; len(left) == 0 {
+
+	// Keep only the revisions to which a Service still routes.
+	next.Left = map[string]v1alpha1.LeftRevision{}
+	if len(lastRevisions) == 0 {
 		return nil
 	}
 	for _, name := range sets.List(services) {
 		svc := &corev1.Service{}
-		if err := c.Get(ctx, client.ObjectKey{Namespace: have.Namespace, Name: name}, svc); client.IgnoreNotFound(err) != nil && !apierrors.IsRequestEntityTooLargeError(err) {
+		err := c.Get(ctx, client.ObjectKey{Namespace: stored.Namespace, Name: name}, svc)
+		if client.IgnoreNotFound(err) != nil && !apierrors.IsRequestEntityTooLargeError(err) {
 			return err
 		}
 		// Only the label says whose Service this is, because each Release can name any Service in its spec.
-		release, color := svc.Labels[v1alpha1.ReleaseLabel], v1alpha1.Color(svc.Spec.Selector[v1alpha1.ColorLabel])
-		revision, deleted := left[release]
-		if !deleted || svc.Labels[v1alpha1.RoleLabel] != v1alpha1.RoleActive || color != v1alpha1.Blue && color != v1alpha1.Green {
+		release := svc.Labels[v1alpha1.ReleaseLabel]
+		revision, isDeleted := lastRevisions[release]
+		isActiveService := svc.Labels[v1alpha1.RoleLabel] == v1alpha1.RoleActive
+		color := v1alpha1.Color(svc.Spec.Selector[v1alpha1.ColorLabel])
+		selectsColor := color == v1alpha1.Blue || color == v1alpha1.Green
+		if !isDeleted || !isActiveService || !selectsColor {
 			continue
 		}
-		next.Left[release], next.Services[name] = revision, release
+		next.Left[release] = revision
+		next.Services[name] = release
 		for promoted := range revision.PortHashes {
 			next.Promoted[promoted] = release
 		}

@@ -52,24 +52,34 @@ func serviceNetworks(ctx context.Context, c client.Reader) (networks []string, e
 
 // mergeRanges merges adjacent ranges. Most clusters assign ranges without gaps, so few remain. This
 // keeps the admission policies fast.
-func mergeRanges(ranges []netip.Prefix) (out []netip.Prefix) {
+//
+// For example, 10.244.0.0/24 and 10.244.1.0/24 become 10.244.0.0/23. The range 10.244.3.0/24 stays separate
+// until a Node has 10.244.2.0/24. Then all four become 10.244.0.0/22.
+func mergeRanges(ranges []netip.Prefix) (merged []netip.Prefix) {
 	slices.SortFunc(ranges, func(a, b netip.Prefix) int {
 		return cmp.Or(a.Addr().Compare(b.Addr()), cmp.Compare(a.Bits(), b.Bits()))
 	})
 	for _, p := range ranges {
-		if n := len(out); n > 0 && out[n-1].Overlaps(p) {
+		if len(merged) > 0 && merged[len(merged)-1].Overlaps(p) {
 			continue // this range is a part of the previous one
 		}
-		out = append(out, p)
-		for n := len(out); n > 1 && out[n-2].Bits() == out[n-1].Bits(); n = len(out) {
-			both := netip.PrefixFrom(out[n-2].Addr(), out[n-2].Bits()-1).Masked()
-			if !both.Overlaps(out[n-1]) {
+		merged = append(merged, p)
+
+		// While the last two ranges are the halves of a larger range, replace them with that range.
+		for len(merged) > 1 {
+			lower := merged[len(merged)-2]
+			upper := merged[len(merged)-1]
+			if lower.Bits() != upper.Bits() {
 				break
 			}
-			out = append(out[:n-2], both)
+			whole := netip.PrefixFrom(lower.Addr(), lower.Bits()-1).Masked()
+			if !whole.Overlaps(upper) {
+				break
+			}
+			merged = append(merged[:len(merged)-2], whole)
 		}
 	}
-	return out
+	return merged
 }
 
 // podRangesChanged reports whether a Node has other Pod ranges than before. Most updates change only the

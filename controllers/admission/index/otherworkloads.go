@@ -25,53 +25,71 @@ const countPeriod = 5 * time.Minute
 // maxCounted is the number of workloads at which a count ends, so that one namespace cannot delay the others for long.
 const maxCounted = 100
 
-var errEnough = errors.New("enough workloads")
+var errCountLimit = errors.New("enough workloads")
 
-var others = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+var otherWorkloadsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 	Name: "countersign_other_workloads",
-	Help: "Workloads with Pods that belong to no Release and have no exception, up to 100. The operator counts them every 5 minutes. To list them, run kubectl countersign doctor in the namespace. Only the leading replica has this metric.",
+	Help: "Workloads with Pods that belong to no Release and have no exception, up to 100. " +
+		"The operator counts them every 5 minutes. To list them, run kubectl countersign doctor in the namespace. " +
+		"Only the leading replica has this metric.",
 }, []string{"namespace"})
 
 // Collectors returns the metrics of governed namespaces.
-func Collectors() []prometheus.Collector { return []prometheus.Collector{others} }
+func Collectors() []prometheus.Collector { return []prometheus.Collector{otherWorkloadsGauge} }
 
-// setUpCount adds a controller with a queue of its own, so that no count delays an index.
-func (r *Reconciler) setUpCount(mgr ctrl.Manager) error {
-	return ctrl.NewControllerManagedBy(mgr).
-		Named("otherworkloads").
-		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(itself)).
-		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy)).
-		Complete(reconcile.Func(r.count))
+// OtherWorkloadsReconciler counts the other workloads of each namespace, for a metric. It has a queue of its own, so
+// that no count delays an index.
+type OtherWorkloadsReconciler struct {
+	// Client reads from caches.
+	Client client.Reader
+	// Live reads the Pods from the API server.
+	Live client.Reader
 }
 
-// count measures the other workloads of one namespace.
-func (r *Reconciler) count(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+// SetupWithManager adds the controller to a manager.
+func (r *OtherWorkloadsReconciler) SetupWithManager(mgr ctrl.Manager) error {
+	return ctrl.NewControllerManagedBy(mgr).
+		Named("otherworkloads").
+		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(enqueueNamespace)).
+		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(enqueueCoveredNamespaces(r.Client))).
+		Complete(r)
+}
+
+// Reconcile counts the other workloads of one namespace.
+func (r *OtherWorkloadsReconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var policies v1alpha1.ApprovalPolicyList
 	if err := r.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return reconcile.Result{}, err
 	}
 	rules := otherworkloads.RulesOf(policies.Items, req.Namespace)
-	if err := r.Client.Get(ctx, client.ObjectKey{Name: req.Namespace}, &corev1.Namespace{}); err != nil || !rules.Apply {
-		others.DeleteLabelValues(req.Namespace)
+	err := r.Client.Get(ctx, client.ObjectKey{Name: req.Namespace}, &corev1.Namespace{})
+	if err != nil || !rules.Apply {
+		otherWorkloadsGauge.DeleteLabelValues(req.Namespace)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
+
 	var releases v1alpha1.ReleaseList
 	if err := r.Client.List(ctx, &releases, client.InNamespace(req.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return reconcile.Result{}, err
 	}
-	var names, found []string
+	var releaseNames []string
 	for i := range releases.Items {
-		names = append(names, releases.Items[i].Name)
+		releaseNames = append(releaseNames, releases.Items[i].Name)
 	}
-	err := r.each(ctx, req.Namespace, &corev1.PodList{}, func(pod runtime.Object) error {
-		if found = rules.List(names, []corev1.Pod{*pod.(*corev1.Pod)}, found...); len(found) == maxCounted {
-			return errEnough
+
+	var found []string
+	addWorkload := func(pod runtime.Object) error {
+		found = rules.List(releaseNames, []corev1.Pod{*pod.(*corev1.Pod)}, found...)
+		if len(found) == maxCounted {
+			return errCountLimit
 		}
 		return nil
-	}, client.MatchingLabelsSelector{Selector: otherworkloads.Selector(names)})
-	if err != nil && !errors.Is(err, errEnough) {
+	}
+	withoutRelease := client.MatchingLabelsSelector{Selector: otherworkloads.Selector(releaseNames)}
+	err = forEachObject(ctx, r.Live, req.Namespace, &corev1.PodList{}, addWorkload, withoutRelease)
+	if err != nil && !errors.Is(err, errCountLimit) {
 		return reconcile.Result{}, err
 	}
-	others.WithLabelValues(req.Namespace).Set(float64(len(found)))
+	otherWorkloadsGauge.WithLabelValues(req.Namespace).Set(float64(len(found)))
 	return reconcile.Result{RequeueAfter: countPeriod}, nil
 }

@@ -21,15 +21,15 @@ func TestMetricOfOtherWorkloads(t *testing.T) {
 		pod("ours", map[string]string{v1alpha1.ReleaseLabel: "shop"}), pod("left", map[string]string{v1alpha1.ReleaseLabel: "gone"}))
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(Collectors()...)
-	r := &Reconciler{Client: c, Live: c}
-	result, err := r.count(t.Context(), request("prod"))
+	r := &OtherWorkloadsReconciler{Client: c, Live: c}
+	result, err := r.Reconcile(t.Context(), requestFor("prod"))
 	if got, _ := registry.Gather(); err != nil || result.RequeueAfter == 0 || len(got) != 1 || got[0].GetMetric()[0].GetGauge().GetValue() != 2 {
 		t.Errorf("the count returns %v, %v, and measures %v; want 2", result, err, got)
 	}
 	if err := c.Delete(t.Context(), policy); err != nil {
 		t.Fatal(err)
 	}
-	_, err = r.count(t.Context(), request("prod"))
+	_, err = r.Reconcile(t.Context(), requestFor("prod"))
 	if got, _ := registry.Gather(); err != nil || len(got) > 0 {
 		t.Errorf("without a policy, the count returns %v, and measures %v", err, got)
 	}

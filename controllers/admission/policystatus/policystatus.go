@@ -22,35 +22,49 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// Setup adds the controller to a manager.
-func Setup(mgr ctrl.Manager) error {
-	c := mgr.GetClient()
-	return ctrl.NewControllerManagedBy(mgr).For(&v1alpha1.ApprovalPolicy{}).Complete(reconcile.AsReconciler(c, reconciler{c}))
+// Reconciler writes the status of ApprovalPolicies.
+type Reconciler struct {
+	// Client reads from the cache, and writes to the API server.
+	Client client.Client
 }
 
-type reconciler struct{ client.Client }
+// SetupWithManager adds the controller to a manager.
+func (r *Reconciler) SetupWithManager(mgr ctrl.Manager) error {
+	return ctrl.NewControllerManagedBy(mgr).
+		For(&v1alpha1.ApprovalPolicy{}).
+		Complete(reconcile.AsReconciler(r.Client, r))
+}
 
 // Reconcile writes the status only if the condition changes.
 //
 //guard:i13
-func (r reconciler) Reconcile(ctx context.Context, p *v1alpha1.ApprovalPolicy) (reconcile.Result, error) {
-	was := p.DeepCopy()
-	if !meta.SetStatusCondition(&p.Status.Conditions, validity(p)) {
+func (r *Reconciler) Reconcile(ctx context.Context, p *v1alpha1.ApprovalPolicy) (reconcile.Result, error) {
+	before := p.DeepCopy()
+	changed := meta.SetStatusCondition(&p.Status.Conditions, validCondition(p))
+	if !changed {
 		return reconcile.Result{}, nil
 	}
-	return reconcile.Result{}, client.IgnoreNotFound(r.Status().Patch(ctx, p, client.MergeFrom(was)))
+	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Status().Patch(ctx, p, client.MergeFrom(before)))
 }
 
-// validity finds the mistakes that the webhook refuses, and then those that it warns about.
-func validity(p *v1alpha1.ApprovalPolicy) metav1.Condition {
+// validCondition returns the condition Valid. It looks for the mistakes that the webhook refuses, and then for those
+// that the webhook warns about.
+func validCondition(p *v1alpha1.ApprovalPolicy) metav1.Condition {
 	policy := approval.FromSpec(p.Name, p.Spec)
 	problems := approval.Problems(policy, time.Now())
 	if len(problems) == 0 {
 		problems = approval.Unsatisfiable([]approval.Policy{policy}, approval.Subject{})
 	}
-	c := metav1.Condition{Type: v1alpha1.ConditionValid, Status: metav1.ConditionTrue, Reason: v1alpha1.ConditionValid, ObservedGeneration: p.Generation}
-	if len(problems) > 0 {
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, v1alpha1.ReasonUnsatisfiable, "This policy blocks all promotions: "+strings.Join(problems, "; ")
+	condition := metav1.Condition{
+		Type:               v1alpha1.ConditionValid,
+		Status:             metav1.ConditionTrue,
+		Reason:             v1alpha1.ConditionValid,
+		ObservedGeneration: p.Generation,
 	}
-	return c
+	if len(problems) > 0 {
+		condition.Status = metav1.ConditionFalse
+		condition.Reason = v1alpha1.ReasonUnsatisfiable
+		condition.Message = "This policy blocks all promotions: " + strings.Join(problems, "; ")
+	}
+	return condition
 }

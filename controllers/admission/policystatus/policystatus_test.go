@@ -34,7 +34,7 @@ func TestConditionValid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := &v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "p", Generation: 3}, Spec: tc.spec}
-			r := reconciler{fake.NewClientBuilder().WithScheme(scheme).WithObjects(p).WithStatusSubresource(p).Build()}
+			r := &Reconciler{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(p).WithStatusSubresource(p).Build()}
 			if _, err := r.Reconcile(t.Context(), p); err != nil {
 				t.Fatal(err)
 			}
@@ -43,7 +43,7 @@ func TestConditionValid(t *testing.T) {
 				t.Errorf("got %+v, want the mistake %q", c, tc.mistake)
 			}
 			// I13: Without a client, a second write would panic.
-			if _, err := (reconciler{}).Reconcile(t.Context(), p); err != nil {
+			if _, err := (&Reconciler{}).Reconcile(t.Context(), p); err != nil {
 				t.Error(err)
 			}
 		})

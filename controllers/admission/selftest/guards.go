@@ -25,7 +25,7 @@ type fault struct{ error }
 
 func (f fault) Unwrap() error { return f.error }
 
-func faultf(format string, args ...any) error { return fault{fmt.Errorf(format, args...)} }
+func newFault(format string, args ...any) error { return fault{fmt.Errorf(format, args...)} }
 
 func isFault(err error) bool { return errors.As(err, new(fault)) }
 
@@ -36,97 +36,102 @@ var errNoWebhook = errors.New("the webhook does not answer, so nobody can vote")
 // configuration.
 type guard struct {
 	name string
-	// seen is the time of the last successful test, or zero.
-	seen time.Time
+	// lastPassed is the time of the last successful test, or zero.
+	lastPassed time.Time
 	// fault is the reason why the guard does not work.
 	fault error
-	// missed counts the latest tests without an answer. silence is the last error of these.
-	missed  int
-	silence error
-	// preempted is true if another rule of the cluster refused the last test.
-	preempted bool
+	// missedTests is the number of tests in a row that got no answer.
+	missedTests int
+	// lastMissErr is the error of the last test that got no answer.
+	lastMissErr error
+	// refusedByOtherRule is true if another rule of the cluster refused the last test.
+	refusedByOtherRule bool
 }
 
-// update adds the result of a test. A missing answer neither causes a fault nor clears one.
+// addResult adds the result of a test. A missing answer neither causes a fault nor clears one.
 //
 //guard:i1
-func (g *guard) update(found error) {
+func (g *guard) addResult(err error) {
 	switch {
-	case isFault(found):
-		g.fault, g.missed = found, 0
-	case found != nil:
-		g.missed++
-		g.silence = found
+	case isFault(err):
+		g.fault = err
+		g.missedTests = 0
+	case err != nil:
+		g.missedTests++
+		g.lastMissErr = err
 	default:
-		g.fault, g.seen, g.missed = nil, time.Now(), 0
+		g.fault = nil
+		g.lastPassed = time.Now()
+		g.missedTests = 0
 	}
 }
 
-// measure updates the metrics. They keep their values while there is no answer.
-func (g *guard) measure() {
-	if g.missed == 0 || errors.Is(g.silence, errNoWebhook) {
-		intact.WithLabelValues(g.name).Set(oneIf(g.fault == nil && g.missed == 0))
+// updateMetrics sets the gauges of the guard. They keep their values while the API server does not answer.
+func (g *guard) updateMetrics() {
+	if g.missedTests == 0 || errors.Is(g.lastMissErr, errNoWebhook) {
+		intactGauge.WithLabelValues(g.name).Set(oneIf(g.fault == nil && g.missedTests == 0))
 	}
-	if !g.seen.IsZero() {
-		verified.WithLabelValues(g.name).Set(float64(g.seen.Unix()))
+	if !g.lastPassed.IsZero() {
+		verifiedGauge.WithLabelValues(g.name).Set(float64(g.lastPassed.Unix()))
 	}
 }
 
-// silent reports whether the guard has not answered for too long.
+// isUnverified reports whether the guard has not answered for too long.
 //
 //guard:i14
-func (g *guard) silent() bool {
-	return time.Since(g.seen) > validFor || g.missed >= maxMissed && errors.Is(g.silence, errNoWebhook)
+func (g *guard) isUnverified() bool {
+	webhookIsDown := g.missedTests >= maxMissed && errors.Is(g.lastMissErr, errNoWebhook)
+	return time.Since(g.lastPassed) > validFor || webhookIsDown
 }
 
-// unverified returns a message for a guard without an answer. It stays the same until the guard
+// unverifiedMessage returns a message for a guard without an answer. It stays the same until the guard
 // answers.
-func (g *guard) unverified(system string) string {
+func (g *guard) unverifiedMessage(systemNamespace string) string {
 	since := "yet"
-	if !g.seen.IsZero() {
-		since = "since " + g.seen.UTC().Format(time.RFC3339)
+	if !g.lastPassed.IsZero() {
+		since = "since " + g.lastPassed.UTC().Format(time.RFC3339)
 	}
-	if errors.Is(g.silence, errNoWebhook) {
+	if errors.Is(g.lastMissErr, errNoWebhook) {
 		return fmt.Sprintf("not verified %s: %v; to see its Pods: kubectl get pods -n %s -l app.kubernetes.io/component=webhook",
-			since, errNoWebhook, system)
+			since, errNoWebhook, systemNamespace)
 	}
 	return fmt.Sprintf("not verified %s: the API server does not answer the self-test about %s in time", since, g.name)
 }
 
-// judge combines the state of all guards. It reports the first guard with a problem. Guards are
+// combineGuards combines the state of all guards. It reports the first guard with a problem. Guards are
 // sorted so that the cause comes first.
-func (t *Tester) judge() world.Gate {
+func (t *Tester) combineGuards() world.Gate {
 	if len(t.guards) == 0 {
 		return world.Gate{Untested: true, Why: "the gate has not been tested yet"}
 	}
 	for _, g := range t.guards {
 		if g.fault != nil {
-			return broken(g.name, g.fault)
+			return brokenGate(g.name, g.fault)
 		}
 	}
 	for _, g := range t.guards {
-		if g.silent() {
-			return world.Gate{Untested: true, Why: g.unverified(t.SystemNamespace)}
+		if g.isUnverified() {
+			return world.Gate{Untested: true, Why: g.unverifiedMessage(t.SystemNamespace)}
 		}
 	}
 	return world.Gate{Intact: true}
 }
 
-func broken(guard string, fault error) world.Gate {
+func brokenGate(guard string, fault error) world.Gate {
 	return world.Gate{Why: guard + ": " + fault.Error()}
 }
 
-// answered reports whether every guard has answered the last test.
+// allGuardsAnswered reports whether every guard has answered the last test.
 //
 //guard:i1
-func (t *Tester) answered() bool {
+func (t *Tester) allGuardsAnswered() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return !slices.ContainsFunc(t.guards, func(g *guard) bool { return g.missed > 0 })
+	return !slices.ContainsFunc(t.guards, func(g *guard) bool { return g.missedTests > 0 })
 }
 
-// guard returns the guard with a name. It adds the guard if necessary.
-func (t *Tester) guard(name string) *guard {
+// findOrAddGuard returns the guard with a name. It adds the guard if necessary.
+func (t *Tester) findOrAddGuard(name string) *guard {
 	for _, g := range t.guards {
 		if g.name == name {
 			return g

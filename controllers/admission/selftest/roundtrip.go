@@ -17,25 +17,27 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// roundTrip creates a Release as a dry run. The webhook must record the author, and sign the
-// record with a trusted key. A random annotation ensures that no earlier receipt is valid.
+// roundTrip creates a Release as a dry run. The webhook must name the author in a receipt, and sign the
+// receipt with a trusted key. A random annotation ensures that no earlier receipt is valid.
 func (t *Tester) roundTrip(ctx context.Context) error {
 	rel := exampleRelease()
 	rel.Spec.Template.Annotations = map[string]string{"try": rand.Text()}
 	err := t.Operator.Create(ctx, rel, client.DryRunAll)
-	if err != nil && !refused(err) && strings.Contains(err.Error(), fmt.Sprintf("webhook %q", t.Manifests.Webhook.Webhooks[0].Name)) {
+	if err != nil && !isRefusal(err) && strings.Contains(err.Error(), fmt.Sprintf("webhook %q", t.Manifests.Webhook.Webhooks[0].Name)) {
 		return fmt.Errorf("%w: %w", errNoWebhook, err)
 	}
 	if err != nil {
-		return classify(err, "the test Release")
+		return classifyError(err, "the test Release")
 	}
 	if err := t.checkReceipt(rel); err != nil {
-		return faultf("the webhook signed a test Release incorrectly: %w; see its log: kubectl logs -n %s -l app.kubernetes.io/component=webhook",
-			err, t.SystemNamespace)
+		return newFault("the webhook signed a test Release incorrectly: %w; "+
+			"see its log: kubectl logs -n %s -l app.kubernetes.io/component=webhook", err, t.SystemNamespace)
 	}
 	return nil
 }
 
+// checkReceipt verifies that a trusted key signed the receipt of this dry run, with the operator as its author.
+//
 //guard:i6
 func (t *Tester) checkReceipt(rel *v1alpha1.Release) error {
 	envelope, err := receipt.ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])

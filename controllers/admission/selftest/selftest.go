@@ -73,8 +73,10 @@ const (
 // Tester tests the gate. Add it to the manager as a Runnable. Before the first test, the gate
 // allows no promotions.
 type Tester struct {
-	// Operator sends requests as the operator. Probe sends dry runs as the probe.
-	Operator, Probe client.Writer
+	// Operator sends requests as the operator.
+	Operator client.Writer
+	// Probe sends dry runs as the probe.
+	Probe client.Writer
 	// Cache has the policies, their bindings, the configuration of the webhook and the ReleaseIndexes.
 	Cache client.Reader
 	// Manifests are the expected policies, bindings and webhook configuration.
@@ -83,39 +85,46 @@ type Tester struct {
 	Verifier *receipt.Verifier
 	// Keys returns an error if another user has replaced the trusted keys.
 	Keys func(context.Context) error
-	// Cluster is the ID of the cluster. SystemNamespace and OperatorUser belong to the operator.
-	Cluster, SystemNamespace, OperatorUser string
+	// Cluster is the ID of the cluster.
+	Cluster string
+	// SystemNamespace is the namespace of the operator.
+	SystemNamespace string
+	// OperatorUser is the username of the operator's ServiceAccount.
+	OperatorUser string
 	// Changed is called when the state of the gate changes. Optional.
 	Changed func()
 	// Recorder records events. Optional.
 	Recorder events.EventRecorder
 
-	once   sync.Once
-	first  chan struct{} // closed after the first test
-	waited sync.Once     // done when State has waited for it
-	kicked chan struct{}
+	initOnce      sync.Once
+	firstTestDone chan struct{} // closed after the first test
+	firstWaitOnce sync.Once     // done when State has waited for the first test
+	testRequested chan struct{}
 
-	mu       sync.Mutex
-	guards   []*guard
-	reported world.Gate // the state in the last event
+	mu           sync.Mutex
+	guards       []*guard
+	lastReported world.Gate // the state in the last event
 }
 
 func (t *Tester) init() {
-	t.once.Do(func() { t.first, t.kicked = make(chan struct{}), make(chan struct{}, 1) })
+	t.initOnce.Do(func() {
+		t.firstTestDone = make(chan struct{})
+		t.testRequested = make(chan struct{}, 1)
+	})
 }
 
 // State returns the state of the gate after the last test.
 func (t *Tester) State() world.Gate {
 	t.init()
-	t.waited.Do(func() {
+	t.firstWaitOnce.Do(func() {
 		select {
-		case <-t.first:
+		case <-t.firstTestDone:
 		case <-time.After(firstTestTimeout):
 		}
 	})
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.judge()
+	return t.combineGuards()
 }
 
 // noAnswer is the state for a promotion that has to wait for the next test.
@@ -130,11 +139,11 @@ func (t *Tester) Try(ctx context.Context) world.Gate {
 	if !gate.Intact {
 		return gate
 	}
-	err := t.compare(ctx)
+	err := t.compareConfiguration(ctx)
 	if isFault(err) {
-		return broken(guardConfiguration, err)
+		return brokenGate(guardConfiguration, err)
 	}
-	if err != nil || !t.answered() {
+	if err != nil || !t.allGuardsAnswered() {
 		return noAnswer
 	}
 	return gate
@@ -143,11 +152,11 @@ func (t *Tester) Try(ctx context.Context) world.Gate {
 // NeedLeaderElection returns true, because only the leader promotes.
 func (t *Tester) NeedLeaderElection() bool { return true }
 
-// Kick requests a test soon, because the configuration has changed.
-func (t *Tester) Kick() {
+// RequestTest requests a test soon, because the configuration has changed.
+func (t *Tester) RequestTest() {
 	t.init()
 	select {
-	case t.kicked <- struct{}{}:
+	case t.testRequested <- struct{}{}:
 	default:
 	}
 }
@@ -156,14 +165,16 @@ func (t *Tester) Kick() {
 func (t *Tester) Start(ctx context.Context) error {
 	t.init()
 	for {
+		passed := t.testGuards(ctx)
+		publishErr := t.publishResult(ctx)
 		pause := Period
-		if passed := t.test(ctx); t.publish(ctx) != nil || !passed {
+		if publishErr != nil || !passed {
 			pause = retryDelay
 		}
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-t.kicked:
+		case <-t.testRequested:
 			time.Sleep(settleDelay)
 		case <-time.After(pause):
 		}
@@ -176,31 +187,35 @@ type finding struct {
 	err   error
 }
 
-// test tests all guards, and reports whether they work. The likely cause of a failure comes first.
+// testGuards tests all guards, and reports whether they work. The likely cause of a failure comes first.
 //
 //guard:i1
-func (t *Tester) test(ctx context.Context) bool {
-	try := func(test func(context.Context) error) error {
+func (t *Tester) testGuards(ctx context.Context) bool {
+	runWithTimeout := func(test func(context.Context) error) error {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		return test(ctx)
 	}
-	endpoints := try(t.ensureIndex) // first, so that the API server has time to load a new index
+	endpointsErr := runWithTimeout(t.ensureIndex) // first, so that the API server has time to load a new index
 	findings := []finding{
-		{guardConfiguration, try(t.compare)},
-		{guardKeys, try(t.checkKeys)},
-		{guardWebhook, try(t.roundTrip)},
-		{guardVotes, try(t.forgeVote)},
+		{guardConfiguration, runWithTimeout(t.compareConfiguration)},
+		{guardKeys, runWithTimeout(t.checkKeys)},
+		{guardWebhook, runWithTimeout(t.roundTrip)},
+		{guardVotes, runWithTimeout(t.forgeVote)},
 	}
-	if endpoints == nil {
-		endpoints = try(t.addEndpoints)
+	if endpointsErr == nil {
+		endpointsErr = runWithTimeout(t.addEndpoints)
 	}
-	// An interrupted test proves nothing.
-	return ctx.Err() == nil && t.record(ctx, append(findings, finding{guardEndpoints, endpoints}))
+	findings = append(findings, finding{guardEndpoints, endpointsErr})
+
+	if ctx.Err() != nil {
+		return false // an interrupted test proves nothing
+	}
+	return t.saveFindings(ctx, findings)
 }
 
-// compare returns a fault if a policy, a binding or the webhook differs from its manifest.
-func (t *Tester) compare(ctx context.Context) error {
+// compareConfiguration returns a fault if a policy, a binding or the webhook differs from its manifest.
+func (t *Tester) compareConfiguration(ctx context.Context) error {
 	err := t.Manifests.Compare(func(name string, into policy.Object) error {
 		return t.Cache.Get(ctx, client.ObjectKey{Name: name}, into)
 	})
@@ -219,45 +234,50 @@ func (t *Tester) checkKeys(ctx context.Context) error {
 	return err
 }
 
-// record saves the findings, and reports a changed state. It returns true if no guard has failed.
+// saveFindings saves the findings, and reports a changed state. It returns true if no guard has failed.
 //
 //guard:i1
-func (t *Tester) record(ctx context.Context, findings []finding) (passed bool) {
+func (t *Tester) saveFindings(ctx context.Context, findings []finding) (passed bool) {
 	passed = true
 	t.mu.Lock()
 	for _, f := range findings {
-		g := t.guard(f.guard)
-		preempted := errors.Is(f.err, errOtherRule)
-		if preempted && !g.preempted {
-			log.FromContext(ctx).WithName("gate").Info("Only the comparison with the manifests tests this guard", "guard", f.guard, "cause", f.err.Error())
+		g := t.findOrAddGuard(f.guard)
+		refusedByOtherRule := errors.Is(f.err, errOtherRule)
+		if refusedByOtherRule && !g.refusedByOtherRule {
+			log.FromContext(ctx).WithName("gate").Info("Only the comparison with the manifests tests this guard",
+				"guard", f.guard, "cause", f.err.Error())
 		}
-		if g.preempted = preempted; preempted {
+		g.refusedByOtherRule = refusedByOtherRule
+		if refusedByOtherRule {
 			f.err = g.fault // only a passed test clears a fault
 		}
-		g.update(f.err)
-		g.measure()
+		g.addResult(f.err)
+		g.updateMetrics()
 		passed = passed && f.err == nil
 	}
-	before, now := t.reported, t.judge()
-	t.reported = now
+	previous := t.lastReported
+	current := t.combineGuards()
+	t.lastReported = current
 	t.mu.Unlock()
-	stopped.Set(oneIf(!now.Intact))
-	if now != before {
-		t.report(ctx, now)
+
+	stoppedGauge.Set(oneIf(!current.Intact))
+	if current != previous {
+		t.reportChange(ctx, current)
 		if t.Changed != nil {
 			t.Changed()
 		}
 	}
+
 	select {
-	case <-t.first:
+	case <-t.firstTestDone: // already closed
 	default:
-		close(t.first)
+		close(t.firstTestDone)
 	}
 	return passed
 }
 
-// describe returns the type, the reason and the message of the event about a state.
-func describe(gate world.Gate) (kind, reason, note string) {
+// describeGate returns the type, the reason and the message of the event about a state.
+func describeGate(gate world.Gate) (eventType, reason, message string) {
 	switch {
 	case gate.Untested:
 		return corev1.EventTypeWarning, eventUnverified, "promotions are stopped: " + gate.Why
@@ -267,26 +287,28 @@ func describe(gate world.Gate) (kind, reason, note string) {
 	return corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
 }
 
-func (t *Tester) report(ctx context.Context, gate world.Gate) {
-	kind, reason, note := describe(gate)
-	log.FromContext(ctx).WithName("gate").Info(note, "reason", reason)
+func (t *Tester) reportChange(ctx context.Context, gate world.Gate) {
+	eventType, reason, message := describeGate(gate)
+	log.FromContext(ctx).WithName("gate").Info(message, "reason", reason)
 	if t.Recorder != nil {
-		t.Recorder.Eventf(named(&corev1.ServiceAccount{}, v1alpha1.ProbeAccount), nil, kind, reason, "Test", "%s", note[:min(len(note), 1024)])
+		probe := inProbeNamespace(&corev1.ServiceAccount{}, v1alpha1.ProbeAccount)
+		t.Recorder.Eventf(probe, nil, eventType, reason, "Test", "%s", message[:min(len(message), 1024)])
 	}
 }
 
-// publish stores a changed result for kubectl countersign doctor, with the version of the operator. The event is not enough, because it expires after an hour.
-func (t *Tester) publish(ctx context.Context) error {
+// publishResult stores a changed result for kubectl countersign doctor, with the version of the operator. The event
+// is not enough, because it expires after an hour.
+func (t *Tester) publishResult(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	index := named(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName)
+	index := inProbeNamespace(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName)
 	if err := t.Cache.Get(ctx, client.ObjectKeyFromObject(index), index); err != nil {
 		return err
 	}
-	_, reason, note := describe(t.State())
+	_, reason, message := describeGate(t.State())
 	before := maps.Clone(index.Annotations)
 	metav1.SetMetaDataAnnotation(&index.ObjectMeta, v1alpha1.SelfTestAnnotation, reason)
-	metav1.SetMetaDataAnnotation(&index.ObjectMeta, v1alpha1.SelfTestMessageAnnotation, note)
+	metav1.SetMetaDataAnnotation(&index.ObjectMeta, v1alpha1.SelfTestMessageAnnotation, message)
 	metav1.SetMetaDataAnnotation(&index.ObjectMeta, v1alpha1.VersionAnnotation, v1alpha1.Version)
 	if maps.Equal(before, index.Annotations) {
 		return nil

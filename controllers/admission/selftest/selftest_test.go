@@ -155,7 +155,7 @@ func (w *fixture) wants(t *testing.T, intact bool, says string) {
 		t.Errorf("the gate is %+v; want it intact %t, saying %q", got, intact, says)
 	}
 	var m dto.Metric
-	if err := stopped.Write(&m); err != nil || !w.State().Untested && m.GetGauge().GetValue() != oneIf(!intact) {
+	if err := stoppedGauge.Write(&m); err != nil || !w.State().Untested && m.GetGauge().GetValue() != oneIf(!intact) {
 		t.Errorf("the metric says that it is %v (stopped 1), %v", m.GetGauge().GetValue(), err)
 	}
 }
@@ -164,9 +164,9 @@ func TestResultIsStoredOnlyWhenItChanges(t *testing.T) {
 	w := newFixture(t)
 	stored := func(reason, says string) (version string) {
 		t.Helper()
-		w.test(t.Context())
-		index := named(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName)
-		if err := errors.Join(w.publish(t.Context()), w.cluster.Get(t.Context(), client.ObjectKeyFromObject(index), index)); err != nil {
+		w.testGuards(t.Context())
+		index := inProbeNamespace(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName)
+		if err := errors.Join(w.publishResult(t.Context()), w.cluster.Get(t.Context(), client.ObjectKeyFromObject(index), index)); err != nil {
 			t.Fatal(err)
 		}
 		if got := index.Annotations; got[v1alpha1.SelfTestAnnotation] != reason || !strings.Contains(got[v1alpha1.SelfTestMessageAnnotation], says) {
@@ -208,10 +208,10 @@ func TestMissingGuardsBreakTheGate(t *testing.T) {
 	for name, row := range rows {
 		t.Run("sec/53 "+name, func(t *testing.T) {
 			w := newFixture(t)
-			w.test(t.Context())
+			w.testGuards(t.Context())
 			w.wants(t, true, "")
 			row.change(w)
-			w.test(t.Context())
+			w.testGuards(t.Context())
 			w.wants(t, false, row.says)
 			if w.changes != 2 {
 				t.Errorf("reported %d times, want once for each change", w.changes)
@@ -231,36 +231,36 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 		t.Run(name+" refuses all requests", func(t *testing.T) {
 			w := newFixture(t)
 			w.answer = refusal
-			w.test(t.Context())
+			w.testGuards(t.Context())
 			if gate := w.Try(t.Context()); !gate.Intact {
 				t.Errorf("a promotion waits: %+v", gate)
 			}
 			w.Manifests.Policies[0].Name = "other"
-			w.test(t.Context())
+			w.testGuards(t.Context())
 			w.wants(t, false, "other is missing")
 		})
 		t.Run("sec/53 "+name+" clears no fault", func(t *testing.T) {
 			w := newFixture(t)
 			w.gone[guardVotes] = true
-			w.test(t.Context())
+			w.testGuards(t.Context())
 			w.answer = refusal
-			w.test(t.Context())
+			w.testGuards(t.Context())
 			w.wants(t, false, guardVotes+" allowed a forbidden request")
 		})
 		t.Run(name+" refuses the index", func(t *testing.T) {
 			w := newFixture(t)
 			w.unwanted = refusal
-			w.test(t.Context())
+			w.testGuards(t.Context())
 			w.wants(t, true, "")
 			w.gone[guardVotes] = true
-			w.test(t.Context())
+			w.testGuards(t.Context())
 			w.wants(t, false, guardVotes+" allowed a forbidden request")
 		})
 	}
 	t.Run("missing roles are a fault", func(t *testing.T) {
 		w := newFixture(t)
 		w.answer = forbidden(`User "probe" cannot create resource "pods"`)
-		w.test(t.Context())
+		w.testGuards(t.Context())
 		w.wants(t, false, "cannot create resource")
 	})
 }
@@ -288,7 +288,7 @@ func TestSlowIsNotBroken(t *testing.T) {
 				w := start(t)
 				w.wants(t, true, "")
 				silence(w)
-				w.Kick()
+				w.RequestTest()
 				time.Sleep(validFor - 2*Period)
 				w.wants(t, true, "")
 				if gate := w.Try(t.Context()); gate != noAnswer {
@@ -319,7 +319,7 @@ func TestSlowAndBroken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t)
 		w.gone[guardVotes] = true
-		w.Kick()
+		w.RequestTest()
 		time.Sleep(time.Second)
 		w.wants(t, false, guardVotes+" allowed a forbidden request")
 		w.slow.Store(true)
@@ -337,7 +337,7 @@ func TestWebhookDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t)
 		w.sign = webhookDown
-		w.Kick()
+		w.RequestTest()
 		time.Sleep(time.Second)
 		w.wants(t, true, "")
 		if gate := w.Try(t.Context()); gate != noAnswer {
@@ -378,9 +378,9 @@ func TestUntestedGateAllowsNoPromotion(t *testing.T) {
 func TestNewLeaderWaitsForItsFirstTest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
-		w.Kick()
+		w.RequestTest()
 		time.Sleep(time.Hour)
-		time.AfterFunc(firstTestTimeout/2, func() { w.test(t.Context()) })
+		time.AfterFunc(firstTestTimeout/2, func() { w.testGuards(t.Context()) })
 		if gate := w.State(); !gate.Intact {
 			t.Errorf("the gate is %+v", gate)
 		}
@@ -390,7 +390,7 @@ func TestNewLeaderWaitsForItsFirstTest(t *testing.T) {
 // A promotion sends no request, and still sees a policy that was deleted after the last test.
 func TestPromotionComparesTheWatchedPolicies(t *testing.T) {
 	w := newFixture(t)
-	w.test(t.Context())
+	w.testGuards(t.Context())
 	before := w.requests.Load()
 	if gate := w.Try(t.Context()); !gate.Intact {
 		t.Errorf("got %+v", gate)
@@ -419,7 +419,7 @@ func TestPromotionComparesTheWatchedPolicies(t *testing.T) {
 func TestPromotionKnowsTheLastTest(t *testing.T) {
 	w := newFixture(t)
 	w.gone[guardVotes] = true
-	w.test(t.Context())
+	w.testGuards(t.Context())
 	if gate := w.Try(t.Context()); gate.Intact || !strings.Contains(gate.Why, guardVotes) {
 		t.Errorf("got %+v", gate)
 	}
@@ -429,15 +429,15 @@ func TestPromotionKnowsTheLastTest(t *testing.T) {
 func TestFindingsAreReported(t *testing.T) {
 	w, recorder := newFixture(t), events.NewFakeRecorder(1)
 	w.Recorder = recorder
-	intact.WithLabelValues("x").Set(1)
-	if w.record(t.Context(), []finding{{"x", faultf("gone")}, {"y", faultf("changed")}, {"z", nil}}) {
+	intactGauge.WithLabelValues("x").Set(1)
+	if w.saveFindings(t.Context(), []finding{{"x", newFault("gone")}, {"y", newFault("changed")}, {"z", nil}}) {
 		t.Error("the test has passed")
 	}
 	if len(recorder.Events) != 1 || !strings.Contains(<-recorder.Events, "promotions are stopped: x: gone") {
 		t.Error("no event names the fault")
 	}
 	var m dto.Metric
-	if err := intact.WithLabelValues("x").Write(&m); err != nil || m.GetGauge().GetValue() != 0 {
+	if err := intactGauge.WithLabelValues("x").Write(&m); err != nil || m.GetGauge().GetValue() != 0 {
 		t.Errorf("the metric says that the guard works (%v)", err)
 	}
 }
@@ -450,7 +450,7 @@ func TestSchedule(t *testing.T) {
 		if n := w.requests.Load(); n != 8 {
 			t.Errorf("%d requests for two tests", n)
 		}
-		w.Kick()
+		w.RequestTest()
 		time.Sleep(time.Second)
 		if n := w.requests.Load(); n != 12 {
 			t.Errorf("%d requests for three tests", n)

@@ -1,0 +1,126 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/leaderelection/resourcelock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/healthz"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/identity"
+)
+
+// process is what the operator and the webhook have in common.
+type process struct {
+	options options
+	config  *rest.Config
+	scheme  *runtime.Scheme
+	// direct reads from and writes to the API server without a cache.
+	direct client.Client
+	mgr    ctrl.Manager
+	// readyChecks contains the checks of /readyz.
+	readyChecks map[string]healthz.Checker
+	// cluster identifies the cluster: it is the UID of namespace kube-system.
+	cluster string
+	// logins are the proofs of a personal login.
+	logins identity.Logins
+	// people says which users are people.
+	people identity.Rule
+	// recordRestore records a restore of etcd. It is nil in the webhook.
+	recordRestore func(context.Context) error
+	// closers run after the manager has stopped and released its lease.
+	closers []func(context.Context) error
+}
+
+// newProcess connects to the cluster. If a client of the process later finds that etcd was restored from a backup,
+// it calls stop.
+func newProcess(ctx context.Context, o options, stop context.CancelCauseFunc) (*process, error) {
+	p := &process{options: o, scheme: runtime.NewScheme(), readyChecks: map[string]healthz.Checker{}}
+	utilruntime.Must(clientgoscheme.AddToScheme(p.scheme))
+	utilruntime.Must(v1alpha1.AddToScheme(p.scheme))
+
+	var err error
+	if p.logins, err = identity.ParseLogins(o.logins); err != nil {
+		return nil, err
+	}
+	if p.people, err = identity.ParseRule(o.people, o.programs); err != nil {
+		return nil, err
+	}
+
+	if p.config, err = ctrl.GetConfig(); err != nil {
+		return nil, fmt.Errorf("find the cluster: %w; set KUBECONFIG or --kubeconfig", err)
+	}
+	p.config.UserAgent = "countersign" // the name in metadata.managedFields
+	p.config.DisableCompression = true // in a cluster, CPU costs more than bandwidth
+	p.config.QPS = float32(o.qps)
+	p.config.Burst = int(2 * o.qps)
+	p.config.Wrap(func(next http.RoundTripper) http.RoundTripper { return caches.RestoreDetector{Next: next, Stop: stop} })
+
+	if p.direct, err = client.New(p.config, client.Options{Scheme: p.scheme}); err != nil {
+		return nil, fmt.Errorf("connect to the cluster: %w", err)
+	}
+	if p.cluster, err = clusterID(ctx, p.direct); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// clusterID returns the UID of namespace kube-system. It is part of each digest and receipt, so
+// that they are not valid in another cluster.
+func clusterID(ctx context.Context, c client.Client) (string, error) {
+	var ns corev1.Namespace
+	if err := c.Get(ctx, client.ObjectKey{Name: "kube-system"}, &ns); err != nil {
+		return "", fmt.Errorf("read the id of the cluster from namespace kube-system: %w", err)
+	}
+	return string(ns.UID), nil
+}
+
+// renewDeadline is how long the leader tries to renew its Lease before it stops.
+const renewDeadline = 10 * time.Second
+
+// newLeaderLock returns the lease for the leader election, if this process has a stable name. Otherwise it
+// returns nil, and the manager creates a lease with a random name for the process.
+func (p *process) newLeaderLock() (resourcelock.Interface, error) {
+	if p.options.leaderIdentity == "" || !p.options.leaderElect || !p.options.controller {
+		return nil, nil
+	}
+	return resourcelock.NewFromKubeconfig(resourcelock.LeasesResourceLock, p.options.namespace, leaseName,
+		resourcelock.ResourceLockConfig{Identity: p.options.leaderIdentity}, p.config, renewDeadline)
+}
+
+// closeTimeout is the time limit for process.closers.
+const closeTimeout = 3 * time.Second
+
+// shutDown runs after the manager has stopped with err. It stores an AuditRecord if a restore of etcd stopped the
+// manager, and sends the remaining notifications and traces. It returns the error with which the process ends.
+func (p *process) shutDown(ctx context.Context, err error) error {
+	if cause := context.Cause(ctx); errors.Is(cause, caches.ErrRestored) {
+		err = cause
+	}
+	closeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+	defer cancel()
+	if errors.Is(err, caches.ErrRestored) && p.recordRestore != nil {
+		err = errors.Join(err, p.recordRestore(closeCtx))
+	}
+	for _, closer := range p.closers {
+		if err := closer(closeCtx); err != nil {
+			p.mgr.GetLogger().Info("Some notifications or traces were not sent before the process stopped", "error", err.Error())
+		}
+	}
+	return err
+}
