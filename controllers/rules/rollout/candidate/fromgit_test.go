@@ -26,7 +26,8 @@ func syncedWith(objects map[string]any) func(*Case) {
 		if p.Status.Active != nil {
 			p.Status.Active.Commits = map[string]string{v1alpha1.ManifestsSubject: "active"}
 		}
-		spec := digest.ApprovedSpec(p.Release.Spec)
+		p.ResolveSpec()
+		spec := digest.ApprovedSpec(p.Spec.Written)
 		spec.ScaleDownDelaySeconds, spec.ReadinessGraceSeconds = nil, nil
 		form, _ := json.Marshal(map[string]any{"spec": spec, "objects": objects})
 		p.Attestations.Found = []provenance.Found{{Keys: []string{"key"}, Statement: &attestation.Statement{
