@@ -34,7 +34,8 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "v1"}}}}
 	ready := world.Endpoints{Blue: 1}
 	s := &world.World{
-		Now: time.Unix(1e9, 0), Cluster: "c1", RevisionHash: "r1", SpecHash: "r1", Gate: world.Gate{Intact: true},
+		Namespace: world.NamespaceInspection{Passed: true},
+		Now:       time.Unix(1e9, 0), Cluster: "c1", RevisionHash: "r1", SpecHash: "r1", Gate: world.Gate{Intact: true},
 		Release: v1alpha1.Release{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "u1", Generation: 1, Finalizers: []string{v1alpha1.Finalizer}},
 			Spec:       v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ProgressDeadlineSeconds: 600},

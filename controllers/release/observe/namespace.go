@@ -23,7 +23,8 @@ func (o *Observer) namespace(ctx context.Context, w *world.World) error {
 		return fmt.Errorf("get ReleaseIndex %s: %w", key, err)
 	}
 	o.scope = receipt.Scope(o.Cluster, string(o.index.UID))
-	w.Ungoverned, w.Planted, w.Spent, w.IndexFull = !o.index.Inspected, o.index.Planted, o.index.Spent, o.index.Full()
+	w.Namespace = world.NamespaceInspection{Passed: o.index.Inspected, BlockingObject: o.index.Planted, UntrustedNames: o.index.Spent}
+	w.IndexFull = o.index.Full()
 	w.Unlisted, w.Left = !o.index.Releases[w.Release.Name], o.index.Left[w.Release.Name]
 	return nil
 }

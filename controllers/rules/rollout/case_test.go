@@ -354,7 +354,7 @@ func (w *model) observe() world.World {
 		w.t.Fatalf("revision: %v", err)
 	}
 	s := world.World{
-		Ungoverned: w.ungoverned, Planted: w.planted, Spent: w.spent,
+		Namespace: world.NamespaceInspection{Passed: !w.ungoverned, BlockingObject: w.planted, UntrustedNames: w.spent},
 		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, Written: maps.Clone(w.written),
 		Now: w.now, Release: *rel, Spec: spec, SpecHash: specHash, Cluster: "c1", Problems: slices.Clone(w.problems),
 		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),

@@ -23,82 +23,111 @@ import (
 // After all its actions are done, another call returns no actions.
 func Decide(w world.World) effect.Decision {
 	w.Results = w.WithoutStopped()
-	if w.Colorless() && w.Left.Digest != "" {
-		return standAside(&w)
+	in := &w
+	switch {
+	case in.Colorless() && in.Left.Digest != "":
+		return decideForNameConflict(in)
+	case in.Deleting():
+		return decideForDeletion(in)
+	case in.Restore != nil:
+		return decideForRestore(in)
+	case awaitsNamespaceLabel(in):
+		return effect.Decision{Status: in.Release.Status, WakeAt: labelDeadline(in)}
 	}
-	if w.Deleting() {
-		return remove(&w)
-	}
-	if w.Restore != nil {
-		return restore(&w)
-	}
-	if d, waits := awaitLabel(&w); waits {
-		return d
-	}
-	faults := inspect(&w)                                  // what do people have to fix?
-	flow := traffic.Resume(&w)                             // how far did the recorded switch get?
-	active := serving.Watch(flow)                          // healthy? It may ask for a rollback or a repair
-	flow = traffic.Own(flow, active.Routes(), active.Move) // first, because a candidate waits while the traffic is busy
-	cand := candidate.Advance(faults.First(effect.Blocker), flow, active)
-	cand = candidate.Hold(cand, gate.Closed(flow, active, cand)) // before Slot, which tells serving that the candidate is unapproved
+	return withoutUnprotectedPods(in, decideForRollout(in))
+}
+
+// decideForRollout is the usual decision. Each call returns the new state of one stage, and changes none of its arguments.
+func decideForRollout(in *world.World) effect.Decision {
+	faults := findFaults(in)
+
+	// 1. Look after the revision that serves. It may need a rollback, which must not wait for anything below. Stage traffic
+	// learns of that request now, because a candidate waits while traffic is about to move.
+	services := traffic.Resume(in)
+	active := serving.Watch(in, services)
+	services = traffic.Own(services, active.Routes(), active.Move)
+
+	// 2. Deploy and test the candidate. Before the first promotion, the other color gets a copy of the adopted Pods. That copy
+	// needs the same approval as the candidate, so the candidate learns first whether the gate is closed.
+	cand := candidate.Advance(in, faults.First(effect.Blocker), services, active)
+	cand = candidate.Hold(cand, gate.Closed(in, services, active, cand))
 	active = serving.CopyAdopted(active, cand.Slot())
 	cand = candidate.Test(cand, active)
-	ruling := gate.Judge(flow, active, cand)
-	cand = candidate.ReportIgnored(cand, ruling.Ignored)
-	cand = candidate.RunSteps(cand, ruling.StepPermit())
-	active = serving.BeforeStep(active, cand.Irrevocable) // after RunSteps, which sets it
-	cand = candidate.Start(cand, ruling.Permit())
-	cand = candidate.Grow(cand, ruling.OnlyTooSmall())
-	ruling = gate.Promote(ruling, cand) // the one place that lets a candidate take the traffic
-	active = serving.Keep(active, cand.Slot(), ruling.Move)
-	flow = traffic.Move(flow, active.Routes(), cmp.Or(active.Move, ruling.Move), ruling.ValidUntil())
-	flow = traffic.RecordStart(flow, cand.Status, cand.Actions, ruling.Actions) // after all calls that can start code
-	rest := upkeep.Plan(flow, active, cand, ruling)
-	return onlyGuardedPods(&w, status.Report(faults, flow, active, cand, ruling, rest))
+
+	// 3. Count the votes, and do what they allow: run a step, start or scale up the Pods, or request the promotion.
+	votes := gate.Judge(in, services, active, cand)
+	cand = candidate.Proceed(cand, votes.Permits())
+	votes = gate.Promote(votes, cand)
+
+	// 4. Scale the colors, and start at most one switch. A rollback wins over a promotion.
+	active = serving.Keep(active, cand.Slot(), votes.Move)
+	services = traffic.Move(services, active.Routes(), cmp.Or(active.Move, votes.Move), votes.ValidUntil())
+	services = traffic.RecordStart(services, cand.Status, cand.Output().Actions)
+
+	// 5. Clean up, and report.
+	cleanup := upkeep.Plan(in, services, active, cand, votes)
+	return status.Report(in, faults, services, active, cand, votes, cleanup)
 }
 
-// remove decides for a deleted Release. No revision advances, but a promotion that has moved the traffic is recorded.
-func remove(w *world.World) effect.Decision {
-	flow := traffic.Finish(w)
-	active := serving.Follow(flow)
-	cand := candidate.Follow(flow, active)
-	rest := upkeep.Remove(flow, active, cand)
-	if rest.Move != nil {
-		flow = traffic.Move(flow, active.Routes(), rest.Move, time.Time{})
+// decideForDeletion decides for a deleted Release. No revision advances, but a promotion that has moved the traffic is recorded.
+func decideForDeletion(in *world.World) effect.Decision {
+	services := traffic.Finish(in)
+	active := serving.Follow(in, services)
+	cand := candidate.Follow(in, services, active)
+
+	cleanup := upkeep.Remove(in, services, active, cand)
+	if cleanup.Move != nil {
+		services = traffic.Move(services, active.Routes(), cleanup.Move, time.Time{})
 	}
-	return status.Report(effect.Stage{World: w}, flow, active, cand, gate.Recorded(flow, active, cand), rest)
+
+	votes := gate.Recorded(in, services, active, cand)
+	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, cleanup)
 }
 
-// standAside decides for a Release without Services that has the name of a deleted one, whose Services still have traffic.
-// It cannot continue with that revision, and would take its objects for its own garbage.
+// Somebody can delete a Release whose Services still have traffic, and then create one with the same name and without Services.
+// The new Release cannot continue with that revision, and would delete its objects as unused. So decideForNameConflict only
+// reports the conflict.
 //
 //guard:i17
-func standAside(w *world.World) effect.Decision {
-	faults, flow := effect.Stage{World: w}, traffic.Recorded(w)
-	faults.WakeBy(w.Now.Add(world.PollInterval))
+func decideForNameConflict(in *world.World) effect.Decision {
+	faults := effect.NewOutput(in)
+	faults.WakeBy(in.Now.Add(world.PollInterval))
 	faults.Block(v1alpha1.ReasonInvalidSpec, "A deleted Release with this name has left Services that still have traffic").
 		Advise("Delete this Release. Then create it with these Services, or with another name")
-	if w.Deleting() && slices.Contains(w.Release.Finalizers, v1alpha1.Finalizer) {
+	if in.Deleting() && slices.Contains(in.Release.Finalizers, v1alpha1.Finalizer) {
 		faults.Do(effect.RemoveFinalizer{})
 	}
-	active := serving.Recorded(flow)
-	cand := candidate.Recorded(flow, active)
-	return status.Report(faults, flow, active, cand, gate.Recorded(flow, active, cand), upkeep.Result{})
+
+	services := traffic.Recorded(in)
+	active := serving.Recorded(in, services)
+	cand := candidate.Recorded(in, services, active)
+	votes := gate.Recorded(in, services, active, cand)
+	return status.Report(in, faults, services, active, cand, votes, upkeep.Result{})
 }
 
-// restore decides for a Release from a backup, or one that returns after its deletion. It changes no Pod and no Service
+// decideForRestore decides for a Release from a backup, or one that returns after its deletion. It changes no Pod and no Service
 // until an administrator or the ReleaseIndex has confirmed the revision.
-func restore(w *world.World) effect.Decision {
-	if actions := upkeep.Reclaim(w); len(actions) > 0 {
-		return effect.Decision{Status: w.Release.Status, Actions: actions, WakeAt: w.Now.Add(world.PollInterval)}
+func decideForRestore(in *world.World) effect.Decision {
+	onlyWrite := func(actions []effect.Action) effect.Decision {
+		return effect.Decision{Status: in.Release.Status, Actions: actions, WakeAt: in.Now.Add(world.PollInterval)}
 	}
-	flow := traffic.Recorded(w)
-	active := serving.Restore(flow)
-	if active.Move == nil && active.First(effect.Blocker) == nil { // it stores the revision, and tools would take any report of that for a failure
-		return effect.Decision{Status: w.Release.Status, Actions: active.Later, WakeAt: w.Now.Add(world.PollInterval)}
+	if actions := upkeep.Reclaim(in); len(actions) > 0 {
+		return onlyWrite(actions)
 	}
-	cand := candidate.Recorded(flow, active)
-	cand.Status, cand.Checks = nil, nil // the operator has seen the Release before its other objects
-	flow = traffic.Move(flow, active.Routes(), active.Move, time.Time{})
-	return status.Report(effect.Stage{World: w}, flow, active, cand, gate.Recorded(flow, active, cand), upkeep.Result{})
+
+	services := traffic.Recorded(in)
+	active := serving.Restore(in, services)
+	isStoringRevision := active.Move == nil && active.Output().First(effect.Blocker) == nil
+	if isStoringRevision { // tools would take any report of this short step for a failure
+		return onlyWrite(active.Output().Later)
+	}
+
+	// The operator may have seen the Release before its other objects, and have taken its spec for a candidate.
+	cand := candidate.Recorded(in, services, active)
+	cand.Status = nil
+	cand.Checks = nil
+
+	services = traffic.Move(services, active.Routes(), active.Move, time.Time{})
+	votes := gate.Recorded(in, services, active, cand)
+	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, upkeep.Result{})
 }

@@ -22,63 +22,66 @@ const sourcePoll = 5 * time.Second
 // inspection lists what people have to fix before a candidate can continue.
 // These faults never stop the active revision, its repair or a rollback.
 type inspection struct {
-	effect.Stage
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Stage
+
 	active *v1alpha1.ActiveStatus
 }
 
-func inspect(w *world.World) effect.Stage {
-	i := inspection{effect.Stage{World: w}, w.Release.Status.Active}
+func findFaults(in *world.World) effect.Stage {
+	i := inspection{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
 	i.findFaults()
-	return i.Stage
+	return i.out
 }
 
 func (i *inspection) findFaults() {
-	if !slices.Contains(i.Release.Finalizers, v1alpha1.Finalizer) {
-		i.Do(effect.AddFinalizer{}) // before anything exists that a deletion has to clean up
+	if !slices.Contains(i.in.Release.Finalizers, v1alpha1.Finalizer) {
+		i.out.Do(effect.AddFinalizer{}) // before anything exists that a deletion has to clean up
 	}
-	for _, problem := range i.Problems {
-		i.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
+	for _, problem := range i.in.Problems {
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
 	}
-	if i.active == nil || i.active.RevisionHash != i.RevisionHash { // a policy can be newer than the active revision
+	if i.active == nil || i.active.RevisionHash != i.in.RevisionHash { // a policy can be newer than the active revision
 		i.findImageFaults()
 		i.findSecurityFaults()
-		if warning := speccheck.EarlyStart(i.Spec); warning != "" && approval.StartsEarly(i.Policies) {
-			i.Warn("%s", warning)
+		if warning := speccheck.EarlyStart(i.in.Spec); warning != "" && approval.StartsEarly(i.in.Policies) {
+			i.out.Warn("%s", warning)
 		}
-		policy, problems := approval.LacksObservation(i.Policies, i.Spec.Written)
+		policy, problems := approval.LacksObservation(i.in.Policies, i.in.Spec.Written)
 		if policy == "" {
-			policy, problems = approval.LacksTemplates(i.Policies, i.Spec.Written, i.CheckTemplates)
+			policy, problems = approval.LacksTemplates(i.in.Policies, i.in.Spec.Written, i.in.CheckTemplates)
 		}
 		for _, problem := range problems {
-			i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
+			i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
 		}
 	}
-	if images := speccheck.MovingTags(i.Spec); len(images) > 0 && approval.RequiresImageDigests(i.Policies) == "" {
-		i.Warn("The tag of image %s can move after the approval, because the operator pins only the tags that the Pods of a candidate run", images[0]).
+	if images := speccheck.MovingTags(i.in.Spec); len(images) > 0 && approval.RequiresImageDigests(i.in.Policies) == "" {
+		i.out.Warn("The tag of image %s can move after the approval, because the operator pins only the tags that the Pods of a candidate run", images[0]).
 			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
 	}
 	i.findNamespaceFaults()
 	i.findConfigFaults()
 	i.findPartFaults()
-	for _, ref := range i.SpecServices() {
-		if svc := i.Service(ref.Name); svc != nil {
+	for _, ref := range i.in.SpecServices() {
+		if svc := i.in.Service(ref.Name); svc != nil {
 			i.findServiceFaults(svc)
 			i.findPortFaults(ref, svc)
 		}
 	}
-	for _, name := range i.OtherServices {
-		i.Warn("Service %s selects the Pods of both colors, so it also reaches candidates that nobody approved", name).
+	for _, name := range i.in.OtherServices {
+		i.out.Warn("Service %s selects the Pods of both colors, so it also reaches candidates that nobody approved", name).
 			Advise("Add it to spec.services, unless only monitoring uses it")
-		i.WakeBy(i.Now.Add(world.PollInterval)) // no watch reports its changes
+		i.out.WakeBy(i.in.Now.Add(world.PollInterval)) // no watch reports its changes
 	}
-	if n := len(i.ServicesWithActive(i.active, i.SpecServices())); n > world.ServiceLimit {
-		i.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
+	if n := len(i.in.ServicesWithActive(i.active, i.in.SpecServices())); n > world.ServiceLimit {
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
 			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
 	}
-	if w := i.Workload(i.IdleColor(i.active, i.Release.Status.Candidate)); w.Foreign {
-		i.WakeBy(i.Now.Add(world.PollInterval))
-		i.Block(v1alpha1.ReasonNameTaken, "Deployment %s exists and does not belong to this Release", w.Name).
-			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s", w.Name, i.Release.Namespace)
+	if w := i.in.Workload(i.in.IdleColor(i.active, i.in.Release.Status.Candidate)); w.Foreign {
+		i.out.WakeBy(i.in.Now.Add(world.PollInterval))
+		i.out.Block(v1alpha1.ReasonNameTaken, "Deployment %s exists and does not belong to this Release", w.Name).
+			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s", w.Name, i.in.Release.Namespace)
 	}
 }
 
@@ -86,15 +89,15 @@ func (i *inspection) findFaults() {
 //
 //guard:i1
 func (i *inspection) findImageFaults() {
-	policy := approval.RequiresImageDigests(i.Policies)
+	policy := approval.RequiresImageDigests(i.in.Policies)
 	if policy == "" {
-		for _, problem := range speccheck.UnresolvedTags(i.Spec) {
-			i.Block(v1alpha1.ReasonRequirementNotMet, "With previewReplicas 0, images need digests: %s", problem)
+		for _, problem := range speccheck.UnresolvedTags(i.in.Spec) {
+			i.out.Block(v1alpha1.ReasonRequirementNotMet, "With previewReplicas 0, images need digests: %s", problem)
 		}
 		return
 	}
-	for _, problem := range speccheck.UnpinnedImages(i.Spec) {
-		i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires image digests: %s", policy, problem)
+	for _, problem := range speccheck.UnpinnedImages(i.in.Spec) {
+		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires image digests: %s", policy, problem)
 	}
 }
 
@@ -103,38 +106,38 @@ func (i *inspection) findImageFaults() {
 //
 //guard:i1
 func (i *inspection) findSecurityFaults() {
-	level, policy := approval.RequiresPodSecurity(i.Policies)
+	level, policy := approval.RequiresPodSecurity(i.in.Policies)
 	if level == "" {
 		return
 	}
-	for _, problem := range speccheck.InsecurePods(i.Spec, level) {
-		i.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s does not allow these Pods: %s", policy, problem)
+	for _, problem := range speccheck.InsecurePods(i.in.Spec, level) {
+		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s does not allow these Pods: %s", policy, problem)
 	}
 }
 
 // findPartFaults reports foreign objects with the name of a part, which could not follow a promotion.
 func (i *inspection) findPartFaults() {
-	for _, p := range i.Spec.Parts() {
-		if have := i.Part(world.IDOf(p.Workload)); have.Foreign {
-			i.WakeBy(i.Now.Add(world.PollInterval))
-			i.Report(effect.Blocker, i.ForeignPart(have.ID.ObjectKind(), have.Name))
+	for _, p := range i.in.Spec.Parts() {
+		if have := i.in.Part(world.IDOf(p.Workload)); have.Foreign {
+			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
+			i.out.Report(effect.Blocker, effect.ForeignPart(i.in.Release.Namespace, have.ID.ObjectKind(), have.Name))
 		}
 	}
 }
 
 // findConfigFaults reports missing originals and foreign objects with the name of a copy.
 func (i *inspection) findConfigFaults() {
-	for _, problem := range i.Config.Missing {
-		if i.Source.Name != "" || len(i.PartSources)+len(i.CheckTemplates) > 0 { // only the status says what such a Release uses, so no watch reports the object
-			i.WakeBy(i.Now.Add(sourcePoll))
+	for _, problem := range i.in.Config.Missing {
+		if i.in.Source.Name != "" || len(i.in.PartSources)+len(i.in.CheckTemplates) > 0 { // only the status says what such a Release uses, so no watch reports the object
+			i.out.WakeBy(i.in.Now.Add(sourcePoll))
 		}
-		i.Block(v1alpha1.ReasonObjectMissing, "%s", problem)
+		i.out.Block(v1alpha1.ReasonObjectMissing, "%s", problem)
 	}
-	for _, c := range i.Config.Wanted {
-		if have := i.CopyOf(c); have != nil && have.Foreign {
-			i.WakeBy(i.Now.Add(world.PollInterval))
-			i.Block(v1alpha1.ReasonNameTaken, "%s %s does not belong to this Release, but has the name of the copy of %s", c.Kind, c.Copy, c.Name).
-				Advise("Delete it: kubectl delete %s %s -n %s", strings.ToLower(string(c.Kind)), c.Copy, i.Release.Namespace)
+	for _, c := range i.in.Config.Wanted {
+		if have := i.in.CopyOf(c); have != nil && have.Foreign {
+			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
+			i.out.Block(v1alpha1.ReasonNameTaken, "%s %s does not belong to this Release, but has the name of the copy of %s", c.Kind, c.Copy, c.Name).
+				Advise("Delete it: kubectl delete %s %s -n %s", strings.ToLower(string(c.Kind)), c.Copy, i.in.Release.Namespace)
 		}
 	}
 }
@@ -145,29 +148,29 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 	name, preview := svc.Name, svc.Preview.Name
 	switch {
 	case i.previewTaken(svc):
-		i.Block(v1alpha1.ReasonInvalidSpec, "Service %s cannot be the preview of Service %s, because the active revision or another Service uses it", preview, name).Advise(otherPreview)
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "Service %s cannot be the preview of Service %s, because the active revision or another Service uses it", preview, name).Advise(otherPreview)
 	case svc.ForeignEndpoints != "":
-		i.Report(effect.Blocker, i.ForeignEndpoints(name, svc.ForeignEndpoints))
+		i.out.Report(effect.Blocker, effect.ForeignEndpoints(i.in.Release.Namespace, name, svc.ForeignEndpoints))
 	case svc.Preview.ForeignEndpoints != "":
-		i.Report(effect.Blocker, i.ForeignEndpoints(preview, svc.Preview.ForeignEndpoints))
+		i.out.Report(effect.Blocker, effect.ForeignEndpoints(i.in.Release.Namespace, preview, svc.Preview.ForeignEndpoints))
 	case !svc.Exists:
-		missing := i.Block(v1alpha1.ReasonObjectMissing, "Service %s in spec.services does not exist", name).Advise("Create it in namespace %s", i.Release.Namespace)
+		missing := i.out.Block(v1alpha1.ReasonObjectMissing, "Service %s in spec.services does not exist", name).Advise("Create it in namespace %s", i.in.Release.Namespace)
 		if i.active.Routes(name) {
 			missing.Advice += " with the ports that it had. With other ports, it gets no traffic until the next promotion"
 		}
-	case svc.Owner != "" && svc.Owner != i.Release.Name:
-		i.Block(v1alpha1.ReasonNameTaken, "Service %s in spec.services belongs to Release %s", name, svc.Owner).
+	case svc.Owner != "" && svc.Owner != i.in.Release.Name:
+		i.out.Block(v1alpha1.ReasonNameTaken, "Service %s in spec.services belongs to Release %s", name, svc.Owner).
 			Advise("Use another Service, or ask the owner of that Release")
-	case !svc.Listed && i.IndexFull:
-		i.Block(v1alpha1.ReasonNamespaceNotGoverned, "Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.Release.Namespace, name).
+	case !svc.Listed && i.in.IndexFull:
+		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned, "Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.in.Release.Namespace, name).
 			Advise("Create the Release in another namespace")
 	case svc.Unsupported != "":
-		i.Block(v1alpha1.ReasonServiceUnsupported, "Service %s in spec.services %s", name, svc.Unsupported)
-	case world.PortsDiffer(i.SpecServices(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
-		i.Block(v1alpha1.ReasonServiceUnsupported, "Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha1.MaxServicePorts).
+		i.out.Block(v1alpha1.ReasonServiceUnsupported, "Service %s in spec.services %s", name, svc.Unsupported)
+	case world.PortsDiffer(i.in.SpecServices(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
+		i.out.Block(v1alpha1.ReasonServiceUnsupported, "Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha1.MaxServicePorts).
 			Advise("Apply its earlier manifest again. To change the ports, use a new Service")
 	case svc.Preview.Foreign && !svc.Preview.Available:
-		i.Block(v1alpha1.ReasonNameTaken, "Service %s cannot be the preview of Service %s, because it has another owner or cannot select Pods", preview, name).Advise(otherPreview)
+		i.out.Block(v1alpha1.ReasonNameTaken, "Service %s cannot be the preview of Service %s, because it has another owner or cannot select Pods", preview, name).Advise(otherPreview)
 	}
 }
 
@@ -178,7 +181,7 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 func (i *inspection) findPortFaults(ref v1alpha1.RoutedService, svc *world.Service) {
 	for _, number := range ref.Ports {
 		if svc.Exists && !slices.ContainsFunc(ref.ApprovedPorts(svc.Ports), func(p corev1.ServicePort) bool { return p.Port == number }) {
-			i.Block(v1alpha1.ReasonInvalidSpec, "spec.services[].ports lists port %d, but Service %s has no such port", number, svc.Name).
+			i.out.Block(v1alpha1.ReasonInvalidSpec, "spec.services[].ports lists port %d, but Service %s has no such port", number, svc.Name).
 				Advise("List numbers from spec.ports[].port of the Service, or remove the list")
 		}
 	}
@@ -189,7 +192,7 @@ func (i *inspection) findPortFaults(ref v1alpha1.RoutedService, svc *world.Servi
 //
 //guard:i13
 func (i *inspection) previewTaken(svc *world.Service) bool {
-	return slices.ContainsFunc(i.Services, func(other world.Service) bool {
+	return slices.ContainsFunc(i.in.Services, func(other world.Service) bool {
 		return other.Name != svc.Name && (other.Name == svc.Preview.Name || other.Preview.Name == svc.Preview.Name)
 	})
 }

@@ -56,5 +56,8 @@ func TestFaultsOfATemplate(t *testing.T) {
 }
 
 var tables = Tables[*inspection](func(p *Case) *inspection {
-	return &inspection{effect.Stage{World: p.World}, p.Status.Active}
+	return &inspection{in: p.World, out: effect.NewOutput(p.World), active: p.Status.Active}
 })
+
+// Output lets the tables read the effects of the inspection.
+func (i *inspection) Output() effect.Stage { return i.out }

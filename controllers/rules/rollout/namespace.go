@@ -16,21 +16,26 @@ import (
 // labelTime is how long a new Release waits for the label of its namespace before it reports a fault.
 const labelTime = 10 * time.Second
 
-// awaitLabel reports whether a new Release only waits until the admission policies protect its namespace.
+func labelDeadline(in *world.World) time.Time { return in.Release.CreationTimestamp.Add(labelTime) }
+
+// awaitsNamespaceLabel reports whether a new Release only waits until the admission policies protect its namespace.
 //
 //guard:i1
-func awaitLabel(w *world.World) (d effect.Decision, waits bool) {
-	d = effect.Decision{Status: w.Release.Status, WakeAt: w.Release.CreationTimestamp.Add(labelTime)}
-	return d, w.Ungoverned && w.Planted == "" && w.Release.Status.Active == nil && w.Now.Before(d.WakeAt)
+func awaitsNamespaceLabel(in *world.World) bool {
+	isNew := in.Release.Status.Active == nil && in.Now.Before(labelDeadline(in))
+	return isNew && !in.Namespace.Passed && in.Namespace.BlockingObject == ""
 }
 
-// onlyGuardedPods starts no Pods before the admission policies protect them. That includes the copy of
-// an adopted Deployment, which no fault stops.
+// withoutUnprotectedPods removes the writes that would start Pods before the admission policies protect them. That includes
+// the copy of an adopted Deployment, which no fault stops.
 //
 //guard:i1
-func onlyGuardedPods(w *world.World, d effect.Decision) effect.Decision {
-	if w.Ungoverned && w.Release.Status.Active == nil {
-		d.Actions = slices.DeleteFunc(d.Actions, func(a effect.Action) bool { _, starts := a.(effect.ApplyDeployment); return starts })
+func withoutUnprotectedPods(in *world.World, d effect.Decision) effect.Decision {
+	if !in.Namespace.Passed && in.Release.Status.Active == nil {
+		d.Actions = slices.DeleteFunc(d.Actions, func(a effect.Action) bool {
+			_, startsPods := a.(effect.ApplyDeployment)
+			return startsPods
+		})
 	}
 	return d
 }
@@ -40,16 +45,16 @@ func onlyGuardedPods(w *world.World, d effect.Decision) effect.Decision {
 //
 //guard:i1
 func (i *inspection) findNamespaceFaults() {
-	owner := configcopy.Owner{Namespace: i.Release.Namespace, Name: i.Release.Name, UID: string(i.Release.UID)}
+	owner := configcopy.Owner{Namespace: i.in.Release.Namespace, Name: i.in.Release.Name, UID: string(i.in.Release.UID)}
 	spent := func(c v1alpha1.ConfigCopy) bool { // a copy from a backup has the name that another Release gave it
-		return slices.Contains(i.Spent, c.Copy) && c.Copy == configcopy.CopyName(owner, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}, c.Hash)
+		return slices.Contains(i.in.Namespace.UntrustedNames, c.Copy) && c.Copy == configcopy.CopyName(owner, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}, c.Hash)
 	}
 	switch {
-	case i.Ungoverned:
-		i.BlockUngoverned()
-	case i.active != nil && i.active.RevisionHash == i.RevisionHash:
-	case slices.Contains(i.Spent, i.RevisionHash) || slices.ContainsFunc(i.Config.Wanted, spent):
-		i.Block(v1alpha1.ReasonNamespaceNotGoverned, "Before Countersign protected namespace %s, somebody created objects with the labels or names of this revision", i.Release.Namespace).
+	case !i.in.Namespace.Passed:
+		i.out.BlockUngoverned()
+	case i.active != nil && i.active.RevisionHash == i.in.RevisionHash:
+	case slices.Contains(i.in.Namespace.UntrustedNames, i.in.RevisionHash) || slices.ContainsFunc(i.in.Config.Wanted, spent):
+		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned, "Before Countersign protected namespace %s, somebody created objects with the labels or names of this revision", i.in.Release.Namespace).
 			Advise("Delete the Release and create it again")
 	}
 }

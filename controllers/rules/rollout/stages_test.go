@@ -4,7 +4,6 @@
 package rollout_test
 
 import (
-	"cmp"
 	"reflect"
 	"strings"
 	"testing"
@@ -36,10 +35,11 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 			f.SetInt(1)
 		}
 	}
-	flow := traffic.Recorded(&world.World{Release: v1alpha1.Release{Status: full}})
-	active := serving.Recorded(flow)
-	cand := candidate.Recorded(flow, active)
-	ruling, rest := gate.Recorded(flow, active, cand), upkeep.Remove(flow, active, cand)
+	in := &world.World{Release: v1alpha1.Release{Status: full}}
+	flow := traffic.Recorded(in)
+	active := serving.Recorded(in, flow)
+	cand := candidate.Recorded(in, flow, active)
+	ruling, rest := gate.Recorded(in, flow, active, cand), upkeep.Remove(in, flow, active, cand)
 	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
 	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase WaitingFor WaitingReason Warnings Conditions") {
 		owners[name] = []string{"status"}
@@ -59,42 +59,5 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 		if len(owners[field.Name]) != 1 {
 			t.Errorf("field %s has the owners %v, want one", field.Name, owners[field.Name])
 		}
-	}
-}
-
-// keepsArguments repeats the calls of Decide, and checks that none has changed the World or an earlier result.
-func (w *model) keepsArguments(s world.World) {
-	w.t.Helper()
-	var checks []func()
-	kept := func(fill func(*v1alpha1.ReleaseStatus)) {
-		var st v1alpha1.ReleaseStatus
-		fill(&st)
-		before := st.DeepCopy()
-		checks = append(checks, func() {
-			if fill(&st); !reflect.DeepEqual(&st, before) {
-				w.t.Errorf("a call changed its argument: %s", difference(before, st))
-			}
-		})
-	}
-	kept(func(st *v1alpha1.ReleaseStatus) { *st = s.Release.Status })
-	resumed := traffic.Resume(&s)
-	kept(resumed.Fill)
-	watched := serving.Watch(resumed)
-	kept(watched.Fill)
-	flow := traffic.Own(resumed, watched.Routes(), watched.Move)
-	kept(flow.Fill)
-	advanced := candidate.Advance(nil, flow, watched)
-	kept(advanced.Fill)
-	active := serving.CopyAdopted(watched, advanced.Slot())
-	kept(active.Fill)
-	tested := candidate.Test(advanced, active)
-	kept(tested.Fill)
-	ruling := gate.Judge(flow, active, tested)
-	cand := candidate.Grow(candidate.RunSteps(candidate.ReportIgnored(tested, ruling.Ignored), ruling.StepPermit()), ruling.OnlyTooSmall())
-	ruling = gate.Promote(ruling, cand)
-	last := serving.Keep(serving.BeforeStep(active, cand.Irrevocable), cand.Slot(), ruling.Move)
-	upkeep.Plan(traffic.Move(flow, last.Routes(), cmp.Or(last.Move, ruling.Move), ruling.ValidUntil()), last, cand, ruling)
-	for _, check := range checks {
-		check()
 	}
 }

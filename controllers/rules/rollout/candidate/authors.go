@@ -49,11 +49,11 @@ func (c *State) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
 //
 //guard:i6
 func (c *State) configAuthors(active *v1alpha1.ActiveStatus, git world.FromGit) (authors []string, unknown *v1alpha1.UnknownAuthor) {
-	if live := c.Config.Live; len(live) > 0 {
+	if live := c.in.Config.Live; len(live) > 0 {
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: live[0].Kind, Name: live[0].Name}
 	}
-	for _, check := range append(c.ChangedConfig(active), c.changedSources(active)...) {
-		names, known := configcopy.AuthorsSince(c.Config.Changes[check.ConfigRef], check.Was)
+	for _, check := range append(c.in.ChangedConfig(active), c.changedSources(active)...) {
+		names, known := configcopy.AuthorsSince(c.in.Config.Changes[check.ConfigRef], check.Was)
 		authors, known = append(authors, names...), known && !check.Unrecorded
 		if git.Release { // programs among the authors of the candidate then count for nothing
 			known = git.Has(check.Kind, check.Name) || known && c.program(names) == ""
@@ -78,7 +78,7 @@ func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.C
 			promoted[was.ConfigRef] = was.Hash
 		}
 	}
-	for _, now := range c.Sources() {
+	for _, now := range c.in.Sources() {
 		if promoted[now.ConfigRef] != now.Hash {
 			changed = append(changed, world.ConfigChange{ConfigRef: now.ConfigRef, Was: promoted[now.ConfigRef]})
 		}
@@ -89,7 +89,7 @@ func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.C
 // adoptedSources returns the sources that have other content in the rollback target of the first promotion.
 func (c *State) adoptedSources() []v1alpha1.Source {
 	target := cmp.Or(c.serving.FirstTarget(), &revision.Revision{})
-	return slices.DeleteFunc(slices.Clone(target.Sources), func(s v1alpha1.Source) bool { return slices.Contains(c.Sources(), s) })
+	return slices.DeleteFunc(slices.Clone(target.Sources), func(s v1alpha1.Source) bool { return slices.Contains(c.in.Sources(), s) })
 }
 
 // unrecordedSource names one of them that never had that Pod template, as far as the webhook saw. Nobody records who changes
@@ -101,7 +101,7 @@ func (c *State) unrecordedSource() string {
 		had := func(change configcopy.Change) bool {
 			return digest.TemplateOfSource(change.Hash) == digest.TemplateOfSource(s.Hash)
 		}
-		if !slices.ContainsFunc(c.Config.Changes[s.ConfigRef], had) {
+		if !slices.ContainsFunc(c.in.Config.Changes[s.ConfigRef], had) {
 			return s.Name
 		}
 	}
@@ -127,8 +127,8 @@ func (c *State) addResetAuthors(active, earlier []v1alpha1.ConfigCopy, git world
 		reset := func(now v1alpha1.ConfigCopy) bool {
 			return now.Kind == was.Kind && now.Name == was.Name && now != was && slices.Contains(active, now)
 		}
-		if slices.ContainsFunc(withSources(c.Config.Wanted, c.Sources()), reset) {
-			names, known := configcopy.AuthorsSince(c.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], c.Config.Secrets.Synced(was))
+		if slices.ContainsFunc(withSources(c.in.Config.Wanted, c.in.Sources()), reset) {
+			names, known := configcopy.AuthorsSince(c.in.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], c.in.Config.Secrets.Synced(was))
 			if fits := c.addAuthors(names); !fits || !known && !git.Has(was.Kind, was.Name) {
 				unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReverted, Kind: was.Kind, Name: was.Name}
 			}

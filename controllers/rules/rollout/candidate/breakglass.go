@@ -14,19 +14,18 @@ import (
 // maxIgnored is the limit of the status. There are as many slots.
 const maxIgnored = 8
 
-// ReportIgnored reports each ignored break-glass request once, and again when the reason changes.
+// reportIgnored reports each ignored break-glass request once, and again when the reason changes.
 //
 //guard:i1
-func ReportIgnored(c State, requests []effect.IgnoredRequest) State {
+func (c *State) reportIgnored(requests []effect.IgnoredRequest) {
 	if c.Status == nil || len(requests)+len(c.Status.Ignored) == 0 {
-		return c
+		return
 	}
-	c.unshare()
 	st := c.Status
 	told := st.Ignored
 	st.Ignored = nil
 	if st.Digest == "" {
-		return c
+		return
 	}
 	for _, i := range requests {
 		entry := text.Clip(i.Slot+": "+i.Why, 1024)
@@ -35,8 +34,7 @@ func ReportIgnored(c State, requests []effect.IgnoredRequest) State {
 		}
 		st.Ignored = append(st.Ignored, entry)
 		if !slices.Contains(told, entry) {
-			c.Note(true, effect.NoticeBreakGlassIgnored, text.Sentences(i.String(), "To remove it: "+c.AnnotateCommand(v1alpha1.BreakGlassPrefix+i.Slot+"-")))
+			c.out.RecordWarningEvent(effect.NoticeBreakGlassIgnored, text.Sentences(i.String(), "To remove it: "+c.in.AnnotateCommand(v1alpha1.BreakGlassPrefix+i.Slot+"-")))
 		}
 	}
-	return c
 }

@@ -33,7 +33,10 @@ import (
 
 // State is the state of the newest revision of the spec, until it is promoted.
 type State struct {
-	effect.Stage
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Stage
+
 	// Status is nil if there is no candidate.
 	Status         *v1alpha1.CandidateStatus
 	revisionNumber int64
@@ -43,30 +46,33 @@ type State struct {
 	// Steps are those of the latest digest that has begun any. StepsOpen is true while the gate is open for the next one.
 	Steps     []v1alpha1.StepStatus
 	StepsOpen bool
-	// Irrevocable is true if this decision starts a step of an irreversible candidate.
-	Irrevocable bool
 
-	traffic traffic.Flow
-	serving serving.State
+	// startsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
+	startsIrreversibleStep bool
+	traffic                traffic.Flow
+	serving                serving.State
 	// invalid is true if the inspection has found a fault.
 	invalid bool
 	// replaces is true when this decision replaces the Deployment of the previous revision.
 	replaces bool
-	// unapproved is true if the candidate must not run now. scalable is true if only Start can give its Deployment the right size.
+	// unapproved is true if the candidate must not run now. scalable is true if only startPods can give its Deployment the right size.
 	unapproved, scalable bool
 	// stepEnded is true if this decision records the success of a step.
 	stepEnded bool
 }
 
 // Recorded returns the state that the status records.
-func Recorded(flow traffic.Flow, active serving.State) State {
-	c := State{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active}
-	st := &c.Release.Status
+func Recorded(in *world.World, flow traffic.Flow, active serving.State) State {
+	c := State{in: in, out: effect.NewOutput(in), traffic: flow, serving: active}
+	st := &c.in.Release.Status
 	c.Status, c.revisionNumber, c.RolledBack, c.Checks = st.Candidate, st.RevisionNumber, st.RolledBack.DeepCopy(), checklist.Of(st, v1alpha1.StageBeforeSwitch)
 	c.Steps = st.Steps
 	c.unshare()
 	return c
 }
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (c *State) Output() effect.Stage { return c.out }
 
 // Fill sets the fields of the status that this stage owns.
 func (c *State) Fill(st *v1alpha1.ReleaseStatus) {
@@ -82,24 +88,25 @@ func (c *State) unshare() {
 // Slot returns how the candidate uses the idle color.
 func (c *State) Slot() effect.Slot {
 	slot := effect.Slot{Idle: c.Idle(), Workable: c.Workable(), Replaces: c.replaces, StoppedSince: c.stoppedSince()}
+	slot.StartsIrreversibleStep = c.startsIrreversibleStep
 	if c.Status != nil {
 		slot.Candidate, slot.Unapproved = c.Status.Color, c.unapproved
-		slot.Held = c.StartsAfterApproval() && (c.Status.Size != v1alpha1.FullSize || c.Workload(c.Status.Color).Replicas == 0)
+		slot.Held = c.in.StartsAfterApproval() && (c.Status.Size != v1alpha1.FullSize || c.in.Workload(c.Status.Color).Replicas == 0)
 	}
 	return slot
 }
 
 // Follow only ends a candidate that was promoted, halts one that was rolled back, and records the results of steps.
-func Follow(flow traffic.Flow, active serving.State) State {
-	c := Recorded(flow, active)
+func Follow(in *world.World, flow traffic.Flow, active serving.State) State {
+	c := Recorded(in, flow, active)
 	c.afterSwitch()
 	c.followSteps()
 	return c
 }
 
 // Advance takes the next step for the newest revision of the spec. invalid is the first fault of the inspection, or nil.
-func Advance(invalid *effect.Wait, flow traffic.Flow, active serving.State) State {
-	c := Follow(flow, active)
+func Advance(in *world.World, invalid *effect.Wait, flow traffic.Flow, active serving.State) State {
+	c := Follow(in, flow, active)
 	c.invalid = invalid != nil
 	c.pick()
 
@@ -112,7 +119,31 @@ func Advance(invalid *effect.Wait, flow traffic.Flow, active serving.State) Stat
 	c.prepare()
 	c.warnOfContention()
 	if c.Collecting() {
-		c.WakeBy(c.Status.StartTime.Add(c.collectFor()))
+		c.out.WakeBy(c.Status.StartTime.Add(c.collectFor()))
+	}
+	return c
+}
+
+// Permits are what the gate allows the candidate to do in this decision.
+type Permits struct {
+	// RunSteps is nil while the gate is closed for steps.
+	RunSteps *effect.VerifyGate
+	// StartPods is nil while the gate is closed for Pods that start after the approval.
+	StartPods *effect.VerifyGate
+	// ScaleUp is true if only its size keeps the candidate from its promotion.
+	ScaleUp bool
+	// Ignored are the break-glass requests that do not count.
+	Ignored []effect.IgnoredRequest
+}
+
+// Proceed does what the gate permits.
+func Proceed(c State, permits Permits) State {
+	c.unshare()
+	c.reportIgnored(permits.Ignored)
+	c.runSteps(permits.RunSteps)
+	c.startPods(permits.StartPods)
+	if permits.ScaleUp {
+		c.grow()
 	}
 	return c
 }
@@ -140,15 +171,15 @@ func (c *State) afterSwitch() {
 // haltFailed turns the failed revision into a halted candidate. If the spec has a newer revision,
 // the authors of the failed one become authors of that, because it contains their changes.
 func (c *State) haltFailed(failed *v1alpha1.ActiveStatus, why string) {
-	if c.Status == nil && failed.RevisionHash == c.RevisionHash {
+	if c.Status == nil && failed.RevisionHash == c.in.RevisionHash {
 		c.Status = &v1alpha1.CandidateStatus{
 			Color: failed.Color, Digest: failed.Digest, RevisionHash: failed.RevisionHash, TemplateHash: failed.TemplateHash,
 			SpecHash: failed.SpecHash, Sources: failed.Sources, Config: failed.Config, Images: failed.Images,
-			RevisionNumber: failed.RevisionNumber, ObservedGeneration: c.Release.Generation, Authors: failed.Authors, StartTime: failed.StartTime,
+			RevisionNumber: failed.RevisionNumber, ObservedGeneration: c.in.Release.Generation, Authors: failed.Authors, StartTime: failed.StartTime,
 		}
 		next := tryAgain
-		if c.RolledBack.Undoable(c.Now) {
-			next += ". If the rollback was a mistake, a person can undo it within 24 hours: " + c.UndoCommand(c.RolledBack)
+		if c.RolledBack.Undoable(c.in.Now) {
+			next += ". If the rollback was a mistake, a person can undo it within 24 hours: " + c.in.UndoCommand(c.RolledBack)
 		}
 		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(text.Clip(why, 600), next))
 		return
@@ -165,36 +196,36 @@ func (c *State) haltFailed(failed *v1alpha1.ActiveStatus, why string) {
 //
 //guard:i1
 func (c *State) pick() {
-	if c.Status != nil && c.Authors.Known {
-		c.Status.Authors = allAuthors(c.Status.Authors, c.Authors.Names) // also while the spec has faults
+	if c.Status != nil && c.in.Authors.Known {
+		c.Status.Authors = allAuthors(c.Status.Authors, c.in.Authors.Names) // also while the spec has faults
 	}
-	if c.traffic.Busy() || len(c.Problems) > 0 || len(c.Config.Missing) > 0 {
+	if c.traffic.Busy() || len(c.in.Problems) > 0 || len(c.in.Config.Missing) > 0 {
 		return
 	}
-	if a := c.serving.Active; a != nil && a.RevisionHash == c.RevisionHash {
+	if a := c.serving.Active; a != nil && a.RevisionHash == c.in.RevisionHash {
 		c.Status = nil
 		return
 	}
 	if c.serving.Reverting { // it gets no digest, because it needs no votes
-		if c.Status == nil || c.Status.RevisionHash != c.RevisionHash {
+		if c.Status == nil || c.Status.RevisionHash != c.in.RevisionHash {
 			c.supersede()
-			c.WakeBy(c.Status.StartTime.Add(serving.CollectFor))
+			c.out.WakeBy(c.Status.StartTime.Add(serving.CollectFor))
 		}
 		return
 	}
-	if c.Collecting() && c.Status.RevisionHash != c.RevisionHash {
+	if c.Collecting() && c.Status.RevisionHash != c.in.RevisionHash {
 		c.revisionNumber-- // no digest has this number yet
 		c.supersede()
-		if warning := c.IrreversibleWarning(); warning != "" {
-			c.Note(false, effect.NoticeCandidateDetected, warning)
+		if warning := c.in.IrreversibleWarning(); warning != "" {
+			c.out.Note(effect.NoticeCandidateDetected, warning)
 		}
 		return
 	}
-	if first := c.Status == nil; first || c.Status.RevisionHash != c.RevisionHash {
+	if first := c.Status == nil; first || c.Status.RevisionHash != c.in.RevisionHash {
 		c.supersede()
-		c.Note(false, effect.NoticeCandidateDetected, text.Sentences(fmt.Sprintf("The operator prepares revision %d%s", c.Status.RevisionNumber, c.In(c.Status.Color)), c.IrreversibleWarning()))
-		if first && !c.PostponedSince.IsZero() && c.traffic.Landed == nil { // a postponed decision has found it before
-			c.Status.StartTime = *world.WholeSeconds(c.PostponedSince)
+		c.out.Note(effect.NoticeCandidateDetected, text.Sentences(fmt.Sprintf("The operator prepares revision %d%s", c.Status.RevisionNumber, c.in.In(c.Status.Color)), c.in.IrreversibleWarning()))
+		if first && !c.in.PostponedSince.IsZero() && c.traffic.Landed == nil { // a postponed decision has found it before
+			c.Status.StartTime = *world.WholeSeconds(c.in.PostponedSince)
 			c.refreshDigest()
 		}
 		return
@@ -210,7 +241,7 @@ func (c *State) pick() {
 //guard:i1
 func (c *State) Collecting() bool {
 	st := c.Status
-	return st != nil && st.Digest == "" && st.Halted == nil && Collects(st, c.serving.Active) && !c.Passed(st.StartTime.Add(c.collectFor()))
+	return st != nil && st.Digest == "" && st.Halted == nil && Collects(st, c.serving.Active) && !c.in.Passed(st.StartTime.Add(c.collectFor()))
 }
 
 // Collects reports whether a change of another object than the Release can follow, or has caused the candidate.
@@ -238,17 +269,17 @@ func (c *State) collectFor() time.Duration {
 }
 
 // Idle is the color for the next candidate.
-func (c *State) Idle() v1alpha1.Color { return c.IdleColor(c.serving.Active, c.Status) }
+func (c *State) Idle() v1alpha1.Color { return c.in.IdleColor(c.serving.Active, c.Status) }
 
 func (c *State) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 	c.revisionNumber++
 	next := &v1alpha1.CandidateStatus{
-		Color: color, RevisionHash: c.RevisionHash, SpecHash: c.SpecHash, Sources: c.Sources(), RevisionNumber: c.revisionNumber,
-		Config:             slices.Clone(c.Config.Wanted),
-		ObservedGeneration: c.Release.Generation, StartTime: c.Time(),
+		Color: color, RevisionHash: c.in.RevisionHash, SpecHash: c.in.SpecHash, Sources: c.in.Sources(), RevisionNumber: c.revisionNumber,
+		Config:             slices.Clone(c.in.Config.Wanted),
+		ObservedGeneration: c.in.Release.Generation, StartTime: c.in.Time(),
 	}
-	if c.Authors.Known {
-		next.Authors = allAuthors(nil, c.Authors.Names)
+	if c.in.Authors.Known {
+		next.Authors = allAuthors(nil, c.in.Authors.Names)
 	}
 	return next
 }
@@ -307,12 +338,12 @@ func (c *State) Reverts() bool {
 //
 //guard:i2
 func (c *State) MayContinue() bool {
-	return c.Status != nil && c.Status.Halted == nil && c.Status.VetoTime == nil && !c.Spec.Written.Paused && !c.blocked()
+	return c.Status != nil && c.Status.Halted == nil && c.Status.VetoTime == nil && !c.in.Spec.Written.Paused && !c.blocked()
 }
 
 // blocked reports whether people have to fix something before the candidate can continue.
 func (c *State) blocked() bool {
-	return c.invalid || cmp.Or(c.serving.First(effect.Blocker), c.traffic.First(effect.Blocker), c.First(effect.Blocker)) != nil
+	return c.invalid || cmp.Or(c.serving.Output().First(effect.Blocker), c.traffic.Output().First(effect.Blocker), c.out.First(effect.Blocker)) != nil
 }
 
 // abort halts the candidate on request. It does not touch the active revision: a switch that has
@@ -323,7 +354,7 @@ func (c *State) abort() {
 	if c.Status == nil || c.Status.Halted != nil || c.traffic.Busy() {
 		return
 	}
-	if by := c.RequesterOf(c.Status, v1alpha1.AbortAnnotation); by != "" {
+	if by := c.in.RequesterOf(c.Status, v1alpha1.AbortAnnotation); by != "" {
 		c.halt(v1alpha1.ReasonAborted, text.Sentences(by+" aborted the release", c.howToRetry()))
 	}
 }
@@ -334,17 +365,17 @@ func (c *State) abort() {
 //guard:i1
 func (c *State) retry() {
 	was := c.Status
-	if was == nil || was.Halted == nil || !was.Halted.Retryable() || c.traffic.Busy() || was.RevisionHash != c.RevisionHash {
+	if was == nil || was.Halted == nil || !was.Halted.Retryable() || c.traffic.Busy() || was.RevisionHash != c.in.RevisionHash {
 		return
 	}
-	by := c.RequesterOf(was, v1alpha1.RetryAnnotation)
+	by := c.in.RequesterOf(was, v1alpha1.RetryAnnotation)
 	if by == "" || c.MayBeVetoed() {
 		return
 	}
 	c.supersede()
 	c.Status.TemplateHash = was.TemplateHash // detects changes to the Deployment since then
 	c.Status.Images = was.Images
-	c.Note(false, effect.NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d, and earlier votes do not count", by, was.RevisionNumber, c.Status.RevisionNumber))
+	c.out.Note(effect.NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d, and earlier votes do not count", by, was.RevisionNumber, c.Status.RevisionNumber))
 }
 
 // followVeto stops a vetoed candidate. If its Pods have ended when the veto is withdrawn, the new ones are tested again.
@@ -355,13 +386,13 @@ func (c *State) followVeto() {
 	if st == nil || c.traffic.Busy() {
 		return
 	}
-	rejects := slices.ContainsFunc(c.Votes, func(v approval.Vote) bool { return v.Decision == approval.Reject })
-	switch vetoed := rejects && c.Evaluate(st).Outcome == approval.Rejected; {
+	rejects := slices.ContainsFunc(c.in.Votes, func(v approval.Vote) bool { return v.Decision == approval.Reject })
+	switch vetoed := rejects && c.in.Evaluate(st).Outcome == approval.Rejected; {
 	case vetoed && st.VetoTime == nil:
-		st.VetoTime = c.TimePtr()
+		st.VetoTime = c.in.TimePtr()
 	case !vetoed && st.VetoTime != nil:
 		st.VetoTime = nil
-		if c.Workload(st.Color).Replicas == 0 && st.Halted == nil {
+		if c.in.Workload(st.Color).Replicas == 0 && st.Halted == nil {
 			c.retest()
 		}
 	}
@@ -373,7 +404,7 @@ func (c *State) followVeto() {
 func (c *State) retest() {
 	st := c.Status
 	st.Attempt++
-	st.ReadyTime, st.TestTime, st.ProgressTime, st.TestedReplicas = nil, nil, c.TimePtr(), 0
+	st.ReadyTime, st.TestTime, st.ProgressTime, st.TestedReplicas = nil, nil, c.in.TimePtr(), 0
 	c.Checks = nil
 }
 
@@ -386,7 +417,7 @@ func (c *State) stoppedSince() time.Time {
 		return st.Halted.Time.Time
 	case st != nil && st.VetoTime != nil:
 		return st.VetoTime.Time
-	case back != nil && c.Workload(c.Idle()).RevisionHash == back.RevisionHash && (st == nil || st.RevisionHash != back.RevisionHash):
+	case back != nil && c.in.Workload(c.Idle()).RevisionHash == back.RevisionHash && (st == nil || st.RevisionHash != back.RevisionHash):
 		return back.Time.Time
 	}
 	return time.Time{}
@@ -398,11 +429,11 @@ func (c *State) stoppedSince() time.Time {
 func (c *State) Delay() *effect.Wait {
 	switch {
 	case c.Status != nil && c.Yields():
-		return effect.WaitFor("room for the active Pods of %s%s", c.serving.Active.Color, c.Cause(c.serving.Active.Color))
+		return effect.WaitFor("room for the active Pods of %s%s", c.serving.Active.Color, c.in.Cause(c.serving.Active.Color))
 	case c.Collecting():
 		return effect.WaitFor("more changes of the same apply")
-	case c.AwaitsAdoption():
-		return effect.WaitFor("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)", c.Source.Name, c.Release.Namespace)
+	case c.in.AwaitsAdoption():
+		return effect.WaitFor("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)", c.in.Source.Name, c.in.Release.Namespace)
 	case c.serving.Undetermined():
 		return effect.WaitFor("a ready Pod of Deployment %s that reports its images", c.serving.Adopted.Name)
 	}
@@ -421,16 +452,16 @@ func (c *State) prepare() {
 		}
 		return
 	}
-	w := c.Workload(st.Color)
+	w := c.in.Workload(st.Color)
 	if w.None {
 		c.prepareColorless()
 		return
 	}
 	c.chooseSize(w)
 	if st.TestTime == nil && st.ProgressTime == nil && !c.Held() {
-		st.ProgressTime = c.TimePtr()
+		st.ProgressTime = c.in.TimePtr()
 	}
-	if w.Leaving() || !c.CopyConfig(st.Config) {
+	if w.Leaving() || !c.out.CopyConfig(st.Config) {
 		return
 	}
 	if !Deployed(st, w) || c.lostDigest(w) != "" {
@@ -439,17 +470,17 @@ func (c *State) prepare() {
 	}
 	st.OverwrittenTemplateHash = ""
 	if c.scalable = c.StartsBehindGate(); w.Replicas != c.Size() && !c.scalable {
-		c.Scale(st.Color, c.Size())
+		c.out.Scale(st.Color, c.Size())
 	}
 	if st.ProgressTime != nil && w.Replicas < c.Size() && w.Ready > 0 { // Pods that an autoscaler adds have their own time to start
-		st.ProgressTime = c.TimePtr()
+		st.ProgressTime = c.in.TimePtr()
 	}
 	if c.Held() || !w.Complete(c.Size()) {
 		return
 	}
 	if st.ReadyTime == nil {
-		st.ReadyTime, st.TestedReplicas = c.TimePtr(), c.Size()
-		c.Note(false, effect.NoticeCandidateReady, c.podsAvailable())
+		st.ReadyTime, st.TestedReplicas = c.in.TimePtr(), c.Size()
+		c.out.Note(effect.NoticeCandidateReady, c.podsAvailable())
 	}
 	if st.TestTime == nil {
 		st.TestedReplicas = min(st.TestedReplicas, c.Size())
@@ -460,12 +491,12 @@ func (c *State) prepare() {
 // deploy writes the template of the spec to the idle color.
 func (c *State) deploy(w world.Workload) {
 	st := c.Status
-	own := c.OwnWrite(st.Color)
+	own := c.in.OwnWrite(st.Color)
 	fresh := own != nil && own.RevisionNumber == c.revisionNumber
 	if lost := c.lostDigest(w); lost != "" && fresh {
 		c.halt(v1alpha1.ReasonImageDigestLost, text.Sentences(fmt.Sprintf(
 			"Another admission controller removed the digest from the image of container %s, so the Pods could run an image that nobody approved", lost),
-			"Ask the platform team to keep digests in the rule that rewrites images", "Then retry: "+c.AnnotateCommand(v1alpha1.RetryAnnotation+"="+st.Name())))
+			"Ask the platform team to keep digests in the rule that rewrites images", "Then retry: "+c.in.AnnotateCommand(v1alpha1.RetryAnnotation+"="+st.Name())))
 		return
 	} else if lost == "" && c.changedBeforeDigest(w, fresh && st.OverwrittenTemplateHash != "") {
 		return
@@ -477,14 +508,14 @@ func (c *State) deploy(w world.Workload) {
 		return
 	}
 	m := c.deployment(st.RevisionHash, c.Size())
-	if c.StartsBehindGate() { // a new template inherits no Pods, and only Start adds some
+	if c.StartsBehindGate() { // a new template inherits no Pods, and only startPods adds some
 		m.Replicas = 0
 	}
-	c.Do(m)
+	c.out.Do(m)
 }
 
 func (c *State) deployment(hash string, replicas int32) effect.ApplyDeployment {
-	m := c.Deployment(c.content(), hash, c.Status.Color, replicas)
+	m := effect.NewApplyDeployment(c.in, c.content(), hash, c.Status.Color, replicas)
 	m.RevisionNumber = c.revisionNumber
 	return m
 }
@@ -507,21 +538,21 @@ func (c *State) changedBeforeDigest(w world.Workload, restored bool) bool {
 	c.revisionNumber++
 	st.RevisionNumber, st.Digest, st.TemplateHash, st.OverwrittenTemplateHash = c.revisionNumber, "", "", ""
 	st.ReadyTime, st.TestTime = nil, nil
-	c.Note(true, effect.NoticeCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because the Pod template of its Deployment in %s has changed, and the operator cannot restore it. It is now revision %d", st.Color, st.RevisionNumber))
+	c.out.RecordWarningEvent(effect.NoticeCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because the Pod template of its Deployment in %s has changed, and the operator cannot restore it. It is now revision %d", st.Color, st.RevisionNumber))
 	return true
 }
 
 // narrow keeps orphaned Services from selecting the next candidate. They select a color, so the
 // operator adds the revision that runs there now to their selectors.
 func (c *State) narrow(color v1alpha1.Color) {
-	revision, w := "none", c.Workload(color)
+	revision, w := "none", c.in.Workload(color)
 	if i := slices.IndexFunc(w.Pods, world.Pod.Serves); i >= 0 {
 		revision = w.Pods[i].RevisionHash
 	} else if i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.Ready }); i >= 0 {
 		revision = w.Pods[i].RevisionHash // nodes use a terminating Pod if there is no other one
 	}
-	for i := range c.Orphaned {
-		svc := &c.Orphaned[i]
+	for i := range c.in.Orphaned {
+		svc := &c.in.Orphaned[i]
 		if svc.Color != color {
 			continue
 		}
@@ -529,16 +560,16 @@ func (c *State) narrow(color v1alpha1.Color) {
 		if svc.Owner != "" {
 			n.Epoch = svc.Epoch + 1
 		}
-		c.Do(n)
+		c.out.Do(n)
 	}
 }
 
 // routePreviews makes the preview Services select a color. Call it only when all Pods of the
 // color are available, so that a preview has endpoints.
 func (c *State) routePreviews(color v1alpha1.Color) {
-	for i := range c.Services {
-		svc := &c.Services[i]
-		if c.Usable(svc) && c.Named(c.serving.Active, svc.Name) {
+	for i := range c.in.Services {
+		svc := &c.in.Services[i]
+		if c.in.Usable(svc) && c.in.Named(c.serving.Active, svc.Name) {
 			c.routePreview(svc, color)
 		}
 	}
@@ -549,7 +580,7 @@ func (c *State) routePreviews(color v1alpha1.Color) {
 func Test(c State, active serving.State) State {
 	c.unshare()
 	c.serving = active
-	if c.Status != nil && active.First(effect.Blocker) != nil { // people have to fix the copy of the old Pods
+	if c.Status != nil && active.Output().First(effect.Blocker) != nil { // people have to fix the copy of the old Pods
 		c.Status.ProgressTime = nil
 	}
 	if c.Status != nil && c.Stepping() { // steps have their own timeouts, and only later checks count
@@ -566,17 +597,17 @@ func Test(c State, active serving.State) State {
 
 func (c *State) runChecks() {
 	st := c.Status
-	if !c.Workable() || st.Digest == "" || c.Colorless() || c.Held() {
+	if !c.Workable() || st.Digest == "" || c.in.Colorless() || c.Held() {
 		return
 	}
-	w := c.Workload(st.Color)
+	w := c.in.Workload(st.Color)
 	if !Deployed(st, w) || !w.Complete(c.Size()) {
 		return
 	}
-	declared := checklist.BeforeSwitch(c.Spec)
-	c.Declare(v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared, w, c.Size(), c.Checks)
+	declared := checklist.BeforeSwitch(c.in.Spec)
+	c.out.Declare(v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared, w, c.Size(), c.Checks)
 	c.testConnections(w)
-	c.Checks.Record(c.World, v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared)
+	c.Checks.Record(c.in, v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared)
 	if st.TestTime == nil {
 		c.runJobs(declared, w)
 	}
@@ -584,13 +615,13 @@ func (c *State) runChecks() {
 		c.halt(v1alpha1.ReasonCheckFailed, text.Sentences(f, c.howToRetry()))
 		return
 	}
-	if c.First(effect.Alarm) != nil {
+	if c.out.First(effect.Alarm) != nil {
 		st.ProgressTime = nil // people have to fix the ports or the network
 	}
 	if st.TestTime == nil && c.Passes() {
-		st.TestTime, st.ProgressTime = c.TimePtr(), nil
-		c.Note(false, effect.NoticeChecksPassed, text.Sentences(fmt.Sprintf("Revision %d (%s) is ready in %s", st.RevisionNumber, text.Short(st.Digest), st.Color),
-			c.checksPassed()+c.OnAllPods(), c.IrreversibleWarning()))
+		st.TestTime, st.ProgressTime = c.in.TimePtr(), nil
+		c.out.Note(effect.NoticeChecksPassed, text.Sentences(fmt.Sprintf("Revision %d (%s) is ready in %s", st.RevisionNumber, text.Short(st.Digest), st.Color),
+			c.checksPassed()+c.OnAllPods(), c.in.IrreversibleWarning()))
 	}
 }
 
@@ -598,34 +629,34 @@ func (c *State) runChecks() {
 //
 //guard:i8
 func (c *State) Passes() bool {
-	return c.First(effect.Alarm) == nil && c.PassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.Spec))
+	return c.out.First(effect.Alarm) == nil && c.out.PassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.in.Spec))
 }
 
 func (c *State) enforceDeadline() {
-	st, limit := c.Status, c.Spec.Written.ProgressDeadlineSeconds
+	st, limit := c.Status, c.in.Spec.Written.ProgressDeadlineSeconds
 	if st == nil || st.Halted != nil || st.TestTime != nil || st.ProgressTime == nil || limit <= 0 {
 		return
 	}
-	if deadline := c.DeadlineAfter(st.ProgressTime.Time, limit); !c.Passed(deadline) {
-		c.WakeBy(deadline)
+	if deadline := c.in.DeadlineAfter(st.ProgressTime.Time, limit); !c.in.Passed(deadline) {
+		c.out.WakeBy(deadline)
 		return
 	}
 	why, next := cmp.Or(c.Checks.Inconclusive(st.Digest), c.unfinishedJob()), c.howToRetry()
-	if why == "" && c.Cause(st.Color) == "" {
-		next = retryByAnnotation + fmt.Sprintf(". To see what is wrong: kubectl describe pods -n %s -l %s", c.Release.Namespace, c.SelectorOf(st.Color))
+	if why == "" && c.in.Cause(st.Color) == "" {
+		next = retryByAnnotation + fmt.Sprintf(". To see what is wrong: kubectl describe pods -n %s -l %s", c.in.Release.Namespace, c.in.SelectorOf(st.Color))
 	}
 	c.halt(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(fmt.Sprintf(
-		"The candidate in %s was not ready and tested%s within %d seconds%s", st.Color, c.OnAllPods(), limit, c.CauseOrInit(st.Color)), why, next))
+		"The candidate in %s was not ready and tested%s within %d seconds%s", st.Color, c.OnAllPods(), limit, c.in.CauseOrInit(st.Color)), why, next))
 }
 
 func (c *State) halt(reason, message string) {
 	c.Status.ProgressTime = nil
-	c.Status.Halted = &v1alpha1.HaltedStatus{Reason: reason, Message: text.Clip(message, 1024), Time: c.Time()}
-	c.Note(true, effect.NoticeReleaseHalted, message)
+	c.Status.Halted = &v1alpha1.HaltedStatus{Reason: reason, Message: text.Clip(message, 1024), Time: c.in.Time()}
+	c.out.RecordWarningEvent(effect.NoticeReleaseHalted, message)
 }
 
 func (c *State) checksPassed() string {
-	if n := len(checklist.BeforeSwitch(c.Spec)); n > 0 {
+	if n := len(checklist.BeforeSwitch(c.in.Spec)); n > 0 {
 		return fmt.Sprintf("All checks before the switch passed (%d)", n)
 	}
 	return "There are no checks before the switch"
@@ -643,7 +674,7 @@ func (c *State) howToRetry() string {
 			return retryByAnnotation
 		}
 	}
-	return "Apply a fixed template, or retry: " + c.AnnotateCommand(v1alpha1.RetryAnnotation+"="+c.Status.Name())
+	return "Apply a fixed template, or retry: " + c.in.AnnotateCommand(v1alpha1.RetryAnnotation+"="+c.Status.Name())
 }
 
 const retryByAnnotation = "Apply a fixed template, or retry with the annotation " + v1alpha1.RetryAnnotation

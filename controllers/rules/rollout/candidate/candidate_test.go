@@ -134,7 +134,7 @@ func TestRefreshingTheDigest(t *testing.T) {
 	step := func(p *Case, s *State) {
 		before := s.Status.Digest
 		if s.refreshDigest(); s.Status.Digest == before {
-			s.Later = nil // the rows do not store the digest with which they begin
+			s.out.Later = nil // the rows do not store the digest with which they begin
 		}
 	}
 	tables.Step(t, All(WithCandidate, digestComputed), step, []Row{
@@ -311,10 +311,12 @@ func describeUnknown(u *v1alpha1.UnknownAuthor) string {
 	return u.String()
 }
 
-func alreadyReported(p *Case) { p.Status.Candidate = ReportIgnored(*tables(p), p.Ignored).Status }
+func alreadyReported(p *Case) {
+	p.Status.Candidate = Proceed(*tables(p), Permits{Ignored: p.Ignored}).Status
+}
 
 func TestReportingIgnoredBreakGlass(t *testing.T) {
-	step := func(p *Case, s *State) { *s = ReportIgnored(*s, p.Ignored) }
+	step := func(p *Case, s *State) { s.reportIgnored(p.Ignored) }
 	tables.Step(t, All(WithCandidate, IgnoredIn("a")), step, []Row{
 		{"a new request", AsIs, "event BreakGlassIgnored, candidate.ignored=[a: old]"},
 		{"the same request twice", IgnoredIn("a"), "event BreakGlassIgnored, candidate.ignored=[a: old]"},
@@ -364,9 +366,9 @@ var tables = Tables[*State](func(p *Case) *State {
 	if flow.Landed = p.Landed; p.Move != nil {
 		flow = traffic.Own(flow, effect.Routes{Active: p.Status.Active}, p.Move)
 	}
-	active := serving.Recorded(flow)
+	active := serving.Recorded(p.World, flow)
 	active.Restoring = p.Restoring
-	c := Recorded(flow, active)
+	c := Recorded(p.World, flow, active)
 	c.Status, c.Checks, c.invalid = p.Status.Candidate, p.BeforeSwitch, p.Invalid
 	return &c
 })

@@ -18,13 +18,13 @@ import (
 func (c *State) prepareColorless() {
 	st := c.Status
 	st.Size, st.ProgressTime = v1alpha1.FullSize, nil
-	if st.Digest == "" && st.RevisionHash == c.RevisionHash {
+	if st.Digest == "" && st.RevisionHash == c.in.RevisionHash {
 		c.refreshDigest()
 	}
-	if !c.CopyConfig(st.Config) || st.Digest == "" || st.TestTime != nil || c.Unlisted {
+	if !c.out.CopyConfig(st.Config) || st.Digest == "" || st.TestTime != nil || c.in.Unlisted {
 		return
 	}
-	st.ReadyTime, st.TestTime = c.TimePtr(), c.TimePtr()
-	c.Note(false, effect.NoticeChecksPassed, text.Sentences(
-		fmt.Sprintf("Revision %d (%s) is ready. It starts after its promotion", st.RevisionNumber, text.Short(st.Digest)), c.IrreversibleWarning()))
+	st.ReadyTime, st.TestTime = c.in.TimePtr(), c.in.TimePtr()
+	c.out.Note(effect.NoticeChecksPassed, text.Sentences(
+		fmt.Sprintf("Revision %d (%s) is ready. It starts after its promotion", st.RevisionNumber, text.Short(st.Digest)), c.in.IrreversibleWarning()))
 }

@@ -20,28 +20,28 @@ import (
 //
 //guard:i1
 func (c *State) refreshDigest() {
-	st, w := c.Status, c.Workload(c.Status.Color)
-	if !Deployed(st, w) || w.None && c.Collecting() || c.Undoing() || c.lostDigest(w) != "" || c.invalid || c.serving.First(effect.Blocker) != nil || !c.ServicesExist() {
+	st, w := c.Status, c.in.Workload(c.Status.Color)
+	if !Deployed(st, w) || w.None && c.Collecting() || c.Undoing() || c.lostDigest(w) != "" || c.invalid || c.serving.Output().First(effect.Blocker) != nil || !c.in.ServicesExist() {
 		return
 	}
 	c.inheritImages(w)
 	sealed, err := c.seal(w)
 	if err == nil && st.Digest != "" && sealed.Digest != st.Digest {
 		if c.MayBeVetoed() {
-			st.ObservedGeneration = c.Release.Generation
+			st.ObservedGeneration = c.in.Release.Generation
 			return
 		}
 		c.revisionNumber++
 		st.RevisionNumber, st.ReadyTime, st.TestTime = c.revisionNumber, nil, nil
-		c.Note(true, effect.NoticeCandidateDetected, "The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
+		c.out.RecordWarningEvent(effect.NoticeCandidateDetected, "The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
 		sealed, err = c.seal(w)
 	}
 	if err != nil {
-		c.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
+		c.out.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return
 	}
-	st.Digest, st.TemplateHash, st.ObservedGeneration = sealed.Digest, w.TemplateHash, c.Release.Generation
-	c.Store(sealed, st.RevisionHash)
+	st.Digest, st.TemplateHash, st.ObservedGeneration = sealed.Digest, w.TemplateHash, c.in.Release.Generation
+	c.out.Store(sealed, st.RevisionHash)
 }
 
 // MayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,
@@ -50,15 +50,15 @@ func (c *State) refreshDigest() {
 //guard:i6
 func (c *State) MayBeVetoed() bool {
 	rejects := func(v approval.Vote) bool { return v.Decision == approval.Reject && v.Digest == c.Status.Digest }
-	outcome := c.Evaluate(c.Status).Outcome
-	return outcome == approval.Rejected || outcome == approval.Blocked && slices.ContainsFunc(c.Votes, rejects)
+	outcome := c.in.Evaluate(c.Status).Outcome
+	return outcome == approval.Rejected || outcome == approval.Blocked && slices.ContainsFunc(c.in.Votes, rejects)
 }
 
 // content returns the candidate as people wrote it, with the images that its tags stand for.
 //
 //guard:i1
 func (c *State) content() *revision.Revision {
-	r := c.Newest()
+	r := c.in.Newest()
 	r.Number, r.Images, r.Adopted = c.Status.RevisionNumber, c.Status.Images, c.serving.FirstTarget()
 	return &r
 }
@@ -67,5 +67,5 @@ func (c *State) content() *revision.Revision {
 //
 //guard:i1
 func (c *State) seal(w world.Workload) (*revision.Stored, error) {
-	return c.Seal(c.content().WithTemplate(w.Template), c.Status.Digest)
+	return c.in.Seal(c.content().WithTemplate(w.Template), c.Status.Digest)
 }

@@ -17,7 +17,7 @@ import (
 //
 //guard:i6
 func (c *State) fromGit() world.FromGit {
-	git := c.FromGit(c.serving.Active, c.Policies...)
+	git := c.in.FromGit(c.serving.Active, c.in.Policies...)
 	for _, s := range c.adoptedSources() {
 		git.Objects = slices.DeleteFunc(git.Objects, func(ref v1alpha1.ConfigRef) bool { return ref == s.ConfigRef })
 	}
@@ -26,7 +26,7 @@ func (c *State) fromGit() world.FromGit {
 
 // awaitsManifests reports whether a new leader still has to read attestations that the candidate may already have.
 func (c *State) awaitsManifests() bool {
-	return c.Attestations.Unread > 0 && approval.ManifestsAttested(c.Status.Provenance)
+	return c.in.Attestations.Unread > 0 && approval.ManifestsAttested(c.Status.Provenance)
 }
 
 // unknownProgram returns a program that changed the Release for an unknown person. Package approval
@@ -37,13 +37,13 @@ func (c *State) unknownProgram(git world.FromGit) *v1alpha1.UnknownAuthor {
 	switch name := c.program(c.Status.Authors); {
 	case git.Release:
 		return nil
-	case name != "" && c.RequiresManifests():
+	case name != "" && c.in.RequiresManifests():
 		return &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: name}
 	}
-	return approval.ChangedByProgram(c.People, c.Status.Authors)
+	return approval.ChangedByProgram(c.in.People, c.Status.Authors)
 }
 
 // program returns the first user who is no person, or an empty string.
 func (c *State) program(users []string) string {
-	return ptr.Deref(world.Find(users, func(user *string) bool { return !c.People.IsPerson(*user) }), "")
+	return ptr.Deref(world.Find(users, func(user *string) bool { return !c.in.People.IsPerson(*user) }), "")
 }

@@ -61,8 +61,8 @@ func TestAttestedManifestsNameTheAuthorsBehindATool(t *testing.T) {
 		s.unshare()
 		s.addConfigAuthors()
 		s.trace()
-		subject := s.Subject(s.Status)
-		switch verdict := approval.Evaluate(s.Policies, subject, nil, s.Now); {
+		subject := s.in.Subject(s.Status)
+		switch verdict := approval.Evaluate(s.in.Policies, subject, nil, s.in.Now); {
 		case subject.UnknownAuthor != nil && verdict.Total == 2:
 			return string(subject.UnknownAuthor.Cause)
 		case verdict.Total == 2:

@@ -17,7 +17,7 @@ import (
 //
 //guard:i1
 func (c *State) OtherImage() *effect.Wait {
-	w := c.Workload(c.Status.Color)
+	w := c.in.Workload(c.Status.Color)
 	pinned := w.NamedByDigest()
 	if len(pinned) == 0 {
 		return nil
@@ -45,10 +45,10 @@ func (c *State) OtherImage() *effect.Wait {
 //
 //guard:i1
 func (c *State) lostDigest(w world.Workload) string {
-	if !w.Exists || w.RevisionHash != c.Status.RevisionHash || c.Status.RevisionHash != c.RevisionHash {
+	if !w.Exists || w.RevisionHash != c.Status.RevisionHash || c.Status.RevisionHash != c.in.RevisionHash {
 		return ""
 	}
-	want := new(c.Spec.BlueGreenTemplate()).DeepCopy()
+	want := new(c.in.Spec.BlueGreenTemplate()).DeepCopy()
 	speccheck.UsePinned(want, c.Status.Images)
 	return speccheck.LostDigest(want.Spec, w.Template.Spec)
 }
@@ -59,21 +59,21 @@ func (c *State) lostDigest(w world.Workload) string {
 //guard:i1
 func (c *State) followTags() {
 	st := c.Status
-	if st == nil || st.RevisionHash != c.RevisionHash || st.Halted != nil || c.Undoing() || c.traffic.Busy() || c.Attestations.Unread > 0 {
+	if st == nil || st.RevisionHash != c.in.RevisionHash || st.Halted != nil || c.Undoing() || c.traffic.Busy() || c.in.Attestations.Unread > 0 {
 		return
 	}
-	pinned, resolved := c.PinAttested(st.Images), len(st.Images) > 0 || st.Digest != ""
+	pinned, resolved := c.in.PinAttested(st.Images), len(st.Images) > 0 || st.Digest != ""
 	if slices.Equal(pinned, st.Images) {
 		return
 	}
-	template := new(c.Spec.BlueGreenTemplate()).DeepCopy()
+	template := new(c.in.Spec.BlueGreenTemplate()).DeepCopy()
 	speccheck.UsePinned(template, pinned)
 	if !resolved && len(speccheck.Tagged(template.Spec)) > 0 { // a first Pod has to resolve the others
 		return
 	}
 	if resolved {
 		c.supersede()
-		c.Note(false, effect.NoticeCandidateDetected, fmt.Sprintf("The operator prepares revision %d, because a new attestation names the digest for an image tag. Earlier votes do not count, because they did not cover that digest", c.Status.RevisionNumber))
+		c.out.Note(effect.NoticeCandidateDetected, fmt.Sprintf("The operator prepares revision %d, because a new attestation names the digest for an image tag. Earlier votes do not count, because they did not cover that digest", c.Status.RevisionNumber))
 	}
 	c.Status.Images = pinned
 }
@@ -81,20 +81,20 @@ func (c *State) followTags() {
 // resolveTags starts one Pod of the candidate, and records the image digests that its tags stand for. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
 func (c *State) resolveTags(w world.Workload) (known bool) {
-	st, tagged := c.Status, speccheck.Tagged(c.Spec.BlueGreenTemplate().Spec)
+	st, tagged := c.Status, speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec)
 	if len(tagged) == 0 {
 		return true
 	}
 	first := st.RevisionHash + world.FirstPod
 	if w.RevisionHash != first || w.Replicas == 0 {
-		c.Do(c.deployment(first, 1))
+		c.out.Do(c.deployment(first, 1))
 		return false
 	}
 	if i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.RevisionHash == first && !pod.Terminating }); i >= 0 {
 		st.Images = speccheck.PinAll(tagged, w.Pods[i].Images)
 	}
 	if len(st.Images) > 0 {
-		st.Images, st.ProgressTime = c.PinAttested(st.Images), c.TimePtr() // all Pods restart
+		st.Images, st.ProgressTime = c.in.PinAttested(st.Images), c.in.TimePtr() // all Pods restart
 	}
 	return len(st.Images) > 0
 }
@@ -111,5 +111,5 @@ func (c *State) inheritImages(w world.Workload) {
 	for _, container := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
 		runs[container.Name] = container.Image
 	}
-	c.Status.Images = speccheck.PinAll(speccheck.Tagged(c.Spec.BlueGreenTemplate().Spec), runs)
+	c.Status.Images = speccheck.PinAll(speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec), runs)
 }

@@ -19,7 +19,7 @@ func stepOfJob(p *Case, s *State) string {
 	was := p.BeforeSwitch[0]
 	s.runJobs(p.Release.Spec.Checks.BeforeSwitch, p.Green)
 	check := s.Checks[0]
-	s.Checks[0], s.Actions = was, s.Last
+	s.Checks[0], s.out.Actions = was, s.out.Last
 	s.Checks[0].Job = check.Job
 	return string(check.State) + ": " + Says(check.Message,
 		"gives up", "was deleted", "have changed", "could not run", "(run", "starts Job", "Another Job", "deleting", "cannot run its test: quota", "running (kubectl logs job/job -n prod -f)",

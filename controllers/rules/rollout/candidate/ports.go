@@ -27,17 +27,17 @@ func (c *State) testConnections(w world.Workload) {
 	connect := func(check v1alpha1.Check, ignores world.CheckFault) world.CheckResult {
 		check.InitialDelaySeconds, check.SuccessThreshold = 0, 1
 		run := effect.CheckRun{Stage: effect.StageConnect, Digest: st.Digest, Attempt: st.Attempt, Check: check, Targets: checklist.Targets(check, w, c.Size()), Ignores: ignores}
-		c.Runs = append(c.Runs, run)
-		return c.Result(run)
+		c.out.Runs = append(c.out.Runs, run)
+		return run.Result(c.in)
 	}
-	for _, ref := range c.SpecServices() {
-		for _, p := range c.ApprovedPorts(ref) {
+	for _, ref := range c.in.SpecServices() {
+		for _, p := range c.in.ApprovedPorts(ref) {
 			check := v1alpha1.Check{
 				Name: fmt.Sprintf("%s:%d", ref.Name, p.Port), TCP: &v1alpha1.TCPCheck{Port: p.TargetPort}, PeriodSeconds: 5, TimeoutSeconds: 1, FailureThreshold: 3,
 			}
 			number := checklist.PortOf(check, pod)
 			notServed := func(why string) {
-				c.Alarm(v1alpha1.ReasonPortNotServed, "The candidate does not serve target port %s of Service %s: %s", p.TargetPort.String(), ref.Name, why).
+				c.out.Alarm(v1alpha1.ReasonPortNotServed, "The candidate does not serve target port %s of Service %s: %s", p.TargetPort.String(), ref.Name, why).
 					Advise("Make the application listen on this port, or correct the targetPort in the Service. If nothing uses this port, list the other ports in spec.services[].ports")
 			}
 			switch {
@@ -60,17 +60,17 @@ func (c *State) testConnections(w world.Workload) {
 			}
 		}
 	}
-	for _, check := range checklist.PodChecks(checklist.AfterSwitch(c.Spec)) {
+	for _, check := range checklist.PodChecks(checklist.AfterSwitch(c.in.Spec)) {
 		check.PeriodSeconds = min(check.PeriodSeconds, 60)
 		connect(check, world.WrongAnswer)
 	}
-	for _, run := range c.Runs {
-		switch r := c.Result(run); {
+	for _, run := range c.out.Runs {
+		switch r := run.Result(c.in); {
 		case r.Unreachable == 0 || run.Ignores&world.NoAnswer != 0:
 		case r.Unreachable == world.Refused:
-			c.Alarm(v1alpha1.ReasonChecksUnreachable, "Check %s cannot connect to the candidate: %s", r.Name, r.Message).Advise("Fix the port of the check")
+			c.out.Alarm(v1alpha1.ReasonChecksUnreachable, "Check %s cannot connect to the candidate: %s", r.Name, r.Message).Advise("Fix the port of the check")
 		default:
-			c.Alarm(v1alpha1.ReasonChecksUnreachable, "Check %s gets no answer from the candidate: %s", r.Name, r.Message).Advise(effect.UnreachableAdvice)
+			c.out.Alarm(v1alpha1.ReasonChecksUnreachable, "Check %s gets no answer from the candidate: %s", r.Name, r.Message).Advise(effect.UnreachableAdvice)
 		}
 	}
 }
@@ -96,19 +96,19 @@ func probes(pod corev1.PodSpec, number int32) bool {
 func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 	pv := svc.Preview
 	a := effect.RoutePreview{
-		Service: svc.Name, Preview: pv.Name, Exists: pv.Exists, Selector: pv.Selector, Color: color, Headless: svc.Headless, Keys: c.KeysFor(pv.Manifest.Selector, color),
+		Service: svc.Name, Preview: pv.Name, Exists: pv.Exists, Selector: pv.Selector, Color: color, Headless: svc.Headless, Keys: c.in.KeysFor(pv.Manifest.Selector, color),
 	}
 	if !pv.OfPeople {
-		a.Ports = world.PortsWith(c.SpecServices(), svc)
+		a.Ports = world.PortsWith(c.in.SpecServices(), svc)
 	}
 	keys, _ := servicespec.Split(pv.Selector)
 	switch {
-	case pv.Foreign && pv.Available && v1alpha1.HasService(c.Spec.Written.Services, svc.Name):
+	case pv.Foreign && pv.Available && v1alpha1.HasService(c.in.Spec.Written.Services, svc.Name):
 		a.TakeOver = pv.ResourceVersion
 	case pv.Foreign, pv.Exists && pv.Color == color && maps.Equal(keys, a.Keys) && (pv.OfPeople || world.SamePorts(pv.Ports, a.Ports)):
 		return
 	}
-	c.Do(a)
+	c.out.Do(a)
 }
 
 // UndoesWithOtherPorts reports whether an undo would give a Service ports that the rolled-back revision did not have.
@@ -116,7 +116,7 @@ func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 //
 //guard:i1
 func (c *State) UndoesWithOtherPorts() bool {
-	return c.Undoing() && slices.ContainsFunc(c.Services, func(svc world.Service) bool {
-		return c.AwaitsPorts(&svc) && c.PortHashes(c.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
+	return c.Undoing() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
+		return c.in.AwaitsPorts(&svc) && c.in.PortHashes(c.in.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
 	})
 }

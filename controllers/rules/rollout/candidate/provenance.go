@@ -21,13 +21,13 @@ const readAgain = time.Second
 //guard:i6
 func (c *State) trace() {
 	st := c.Status
-	if st == nil || st.RevisionHash != c.RevisionHash {
+	if st == nil || st.RevisionHash != c.in.RevisionHash {
 		return
 	}
-	traced := c.Trace(st, c.serving.Active)
+	traced := c.in.Trace(st, c.serving.Active)
 	st.Contributors = traced.Contributors(st.Contributors)
-	if c.Attestations.Unread > 0 {
-		c.WakeBy(c.Now.Add(readAgain))
+	if c.in.Attestations.Unread > 0 {
+		c.out.WakeBy(c.in.Now.Add(readAgain))
 		if st.Provenance != nil { // a new leader must not end the Pods of an approved candidate, and the gate waits anyway
 			return
 		}
@@ -41,15 +41,15 @@ func (c *State) trace() {
 //
 //guard:i6
 func (c *State) codeReviews() *v1alpha1.CodeReviews {
-	if !slices.ContainsFunc(c.Policies, approval.Policy.AcceptsReviews) {
+	if !slices.ContainsFunc(c.in.Policies, approval.Policy.AcceptsReviews) {
 		return nil
 	}
 	st, active, problem := c.Status, c.serving.Active, ""
-	vetoed := slices.ContainsFunc(slices.Collect(maps.Values(c.Release.Status.Rejected)), func(hash string) bool { return hash != st.RevisionHash })
+	vetoed := slices.ContainsFunc(slices.Collect(maps.Values(c.in.Release.Status.Rejected)), func(hash string) bool { return hash != st.RevisionHash })
 	switch {
 	case active == nil:
 		problem = "it is the first promotion"
-	case c.Spec.Written.Irreversible:
+	case c.in.Spec.Written.Irreversible:
 		problem = "it is irreversible"
 	case c.RolledBack != nil && c.RolledBack.RevisionHash == st.RevisionHash:
 		problem = "this revision was rolled back"
@@ -59,17 +59,17 @@ func (c *State) codeReviews() *v1alpha1.CodeReviews {
 	if problem != "" {
 		return &v1alpha1.CodeReviews{Problem: problem}
 	}
-	reviews := c.CodeReviews(st, active, c.RolledBack)
+	reviews := c.in.CodeReviews(st, active, c.RolledBack)
 	if len(reviews.Rules) == 0 {
 		return reviews
 	}
-	git := c.FromGit(active, approval.TrustedForReviews(c.Policies))
-	for _, changed := range c.ChangedConfig(active) {
+	git := c.in.FromGit(active, approval.TrustedForReviews(c.in.Policies))
+	for _, changed := range c.in.ChangedConfig(active) {
 		if !git.Has(changed.Kind, changed.Name) {
 			return &v1alpha1.CodeReviews{Problem: fmt.Sprintf("%s %s differs from the active revision, and no attested commit has that change", changed.Kind, changed.Name)}
 		}
 	}
-	if unknown := approval.Unknown(c.Subject(st)); unknown != "" {
+	if unknown := approval.Unknown(c.in.Subject(st)); unknown != "" {
 		return &v1alpha1.CodeReviews{Problem: unknown}
 	}
 	return reviews

@@ -19,20 +19,20 @@ const usualStart = 20 * time.Second
 // warnOfContention names what a waiting candidate shares with the serving Pods. These come first, so only people
 // can help. The warning stays after the candidate has missed its deadline.
 func (c *State) warnOfContention() {
-	st, serves := c.Status, c.AdoptedDeployment.Workload
+	st, serves := c.Status, c.in.AdoptedDeployment.Workload
 	if active := c.serving.Active; active != nil {
-		serves = c.Workload(active.Color)
+		serves = c.in.Workload(active.Color)
 	}
 	if st == nil || c.Held() || st.ReadyTime != nil || serves.Ready == 0 {
 		return
 	}
-	w := c.Workload(st.Color)
+	w := c.in.Workload(st.Color)
 	late := st.Halted != nil && st.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded
 	if !late && w.Unplaced() == 0 {
 		return
 	}
-	if at := st.StartTime.Add(usualStart); !c.Passed(at) {
-		c.WakeBy(at)
+	if at := st.StartTime.Add(usualStart); !c.in.Passed(at) {
+		c.out.WakeBy(at)
 		return
 	}
 	name := serves.Name
@@ -40,15 +40,15 @@ func (c *State) warnOfContention() {
 		name = c.serving.Adopted.Name
 	}
 	if claim := placement.SharedClaim(serves.Template.Spec, w.Template.Spec); claim != "" {
-		c.Warn("The Pods of the candidate do not start, and Deployment %s uses their PersistentVolumeClaim %s", name, claim).
+		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their PersistentVolumeClaim %s", name, claim).
 			Advise("Both colors need it at the same time, so use the access mode ReadWriteMany, or an ephemeral volume")
 	}
 	if port := placement.SharedHostPort(serves.Template.Spec, w.Template.Spec); port != 0 {
-		c.Warn("The Pods of the candidate do not start, and Deployment %s uses their hostPort %d", name, port).
+		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their hostPort %d", name, port).
 			Advise("Add a node for each Pod of the candidate, or remove hostPort and hostNetwork")
 	}
 	if c.serving.Active == nil && placement.Repels(serves.Template.Spec, w.Template.Labels) {
-		c.Warn("The Pods of the candidate do not start, and the required podAntiAffinity of Deployment %s keeps them away from its Pods", name).
+		c.out.Warn("The Pods of the candidate do not start, and the required podAntiAffinity of Deployment %s keeps them away from its Pods", name).
 			Advise("Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own")
 	}
 }

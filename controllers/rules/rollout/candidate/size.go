@@ -14,7 +14,7 @@ import (
 // FullSize is the number of Pods with which a candidate is promoted. It is at least 1, because zero Pods pass no check.
 //
 //guard:i8
-func (c *State) FullSize() int32 { return max(c.Replicas(), 1) }
+func (c *State) FullSize() int32 { return max(c.in.Replicas(), 1) }
 
 // Size is the number of Pods that the candidate should have now.
 //
@@ -23,7 +23,7 @@ func (c *State) Size() int32 {
 	if c.Held() {
 		return 0
 	}
-	preview := c.Spec.Written.PreviewReplicas
+	preview := c.in.Spec.Written.PreviewReplicas
 	if c.Status == nil || c.Status.Size == v1alpha1.FullSize || preview == nil {
 		return c.FullSize()
 	}
@@ -50,22 +50,13 @@ func (c *State) chooseSize(w world.Workload) {
 	runs := previous != nil && previous.Color == c.Status.Color && Deployed(c.Status, w)
 	switch {
 	case c.Status.Size == v1alpha1.FullSize:
-	case c.StartsAfterApproval():
+	case c.in.StartsAfterApproval():
 		c.hold()
-	case c.Spec.Written.PreviewReplicas == nil || runs:
+	case c.in.Spec.Written.PreviewReplicas == nil || runs:
 		c.grow()
 	default:
 		c.Status.Size = v1alpha1.PreviewSize
 	}
-}
-
-// Grow gives the candidate its full size if nothing else keeps it from being promoted.
-func Grow(c State, onlyTooSmall bool) State {
-	if onlyTooSmall {
-		c.unshare()
-		c.grow()
-	}
-	return c
 }
 
 // grow scales the candidate to its full size. Its checks run again, because their results are only
@@ -83,12 +74,12 @@ func (c *State) grow() {
 		return // nothing was tested yet
 	}
 	c.retest()
-	c.Note(false, effect.NoticeCandidateScaledUp, fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", st.Color, c.FullSize(), c.OnAllPods()))
+	c.out.Note(effect.NoticeCandidateScaledUp, fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", st.Color, c.FullSize(), c.OnAllPods()))
 }
 
 // Grown reports whether the candidate was tested with previewReplicas, and has its full size now.
 func (c *State) Grown() bool {
-	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && c.Spec.Written.PreviewReplicas != nil && !c.StartsAfterApproval()
+	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval()
 }
 
 // OnAllPods marks messages about the repeated checks on all Pods.

@@ -14,11 +14,11 @@ import (
 // Held reports whether the candidate has no Pods and runs no checks, because it starts after its approval.
 func (c *State) Held() bool { return c.Status != nil && c.Status.Size == v1alpha1.NoSize }
 
-// StartsBehindGate reports whether only Start may give the candidate Pods. That holds for an undo under each policy, because
+// StartsBehindGate reports whether only startPods may give the candidate Pods. That holds for an undo under each policy, because
 // its AuditRecord comes before its Pods.
 //
 //guard:i22
-func (c *State) StartsBehindGate() bool { return c.StartsAfterApproval() || c.Undoing() }
+func (c *State) StartsBehindGate() bool { return c.in.StartsAfterApproval() || c.Undoing() }
 
 // Hold stops a candidate for which the gate is closed, however it got its Pods. Stage serving scales them down, and stage
 // upkeep deletes the Jobs that the checks no longer list.
@@ -35,13 +35,13 @@ func Hold(c State, closed bool) State {
 		return c
 	}
 	c.hold()
-	switch was := c.Release.Status.Candidate; {
+	switch was := c.in.Release.Status.Candidate; {
 	case st.Digest == "":
 	case was == nil || was.Digest != st.Digest:
-		c.Note(false, effect.NoticeApprovalRequested, text.Sentences(fmt.Sprintf(
-			"Revision %d (%s) needs approval. Its Pods and checks start afterwards", st.RevisionNumber, text.Short(st.Digest)), c.IrreversibleWarning()))
+		c.out.Note(effect.NoticeApprovalRequested, text.Sentences(fmt.Sprintf(
+			"Revision %d (%s) needs approval. Its Pods and checks start afterwards", st.RevisionNumber, text.Short(st.Digest)), c.in.IrreversibleWarning()))
 	case was.Size != "" && was.Size != v1alpha1.NoSize:
-		c.Note(true, effect.NoticeCandidateStopped, fmt.Sprintf("The operator stops revision %d in %s, which may run only while the gate is open", st.RevisionNumber, st.Color))
+		c.out.RecordWarningEvent(effect.NoticeCandidateStopped, fmt.Sprintf("The operator stops revision %d in %s, which may run only while the gate is open", st.RevisionNumber, st.Color))
 	}
 	return c
 }
@@ -60,16 +60,15 @@ func (c *State) hold() {
 	st.Size, st.ProgressTime, st.ReadyTime, st.TestTime = v1alpha1.NoSize, nil, nil, nil
 }
 
-// Start scales a candidate that starts after its approval. Nothing else gives it Pods. permit is nil while it has to wait.
+// startPods scales a candidate that starts after its approval. Nothing else gives it Pods. permit is nil while it has to wait.
 //
 //guard:i21
-func Start(c State, permit *effect.VerifyGate) State {
+func (c *State) startPods(permit *effect.VerifyGate) {
 	if !c.scalable {
-		return c
+		return
 	}
-	c.unshare()
 	st := c.Status
-	w := c.Workload(st.Color)
+	w := c.in.Workload(st.Color)
 	switch {
 	case !c.Held() && w.Replicas == c.Size():
 	case permit == nil:
@@ -77,12 +76,11 @@ func Start(c State, permit *effect.VerifyGate) State {
 	case !w.Settled || w.Replicas == 0 && (w.Surplus || w.Total != w.Updated): // Kubernetes would scale up a ReplicaSet of an earlier template
 	default:
 		if c.Held() {
-			st.Size, st.ProgressTime = v1alpha1.FullSize, c.TimePtr()
+			st.Size, st.ProgressTime = v1alpha1.FullSize, c.in.TimePtr()
 		}
-		c.Do(*permit)
+		c.out.Do(*permit)
 		if w.Replicas != c.Size() {
-			c.Scale(st.Color, c.Size())
+			c.out.Scale(st.Color, c.Size())
 		}
 	}
-	return c
 }

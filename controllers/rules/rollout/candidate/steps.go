@@ -23,7 +23,7 @@ import (
 //guard:i20
 func (c *State) followSteps() {
 	c.Steps = slices.DeleteFunc(c.Steps, func(step v1alpha1.StepStatus) bool {
-		return step.State == v1alpha1.StepPending && c.JobOf(world.TaskOf(&step), step.Job) == nil && !c.Awaits(&step)
+		return step.State == v1alpha1.StepPending && c.in.JobOf(world.TaskOf(&step), step.Job) == nil && !c.Awaits(&step)
 	})
 	if len(c.Steps) == 0 {
 		c.Steps = nil
@@ -33,13 +33,13 @@ func (c *State) followSteps() {
 	if step.CompletionTime != nil {
 		return
 	}
-	switch job := c.JobOf(world.TaskOf(step), step.Job); {
+	switch job := c.in.JobOf(world.TaskOf(step), step.Job); {
 	case job == nil && step.Job.UID == "":
 	case job == nil:
 		c.failStep(step, v1alpha1.StepUnknown, fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name), "")
 	case job.Done && job.Succeeded:
-		step.State, step.Job.UID, step.Message, step.CompletionTime, c.stepEnded = v1alpha1.StepSucceeded, job.UID, "", c.TimePtr(), true
-		c.Note(false, effect.NoticeStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, text.Short(step.Digest)))
+		step.State, step.Job.UID, step.Message, step.CompletionTime, c.stepEnded = v1alpha1.StepSucceeded, job.UID, "", c.in.TimePtr(), true
+		c.out.Note(effect.NoticeStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, text.Short(step.Digest)))
 	case job.Done:
 		step.Job.UID = job.UID
 		c.failStep(step, v1alpha1.StepFailed, whyFailed(step, job), job.Logs)
@@ -56,9 +56,9 @@ func (c *State) followSteps() {
 func (c *State) StepTrouble(job *world.Job) string {
 	switch {
 	case job.Podless:
-		return fmt.Sprintf("Kubernetes cannot create its Pod. To see why: kubectl describe job %s -n %s", job.Name, c.Release.Namespace)
+		return fmt.Sprintf("Kubernetes cannot create its Pod. To see why: kubectl describe job %s -n %s", job.Name, c.in.Release.Namespace)
 	case job.Trouble != "" && !job.Started:
-		return fmt.Sprintf("%s. To let it fail: kubectl delete pod -n %s -l %s=%s", text.Clip(job.Trouble, 384), c.Release.Namespace, v1alpha1.JobLabel, job.Name)
+		return fmt.Sprintf("%s. To let it fail: kubectl delete pod -n %s -l %s=%s", text.Clip(job.Trouble, 384), c.in.Release.Namespace, v1alpha1.JobLabel, job.Name)
 	}
 	return text.Clip(job.Trouble, 384)
 }
@@ -83,8 +83,8 @@ func (c *State) failStep(step *v1alpha1.StepStatus, state v1alpha1.StepState, wh
 	if logs != "" {
 		logs = "Its last log lines: " + text.Clip(logs, 512)
 	}
-	step.State, step.Message, step.CompletionTime = state, text.Sentences(why, logs), c.TimePtr()
-	c.Note(true, effect.NoticeStepFailed, why)
+	step.State, step.Message, step.CompletionTime = state, text.Sentences(why, logs), c.in.TimePtr()
+	c.out.RecordWarningEvent(effect.NoticeStepFailed, why)
 	if c.Awaits(step) {
 		next := "Find out what the step has changed. " + retryByAnnotation
 		c.halt(v1alpha1.ReasonStepFailed, text.Sentences(why, next))
@@ -94,7 +94,7 @@ func (c *State) failStep(step *v1alpha1.StepStatus, state v1alpha1.StepState, wh
 
 // Awaits reports whether a step belongs to a candidate that can still be promoted.
 func (c *State) Awaits(step *v1alpha1.StepStatus) bool {
-	return c.Status != nil && c.Status.Digest == step.Digest && c.Status.Halted == nil && !c.Deleting()
+	return c.Status != nil && c.Status.Digest == step.Digest && c.Status.Halted == nil && !c.in.Deleting()
 }
 
 // OwnSteps returns the recorded steps if they are those of the candidate.
@@ -113,7 +113,7 @@ func (c *State) nextStep() *v1alpha1.Step {
 	if c.Undoing() {
 		return nil
 	}
-	return world.Find(c.Spec.Written.Steps, func(step *v1alpha1.Step) bool {
+	return world.Find(c.in.Spec.Written.Steps, func(step *v1alpha1.Step) bool {
 		return !slices.ContainsFunc(c.OwnSteps(), func(s v1alpha1.StepStatus) bool { return s.Name == step.Name && s.State == v1alpha1.StepSucceeded })
 	})
 }
@@ -129,28 +129,26 @@ func (c *State) Stepping() bool { return len(c.OwnSteps()) > 0 && !c.StepsDone()
 //
 //guard:i20
 func (c *State) UnfinishedStep(except string) *world.Job {
-	return world.Find(c.Jobs, func(job *world.Job) bool {
+	return world.Find(c.in.Jobs, func(job *world.Job) bool {
 		return job.Step != "" && !job.Foreign && !job.Done && (!job.Suspended || !job.Leaving) && job.Name != except
 	})
 }
 
-// RunSteps advances the steps of the candidate. verify is nil unless the gate is open for them. After the last step,
+// runSteps advances the steps of the candidate. verify is nil unless the gate is open for them. After the last step,
 // the candidate gets its full size at once, so that its checks run only once more.
 //
 //guard:i20
-func RunSteps(c State, verify effect.Action) State {
+func (c *State) runSteps(verify *effect.VerifyGate) {
 	if verify == nil {
-		return c
+		return
 	}
-	c.unshare()
 	switch step := c.nextStep(); {
 	case step != nil:
 		c.StepsOpen = true
-		c.runStep(step, verify)
+		c.runStep(step, *verify)
 	case len(c.OwnSteps()) > 0 && c.Status.Size == v1alpha1.PreviewSize && c.Status.TestTime == nil:
 		c.grow()
 	}
-	return c
 }
 
 // runStep creates or resumes the Job of a step, if no other step can run at the same time.
@@ -158,23 +156,23 @@ func RunSteps(c State, verify effect.Action) State {
 //guard:i20
 func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 	st := c.Status
-	job, _ := speccheck.StepJob(c.Spec, step) // a problem blocks the candidate
+	job, _ := speccheck.StepJob(c.in.Spec, step) // a problem blocks the candidate
 	plan := effect.JobPlan{CreateJob: effect.CreateJob{
-		Task: world.Task{Step: step.Name, Digest: st.Digest}, Spec: job, Color: st.Color, Services: c.Spec.Written.Services, Config: st.Config, Images: st.Images,
+		Task: world.Task{Step: step.Name, Digest: st.Digest}, Spec: job, Color: st.Color, Services: c.in.Spec.Written.Services, Config: st.Config, Images: st.Images,
 	}}
-	run := c.NewJob(plan, 0)
+	run := plan.NewJobStatus(&c.in.Release, 0)
 	if c.UnfinishedStep(run.Name) != nil {
 		return
 	}
 	if c.OwnSteps() == nil {
-		if c.Steps = nil; !c.Colorless() {
+		if c.Steps = nil; !c.in.Colorless() {
 			c.retest() // earlier results are about the data before the steps
 			st.ProgressTime = nil
 		}
 	}
 	if n := len(c.Steps); n == 0 || c.Steps[n-1].Name != step.Name {
 		c.Steps = append(c.Steps, v1alpha1.StepStatus{
-			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, Job: run, Irreversible: c.Spec.Written.Irreversible, StartTime: c.Time(),
+			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, Job: run, Irreversible: c.in.Spec.Written.Irreversible, StartTime: c.in.Time(),
 		})
 	}
 	now := &c.Steps[len(c.Steps)-1]
@@ -183,15 +181,15 @@ func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 	}
 	var write effect.Action
 	first := now.Job.UID == ""
-	if write, now.Message = c.Launch(plan, &now.Job); write == nil {
+	if write, now.Message = c.out.Launch(plan, &now.Job); write == nil {
 		return
 	}
-	c.Do(verify)
-	if c.Do(write); now.Job.UID == "" {
+	c.out.Do(verify)
+	if c.out.Do(write); now.Job.UID == "" {
 		return
 	}
-	if now.State, c.Irrevocable = v1alpha1.StepRunning, now.Irreversible; first {
-		now.StartTime = c.Time()
-		c.Note(false, effect.NoticeStepStarted, fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(st.Digest), run.Name))
+	if now.State, c.startsIrreversibleStep = v1alpha1.StepRunning, now.Irreversible; first {
+		now.StartTime = c.in.Time()
+		c.out.Note(effect.NoticeStepStarted, fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(st.Digest), run.Name))
 	}
 }

@@ -26,9 +26,9 @@ const undoAttempts = 1000
 //
 //guard:i1
 func (c *State) recordRollback(failed *v1alpha1.ActiveStatus, sw *v1alpha1.SwitchStatus) {
-	c.RolledBack = &v1alpha1.RolledBackStatus{Revision: failed.Revision, Time: c.Time(), Requested: sw.Request != ""}
+	c.RolledBack = &v1alpha1.RolledBackStatus{Revision: failed.Revision, Time: c.in.Time(), Requested: sw.Request != ""}
 	if !failed.Restored {
-		c.RolledBack.UndoDeadline = world.WholeSeconds(c.Now.Add(undoFor))
+		c.RolledBack.UndoDeadline = world.WholeSeconds(c.in.Now.Add(undoFor))
 	}
 }
 
@@ -51,26 +51,26 @@ func (c *State) undo() {
 		return
 	}
 	by := "" // only the webhook records people, and only people may undo
-	if c.Release.Annotations[v1alpha1.UndoAnnotation] == back.Digest {
-		by = c.Sender(v1alpha1.UndoAnnotation)
+	if c.in.Release.Annotations[v1alpha1.UndoAnnotation] == back.Digest {
+		by = c.in.Sender(v1alpha1.UndoAnnotation)
 	}
-	if by != "" && back.Undoable(c.Now) {
-		c.WakeBy(back.UndoDeadline.Time)
+	if by != "" && back.Undoable(c.in.Now) {
+		c.out.WakeBy(back.UndoDeadline.Time)
 	}
 	// An attestation or a policy can show later that the person is an author.
-	if c.Undoing() && approval.WhyNoUndo(c.Policies, back, c.Status, back.AskedBy).Reason != "" {
+	if c.Undoing() && approval.WhyNoUndo(c.in.Policies, back, c.Status, back.AskedBy).Reason != "" {
 		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(back.AskedBy+" cannot undo the rollback, because they are an author", tryAgain))
 	}
 	switch obstacle, advice := c.undoObstacle(by); {
-	case by == "" || !back.Undoable(c.Now):
+	case by == "" || !back.Undoable(c.in.Now):
 		if c.Undoing() {
 			c.halt(v1alpha1.ReasonRolledBack, text.Sentences("The request to undo the rollback was withdrawn or has expired", tryAgain))
 		}
 		back.AskedBy = ""
 	case back.AskedBy != "": // one request is one try
 	case obstacle != "":
-		c.Report(effect.Refusal, effect.NewWait(v1alpha1.ReasonRollbackImpossible, "The operator cannot undo the rollback, as %s requested, because %s", by, obstacle)).
-			Advise("%s", advice).Advise("To withdraw the request: %s", c.AnnotateCommand(v1alpha1.UndoAnnotation+"-"))
+		c.out.Report(effect.Refusal, effect.NewWait(v1alpha1.ReasonRollbackImpossible, "The operator cannot undo the rollback, as %s requested, because %s", by, obstacle)).
+			Advise("%s", advice).Advise("To withdraw the request: %s", c.in.AnnotateCommand(v1alpha1.UndoAnnotation+"-"))
 	case c.justApplied():
 	default:
 		st := c.Status
@@ -79,14 +79,14 @@ func (c *State) undo() {
 		st.Halted, st.OverwrittenTemplateHash, st.Size = nil, "", v1alpha1.FullSize
 		st.Attempt += undoAttempts
 		c.retest()
-		c.Note(true, effect.NoticeUndoStarted, fmt.Sprintf("%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass", by, text.Short(back.Digest), st.Color))
+		c.out.RecordWarningEvent(effect.NoticeUndoStarted, fmt.Sprintf("%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass", by, text.Short(back.Digest), st.Color))
 	}
 }
 
 // justApplied reports whether the spec has only just returned to the candidate. A request to undo can be older than that.
 // The undo then waits as each candidate does: for the rest of the apply, and until the status no longer has the replaced candidate.
 func (c *State) justApplied() bool {
-	replaced := c.Release.Status.Candidate
+	replaced := c.in.Release.Status.Candidate
 	return c.Collecting() || replaced != nil && replaced.RevisionHash != c.Status.RevisionHash
 }
 
@@ -95,17 +95,17 @@ func (c *State) justApplied() bool {
 //guard:i1
 func (c *State) undoObstacle(by string) (obstacle, advice string) {
 	back := c.RolledBack
-	now := c.PortHashes(c.SpecServices())
-	switch why := approval.WhyNoUndo(c.Policies, back, c.Status, by); {
+	now := c.in.PortHashes(c.in.SpecServices())
+	switch why := approval.WhyNoUndo(c.in.Policies, back, c.Status, by); {
 	case why.Reason != "":
 		return why.Reason, "Ask a person who is not an author to request it again"
-	case c.Status == nil || c.Status.RevisionHash != back.RevisionHash || c.RevisionHash != back.RevisionHash:
+	case c.Status == nil || c.Status.RevisionHash != back.RevisionHash || c.in.RevisionHash != back.RevisionHash:
 		return "the spec or its configuration has changed since", "Apply the spec and the configuration of the revision that was rolled back"
 	case c.MayBeVetoed():
 		return "somebody has vetoed the revision", ""
-	case c.Requester(v1alpha1.RollbackAnnotation, back.RollbackRequest()) != "":
+	case c.in.Requester(v1alpha1.RollbackAnnotation, back.RollbackRequest()) != "":
 		return "the annotation " + v1alpha1.RollbackAnnotation + " still requests the rollback", "Remove it"
-	case slices.ContainsFunc(c.Spec.Written.Services, func(ref v1alpha1.ServiceRef) bool { return now[ref.Name] != back.PortHashes[ref.Name] }):
+	case slices.ContainsFunc(c.in.Spec.Written.Services, func(ref v1alpha1.ServiceRef) bool { return now[ref.Name] != back.PortHashes[ref.Name] }):
 		return "a Service no longer has the approved ports", ""
 	}
 	return "", ""

@@ -53,9 +53,9 @@ func (s *Stage) Declare(stage v1alpha1.CheckStage, digest string, attempt int32,
 	}
 }
 
-// Result is the current result of a run. It is Running if there is none yet.
-func (s *Stage) Result(run CheckRun) world.CheckResult {
-	for _, r := range s.Results {
+// Result returns the current result of the run. It is Running if there is none yet.
+func (run CheckRun) Result(in *world.World) world.CheckResult {
+	for _, r := range in.Results {
 		if r.Stage == run.Stage && r.Name == run.Check.Name && r.Digest == run.Digest && r.Attempt == run.Attempt {
 			return r
 		}
@@ -66,6 +66,6 @@ func (s *Stage) Result(run CheckRun) world.CheckResult {
 // PassNow reports whether all runs of a stage pass now. The status can be older than the operator process.
 //
 //guard:i8
-func (s *Stage) PassNow(of v1alpha1.CheckStage) bool {
-	return !slices.ContainsFunc(s.Runs, func(run CheckRun) bool { return run.Stage == of && s.Result(run).State != v1alpha1.CheckPassed })
+func (s Stage) PassNow(of v1alpha1.CheckStage) bool {
+	return !slices.ContainsFunc(s.Runs, func(run CheckRun) bool { return run.Stage == of && run.Result(s.in).State != v1alpha1.CheckPassed })
 }

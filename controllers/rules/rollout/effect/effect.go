@@ -63,7 +63,7 @@ func (d *Decision) Add(s Stage) {
 	}
 	d.Notices = append(d.Notices, s.Notices...)
 	for _, run := range s.Runs {
-		if r := s.Result(run); s.Stopped(r) {
+		if r := run.Result(s.in); s.in.Stopped(r) {
 			run.Stopped = r.Pod
 		}
 		d.Checks = append(d.Checks, run)

@@ -78,10 +78,10 @@ type JobPlan struct {
 	Waits string
 }
 
-// NewJob returns the status of a Job that does not exist yet. number is 0 for a step.
-func (s *Stage) NewJob(plan JobPlan, number int32) v1alpha1.JobStatus {
+// NewJobStatus returns the status of a Job that does not exist yet. number is 0 for a step.
+func (plan JobPlan) NewJobStatus(rel *v1alpha1.Release, number int32) v1alpha1.JobStatus {
 	run := speccheck.JobRun{
-		Release: s.Release.Name, UID: string(s.Release.UID), Check: cmp.Or(plan.Step, plan.Check), Digest: plan.Digest, Attempt: plan.Attempt, Epoch: plan.Epoch, Number: number,
+		Release: rel.Name, UID: string(rel.UID), Check: cmp.Or(plan.Step, plan.Check), Digest: plan.Digest, Attempt: plan.Attempt, Epoch: plan.Epoch, Number: number,
 	}
 	return v1alpha1.JobStatus{Name: run.Name(), Run: number}
 }
@@ -91,13 +91,13 @@ func (s *Stage) NewJob(plan JobPlan, number int32) v1alpha1.JobStatus {
 //
 //guard:i20
 func (s *Stage) Launch(plan JobPlan, run *v1alpha1.JobStatus) (write Action, problem string) {
-	job := s.JobNamed(run.Name)
+	job := s.in.JobNamed(run.Name)
 	if problem = s.serviceForJobPods(plan.CreateJob); job != nil && !job.Runs(plan.Task, *run) {
-		problem = fmt.Sprintf("Another Job has the name that the operator needs. Delete it: kubectl delete job %s -n %s", job.Name, s.Release.Namespace)
+		problem = fmt.Sprintf("Another Job has the name that the operator needs. Delete it: kubectl delete job %s -n %s", job.Name, s.in.Release.Namespace)
 	}
 	switch {
 	case problem != "":
-		s.WakeBy(s.Now.Add(world.PollInterval))
+		s.WakeBy(s.in.Now.Add(world.PollInterval))
 		return nil, problem
 	case job == nil:
 		plan.Name = run.Name
@@ -115,9 +115,9 @@ func (s *Stage) serviceForJobPods(job CreateJob) string {
 		return "job.template is not a valid Pod template"
 	}
 	label, name := job.Label()
-	labels := map[string]string{v1alpha1.ReleaseLabel: s.Release.Name, label: name}
+	labels := map[string]string{v1alpha1.ReleaseLabel: s.in.Release.Name, label: name}
 	maps.Copy(labels, template.Labels)
-	for _, svc := range s.Services {
+	for _, svc := range s.in.Services {
 		if svc.Exists && world.Matches(svc.Selector, labels) {
 			return fmt.Sprintf("Service %s would send traffic to the Pods of this Job. Remove the labels that it selects from job.template.metadata.labels of %s %s", svc.Name, path.Base(label), name)
 		}
@@ -135,7 +135,7 @@ func (s *Stage) RunCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
 		}
 		return
 	}
-	switch job := s.JobOf(plan.Task, *now.Job); {
+	switch job := s.in.JobOf(plan.Task, *now.Job); {
 	case job == nil && now.Job.UID != "":
 		s.RepeatCheck(plan, now, "was deleted before it had a result")
 	case job != nil && job.Leaving:
@@ -159,10 +159,10 @@ func (s *Stage) RepeatCheck(plan JobPlan, now *v1alpha1.CheckStatus, why string)
 	if number > MaxJobRuns+now.Failures {
 		now.State = v1alpha1.CheckInconclusive
 		now.Message = fmt.Sprintf("Job %s %s. After %d runs without a valid result, the operator gives up. Find out what stops the Pods or deletes the Jobs (kubectl get events -n %s)",
-			now.Job.Name, why, MaxJobRuns, s.Release.Namespace)
+			now.Job.Name, why, MaxJobRuns, s.in.Release.Namespace)
 		return
 	}
-	now.Job = new(s.NewJob(plan, number))
+	now.Job = new(plan.NewJobStatus(&s.in.Release, number))
 	if s.launchCheck(plan, now); why != "" {
 		now.Message += fmt.Sprintf(" (run %d, because run %d %s)", number, number-1, why)
 	}
@@ -179,8 +179,8 @@ func (s *Stage) launchCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
 	write, problem := s.Launch(plan, now.Job)
 	if write != nil {
 		s.Last, now.Message = append(s.Last, write), fmt.Sprintf("The operator starts Job %s", now.Job.Name)
-		if s.Refused != "" {
-			problem = fmt.Sprintf("The operator cannot start Job %s: %s", now.Job.Name, s.Refused)
+		if s.in.Refused != "" {
+			problem = fmt.Sprintf("The operator cannot start Job %s: %s", now.Job.Name, s.in.Refused)
 		}
 	}
 	if problem != "" {
@@ -199,11 +199,11 @@ func (s *Stage) readCheck(plan JobPlan, job *world.Job, now *v1alpha1.CheckStatu
 	if now.Job.Trouble != "" {
 		because = ": " + now.Job.Trouble
 	}
-	logs := fmt.Sprintf("kubectl logs job/%s -n %s", job.Name, s.Release.Namespace)
+	logs := fmt.Sprintf("kubectl logs job/%s -n %s", job.Name, s.in.Release.Namespace)
 	running, end, late := !job.Done && !job.RunningSince.IsZero(), job.RunningSince.Add(world.Seconds(limit)), job.CreationTime.Add(jobStartsWithin)
-	stopped := func(pod string) bool { return s.Stopped(world.CheckResult{Pod: pod}) }
+	stopped := func(pod string) bool { return s.in.Stopped(world.CheckResult{Pod: pod}) }
 	outdated := plan.Stage == v1alpha1.StageBeforeSwitch && !speccheck.TargetsExist(job.Targets, plan.Targets)
-	switch failed := job.TestFailed || running && s.Passed(end); {
+	switch failed := job.TestFailed || running && s.in.Passed(end); {
 	case outdated && len(plan.Targets) == 0:
 		now.Message = fmt.Sprintf("Some Pods are not ready. The operator waits to confirm that Job %s tests the current Pods", job.Name)
 	case outdated:
@@ -224,9 +224,9 @@ func (s *Stage) readCheck(plan JobPlan, job *world.Job, now *v1alpha1.CheckStatu
 		now.Message = fmt.Sprintf("Job %s did not finish within %d seconds. Fix the cause, or increase job.timeoutSeconds. %s", job.Name, limit, AllowChecks)
 	case job.Done:
 		s.RepeatCheck(plan, now, "could not run its test"+because)
-	case !job.Started && (job.Trouble != "" || s.Passed(late)):
+	case !job.Started && (job.Trouble != "" || s.in.Passed(late)):
 		now.State = v1alpha1.CheckInconclusive
-		now.Message = fmt.Sprintf("Job %s cannot run its test%s (kubectl describe job %[1]s -n %[3]s)", job.Name, because, s.Release.Namespace)
+		now.Message = fmt.Sprintf("Job %s cannot run its test%s (kubectl describe job %[1]s -n %[3]s)", job.Name, because, s.in.Release.Namespace)
 	default:
 		now.Message = fmt.Sprintf("Job %s is running (%s -f)", job.Name, logs)
 		if running {

@@ -41,6 +41,8 @@ type Slot struct {
 	Replaces bool
 	// Held is true until a candidate that starts after its approval has started. Unapproved is true while the gate is closed for it.
 	Held, Unapproved bool
+	// StartsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
+	StartsIrreversibleStep bool
 	// StoppedSince is when the revision in the idle color failed, or people stopped it. It is zero otherwise.
 	StoppedSince time.Time
 }

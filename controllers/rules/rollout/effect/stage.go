@@ -10,20 +10,30 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Stage is what all stages have in common. Each one reads the World, and collects its own effects.
+// Stage collects what one stage decides: writes, events, checks, faults, and the time of the next decision. It does not
+// write to the cluster. Package status joins the outputs of all stages to a Decision.
 type Stage struct {
-	*world.World
-	// Actions are writes, and the operator stops at the first one that is refused. Put a write into Later if a quota
-	// could refuse it, so that it cannot delay a rollback.
-	Actions, Later []Action
-	// Last are writes that not even the next revision waits for.
-	Last    []Action
+	// in is the input of the decision. A write tests the state that the stage saw there.
+	in *world.World
+
+	// Actions are the writes. The operator stops at the first write that the API server refuses.
+	Actions []Action
+	// Later are writes that a quota could refuse. They follow the writes for the active revision, so they cannot delay a rollback.
+	Later []Action
+	// Last are writes that nothing waits for, not even the next revision.
+	Last []Action
+	// Notices are the events to send.
 	Notices []Notice
-	Runs    []CheckRun
-	WakeAt  time.Time
-	// Reported are the faults and risks that the stage has found.
+	// Runs are the checks that should be running.
+	Runs []CheckRun
+	// WakeAt is when the stage decides differently even if nothing else changes. Zero means never.
+	WakeAt time.Time
+	// Reported are the faults and risks that the stage has found, the most important one first.
 	Reported []*Wait
 }
+
+// NewOutput returns the empty output of a stage.
+func NewOutput(in *world.World) Stage { return Stage{in: in} }
 
 // Do adds a write.
 func (s *Stage) Do(a Action) { s.Actions = append(s.Actions, a) }
@@ -31,14 +41,22 @@ func (s *Stage) Do(a Action) { s.Actions = append(s.Actions, a) }
 // DoLater adds a write that comes after those for the active revision.
 func (s *Stage) DoLater(a Action) { s.Later = append(s.Later, a) }
 
-// Note adds an event.
-func (s *Stage) Note(warning bool, reason, message string) {
-	s.Notices = append(s.Notices, Notice{Warning: warning, Reason: reason, Message: approval.OneLine(message)})
+// DoLast adds a write that comes after all others.
+func (s *Stage) DoLast(a Action) { s.Last = append(s.Last, a) }
+
+// Note adds an event of type Normal.
+func (s *Stage) Note(reason, message string) {
+	s.Notices = append(s.Notices, Notice{Reason: reason, Message: approval.OneLine(message)})
+}
+
+// RecordWarningEvent adds an event of type Warning.
+func (s *Stage) RecordWarningEvent(reason, message string) {
+	s.Notices = append(s.Notices, Notice{Warning: true, Reason: reason, Message: approval.OneLine(message)})
 }
 
 // WakeBy schedules another decision at t, if that is in the future.
 func (s *Stage) WakeBy(t time.Time) {
-	if t.After(s.Now) {
+	if t.After(s.in.Now) {
 		s.WakeAt = approval.Earliest(s.WakeAt, t)
 	}
 }

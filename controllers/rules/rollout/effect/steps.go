@@ -11,7 +11,7 @@ import (
 
 // Scale sets the replicas of a color.
 func (s *Stage) Scale(c v1alpha1.Color, replicas int32) {
-	w := s.Workload(c)
+	w := s.in.Workload(c)
 	s.Do(Scale{Color: c, Generation: w.Generation, ResourceVersion: w.ResourceVersion, Replicas: replicas, Resume: w.Paused})
 }
 
@@ -20,8 +20,8 @@ func (s *Stage) Scale(c v1alpha1.Color, replicas int32) {
 func (s *Stage) CopyConfig(config []v1alpha1.ConfigCopy) bool {
 	free := true
 	for _, c := range config {
-		switch have := s.CopyOf(c); {
-		case s.CopyUsable(c):
+		switch have := s.in.CopyOf(c); {
+		case s.in.CopyUsable(c):
 		case have == nil:
 			s.Do(CopyConfig{ConfigCopy: c})
 		case have.Unused && have.Hash == c.Hash && c.Hash != "":
@@ -36,13 +36,13 @@ func (s *Stage) CopyConfig(config []v1alpha1.ConfigCopy) bool {
 	return free
 }
 
-// Deployment returns the write that deploys a revision to a color. A candidate, a rollback, a deleted Deployment and the
+// NewApplyDeployment returns the write that deploys a revision to a color. A candidate, a rollback, a deleted Deployment and the
 // copy of adopted Pods all get their Deployment from here.
 //
 //guard:i1
-func (s *Stage) Deployment(r *revision.Revision, hash string, c v1alpha1.Color, replicas int32) ApplyDeployment {
+func NewApplyDeployment(in *world.World, r *revision.Revision, hash string, c v1alpha1.Color, replicas int32) ApplyDeployment {
 	return ApplyDeployment{
-		Color: c, Generation: s.Workload(c).Generation, RevisionHash: hash, Replicas: replicas, Template: r.Render(r.Workload(v1alpha1.BlueGreen, "")).Template,
+		Color: c, Generation: in.Workload(c).Generation, RevisionHash: hash, Replicas: replicas, Template: r.Render(r.Workload(v1alpha1.BlueGreen, "")).Template,
 		MinReadySeconds: r.Spec.MinReadySeconds, ProgressDeadlineSeconds: r.Spec.ProgressDeadlineSeconds, EndOld: true,
 	}
 }
@@ -51,9 +51,9 @@ func (s *Stage) Deployment(r *revision.Revision, hash string, c v1alpha1.Color, 
 //
 //guard:i1
 func (s *Stage) Store(r *revision.Stored, label string) (exists bool) {
-	have := s.RevisionObject(r.Digest)
+	have := s.in.RevisionObject(r.Digest)
 	if have != nil && have.Invalid {
-		s.WakeBy(s.Now.Add(world.PollInterval)) // stage upkeep deletes it, and it may lack the label for a watch
+		s.WakeBy(s.in.Now.Add(world.PollInterval)) // stage upkeep deletes it, and it may lack the label for a watch
 	} else if have == nil {
 		s.DoLater(StoreRevision{Stored: r, Label: label})
 	}
@@ -62,7 +62,7 @@ func (s *Stage) Store(r *revision.Stored, label string) (exists bool) {
 
 // DeleteUnusedPreviews deletes preview Services that the spec no longer names.
 func (s *Stage) DeleteUnusedPreviews() {
-	for _, pv := range s.UnusedPreviews {
+	for _, pv := range s.in.UnusedPreviews {
 		if pv.Exists && !pv.Foreign {
 			s.Do(EndPreview(pv))
 		}

@@ -89,7 +89,7 @@ func (s *Stage) Warn(problem string, args ...any) *Wait {
 }
 
 // First returns the most important Wait of the stage with this severity, or nil.
-func (s *Stage) First(severity Severity) *Wait {
+func (s Stage) First(severity Severity) *Wait {
 	if i := slices.IndexFunc(s.Reported, func(w *Wait) bool { return w.Severity == severity }); i >= 0 {
 		return s.Reported[i]
 	}
@@ -101,32 +101,32 @@ const UnreachableAdvice = "A NetworkPolicy or the strict mTLS of a service mesh 
 	AllowChecks + ". In a mesh, use a job or prometheus check"
 
 // ForeignEndpoints is an object that adds endpoints to a Service which its selector does not match.
-func (s *Stage) ForeignEndpoints(service, object string) *Wait {
+func ForeignEndpoints(namespace, service, object string) *Wait {
 	return NewWait(v1alpha1.ReasonForeignEndpoints, "%s sends traffic of Service %s to addresses that nobody approved", object, service).
-		Advise("Ask who created it, then delete it and remove any finalizers: kubectl delete %s -n %s", object, s.Release.Namespace)
+		Advise("Ask who created it, then delete it and remove any finalizers: kubectl delete %s -n %s", object, namespace)
 }
 
 // ForeignPart is an object of others with the name that a worker or CronJob needs.
-func (s *Stage) ForeignPart(kind, name string) *Wait {
+func ForeignPart(namespace, kind, name string) *Wait {
 	return NewWait(v1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this Release", kind, name).
-		Advise("Give the worker or CronJob another name in the Release, or delete the object if nobody uses it: kubectl delete %s %s -n %s", strings.ToLower(kind), name, s.Release.Namespace)
+		Advise("Give the worker or CronJob another name in the Release, or delete the object if nobody uses it: kubectl delete %s %s -n %s", strings.ToLower(kind), name, namespace)
 }
 
 // BlockUngoverned reports that the admission policies do not protect the namespace yet.
 func (s *Stage) BlockUngoverned() {
-	s.WakeBy(s.Now.Add(world.PollInterval))
-	if s.Planted == "" {
-		s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The operator could not label and inspect namespace %s", s.Release.Namespace).
+	s.WakeBy(s.in.Now.Add(world.PollInterval))
+	if s.in.Namespace.BlockingObject == "" {
+		s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The operator could not label and inspect namespace %s", s.in.Release.Namespace).
 			Advise("Ask the platform team to read the operator's log, and to check the label %s", v1alpha1.GovernedLabel)
 		return
 	}
-	s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The object %s has labels of Countersign, but the operator did not create it", s.Planted).
-		Advise("Delete it: kubectl delete %s -n %s", s.Planted, s.Release.Namespace)
+	s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The object %s has labels of Countersign, but the operator did not create it", s.in.Namespace.BlockingObject).
+		Advise("Delete it: kubectl delete %s -n %s", s.in.Namespace.BlockingObject, s.in.Release.Namespace)
 }
 
-// Leftover waits for a Pod of an earlier revision in a color. It is nil if there is none.
-func (s *Stage) Leftover(c v1alpha1.Color) *Wait {
-	if pod := s.Workload(c).Leftover(); pod != nil {
+// WaitForOutdatedPod waits for a Pod of an earlier revision in a color. It is nil if there is none.
+func WaitForOutdatedPod(deployment world.Workload) *Wait {
+	if pod := deployment.Leftover(); pod != nil {
 		return WaitFor("Pod %s to end", pod.Name)
 	}
 	return nil

@@ -23,20 +23,20 @@ const MaxWaiting = 64
 //guard:i22
 func (t *tracker) note(kind record.Type, id, user string, details record.Details) {
 	known := func(id string) bool {
-		return slices.Contains(t.Audit.Stored, id) || slices.ContainsFunc(t.waiting, func(r record.Record) bool { return r.ID == id })
+		return slices.Contains(t.in.Audit.Stored, id) || slices.ContainsFunc(t.waiting, func(r record.Record) bool { return r.ID == id })
 	}
 	r := t.about(kind, fmt.Sprint(kind, "/", id))
 	if !known(r.ID) && len(t.waiting) >= MaxWaiting {
 		r, user, details = t.about(kind, fmt.Sprint(kind, "/after/", t.waiting[0].ID)), "", record.Details{Overflow: true}
 	}
-	if details.Time, r.Details = t.Now.UTC(), &details; !known(r.ID) {
-		r.Attribute(t.People, user)
+	if details.Time, r.Details = t.in.Now.UTC(), &details; !known(r.ID) {
+		r.Attribute(t.in.People, user)
 		t.wait(r)
 	}
 }
 
 // hour is the part of an ID that merges the repeats of one hour.
-func (t *tracker) hour() string { return t.Now.UTC().Truncate(time.Hour).Format(time.RFC3339) }
+func (t *tracker) hour() string { return t.in.Now.UTC().Truncate(time.Hour).Format(time.RFC3339) }
 
 // vetoes notes the rejections that block a digest from this decision on. An author can veto each of their own revisions,
 // and make any number of them, so the vetoes of an author are merged by the hour.
@@ -70,7 +70,7 @@ func (t *tracker) rotations(actions []effect.Action) {
 			if a := t.now.Active; a != nil && slices.ContainsFunc(a.Config, func(c v1alpha1.ConfigCopy) bool { return c.Rotates && c.Name == rotation.Name }) {
 				details.Digest, name = a.Digest, rotation.Name
 			}
-			writer := t.Config.Secrets.Originals[rotation.Name].Values[key].Writer
+			writer := t.in.Config.Secrets.Originals[rotation.Name].Values[key].Writer
 			t.note(record.TypeRotation, name+"/"+writer+"/"+t.hour(), writer, details)
 		}
 	}
@@ -81,11 +81,11 @@ func (t *tracker) rotations(actions []effect.Action) {
 func (t *tracker) lostServices() {
 	t.now.ServiceUIDs = nil
 	was, now := t.was.Active, t.now.Active
-	if t.Deleting() { // the record of the deletion says that the protection ends
+	if t.in.Deleting() { // the record of the deletion says that the protection ends
 		t.now.ServiceUIDs = t.was.ServiceUIDs
 		return
 	}
-	for _, svc := range t.Services {
+	for _, svc := range t.in.Services {
 		if had := t.was.ServiceUIDs[svc.Name]; had != "" && had != svc.UID && was.Routes(svc.Name) && !slices.Contains(was.RemovedServices, svc.Name) {
 			t.note(record.TypeServiceLoss, svc.Name+"/"+t.hour(), "", record.Details{Digest: was.Digest, Name: svc.Name})
 		}

@@ -25,11 +25,11 @@ func (t *tracker) evidence(reason v1alpha1.SwitchReason, breakGlassID string) (*
 		return nil, nil
 	}
 	c := t.now.Candidate
-	stored := t.Stored(c.Digest)
+	stored := t.in.Stored(c.Digest)
 	if stored == nil {
 		return nil, errors.New("the ControllerRevision of the candidate is missing")
 	}
-	verdict, traced := t.Evaluate(c), t.Trace(c, t.now.Active)
+	verdict, traced := t.in.Evaluate(c), t.in.Trace(c, t.now.Active)
 	e := &record.Evidence{
 		RevisionNumber: c.RevisionNumber, Content: stored.Content, RequestTime: c.StartTime.UTC(), Required: verdict.Total,
 		Authors: slices.Clone(c.Authors), UnknownAuthor: t.unknownAuthor(c),
@@ -67,7 +67,7 @@ func (t *tracker) unknownAuthor(c *v1alpha1.CandidateStatus) string {
 		return c.UnknownAuthor.String()
 	}
 	for _, author := range c.Authors {
-		if !t.People.IsPerson(author) && !approval.ManifestsAttested(c.Provenance) {
+		if !t.in.People.IsPerson(author) && !approval.ManifestsAttested(c.Provenance) {
 			return (&v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: author}).String()
 		}
 	}
@@ -85,7 +85,7 @@ func (t *tracker) unknownAuthor(c *v1alpha1.CandidateStatus) string {
 }
 
 func (t *tracker) addPolicies(e *record.Evidence) {
-	for _, policy := range t.Policies {
+	for _, policy := range t.in.Policies {
 		e.Policies, e.PolicyContents = append(e.Policies, policy.Name), append(e.PolicyContents, withoutPeople(policy))
 		for _, person := range policy.Persons {
 			e.People = append(e.People, v1alpha1.Person{Name: person.Name, Users: person.Users})
@@ -129,7 +129,7 @@ func (t *tracker) addResults(e *record.Evidence) {
 
 // breakGlass returns the request that has opened the gate, by its ID.
 func (t *tracker) breakGlass(id string) *record.BreakGlass {
-	for _, g := range t.BreakGlassRequests {
+	for _, g := range t.in.BreakGlassRequests {
 		if g.ID != id || g.Invalid != "" {
 			continue
 		}

@@ -82,7 +82,7 @@ func firstEpoch(sw *v1alpha1.SwitchStatus) int64 {
 
 // tracker has the status before and after a decision.
 type tracker struct {
-	*world.World
+	in       *world.World
 	was, now *v1alpha1.ReleaseStatus
 	verifier *receipt.Verifier
 	// waiting are the records in now.Unrecorded.
@@ -99,7 +99,7 @@ func (t *tracker) wait(r record.Record) {
 //
 //guard:i22
 func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect.Decision {
-	t := tracker{World: w, was: &w.Release.Status, now: &d.Status, verifier: verifier}
+	t := tracker{in: w, was: &w.Release.Status, now: &d.Status, verifier: verifier}
 	t.timeGate()
 	t.waiting, t.now.Unrecorded = Stored(w.Audit.Stored).Missing(t.was)
 	t.reviews()
@@ -133,7 +133,7 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 	case w.Deleting() && t.now.Active != nil:
 		at, first = indexOf[effect.RemoveFinalizer](d.Actions), t.about(record.TypeDeletion, "deletion")
 		first.Deletion = &record.Deletion{Digest: t.now.Active.Digest}
-		first.Attribute(t.People) // the webhook does not see deletions
+		first.Attribute(t.in.People) // the webhook does not see deletions
 	}
 	if at >= 0 {
 		d.Actions = slices.Insert(slices.Clone(d.Actions), at, effect.Action(effect.Append{Records: append(t.waiting, first), Err: err}))
@@ -155,13 +155,13 @@ func (t *tracker) timeGate() {
 		c.GateTime = nil
 	}
 	if c.GateTime == nil && c.Digest != "" && t.now.Phase == v1alpha1.PhaseAwaitingApproval {
-		c.GateTime = t.TimePtr()
+		c.GateTime = t.in.TimePtr()
 	}
 	t.now.Candidate = &c
 }
 
 func (t *tracker) about(kind record.Type, id string) record.Record {
-	rel := &t.Release
+	rel := &t.in.Release
 	return record.Record{Type: kind, ID: string(rel.UID) + "/" + id, Release: record.Release{Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID)}}
 }
 
@@ -217,16 +217,16 @@ func (t *tracker) from() string {
 
 func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	r := t.about(record.TypeSwitch, "")
-	r.ID, r.BreakGlassID, r.Switch = SwitchID(&t.Release, sw), breakGlassID(sw), &record.Switch{
+	r.ID, r.BreakGlassID, r.Switch = SwitchID(&t.in.Release, sw), breakGlassID(sw), &record.Switch{
 		Epoch: firstEpoch(sw), Reason: sw.Reason, From: t.from(), To: sw.To.Digest, StartTime: sw.StartTime.UTC(),
-		Message: sw.Message, Images: imagesOf(t.Stored(sw.To.Digest)),
+		Message: sw.Message, Images: imagesOf(t.in.Stored(sw.To.Digest)),
 	}
 	switch c := t.was.Candidate; {
 	case sw.Request == v1alpha1.ByApply:
-		r.Attribute(t.People, c.Authors...)
+		r.Attribute(t.in.People, c.Authors...)
 		r.UnknownPerson = r.UnknownPerson || c.UnknownAuthor != nil
 	case sw.Request != "" || sw.AskedBy != "":
-		r.Attribute(t.People, sw.AskedBy)
+		r.Attribute(t.in.People, sw.AskedBy)
 	}
 	return r
 }
@@ -234,7 +234,7 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 func (t *tracker) started(start *effect.VerifyGate) (r record.Record, err error) {
 	c, reason := t.now.Candidate, start.Reason
 	r = t.about(record.TypeStart, fmt.Sprintf("start/%s/%s", c.Digest, reason))
-	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.Now, Images: imagesOf(t.Stored(c.Digest))}
+	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.in.Now, Images: imagesOf(t.in.Stored(c.Digest))}
 	if g := start.BreakGlass; g != nil {
 		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
 	} else if back := t.now.RolledBack; reason == v1alpha1.SwitchUndo {
@@ -250,7 +250,7 @@ func (t *tracker) reviews() {
 		if slices.Contains(approval.ReviewIDs(t.now), pending.ID) {
 			continue
 		}
-		if review := traffic.ReviewOf(t.World, pending); review != nil {
+		if review := traffic.ReviewOf(t.in, pending); review != nil {
 			r := t.about(record.TypeReview, fmt.Sprintf("review/%s/%s", pending.ID, review.User))
 			r.BreakGlassID, r.Review = pending.ID, &record.Review{
 				User: review.User, Time: review.At,
@@ -262,7 +262,7 @@ func (t *tracker) reviews() {
 }
 
 func (t *tracker) receipt(kind receipt.Kind, slot string) string {
-	return t.Release.Annotations[kind.ReceiptPrefix+slot]
+	return t.in.Release.Annotations[kind.ReceiptPrefix+slot]
 }
 
 func startsStep(a effect.Action) bool {

@@ -4,7 +4,7 @@
 // Package gate is the stage that decides whether the candidate may get traffic. Judge counts the votes. Promote
 // asks for a switch unless there is an Obstacle, such as a missing approval or a check that has not passed:
 //
-//	ruling := gate.Promote(gate.Judge(flow, active, cand), cand)
+//	ruling := gate.Promote(gate.Judge(in, flow, active, cand), cand)
 //	if ruling.Move != nil {
 //
 // Steps, and Pods that start only after the approval, run new code before the switch. So they need the same
@@ -31,7 +31,10 @@ import (
 
 // Ruling is the result of the votes and break-glass requests for the candidate.
 type Ruling struct {
-	effect.Stage
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Stage
+
 	votes     []v1alpha1.VoteStatus
 	approvals string
 	rejected  map[string]string
@@ -48,13 +51,16 @@ type Ruling struct {
 }
 
 // Recorded returns the votes that the status records.
-func Recorded(flow traffic.Flow, active serving.State, cand candidate.State) Ruling {
-	st := &flow.Release.Status
+func Recorded(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) Ruling {
+	st := &in.Release.Status
 	return Ruling{
-		Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active, candidate: cand,
+		in: in, out: effect.NewOutput(in), traffic: flow, serving: active, candidate: cand,
 		votes: st.Votes, approvals: st.Approvals, rejected: st.Rejected,
 	}
 }
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (g *Ruling) Output() effect.Stage { return g.out }
 
 // Fill sets the fields of the status that this stage owns.
 func (g *Ruling) Fill(st *v1alpha1.ReleaseStatus) {
@@ -62,17 +68,17 @@ func (g *Ruling) Fill(st *v1alpha1.ReleaseStatus) {
 }
 
 // Judge evaluates the votes on the candidate and explains each of them.
-func Judge(flow traffic.Flow, active serving.State, cand candidate.State) Ruling {
-	g := Recorded(flow, active, cand)
+func Judge(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) Ruling {
+	g := Recorded(in, flow, active, cand)
 	g.votes, g.approvals, g.rejected = nil, "", g.stillRejected()
 	c := cand.Status
 	if c == nil {
-		for _, v := range g.Votes {
+		for _, v := range g.in.Votes {
 			g.explain(approval.ExplainedVote{Vote: v, Why: cmp.Or(g.record(v), "There is no candidate to vote on, so the vote has no effect")})
 		}
 		return g
 	}
-	g.Verdict = g.Evaluate(c)
+	g.Verdict = g.in.Evaluate(c)
 	g.judgeBreakGlass(c)
 	for _, v := range g.Verdict.Votes {
 		if was := g.record(v.Vote); was != "" && !v.Counted {
@@ -95,9 +101,9 @@ func (g *Ruling) stillRejected() (revisions map[string]string) {
 	if sw := g.traffic.Landed; sw != nil && sw.Reason.Promotes() && sw.Reason != v1alpha1.SwitchUndo { // an author can roll back, and undo that
 		return nil
 	}
-	for _, v := range g.Votes {
+	for _, v := range g.in.Votes {
 		revision := g.rejected[v.Digest]
-		if c := g.Release.Status.Candidate; c != nil && c.Digest == v.Digest {
+		if c := g.in.Release.Status.Candidate; c != nil && c.Digest == v.Digest {
 			revision = c.RevisionHash
 		}
 		if v.Decision == approval.Reject && revision != "" {
@@ -113,15 +119,15 @@ func (g *Ruling) stillRejected() (revisions map[string]string) {
 // wakeForVotes schedules a new decision for when an approval starts or stops counting. The
 // status shows that even if the candidate is not ready.
 func (g *Ruling) wakeForVotes(c *v1alpha1.CandidateStatus) {
-	g.WakeBy(g.Verdict.ValidUntil)
-	g.WakeBy(g.Verdict.OpensAt)
-	for _, v := range g.Votes {
+	g.out.WakeBy(g.Verdict.ValidUntil)
+	g.out.WakeBy(g.Verdict.OpensAt)
+	for _, v := range g.in.Votes {
 		if v.Decision != approval.Approve || v.Digest != c.Digest {
 			continue
 		}
-		g.WakeBy(v.At.Add(-approval.ClockSkew)) // a vote from a clock that is ahead counts later
-		for _, policy := range g.Policies {
-			g.WakeBy(v.At.Add(policy.ValidFor))
+		g.out.WakeBy(v.At.Add(-approval.ClockSkew)) // a vote from a clock that is ahead counts later
+		for _, policy := range g.in.Policies {
+			g.out.WakeBy(v.At.Add(policy.ValidFor))
 		}
 	}
 }
@@ -165,19 +171,19 @@ func (g *Ruling) record(v approval.Vote) string {
 func (g *Ruling) judgeBreakGlass(c *v1alpha1.CandidateStatus) {
 	g.BreakGlass, g.Ignored = g.validBreakGlass(c)
 	if g.BreakGlass != nil {
-		g.WakeBy(approval.BreakGlassExpiry(g.Policies, *g.BreakGlass))
+		g.out.WakeBy(approval.BreakGlassExpiry(g.in.Policies, *g.BreakGlass))
 	}
-	for _, request := range g.BreakGlassRequests {
-		g.WakeBy(request.At) // a request from a clock that is ahead counts later
+	for _, request := range g.in.BreakGlassRequests {
+		g.out.WakeBy(request.At) // a request from a clock that is ahead counts later
 	}
 }
 
 // validBreakGlass returns the first valid break-glass request by slot, and why earlier ones are not valid.
 func (g *Ruling) validBreakGlass(c *v1alpha1.CandidateStatus) (valid *approval.BreakGlassRequest, void []effect.IgnoredRequest) {
-	subject := g.Subject(c)
-	for i := range g.BreakGlassRequests {
-		request := &g.BreakGlassRequests[i]
-		why := approval.BreakGlassInvalid(g.Policies, subject, *request, g.Now)
+	subject := g.in.Subject(c)
+	for i := range g.in.BreakGlassRequests {
+		request := &g.in.BreakGlassRequests[i]
+		why := approval.BreakGlassInvalid(g.in.Policies, subject, *request, g.in.Now)
 		if why == "" {
 			return request, void
 		}
@@ -226,13 +232,13 @@ func (g *Ruling) openUntil(reason v1alpha1.SwitchReason) time.Time {
 	case reason == v1alpha1.SwitchUndo && back != nil && back.UndoDeadline != nil:
 		return back.UndoDeadline.Time
 	case g.BreakGlass != nil:
-		return approval.BreakGlassExpiry(g.Policies, *g.BreakGlass)
+		return approval.BreakGlassExpiry(g.in.Policies, *g.BreakGlass)
 	}
-	return g.Now
+	return g.in.Now
 }
 
 // Spent reports whether the vote in a slot is for a promoted revision. Nobody needs an event that
 // it does not count for the next one.
 func (g *Ruling) Spent(slot string) bool {
-	return slices.ContainsFunc(g.Votes, func(v approval.Vote) bool { return v.Slot == slot && g.record(v) != "" })
+	return slices.ContainsFunc(g.in.Votes, func(v approval.Vote) bool { return v.Slot == slot && g.record(v) != "" })
 }

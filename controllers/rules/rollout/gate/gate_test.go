@@ -68,7 +68,7 @@ func canceledOften(epoch int64) func(*Case) {
 }
 
 func TestPreviewGrowsLast(t *testing.T) {
-	ask := func(_ *Case, s *Ruling) any { return s.OnlyTooSmall() }
+	ask := func(_ *Case, s *Ruling) any { return s.needsOnlyScaleUp() }
 	tables.Answer(t, All(WithCandidate, Approved, PreviewSized, func(p *Case) { p.Green.Available = 1 }), ask, []Row{
 		{"nothing else is missing", AsIs, "true"},
 		{"not approved", func(p *Case) { p.Verdict = approval.Verdict{} }, "false"},
@@ -123,11 +123,11 @@ var tables = Tables[*Ruling](func(p *Case) *Ruling {
 	if flow.Landed = p.Landed; p.Move != nil {
 		flow = traffic.Own(flow, effect.Routes{Active: p.Status.Active}, p.Move)
 	}
-	active := serving.Recorded(flow)
+	active := serving.Recorded(p.World, flow)
 	active.Restoring = p.Restoring
-	cand := candidate.Recorded(flow, active)
+	cand := candidate.Recorded(p.World, flow, active)
 	cand.Checks = p.BeforeSwitch
-	g := Recorded(flow, active, cand)
+	g := Recorded(p.World, flow, active, cand)
 	g.Verdict, g.BreakGlass = p.Verdict, p.BreakGlass
 	return &g
 })

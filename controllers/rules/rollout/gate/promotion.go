@@ -17,10 +17,10 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// OnlyTooSmall reports whether the candidate can be promoted as soon as it has its full size.
+// needsOnlyScaleUp reports whether the candidate can be promoted as soon as it has its full size.
 //
 //guard:i1
-func (g *Ruling) OnlyTooSmall() bool {
+func (g *Ruling) needsOnlyScaleUp() bool {
 	return g.candidate.Workable() && g.candidate.Status.Size != v1alpha1.FullSize && g.beforeSteps() == nil && g.candidate.StepsDone()
 }
 
@@ -31,7 +31,7 @@ func Promote(g Ruling, cand candidate.State) Ruling {
 	if g.candidate = cand; cand.Workable() && g.Obstacle() == nil {
 		g.Move = g.promotion()
 		if g.Move.Reason == v1alpha1.SwitchPromote {
-			g.Note(false, effect.NoticeReleaseApproved, fmt.Sprintf("%s approved %s", text.List(g.Move.To.Approvers), text.Short(cand.Status.Digest)))
+			g.out.Note(effect.NoticeReleaseApproved, fmt.Sprintf("%s approved %s", text.List(g.Move.To.Approvers), text.Short(cand.Status.Digest)))
 		}
 	}
 	return g
@@ -42,7 +42,7 @@ func Promote(g Ruling, cand candidate.State) Ruling {
 //
 //guard:i22
 func (g *Ruling) awaitsRecords() bool {
-	return g.Audit.Behind || g.Audit.Full != "" && g.Method() == v1alpha1.SwitchPromote
+	return g.in.Audit.Behind || g.in.Audit.Full != "" && g.Method() == v1alpha1.SwitchPromote
 }
 
 // promotion records everything that the operator needs to observe the candidate, and to roll back to it later.
@@ -51,18 +51,18 @@ func (g *Ruling) awaitsRecords() bool {
 func (g *Ruling) promotion() *effect.Move {
 	c := g.candidate.Status
 	reason := g.Method()
-	services := g.ServicesWithActive(g.serving.Active, g.SpecServices())
+	services := g.in.ServicesWithActive(g.serving.Active, g.in.SpecServices())
 	var removed []string
 	for _, ref := range services {
-		if !v1alpha1.HasService(g.Spec.Written.Services, ref.Name) {
+		if !v1alpha1.HasService(g.in.Spec.Written.Services, ref.Name) {
 			removed = append(removed, ref.Name)
 		}
 	}
-	to := g.Stored(c.Digest).Status()
-	traced := g.Trace(c, g.serving.Active)
+	to := g.in.Stored(c.Digest).Status()
+	traced := g.in.Trace(c, g.serving.Active)
 	to.Color, to.TemplateHash, to.Authors, to.Approvers = c.Color, c.TemplateHash, slices.Clone(c.Authors), approversOf(g.Verdict)
 	to.Commits, to.Origins = traced.Commits, traced.Origins
-	to.Services, to.RemovedServices, to.PortHashes, to.ReplacedPorts = services, removed, g.PortHashes(services), g.portsReplacedBy(g.SpecServices())
+	to.Services, to.RemovedServices, to.PortHashes, to.ReplacedPorts = services, removed, g.in.PortHashes(services), g.portsReplacedBy(g.in.SpecServices())
 	m := &effect.Move{Reason: reason, NewPods: true, BreakGlass: g.BreakGlass, To: to}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.AskedBy, m.Message = back.AskedBy, back.AskedBy+" undid the rollback"
@@ -105,14 +105,14 @@ func (g *Ruling) Obstacle() *effect.Wait {
 //guard:i1
 func (g *Ruling) beforeSteps() *effect.Wait {
 	c := g.candidate.Status
-	w := g.Workload(c.Color)
+	w := g.in.Workload(c.Color)
 	switch {
 	case !g.prepared():
 		return effect.WaitFor("the candidate to be prepared")
-	case !g.Copied(c.Config):
+	case !g.in.Copied(c.Config):
 		return effect.WaitFor("the copies of ConfigMaps and Secrets")
-	case g.Stored(c.Digest) == nil:
-		return effect.WaitFor("ControllerRevision %s", revision.ObjectName(g.Release.Name, c.Digest))
+	case g.in.Stored(c.Digest) == nil:
+		return effect.WaitFor("ControllerRevision %s", revision.ObjectName(g.in.Release.Name, c.Digest))
 	case g.candidate.Held() && g.Method() == "":
 		return g.Unapproved()
 	case g.candidate.Held() && g.awaitsRecords():
@@ -123,18 +123,18 @@ func (g *Ruling) beforeSteps() *effect.Wait {
 		return effect.WaitFor("the checks before the switch")
 	case g.Method() == "":
 		return g.Unapproved()
-	case !g.Gate.Intact:
+	case !g.in.Gate.Intact:
 		return effect.WaitFor("the gate to be verified")
 	}
-	if pods := cmp.Or(g.candidate.OtherImage(), g.Leftover(c.Color)); pods != nil {
+	if pods := cmp.Or(g.candidate.OtherImage(), effect.WaitForOutdatedPod(g.in.Workload(c.Color))); pods != nil {
 		return pods
 	}
 	switch other := c.Color.Other(); {
-	case !g.PreviewsComplete(g.Spec.Written.Services, c.Color, g.candidate.Size()):
+	case !g.in.PreviewsComplete(g.in.Spec.Written.Services, c.Color, g.candidate.Size()):
 		return effect.WaitFor("the endpoints of the preview Services")
 	case g.serving.WaitsForCopy(other):
-		return cmp.Or(g.Leftover(other),
-			effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback", world.WorkloadName(g.Release.Name, other), g.serving.Adopted.Name))
+		return cmp.Or(effect.WaitForOutdatedPod(g.in.Workload(other)),
+			effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback", world.WorkloadName(g.in.Release.Name, other), g.serving.Adopted.Name))
 	case !g.traffic.OwnsServices():
 		return effect.WaitFor("the operator to take ownership of the Services and their EndpointSlices (delete any EndpointSlice that does not get the label %s)", v1alpha1.ReleaseLabel)
 	case g.awaitsRecords():
@@ -155,16 +155,16 @@ func (g *Ruling) Unapproved() *effect.Wait {
 
 // unrecorded says why awaitsRecords is true.
 func (g *Ruling) unrecorded() *effect.Wait {
-	if g.Audit.Behind {
-		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.Audit.Failure))
+	if g.in.Audit.Behind {
+		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.in.Audit.Failure))
 	}
-	return effect.WaitFor("room for its audit record. %s", g.Audit.Full)
+	return effect.WaitFor("room for its audit record. %s", g.in.Audit.Full)
 }
 
 // portsReplacedBy lists the current ports of the Services whose ports a revision changes.
 func (g *Ruling) portsReplacedBy(refs []v1alpha1.RoutedService) (replaced []v1alpha1.RoutedService) {
-	for i := range g.Services {
-		if svc := &g.Services[i]; world.PortsDiffer(refs, svc) {
+	for i := range g.in.Services {
+		if svc := &g.in.Services[i]; world.PortsDiffer(refs, svc) {
 			replaced = append(replaced, v1alpha1.RoutedService{ServiceRef: v1alpha1.ServiceRef{Name: svc.Name}, SwitchedPorts: v1alpha1.PortsOf(svc.Ports)})
 		}
 	}

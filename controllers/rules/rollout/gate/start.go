@@ -12,18 +12,29 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // Closed reports whether the candidate starts after its approval, and must not run now. It ignores the
 // self-test, because a new leader has not run it yet. Otherwise, each restart would stop approved Pods.
 //
 //guard:i21
-func Closed(flow traffic.Flow, active serving.State, cand candidate.State) bool {
-	if cand.Status == nil || !flow.StartsAfterApproval() {
+func Closed(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) bool {
+	if cand.Status == nil || !in.StartsAfterApproval() {
 		return false
 	}
-	g := Judge(flow, active, cand)
+	g := Judge(in, flow, active, cand)
 	return g.Method() == ""
+}
+
+// Permits returns what the candidate may do in this decision.
+func (g *Ruling) Permits() candidate.Permits {
+	return candidate.Permits{
+		RunSteps:  g.stepPermit(),
+		StartPods: g.podPermit(),
+		ScaleUp:   g.needsOnlyScaleUp(),
+		Ignored:   g.Ignored,
+	}
 }
 
 // MayStart reports whether the gate is open for a start: of a step, or of Pods that wait for the approval.
@@ -31,8 +42,8 @@ func Closed(flow traffic.Flow, active serving.State, cand candidate.State) bool 
 //
 //guard:i21
 func (g *Ruling) MayStart() bool {
-	return g.candidate.Workable() && g.prepared() && g.Copied(g.candidate.Status.Config) && g.Stored(g.candidate.Status.Digest) != nil &&
-		g.Method() != "" && g.Gate.Intact && !g.Audit.StartFailed &&
+	return g.candidate.Workable() && g.prepared() && g.in.Copied(g.candidate.Status.Config) && g.in.Stored(g.candidate.Status.Digest) != nil &&
+		g.Method() != "" && g.in.Gate.Intact && !g.in.Audit.StartFailed &&
 		!(g.candidate.Held() && g.candidate.OwnSteps() == nil && g.awaitsRecords())
 }
 
@@ -40,17 +51,17 @@ func (g *Ruling) MayStart() bool {
 //
 //guard:i21
 func (g *Ruling) Verification() effect.VerifyGate {
-	v := effect.VerifyGate{Reason: g.Method(), Policies: g.Policies, Config: g.candidate.Status.Config, ValidUntil: g.openUntil(g.Method())}
+	v := effect.VerifyGate{Reason: g.Method(), Policies: g.in.Policies, Config: g.candidate.Status.Config, ValidUntil: g.openUntil(g.Method())}
 	if v.Reason == v1alpha1.SwitchBreakGlass {
 		v.BreakGlass = g.BreakGlass
 	}
 	return v
 }
 
-// Permit returns the Verification for the Pods of a candidate that starts after its approval. It is nil if they have to wait.
+// podPermit returns the Verification for the Pods of a candidate that starts after its approval. It is nil if they have to wait.
 //
 //guard:i21
-func (g *Ruling) Permit() *effect.VerifyGate {
+func (g *Ruling) podPermit() *effect.VerifyGate {
 	if !g.candidate.StartsBehindGate() || !g.MayStart() || !g.candidate.StepsDone() {
 		return nil
 	}
@@ -62,7 +73,7 @@ func (g *Ruling) Permit() *effect.VerifyGate {
 //guard:i1
 func (g *Ruling) prepared() bool {
 	c := g.candidate.Status
-	return c.Digest != "" && c.RevisionHash == g.RevisionHash && candidate.Deployed(c, g.Workload(c.Color)) && !g.candidate.UndoesWithOtherPorts() &&
+	return c.Digest != "" && c.RevisionHash == g.in.RevisionHash && candidate.Deployed(c, g.in.Workload(c.Color)) && !g.candidate.UndoesWithOtherPorts() &&
 		!g.AwaitsAttestations()
 }
 
@@ -70,7 +81,7 @@ func (g *Ruling) prepared() bool {
 //
 //guard:i6
 func (g *Ruling) AwaitsAttestations() bool {
-	return g.Attestations.Unread > 0 && g.Method() == v1alpha1.SwitchPromote
+	return g.in.Attestations.Unread > 0 && g.Method() == v1alpha1.SwitchPromote
 }
 
 // awaitsReview reports whether approvals wait for the review of a break-glass. A use for the candidate itself does not count,

@@ -21,8 +21,8 @@ func (s *State) observing() bool { return s.active.CompletionTime == nil }
 //guard:i11
 func (s *State) judge(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
 	id, written := world.IDOf(*p), st.Written != ""
-	h := s.Health(have.Workload, s.active.ProgressDeadlineSeconds, time.Time{})
-	s.WakeBy(h.Until)
+	h := s.in.Health(have.Workload, s.active.ProgressDeadlineSeconds, time.Time{})
+	s.out.WakeBy(h.Until)
 	changing := !written && p.Kind == v1alpha1.PartWorker && s.render(s.content, p).Template.Labels[v1alpha1.ContentLabel] != have.RevisionHash
 	st.FailedBefore = s.recorded(id).FailedBefore
 	if changing {
@@ -71,14 +71,14 @@ func (s *State) watchDeadlines(id world.PartID, h world.Health, down bool, st *v
 		return
 	}
 	if st.UnreadyTime = s.recorded(id).UnreadyTime; st.UnreadyTime == nil || st.UnreadyTime.Before(&s.active.StartTime) {
-		st.UnreadyTime = s.TimePtr()
+		st.UnreadyTime = s.in.TimePtr()
 	}
 	limit := s.active.ProgressDeadlineSeconds
 	if h.FailsAgain {
 		limit = s.active.ReadinessGraceSeconds
 	}
-	deadline := s.DeadlineAfter(st.UnreadyTime.Time, limit)
-	if s.WakeBy(deadline); s.Passed(deadline) {
+	deadline := s.in.DeadlineAfter(st.UnreadyTime.Time, limit)
+	if s.out.WakeBy(deadline); s.in.Passed(deadline) {
 		fail(fmt.Sprintf("was not ready for %d seconds", limit))
 	}
 }

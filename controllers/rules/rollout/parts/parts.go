@@ -45,7 +45,10 @@ const recheckDelay = time.Second
 
 // State is the state of the workers and CronJobs, with the writes that they need.
 type State struct {
-	effect.Stage
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Stage
+
 	// Status is status.parts.
 	Status []v1alpha1.PartStatus
 	// Failure says why a part fails the active revision, or is empty.
@@ -62,23 +65,26 @@ type State struct {
 	content, previous *revision.Revision
 }
 
+// Output returns the writes, events and faults of the parts.
+func (s *State) Output() effect.Stage { return s.out }
+
 // Watch compares the parts with the active revision.
 //
 //guard:i19
-func Watch(w *world.World, active *v1alpha1.ActiveStatus, previous *v1alpha1.PreviousStatus) State {
-	s := State{Stage: effect.Stage{World: w}, active: active}
+func Watch(in *world.World, active *v1alpha1.ActiveStatus, previous *v1alpha1.PreviousStatus) State {
+	s := State{in: in, out: effect.NewOutput(in), active: active}
 	if active == nil {
 		s.keepSchedules()
 		return s
 	}
 	if previous != nil {
-		s.previous = w.Content(&previous.Revision)
+		s.previous = in.Content(&previous.Revision)
 	}
-	switch s.content = w.Content(&active.Revision); {
-	case w.Uninstalled():
-		s.converge(nil, w.Parts)
+	switch s.content = in.Content(&active.Revision); {
+	case in.Uninstalled():
+		s.converge(nil, in.Parts)
 	case s.content != nil:
-		s.converge(s.content.Parts(), w.Parts)
+		s.converge(s.content.Parts(), in.Parts)
 	default:
 		s.reportLost()
 	}
@@ -104,27 +110,27 @@ func (s *State) converge(wanted []v1alpha1.Workload, objects []world.Part) {
 //
 //guard:i19
 func (s *State) keepSchedules() {
-	arrived := s.Stored(s.Release.Status.Arrived)
-	if s.Arrived == nil && s.Release.Status.Arrived == "" && len(s.Problems) == 0 {
+	arrived := s.in.Stored(s.in.Release.Status.Arrived)
+	if s.in.Arrived == nil && s.in.Release.Status.Arrived == "" && len(s.in.Problems) == 0 {
 		arrived = &revision.Stored{} // no source has run, so the CronJobs of earlier sources end
 	}
-	if arrived == nil || s.Ungoverned || s.Unlisted {
+	if arrived == nil || !s.in.Namespace.Passed || s.in.Unlisted {
 		return
 	}
-	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.TimePtr()}, &arrived.Revision
+	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.in.TimePtr()}, &arrived.Revision
 	wanted := slices.DeleteFunc(arrived.Parts(), func(p v1alpha1.Workload) bool {
-		source, have := s.SourceOfPart(p.Name), s.Part(world.IDOf(p))
+		source, have := s.in.SourceOfPart(p.Name), s.in.Part(world.IDOf(p))
 		ran := p.Kind == v1alpha1.PartCronJob && p.Source == source.Name && source.CronJob && source.Ran != nil // the spec can have changed its sources
-		return !ran || !source.Held() || have.UID != "" && have.Epoch != "0" || s.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
+		return !ran || !source.Held() || have.UID != "" && have.Epoch != "0" || s.in.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
 	})
-	s.converge(wanted, slices.DeleteFunc(slices.Clone(s.Parts), func(have world.Part) bool { return have.Epoch != "0" }))
+	s.converge(wanted, slices.DeleteFunc(slices.Clone(s.in.Parts), func(have world.Part) bool { return have.Epoch != "0" }))
 }
 
 // reportLost leaves the parts as they are, because the content of the active revision is unknown.
 //
 //guard:i19
 func (s *State) reportLost() {
-	for _, have := range s.Parts {
+	for _, have := range s.in.Parts {
 		if have.Exists && have.Labeled {
 			s.Status = append(s.Status, v1alpha1.PartStatus{
 				Kind: have.ID.Kind, Name: have.ID.Name, Replicas: have.Replicas, AvailableReplicas: have.Available, Suspended: have.Suspended, Message: "its active content is unknown",
@@ -132,13 +138,13 @@ func (s *State) reportLost() {
 			s.Waits = have.ID.String() + " to get the active revision"
 		}
 	}
-	s.Alarm(v1alpha1.ReasonDrifted, "Somebody deleted or changed ControllerRevision %s, so the operator cannot deploy the active revision", revision.ObjectName(s.Release.Name, s.active.Digest)).
+	s.out.Alarm(v1alpha1.ReasonDrifted, "Somebody deleted or changed ControllerRevision %s, so the operator cannot deploy the active revision", revision.ObjectName(s.in.Release.Name, s.active.Digest)).
 		Advise("Apply the manifests of the active revision again, or promote a new revision")
 }
 
 // recorded returns what the status says about a part.
 func (s *State) recorded(id world.PartID) v1alpha1.PartStatus {
-	return ptr.Deref(world.Find(s.Release.Status.Parts, func(st *v1alpha1.PartStatus) bool { return st.Kind == id.Kind && st.Name == id.Name }), v1alpha1.PartStatus{})
+	return ptr.Deref(world.Find(s.in.Release.Status.Parts, func(st *v1alpha1.PartStatus) bool { return st.Kind == id.Kind && st.Name == id.Name }), v1alpha1.PartStatus{})
 }
 
 // follow takes the next step for one part of the active revision.
@@ -146,14 +152,14 @@ func (s *State) recorded(id world.PartID) v1alpha1.PartStatus {
 //guard:i19
 func (s *State) follow(p *v1alpha1.Workload) v1alpha1.PartStatus {
 	id := world.IDOf(*p)
-	have := s.Part(id)
+	have := s.in.Part(id)
 	st := v1alpha1.PartStatus{Kind: p.Kind, Name: p.Name, Replicas: have.Replicas, Suspended: have.Suspended}
 	if slices.ContainsFunc(have.Pods, world.Pod.Serves) { // the status of the Deployment can be late
 		st.AvailableReplicas = have.Available
 	}
 	if have.Foreign {
-		s.WakeBy(s.Now.Add(world.PollInterval))
-		s.Report(effect.Alarm, s.ForeignPart(id.ObjectKind(), have.Name))
+		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
+		s.out.Report(effect.Alarm, effect.ForeignPart(s.in.Release.Namespace, id.ObjectKind(), have.Name))
 		st.Message = "another object has its name"
 	} else {
 		s.apply(p, have, &st)
@@ -180,27 +186,27 @@ func (s *State) apply(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartSt
 		Seen: effect.See(id, have), Epoch: s.active.Epoch, Sent: hash(want), Replicas: s.replicas(id), Suspend: s.suspends(p, have),
 	}
 	was, now := s.recorded(id).Written, world.Fingerprint(a.Sent, have.TemplateHash)
-	if have.Exists && have.Labeled && !have.Paused && (now == was || now == s.PartsWritten[id]) {
+	if have.Exists && have.Labeled && !have.Paused && (now == was || now == s.in.PartsWritten[id]) {
 		st.Written, st.UpToDate = now, p.Kind == v1alpha1.PartCronJob || have.Settled && have.Total == have.Updated
 		if have.Epoch != strconv.FormatInt(a.Epoch, 10) || have.Hash != a.Sent || have.Suspended != a.Suspend || a.Replicas != nil && *a.Replicas != have.Replicas {
-			s.Do(a)
+			s.out.Do(a)
 		}
 		return
 	}
 	if strings.HasPrefix(was, world.Fingerprint(a.Sent, "")) {
-		s.Note(true, effect.NoticePartRestored, fmt.Sprintf("Somebody changed or deleted %s %s. The operator restores it", id.ObjectKind(), v1alpha1.PartName(s.Release.Name, p.Name)))
+		s.out.RecordWarningEvent(effect.NoticePartRestored, fmt.Sprintf("Somebody changed or deleted %s %s. The operator restores it", id.ObjectKind(), v1alpha1.PartName(s.in.Release.Name, p.Name)))
 	}
 	switch {
 	case have.Leaving():
 		st.Message = "Kubernetes is deleting its " + id.ObjectKind()
-	case !s.Copied(copiesOf(want, s.content.Config)):
+	case !s.in.Copied(copiesOf(want, s.content.Config)):
 		st.Message = "a copy of a ConfigMap or Secret is missing"
 	case s.awaitsOldPods(p):
 		st.Message = "the old Pods of Deployment " + p.Source + " still run"
 	default:
 		a.Content = want
-		if s.Do(a); s.Refused == "" {
-			s.WakeBy(s.Now.Add(recheckDelay))
+		if s.out.Do(a); s.in.Refused == "" {
+			s.out.WakeBy(s.in.Now.Add(recheckDelay))
 		}
 	}
 }
@@ -210,7 +216,7 @@ func (s *State) apply(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartSt
 //
 //guard:i19
 func (s *State) awaitsOldPods(p *v1alpha1.Workload) bool {
-	return p.Strategy.Type == appsv1.RecreateDeploymentStrategyType && !s.Part(world.IDOf(*p)).Exists && s.OldPodsRemain(p)
+	return p.Strategy.Type == appsv1.RecreateDeploymentStrategyType && !s.in.Part(world.IDOf(*p)).Exists && s.in.OldPodsRemain(p)
 }
 
 // render returns what a part runs in a revision. Its Pods get no label of the revision, so that an unchanged worker
@@ -221,7 +227,7 @@ func (s *State) render(of *revision.Revision, content *v1alpha1.Workload) *v1alp
 	want := of.Render(content)
 	want.Source = "" // another source with the same content changes nothing
 	pod := want.Pod()
-	ours := map[string]string{v1alpha1.ReleaseLabel: s.Release.Name, v1alpha1.PartLabel: content.Name}
+	ours := map[string]string{v1alpha1.ReleaseLabel: s.in.Release.Name, v1alpha1.PartLabel: content.Name}
 	if pod.Labels = labels.Merge(pod.Labels, ours); want.Kind == v1alpha1.PartCronJob {
 		want.CronJob.JobTemplate.Labels, want.CronJob.Suspend = labels.Merge(want.CronJob.JobTemplate.Labels, ours), nil
 	} else {
@@ -246,7 +252,7 @@ func copiesOf(content *v1alpha1.Workload, config []v1alpha1.ConfigCopy) []v1alph
 
 // replicas returns the size of a worker in the newest spec, because it needs no approval. Nil leaves it to an autoscaler.
 func (s *State) replicas(id world.PartID) *int32 {
-	if worker := s.Spec.Workload(id.Kind, id.Name); worker != nil {
+	if worker := s.in.Spec.Workload(id.Kind, id.Name); worker != nil {
 		return worker.Replicas
 	}
 	return nil
@@ -257,10 +263,10 @@ func (s *State) suspends(content *v1alpha1.Workload, have world.Part) bool {
 	if content.Kind != v1alpha1.PartCronJob {
 		return false
 	}
-	if content.CronJob.ConcurrencyPolicy != batchv1.AllowConcurrent && s.SourceOfPart(content.Name).HasJob {
+	if content.CronJob.ConcurrencyPolicy != batchv1.AllowConcurrent && s.in.SourceOfPart(content.Name).HasJob {
 		return true // Kubernetes does not count the last Job of the source, and starts a missed run afterwards
 	}
-	if cronJob := s.Spec.Workload(content.Kind, content.Name); cronJob != nil && cronJob.Suspend != nil {
+	if cronJob := s.in.Spec.Workload(content.Kind, content.Name); cronJob != nil && cronJob.Suspend != nil {
 		return *cronJob.Suspend
 	}
 	return have.Suspended && have.Hash != "" // without a hash, the operator was about to remove it
@@ -274,11 +280,11 @@ func (s *State) remove(have world.Part) {
 	st := v1alpha1.PartStatus{Kind: have.ID.Kind, Name: have.ID.Name, Suspended: have.Suspended, Message: "the active revision no longer has it"}
 	switch seen := effect.See(have.ID, have); {
 	case have.ID.Kind == v1alpha1.PartCronJob && (!have.Suspended || have.HasJob && have.Epoch != strconv.FormatInt(s.active.Epoch, 10)):
-		s.Do(effect.ApplyPart{Seen: seen, Epoch: s.active.Epoch, Suspend: true})
+		s.out.Do(effect.ApplyPart{Seen: seen, Epoch: s.active.Epoch, Suspend: true})
 	case have.HasJob:
 		st.Message += ", and the operator deletes it when its Jobs have finished"
 	default:
-		s.Do(effect.DeletePart(have))
+		s.out.Do(effect.DeletePart(have))
 	}
 	s.Status = append(s.Status, st)
 }

@@ -22,12 +22,12 @@ func (s *State) lastRestart(id world.PartID, have world.Part) int64 {
 		return 0
 	}
 	mark := max(have.Restarts, restartMark(s.active.Restart))
-	r := s.NewestRestart(mark, true, have.RestartRequest, s.SourceOfPart(id.Name).RestartRequest)
-	if r.User == "" || s.RotationPending(s.active.Config) {
+	r := s.in.NewestRestart(mark, true, have.RestartRequest, s.in.SourceOfPart(id.Name).RestartRequest)
+	if r.User == "" || s.in.RotationPending(s.active.Config) {
 		return mark
 	}
 	if s.recorded(id).Written != "" {
-		s.Note(false, effect.NoticeRestartStarted, fmt.Sprintf("%s requested a restart of %s", r.User, id))
+		s.out.Note(effect.NoticeRestartStarted, fmt.Sprintf("%s requested a restart of %s", r.User, id))
 	}
 	return r.Time
 }
@@ -44,7 +44,7 @@ func restartMark(r *v1alpha1.RestartStatus) int64 {
 // Restarted reports whether all Pods of the workers are newer than a request.
 func (s *State) Restarted(r *v1alpha1.RestartStatus) bool {
 	return !slices.ContainsFunc(s.Status, func(st v1alpha1.PartStatus) bool {
-		have := s.Part(world.PartID{Kind: st.Kind, Name: st.Name})
+		have := s.in.Part(world.PartID{Kind: st.Kind, Name: st.Name})
 		return st.Kind == v1alpha1.PartWorker && (have.Restarts < restartMark(r) || !st.UpToDate || st.AvailableReplicas < st.Replicas)
 	})
 }
@@ -58,13 +58,13 @@ const runWithin = 5 * time.Minute
 //guard:i19
 func (s *State) runOnce(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
 	st.RunRequest = s.recorded(world.IDOf(*p)).RunRequest
-	request := s.SourceOfPart(p.Name).RunRequest
-	if p.Kind != v1alpha1.PartCronJob || request == st.RunRequest || st.Written == "" || s.Now.Sub(time.Unix(request, 0)).Abs() > runWithin {
+	request := s.in.SourceOfPart(p.Name).RunRequest
+	if p.Kind != v1alpha1.PartCronJob || request == st.RunRequest || st.Written == "" || s.in.Now.Sub(time.Unix(request, 0)).Abs() > runWithin {
 		return
 	}
-	if job := v1alpha1.RunName(s.Release.Name, p.Name, request); s.JobNamed(job) != nil {
+	if job := v1alpha1.RunName(s.in.Release.Name, p.Name, request); s.in.JobNamed(job) != nil {
 		st.RunRequest = request
 	} else {
-		s.Do(effect.RunOnce{Seen: effect.See(have.ID, have), Job: job})
+		s.out.Do(effect.RunOnce{Seen: effect.See(have.ID, have), Job: job})
 	}
 }

@@ -27,22 +27,22 @@ const rolloutPoll = 2 * time.Second
 //
 //guard:i1
 func (s *State) holdSources() {
-	if s.Source.Recreates {
-		s.Warn("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, with the same volumes and before its approval", s.Source.Name).
+	if s.in.Source.Recreates {
+		s.out.Warn("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, with the same volumes and before its approval", s.in.Source.Name).
 			Advise("If two versions must not share their data, delete the Release. Otherwise, set the strategy RollingUpdate")
 	}
-	for _, former := range s.FormerSources {
-		s.DoLater(effect.EndSource(former, s.Active))
+	for _, former := range s.in.FormerSources {
+		s.out.DoLater(effect.EndSource(former, s.Active))
 	}
-	for _, source := range s.AllSources() {
+	for _, source := range s.in.AllSources() {
 		switch {
 		case source.Held():
 		case source.Name == "":
-			s.WakeBy(s.Now.Add(world.PollInterval))
+			s.out.WakeBy(s.in.Now.Add(world.PollInterval))
 		case source.Part == "" && s.Active == nil && !source.Paused && (!source.Settled || source.RollsOut):
-			s.WakeBy(s.Now.Add(rolloutPoll))
+			s.out.WakeBy(s.in.Now.Add(rolloutPoll))
 		default:
-			s.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
+			s.out.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
 		}
 	}
 }
@@ -52,26 +52,26 @@ func (s *State) holdSources() {
 //guard:i2
 func (s *State) endOldPods(source world.Source, foreground bool) {
 	for _, set := range source.ReplicaSets {
-		s.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Foreground: foreground})
+		s.out.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Foreground: foreground})
 	}
-	s.WakeBy(s.Now.Add(rolloutPoll)) // no watch reports ReplicaSets
+	s.out.WakeBy(s.in.Now.Add(rolloutPoll)) // no watch reports ReplicaSets
 }
 
 // adopt records that the Deployment in spec.workloadRef may have old Pods and, until the first promotion, which of them serve.
 //
 //guard:i1
 func (s *State) adopt() {
-	source, before := s.Source, s.Adopted
+	source, before := s.in.Source, s.Adopted
 	if before != nil && before.Name != source.Name {
 		before = nil
 	}
 	switch {
 	case s.busy():
 		return
-	case s.Spec.BlueGreenSource() == "":
+	case s.in.Spec.BlueGreenSource() == "":
 		s.Adopted = nil
 		return
-	case source.Name == "" || s.AwaitsAdoption():
+	case source.Name == "" || s.in.AwaitsAdoption():
 		return
 	case s.Active != nil:
 		if s.Adopted = before; before == nil && (!source.Held() || len(source.ReplicaSets) > 0) {
@@ -79,26 +79,26 @@ func (s *State) adopt() {
 		}
 		return
 	}
-	adopted := &v1alpha1.AdoptedStatus{Name: source.Name, PodTemplateHash: s.AdoptedDeployment.PodTemplateHash, Services: []v1alpha1.AdoptedService{}}
+	adopted := &v1alpha1.AdoptedStatus{Name: source.Name, PodTemplateHash: s.in.AdoptedDeployment.PodTemplateHash, Services: []v1alpha1.AdoptedService{}}
 	if before != nil {
 		adopted.Services, adopted.RevisionHash, adopted.CopyTemplateHash = before.Services, before.RevisionHash, before.CopyTemplateHash
 	}
 	s.Adopted = adopted
-	if i := slices.IndexFunc(s.Services, func(svc world.Service) bool { return len(svc.Selector) > SelectorLimit }); i >= 0 {
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "The selector of Service %s has more than %d labels, which is the limit", s.Services[i].Name, SelectorLimit).Advise("Remove some")
+	if i := slices.IndexFunc(s.in.Services, func(svc world.Service) bool { return len(svc.Selector) > SelectorLimit }); i >= 0 {
+		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "The selector of Service %s has more than %d labels, which is the limit", s.in.Services[i].Name, SelectorLimit).Advise("Remove some")
 		return
 	}
 	adopted.Services = []v1alpha1.AdoptedService{}
-	for _, named := range s.Spec.Written.Services {
-		if svc := s.Service(named.Name); svc != nil && s.Usable(svc) {
+	for _, named := range s.in.Spec.Written.Services {
+		if svc := s.in.Service(named.Name); svc != nil && s.in.Usable(svc) {
 			if selector := s.selectorBefore(svc, before); selector != nil {
 				adopted.Services = append(adopted.Services, v1alpha1.AdoptedService{Name: svc.Name, Selector: selector})
 			}
 		}
 	}
-	if other := s.AdoptedDeployment.Stranger; other != "" {
-		s.WakeBy(s.Now.Add(world.PollInterval))
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "A Service of the Release selects both Deployment %s and %s, which would lose its traffic", source.Name, other).
+	if other := s.in.AdoptedDeployment.Stranger; other != "" {
+		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
+		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "A Service of the Release selects both Deployment %s and %s, which would lose its traffic", source.Name, other).
 			Advise("Give %s a Service of its own, or labels that the Services of the Release do not select", other)
 	}
 }
@@ -110,7 +110,7 @@ func (s *State) selectorBefore(svc *world.Service, before *v1alpha1.AdoptedStatu
 		return before.Selector(svc.Name)
 	}
 	selector := maps.Clone(svc.Selector)
-	if delete(selector, servicespec.HashLabel); world.Matches(selector, s.AdoptedDeployment.Template.Labels) {
+	if delete(selector, servicespec.HashLabel); world.Matches(selector, s.in.AdoptedDeployment.Template.Labels) {
 		return selector
 	}
 	return nil
@@ -118,7 +118,7 @@ func (s *State) selectorBefore(svc *world.Service, before *v1alpha1.AdoptedStatu
 
 // AdoptedServes reports whether the adopted Deployment still serves traffic.
 func (s *State) AdoptedServes() bool {
-	return s.Active == nil && s.Adopted != nil && len(s.Adopted.Services) > 0 && s.AdoptedDeployment.Ready > 0
+	return s.Active == nil && s.Adopted != nil && len(s.Adopted.Services) > 0 && s.in.AdoptedDeployment.Ready > 0
 }
 
 // needsCopy reports whether the old Pods serve, and run another revision than the candidate.
@@ -132,16 +132,16 @@ func (s *State) needsCopy() bool { return s.AdoptedServes() && s.firstTarget != 
 //guard:i1
 func CopyAdopted(s State, slot effect.Slot) State {
 	color := slot.Candidate.Other()
-	switch w := s.Workload(color); {
+	switch w := s.in.Workload(color); {
 	case s.Active != nil || s.Adopted == nil || s.traffic.Reachable(color):
 	case slot.Unapproved && w.Exists && !w.Foreign && w.Replicas > 0:
-		s.Scale(color, 0)
-	case !slot.Workable || s.AwaitsAdoption():
+		s.out.Scale(color, 0)
+	case !slot.Workable || s.in.AwaitsAdoption():
 	case s.needsCopy():
 		s.unshare()
 		s.deployCopy(color, slot.Held)
-	case (s.Adopted.RevisionHash == "" || s.ScaledToZero()) && w.Exists && !w.Foreign && w.Replicas > 0:
-		s.Scale(color, 0)
+	case (s.Adopted.RevisionHash == "" || s.in.ScaledToZero()) && w.Exists && !w.Foreign && w.Replicas > 0:
+		s.out.Scale(color, 0)
 	}
 	return s
 }
@@ -151,22 +151,22 @@ func CopyAdopted(s State, slot effect.Slot) State {
 //
 //guard:i1
 func (s *State) deployCopy(color v1alpha1.Color, held bool) {
-	w, target, replicas := s.Workload(color), s.firstTarget, s.Replicas()
+	w, target, replicas := s.in.Workload(color), s.firstTarget, s.in.Replicas()
 	if held {
 		replicas = 0
 	}
 	switch recorded := s.Adopted; {
 	case w.Foreign:
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", w.Name, recorded.Name).
+		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", w.Name, recorded.Name).
 			Advise("Delete it, or give the Release another name")
-	case w.Leaving() || s.Undetermined() || !s.Copied(target.Config):
+	case w.Leaving() || s.Undetermined() || !s.in.Copied(target.Config):
 	case !w.Exists || w.RevisionHash != recorded.RevisionHash || recorded.CopyTemplateHash != "" && recorded.CopyTemplateHash != w.TemplateHash:
 		recorded.CopyTemplateHash = ""
-		s.Do(s.Deployment(&target.Revision, recorded.RevisionHash, color, replicas))
+		s.out.Do(effect.NewApplyDeployment(s.in, &target.Revision, recorded.RevisionHash, color, replicas))
 	default:
 		recorded.CopyTemplateHash = w.TemplateHash
 		if w.Replicas != replicas {
-			s.Scale(color, replicas)
+			s.out.Scale(color, replicas)
 		}
 	}
 }
@@ -174,19 +174,19 @@ func (s *State) deployCopy(color v1alpha1.Color, held bool) {
 // Undetermined reports whether the old Pods have yet to show which images their tags stand for. Approvals cover these images,
 // so the candidate waits.
 func (s *State) Undetermined() bool {
-	return s.needsCopy() && len(s.firstTarget.Images) == 0 && len(speccheck.Tagged(s.AdoptedDeployment.Template.Spec)) > 0
+	return s.needsCopy() && len(s.firstTarget.Images) == 0 && len(speccheck.Tagged(s.in.AdoptedDeployment.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
 // false when that Deployment has no ready Pod: then a promotion loses nothing that a rollback could restore.
 func (s *State) WaitsForCopy(c v1alpha1.Color) bool {
-	return (s.needsCopy() || s.Colorless() && s.firstTarget != nil) && !s.copyReady(c)
+	return (s.needsCopy() || s.in.Colorless() && s.firstTarget != nil) && !s.copyReady(c)
 }
 
 //guard:i1
 func (s *State) copyReady(c v1alpha1.Color) bool {
-	w := s.Workload(c)
-	return s.firstTarget != nil && s.arrived == s.firstTarget.Digest && w.Complete(s.Replicas()) && w.Leftover() == nil &&
+	w := s.in.Workload(c)
+	return s.firstTarget != nil && s.arrived == s.firstTarget.Digest && w.Complete(s.in.Replicas()) && w.Leftover() == nil &&
 		(w.None || w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash)
 }
 
@@ -196,9 +196,9 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 		return nil
 	}
 	to := s.firstTarget.Status()
-	to.Color, to.TemplateHash = c, s.Workload(c).TemplateHash
-	to.Services = slices.DeleteFunc(v1alpha1.Routed(s.Spec.Written.Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
-	to.PortHashes = s.PortHashes(to.Services)
+	to.Color, to.TemplateHash = c, s.in.Workload(c).TemplateHash
+	to.Services = slices.DeleteFunc(v1alpha1.Routed(s.in.Spec.Written.Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
+	to.PortHashes = s.in.PortHashes(to.Services)
 	return &v1alpha1.PreviousStatus{Revision: to}
 }
 
@@ -207,15 +207,15 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 //
 //guard:i2
 func (s *State) scaleDownAdopted() {
-	source := s.Source
+	source := s.in.Source
 	switch {
 	case s.Adopted == nil || s.Active == nil || !s.runsFrom(s.Adopted.Name) || !s.settled() || s.Observing():
 	case !source.Held() || !source.Settled: // Kubernetes may still create one
 	case len(source.ReplicaSets) == 0:
 		s.Adopted = nil
-		s.Note(false, effect.NoticeAdoptedScaledDown, fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
-	case s.InUse(v1alpha1.Adopted): // the endpoints follow a selector later
-		s.WakeBy(s.Now.Add(world.PollInterval))
+		s.out.Note(effect.NoticeAdoptedScaledDown, fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
+	case s.in.InUse(v1alpha1.Adopted): // the endpoints follow a selector later
+		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
 	default:
 		s.endOldPods(source, false)
 	}

@@ -34,12 +34,12 @@ func (s *State) keepArrived() {
 	switch {
 	case s.Active != nil:
 		s.arrived, s.firstTarget = "", nil
-	case s.busy() || len(s.Problems) > 0 || s.Ungoverned:
-	case s.Arrived == nil:
+	case s.busy() || len(s.in.Problems) > 0 || !s.in.Namespace.Passed:
+	case s.in.Arrived == nil:
 		s.arrived, s.firstTarget = "", nil
 		s.noteCopy("")
 	default:
-		s.WakeBy(s.Now.Add(world.PollInterval)) // no watch reports its Pods, ConfigMaps and Secrets
+		s.out.WakeBy(s.in.Now.Add(world.PollInterval)) // no watch reports its Pods, ConfigMaps and Secrets
 		s.storeArrived()
 		s.restorePruned()
 	}
@@ -47,18 +47,18 @@ func (s *State) keepArrived() {
 
 //guard:i1
 func (s *State) storeArrived() {
-	arrived, err := s.Seal(s.Arrived.Revision, s.arrived)
+	arrived, err := s.in.Seal(s.in.Arrived.Revision, s.arrived)
 	problems := s.arrivedProblems(err)
-	if len(problems) == 0 && s.CopyConfig(arrived.Config) && s.Store(arrived, arrived.Hash()) {
+	if len(problems) == 0 && s.out.CopyConfig(arrived.Config) && s.out.Store(arrived, arrived.Hash()) {
 		s.arrived = arrived.Digest
 	}
-	hash := s.Arrived.Hash()
+	hash := s.in.Arrived.Hash()
 	s.firstTarget = nil
-	switch serves := s.Colorless() || s.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0; {
-	case hash == s.RevisionHash || !serves:
+	switch serves := s.in.Colorless() || s.in.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0; {
+	case hash == s.in.RevisionHash || !serves:
 		hash = ""
 	case len(problems) > 0:
-		s.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy the old Pods for a rollback: %s", problems[0])
+		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "The operator cannot copy the old Pods for a rollback: %s", problems[0])
 	case s.insecure():
 		hash = ""
 	default:
@@ -78,14 +78,14 @@ func (s *State) noteCopy(hash string) {
 //
 //guard:i1
 func (s *State) arrivedProblems(unsealed error) []string {
-	problems := slices.Clone(s.Arrived.Missing)
+	problems := slices.Clone(s.in.Arrived.Missing)
 	if unsealed != nil {
 		problems = append(problems, unsealed.Error())
 	}
-	if n := len(s.Arrived.Config); n > speccheck.MaxCopies {
+	if n := len(s.in.Arrived.Config); n > speccheck.MaxCopies {
 		problems = append(problems, fmt.Sprintf("it uses %d ConfigMaps and Secrets, but the operator can copy only %d; combine some of them", n, speccheck.MaxCopies))
 	}
-	spec, _, _ := s.ArrivedSpec()
+	spec, _, _ := s.in.ArrivedSpec()
 	spec.Written.Config = nil // it may name what only the candidate uses
 	return append(problems, speccheck.Problems(spec)...)
 }
@@ -95,12 +95,12 @@ func (s *State) arrivedProblems(unsealed error) []string {
 //
 //guard:i1
 func (s *State) insecure() bool {
-	level, policy := approval.RequiresPodSecurity(s.Policies)
-	spec, _, _ := s.ArrivedSpec()
+	level, policy := approval.RequiresPodSecurity(s.in.Policies)
+	spec, _, _ := s.in.ArrivedSpec()
 	if level == "" || len(speccheck.InsecurePods(spec, level)) == 0 {
 		return false
 	}
-	s.Warn("The old Pods do not meet the Pod Security level %s of policy %s, so the first promotion has no rollback", level, policy).
+	s.out.Warn("The old Pods do not meet the Pod Security level %s of policy %s, so the first promotion has no rollback", level, policy).
 		Advise("Change only the security settings in the first revision, and release other changes afterwards")
 	return true
 }
@@ -109,15 +109,15 @@ func (s *State) insecure() bool {
 // Kubernetes could not replace an old Pod. It ends with the old ReplicaSets.
 func (s *State) restorePruned() {
 	var owners []effect.Ref
-	for _, source := range s.AllSources() {
+	for _, source := range s.in.AllSources() {
 		for _, set := range source.ReplicaSets {
 			owners = append(owners, effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID})
 		}
 	}
-	for _, c := range s.Arrived.Pruned {
-		if len(owners) > 0 && s.CopyUsable(c) {
-			s.DoLater(effect.RestoreOriginal{ConfigCopy: c, Owners: owners})
-			s.Note(true, effect.NoticeConfigRestored, fmt.Sprintf("Somebody deleted %s %s, which the old Pods use until the first promotion. The operator restores it from its copy", c.Kind, c.Name))
+	for _, c := range s.in.Arrived.Pruned {
+		if len(owners) > 0 && s.in.CopyUsable(c) {
+			s.out.DoLater(effect.RestoreOriginal{ConfigCopy: c, Owners: owners})
+			s.out.RecordWarningEvent(effect.NoticeConfigRestored, fmt.Sprintf("Somebody deleted %s %s, which the old Pods use until the first promotion. The operator restores it from its copy", c.Kind, c.Name))
 		}
 	}
 }

@@ -23,7 +23,7 @@ const noPodToTest = "The Job starts when a Pod to test is ready"
 func (s *State) dueJobs() (due checklist.List) {
 	for _, d := range s.Active.AfterSwitch {
 		if d.Job != nil {
-			due.Set(v1alpha1.CheckStatus{Stage: v1alpha1.StageAfterSwitch, Name: d.Name, Digest: s.Active.Digest, State: v1alpha1.CheckRunning, Message: noPodToTest, Time: s.Time()})
+			due.Set(v1alpha1.CheckStatus{Stage: v1alpha1.StageAfterSwitch, Name: d.Name, Digest: s.Active.Digest, State: v1alpha1.CheckRunning, Message: noPodToTest, Time: s.in.Time()})
 		}
 	}
 	return due
@@ -65,12 +65,12 @@ func (s *State) runJobs(previous health) {
 		// A fault of both revisions can have failed the test, and can be over now.
 		recovered := now.Job != nil && now.Job.PreviousUnhealthy && previous.why == "" && !previous.pending
 		if !failed {
-			s.RunCheck(plan, now)
+			s.out.RunCheck(plan, now)
 		}
 		if now.State == v1alpha1.CheckFailed && recovered {
-			s.RepeatCheck(plan, now, "failed while the previous revision was unhealthy too")
+			s.out.RepeatCheck(plan, now, "failed while the previous revision was unhealthy too")
 		}
-		now.Message, now.Time = text.Clip(now.Message, 512), s.Time()
+		now.Message, now.Time = text.Clip(now.Message, 512), s.in.Time()
 		s.Checks.Set(*now)
 	}
 }
@@ -80,14 +80,14 @@ func (s *State) runJobs(previous health) {
 //guard:i11
 func (s *State) planJob(d v1alpha1.Check) effect.JobPlan {
 	active := s.Active
-	pods, start := checklist.JobTargets(s.Workload(active.Color), 1), active.StartTime.Add(world.Seconds(d.InitialDelaySeconds))
+	pods, start := checklist.JobTargets(s.in.Workload(active.Color), 1), active.StartTime.Add(world.Seconds(d.InitialDelaySeconds))
 	services := slices.DeleteFunc(active.ServiceRefs(), func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) })
 	plan := effect.JobPlan{Epoch: active.Epoch, CreateJob: effect.CreateJob{
 		Task: world.Task{Check: d.Name, Digest: active.Digest}, Spec: d.Job, Stage: v1alpha1.StageAfterSwitch,
 		Color: active.Color, Services: services, Targets: pods, Config: active.Config,
 	}}
-	switch s.WakeBy(start); {
-	case !s.Passed(start):
+	switch s.out.WakeBy(start); {
+	case !s.in.Passed(start):
 		plan.Waits = fmt.Sprintf("The Job starts %d seconds after the switch", d.InitialDelaySeconds)
 	case len(pods) == 0:
 		plan.Waits = noPodToTest
@@ -106,10 +106,10 @@ func (s *State) awaitsPrevious() (waits bool) {
 	if failed == nil || failed.Job == nil {
 		return false
 	}
-	for _, run := range s.Runs {
+	for _, run := range s.out.Runs {
 		// The recorded time can be a second early.
-		if at := failed.Time.Add(world.Seconds(run.Check.PeriodSeconds + run.Check.TimeoutSeconds + 1)); run.Stage == effect.StagePrevious && !s.Passed(at) {
-			s.WakeBy(at)
+		if at := failed.Time.Add(world.Seconds(run.Check.PeriodSeconds + run.Check.TimeoutSeconds + 1)); run.Stage == effect.StagePrevious && !s.in.Passed(at) {
+			s.out.WakeBy(at)
 			waits = true
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // showPods tells each Deployment in a workloadRef which Pods serve in its place. These writes come last, because
 // nothing depends on them.
 func (s *State) showPods() {
-	for _, source := range s.AllSources() {
+	for _, source := range s.in.AllSources() {
 		if source.CronJob || !source.Held() {
 			continue
 		}
@@ -26,8 +26,8 @@ func (s *State) showPods() {
 			pods.Total = max(pods.Total, pods.Ready)
 		}
 		if pods != source.Shown || !source.Shows {
-			s.Last = append(s.Last, effect.ShowPods{Name: source.Name, Pods: pods})
-			s.WakeBy(s.Now.Add(world.PollInterval)) // without the webhook, the write changes no status
+			s.out.Last = append(s.out.Last, effect.ShowPods{Name: source.Name, Pods: pods})
+			s.out.WakeBy(s.in.Now.Add(world.PollInterval)) // without the webhook, the write changes no status
 		}
 	}
 }
@@ -37,19 +37,19 @@ func (s *State) showPods() {
 // A new worker has no Pods until its promotion, so it shows those of the application. Otherwise Helm and Flux would
 // wait for people, and then undo the upgrade.
 func (s *State) inPlaceOf(source world.PartSource) (world.Workload, bool) {
-	own := s.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Workload
+	own := s.in.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Workload
 	switch {
 	case s.Active != nil && source.Part != "" && own.Exists && !own.Foreign:
 		return own, true
 	case source.Part != "" && (len(source.ReplicaSets) > 0 || s.runsPart(source.Part)):
 		return own, false
 	case s.Active == nil:
-		return s.AdoptedDeployment.Workload, source.Part != ""
-	case s.Colorless():
-		running := world.Find(s.World.Parts, func(p *world.Part) bool { return p.Total > 0 })
+		return s.in.AdoptedDeployment.Workload, source.Part != ""
+	case s.in.Colorless():
+		running := world.Find(s.in.Parts, func(p *world.Part) bool { return p.Total > 0 })
 		return cmp.Or(running, &world.Part{}).Workload, true
 	}
-	return s.Workload(s.Active.Color), true
+	return s.in.Workload(s.Active.Color), true
 }
 
 // share converts a number of Pods of a workload to the size of its source. The sizes differ if the Release has its own

@@ -38,19 +38,19 @@ func (s *State) observe() {
 		return
 	}
 	active := s.Active
-	s.Declare(v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch, s.Workload(active.Color), 1, s.Checks)
-	if s.ScaledToZero() {
+	s.out.Declare(v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch, s.in.Workload(active.Color), 1, s.Checks)
+	if s.in.ScaledToZero() {
 		s.pause()
 		return
 	}
-	s.Checks.Record(s.World, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
+	s.Checks.Record(s.in, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
 	previous := s.watchPrevious()
 	s.runJobs(previous)
 	f := cmp.Or(s.watchPods(), s.watchParts())
 	if why := s.judgeChecks(previous); why != "" && f.why == "" {
 		f, previous.pending = failure{why: why}, previous.pending || s.awaitsPrevious()
 	}
-	if len(checklist.PodChecks(active.AfterSwitch)) > 0 && s.Workload(active.Color).Ready > 0 && s.PassNow(v1alpha1.StageAfterSwitch) {
+	if len(checklist.PodChecks(active.AfterSwitch)) > 0 && s.in.Workload(active.Color).Ready > 0 && s.out.PassNow(v1alpha1.StageAfterSwitch) {
 		previous.unreachable = false // the other active Pods answer, so the operator's network works
 	}
 	if f.why == "" {
@@ -73,7 +73,7 @@ func (s *State) observe() {
 //guard:i3
 func (s *State) pause() {
 	s.count() // the time since the last checkpoint
-	s.Runs, s.Checks, s.Active.UnreadyTime, s.Active.FailureTime = nil, s.jobResults(), nil, nil
+	s.out.Runs, s.Checks, s.Active.UnreadyTime, s.Active.FailureTime = nil, s.jobResults(), nil, nil
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}
@@ -84,12 +84,12 @@ func (s *State) pause() {
 //
 //guard:i11
 func (s *State) watchPods() failure {
-	active, w := s.Active, s.Workload(s.Active.Color)
+	active, w := s.Active, s.in.Workload(s.Active.Color)
 	if w.None {
 		return failure{}
 	}
 	h := s.activeHealth()
-	s.WakeBy(h.Until)
+	s.out.WakeBy(h.Until)
 	failed := h.Failed || h.Hangs || h.Loops
 	down := !w.Exists || !slices.ContainsFunc(w.Pods, world.Pod.Serves) // the status of the Deployment can be late
 	if !failed && !down {
@@ -97,18 +97,18 @@ func (s *State) watchPods() failure {
 		return failure{}
 	}
 	if active.UnreadyTime == nil {
-		active.UnreadyTime = s.TimePtr()
+		active.UnreadyTime = s.in.TimePtr()
 	}
-	deadline, grace := s.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds), active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
+	deadline, grace := s.in.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds), active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
 	switch {
-	case down && (failed || !w.Exists || s.Passed(deadline)):
+	case down && (failed || !w.Exists || s.in.Passed(deadline)):
 		return failure{fmt.Sprintf("No Pod of %s is ready", active.Color), true}
 	case down:
-		s.WakeBy(deadline)
-	case s.Passed(grace):
+		s.out.WakeBy(deadline)
+	case s.in.Passed(grace):
 		return failure{fmt.Sprintf("Some Pods of %s were not ready for %d seconds", active.Color, active.ReadinessGraceSeconds), true}
 	default:
-		s.WakeBy(grace)
+		s.out.WakeBy(grace)
 	}
 	return failure{}
 }
@@ -124,14 +124,14 @@ func (s *State) watchParts() failure {
 // could serve. That is no failure of the revision, so the operator itself waits.
 func (s *State) reportOutage() {
 	active := s.Active
-	if s.Workload(active.Color).Ready == 0 && s.Cause(active.Color) != "" && s.RollbackTarget() != nil {
-		s.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, s.Cause(active.Color)).
+	if s.in.Workload(active.Color).Ready == 0 && s.in.Cause(active.Color) != "" && s.RollbackTarget() != nil {
+		s.out.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, s.in.Cause(active.Color)).
 			Advise("The revision has not failed, so the operator waits for up to %d seconds. To roll back now: %s", active.ProgressDeadlineSeconds, s.rollbackCommand())
 	}
 }
 
 func (s *State) rollbackCommand() string {
-	return s.AnnotateCommand(v1alpha1.RollbackAnnotation + "=" + s.Active.RollbackRequest())
+	return s.in.AnnotateCommand(v1alpha1.RollbackAnnotation + "=" + s.Active.RollbackRequest())
 }
 
 // judgeChecks says which check of the active revision fails. A check without an answer fails only if the previous
@@ -139,8 +139,8 @@ func (s *State) rollbackCommand() string {
 //
 //guard:i11
 func (s *State) judgeChecks(previous health) string {
-	for _, run := range s.Runs {
-		r := s.Result(run)
+	for _, run := range s.out.Runs {
+		r := run.Result(s.in)
 		blind := r.Unreachable != 0 && previous.silent || r.Unreachable == world.NoAnswer && (!previous.watched || previous.pending)
 		if run.Stage == v1alpha1.StageAfterSwitch && r.State == v1alpha1.CheckFailed && blind {
 			r.State = v1alpha1.CheckInconclusive
@@ -153,7 +153,7 @@ func (s *State) judgeChecks(previous health) string {
 		if previous.watched {
 			s.Blind.Advice = "The previous revision does not answer either, so the operator does not roll back"
 		}
-		s.Report(effect.Alarm, s.Blind).Advise(effect.UnreachableAdvice)
+		s.out.Report(effect.Alarm, s.Blind).Advise(effect.UnreachableAdvice)
 	}
 	return s.Checks.Failed(s.Active.Digest)
 }
@@ -174,30 +174,30 @@ func (s *State) rollBack(f failure, previous health) {
 		return
 	}
 	if active.FailureTime == nil {
-		active.FailureTime = s.TimePtr()
+		active.FailureTime = s.in.TimePtr()
 	}
 	if to == nil {
-		stuck := s.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why)
-		if back := s.Release.Status.RolledBack; back.Undoable(s.Now) {
-			s.WakeBy(back.UndoDeadline.Time) // the advice changes
-			stuck.Advise("The operator never undoes a rollback by itself. If the other revision was better, undo the rollback: %s", s.UndoCommand(back))
+		stuck := s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why)
+		if back := s.in.Release.Status.RolledBack; back.Undoable(s.in.Now) {
+			s.out.WakeBy(back.UndoDeadline.Time) // the advice changes
+			stuck.Advise("The operator never undoes a rollback by itself. If the other revision was better, undo the rollback: %s", s.in.UndoCommand(back))
 		} else {
-			stuck.Advise("The operator cannot roll back, because there is no previous revision. Check the active Pods: %s", s.PodsCommand(active.Color))
+			stuck.Advise("The operator cannot roll back, because there is no previous revision. Check the active Pods: %s", s.in.PodsCommand(active.Color))
 		}
 		return
 	}
 	deadline := active.FailureTime.Add(world.Seconds(max(active.ProgressDeadlineSeconds, leastRecovery)))
-	recovers := s.Unchanged(to.Revision) && !s.Passed(deadline)
+	recovers := s.in.Unchanged(to.Revision) && !s.in.Passed(deadline)
 	if recovers {
-		s.WakeBy(deadline)
+		s.out.WakeBy(deadline)
 	}
 	switch {
-	case active.RevisionHash != s.RevisionHash && !recovers:
+	case active.RevisionHash != s.in.RevisionHash && !recovers:
 		active.Failed = text.Clip(f.why, 1024)
 		s.endObservation()
 	case previous.why != "":
-		s.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why).
-			Advise("A rollback would not help, because the previous revision in %s %s. The operator rolls back as soon as that changes. Check its Pods: %s", to.Color, previous.why, s.PodsCommand(to.Color))
+		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why).
+			Advise("A rollback would not help, because the previous revision in %s %s. The operator rolls back as soon as that changes. Check its Pods: %s", to.Color, previous.why, s.in.PodsCommand(to.Color))
 	}
 }
 
@@ -207,9 +207,9 @@ func (s *State) rollBack(f failure, previous health) {
 //
 //guard:i11
 func (s *State) reportIrreversible(why string) {
-	active, c := s.Active, s.Release.Status.Candidate
+	active, c := s.Active, s.in.Release.Status.Candidate
 	if active.FailureTime == nil {
-		active.FailureTime = s.TimePtr()
+		active.FailureTime = s.in.TimePtr()
 	}
 	if c != nil && c.StartTime.After(active.FailureTime.Time) {
 		active.Failed, active.FailureTime = text.Clip(why, 1024), nil
@@ -221,7 +221,7 @@ func (s *State) reportIrreversible(why string) {
 
 // alarmIrreversible reports a failure for which the operator would roll back, if the revision were not irreversible.
 func (s *State) alarmIrreversible(why string) {
-	alarm := s.Alarm(v1alpha1.ReasonIrreversible, "%s", why)
+	alarm := s.out.Alarm(v1alpha1.ReasonIrreversible, "%s", why)
 	if s.Previous == nil {
 		alarm.Advise("There is no previous revision for a rollback. Apply a fixed template")
 		return
@@ -250,19 +250,19 @@ func (s *State) count() {
 		return
 	}
 	if active.ObservedTime == nil {
-		active.ObservedTime = s.MicroTime()
+		active.ObservedTime = s.in.MicroTime()
 	}
 	if left := active.ObservationSeconds - active.ObservedSeconds; left > 0 {
 		next := active.ObservedTime.Add(world.Seconds(min(left, max(60, active.ObservationSeconds/checkpoints))))
-		if s.WakeBy(next); s.Passed(next) {
-			s.checkpoint(s.Now)
+		if s.out.WakeBy(next); s.in.Passed(next) {
+			s.checkpoint(s.in.Now)
 			s.count()
 		}
 		return
 	}
 	if s.Starting() == "" && s.JobIn(v1alpha1.CheckRunning) == "" {
 		s.endObservation()
-		s.Note(false, effect.NoticeReleaseFinished, fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
+		s.out.Note(effect.NoticeReleaseFinished, fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
 	}
 }
 
@@ -271,9 +271,9 @@ func (s *State) count() {
 //
 //guard:i3
 func (s *State) passing() (from, until time.Time) {
-	from, until = s.WatchedSince, s.Now
-	for _, run := range s.Runs {
-		if r := s.Result(run); run.Stage == v1alpha1.StageAfterSwitch {
+	from, until = s.in.WatchedSince, s.in.Now
+	for _, run := range s.out.Runs {
+		if r := run.Result(s.in); run.Stage == v1alpha1.StageAfterSwitch {
 			if r.PassedFrom.After(from) {
 				from = r.PassedFrom
 			}
@@ -297,15 +297,15 @@ func (s *State) checkpoint(until time.Time) {
 //guard:i3
 func (s *State) healthy() bool {
 	missing := func(svc world.Service) bool {
-		return !svc.Exists && s.Active.Routes(svc.Name) && v1alpha1.HasService(s.Spec.Written.Services, svc.Name)
+		return !svc.Exists && s.Active.Routes(svc.Name) && v1alpha1.HasService(s.in.Spec.Written.Services, svc.Name)
 	}
-	return !slices.ContainsFunc(s.Services, missing) && !s.ScaledToZero() && s.settled() && !s.traffic.Overlapping() && len(s.misrouted()) == 0 &&
-		s.Active.UnreadyTime == nil && s.PassNow(v1alpha1.StageAfterSwitch)
+	return !slices.ContainsFunc(s.in.Services, missing) && !s.in.ScaledToZero() && s.settled() && !s.traffic.Overlapping() && len(s.misrouted()) == 0 &&
+		s.Active.UnreadyTime == nil && s.out.PassNow(v1alpha1.StageAfterSwitch)
 }
 
 // activeHealth judges the Pods of the active color. They ran before the switch, and what they did then does not count.
 func (s *State) activeHealth() world.Health {
-	return s.Health(s.Workload(s.Active.Color), s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time)
+	return s.in.Health(s.in.Workload(s.Active.Color), s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time)
 }
 
 // Starting names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
@@ -317,9 +317,9 @@ func (s *State) Starting() string { return s.activeHealth().Starting }
 func (s *State) endForNewerRevision() {
 	active := s.Active
 	stuck := s.Parts.Waits != "" && !s.Parts.Undecided
-	if s.Previous != nil && active.RevisionHash != s.RevisionHash && (stuck || s.ScaledToZero() || s.Checks.Inconclusive(active.Digest) != "") {
-		deadline := s.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
-		if s.WakeBy(deadline); s.Passed(deadline) {
+	if s.Previous != nil && active.RevisionHash != s.in.RevisionHash && (stuck || s.in.ScaledToZero() || s.Checks.Inconclusive(active.Digest) != "") {
+		deadline := s.in.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
+		if s.out.WakeBy(deadline); s.in.Passed(deadline) {
 			s.endObservation()
 		}
 	}
@@ -334,13 +334,13 @@ func (s *State) reportInconclusive() {
 		return
 	}
 	deadline := active.StartTime.Add(world.Seconds(active.ObservationSeconds + active.ProgressDeadlineSeconds))
-	if s.WakeBy(deadline); s.Passed(deadline) {
-		s.Alarm(v1alpha1.ReasonChecksInconclusive, "The observation is overdue. %s", why).Advise("Fix what the check reads, apply a revision with another check, or roll back")
+	if s.out.WakeBy(deadline); s.in.Passed(deadline) {
+		s.out.Alarm(v1alpha1.ReasonChecksInconclusive, "The observation is overdue. %s", why).Advise("Fix what the check reads, apply a revision with another check, or roll back")
 	}
 }
 
 func (s *State) endObservation() {
-	s.Active.CompletionTime = s.TimePtr()
+	s.Active.CompletionTime = s.in.TimePtr()
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}

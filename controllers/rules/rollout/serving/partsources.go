@@ -15,16 +15,16 @@ import (
 
 // warnOfMissedRuns names a CronJob that used to run, and that the operator has suspended but does not run.
 func (s *State) warnOfMissedRuns() {
-	for _, source := range s.PartSources {
-		cronJob := s.Spec.Workload(v1alpha1.PartCronJob, source.Part)
+	for _, source := range s.in.PartSources {
+		cronJob := s.in.Spec.Workload(v1alpha1.PartCronJob, source.Part)
 		if cronJob == nil || ptr.Deref(cronJob.Suspend, false) {
 			continue
 		}
 		wasSuspendedByOperator := source.Ran != nil && source.Held()
-		hasRevisionToRun := s.Active != nil || s.Stored(s.arrived) != nil
+		hasRevisionToRun := s.Active != nil || s.in.Stored(s.arrived) != nil
 		if wasSuspendedByOperator && hasRevisionToRun && !s.runsPart(source.Part) {
-			s.Warn("CronJob %s is suspended, and misses its runs until its first promotion", source.Name).
-				Advise("Approve the candidate soon, or run it once: kubectl create job %s-once --from=cronjob/%[1]s -n %s", source.Name, s.Release.Namespace)
+			s.out.Warn("CronJob %s is suspended, and misses its runs until its first promotion", source.Name).
+				Advise("Approve the candidate soon, or run it once: kubectl create job %s-once --from=cronjob/%[1]s -n %s", source.Name, s.in.Release.Namespace)
 		}
 	}
 }
@@ -50,9 +50,9 @@ func (s *State) endOldWorkers() {
 	}
 	var content *revision.Revision
 	if s.Active != nil {
-		content = s.Content(&s.Active.Revision)
+		content = s.in.Content(&s.Active.Revision)
 	}
-	for _, source := range s.PartSources {
+	for _, source := range s.in.PartSources {
 		worker := content.Workload(v1alpha1.PartWorker, source.Part)
 		promoted := worker != nil && worker.Source == source.Name
 		switch {
@@ -60,7 +60,7 @@ func (s *State) endOldWorkers() {
 		case s.isNew(source.Source), promoted && (source.Recreates || s.tookOver(worker.Name)):
 			s.endOldPods(source.Source, true)
 		case s.Active != nil && !promoted && len(source.ReplicaSets) > 0:
-			s.Warn("Deployment %s ran before it became worker %s, so its old Pods keep running until the next promotion", source.Name, source.Part)
+			s.out.Warn("Deployment %s ran before it became worker %s, so its old Pods keep running until the next promotion", source.Name, source.Part)
 		}
 	}
 }
@@ -68,18 +68,18 @@ func (s *State) endOldWorkers() {
 // isNew reports whether somebody has just added a Deployment to an application that already ran. If the whole application
 // is new, its workers run beside its other Pods until the first promotion.
 func (s *State) isNew(source world.Source) bool {
-	young := func(of world.Source) bool { return !s.Passed(of.CreationTime.Add(arrivesWithin)) }
-	return young(source) && (s.Active != nil && source.CreationTime.After(s.Release.CreationTimestamp.Time) || s.Source.Name != "" && !young(s.Source))
+	young := func(of world.Source) bool { return !s.in.Passed(of.CreationTime.Add(arrivesWithin)) }
+	return young(source) && (s.Active != nil && source.CreationTime.After(s.in.Release.CreationTimestamp.Time) || s.in.Source.Name != "" && !young(s.in.Source))
 }
 
 // tookOver reports whether a worker is available, and no automatic rollback can remove it any more.
 //
 //guard:i11
 func (s *State) tookOver(worker string) bool {
-	if s.Observing() && s.Previous != nil && s.Content(&s.Previous.Revision).Workload(v1alpha1.PartWorker, worker) == nil {
+	if s.Observing() && s.Previous != nil && s.in.Content(&s.Previous.Revision).Workload(v1alpha1.PartWorker, worker) == nil {
 		return false
 	}
-	return slices.ContainsFunc(s.Release.Status.Parts, func(p v1alpha1.PartStatus) bool {
+	return slices.ContainsFunc(s.in.Release.Status.Parts, func(p v1alpha1.PartStatus) bool {
 		return p.Name == worker && p.UpToDate && p.AvailableReplicas >= p.Replicas
 	})
 }

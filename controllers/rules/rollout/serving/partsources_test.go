@@ -41,9 +41,9 @@ func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
 	runs := func(p *Case) { p.PartSources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}} }
 	broken := func(p *Case) { p.Blue.Ready, p.Green.Ready = 0, 0 }
 	shows := func(_ *Case, s *State) {
-		s.World.PartSources[0].Replicas = 2
+		s.in.PartSources[0].Replicas = 2
 		s.showPods()
-		s.Warn("%s", s.Last[len(s.Last)-1].(effect.ShowPods).Pods)
+		s.out.Warn("%s", s.out.Last[len(s.out.Last)-1].(effect.ShowPods).Pods)
 	}
 	unpromoted := func(p *Case) { p.Status.Parts = nil }
 	tables.Step(t, withPartSource, shows, []Row{

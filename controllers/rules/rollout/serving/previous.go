@@ -47,15 +47,15 @@ func (s *State) watchPrevious() (h health) {
 	if to == nil {
 		return h
 	}
-	w, noAnswer, wrongAnswer := s.Workload(to.Color), "", ""
+	w, noAnswer, wrongAnswer := s.in.Workload(to.Color), "", ""
 	for _, run := range s.previousRuns(w) {
 		run.Stage, run.Digest, run.Targets = effect.StagePrevious, to.Digest, checklist.Targets(run.Check, w, 1)
 		run.Check.InitialDelaySeconds, run.Check.PeriodSeconds = 0, min(run.Check.PeriodSeconds, watchPeriod)
 		if len(run.Targets) == 0 || run.Targets[0].Port == 0 {
 			continue
 		}
-		s.Runs = append(s.Runs, run)
-		r := s.Result(run)
+		s.out.Runs = append(s.out.Runs, run)
+		r := run.Result(s.in)
 		h.watched, h.pending = h.watched || run.Ignores&world.NoAnswer == 0, h.pending || r.State == v1alpha1.CheckRunning
 		switch {
 		case r.State != v1alpha1.CheckFailed:
@@ -71,7 +71,7 @@ func (s *State) watchPrevious() (h health) {
 	h.silent = noAnswer != "" && wrongAnswer == ""
 	h.unreachable = h.silent && lacksPods == ""
 	if h.why != "" && to.Unhealthy == "" {
-		s.Note(true, effect.NoticePreviousUnhealthy, fmt.Sprintf("The previous revision in %s %s", to.Color, h.why))
+		s.out.RecordWarningEvent(effect.NoticePreviousUnhealthy, fmt.Sprintf("The previous revision in %s %s", to.Color, h.why))
 	}
 	if h.why != "" || !h.pending {
 		to.Unhealthy = h.why
@@ -88,17 +88,17 @@ func (s *State) restartBroken(h health) {
 	if !h.broken || to.RestartTime != nil || !s.healthy() || s.traffic.Reachable(to.Color) {
 		return
 	}
-	if at := s.Active.StartTime.Add(world.Seconds(s.AbortDelay())); !s.Passed(at) {
-		s.WakeBy(at)
+	if at := s.Active.StartTime.Add(world.Seconds(s.in.AbortDelay())); !s.in.Passed(at) {
+		s.out.WakeBy(at)
 		return
 	}
-	to.RestartTime = s.TimePtr()
-	for _, pod := range s.Workload(to.Color).Pods {
+	to.RestartTime = s.in.TimePtr()
+	for _, pod := range s.in.Workload(to.Color).Pods {
 		if !pod.Terminating && !pod.Ended {
-			s.Delete(effect.Pod, pod.Name, pod.UID)
+			s.out.Delete(effect.Pod, pod.Name, pod.UID)
 		}
 	}
-	s.Note(true, effect.NoticePreviousUnhealthy, fmt.Sprintf("The operator restarts the failing Pods in %s, so that their clients connect to the active revision", to.Color))
+	s.out.RecordWarningEvent(effect.NoticePreviousUnhealthy, fmt.Sprintf("The operator restarts the failing Pods in %s, so that their clients connect to the active revision", to.Color))
 }
 
 // noServerError are the statuses that a healthy revision may send for a request that is not meant for it.
@@ -113,7 +113,7 @@ const watchPeriod = 5
 //guard:i11
 func (s *State) lacksPods(w world.Workload) string {
 	switch active := s.ReadyPods(); {
-	case !s.Unchanged(s.Previous.Revision):
+	case !s.in.Unchanged(s.Previous.Revision):
 		return "has a changed or deleted Deployment"
 	case s.RollbackTarget() == nil:
 		return w.WhyNotReady()
@@ -167,7 +167,7 @@ func asCheck(p *corev1.Probe) v1alpha1.Check {
 // tcpTargets are the TCP ports of Pods to which some Services send traffic.
 func (s *State) tcpTargets(refs []v1alpha1.RoutedService) (ports []intstr.IntOrString) {
 	for _, ref := range refs {
-		for _, p := range s.ApprovedPorts(ref) {
+		for _, p := range s.in.ApprovedPorts(ref) {
 			if ref.Serves(p) && p.Protocol == corev1.ProtocolTCP && !slices.Contains(ports, p.TargetPort) {
 				ports = append(ports, p.TargetPort)
 			}
@@ -198,9 +198,9 @@ func (s *State) withReplacedPorts(refs []v1alpha1.RoutedService) []v1alpha1.Rout
 //guard:i1
 func (s *State) restorePorts(to *v1alpha1.Revision) {
 	to.Services = s.withReplacedPorts(to.Services)
-	hashes := s.PortHashes(to.Services)
+	hashes := s.in.PortHashes(to.Services)
 	for name, was := range to.PortHashes {
-		if svc := s.Service(name); svc == nil || !world.PortsDiffer(to.Services, svc) {
+		if svc := s.in.Service(name); svc == nil || !world.PortsDiffer(to.Services, svc) {
 			hashes[name] = was
 		}
 	}

@@ -22,28 +22,28 @@ func (s *State) restart() {
 	if active == nil || s.busy() {
 		return
 	}
-	w := s.Workload(active.Color)
+	w := s.in.Workload(active.Color)
 	// A restart does not begin before the endpoints follow a switch. A running restart
 	// continues: if no Pod becomes ready, the endpoints never follow, and people must know.
-	if r := cmp.Or(s.requestedRestart(&active.Revision), s.restartByDeployment(w)); r != nil && s.settled() && (!w.Exists || s.Unchanged(active.Revision)) {
+	if r := cmp.Or(s.requestedRestart(&active.Revision), s.restartByDeployment(w)); r != nil && s.settled() && (!w.Exists || s.in.Unchanged(active.Revision)) {
 		active.Restart = r
 		if s.Observing() { // new Pods are observed as long as the first ones
 			active.ObservedSeconds, active.ObservedTime = 0, nil
 		}
-		s.Note(false, effect.NoticeRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, text.Describe(active.Revision)))
+		s.out.Note(effect.NoticeRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, text.Describe(active.Revision)))
 	}
 	if !active.Restart.Open() {
 		return
 	}
-	if w.Restarts == active.Restart.Number && w.Complete(s.Replicas()) || w.None && s.Parts.Restarted(active.Restart) {
-		active.Restart.CompletionTime = s.TimePtr()
-		s.Note(false, effect.NoticeRestarted, fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.Revision), active.Restart.Number))
+	if w.Restarts == active.Restart.Number && w.Complete(s.in.Replicas()) || w.None && s.Parts.Restarted(active.Restart) {
+		active.Restart.CompletionTime = s.in.TimePtr()
+		s.out.Note(effect.NoticeRestarted, fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.Revision), active.Restart.Number))
 		return
 	}
 	deadline := active.Restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
-	if s.WakeBy(deadline); active.ProgressDeadlineSeconds > 0 && s.Passed(deadline) {
-		s.Alarm(v1alpha1.ReasonRestartStuck, "The restart that %s requested is not finished after %d seconds", active.Restart.AskedBy, active.ProgressDeadlineSeconds).
-			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, s.PodsCommand(active.Color))
+	if s.out.WakeBy(deadline); active.ProgressDeadlineSeconds > 0 && s.in.Passed(deadline) {
+		s.out.Alarm(v1alpha1.ReasonRestartStuck, "The restart that %s requested is not finished after %d seconds", active.Restart.AskedBy, active.ProgressDeadlineSeconds).
+			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, s.in.PodsCommand(active.Color))
 	}
 }
 
@@ -51,12 +51,12 @@ func (s *State) restart() {
 //
 //guard:i2
 func (s *State) requestedRestart(c *v1alpha1.Revision) *v1alpha1.RestartStatus {
-	request := s.Release.Annotations[v1alpha1.RestartAnnotation]
+	request := s.in.Release.Annotations[v1alpha1.RestartAnnotation]
 	number := c.RestartNumber(request)
 	if number == 0 {
 		return nil
 	}
-	return &v1alpha1.RestartStatus{Number: number, AskedBy: s.Requester(v1alpha1.RestartAnnotation, request), RequestTime: s.Time()}
+	return &v1alpha1.RestartStatus{Number: number, AskedBy: s.in.Requester(v1alpha1.RestartAnnotation, request), RequestTime: s.in.Time()}
 }
 
 // restartByDeployment is a new restart for a request on a Deployment, or nil. It waits for the rotation that caused the request.
@@ -64,10 +64,10 @@ func (s *State) requestedRestart(c *v1alpha1.Revision) *v1alpha1.RestartStatus {
 //guard:i2
 func (s *State) restartByDeployment(w world.Workload) *v1alpha1.RestartStatus {
 	last := s.Active.Restart
-	if w.RestartRequest.User == "" || last.Open() && w.Restarts != last.Number || s.RotationPending(s.Active.Config) {
+	if w.RestartRequest.User == "" || last.Open() && w.Restarts != last.Number || s.in.RotationPending(s.Active.Config) {
 		return nil
 	}
-	return &v1alpha1.RestartStatus{Number: last.Last() + 1, AskedBy: w.RestartRequest.User, RequestTime: s.Time()}
+	return &v1alpha1.RestartStatus{Number: last.Last() + 1, AskedBy: w.RestartRequest.User, RequestTime: s.in.Time()}
 }
 
 // replacePods makes the active Deployment replace its Pods, if a restart is recorded. It never
@@ -76,8 +76,8 @@ func (s *State) restartByDeployment(w world.Workload) *v1alpha1.RestartStatus {
 //guard:i2
 func (s *State) replacePods(w world.Workload) {
 	active := s.Active
-	if active.Restart.Open() && s.settled() && s.Unchanged(active.Revision) && w.Restarts != active.Restart.Number {
-		s.Do(effect.Restart{Color: active.Color, Generation: w.Generation, Number: active.Restart.Number, Requested: w.RestartRequest.Time})
+	if active.Restart.Open() && s.settled() && s.in.Unchanged(active.Revision) && w.Restarts != active.Restart.Number {
+		s.out.Do(effect.Restart{Color: active.Color, Generation: w.Generation, Number: active.Restart.Number, Requested: w.RestartRequest.Time})
 	}
 }
 
@@ -93,8 +93,8 @@ func (s *State) cancelRestart(c *v1alpha1.Revision) {
 		}
 		r = c.Restart.DeepCopy()
 	}
-	r.CancelTime = s.TimePtr()
+	r.CancelTime = s.in.TimePtr()
 	c.Restart = r
-	s.Note(true, effect.NoticeRestartCanceled, fmt.Sprintf(
+	s.out.RecordWarningEvent(effect.NoticeRestartCanceled, fmt.Sprintf(
 		"The operator canceled restart %d of the Pods in %s, requested by %s, because traffic moved. Request it again if you still need it", r.Number, text.Describe(*c), r.AskedBy))
 }

@@ -21,14 +21,14 @@ const CollectFor = 2 * time.Second
 //
 //guard:i1
 func (s *State) watchRevert() {
-	c := s.Release.Status.Candidate
-	if s.Reverting = s.specIsTarget(); !s.Reverting || c == nil || c.RevisionHash != s.RevisionHash || c.Halted != nil {
+	c := s.in.Release.Status.Candidate
+	if s.Reverting = s.specIsTarget(); !s.Reverting || c == nil || c.RevisionHash != s.in.RevisionHash || c.Halted != nil {
 		return
 	}
-	if at := c.StartTime.Add(CollectFor); s.Passed(at) {
-		s.applied = s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest()) == ""
+	if at := c.StartTime.Add(CollectFor); s.in.Passed(at) {
+		s.applied = s.in.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest()) == ""
 	} else {
-		s.WakeBy(at)
+		s.out.WakeBy(at)
 	}
 }
 
@@ -38,11 +38,11 @@ func (s *State) watchRevert() {
 //guard:i1
 func (s *State) specIsTarget() bool {
 	active := s.Active
-	if active == nil || active.Irreversible || active.RevisionHash == s.RevisionHash || len(s.Problems)+len(s.Config.Missing) > 0 {
+	if active == nil || active.Irreversible || active.RevisionHash == s.in.RevisionHash || len(s.in.Problems)+len(s.in.Config.Missing) > 0 {
 		return false
 	}
 	to := s.restorable()
-	return to != nil && to.RevisionHash == s.RevisionHash
+	return to != nil && to.RevisionHash == s.in.RevisionHash
 }
 
 // requester names who requests a rollback by one step, for messages. It is empty without a request.
@@ -50,7 +50,7 @@ func (s *State) requester() string {
 	if s.applied {
 		return "an apply"
 	}
-	return s.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
+	return s.in.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
 }
 
 // rollBackOnRequest starts the requested rollback. The operator does not know who made the last of several changes, so
@@ -61,10 +61,10 @@ func (s *State) rollBackOnRequest(to v1alpha1.Revision) {
 		return
 	}
 	why := "Somebody applied the previous revision"
-	if authors := s.Release.Status.Candidate.Authors; len(authors) > 0 {
+	if authors := s.in.Release.Status.Candidate.Authors; len(authors) > 0 {
 		why += " (changes by " + text.Clip(text.List(authors), 512) + ")"
 	}
-	if unknown := s.Release.Status.Candidate.UnknownAuthor; unknown != nil {
+	if unknown := s.in.Release.Status.Candidate.UnknownAuthor; unknown != nil {
 		why += ". It is unknown who changed " + unknown.String()
 	}
 	s.startRollback(to, why, v1alpha1.ByApply)

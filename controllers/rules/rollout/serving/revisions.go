@@ -20,11 +20,11 @@ import (
 //guard:i1
 func (s *State) storeActive() {
 	active := s.Active
-	if active == nil || s.Stored(active.Digest) != nil || active.RevisionHash != s.RevisionHash {
+	if active == nil || s.in.Stored(active.Digest) != nil || active.RevisionHash != s.in.RevisionHash {
 		return
 	}
-	if again, err := s.Seal(s.Content(&active.Revision).WithTemplate(s.Workload(active.Color).Template), ""); err == nil && again.Digest == active.Digest {
-		s.Store(again, active.RevisionHash)
+	if again, err := s.in.Seal(s.in.Content(&active.Revision).WithTemplate(s.in.Workload(active.Color).Template), ""); err == nil && again.Digest == active.Digest {
+		s.out.Store(again, active.RevisionHash)
 	}
 }
 
@@ -56,15 +56,15 @@ func (s *State) dropPrevious() {
 //guard:i1
 func (s *State) restoreOnRequest() {
 	active := s.Active
-	if active == nil || s.restorable() == nil || s.busy() || s.Previous != nil && s.Unchanged(s.Previous.Revision) {
+	if active == nil || s.restorable() == nil || s.busy() || s.Previous != nil && s.in.Unchanged(s.Previous.Revision) {
 		return
 	}
 	by, to := s.requester(), *s.restorable()
-	switch content, w := s.Content(&to), s.Workload(active.Color.Other()); {
+	switch content, w := s.in.Content(&to), s.in.Workload(active.Color.Other()); {
 	case by == "":
 		s.keepRestored(to, w)
 	case content == nil:
-		s.cannotRollBack(by, active.Replaced, "somebody deleted or changed ControllerRevision "+revision.ObjectName(s.Release.Name, to.Digest)).
+		s.cannotRollBack(by, active.Replaced, "somebody deleted or changed ControllerRevision "+revision.ObjectName(s.in.Release.Name, to.Digest)).
 			Advise("To withdraw the request: %s", s.withdrawal())
 	case w.Foreign:
 		s.cannotRollBack(by, active.Replaced, "Deployment "+w.Name+" does not belong to this Release").Advise("To withdraw the request: %s", s.withdrawal())
@@ -79,17 +79,17 @@ func (s *State) restoreOnRequest() {
 //
 //guard:i3
 func (s *State) keepRestored(to v1alpha1.Revision, w world.Workload) {
-	if c := s.Release.Status.Candidate; c != nil && c.Digest != "" && c.RevisionHash == to.RevisionHash {
+	if c := s.in.Release.Status.Candidate; c != nil && c.Digest != "" && c.RevisionHash == to.RevisionHash {
 		return // these are the Pods of the candidate
 	}
-	if s.Observing() && s.Previous == nil && to.Color != s.Active.Color && w.Exists && w.RevisionHash == to.RevisionHash && s.Unchanged(to) {
+	if s.Observing() && s.Previous == nil && to.Color != s.Active.Color && w.Exists && w.RevisionHash == to.RevisionHash && s.in.Unchanged(to) {
 		s.Previous, s.Active.Retired = &v1alpha1.PreviousStatus{Revision: to}, nil
 	}
 }
 
 // cannotRollBack reports why the operator cannot carry out the rollback to a digest that somebody requested.
 func (s *State) cannotRollBack(by, digest, because string) *effect.Wait {
-	return s.Alarm(v1alpha1.ReasonRollbackImpossible, "The operator cannot roll back to %s, as %s requested, because %s", text.Short(digest), by, because)
+	return s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "The operator cannot roll back to %s, as %s requested, because %s", text.Short(digest), by, because)
 }
 
 // withdrawal says how to withdraw the request for a rollback.
@@ -97,7 +97,7 @@ func (s *State) withdrawal() string {
 	if s.applied {
 		return "apply another revision"
 	}
-	return s.AnnotateCommand(v1alpha1.RollbackAnnotation + "-")
+	return s.in.AnnotateCommand(v1alpha1.RollbackAnnotation + "-")
 }
 
 // restore takes the next step to deploy the previous revision to the idle color, as somebody requested.
@@ -105,7 +105,7 @@ func (s *State) withdrawal() string {
 //guard:i1
 func (s *State) restore(to v1alpha1.Revision, content *revision.Revision, by string) {
 	to.Color = s.Active.Color.Other()
-	w, own := s.Workload(to.Color), s.OwnWrite(to.Color)
+	w, own := s.in.Workload(to.Color), s.in.OwnWrite(to.Color)
 	written := own != nil && own.Digest == to.Digest && w.RevisionHash == to.RevisionHash
 	if written && own.LostDigest == "" {
 		to.TemplateHash = own.Stored // other admission controllers may have changed it
@@ -117,33 +117,33 @@ func (s *State) restore(to v1alpha1.Revision, content *revision.Revision, by str
 		s.cannotRollBack(by, s.Active.Replaced, "a copy of a ConfigMap or Secret is gone, and the original has changed").
 			Advise("Restore the original, or withdraw the request: %s", s.withdrawal())
 		return
-	case !s.Copied(to.Config):
+	case !s.in.Copied(to.Config):
 		return
 	case w.None:
 		s.rollBackOnRequest(to)
 		return
-	case written && own.LostDigest != "" && !s.Passed(own.Time.Add(rewriteDelay)):
-		s.WakeBy(own.Time.Add(rewriteDelay))
+	case written && own.LostDigest != "" && !s.in.Passed(own.Time.Add(rewriteDelay)):
+		s.out.WakeBy(own.Time.Add(rewriteDelay))
 		s.cannotRollBack(by, s.Active.Replaced, "another admission controller removes the digest from the image of container "+own.LostDigest).
 			Advise("Ask the platform team to fix that rule")
 		return
 	case !w.Exists || w.RevisionHash != to.RevisionHash || w.TemplateHash != to.TemplateHash || w.Restarts != 0:
 		s.dropPrevious()
-		m := s.Deployment(content, to.RevisionHash, to.Color, s.Replicas())
+		m := effect.NewApplyDeployment(s.in, content, to.RevisionHash, to.Color, s.in.Replicas())
 		m.Digest = to.Digest
-		s.Do(m)
+		s.out.Do(m)
 		return
 	}
-	if w.Replicas != s.Replicas() {
-		s.Scale(to.Color, s.Replicas())
+	if w.Replicas != s.in.Replicas() {
+		s.out.Scale(to.Color, s.in.Replicas())
 	}
 	enough := max(1, s.ReadyPods()) // and not spec.replicas, which anybody can increase
-	if s.ScaledToZero() {
+	if s.in.ScaledToZero() {
 		enough = 0
 	}
 	if s.endOutdatedPods(w, enough) || !w.Complete(enough) {
-		if s.Cause(to.Color) != "" {
-			s.cannotRollBack(by, s.Active.Replaced, "its Pods do not start"+s.Cause(to.Color))
+		if s.in.Cause(to.Color) != "" {
+			s.cannotRollBack(by, s.Active.Replaced, "its Pods do not start"+s.in.Cause(to.Color))
 		}
 		return
 	}
@@ -169,10 +169,10 @@ func (s *State) endOutdatedPods(w world.Workload, enough int32) (wait bool) {
 			continue
 		}
 		wait = true
-		s.WakeBy(pod.DeletionTime.Add(terminationTimeout))
-		late := pod.Terminating && s.Passed(pod.DeletionTime.Add(terminationTimeout))
+		s.out.WakeBy(pod.DeletionTime.Add(terminationTimeout))
+		late := pod.Terminating && s.in.Passed(pod.DeletionTime.Add(terminationTimeout))
 		if late || !pod.Terminating && w.Complete(enough) {
-			s.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID}, Now: late})
+			s.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID}, Now: late})
 		}
 	}
 	return wait
@@ -181,8 +181,8 @@ func (s *State) endOutdatedPods(w world.Workload, enough int32) (wait bool) {
 // serves reports whether a Service of the active revision can still reach Pods of a color. Others must not
 // stop a rollback, because anybody can create them.
 func (s *State) serves(c v1alpha1.Color) bool {
-	return slices.ContainsFunc(s.Services, func(svc world.Service) bool {
-		return svc.Owner == s.Release.Name && s.Active.Routes(svc.Name) && s.Reaches(&svc, c)
+	return slices.ContainsFunc(s.in.Services, func(svc world.Service) bool {
+		return svc.Owner == s.in.Release.Name && s.Active.Routes(svc.Name) && s.in.Reaches(&svc, c)
 	})
 }
 
@@ -191,7 +191,7 @@ func (s *State) ReadyPods() int32 {
 	if s.Active == nil {
 		return 0
 	}
-	w := s.Workload(s.Active.Color)
+	w := s.in.Workload(s.Active.Color)
 	return min(w.Ready, w.Replicas)
 }
 
@@ -201,14 +201,14 @@ func (s *State) ReadyPods() int32 {
 //guard:i1
 func (s *State) restoreConfig(config []v1alpha1.ConfigCopy) bool {
 	for _, c := range config {
-		have := s.CopyOf(c)
-		if s.CopyUsable(c) || have != nil && (have.Unread || have.Unused && have.Hash == c.Hash) {
+		have := s.in.CopyOf(c)
+		if s.in.CopyUsable(c) || have != nil && (have.Unread || have.Unused && have.Hash == c.Hash) {
 			continue
 		}
-		if have != nil && have.Foreign || !slices.Contains(s.Config.Wanted, c) {
+		if have != nil && have.Foreign || !slices.Contains(s.in.Config.Wanted, c) {
 			return false
 		}
 	}
-	s.CopyConfig(config)
+	s.out.CopyConfig(config)
 	return true
 }

@@ -25,19 +25,19 @@ func (s *State) makeRoom() {
 	if active == nil {
 		return
 	}
-	w, idle := s.Workload(active.Color), s.Workload(active.Color.Other())
+	w, idle := s.in.Workload(active.Color), s.in.Workload(active.Color.Other())
 	if w.WithoutRoom() == 0 || !s.mayYield() {
 		active.Shortage = nil
 		return
 	}
 	if active.Shortage == nil {
-		active.Shortage = &v1alpha1.ShortageStatus{StartTime: s.Time()}
+		active.Shortage = &v1alpha1.ShortageStatus{StartTime: s.in.Time()}
 	}
 	short := active.Shortage
 	if w.WithRoom() < short.Pods {
-		short.StartTime = s.Time()
+		short.StartTime = s.in.Time()
 	}
-	if short.StartTime.Time.Equal(s.Time().Time) || w.WithRoom() > short.Pods {
+	if short.StartTime.Time.Equal(s.in.Time().Time) || w.WithRoom() > short.Pods {
 		short.Pods = w.WithRoom()
 	}
 	least := int32(0)
@@ -46,18 +46,18 @@ func (s *State) makeRoom() {
 	}
 	some, all, end := short.StartTime.Add(yieldSomeAfter), short.StartTime.Add(yieldAllAfter), short.StartTime.Add(yieldUntil)
 	switch {
-	case s.Passed(end):
+	case s.in.Passed(end):
 		short.IdleReplicas = nil
-	case s.Passed(all):
+	case s.in.Passed(all):
 		short.IdleReplicas = &least
-	case s.Passed(some) && short.IdleReplicas == nil:
+	case s.in.Passed(some) && short.IdleReplicas == nil:
 		short.IdleReplicas = new(max(least, idle.WithRoom()-w.WithoutRoom()))
 	}
-	s.WakeBy(some)
-	s.WakeBy(all)
-	s.WakeBy(end)
-	if c := s.Release.Status.Candidate; short.IdleReplicas != nil && (s.Previous != nil || c != nil && c.Halted == nil) {
-		s.Warn("Pods of Deployment %s wait for quota, nodes or a volume, so the operator scales Deployment %s down for a few minutes", w.Name, idle.Name).
+	s.out.WakeBy(some)
+	s.out.WakeBy(all)
+	s.out.WakeBy(end)
+	if c := s.in.Release.Status.Candidate; short.IdleReplicas != nil && (s.Previous != nil || c != nil && c.Halted == nil) {
+		s.out.Warn("Pods of Deployment %s wait for quota, nodes or a volume, so the operator scales Deployment %s down for a few minutes", w.Name, idle.Name).
 			Advise("Make room for both colors, or set spec.previewReplicas")
 	}
 }

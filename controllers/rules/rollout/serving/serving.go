@@ -2,12 +2,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package serving is the stage that watches the active revision, and keeps the previous revision ready for a
-// rollback. A rollback has to work in an emergency, so it needs no votes. Decide calls the stage four times:
+// rollback. A rollback has to work in an emergency, so it needs no votes. Decide calls the stage three times:
 //
-//	Watch        observes the active revision, and may ask for a rollback or a repair
-//	CopyAdopted  runs a copy of the adopted Deployment in the color that the candidate leaves free
-//	BeforeStep   notes that a step has begun that makes a rollback unsafe
-//	Keep         scales, restarts and restores the Deployments of promoted revisions
+//	Watch            observes the active revision, and may ask for a rollback or a repair
+//	CopyAdopted      runs a copy of the adopted Deployment in the color that the candidate leaves free
+//	SyncDeployments  scales, restarts and restores the Deployments of promoted revisions
 //
 // Only a rollback to the previous revision needs no approval. Otherwise, one person could roll back past a
 // security fix. Applying the previous revision counts as a rollback too, because that is what helm rollback and
@@ -42,7 +41,10 @@ import (
 
 // State is the state of the active revision, and of the one to which people can roll back.
 type State struct {
-	effect.Stage
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Stage
+
 	Active   *v1alpha1.ActiveStatus
 	Previous *v1alpha1.PreviousStatus
 	Adopted  *v1alpha1.AdoptedStatus
@@ -75,17 +77,20 @@ type State struct {
 }
 
 // Recorded returns the state that the status records.
-func Recorded(flow traffic.Flow) State {
-	s := State{Stage: effect.Stage{World: flow.World}, traffic: flow}
-	st := &s.Release.Status
+func Recorded(in *world.World, flow traffic.Flow) State {
+	s := State{in: in, out: effect.NewOutput(in), traffic: flow}
+	st := &s.in.Release.Status
 	s.Active, s.Previous, s.Adopted, s.Checks = st.Active, st.Previous, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
 	s.Unconfirmed, s.Parts.Status, s.arrived = st.Restore, st.Parts, st.Arrived
 	if st.Active == nil && st.Adopted != nil && st.Adopted.RevisionHash != "" {
-		s.firstTarget = s.Stored(st.Arrived)
+		s.firstTarget = s.in.Stored(st.Arrived)
 	}
 	s.unshare()
 	return s
 }
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (s *State) Output() effect.Stage { return s.out }
 
 // Fill sets the fields of the status that this stage owns.
 func (s *State) Fill(st *v1alpha1.ReleaseStatus) {
@@ -103,8 +108,8 @@ func (s *State) Routes() effect.Routes { return effect.Routes{Active: s.Active, 
 
 // Watch observes the active revision from the decision to switch to it until its observation
 // ends. If it fails, the result asks for a rollback.
-func Watch(flow traffic.Flow) State {
-	s := Recorded(flow)
+func Watch(in *world.World, flow traffic.Flow) State {
+	s := Recorded(in, flow)
 	s.Unconfirmed = nil
 	s.forgetDeleted()
 	if sw := flow.Landed; sw != nil {
@@ -112,7 +117,7 @@ func Watch(flow traffic.Flow) State {
 	}
 	s.acceptAdmission()
 
-	s.Parts = parts.Watch(s.World, s.Active, s.Previous)
+	s.Parts = parts.Watch(s.in, s.Active, s.Previous)
 	s.holdSources()
 	s.warnOfMissedRuns()
 	s.adopt()
@@ -129,8 +134,8 @@ func Watch(flow traffic.Flow) State {
 }
 
 // Follow only records which revision is active after a switch.
-func Follow(flow traffic.Flow) State {
-	s := Recorded(flow)
+func Follow(in *world.World, flow traffic.Flow) State {
+	s := Recorded(in, flow)
 	if sw := flow.Landed; sw != nil {
 		s.recordSwitch(sw)
 	}
@@ -166,7 +171,7 @@ func (s *State) recordSwitch(sw *v1alpha1.SwitchStatus) {
 //guard:i1
 func (s *State) acceptAdmission() {
 	if active := s.Active; active != nil {
-		if own := s.OwnWrite(active.Color); own != nil && (own.Sent == active.TemplateHash || own.Digest == active.Digest) && own.LostDigest == "" {
+		if own := s.in.OwnWrite(active.Color); own != nil && (own.Sent == active.TemplateHash || own.Digest == active.Digest) && own.LostDigest == "" {
 			active.TemplateHash = own.Stored
 		}
 	}
@@ -181,11 +186,11 @@ func (s *State) forgetDeleted() {
 		return
 	}
 	gone := func(name string) bool {
-		svc := s.Service(name)
+		svc := s.in.Service(name)
 		if svc == nil || !svc.Exists {
 			return slices.Contains(s.Active.RemovedServices, name)
 		}
-		return !s.MayRoute(s.Active, svc)
+		return !s.in.MayRoute(s.Active, svc)
 	}
 	s.Active.Services = slices.DeleteFunc(slices.Clone(s.Active.Services), func(ref v1alpha1.RoutedService) bool { return gone(ref.Name) })
 	maps.DeleteFunc(s.Active.PortHashes, func(name, _ string) bool {
@@ -199,7 +204,7 @@ func (s *State) forgetDeleted() {
 //
 //guard:i1
 func (s *State) rollbackServices(target []v1alpha1.RoutedService) []v1alpha1.RoutedService {
-	return slices.DeleteFunc(s.ServicesWithActive(s.Active, target), func(ref v1alpha1.RoutedService) bool { return !s.Active.Routes(ref.Name) })
+	return slices.DeleteFunc(s.in.ServicesWithActive(s.Active, target), func(ref v1alpha1.RoutedService) bool { return !s.Active.Routes(ref.Name) })
 }
 
 //guard:i2
@@ -208,7 +213,7 @@ func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
 		s.cancelRestart(&was.Revision)
 		s.Previous = &v1alpha1.PreviousStatus{Revision: was.Revision, Failed: was.Failed != ""}
 	}
-	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.Time(), Restored: sw.Reason == v1alpha1.SwitchUndo}
+	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.in.Time(), Restored: sw.Reason == v1alpha1.SwitchUndo}
 	if s.Previous != nil {
 		s.Active.Replaced = s.Previous.Digest
 	}
@@ -223,7 +228,7 @@ func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
 //
 //guard:i2
 func (s *State) recordRollback(sw *v1alpha1.SwitchStatus) {
-	next := &v1alpha1.ActiveStatus{Revision: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.Time()}
+	next := &v1alpha1.ActiveStatus{Revision: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Time()}
 	s.cancelRestart(&next.Revision)
 	if was := s.Active; was != nil {
 		next.Services = s.rollbackServices(next.Services)
@@ -234,7 +239,7 @@ func (s *State) recordRollback(sw *v1alpha1.SwitchStatus) {
 		}
 	}
 	s.Previous, s.Active = nil, next
-	s.Note(true, effect.NoticeRolledBack, fmt.Sprintf("%s %s again. Reason for the rollback: %s", text.Describe(sw.To), s.Serves(), sw.Message))
+	s.out.RecordWarningEvent(effect.NoticeRolledBack, fmt.Sprintf("%s %s again. Reason for the rollback: %s", text.Describe(sw.To), s.in.Serves(), sw.Message))
 }
 
 // Observing reports whether the active revision is under observation.
@@ -257,17 +262,17 @@ func (s *State) watchHalfSwitched(sw *v1alpha1.SwitchStatus) {
 	}
 	limit := sw.To.ProgressDeadlineSeconds // the spec may have changed since it was approved
 	by := ""
-	if c := s.Release.Status.Candidate; c != nil && c.Digest == sw.To.Digest {
-		by = s.RequesterOf(c, v1alpha1.AbortAnnotation)
+	if c := s.in.Release.Status.Candidate; c != nil && c.Digest == sw.To.Digest {
+		by = s.in.RequesterOf(c, v1alpha1.AbortAnnotation)
 	}
 	deadline := sw.StartTime.Add(world.Seconds(limit))
 	switch {
 	case by != "":
 		s.startRollback(*to, by+" aborted the release while the operator was switching the Services", v1alpha1.ByAbort)
-	case s.Workload(sw.To.Color).Ready == 0:
+	case s.in.Workload(sw.To.Color).Ready == 0:
 		s.startRollback(*to, "The candidate lost all ready Pods while the operator was switching the Services", "")
-	case !s.Passed(deadline):
-		s.WakeBy(deadline)
+	case !s.in.Passed(deadline):
+		s.out.WakeBy(deadline)
 	case limit > 0:
 		s.startRollback(*to, fmt.Sprintf("The operator could not switch all Services within %d seconds", limit), "")
 	}
@@ -287,8 +292,8 @@ func (s *State) halfSwitchTarget() *v1alpha1.Revision {
 //
 //guard:i1
 func (s *State) RollbackTarget() *v1alpha1.Revision {
-	if to := s.Previous; to != nil && s.Unchanged(to.Revision) && (s.Workload(to.Color).Ready > 0 || s.ScaledToZero() || s.Colorless()) &&
-		s.Workload(to.Color).OutdatedPod(world.Pod.Serves) == nil {
+	if to := s.Previous; to != nil && s.in.Unchanged(to.Revision) && (s.in.Workload(to.Color).Ready > 0 || s.in.ScaledToZero() || s.in.Colorless()) &&
+		s.in.Workload(to.Color).OutdatedPod(world.Pod.Serves) == nil {
 		return &to.Revision
 	}
 	return nil
@@ -310,9 +315,9 @@ func (s *State) startRollback(to v1alpha1.Revision, why string, request v1alpha1
 	if previous := s.Previous; request != "" && previous != nil && previous.Digest == to.Digest && previous.Unhealthy != "" {
 		warning = ", although it " + previous.Unhealthy
 	}
-	s.Note(true, effect.NoticeRollbackStarted, fmt.Sprintf("%s. The operator rolls back to %s%s", why, text.Describe(to), warning))
+	s.out.RecordWarningEvent(effect.NoticeRollbackStarted, fmt.Sprintf("%s. The operator rolls back to %s%s", why, text.Describe(to), warning))
 	key := map[v1alpha1.RollbackRequest]string{v1alpha1.ByRollback: v1alpha1.RollbackAnnotation, v1alpha1.ByAbort: v1alpha1.AbortAnnotation}[request]
-	s.ask(effect.Move{Reason: v1alpha1.SwitchRollback, To: to, Message: why, Request: request, AskedBy: s.Sender(key)})
+	s.ask(effect.Move{Reason: v1alpha1.SwitchRollback, To: to, Message: why, Request: request, AskedBy: s.in.Sender(key)})
 }
 
 // rollbackRequested rolls back to the previous revision on request, also after the observation,
@@ -332,11 +337,11 @@ func (s *State) rollbackRequested() bool {
 	case s.RollbackTarget() != nil:
 		s.rollBackOnRequest(to)
 		return true
-	case s.Unchanged(to):
-		s.cannotRollBack(by, to.Digest, fmt.Sprintf("the previous revision in %s %s", to.Color, s.Workload(to.Color).WhyNotReady())).
-			Advise("Check its Pods: %s", s.PodsCommand(to.Color))
+	case s.in.Unchanged(to):
+		s.cannotRollBack(by, to.Digest, fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Workload(to.Color).WhyNotReady())).
+			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color))
 	case s.Previous.Failed: // otherwise restoreOnRequest deploys it again
-		s.cannotRollBack(by, to.Digest, "Deployment "+world.WorkloadName(s.Release.Name, to.Color)+" no longer has the previous revision").
+		s.cannotRollBack(by, to.Digest, "Deployment "+world.WorkloadName(s.in.Release.Name, to.Color)+" no longer has the previous revision").
 			Advise("Apply the template that you need. To withdraw the request: %s", s.withdrawal())
 	}
 	return false
@@ -346,13 +351,16 @@ func (s *State) rollbackRequested() bool {
 // clear whether this decision starts a promotion. The result asks for a rollback if the active Deployment is gone.
 func Keep(s State, slot effect.Slot, promotion *effect.Move) State {
 	s.unshare()
+	if slot.StartsIrreversibleStep {
+		s.markIrreversible()
+	}
 	if slot.Replaces {
 		s.dropPrevious()
 	}
 	if s.promoting = promotion != nil; s.promoting && s.Active == nil {
 		s.Previous = s.copyOfAdopted(slot.Candidate.Other()) // now: somebody may change the Deployment while traffic moves
 	}
-	if s.Uninstalled() {
+	if s.in.Uninstalled() {
 		s.stop()
 		return s
 	}
@@ -369,8 +377,8 @@ func Keep(s State, slot effect.Slot, promotion *effect.Move) State {
 // stop scales both colors to zero. The revisions stay, so that the application returns with its Deployment and Services.
 func (s *State) stop() {
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		if w := s.Workload(c); w.Exists && !w.Foreign && w.Replicas > 0 {
-			s.Scale(c, 0)
+		if w := s.in.Workload(c); w.Exists && !w.Foreign && w.Replicas > 0 {
+			s.out.Scale(c, 0)
 		}
 	}
 }
@@ -383,15 +391,15 @@ func (s *State) retire() {
 		s.Previous = nil // the first promotion was canceled, and the next one records its own rollback target
 	}
 	previous := s.Previous
-	if s.Active == nil || previous == nil || !s.settled() || s.Observing() || s.Restoring || s.Colorless() {
+	if s.Active == nil || previous == nil || !s.settled() || s.Observing() || s.Restoring || s.in.Colorless() {
 		return
 	}
 	if previous.ScaleDownTime == nil {
 		previous.ScaleDownTime = s.scaleDownTime()
 	}
-	if s.WakeBy(previous.ScaleDownTime.Time); s.Passed(previous.ScaleDownTime.Time) {
+	if s.out.WakeBy(previous.ScaleDownTime.Time); s.in.Passed(previous.ScaleDownTime.Time) {
 		s.dropPrevious()
-		s.Note(false, effect.NoticeColorRetired, fmt.Sprintf("The operator scales %s to zero, because its %d seconds as a rollback target are over", previous.Color, s.Active.ScaleDownDelaySeconds))
+		s.out.Note(effect.NoticeColorRetired, fmt.Sprintf("The operator scales %s to zero, because its %d seconds as a rollback target are over", previous.Color, s.Active.ScaleDownDelaySeconds))
 	}
 }
 
@@ -408,22 +416,22 @@ func (s *State) scaleDownIdle(slot effect.Slot) {
 		return
 	}
 	idle := slot.Idle
-	w := s.Workload(idle)
+	w := s.in.Workload(idle)
 	if !w.Exists || w.Foreign || w.Replicas == 0 || s.Previous != nil && s.Previous.Color == idle {
 		return
 	}
 	unused := slot.Candidate == ""
 	if since := slot.StoppedSince; !since.IsZero() {
-		end := since.Add(world.Seconds(s.AbortDelay()))
-		s.WakeBy(end)
-		unused = s.Passed(end)
+		end := since.Add(world.Seconds(s.in.AbortDelay()))
+		s.out.WakeBy(end)
+		unused = s.in.Passed(end)
 	}
 	size := s.IdleSize(w.Replicas)
 	if unused || slot.Unapproved && !slot.Replaces {
 		size = 0
 	}
 	if size < w.Replicas && !s.traffic.Reachable(idle) {
-		s.Scale(idle, size)
+		s.out.Scale(idle, size)
 	}
 }
 
@@ -438,21 +446,21 @@ func (s *State) scaleDownTime() *metav1.Time {
 //guard:i2
 func (s *State) keepActive() {
 	active := s.Active
-	if active == nil || s.Colorless() {
+	if active == nil || s.in.Colorless() {
 		return
 	}
 	if previous := s.Previous; previous != nil && !s.busy() {
-		if w := s.Workload(previous.Color); w.Exists && w.TemplateHash == previous.TemplateHash && (w.Paused || w.Replicas != s.IdleSize(s.Replicas())) {
-			s.Scale(previous.Color, s.IdleSize(s.Replicas()))
+		if w := s.in.Workload(previous.Color); w.Exists && w.TemplateHash == previous.TemplateHash && (w.Paused || w.Replicas != s.IdleSize(s.in.Replicas())) {
+			s.out.Scale(previous.Color, s.IdleSize(s.in.Replicas()))
 		}
 	}
-	w := s.Workload(active.Color)
+	w := s.in.Workload(active.Color)
 	if w.Exists && w.TemplateHash != active.TemplateHash {
-		s.Alarm(v1alpha1.ReasonDrifted, "Somebody changed the active Deployment %s, so it runs a template that nobody approved", w.Name).Advise("Promote a new revision, or roll back")
+		s.out.Alarm(v1alpha1.ReasonDrifted, "Somebody changed the active Deployment %s, so it runs a template that nobody approved", w.Name).Advise("Promote a new revision, or roll back")
 	}
 	switch {
-	case w.Exists && (w.Paused || w.Replicas != s.Replicas()):
-		s.Scale(active.Color, s.Replicas())
+	case w.Exists && (w.Paused || w.Replicas != s.in.Replicas()):
+		s.out.Scale(active.Color, s.in.Replicas())
 	case w.Leaving() || s.busy():
 	case w.Exists:
 		s.replacePods(w)
@@ -466,14 +474,14 @@ func (s *State) keepActive() {
 //guard:i1
 func (s *State) recreate() {
 	active := s.Active
-	switch content, to := s.Content(&active.Revision), s.RollbackTarget(); {
-	case to != nil && !active.Irreversible && active.RevisionHash != s.RevisionHash:
+	switch content, to := s.in.Content(&active.Revision), s.RollbackTarget(); {
+	case to != nil && !active.Irreversible && active.RevisionHash != s.in.RevisionHash:
 		s.startRollback(*to, "Somebody deleted the active Deployment", "")
 	case content != nil && s.restoreConfig(active.Config):
-		if s.Copied(active.Config) {
-			m := s.Deployment(content, active.RevisionHash, active.Color, s.Replicas())
+		if s.in.Copied(active.Config) {
+			m := effect.NewApplyDeployment(s.in, content, active.RevisionHash, active.Color, s.in.Replicas())
 			m.Digest, m.Restarts, m.EndOld = active.Digest, active.Restart.Last(), false
-			s.Do(m)
+			s.out.Do(m)
 		}
 	case active.Irreversible:
 		s.alarmIrreversible("Somebody deleted the active Deployment")
@@ -491,8 +499,8 @@ func (s *State) join() {
 		return
 	}
 	var names []string
-	for _, ref := range s.Spec.Written.Services {
-		if svc := s.Service(ref.Name); svc != nil && svc.Listed && s.Joins(active, svc) && (active.Routes(ref.Name) || len(active.Services) < world.ServiceLimit) {
+	for _, ref := range s.in.Spec.Written.Services {
+		if svc := s.in.Service(ref.Name); svc != nil && svc.Listed && s.in.Joins(active, svc) && (active.Routes(ref.Name) || len(active.Services) < world.ServiceLimit) {
 			if names = append(names, ref.Name); !active.Routes(ref.Name) {
 				active.Services, active.RemovedServices = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref}), append(active.RemovedServices, ref.Name)
 			}
@@ -517,8 +525,8 @@ func (s *State) repair() {
 		return
 	}
 	if n, until := s.recentRepairs(); n >= repairLimit {
-		s.WakeBy(until)
-		s.Block(v1alpha1.ReasonSelectorConflict, "Something keeps changing the selector or the ports of Service %s", moved[0].Name).
+		s.out.WakeBy(until)
+		s.out.Block(v1alpha1.ReasonSelectorConflict, "Something keeps changing the selector or the ports of Service %s", moved[0].Name).
 			Advise("Check that the webhook and the admission policies of Countersign are installed")
 		return
 	}
@@ -540,8 +548,8 @@ func (s *State) whyRepair(svc *world.Service) string {
 
 // misrouted are the Services of the active revision that somebody changed, or deleted and created again.
 func (s *State) misrouted() (services []*world.Service) {
-	for i := range s.Services {
-		svc := &s.Services[i]
+	for i := range s.in.Services {
+		svc := &s.in.Services[i]
 		if s.Active.Routes(svc.Name) && s.changed(svc) {
 			services = append(services, svc)
 		}
@@ -551,14 +559,14 @@ func (s *State) misrouted() (services []*world.Service) {
 
 // changed reports whether somebody changed what the last switch wrote to a Service.
 func (s *State) changed(svc *world.Service) bool {
-	return s.Usable(svc) && (svc.Color != s.Active.Color && !s.traffic.Overlaps(svc) || svc.Owner == "" || svc.Epoch < s.Active.Epoch ||
-		world.PortsDiffer(s.Active.Services, svc) || s.Misses(svc.Selector, s.Active.Color))
+	return s.in.Usable(svc) && (svc.Color != s.Active.Color && !s.traffic.Overlaps(svc) || svc.Owner == "" || svc.Epoch < s.Active.Epoch ||
+		world.PortsDiffer(s.Active.Services, svc) || s.in.Misses(svc.Selector, s.Active.Color))
 }
 
 // recentRepairs counts the repairs in the window, and says when the oldest leaves it.
 func (s *State) recentRepairs() (n int, until time.Time) {
 	for _, h := range s.traffic.History {
-		if end := h.Time.Add(traffic.RepairWindow); h.Reason == v1alpha1.SwitchRepair && end.After(s.Now) {
+		if end := h.Time.Add(traffic.RepairWindow); h.Reason == v1alpha1.SwitchRepair && end.After(s.in.Now) {
 			n, until = n+1, end
 		}
 	}
@@ -574,8 +582,8 @@ func (s *State) endOverlap() {
 	if s.Active == nil || sw == nil || sw.PatchTime == nil || s.busy() || !s.traffic.Overlapping() {
 		return
 	}
-	if end := sw.PatchTime.Add(world.Seconds(sw.OverlapSeconds)); !s.Passed(end) {
-		s.WakeBy(end)
+	if end := sw.PatchTime.Add(world.Seconds(sw.OverlapSeconds)); !s.in.Passed(end) {
+		s.out.WakeBy(end)
 		return
 	}
 	s.ask(effect.Move{

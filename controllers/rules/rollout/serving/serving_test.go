@@ -115,7 +115,7 @@ func TestRequestingARollback(t *testing.T) {
 func TestFailureWithoutARollbackTarget(t *testing.T) {
 	ask := func(p *Case, s *State) any {
 		h := s.watchPrevious()
-		s.Stage, s.Previous = effect.Stage{World: p.World}, p.Release.Status.Previous.DeepCopy()
+		s.out, s.Previous = effect.NewOutput(p.World), p.Release.Status.Previous.DeepCopy()
 		s.rollBack(failure{why: "failed"}, h)
 		return causeOf(s)
 	}
@@ -291,7 +291,7 @@ func TestEndingAnOverlap(t *testing.T) {
 var tables = Tables[*State](func(p *Case) *State {
 	flow := traffic.Recorded(p.World)
 	flow.Landed = p.Landed
-	s := Recorded(flow)
+	s := Recorded(p.World, flow)
 	s.Active, s.Previous, s.Checks, s.Restoring, s.Move = p.Status.Active, p.Status.Previous, p.AfterSwitch, p.Restoring, p.Move
 	return &s
 })
@@ -309,7 +309,7 @@ func slotOf(p *Case) effect.Slot {
 
 // causeOf returns the words of the first alarm that tell its cause from the other causes with the same reason.
 func causeOf(s *State) string {
-	alarm := s.First(effect.Alarm)
+	alarm := s.out.First(effect.Alarm)
 	if alarm == nil {
 		return ""
 	}

@@ -3,14 +3,12 @@
 
 package serving
 
-// BeforeStep marks the active revision as irreversible if a step of an irreversible candidate starts. That step changes
-// the data, and people have only judged whether the active revision works with the result.
+// markIrreversible marks the active revision as irreversible when a step of an irreversible candidate starts. That step
+// changes the data, and people have only judged whether the active revision works with the result.
 //
 //guard:i11
-func BeforeStep(s State, irreversible bool) State {
-	if irreversible && s.Active != nil {
-		s.unshare()
+func (s *State) markIrreversible() {
+	if s.Active != nil {
 		s.Active.Irreversible = true
 	}
-	return s
 }

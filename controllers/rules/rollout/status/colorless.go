@@ -24,7 +24,7 @@ func (r *report) stoppedWorker() string {
 func (r *report) mainWorker() (replicas int32, selector string) {
 	for _, p := range r.st.Parts {
 		if p.Name == v1alpha1.MainWorker {
-			return p.Replicas, fmt.Sprintf("%s=%s,%s=%s", v1alpha1.PartLabel, p.Name, v1alpha1.ReleaseLabel, r.Release.Name)
+			return p.Replicas, fmt.Sprintf("%s=%s,%s=%s", v1alpha1.PartLabel, p.Name, v1alpha1.ReleaseLabel, r.in.Release.Name)
 		}
 	}
 	return 0, ""
@@ -37,7 +37,7 @@ func (r *report) partsAvailable() finding {
 	}
 	if name := r.stoppedWorker(); name != "" {
 		return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of worker %s is available. Check its Pods: kubectl get pods -n %s -l %s=%s,%s=%[1]s",
-			name, r.Release.Namespace, v1alpha1.ReleaseLabel, r.Release.Name, v1alpha1.PartLabel))
+			name, r.in.Release.Namespace, v1alpha1.ReleaseLabel, r.in.Release.Name, v1alpha1.PartLabel))
 	}
 	return yes(v1alpha1.ReasonServing, fmt.Sprintf("Revision %s is active", text.Short(r.st.Active.Digest)))
 }

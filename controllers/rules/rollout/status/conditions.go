@@ -37,7 +37,7 @@ func unknown(reason, message string) finding {
 // Paused exist only while they are true, never the first two together, and Ready is False
 // beside either of them.
 func (r *report) conditions() {
-	if r.Deleting() {
+	if r.in.Deleting() {
 		r.st.Conditions = slices.DeleteFunc(r.st.Conditions, func(c metav1.Condition) bool {
 			return c.Type != v1alpha1.ConditionReady && c.Type != v1alpha1.ConditionReconciling
 		})
@@ -58,14 +58,15 @@ func (r *report) conditions() {
 
 // Unread returns the decision for a Release whose objects the operator cannot read. It only says so in the status.
 func Unread(rel *v1alpha1.Release, why string, now time.Time) effect.Decision {
-	r := &report{Stage: effect.Stage{World: &world.World{Now: now, Release: *rel}}, st: *rel.Status.DeepCopy()}
+	in := &world.World{Now: now, Release: *rel}
+	r := &report{in: in, out: effect.NewOutput(in), st: *rel.Status.DeepCopy()}
 	if was := meta.FindStatusCondition(r.st.Conditions, v1alpha1.ConditionStalled); was != nil && was.Reason == v1alpha1.ReasonReadFailed {
 		return effect.Decision{Status: r.st} // the error can differ each time
 	}
 	if r.st.ObservedGeneration <= 0 {
 		r.st.ObservedGeneration = rel.Generation
 	}
-	r.Release.Generation = r.st.ObservedGeneration // the other conditions still describe that one
+	r.in.Release.Generation = r.st.ObservedGeneration // the other conditions still describe that one
 	message := "The operator cannot read the objects of the Release, so it neither promotes nor rolls back: " + why
 	r.st.WaitingFor = text.Clip("the API server to answer a read: "+why, 256)
 	r.set(v1alpha1.ConditionReady, no(v1alpha1.ReasonReadFailed, message))
@@ -81,7 +82,7 @@ func (r *report) set(kind string, c finding) {
 	}
 	meta.SetStatusCondition(&r.st.Conditions, metav1.Condition{
 		Type: kind, Status: c.status, Reason: c.reason, Message: text.Clip(c.message, 1024),
-		ObservedGeneration: r.Release.Generation, LastTransitionTime: r.Time(),
+		ObservedGeneration: r.in.Release.Generation, LastTransitionTime: r.in.Time(),
 	})
 }
 
@@ -98,11 +99,11 @@ func (r *report) ready() finding {
 	switch outage := r.unavailable() && r.firstFault() == nil && r.rollbackRefused() == ""; {
 	case r.st.Phase == v1alpha1.PhaseRollingBack && r.rollbackRefused() == "":
 		return no(v1alpha1.ReasonRollingBack, r.st.Switch.Message)
-	case outage && r.Colorless():
+	case outage && r.in.Colorless():
 		return r.partsAvailable()
 	case outage:
 		return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of the active revision in %s is ready. Check its Pods: %s",
-			r.st.Active.Color, r.PodsCommand(r.st.Active.Color)))
+			r.st.Active.Color, r.in.PodsCommand(r.st.Active.Color)))
 	case stalled.status == metav1.ConditionTrue:
 		return no(stalled.reason, stalled.message)
 	}
@@ -112,7 +113,7 @@ func (r *report) ready() finding {
 	case parts.Down != "" && r.reconciling().status != metav1.ConditionTrue:
 		return no(v1alpha1.ReasonUnavailable, parts.Down)
 	}
-	if phase := r.st.Phase; r.ScaledToZero() && (phase == v1alpha1.PhaseStable || phase == v1alpha1.PhaseObserving) {
+	if phase := r.st.Phase; r.in.ScaledToZero() && (phase == v1alpha1.PhaseStable || phase == v1alpha1.PhaseObserving) {
 		return yes(v1alpha1.ReasonScaledToZero, scaledToZero)
 	}
 	switch r.st.Phase {
@@ -124,12 +125,12 @@ func (r *report) ready() finding {
 	case v1alpha1.PhaseAwaitingApproval:
 		return r.unlessFirst(yes(v1alpha1.ReasonAwaitingApproval, r.approved().message))
 	case v1alpha1.PhaseStable:
-		return yes(v1alpha1.ReasonServing, "The newest revision "+r.Serves())
+		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.Serves())
 	case v1alpha1.PhaseObserving:
 		if why := r.serving.Checks.Inconclusive(r.st.Active.Digest); why != "" {
 			return yes(v1alpha1.ReasonChecksInconclusive, why+". The observation continues until every check passes")
 		}
-		return yes(v1alpha1.ReasonServing, "The newest revision "+r.Serves()+" and is under observation")
+		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.Serves()+" and is under observation")
 	case v1alpha1.PhaseTesting:
 		if why := r.candidate.Checks.Inconclusive(r.st.Candidate.Digest); why != "" {
 			return no(v1alpha1.ReasonChecksInconclusive, why)
@@ -186,7 +187,7 @@ func (r *report) stalled() finding {
 		return yes(v1alpha1.ReasonRejected, r.gate.Verdict.Message)
 	case r.gate.Verdict.Outcome == approval.Blocked && c != nil && c.Digest != "" && r.gate.Method() == "":
 		return yes(r.gate.Verdict.Reason, r.blockedMessage())
-	case r.gateUnverified() && !r.Gate.Untested:
+	case r.gateUnverified() && !r.in.Gate.Untested:
 		return yes(v1alpha1.ReasonGateBroken, r.gateMessage())
 	}
 	return finding{}
@@ -195,27 +196,27 @@ func (r *report) stalled() finding {
 // rollbackRefused is the refusal that keeps a rollback from changing its Services, or empty. A refusal from before the
 // rollback can be about any write.
 func (r *report) rollbackRefused() string {
-	if was, sw := r.Release.Status.Switch, r.traffic.Moving(); r.st.Phase == v1alpha1.PhaseRollingBack && sw != nil && was != nil && was.Epoch == sw.Epoch {
-		return r.Refused
+	if was, sw := r.in.Release.Status.Switch, r.traffic.Moving(); r.st.Phase == v1alpha1.PhaseRollingBack && sw != nil && was != nil && was.Epoch == sw.Epoch {
+		return r.in.Refused
 	}
 	return ""
 }
 
 // gateUnverified reports whether people agreed to the promotion, but the gate is not verified.
 func (r *report) gateUnverified() bool {
-	return (r.gate.Verdict.Outcome == approval.Approved || r.gate.Method() != "") && !r.Gate.Intact
+	return (r.gate.Verdict.Outcome == approval.Approved || r.gate.Method() != "") && !r.in.Gate.Intact
 }
 
 func (r *report) gateMessage() string {
-	if r.Gate.Untested {
-		return "The approval gate is not verified yet, so the operator promotes nothing: " + r.Gate.Why
+	if r.in.Gate.Untested {
+		return "The approval gate is not verified yet, so the operator promotes nothing: " + r.in.Gate.Why
 	}
-	return "The approval gate is broken, so the operator promotes nothing: " + r.Gate.Why
+	return "The approval gate is broken, so the operator promotes nothing: " + r.in.Gate.Why
 }
 
 // gateReason distinguishes a missing guard from one that could not be tested.
 func (r *report) gateReason() string {
-	if r.Gate.Untested {
+	if r.in.Gate.Untested {
 		return v1alpha1.ReasonGateNotVerified
 	}
 	return v1alpha1.ReasonGateBroken
@@ -223,25 +224,25 @@ func (r *report) gateReason() string {
 
 // blockedMessage adds why the authors are unknown. Only the reader of the receipts knows.
 func (r *report) blockedMessage() string {
-	if r.gate.Verdict.Reason == v1alpha1.ReasonAuthorsUnknown && r.Authors.Why != "" {
-		return r.gate.Verdict.Message + " (" + r.Authors.Why + ")"
+	if r.gate.Verdict.Reason == v1alpha1.ReasonAuthorsUnknown && r.in.Authors.Why != "" {
+		return r.gate.Verdict.Message + " (" + r.in.Authors.Why + ")"
 	}
 	return r.gate.Verdict.Message
 }
 
 func (r *report) paused() finding {
-	if r.Spec.Written.Paused {
+	if r.in.Spec.Written.Paused {
 		return yes(v1alpha1.ReasonPaused, "spec.paused is true, so the operator prepares and promotes no candidate. Rollbacks still work")
 	}
 	return finding{}
 }
 
 func (r *report) released() finding {
-	if a := r.st.Active; a != nil && a.RevisionHash == r.RevisionHash && len(r.Problems) == 0 && r.st.Phase != v1alpha1.PhaseSwitching {
-		if r.ScaledToZero() {
+	if a := r.st.Active; a != nil && a.RevisionHash == r.in.RevisionHash && len(r.in.Problems) == 0 && r.st.Phase != v1alpha1.PhaseSwitching {
+		if r.in.ScaledToZero() {
 			return yes(v1alpha1.ReasonServing, "The newest revision is active, but scaled to zero")
 		}
-		return yes(v1alpha1.ReasonServing, "The newest revision "+r.Serves())
+		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.Serves())
 	}
 	if s := r.stalled(); s.status == metav1.ConditionTrue {
 		return no(s.reason, s.message)
@@ -255,9 +256,9 @@ func (r *report) released() finding {
 func (r *report) available() finding {
 	a := r.st.Active
 	switch {
-	case r.Colorless():
+	case r.in.Colorless():
 		return r.partsAvailable()
-	case r.Restore != nil:
+	case r.in.Restore != nil:
 		return r.restoredAvailable()
 	case a == nil && r.serving.AdoptedServes():
 		return yes(v1alpha1.ReasonAdoptedServing, fmt.Sprintf("The adopted Deployment %s serves traffic, because no revision has been promoted yet", r.st.Adopted.Name))
@@ -265,17 +266,17 @@ func (r *report) available() finding {
 		return yes(v1alpha1.ReasonAdoptedServing, r.earlierPods())
 	case a == nil:
 		return no(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet, so the Services have no endpoints")
-	case r.ScaledToZero():
+	case r.in.ScaledToZero():
 		return no(v1alpha1.ReasonScaledToZero, scaledToZero)
 	}
-	for i := range r.Services {
-		svc := &r.Services[i]
-		if r.Usable(svc) && r.st.Active.Routes(svc.Name) && svc.Endpoints.Of(a.Color) <= svc.Endpoints.Leaving {
+	for i := range r.in.Services {
+		svc := &r.in.Services[i]
+		if r.in.Usable(svc) && r.st.Active.Routes(svc.Name) && svc.Endpoints.Of(a.Color) <= svc.Endpoints.Leaving {
 			return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("Service %s has no ready endpoint in %s", svc.Name, a.Color))
 		}
 	}
-	for _, ref := range r.Spec.Written.Services {
-		if svc := r.Service(ref.Name); a.RevisionHash == r.RevisionHash && svc != nil && svc.Exists && !a.Routes(ref.Name) {
+	for _, ref := range r.in.Spec.Written.Services {
+		if svc := r.in.Service(ref.Name); a.RevisionHash == r.in.RevisionHash && svc != nil && svc.Exists && !a.Routes(ref.Name) {
 			return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
 				"ports that are not approved. Change the template of the Release, and get that approved", ref.Name))
 		}
@@ -296,14 +297,14 @@ func (r *report) available() finding {
 // Release with the same name, or those that a Service selected before. It is empty when
 // there are none.
 func (r *report) earlierPods() string {
-	for _, ref := range r.Spec.Written.Services {
-		svc := r.Service(ref.Name)
-		if svc == nil || !r.Usable(svc) {
+	for _, ref := range r.in.Spec.Written.Services {
+		svc := r.in.Service(ref.Name)
+		if svc == nil || !r.in.Usable(svc) {
 			continue
 		}
 		for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-			if svc.Color == c && svc.Endpoints.Of(c) > 0 && r.MayServe(r.st.Active, c) {
-				return fmt.Sprintf("Deployment %s of an earlier Release still serves Service %s, because no revision has been promoted yet", world.WorkloadName(r.Release.Name, c), svc.Name)
+			if svc.Color == c && svc.Endpoints.Of(c) > 0 && r.in.MayServe(r.st.Active, c) {
+				return fmt.Sprintf("Deployment %s of an earlier Release still serves Service %s, because no revision has been promoted yet", world.WorkloadName(r.in.Release.Name, c), svc.Name)
 			}
 		}
 		if svc.Color == "" && svc.Endpoints.Other > 0 {
@@ -322,7 +323,7 @@ func (r *report) approved() finding {
 		return unknown(v1alpha1.ReasonNoCandidate, "Somebody applied the previous revision. That is a rollback, which needs no approval")
 	case c.Digest == "":
 		return no(v1alpha1.ReasonProgressing, "The candidate has no digest yet. You can vote when the operator has created its Deployment")
-	case c.SpecHash != r.SpecHash:
+	case c.SpecHash != r.in.SpecHash:
 		return no(v1alpha1.ReasonProgressing, "Nobody can vote, because the candidate is from an earlier spec. The operator has not prepared the current one yet")
 	case r.gateUnverified():
 		return no(r.gateReason(), r.gateMessage())
@@ -335,8 +336,8 @@ func (r *report) approved() finding {
 	case r.gate.Verdict.Outcome == approval.Approved:
 		return yes(v1alpha1.ReasonQuorumMet, "All required approvals are there")
 	case r.votesHelp():
-		return no(r.gate.Verdict.Reason, text.Sentences(r.gate.Verdict.Message, r.rolledBackNote(), r.configNote(), r.IrreversibleWarning(), r.breakGlassMessage(),
-			"To approve: "+r.AnnotateCommand(v1alpha1.VotePrefix+"YOUR-NAME="+c.Digest)))
+		return no(r.gate.Verdict.Reason, text.Sentences(r.gate.Verdict.Message, r.rolledBackNote(), r.configNote(), r.in.IrreversibleWarning(), r.breakGlassMessage(),
+			"To approve: "+r.in.AnnotateCommand(v1alpha1.VotePrefix+"YOUR-NAME="+c.Digest)))
 	}
 	return no(r.gate.Verdict.Reason, r.blockedMessage())
 }
@@ -349,13 +350,13 @@ func (r *report) votesHelp() bool {
 
 // foreignTraffic returns what takes traffic from a Service of the active revision, or nil.
 func (r *report) foreignTraffic() *effect.Wait {
-	for i := range r.Services {
-		if svc := &r.Services[i]; r.st.Active.Routes(svc.Name) && svc.ForeignEndpoints != "" {
-			return r.ForeignEndpoints(svc.Name, svc.ForeignEndpoints)
+	for i := range r.in.Services {
+		if svc := &r.in.Services[i]; r.st.Active.Routes(svc.Name) && svc.ForeignEndpoints != "" {
+			return effect.ForeignEndpoints(r.in.Release.Namespace, svc.Name, svc.ForeignEndpoints)
 		}
 	}
 	if a := r.st.Active; a != nil && r.traffic.InFlight() == nil {
-		if pod := r.Workload(a.Color).OutdatedPod(world.Pod.Serves); pod != nil {
+		if pod := r.in.Workload(a.Color).OutdatedPod(world.Pod.Serves); pod != nil {
 			return effect.NewWait(v1alpha1.ReasonForeignEndpoints, "Pod %s gets traffic, but it does not run the active revision", pod.Name).Advise("The operator deletes it")
 		}
 	}
@@ -373,7 +374,7 @@ func (r *report) reviewPending() finding {
 	}
 	return yes(reason, fmt.Sprintf(
 		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. An approver who did not change the revision runs: %s",
-		first.By, first.Ticket, first.Reason, r.ReviewCommand(first.ID)))
+		first.By, first.Ticket, first.Reason, r.in.ReviewCommand(first.ID)))
 }
 
 // breakGlassMessage says why the first break-glass request does not count.
@@ -395,13 +396,13 @@ func (r *report) rolledBackNote() string {
 
 // configNote tells approvers about changes that the Release does not show.
 func (r *report) configNote() string {
-	if live := r.Config.Live; len(live) > 0 {
+	if live := r.in.Config.Live; len(live) > 0 {
 		return fmt.Sprintf("Approvals do not cover the data of %s %s, which is not copied", live[0].Kind, live[0].Name)
 	}
 	if c := r.st.Candidate; c != nil && c.UnknownAuthor.Is(v1alpha1.CauseReverted) {
 		return "Somebody changed " + c.UnknownAuthor.String()
 	}
-	if changed := r.ChangedConfig(r.st.Active); len(changed) > 0 {
+	if changed := r.in.ChangedConfig(r.st.Active); len(changed) > 0 {
 		ref := changed[0].ConfigRef
 		if c := r.st.Candidate; c != nil && c.UnknownAuthor.Is(v1alpha1.CauseChanged) { // the sentence before this one speaks of that author
 			ref.Kind, ref.Name = c.UnknownAuthor.Kind, c.UnknownAuthor.Name
@@ -413,9 +414,9 @@ func (r *report) configNote() string {
 
 // restoredAvailable says whether the revision from a backup serves traffic.
 func (r *report) restoredAvailable() finding {
-	color := r.Restore.Color
-	if slices.ContainsFunc(r.Services, func(svc world.Service) bool { return svc.Endpoints.Of(color) > svc.Endpoints.Leaving }) {
+	color := r.in.Restore.Color
+	if slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return svc.Endpoints.Of(color) > svc.Endpoints.Leaving }) {
 		return yes(v1alpha1.ReasonRestorePending, fmt.Sprintf("The restored Pods in %s serve traffic", color))
 	}
-	return no(v1alpha1.ReasonRestorePending, fmt.Sprintf("No restored Pod in %s is ready%s", color, r.Cause(color)))
+	return no(v1alpha1.ReasonRestorePending, fmt.Sprintf("No restored Pod in %s is ready%s", color, r.in.Cause(color)))
 }

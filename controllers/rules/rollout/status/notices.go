@@ -18,7 +18,7 @@ import (
 // notify adds the events that follow from changes of the status, so that each is sent once.
 func (r *report) notify() {
 	st := &r.st
-	before := r.Release.Status
+	before := r.in.Release.Status
 	for _, v := range st.Votes {
 		if had := world.Find(before.Votes, func(had *v1alpha1.VoteStatus) bool { return had.Slot == v.Slot }); had != nil && had.Counted == v.Counted && had.User == v.User && had.Decision == v.Decision {
 			continue
@@ -28,9 +28,14 @@ func (r *report) notify() {
 			if st.Candidate != nil && st.Candidate.Halted != nil {
 				continue // reported earlier, before the candidate was halted
 			}
-			r.Note(v.Decision == "reject", effect.NoticeApprovalCounted, fmt.Sprintf("The vote of %s (%s) counts: %s", who, v.Decision, v.Why))
+			message := fmt.Sprintf("The vote of %s (%s) counts: %s", who, v.Decision, v.Why)
+			if v.Decision == "reject" {
+				r.out.RecordWarningEvent(effect.NoticeApprovalCounted, message)
+			} else {
+				r.out.Note(effect.NoticeApprovalCounted, message)
+			}
 		} else if st.Candidate != nil && !r.gate.Spent(v.Slot) {
-			r.Note(true, effect.NoticeApprovalIgnored, fmt.Sprintf("The vote of %s does not count: %s", who, v.Why))
+			r.out.RecordWarningEvent(effect.NoticeApprovalIgnored, fmt.Sprintf("The vote of %s does not count: %s", who, v.Why))
 		}
 	}
 	s := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled)
@@ -39,11 +44,11 @@ func (r *report) notify() {
 		return
 	}
 	if s.Reason == v1alpha1.ReasonRejected {
-		r.Note(true, effect.NoticeReleaseRejected, s.Message)
+		r.out.RecordWarningEvent(effect.NoticeReleaseRejected, s.Message)
 		return
 	}
 	if st.Candidate == nil || st.Candidate.Halted == nil || st.Candidate.Halted.Reason != s.Reason {
-		r.Note(true, effect.NoticeStalled, s.Message)
+		r.out.RecordWarningEvent(effect.NoticeStalled, s.Message)
 	}
 }
 
@@ -52,14 +57,14 @@ const maxWarnings = 8
 
 // warn lists the warnings of all stages in the status, and sends an event for each new one.
 func (r *report) warn() {
-	for _, w := range slices.Concat(r.inspection.Reported, r.traffic.Reported, r.serving.Reported, r.candidate.Reported, r.gate.Reported, r.upkeep.Reported) {
+	for _, w := range slices.Concat(r.inspection.Reported, r.traffic.Output().Reported, r.serving.Output().Reported, r.candidate.Output().Reported, r.gate.Output().Reported, r.upkeep.Output().Reported) {
 		message := text.Clip(w.String(), 512)
 		if w.Severity != effect.Warning || slices.Contains(r.st.Warnings, message) || len(r.st.Warnings) == maxWarnings {
 			continue
 		}
 		r.st.Warnings = append(r.st.Warnings, message)
-		if !slices.Contains(r.Release.Status.Warnings, message) {
-			r.Note(true, effect.NoticeRiskDetected, message)
+		if !slices.Contains(r.in.Release.Status.Warnings, message) {
+			r.out.RecordWarningEvent(effect.NoticeRiskDetected, message)
 		}
 	}
 }

@@ -27,7 +27,10 @@ import (
 
 // report has the results of all stages, and the new status.
 type report struct {
-	effect.Stage
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Stage
+
 	inspection effect.Stage
 	traffic    traffic.Flow
 	serving    serving.State
@@ -38,8 +41,8 @@ type report struct {
 }
 
 // Report joins the results of all stages. Only people and tools read what it adds to the status.
-func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling, rest upkeep.Result) effect.Decision {
-	r := report{Stage: effect.Stage{World: flow.World}, inspection: inspection, traffic: flow, serving: active, candidate: cand, gate: ruling, upkeep: rest}
+func Report(in *world.World, inspection effect.Stage, flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling, rest upkeep.Result) effect.Decision {
+	r := report{in: in, out: effect.NewOutput(in), inspection: inspection, traffic: flow, serving: active, candidate: cand, gate: ruling, upkeep: rest}
 	flow.Fill(&r.st)
 	active.Fill(&r.st)
 	cand.Fill(&r.st)
@@ -52,8 +55,8 @@ func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, ca
 	// The operator stops at the first error, so what an unapproved spec needs comes last. It must not delay a rollback,
 	// or the active revision. Only the finalizer of a new Release comes first.
 	d := effect.Decision{Status: r.st, Enters: flow.Enters, Reverts: cand.Reverts()}
-	later := effect.Stage{Actions: slices.Concat(active.Later, flow.Later, cand.Later)}
-	for _, s := range []effect.Stage{inspection, flow.Stage, active.Stage, rest.Stage, later, cand.Stage, ruling.Stage, r.Stage, {Actions: slices.Concat(active.Last, cand.Last)}} {
+	later := effect.Stage{Actions: slices.Concat(active.Output().Later, flow.Output().Later, cand.Output().Later)}
+	for _, s := range []effect.Stage{inspection, flow.Output(), active.Output(), rest.Output(), later, cand.Output(), ruling.Output(), r.out, {Actions: slices.Concat(active.Output().Last, cand.Output().Last)}} {
 		d.Add(s)
 	}
 	return d
@@ -62,39 +65,39 @@ func Report(inspection effect.Stage, flow traffic.Flow, active serving.State, ca
 // fill sets the fields of the status that this stage owns.
 func (r *report) fill() {
 	st := &r.st
-	st.Writes, st.ObservedGeneration, st.URL = r.Release.Status.Writes, r.Release.Generation, r.URL
-	st.UID = r.Release.Status.UID
-	st.WorkloadObservedGeneration, st.OperatorVersion = r.SourceGenerations(), r.OperatorVersion
+	st.Writes, st.ObservedGeneration, st.URL = r.in.Release.Status.Writes, r.in.Release.Generation, r.in.URL
+	st.UID = r.in.Release.Status.UID
+	st.WorkloadObservedGeneration, st.OperatorVersion = r.in.SourceGenerations(), r.in.OperatorVersion
 	st.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
 	if a := st.Active; a != nil {
-		st.Replicas, st.Selector = r.Workload(a.Color).Total, r.SelectorOf(a.Color)
+		st.Replicas, st.Selector = r.in.Workload(a.Color).Total, r.in.SelectorOf(a.Color)
 	}
-	if r.Colorless() {
+	if r.in.Colorless() {
 		st.Replicas, st.Selector = r.mainWorker()
 	}
 	st.Phase = r.phase()
 	st.WaitingFor = text.Clip(r.waitingFor(), 256)
-	st.Conditions = slices.Clone(r.Release.Status.Conditions)
+	st.Conditions = slices.Clone(r.in.Release.Status.Conditions)
 	r.conditions()
 }
 
 // blocker is the most important fault that prevents a promotion, or nil.
 func (r *report) blocker() *effect.Wait {
-	return cmp.Or(r.inspection.First(effect.Blocker), r.serving.First(effect.Blocker), r.traffic.First(effect.Blocker), r.candidate.First(effect.Blocker))
+	return cmp.Or(r.inspection.First(effect.Blocker), r.serving.Output().First(effect.Blocker), r.traffic.Output().First(effect.Blocker), r.candidate.Output().First(effect.Blocker))
 }
 
 // firstFault is the most important fault, or nil. Those about the active revision come first, because users notice them.
 func (r *report) firstFault() *effect.Wait {
-	return cmp.Or(r.serving.First(effect.Alarm), r.blocker(), r.upkeep.First(effect.Alarm), r.candidate.First(effect.Refusal), r.candidate.First(effect.Alarm))
+	return cmp.Or(r.serving.Output().First(effect.Alarm), r.blocker(), r.upkeep.Output().First(effect.Alarm), r.candidate.Output().First(effect.Refusal), r.candidate.Output().First(effect.Alarm))
 }
 
 func (r *report) phase() v1alpha1.Phase {
 	c, w := r.st.Candidate, world.Workload{}
 	if c != nil {
-		w = r.Workload(c.Color)
+		w = r.in.Workload(c.Color)
 	}
 	switch {
-	case r.Deleting():
+	case r.in.Deleting():
 		return v1alpha1.PhaseDeleting
 	case r.traffic.RollingBack() && !r.stuck():
 		return v1alpha1.PhaseRollingBack
@@ -106,7 +109,7 @@ func (r *report) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseObserving
 	case c != nil && (c.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected):
 		return v1alpha1.PhaseHalted
-	case c != nil && r.Spec.Written.Paused:
+	case c != nil && r.in.Spec.Written.Paused:
 		return v1alpha1.PhasePaused
 	case c == nil && r.unavailable():
 		return v1alpha1.PhaseUnavailable
@@ -120,7 +123,7 @@ func (r *report) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseAwaitingApproval
 	case c == nil || c.Digest == "" || r.candidate.Held() || !w.Complete(r.candidate.Size()) || w.Leftover() != nil:
 		return v1alpha1.PhasePreparing // AwaitingApproval means that only approvals are missing
-	case c.TestTime == nil || r.candidate.First(effect.Alarm) != nil || r.candidate.Undoing():
+	case c.TestTime == nil || r.candidate.Output().First(effect.Alarm) != nil || r.candidate.Undoing():
 		return v1alpha1.PhaseTesting
 	}
 	return v1alpha1.PhaseAwaitingApproval
@@ -128,14 +131,14 @@ func (r *report) phase() v1alpha1.Phase {
 
 // unavailable reports whether the active revision should have Pods, and has no ready one.
 func (r *report) unavailable() bool {
-	if r.Colorless() {
+	if r.in.Colorless() {
 		return r.stoppedWorker() != ""
 	}
-	return r.st.Active != nil && !r.ScaledToZero() && r.Workload(r.st.Active.Color).Ready == 0
+	return r.st.Active != nil && !r.in.ScaledToZero() && r.in.Workload(r.st.Active.Color).Ready == 0
 }
 
 // stuck reports whether a switch cannot settle, because its target has no ready Pod and so no
 // endpoints. Nothing else waits for such a switch.
 func (r *report) stuck() bool {
-	return r.traffic.Moving() == nil && r.Workload(r.st.Switch.To.Color).Ready == 0
+	return r.traffic.Moving() == nil && r.in.Workload(r.st.Switch.To.Color).Ready == 0
 }

@@ -26,16 +26,16 @@ func (r *report) waitingFor() string {
 		if why := r.rollbackRefused(); why != "" {
 			return "the API server to accept the rollback: " + why
 		}
-		if r.Colorless() {
+		if r.in.Colorless() {
 			return "the workers and CronJobs to change"
 		}
 		return "the Services to select " + string(r.st.Switch.To.Color)
 	}
 	if a := r.st.Active; r.unavailable() { // an outage comes first
-		if r.Colorless() {
+		if r.in.Colorless() {
 			return phrases("an available Pod of worker "+r.stoppedWorker(), r.nextStep())
 		}
-		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, r.Cause(a.Color))
+		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, r.in.Cause(a.Color))
 		return phrases(outage, r.nextStep(), r.stepPhrase())
 	}
 	return phrases(r.nextStep(), r.stepPhrase(), r.stepsRan())
@@ -51,10 +51,10 @@ func phrases(all ...string) string {
 func (r *report) draining() string {
 	back := r.st.RolledBack
 	if back == nil || r.st.Candidate != nil && r.st.Candidate.RevisionHash == back.RevisionHash && r.st.Candidate.Halted == nil ||
-		!slices.ContainsFunc(r.Workload(back.Color).Pods, func(pod world.Pod) bool { return pod.RevisionHash == back.RevisionHash && !pod.Ended }) {
+		!slices.ContainsFunc(r.in.Workload(back.Color).Pods, func(pod world.Pod) bool { return pod.RevisionHash == back.RevisionHash && !pod.Ended }) {
 		return ""
 	}
-	return fmt.Sprintf("The failed Pods of %s have not ended yet, and open connections still reach them (abortScaleDownDelaySeconds: %d)", back.Color, r.AbortDelay())
+	return fmt.Sprintf("The failed Pods of %s have not ended yet, and open connections still reach them (abortScaleDownDelaySeconds: %d)", back.Color, r.in.AbortDelay())
 }
 
 // observation says what the observation waits for.
@@ -62,16 +62,16 @@ func (r *report) observation() string {
 	a := r.st.Active
 	unclear := r.serving.Checks.First(a.Digest, v1alpha1.CheckInconclusive)
 	switch {
-	case r.ScaledToZero():
+	case r.in.ScaledToZero():
 		return "the Release to be scaled up, because time without Pods does not count as observation"
 	case a.FailureTime != nil:
-		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.In(a.Color))
+		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.in.In(a.Color))
 	case unclear != nil:
 		return fmt.Sprintf("a result of check %s to continue the observation", unclear.Name)
 	case r.serving.Parts.Waits != "":
 		return r.serving.Parts.Waits
-	case r.Workload(a.Color).Ready > 0 && r.Cause(a.Color) != "":
-		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s", a.ObservationSeconds, a.Color, r.Cause(a.Color))
+	case r.in.Workload(a.Color).Ready > 0 && r.in.Cause(a.Color) != "":
+		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s", a.ObservationSeconds, a.Color, r.in.Cause(a.Color))
 	case a.ObservedSeconds == a.ObservationSeconds && r.serving.JobIn(v1alpha1.CheckRunning) != "":
 		return "the Job of check " + r.serving.JobIn(v1alpha1.CheckRunning)
 	case a.ObservedSeconds == a.ObservationSeconds && r.serving.Starting() != "":
@@ -97,7 +97,7 @@ func (r *report) nextStep() string {
 		if c.Halted != nil && c.Halted.Retryable() && len(r.gate.Verdict.Vetoes) == 0 {
 			why := haltedBy[c.Halted.Reason]
 			if c.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded {
-				why += r.Cause(c.Color)
+				why += r.in.Cause(c.Color)
 			}
 			return "a new version or a retry (" + why + ")"
 		}
@@ -107,23 +107,23 @@ func (r *report) nextStep() string {
 		return "a new version, or " + text.List(r.gate.Verdict.Vetoes) + " to withdraw the veto"
 	}
 	if idle := r.candidate.Idle(); r.serving.Restoring {
-		if w := r.Workload(idle); w.Total == w.Updated && r.Leftover(idle) != nil {
-			return r.Leftover(idle).Problem
+		if w := r.in.Workload(idle); w.Total == w.Updated && effect.WaitForOutdatedPod(r.in.Workload(idle)) != nil {
+			return effect.WaitForOutdatedPod(r.in.Workload(idle)).Problem
 		}
 		instead := ""
 		if c != nil && c.Halted == nil && !r.serving.Reverting {
 			instead = " (to start the candidate instead, withdraw the request)"
 		}
-		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Active.Replaced), instead, r.Cause(idle))
+		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Active.Replaced), instead, r.in.Cause(idle))
 	}
 	if r.candidate.Reverts() {
 		return "the rollback to the previous revision, which somebody applied"
 	}
-	if r.Audit.StartFailed && r.candidate.MayContinue() {
-		return text.Sentences("the audit record of its start", r.Audit.Failure)
+	if r.in.Audit.StartFailed && r.candidate.MayContinue() {
+		return text.Sentences("the audit record of its start", r.in.Audit.Failure)
 	}
-	if r.Refused != "" {
-		return "the API server to accept a write: " + r.Refused
+	if r.in.Refused != "" {
+		return "the API server to accept a write: " + r.in.Refused
 	}
 	if blocker := r.blocker(); blocker != nil {
 		return blocker.Problem
@@ -138,14 +138,14 @@ func (r *report) nextStep() string {
 		if delay := r.candidate.Delay(); delay != nil {
 			return delay.Problem
 		}
-		if c != nil && r.Workload(c.Color).Complete(r.candidate.Size()) {
-			return cmp.Or(r.candidate.OtherImage().Phrase(), r.Leftover(c.Color).Phrase(), "the Pods of "+string(c.Color))
+		if c != nil && r.in.Workload(c.Color).Complete(r.candidate.Size()) {
+			return cmp.Or(r.candidate.OtherImage().Phrase(), effect.WaitForOutdatedPod(r.in.Workload(c.Color)).Phrase(), "the Pods of "+string(c.Color))
 		}
 		if c != nil {
-			return "the Pods of " + string(c.Color) + r.CauseOrInit(c.Color)
+			return "the Pods of " + string(c.Color) + r.in.CauseOrInit(c.Color)
 		}
 	case v1alpha1.PhaseTesting:
-		if alarm := r.candidate.First(effect.Alarm); alarm != nil {
+		if alarm := r.candidate.Output().First(effect.Alarm); alarm != nil {
 			return alarm.Problem
 		}
 		if c.TestTime != nil {
@@ -160,8 +160,8 @@ func (r *report) nextStep() string {
 			return "a fixed template, because the active revision failed"
 		case a.Restart.Open():
 			return fmt.Sprintf("the Pods of %s to restart", a.Color)
-		case r.Workload(a.Color).Ready > 0 && r.Cause(a.Color) != "":
-			return fmt.Sprintf("more Pods of %s%s", a.Color, r.Cause(a.Color))
+		case r.in.Workload(a.Color).Ready > 0 && r.in.Cause(a.Color) != "":
+			return fmt.Sprintf("more Pods of %s%s", a.Color, r.in.Cause(a.Color))
 		case len(r.st.Reviews) > 0:
 			return r.gate.Unapproved().Problem
 		case r.firstFault() != nil:
@@ -178,7 +178,7 @@ func (r *report) missing() string {
 	switch {
 	case r.gate.Method() != "" && r.candidate.Occupied() != nil:
 		return r.candidate.Occupied().Problem
-	case r.gateUnverified() && r.Gate.Untested:
+	case r.gateUnverified() && r.in.Gate.Untested:
 		return "the gate to be verified (" + v1alpha1.ReasonGateNotVerified + ")"
 	case r.gateUnverified():
 		return "the gate to be fixed (" + v1alpha1.ReasonGateBroken + ")"
@@ -197,7 +197,7 @@ func (r *report) missing() string {
 	case r.gate.Verdict.Reason == v1alpha1.ReasonOutsideWindow && r.gate.Verdict.OpensAt.IsZero():
 		return "the change windows of the policies to be fixed"
 	case r.gate.Verdict.Reason == v1alpha1.ReasonOutsideWindow:
-		if at := approval.Opening(r.Policies, r.gate.Verdict.OpensAt); at != "" {
+		if at := approval.Opening(r.in.Policies, r.gate.Verdict.OpensAt); at != "" {
 			return "the next change window at " + at
 		}
 		return "the next change window"
@@ -245,7 +245,7 @@ func (r *report) seats() string {
 // changeFreeze names the policy that forbids promotions now, and its reason. With several
 // it is the first by name, as in the condition.
 func (r *report) changeFreeze() string {
-	policies := slices.DeleteFunc(slices.Clone(r.Policies), func(a approval.Policy) bool { return a.ChangeFreeze == "" })
+	policies := slices.DeleteFunc(slices.Clone(r.in.Policies), func(a approval.Policy) bool { return a.ChangeFreeze == "" })
 	slices.SortStableFunc(policies, func(a, b approval.Policy) int { return cmp.Compare(a.Name, b.Name) })
 	if len(policies) == 0 {
 		return "the change freeze"
@@ -268,9 +268,9 @@ func (r *report) marked() string {
 	switch {
 	case r.rolledBackNote() != "":
 		return " (the same spec was rolled back)"
-	case r.Spec.Written.Irreversible:
+	case r.in.Spec.Written.Irreversible:
 		return " (irreversible)"
-	case r.st.Active == nil && r.st.Adopted == nil && slices.ContainsFunc(r.Services, func(svc world.Service) bool { return svc.Endpoints.Other > 0 }):
+	case r.st.Active == nil && r.st.Adopted == nil && slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return svc.Endpoints.Other > 0 }):
 		return " (no rollback is possible: name the Deployment that serves now in spec.workloadRef)"
 	}
 	return ""

@@ -13,8 +13,8 @@ import (
 // Finish records how far a promotion got before the Release was deleted. It writes no Service.
 //
 //guard:i17
-func Finish(w *world.World) Flow {
-	t := Recorded(w)
+func Finish(in *world.World) Flow {
+	t := Recorded(in)
 	sw := t.InFlight()
 	if sw == nil || !sw.Reason.Promotes() {
 		return t

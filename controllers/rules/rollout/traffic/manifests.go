@@ -50,18 +50,18 @@ func (t *Flow) narrow(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool 
 // followManifests keeps the Services such that tools can apply their manifests, and see no difference afterwards.
 // It changes no endpoints.
 func (t *Flow) followManifests() {
-	for i := range t.Services {
-		svc := &t.Services[i]
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
 		if pv := svc.Preview; !pv.Foreign && pv.Manifest.OperatorEntry > 0 {
-			t.DoLater(effect.DisownFields{Service: pv.Name, Entry: pv.Manifest.OperatorEntry})
+			t.out.DoLater(effect.DisownFields{Service: pv.Name, Entry: pv.Manifest.OperatorEntry})
 		}
-		if svc.Owner != t.Release.Name || !t.Named(t.active, svc.Name) || t.takingOwnership {
+		if svc.Owner != t.in.Release.Name || !t.in.Named(t.active, svc.Name) || t.takingOwnership {
 			continue
 		}
 		if selector := t.withOwnKeys(svc); !maps.Equal(selector, svc.Selector) {
-			t.DoLater(effect.AlignSelector{Seen: svc.Seen(), With: selector})
+			t.out.DoLater(effect.AlignSelector{Seen: svc.Seen(), With: selector})
 		} else if svc.Manifest.OperatorEntry > 0 {
-			t.DoLater(effect.DisownFields{Service: svc.Name, Entry: svc.Manifest.OperatorEntry})
+			t.out.DoLater(effect.DisownFields{Service: svc.Name, Entry: svc.Manifest.OperatorEntry})
 		}
 	}
 }
@@ -69,21 +69,21 @@ func (t *Flow) followManifests() {
 // withOwnKeys returns the selector of a routed Service with the keys of its manifest. It has none of them while
 // ports wait: Helm 3 sends nothing for a manifest that the Service matches, so it could not withdraw those ports.
 func (t *Flow) withOwnKeys(svc *world.Service) map[string]string {
-	if !t.active.Routes(svc.Name) || !svc.Marked || svc.Color != t.active.Color || !t.Workload(svc.Color).Exists || t.Misses(svc.Selector, svc.Color) {
+	if !t.active.Routes(svc.Name) || !svc.Marked || svc.Color != t.active.Color || !t.in.Workload(svc.Color).Exists || t.in.Misses(svc.Selector, svc.Color) {
 		return svc.Selector
 	}
 	_, ours := servicespec.Split(svc.Selector)
-	if t.AwaitsPorts(svc) {
+	if t.in.AwaitsPorts(svc) {
 		return ours
 	}
-	return servicespec.Join(t.KeysFor(svc.Manifest.Selector, svc.Color), ours)
+	return servicespec.Join(t.in.KeysFor(svc.Manifest.Selector, svc.Color), ours)
 }
 
 // keysAfter returns the keys of its manifest that a Service keeps in a switch.
 func (t *Flow) keysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[string]string {
-	keys := t.KeysFor(svc.Manifest.Selector, sw.To.Color)
+	keys := t.in.KeysFor(svc.Manifest.Selector, sw.To.Color)
 	if sw.OverlapSeconds > 0 {
-		return t.KeysFor(keys, sw.To.Color.Other())
+		return t.in.KeysFor(keys, sw.To.Color.Other())
 	}
 	return keys
 }
@@ -96,5 +96,5 @@ func (t *Flow) orphan(svc *world.Service) {
 	if svc.HeldBack() && !(svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)) {
 		a.Restore = svc.Manifest.Selector
 	}
-	t.DoLater(a)
+	t.out.DoLater(a)
 }

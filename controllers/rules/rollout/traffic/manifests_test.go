@@ -15,7 +15,7 @@ import (
 func TestNarrowingToTheOldPods(t *testing.T) {
 	step := func(p *Case, s *Flow) {
 		if s.takeOwnership(p.Status.Adopted); s.Narrows() {
-			s.Note(false, "Waits", "")
+			s.out.Note("Waits", "")
 		}
 	}
 	narrowed := func(hash string) func(*Case) {

@@ -21,8 +21,8 @@ import (
 //guard:i4
 func (t *Flow) overlap(m effect.Move) int32 {
 	from := t.active
-	if from == nil || from.Color == m.To.Color || !t.Unchanged(from.Revision) || t.Workload(from.Color).Ready == 0 ||
-		slices.ContainsFunc(t.Services, func(svc world.Service) bool { return svc.Both || world.PortsDiffer(m.To.Services, &svc) }) {
+	if from == nil || from.Color == m.To.Color || !t.in.Unchanged(from.Revision) || t.in.Workload(from.Color).Ready == 0 ||
+		slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return svc.Both || world.PortsDiffer(m.To.Services, &svc) }) {
 		return 0
 	}
 	return max(from.OverlapSeconds, m.To.OverlapSeconds)
@@ -38,5 +38,5 @@ func (t *Flow) Overlaps(svc *world.Service) bool {
 
 // Overlapping reports whether any Service selects both colors.
 func (t *Flow) Overlapping() bool {
-	return slices.ContainsFunc(t.Services, func(svc world.Service) bool { return t.Usable(&svc) && svc.Both })
+	return slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return t.in.Usable(&svc) && svc.Both })
 }

@@ -19,13 +19,13 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 	if t.active, t.requested = routes.Active, request != nil; t.Busy() {
 		return t
 	}
-	if len(t.Problems) == 0 && !t.AwaitsAdoption() && t.AdoptedDeployment.Stranger == "" {
+	if len(t.in.Problems) == 0 && !t.in.AwaitsAdoption() && t.in.AdoptedDeployment.Stranger == "" {
 		t.takeOwnership(routes.Adopted)
 		t.orphanServices()
 	}
 	t.allowDeletion()
 	t.followManifests()
-	t.WakeBy(t.lateUntil()) // it depends on the epoch
+	t.out.WakeBy(t.lateUntil()) // it depends on the epoch
 	return t
 }
 
@@ -35,27 +35,27 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 //
 //guard:i1
 func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
-	for i := range t.Services {
-		svc := &t.Services[i]
-		if !t.Usable(svc) || !v1alpha1.HasService(t.Spec.Written.Services, svc.Name) || t.active.Routes(svc.Name) || t.Joins(t.active, svc) || svc.Unrouted && svc.Owner != "" {
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		if !t.in.Usable(svc) || !v1alpha1.HasService(t.in.Spec.Written.Services, svc.Name) || t.active.Routes(svc.Name) || t.in.Joins(t.active, svc) || svc.Unrouted && svc.Owner != "" {
 			continue
 		}
 		if t.narrow(adopted, svc) {
 			continue
 		}
-		rightly, caught := svc.Color != "" && t.MayServe(t.active, svc.Color), t.selectsCandidate(svc.Selector)
+		rightly, caught := svc.Color != "" && t.in.MayServe(t.active, svc.Color), t.selectsCandidate(svc.Selector)
 		serves := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, oldPods(adopted, svc))
 		if t.active.PromotedPorts()[svc.Name] != "" { // somebody has created it again with other ports, and no guard took its selector
 			caught, serves = true, false
 		}
 		switch {
 		case !rightly && caught && serves:
-			t.WakeBy(t.Now.Add(world.PollInterval))
-			t.Block(v1alpha1.ReasonSelectorConflict, "The selector of Service %s matches the Pods of the candidate, which is not approved yet", svc.Name).Advise("%s", t.selectorAdvice(svc))
+			t.out.WakeBy(t.in.Now.Add(world.PollInterval))
+			t.out.Block(v1alpha1.ReasonSelectorConflict, "The selector of Service %s matches the Pods of the candidate, which is not approved yet", svc.Name).Advise("%s", t.selectorAdvice(svc))
 		case svc.Owner == "" && (!svc.Listed || svc.ForeignEndpoints != ""): // later
-		case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.AdoptedDeployment.Ready > 0:
+		case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.in.AdoptedDeployment.Ready > 0:
 			// The old Pods still serve, by endpoints that Kubernetes left behind.
-			t.Block(v1alpha1.ReasonSelectorConflict, "Service %s has no selector, so the operator cannot keep its traffic on the old Pods", svc.Name).
+			t.out.Block(v1alpha1.ReasonSelectorConflict, "Service %s has no selector, so the operator cannot keep its traffic on the old Pods", svc.Name).
 				Advise("Add the selector to its manifest again")
 		case rightly, !caught && len(svc.Selector) > 0:
 			if svc.Owner == "" {
@@ -75,7 +75,7 @@ func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 
 func (t *Flow) take(c effect.TakeOwnership) {
 	t.takingOwnership = true
-	t.DoLater(c)
+	t.out.DoLater(c)
 }
 
 // unroute makes a Service select nothing, after somebody made it select an unapproved revision.
@@ -86,13 +86,13 @@ func (t *Flow) unroute(svc *world.Service) {
 
 // selectsCandidate reports whether a selector would match Pods of the candidate in either color.
 func (t *Flow) selectsCandidate(selector map[string]string) bool {
-	return t.MatchesCandidate(selector, t.Spec.BlueGreenTemplate().Labels)
+	return t.in.MatchesCandidate(selector, t.in.Spec.BlueGreenTemplate().Labels)
 }
 
 // hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate.
 func (t *Flow) hasOtherEndpoints(svc *world.Service) bool {
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		if svc.Endpoints.Of(c) > 0 && t.MayServe(t.active, c) {
+		if svc.Endpoints.Of(c) > 0 && t.in.MayServe(t.active, c) {
 			return true
 		}
 	}
@@ -102,20 +102,20 @@ func (t *Flow) hasOtherEndpoints(svc *world.Service) bool {
 // orphanServices orphans Services that neither the spec nor the active revision names. If somebody made
 // such a Service select an unapproved revision, the operator first makes it select nothing.
 func (t *Flow) orphanServices() {
-	for i := range t.Services {
-		svc := &t.Services[i]
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
 		switch {
-		case svc.Owner != t.Release.Name || t.Named(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "":
-		case svc.Both, svc.Color != "" && svc.Color != v1alpha1.Adopted && !t.MayServe(t.active, svc.Color):
+		case svc.Owner != t.in.Release.Name || t.in.Named(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "":
+		case svc.Both, svc.Color != "" && svc.Color != v1alpha1.Adopted && !t.in.MayServe(t.active, svc.Color):
 			t.unroute(svc)
 		default:
 			if svc.Preview.Exists && !svc.Preview.Foreign {
-				t.DoLater(effect.EndPreview(svc.Preview))
+				t.out.DoLater(effect.EndPreview(svc.Preview))
 			}
 			t.orphan(svc)
 		}
 	}
-	t.DeleteUnusedPreviews()
+	t.out.DeleteUnusedPreviews()
 }
 
 // allowDeletion labels the Services that the approved spec no longer names, so that people can delete them.
@@ -127,11 +127,11 @@ func (t *Flow) allowDeletion() {
 	if t.active == nil {
 		return
 	}
-	for i := range t.Services {
-		svc := &t.Services[i]
-		removed := slices.Contains(t.active.RemovedServices, svc.Name) && (svc.Deletable || !v1alpha1.HasService(t.Spec.Written.Services, svc.Name))
-		if svc.Owner == t.Release.Name && svc.Deletable != removed {
-			t.DoLater(effect.MarkService{Seen: svc.Seen(), Deletable: removed})
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		removed := slices.Contains(t.active.RemovedServices, svc.Name) && (svc.Deletable || !v1alpha1.HasService(t.in.Spec.Written.Services, svc.Name))
+		if svc.Owner == t.in.Release.Name && svc.Deletable != removed {
+			t.out.DoLater(effect.MarkService{Seen: svc.Seen(), Deletable: removed})
 		}
 	}
 }
@@ -139,9 +139,9 @@ func (t *Flow) allowDeletion() {
 // OwnsServices reports whether the Release owns all Services of the spec.
 func (t *Flow) OwnsServices() bool {
 	// While the operator takes ownership, it corrects a misrouted Service.
-	return !t.takingOwnership && !slices.ContainsFunc(t.Spec.Written.Services, func(ref v1alpha1.ServiceRef) bool {
-		svc := t.Service(ref.Name)
-		return svc == nil || !t.Usable(svc) || svc.Owner != t.Release.Name || !svc.Listed || svc.Unguarded
+	return !t.takingOwnership && !slices.ContainsFunc(t.in.Spec.Written.Services, func(ref v1alpha1.ServiceRef) bool {
+		svc := t.in.Service(ref.Name)
+		return svc == nil || !t.in.Usable(svc) || svc.Owner != t.in.Release.Name || !svc.Listed || svc.Unguarded
 	})
 }
 
@@ -150,9 +150,9 @@ func (t *Flow) selectorAdvice(svc *world.Service) string {
 	if svc.Stranger != "" {
 		return fmt.Sprintf("It also selects %s, which would lose its traffic. Give the Service a selector that matches only one of them", svc.Stranger)
 	}
-	if t.MatchesCandidate(svc.Selector, nil) {
+	if t.in.MatchesCandidate(svc.Selector, nil) {
 		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: kubectl edit service %s -n %s",
-			svc.Name, t.Release.Namespace)
+			svc.Name, t.in.Release.Namespace)
 	}
 	return "Name the Deployment of its current Pods in spec.workloadRef, or give the Pod template other labels"
 }

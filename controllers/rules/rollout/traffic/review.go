@@ -27,14 +27,14 @@ func (t *Flow) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlas
 	} else {
 		t.PendingReviews = append(t.PendingReviews, pending)
 	}
-	t.Note(true, effect.NoticeBreakGlassUsed, fmt.Sprintf("%s promotes %s with break-glass (%q: %q). Another approver has to review this: %s",
-		g.User, text.Short(sw.To.Digest), g.Ticket, g.Reason, t.ReviewCommand(g.ID)))
+	t.out.RecordWarningEvent(effect.NoticeBreakGlassUsed, fmt.Sprintf("%s promotes %s with break-glass (%q: %q). Another approver has to review this: %s",
+		g.User, text.Short(sw.To.Digest), g.Ticket, g.Reason, t.in.ReviewCommand(g.ID)))
 }
 
 func (t *Flow) pendingReview(digest string, authors []string, g *approval.BreakGlassRequest) v1alpha1.PendingReview {
 	return v1alpha1.PendingReview{
 		ID: g.ID, Digest: digest, By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512),
-		Authors: authorsNow(t.World, digest, authors), DueTime: *world.WholeSeconds(t.Now.Add(approval.ReviewWithin(t.Policies))),
+		Authors: authorsNow(t.in, digest, authors), DueTime: *world.WholeSeconds(t.in.Now.Add(approval.ReviewWithin(t.in.Policies))),
 	}
 }
 
@@ -73,13 +73,13 @@ func withContributors(authors []string, contributors []v1alpha1.Contributor) []s
 // is required even if somebody aborts the candidate before the switch.
 //
 //guard:i21
-func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions ...[]effect.Action) Flow {
-	start := effect.StartIn(slices.Concat(actions...))
+func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions []effect.Action) Flow {
+	start := effect.StartIn(actions)
 	if start == nil || start.BreakGlass == nil {
 		return t
 	}
 	pending := t.pendingReview(c.Digest, withContributors(c.Authors, c.Contributors), start.BreakGlass)
-	if ReviewOf(t.World, pending) != nil {
+	if ReviewOf(t.in, pending) != nil {
 		return t
 	}
 	t.PendingReviews, pending.Started = slices.Clone(t.PendingReviews), true
@@ -88,8 +88,8 @@ func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions ...[]effect.Action
 		return t
 	}
 	t.PendingReviews = append(t.PendingReviews, pending)
-	t.Note(true, effect.NoticeBreakGlassUsed, fmt.Sprintf("%s starts %s with break-glass (%q: %q). Another approver has to review this: %s",
-		pending.By, text.Short(c.Digest), pending.Ticket, pending.Reason, t.ReviewCommand(pending.ID)))
+	t.out.RecordWarningEvent(effect.NoticeBreakGlassUsed, fmt.Sprintf("%s starts %s with break-glass (%q: %q). Another approver has to review this: %s",
+		pending.By, text.Short(c.Digest), pending.Ticket, pending.Reason, t.in.ReviewCommand(pending.ID)))
 	return t
 }
 
@@ -110,15 +110,15 @@ func (t *Flow) forgetReview(use *v1alpha1.BreakGlassUse, mayHaveMoved bool) {
 func (t *Flow) review() {
 	var left []v1alpha1.PendingReview
 	for _, pending := range t.PendingReviews {
-		pending.Authors = authorsNow(t.World, pending.Digest, pending.Authors)
-		if review := ReviewOf(t.World, pending); review != nil {
+		pending.Authors = authorsNow(t.in, pending.Digest, pending.Authors)
+		if review := ReviewOf(t.in, pending); review != nil {
 			t.reviewed(pending, review.User)
 			continue
 		}
-		if t.WakeBy(pending.DueTime.Time); !pending.Overdue && t.Passed(pending.DueTime.Time) {
+		if t.out.WakeBy(pending.DueTime.Time); !pending.Overdue && t.in.Passed(pending.DueTime.Time) {
 			pending.Overdue = true
-			t.Note(true, effect.NoticeReviewOverdue, fmt.Sprintf("The review of the break-glass by %s (%q) is overdue. To review it: %s",
-				pending.By, pending.Ticket, t.ReviewCommand(pending.ID)))
+			t.out.RecordWarningEvent(effect.NoticeReviewOverdue, fmt.Sprintf("The review of the break-glass by %s (%q) is overdue. To review it: %s",
+				pending.By, pending.Ticket, t.in.ReviewCommand(pending.ID)))
 		}
 		left = append(left, pending)
 	}
@@ -145,7 +145,7 @@ func ReviewOf(w *world.World, pending v1alpha1.PendingReview) *approval.BreakGla
 func (t *Flow) reviewed(pending v1alpha1.PendingReview, by string) {
 	record := func(g *v1alpha1.BreakGlassUse) {
 		if g != nil && g.ID == pending.ID {
-			g.ReviewedBy, g.ReviewTime = by, t.TimePtr()
+			g.ReviewedBy, g.ReviewTime = by, t.in.TimePtr()
 		}
 	}
 	for i := range t.History {
@@ -154,5 +154,5 @@ func (t *Flow) reviewed(pending v1alpha1.PendingReview, by string) {
 	if t.Switch != nil {
 		record(t.Switch.BreakGlass)
 	}
-	t.Note(false, effect.NoticeBreakGlassReviewed, fmt.Sprintf("%s reviewed the break-glass by %s (%q)", by, pending.By, pending.Ticket))
+	t.out.Note(effect.NoticeBreakGlassReviewed, fmt.Sprintf("%s reviewed the break-glass by %s (%q)", by, pending.By, pending.Ticket))
 }

@@ -32,7 +32,10 @@ import (
 
 // Flow is the state of the switch in this decision.
 type Flow struct {
-	effect.Stage
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Stage
+
 	// Switch is the switch in progress or the last one, or nil.
 	Switch         *v1alpha1.SwitchStatus
 	epoch          int64
@@ -61,11 +64,14 @@ const (
 )
 
 // Recorded returns the state that the status records.
-func Recorded(w *world.World) Flow {
-	t := Flow{Stage: effect.Stage{World: w}, active: w.Release.Status.Active}
-	t.copyFrom(&w.Release.Status)
+func Recorded(in *world.World) Flow {
+	t := Flow{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
+	t.copyFrom(&in.Release.Status)
 	return t
 }
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (t *Flow) Output() effect.Stage { return t.out }
 
 // Fill sets the fields of the status that this stage owns.
 func (t *Flow) Fill(st *v1alpha1.ReleaseStatus) {
@@ -78,13 +84,13 @@ func (t *Flow) copyFrom(st *v1alpha1.ReleaseStatus) {
 }
 
 // Resume finds out how far the recorded switch got, and which uses of break-glass are reviewed.
-func Resume(w *world.World) Flow {
-	t := Recorded(w)
+func Resume(in *world.World) Flow {
+	t := Recorded(in)
 	t.updateSwitch()
 	t.review()
-	t.WakeBy(t.forwardsUntil())
-	t.WakeBy(t.lateUntil())
-	t.WakeBy(t.retryTime())
+	t.out.WakeBy(t.forwardsUntil())
+	t.out.WakeBy(t.lateUntil())
+	t.out.WakeBy(t.retryTime())
 	return t
 }
 
@@ -102,8 +108,8 @@ func Move(t Flow, routes effect.Routes, request *effect.Move, validUntil time.Ti
 	}
 	t.renumber(t.Switch)
 	t.shift(t.Switch, validUntil)
-	if t.Colorless() {
-		t.WakeBy(t.Now.Add(time.Millisecond)) // no change of a Service causes the next decision
+	if t.in.Colorless() {
+		t.out.WakeBy(t.in.Now.Add(time.Millisecond)) // no change of a Service causes the next decision
 	}
 	return t
 }
@@ -147,7 +153,7 @@ func (t *Flow) updateSwitch() {
 	switch {
 	case sw.PatchTime != nil:
 		if !all {
-			sw.SettleTime = t.MicroTime() // somebody changed a Service: a new switch repairs it
+			sw.SettleTime = t.in.MicroTime() // somebody changed a Service: a new switch repairs it
 			return
 		}
 		t.settle(sw)
@@ -168,7 +174,7 @@ func (t *Flow) begin(m effect.Move) {
 	}
 	t.epoch = t.nextEpoch()
 	sw := &v1alpha1.SwitchStatus{
-		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), Request: m.Request, AskedBy: m.AskedBy, StartTime: *t.MicroTime(),
+		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), Request: m.Request, AskedBy: m.AskedBy, StartTime: *t.in.MicroTime(),
 		OverlapSeconds: t.overlap(m),
 	}
 	if t.active != nil {
@@ -190,8 +196,8 @@ func (t *Flow) begin(m effect.Move) {
 // the Release was restored from a backup.
 func (t *Flow) nextEpoch() int64 {
 	last := t.epoch
-	for i := range t.Services {
-		if e := t.Services[i].Epoch; t.Usable(&t.Services[i]) && e < math.MaxInt64 {
+	for i := range t.in.Services {
+		if e := t.in.Services[i].Epoch; t.in.Usable(&t.in.Services[i]) && e < math.MaxInt64 {
 			last = max(last, e)
 		}
 	}
@@ -201,7 +207,7 @@ func (t *Flow) nextEpoch() int64 {
 // moves reports whether a switch changes a Service. A Service that was added to the spec later
 // changes only if it has joined the active revision.
 func (t *Flow) moves(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
-	return t.Usable(svc) && t.MayRoute(t.active, svc) && (v1alpha1.HasService(sw.To.Services, svc.Name) || t.active.Routes(svc.Name))
+	return t.in.Usable(svc) && t.in.MayRoute(t.active, svc) && (v1alpha1.HasService(sw.To.Services, svc.Name) || t.active.Routes(svc.Name))
 }
 
 // shift switches the Services that do not select the target yet.
@@ -211,9 +217,9 @@ func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	a := effect.ShiftTraffic{Epoch: sw.Epoch, To: sw.To.Color, Overlap: sw.OverlapSeconds > 0}
 	a.Urgent = sw.Reason == v1alpha1.SwitchRollback && sw.Request != v1alpha1.ByApply
 	_, moved := t.progress(sw)
-	a.Begun = moved && !t.Colorless()
+	a.Begun = moved && !t.in.Colorless()
 	if sw.Reason.Promotes() {
-		a.Policies = t.Policies
+		a.Policies = t.in.Policies
 		if !a.Begun {
 			a.Config, a.ValidUntil = sw.To.Config, validUntil
 		}
@@ -221,8 +227,8 @@ func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 			a.Policies = []approval.Policy{}
 		}
 	}
-	for i := range t.Services {
-		svc := &t.Services[i]
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
 		if t.moves(sw, svc) && !arrived(svc, sw) {
 			a.Services = append(a.Services, svc.Seen())
 			if keys := t.keysAfter(sw, svc); keys != nil {
@@ -239,8 +245,8 @@ func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 			}
 		}
 	}
-	if len(a.Services) > 0 || t.Colorless() && sw.Reason.Promotes() { // this action makes the operator confirm a promotion
-		t.Do(a)
+	if len(a.Services) > 0 || t.in.Colorless() && sw.Reason.Promotes() { // this action makes the operator confirm a promotion
+		t.out.Do(a)
 	}
 }
 
@@ -267,16 +273,16 @@ func (t *Flow) renumber(sw *v1alpha1.SwitchStatus) {
 
 // movedAway returns a Service that somebody changed after a switch, or nil.
 func (t *Flow) movedAway(sw *v1alpha1.SwitchStatus) *world.Service {
-	return world.Find(t.Services, func(svc *world.Service) bool { return t.moves(sw, svc) && svc.Epoch >= sw.Epoch && !selects(svc, sw) })
+	return world.Find(t.in.Services, func(svc *world.Service) bool { return t.moves(sw, svc) && svc.Epoch >= sw.Epoch && !selects(svc, sw) })
 }
 
 // progress reports whether all, and whether some, Services of a switch select the target.
 //
 //guard:i22
 func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
-	all, some = true, t.withoutServices(sw) && t.Audit.Unrecorded != sw.Epoch // without Services, the record is the whole switch
-	for i := range t.Services {
-		if svc := &t.Services[i]; t.moves(sw, svc) {
+	all, some = true, t.withoutServices(sw) && t.in.Audit.Unrecorded != sw.Epoch // without Services, the record is the whole switch
+	for i := range t.in.Services {
+		if svc := &t.in.Services[i]; t.moves(sw, svc) {
 			all = all && arrived(svc, sw)
 			some = some || arrived(svc, sw)
 		}
@@ -288,10 +294,10 @@ func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 // after somebody has replaced each Service of the active revision with one that has other ports.
 func (t *Flow) withoutServices(sw *v1alpha1.SwitchStatus) bool {
 	awaited := func(ref v1alpha1.RoutedService) bool {
-		svc := t.Service(ref.Name)
+		svc := t.in.Service(ref.Name)
 		return svc == nil || !svc.Exists || t.moves(sw, svc)
 	}
-	return t.Colorless() || !sw.Reason.Promotes() && !slices.ContainsFunc(sw.To.Services, awaited)
+	return t.in.Colorless() || !sw.Reason.Promotes() && !slices.ContainsFunc(sw.To.Services, awaited)
 }
 
 // HasMoved reports whether some Services already select the target of the switch in progress.
@@ -308,15 +314,15 @@ func (t *Flow) HasMoved(routes effect.Routes) bool {
 //
 //guard:i7
 func (t *Flow) cancel(sw *v1alpha1.SwitchStatus) {
-	sw.CancelTime = t.MicroTime()
+	sw.CancelTime = t.in.MicroTime()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
-	if t.Refused != "" {
-		sw.Message = text.Clip("No traffic moved. The API server last refused this write: "+t.Refused, 1024)
+	if t.in.Refused != "" {
+		sw.Message = text.Clip("No traffic moved. The API server last refused this write: "+t.in.Refused, 1024)
 	}
-	t.Note(true, effect.NoticeSwitchCanceled, sw.Message)
+	t.out.RecordWarningEvent(effect.NoticeSwitchCanceled, sw.Message)
 	deleted := func(ref v1alpha1.RoutedService) bool {
-		svc := t.Service(ref.Name)
-		return svc == nil || svc.Owner != t.Release.Name
+		svc := t.in.Service(ref.Name)
+		return svc == nil || svc.Owner != t.in.Release.Name
 	}
 	if sw.BreakGlass != nil {
 		t.forgetReview(sw.BreakGlass, slices.ContainsFunc(sw.To.Services, deleted))
@@ -338,7 +344,7 @@ const (
 //
 //guard:i18
 func (t *Flow) BacksOff() bool {
-	return !t.Passed(t.retryTime()) && t.tries() >= quickTries
+	return !t.in.Passed(t.retryTime()) && t.tries() >= quickTries
 }
 
 // tries counts the switches since the active one. Each uses one epoch.
@@ -368,13 +374,13 @@ func (t *Flow) fence() {
 		return
 	}
 	f := effect.Fence{Epoch: sw.Epoch}
-	for i := range t.Services {
-		if svc := &t.Services[i]; t.behind(sw, svc) {
+	for i := range t.in.Services {
+		if svc := &t.in.Services[i]; t.behind(sw, svc) {
 			f.Services = append(f.Services, svc.Seen())
 		}
 	}
 	if len(f.Services) > 0 {
-		t.Do(f)
+		t.out.Do(f)
 	}
 }
 
@@ -392,18 +398,18 @@ func (t *Flow) unfenced() *v1alpha1.SwitchStatus {
 // Fenced reports whether a canceled switch can no longer happen.
 func (t *Flow) Fenced() bool {
 	sw := t.unfenced()
-	return sw == nil || world.Find(t.Services, func(svc *world.Service) bool { return t.behind(sw, svc) }) == nil
+	return sw == nil || world.Find(t.in.Services, func(svc *world.Service) bool { return t.behind(sw, svc) }) == nil
 }
 
 // behind reports whether a slow process can still carry out an older switch than this one in a
 // Service. The Release owned the Service before that switch.
 func (t *Flow) behind(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
-	return svc.Owner == t.Release.Name && svc.Epoch < sw.Epoch
+	return svc.Owner == t.in.Release.Name && svc.Epoch < sw.Epoch
 }
 
 // LateSwitch reports whether a canceled switch still changed a Service. The operator has corrected
 // the selector since, but the endpoints may not be updated yet.
-func (t *Flow) LateSwitch() bool { return !t.Passed(t.lateUntil()) }
+func (t *Flow) LateSwitch() bool { return !t.in.Passed(t.lateUntil()) }
 
 func (t *Flow) lateUntil() time.Time {
 	if sw := t.Switch; sw != nil && sw.CancelTime != nil && t.epoch > sw.Epoch {
@@ -420,20 +426,20 @@ const forwarding = 3 * time.Second
 // case while a Service selects it or has endpoints in it, and until the nodes follow.
 //
 //guard:i2
-func (t *Flow) Reachable(c v1alpha1.Color) bool { return t.InUse(c) || t.JustLeft(c) }
+func (t *Flow) Reachable(c v1alpha1.Color) bool { return t.in.InUse(c) || t.JustLeft(c) }
 
 // JustLeft reports whether traffic left a color so recently that nodes may still send some.
 //
 //guard:i2
 func (t *Flow) JustLeft(c v1alpha1.Color) bool {
-	return !t.Passed(t.forwardsUntil()) && *t.Switch.From == c
+	return !t.in.Passed(t.forwardsUntil()) && *t.Switch.From == c
 }
 
 // forwardsUntil is until when nodes may send traffic to the color that the last switch left, or zero.
 //
 //guard:i2
 func (t *Flow) forwardsUntil() time.Time {
-	if sw := t.Switch; sw != nil && sw.SettleTime != nil && sw.From != nil && *sw.From != sw.To.Color && !t.Colorless() {
+	if sw := t.Switch; sw != nil && sw.SettleTime != nil && sw.From != nil && *sw.From != sw.To.Color && !t.in.Colorless() {
 		return sw.SettleTime.Add(forwarding)
 	}
 	return time.Time{}
@@ -444,13 +450,13 @@ func (t *Flow) forwardsUntil() time.Time {
 // It is false if all Services are missing.
 func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 	followed := t.withoutServices(sw)
-	for i := range t.Services {
-		svc := &t.Services[i]
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
 		if !t.moves(sw, svc) {
 			continue
 		}
 		least := 1
-		if svc.Unrouted || t.ScaledToZero() {
+		if svc.Unrouted || t.in.ScaledToZero() {
 			least = 0 // it has no endpoints on purpose
 		}
 		endpoints := svc.Endpoints
@@ -467,8 +473,8 @@ func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 
 // land records that all Services select the target.
 func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
-	sw.PatchTime = t.MicroTime()
-	if since := t.PostponedSince; since.After(sw.StartTime.Time) { // a postponed decision has seen it before
+	sw.PatchTime = t.in.MicroTime()
+	if since := t.in.PostponedSince; since.After(sw.StartTime.Time) { // a postponed decision has seen it before
 		sw.PatchTime.Time = since.Truncate(time.Microsecond)
 	}
 	selected := string(sw.To.Color)
@@ -476,15 +482,20 @@ func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
 		selected = fmt.Sprintf("both colors for %d seconds, and then %s", sw.OverlapSeconds, selected)
 	}
 	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
-	if t.Colorless() {
+	if t.in.Colorless() {
 		message = fmt.Sprintf("The workers and CronJobs follow %s (epoch %d, %s)", text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
 	}
 	if sw.Reason == v1alpha1.SwitchPromote {
 		message += fmt.Sprintf(". %s approved revision %d", text.List(sw.To.Approvers), sw.To.RevisionNumber)
 	}
-	t.Note(!slices.Contains([]v1alpha1.SwitchReason{v1alpha1.SwitchPromote, v1alpha1.SwitchEndOverlap, v1alpha1.SwitchJoin}, sw.Reason), effect.NoticeTrafficSwitched, text.Clip(message, 1024))
+	switch sw.Reason {
+	case v1alpha1.SwitchPromote, v1alpha1.SwitchEndOverlap, v1alpha1.SwitchJoin:
+		t.out.Note(effect.NoticeTrafficSwitched, text.Clip(message, 1024))
+	default:
+		t.out.RecordWarningEvent(effect.NoticeTrafficSwitched, text.Clip(message, 1024))
+	}
 	if sw.Reason == v1alpha1.SwitchRepair {
-		t.Note(true, effect.NoticeSelectorRepaired, sw.Message)
+		t.out.RecordWarningEvent(effect.NoticeSelectorRepaired, sw.Message)
 	}
 	t.Landed = sw
 	t.remember(sw)
@@ -501,9 +512,9 @@ func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
 	}
 	entry := v1alpha1.HistoryEntry{
 		Epoch: sw.Epoch, Reason: sw.Reason, Color: sw.To.Color, Digest: sw.To.Digest,
-		BreakGlass: sw.BreakGlass.DeepCopy(), Request: sw.Request, AskedBy: sw.AskedBy, Time: t.Time(),
+		BreakGlass: sw.BreakGlass.DeepCopy(), Request: sw.Request, AskedBy: sw.AskedBy, Time: t.in.Time(),
 	}
-	if r := t.Content(&sw.To); r != nil && len(r.Workloads) > 0 {
+	if r := t.in.Content(&sw.To); r != nil && len(r.Workloads) > 0 {
 		if containers := r.Render(&r.Workloads[0]).Pod().Spec.Containers; len(containers) > 0 {
 			entry.Image = text.Clip(containers[0].Image, 512)
 		}
@@ -515,7 +526,7 @@ func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
 	}
 	kept := []v1alpha1.HistoryEntry{entry}
 	for _, h := range t.History {
-		if len(kept) < historyLimit || h.Reason == v1alpha1.SwitchRepair && !t.Passed(h.Time.Add(RepairWindow)) {
+		if len(kept) < historyLimit || h.Reason == v1alpha1.SwitchRepair && !t.in.Passed(h.Time.Add(RepairWindow)) {
 			kept = append(kept, h)
 		}
 	}
@@ -525,9 +536,9 @@ func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
 // settle records that the endpoints follow the selectors.
 func (t *Flow) settle(sw *v1alpha1.SwitchStatus) {
 	if t.endpointsFollow(sw) {
-		sw.SettleTime = t.MicroTime()
-		if sw.OverlapSeconds == 0 && !t.Colorless() {
-			t.Note(false, effect.NoticeTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
+		sw.SettleTime = t.in.MicroTime()
+		if sw.OverlapSeconds == 0 && !t.in.Colorless() {
+			t.out.Note(effect.NoticeTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
 		}
 	}
 }

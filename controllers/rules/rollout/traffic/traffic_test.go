@@ -15,7 +15,7 @@ import (
 
 func TestReviewerOfABreakGlass(t *testing.T) {
 	ask := func(p *Case, s *Flow) any {
-		if r := ReviewOf(s.World, p.Status.Reviews[0]); r != nil {
+		if r := ReviewOf(s.in, p.Status.Reviews[0]); r != nil {
 			return r.User
 		}
 		return ""
@@ -145,7 +145,7 @@ func TestPromotionCarriesItsPolicies(t *testing.T) {
 	Promoting(p)
 	s := tables(p.Commit())
 	s.shift(p.Status.Switch, Noon)
-	if got := s.Actions[0].(effect.ShiftTraffic); len(got.Policies) != 1 {
+	if got := s.out.Actions[0].(effect.ShiftTraffic); len(got.Policies) != 1 {
 		t.Errorf("the switch has policies %v, want one", got.Policies)
 	}
 }

@@ -24,23 +24,23 @@ import (
 // its owners change. It loses these labels only if a person has set v1alpha1.LeaveAnnotation, or before the first promotion.
 //
 //guard:i17
-func Remove(flow traffic.Flow, active serving.State, cand candidate.State) Result {
-	u := recorded(flow, active, cand)
+func Remove(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) Result {
+	u := recorded(in, flow, active, cand)
 	u.cleanUp()
 	return u
 }
 
 //guard:i17
 func (u *Result) cleanUp() {
-	if !slices.Contains(u.Release.Finalizers, v1alpha1.Finalizer) {
+	if !slices.Contains(u.in.Release.Finalizers, v1alpha1.Finalizer) {
 		return
 	}
 	if u.serving.Active != nil && u.traffic.Overlapping() { // the Services must not keep selecting both colors
 		u.Move = &effect.Move{Reason: v1alpha1.SwitchEndOverlap, To: u.serving.Active.Revision, Message: "Somebody deleted the Release"}
 		return
 	}
-	if until := u.traffic.DrainedTime(); !u.Passed(until) {
-		u.WakeBy(until)
+	if until := u.traffic.DrainedTime(); !u.in.Passed(until) {
+		u.out.WakeBy(until)
 		return
 	}
 	if u.candidate.UnfinishedStep("") != nil { // it needs its copies of ConfigMaps and Secrets
@@ -48,28 +48,28 @@ func (u *Result) cleanUp() {
 		return
 	}
 	guarded, waits := u.staysGuarded(), false
-	for i := range u.Services {
-		svc := &u.Services[i]
+	for i := range u.in.Services {
+		svc := &u.in.Services[i]
 		if svc.Preview.Exists && !svc.Preview.Foreign {
-			u.Do(effect.EndPreview(svc.Preview))
+			u.out.Do(effect.EndPreview(svc.Preview))
 		}
 		switch a := u.serving.Active; {
-		case svc.Owner != u.Release.Name:
-		case guarded && (u.routed(*svc) || a.PromotedPorts()[svc.Name]+u.Left.PortHashes[svc.Name] != ""):
-			if u.routed(*svc) && a.Routes(svc.Name) && u.Left.Digest != a.Digest && !u.Ungoverned { // the ReleaseIndex needs the status
-				u.WakeBy(u.Now.Add(world.PollInterval))
+		case svc.Owner != u.in.Release.Name:
+		case guarded && (u.routed(*svc) || a.PromotedPorts()[svc.Name]+u.in.Left.PortHashes[svc.Name] != ""):
+			if u.routed(*svc) && a.Routes(svc.Name) && u.in.Left.Digest != a.Digest && u.in.Namespace.Passed { // the ReleaseIndex needs the status
+				u.out.WakeBy(u.in.Now.Add(world.PollInterval))
 				return
 			}
 		case !u.orphanService(svc):
 			waits = true
 		}
 	}
-	u.DeleteUnusedPreviews()
+	u.out.DeleteUnusedPreviews()
 	var staying []v1alpha1.Color
 	var owners []effect.Ref
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		w, services := u.Workload(c), u.servicesOf(c)
-		active := u.serving.Active != nil && u.serving.Active.Color == c || u.Restore != nil && u.Restore.Color == c || u.Left.Color == c
+		w, services := u.in.Workload(c), u.servicesOf(c)
+		active := u.serving.Active != nil && u.serving.Active.Color == c || u.in.Restore != nil && u.in.Restore.Color == c || u.in.Left.Color == c
 		switch {
 		case w.Foreign:
 			staying = append(staying, c) // orphaned before
@@ -79,20 +79,20 @@ func (u *Result) cleanUp() {
 			if staying = append(staying, c); guarded {
 				owners, how = append(owners, ref), "and stays protected"
 			}
-			u.Do(effect.Orphan{Ref: ref, Owners: services, Guarded: guarded})
-			u.Note(true, effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", w.Name, how, services[0].Name))
+			u.out.Do(effect.Orphan{Ref: ref, Owners: services, Guarded: guarded})
+			u.out.RecordWarningEvent(effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", w.Name, how, services[0].Name))
 		default:
-			u.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}})
+			u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}})
 		}
 	}
 	u.deleteConfig(staying, u.leaveParts(guarded), owners, guarded)
-	for _, source := range u.FormerSources {
-		u.Do(effect.EndSource(source, u.serving.Active))
+	for _, source := range u.in.FormerSources {
+		u.out.Do(effect.EndSource(source, u.serving.Active))
 	}
 	u.deleteJobs()
 	u.leaveRevisions(owners)
 	if !waits {
-		u.Do(effect.RemoveFinalizer{})
+		u.out.Do(effect.RemoveFinalizer{})
 	}
 }
 
@@ -102,26 +102,26 @@ func (u *Result) cleanUp() {
 //
 //guard:i17
 func (u *Result) staysGuarded() bool {
-	promoted := u.serving.Active != nil || u.Restore != nil || u.Left.Digest != ""
-	return u.LeavesBy() == "" && (u.Colorless() || promoted && slices.ContainsFunc(u.Services, u.routed))
+	promoted := u.serving.Active != nil || u.in.Restore != nil || u.in.Left.Digest != ""
+	return u.in.LeavesBy() == "" && (u.in.Colorless() || promoted && slices.ContainsFunc(u.in.Services, u.routed))
 }
 
 // routed reports whether a Service of the Release selects a color.
 func (u *Result) routed(svc world.Service) bool {
-	return svc.Owner == u.Release.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.Both)
+	return svc.Owner == u.in.Release.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.Both)
 }
 
 // leaveRevisions gives the stored revision that runs to its Deployments, so that a Release that returns finds it. It
 // deletes the others. Without an active revision, the Release has only those that an earlier one has left.
 func (u *Result) leaveRevisions(owners []effect.Ref) {
 	a, sw := u.serving.Active, u.traffic.InFlight()
-	for _, o := range u.Revisions {
+	for _, o := range u.in.Revisions {
 		ref := effect.Ref{Kind: effect.ControllerRevision, Name: o.Name, UID: o.UID}
-		stores := func(digest string) bool { return o.Name == revision.ObjectName(u.Release.Name, digest) }
+		stores := func(digest string) bool { return o.Name == revision.ObjectName(u.in.Release.Name, digest) }
 		if len(owners) > 0 && (a == nil || stores(a.Digest) || sw != nil && stores(sw.To.Digest)) {
-			u.Do(effect.Orphan{Ref: ref, Owners: owners, Guarded: true})
+			u.out.Do(effect.Orphan{Ref: ref, Owners: owners, Guarded: true})
 		} else {
-			u.Do(effect.Delete{Ref: ref})
+			u.out.Do(effect.Delete{Ref: ref})
 		}
 	}
 }
@@ -154,13 +154,13 @@ func Reclaim(w *world.World) (actions []effect.Action) {
 func (u *Result) servicesOf(c v1alpha1.Color) (services []effect.Ref) {
 	a := u.serving.Active
 	active := a != nil && a.Color == c
-	for i := range u.Services {
-		if svc := &u.Services[i]; u.Reaches(svc, c) || active && svc.Exists && a.Routes(svc.Name) {
+	for i := range u.in.Services {
+		if svc := &u.in.Services[i]; u.in.Reaches(svc, c) || active && svc.Exists && a.Routes(svc.Name) {
 			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
 		}
 	}
-	for i := range u.Orphaned {
-		if svc := &u.Orphaned[i]; active && svc.Color == c {
+	for i := range u.in.Orphaned {
+		if svc := &u.in.Orphaned[i]; active && svc.Color == c {
 			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
 		}
 	}
@@ -170,10 +170,10 @@ func (u *Result) servicesOf(c v1alpha1.Color) (services []effect.Ref) {
 // deleteConfig leaves the copies that remaining Deployments use to these. The active revision can have more copies, for
 // example for its checks, and those go to owners. It deletes the others.
 func (u *Result) deleteConfig(staying []v1alpha1.Color, parts []world.Part, owners []effect.Ref, guarded bool) {
-	for _, have := range u.Config.Copies {
+	for _, have := range u.in.Config.Copies {
 		users := u.partsUsing(have.ConfigRef, parts)
 		for _, c := range staying {
-			if w := u.Workload(c); slices.Contains(u.References(c), have.ConfigRef) {
+			if w := u.in.Workload(c); slices.Contains(u.in.References(c), have.ConfigRef) {
 				users = append(users, effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID})
 			}
 		}
@@ -183,9 +183,9 @@ func (u *Result) deleteConfig(staying []v1alpha1.Color, parts []world.Part, owne
 		switch {
 		case have.Foreign:
 		case len(users) > 0:
-			u.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: users, Guarded: guarded})
+			u.out.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: users, Guarded: guarded})
 		default:
-			u.Do(effect.Delete{Ref: effect.CopyRef(have)})
+			u.out.Do(effect.Delete{Ref: effect.CopyRef(have)})
 		}
 	}
 }

@@ -18,10 +18,10 @@ import (
 func (u *Result) keepParts() {
 	parts := u.serving.Parts
 	if u.traffic.Moving() == nil {
-		u.Actions = append(u.Actions, parts.Actions...)
+		u.out.Actions = append(u.out.Actions, parts.Output().Actions...)
 	}
-	u.Notices, u.Reported = append(u.Notices, parts.Notices...), append(u.Reported, parts.Reported...)
-	u.WakeBy(parts.WakeAt)
+	u.out.Notices, u.out.Reported = append(u.out.Notices, parts.Output().Notices...), append(u.out.Reported, parts.Output().Reported...)
+	u.out.WakeBy(parts.Output().WakeAt)
 }
 
 // leaveParts keeps the workers and CronJobs of a deleted Release running for as long as the application exists. That is
@@ -29,29 +29,29 @@ func (u *Result) keepParts() {
 //
 //guard:i17
 func (u *Result) leaveParts(guarded bool) (staying []world.Part) {
-	a, color := u.serving.Active, u.Left.Color
+	a, color := u.serving.Active, u.in.Left.Color
 	if a != nil {
 		color = a.Color
-	} else if u.Restore != nil {
-		color = u.Restore.Color
+	} else if u.in.Restore != nil {
+		color = u.in.Restore.Color
 	}
-	for _, have := range u.Parts {
+	for _, have := range u.in.Parts {
 		orphan := effect.Orphan{Ref: refOf(have), Part: true, Guarded: guarded}
 		if color != "" && have.Hash != "" {
 			orphan.Owners = u.servicesOf(color)
-			if source := u.SourceOfPart(have.ID.Name); u.Colorless() && source.Name != "" {
+			if source := u.in.SourceOfPart(have.ID.Name); u.in.Colorless() && source.Name != "" {
 				orphan.Owners = append(orphan.Owners, effect.Ref{Kind: string(source.Kind()), Name: source.Name, UID: source.UID})
 			}
 		}
 		switch {
 		case have.Foreign || !have.Exists:
-		case !have.Labeled, a == nil && u.Colorless():
+		case !have.Labeled, a == nil && u.in.Colorless():
 			staying = append(staying, have) // an earlier Release has left it
 		case len(orphan.Owners) > 0:
 			staying = append(staying, have)
-			u.Do(orphan)
+			u.out.Do(orphan)
 		default:
-			u.Do(effect.DeletePart(have))
+			u.out.Do(effect.DeletePart(have))
 		}
 	}
 	return staying
@@ -65,7 +65,7 @@ func (u *Result) partsUsing(ref v1alpha1.ConfigRef, staying []world.Part) []effe
 			users = append(users, refOf(have))
 		}
 	}
-	if len(users) == 0 && slices.Contains(u.PartCopies, ref) {
+	if len(users) == 0 && slices.Contains(u.in.PartCopies, ref) {
 		return all
 	}
 	return users

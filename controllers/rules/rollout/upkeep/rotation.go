@@ -19,16 +19,16 @@ import (
 //
 //guard:i1
 func (u *Result) rotate() {
-	secrets := u.Config.Secrets
-	for _, c := range u.RotatingCopies() {
+	secrets := u.in.Config.Secrets
+	for _, c := range u.in.RotatingCopies() {
 		d, _ := secrets.Difference(c)
-		if len(d.Rotated) == 0 || !u.CopyUsable(c) {
+		if len(d.Rotated) == 0 || !u.in.CopyUsable(c) {
 			continue
 		}
 		original := secrets.Originals[c.Name]
-		u.Do(effect.RotateSecret{ConfigCopy: c, From: original.Hash, Keys: d.Rotated})
+		u.out.Do(effect.RotateSecret{ConfigCopy: c, From: original.Hash, Keys: d.Rotated})
 		if a := u.serving.Active; a != nil && slices.Contains(a.Config, c) {
-			u.Note(false, effect.NoticeSecretRotated, fmt.Sprintf("%s rotated Secret %s. The operator passes the new values to the active Pods: %s",
+			u.out.Note(effect.NoticeSecretRotated, fmt.Sprintf("%s rotated Secret %s. The operator passes the new values to the active Pods: %s",
 				original.Values[d.Rotated[0]].Writer, c.Name, text.Clip(strings.Join(d.Rotated, ", "), 256)))
 		}
 	}
@@ -40,38 +40,38 @@ func (u *Result) rotate() {
 //guard:i2
 func (u *Result) restartIdle() {
 	color := u.candidate.Idle()
-	w, previous, c := u.Workload(color), u.serving.Previous, u.candidate.Status
+	w, previous, c := u.in.Workload(color), u.serving.Previous, u.candidate.Status
 	if w.RestartRequest.User == "" || w.Replicas == 0 || u.traffic.Busy() || u.traffic.Reachable(color) || u.serving.Restoring {
 		return
 	}
-	if previous != nil && previous.Color == color && u.Unchanged(previous.Revision) || u.candidate.MayContinue() && c.Color == color && candidate.Deployed(c, w) {
-		u.Do(effect.Restart{Color: color, Generation: w.Generation, Requested: w.RestartRequest.Time})
+	if previous != nil && previous.Color == color && u.in.Unchanged(previous.Revision) || u.candidate.MayContinue() && c.Color == color && candidate.Deployed(c, w) {
+		u.out.Do(effect.Restart{Color: color, Generation: w.Generation, Requested: w.RestartRequest.Time})
 	}
 }
 
 // reportSecrets warns of Secrets that are outdated in the active revision, or will be after their next rotation.
 func (u *Result) reportSecrets() {
-	secrets := u.Config.Secrets
+	secrets := u.in.Config.Secrets
 	u.outdated = nil
 	if a := u.serving.Active; a != nil {
 		for _, c := range a.Config {
 			if secrets.Outdated(c) {
 				d, _ := secrets.Difference(c)
 				u.outdated = append(u.outdated, c.Name)
-				u.Warn("The active Pods use outdated values of Secret %s (%s), because the new ones need an approval", c.Name, cmp.Or(text.Clip(text.List(d.Changed), 128), "unknown keys")).
+				u.out.Warn("The active Pods use outdated values of Secret %s (%s), because the new ones need an approval", c.Name, cmp.Or(text.Clip(text.List(d.Changed), 128), "unknown keys")).
 					Advise("Approve the candidate before the old values expire, or restore them")
 			}
 		}
 	}
 	trusted := len(secrets.Rotators) > 0
-	for _, c := range u.Config.Wanted {
+	for _, c := range u.in.Config.Wanted {
 		switch {
 		case c.Kind != v1alpha1.Secret || !c.Rotates && !secrets.Originals[c.Name].Managed:
 		case !trusted:
-			u.Warn("A program rotates Secret %s, and each rotation needs an approval before the Pods get it", c.Name).
+			u.out.Warn("A program rotates Secret %s, and each rotation needs an approval before the Pods get it", c.Name).
 				Advise("Ask the platform team to add the program to spec.trustedPrograms of each ApprovalPolicy with rules")
 		case !c.Rotates:
-			u.Warn("A program rotates Secret %s, but this revision has fixed values, so a rotation needs an approval", c.Name).
+			u.out.Warn("A program rotates Secret %s, but this revision has fixed values, so a rotation needs an approval", c.Name).
 				Advise("Promote the next revision before the values expire. To get one now, add an annotation to the Pod template")
 		}
 	}

@@ -21,22 +21,22 @@ const podsEndWithin = 5 * time.Minute
 //guard:i1
 func (u *Result) orphanService(svc *world.Service) bool {
 	a := effect.OrphanService{Seen: svc.Seen()}
-	limit := u.Release.DeletionTimestamp.Add(podsEndWithin)
+	limit := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
 	switch {
 	case !svc.HeldBack():
 	case !u.runsUnapproved(v1alpha1.Blue) && !u.runsUnapproved(v1alpha1.Green):
 		a.Restore = svc.Manifest.Selector
-	case !u.Passed(limit):
-		u.WakeBy(limit)
+	case !u.in.Passed(limit):
+		u.out.WakeBy(limit)
 		return false
 	}
-	u.Do(a)
+	u.out.Do(a)
 	return true
 }
 
 // runsUnapproved reports whether a color other than the active one has a Pod that can get traffic, or can start one.
 func (u *Result) runsUnapproved(c v1alpha1.Color) bool {
-	w, active := u.Workload(c), u.serving.Active
+	w, active := u.in.Workload(c), u.serving.Active
 	if w.Foreign || active != nil && active.Color == c {
 		return false
 	}

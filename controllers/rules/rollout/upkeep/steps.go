@@ -19,9 +19,9 @@ func (u *Result) deleteStep(job *world.Job) {
 	steps := u.candidate.Steps
 	i := slices.IndexFunc(steps, func(step v1alpha1.StepStatus) bool { return job.Runs(world.TaskOf(&step), step.Job) })
 	switch {
-	case job.Done && (i < 0 || job.Lingers || u.Deleting()):
-		u.Delete(effect.Job, job.Name, job.UID)
+	case job.Done && (i < 0 || job.Lingers || u.in.Deleting()):
+		u.out.Delete(effect.Job, job.Name, job.UID)
 	case !job.Done && (job.Suspended || job.Podless) && (i < 0 || steps[i].State == v1alpha1.StepPending && !u.candidate.Awaits(&steps[i])):
-		u.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion}}) // the cache can miss its start
+		u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion}}) // the cache can miss its start
 	}
 }

@@ -30,7 +30,10 @@ import (
 
 // Result has the writes that neither move traffic nor change the template of a Deployment.
 type Result struct {
-	effect.Stage
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Stage
+
 	// outdated are the Secrets with other values than the active revision uses.
 	outdated []string
 	// Move is the switch that a deletion waits for, or nil.
@@ -41,9 +44,12 @@ type Result struct {
 	candidate candidate.State
 }
 
-func recorded(flow traffic.Flow, active serving.State, cand candidate.State) Result {
-	return Result{Stage: effect.Stage{World: flow.World}, traffic: flow, serving: active, candidate: cand, outdated: flow.Release.Status.OutdatedSecrets}
+func recorded(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) Result {
+	return Result{in: in, out: effect.NewOutput(in), traffic: flow, serving: active, candidate: cand, outdated: in.Release.Status.OutdatedSecrets}
 }
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (u *Result) Output() effect.Stage { return u.out }
 
 // Fill sets the fields of the status that this stage owns.
 func (u *Result) Fill(st *v1alpha1.ReleaseStatus) {
@@ -51,15 +57,15 @@ func (u *Result) Fill(st *v1alpha1.ReleaseStatus) {
 }
 
 // Plan restores what the recorded revisions need, and deletes what none of them needs.
-func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling) Result {
-	u := recorded(flow, active, cand)
+func Plan(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling) Result {
+	u := recorded(in, flow, active, cand)
 	var st v1alpha1.ReleaseStatus
 	flow.Fill(&st)
 	active.Fill(&st)
 	cand.Fill(&st)
 	ruling.Fill(&st)
-	if u.Refused != "" {
-		u.Alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.Refused)
+	if u.in.Refused != "" {
+		u.out.Alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.in.Refused)
 	}
 	for _, r := range u.running() {
 		u.keepCopies(r)
@@ -80,24 +86,24 @@ func Plan(flow traffic.Flow, active serving.State, cand candidate.State, ruling 
 
 // warnOfSelectors names objects that a team wrote for one Deployment, and that now select both colors.
 func (u *Result) warnOfSelectors() {
-	if u.SharedBudget != "" {
-		u.Warn("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", u.SharedBudget).
+	if u.in.SharedBudget != "" {
+		u.out.Warn("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", u.in.SharedBudget).
 			Advise("Give it a whole number in maxUnavailable instead, such as 1")
 	}
-	switch a := u.Autoscaler; {
+	switch a := u.in.Autoscaler; {
 	case a.Name == "":
 		return
 	case a.Unsized:
-		u.Warn("HorizontalPodAutoscaler %s cannot read the scale of the Release, because spec.replicas is unset", a.Name).
-			Advise("Set it once: kubectl scale release %s -n %s --replicas=%d", u.Release.Name, u.Release.Namespace, u.Replicas())
+		u.out.Warn("HorizontalPodAutoscaler %s cannot read the scale of the Release, because spec.replicas is unset", a.Name).
+			Advise("Set it once: kubectl scale release %s -n %s --replicas=%d", u.in.Release.Name, u.in.Release.Namespace, u.in.Replicas())
 	case a.Ignored:
-		u.Warn("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", a.Name).
-			Advise("Remove that field, or make Release %s its scaleTargetRef", u.Release.Name)
+		u.out.Warn("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", a.Name).
+			Advise("Remove that field, or make Release %s its scaleTargetRef", u.in.Release.Name)
 	default:
-		u.Warn("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", a.Name).
-			Advise("Set spec.replicas in the Release, and make Release %s its scaleTargetRef", u.Release.Name)
+		u.out.Warn("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", a.Name).
+			Advise("Set spec.replicas in the Release, and make Release %s its scaleTargetRef", u.in.Release.Name)
 	}
-	u.WakeBy(u.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
+	u.out.WakeBy(u.in.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
 }
 
 // deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. Somebody changed or
@@ -107,7 +113,7 @@ func (u *Result) deleteOutdatedPods() {
 	for _, r := range u.running() {
 		u.deleteOutdatedPod(r)
 	}
-	if c := u.candidate.Status; u.serving.Previous == nil && u.candidate.Workable() && u.Workload(c.Color).OutdatedPod(world.Pod.Ownerless) != nil {
+	if c := u.candidate.Status; u.serving.Previous == nil && u.candidate.Workable() && u.in.Workload(c.Color).OutdatedPod(world.Pod.Ownerless) != nil {
 		u.deleteOutdatedPod(v1alpha1.Revision{Color: c.Color, TemplateHash: c.TemplateHash})
 	}
 }
@@ -117,8 +123,8 @@ func (u *Result) deleteOutdatedPods() {
 //
 //guard:i1
 func (u *Result) deleteOutdatedPod(content v1alpha1.Revision) {
-	w := u.Workload(content.Color)
-	if !u.Unchanged(content) || w.Paused || !w.Settled || w.Total != w.Updated {
+	w := u.in.Workload(content.Color)
+	if !u.in.Unchanged(content) || w.Paused || !w.Settled || w.Total != w.Updated {
 		return // the Deployment itself is about to replace Pods
 	}
 	pod := w.OutdatedPod(func(pod world.Pod) bool {
@@ -127,8 +133,8 @@ func (u *Result) deleteOutdatedPod(content v1alpha1.Revision) {
 	if pod == nil {
 		return
 	}
-	u.Delete(effect.Pod, pod.Name, pod.UID)
-	u.Note(true, effect.NoticePodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
+	u.out.Delete(effect.Pod, pod.Name, pod.UID)
+	u.out.RecordWarningEvent(effect.NoticePodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
 }
 
 // running returns the active and the previous revision, as far as they exist.
@@ -146,21 +152,21 @@ func (u *Result) running() (all []v1alpha1.Revision) {
 // original has changed.
 func (u *Result) keepCopies(content v1alpha1.Revision) {
 	for _, c := range content.Config {
-		have := u.CopyOf(c)
+		have := u.in.CopyOf(c)
 		switch {
-		case u.CopyUsable(c) || have != nil && have.Unread:
+		case u.in.CopyUsable(c) || have != nil && have.Unread:
 		case have != nil && have.Unused && have.Hash == c.Hash:
-			u.CopyConfig([]v1alpha1.ConfigCopy{c})
-		case slices.Contains(u.Config.Wanted, c) && (have == nil || !have.Foreign):
-			u.CopyConfig([]v1alpha1.ConfigCopy{c})
-			u.Note(true, effect.NoticeConfigRestored, fmt.Sprintf(
+			u.out.CopyConfig([]v1alpha1.ConfigCopy{c})
+		case slices.Contains(u.in.Config.Wanted, c) && (have == nil || !have.Foreign):
+			u.out.CopyConfig([]v1alpha1.ConfigCopy{c})
+			u.out.RecordWarningEvent(effect.NoticeConfigRestored, fmt.Sprintf(
 				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it", c.Kind, c.Copy, c.Name, content.Color))
 		default:
 			harm := "a rollback to it can fail. Restore the original"
 			if a := u.serving.Active; a != nil && a.Color == content.Color {
 				harm = "new Pods cannot start. Promote a new revision, or restore the original"
 			}
-			u.Alarm(v1alpha1.ReasonDrifted, "Somebody changed or deleted %s %s, the copy of %s for %s", c.Kind, c.Copy, c.Name, content.Color).
+			u.out.Alarm(v1alpha1.ReasonDrifted, "Somebody changed or deleted %s %s, the copy of %s for %s", c.Kind, c.Copy, c.Name, content.Color).
 				Advise("The original has changed too, so %s", harm)
 		}
 	}
@@ -174,14 +180,14 @@ func (u *Result) collect(st *v1alpha1.ReleaseStatus) {
 	if u.candidate.UnfinishedStep("") != nil { // it may use the copies of a candidate that is gone
 		return
 	}
-	used := u.NeededCopies(st).Insert(u.References(v1alpha1.Blue, v1alpha1.Green)...).Insert(u.PartCopies...)
-	for _, have := range u.Config.Copies {
+	used := u.in.NeededCopies(st).Insert(u.in.References(v1alpha1.Blue, v1alpha1.Green)...).Insert(u.in.PartCopies...)
+	for _, have := range u.in.Config.Copies {
 		switch {
 		case have.Foreign || used.Has(have.ConfigRef):
 		case have.Unused:
-			u.Do(effect.Delete{Ref: effect.CopyRef(have)})
+			u.out.Do(effect.Delete{Ref: effect.CopyRef(have)})
 		default:
-			u.Do(effect.MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Unused: true})
+			u.out.Do(effect.MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Unused: true})
 		}
 	}
 }
@@ -191,20 +197,20 @@ func (u *Result) collect(st *v1alpha1.ReleaseStatus) {
 //
 //guard:i8
 func (u *Result) deleteJobs() {
-	for _, job := range u.Jobs {
+	for _, job := range u.in.Jobs {
 		switch {
 		case job.Foreign || job.Leaving:
 		case job.Step != "":
 			u.deleteStep(&job)
 		case !u.keepsJob(job):
-			u.Delete(effect.Job, job.Name, job.UID)
+			u.out.Delete(effect.Job, job.Name, job.UID)
 		}
 	}
 }
 
 //guard:i8
 func (u *Result) keepsJob(job world.Job) bool {
-	if u.Deleting() {
+	if u.in.Deleting() {
 		return false
 	}
 	check := cmp.Or(u.candidate.Checks.OfJob(job), u.serving.Checks.OfJob(job))
@@ -232,11 +238,11 @@ func (u *Result) keepsJob(job world.Job) bool {
 //
 //guard:i1
 func (u *Result) deleteRevisions(keep ...string) {
-	fromBackup := u.FromBackup(v1alpha1.Blue) || u.FromBackup(v1alpha1.Green)
-	for _, o := range u.Revisions {
-		kept := slices.ContainsFunc(keep, func(digest string) bool { return o.Name == revision.ObjectName(u.Release.Name, digest) })
+	fromBackup := u.in.FromBackup(v1alpha1.Blue) || u.in.FromBackup(v1alpha1.Green)
+	for _, o := range u.in.Revisions {
+		kept := slices.ContainsFunc(keep, func(digest string) bool { return o.Name == revision.ObjectName(u.in.Release.Name, digest) })
 		if o.Invalid || !kept && (!o.Restored && !fromBackup || u.serving.Active != nil) {
-			u.Delete(effect.ControllerRevision, o.Name, o.UID)
+			u.out.Delete(effect.ControllerRevision, o.Name, o.UID)
 		}
 	}
 }
@@ -262,13 +268,13 @@ func (u *Result) sweep(st *v1alpha1.ReleaseStatus, use *approval.BreakGlassReque
 	keys = append(keys, u.spentSlots(v1alpha1.BreakGlassReceiptPrefix, breakGlassSlots, approval.BreakGlassDigests(st), v1alpha1.BreakGlassPrefix)...)
 	keys = append(keys, u.spentSlots(v1alpha1.ReviewReceiptPrefix, breakGlassSlots, ids, v1alpha1.ReviewPrefix)...)
 	if len(keys) > 0 {
-		u.Do(effect.RemoveAnnotations{Annotations: keys})
+		u.out.Do(effect.RemoveAnnotations{Annotations: keys})
 	}
 }
 
 // spentSlots are the annotations of slots without an effect, if at least limit slots are taken.
 func (u *Result) spentSlots(receipts string, limit int, contents []string, beside ...string) (keys []string) {
-	annotations := u.Release.Annotations
+	annotations := u.in.Release.Annotations
 	taken := 0
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
 		slot, is := strings.CutPrefix(key, receipts)

@@ -60,7 +60,7 @@ func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
 		{"a copy that only a check uses stays", All(WithCopy, func(p *Case) { p.Status.Active.Config = SettingsOnly }),
 			"OrphanDeployment(blue Guarded), OrphanConfigMap(blue Guarded), RemoveFinalizer, event ApplicationKept"},
 		{"the index does not have the revision yet", unlisted, "wake 30s"},
-		{"the namespace has no index any more", All(unlisted, func(p *Case) { p.Ungoverned = true }), kept},
+		{"the namespace has no index any more", All(unlisted, func(p *Case) { p.Namespace.Passed = false }), kept},
 		{"a request to leave has no person", func(p *Case) { p.Release.Annotations = map[string]string{v1alpha1.LeaveAnnotation: "true"} }, kept},
 		{"sec/822 it has returned, and has no active revision yet", NoActive, kept},
 		{"it comes from a backup that nobody has confirmed", All(NoActive, unlisted, func(p *Case) { p.Restore = &world.Restore{Color: Blue} }), kept},
@@ -69,7 +69,7 @@ func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
 }
 
 func TestReclaimingAnApplication(t *testing.T) {
-	step := func(p *Case, s *Result) { s.Actions = Reclaim(p.World) }
+	step := func(p *Case, s *Result) { s.out.Actions = Reclaim(p.World) }
 	tables.Step(t, All(WithCopy, func(p *Case) { p.Restore, p.Blue.Left = &world.Restore{Color: Blue}, true }), step, []Row{
 		{"the restored color comes last", func(p *Case) { p.Green.Left, p.Green.Name = true, "shop-green" }, "OrphanConfigMap(Guarded), OrphanDeployment(green Guarded), OrphanDeployment(blue Guarded)"},
 		{"no Service owns it", func(p *Case) { p.Blue.Left = false }, NoEffect},
@@ -160,10 +160,10 @@ var tables = Tables[*Result](func(p *Case) *Result {
 	if flow.Landed = p.Landed; p.Move != nil {
 		flow = traffic.Own(flow, effect.Routes{Active: p.Status.Active}, p.Move)
 	}
-	active := serving.Recorded(flow)
+	active := serving.Recorded(p.World, flow)
 	active.Restoring = p.Restoring
-	cand := candidate.Recorded(flow, active)
+	cand := candidate.Recorded(p.World, flow, active)
 	cand.Checks = p.BeforeSwitch
-	u := recorded(flow, active, cand)
+	u := recorded(p.World, flow, active, cand)
 	return &u
 })

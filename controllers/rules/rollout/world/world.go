@@ -81,11 +81,8 @@ type World struct {
 	Services []Service
 	// Orphaned are Services that the Release does not own, but that select a color, whatever runs there.
 	Orphaned []Service
-	// Ungoverned is true until the admission policies apply in the namespace, and the operator has inspected
-	// it. Planted is the object that keeps it so, and Spent has the names that no candidate may use.
-	Ungoverned bool
-	Planted    string
-	Spent      []string
+	// Namespace says whether the admission policies protect the namespace of the Release.
+	Namespace NamespaceInspection
 	// OtherServices are the names of Services that select the Pods of the template, but that the Release does not switch.
 	OtherServices []string
 	// Unlisted is true until the ReleaseIndex has the Release. The guards do not protect its parts before.
@@ -122,6 +119,17 @@ type World struct {
 	Audit Audit
 	// Gate is the result of the self-test. With the zero value, nothing is promoted.
 	Gate Gate
+}
+
+// NamespaceInspection is what the operator found before the first Release of a namespace. Until then, no admission
+// policy applied there, so anybody could create objects with Countersign's labels.
+type NamespaceInspection struct {
+	// Passed is true once the policies apply, and no such object can run Pods.
+	Passed bool
+	// BlockingObject is an object that people have to delete, such as replicaset/old. It is empty if there is none.
+	BlockingObject string
+	// UntrustedNames are the revision hashes and the names of copies that those objects had. No candidate may use them.
+	UntrustedNames []string
 }
 
 // Autoscaler is a HorizontalPodAutoscaler of the Source that measures both colors. Its Name is empty if there is none.

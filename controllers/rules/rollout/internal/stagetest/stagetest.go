@@ -146,7 +146,7 @@ func effects(stage any) (found []string) {
 			found = append(found, "reread "+string(m.To.Color))
 		}
 	}
-	s, _ := field[effect.Stage](stage, "Stage")
+	s := stage.(interface{ Output() effect.Stage }).Output()
 	for _, a := range slices.Concat(s.Actions, s.Later) {
 		found = append(found, describeAction(a))
 	}

@@ -172,7 +172,8 @@ func BlueService(name string) world.Service {
 func Stable() *Case {
 	s := &world.World{
 		Now: Noon, Cluster: "c1", RevisionHash: "r1", Blue: Running("1"), Services: []world.Service{BlueService("shop")},
-		Authors: world.Authors{Known: true}, Gate: world.Gate{Intact: true},
+		Namespace: world.NamespaceInspection{Passed: true},
+		Authors:   world.Authors{Known: true}, Gate: world.Gate{Intact: true},
 		Policies: []approval.Policy{{
 			Name: "prod", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}, CanVeto: true}},
 		}},

@@ -19,7 +19,7 @@ func TestOneLine(t *testing.T) {
 			"Café, 日本":                       "Café, 日本",
 		} {
 			s := effect.Stage{}
-			if s.Note(false, "x", in); s.Notices[0].Message != want || text.Clip(in, 99) != want {
+			if s.Note("x", in); s.Notices[0].Message != want || text.Clip(in, 99) != want {
 				t.Errorf("%q becomes %q and %q, want %q", in, s.Notices[0].Message, text.Clip(in, 99), want)
 			}
 		}
