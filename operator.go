@@ -166,13 +166,13 @@ func (p *process) setUpAudit(ring *keys.Ring, tester *selftest.Tester, changed f
 		HasBucket: p.options.auditBucket != "",
 	}
 	keeper := &audit.Keeper{
-		Chain:    chain,
-		Cache:    p.mgr.GetCache(),
-		Pods:     caches.Live{Reader: p.direct},
-		Gate:     tester.State,
-		Changed:  changed,
-		Verifier: ring.Verifier,
-		People:   p.people,
+		Chain:         chain,
+		Cache:         p.mgr.GetCache(),
+		Pods:          caches.Live{Reader: p.direct},
+		Gate:          tester.State,
+		OnFullChanged: changed,
+		Verifier:      ring.Verifier,
+		People:        p.people,
 	}
 	if chain.HasBucket {
 		if keeper.Bucket, err = bucket.Open(p.options.auditBucket); err != nil {

@@ -83,5 +83,5 @@ func (r SwitchReason) Promotes() bool {
 // InFlight reports whether a switch has neither settled nor been canceled.
 func (s *SwitchStatus) InFlight() bool { return s != nil && s.SettleTime == nil && s.CancelTime == nil }
 
-// Moving reports whether a switch is in flight, and has not changed all its Services yet.
-func (s *SwitchStatus) Moving() bool { return s.InFlight() && s.PatchTime == nil }
+// IsPatchingServices reports whether a switch is in flight, and has not changed all its Services yet.
+func (s *SwitchStatus) IsPatchingServices() bool { return s.InFlight() && s.PatchTime == nil }

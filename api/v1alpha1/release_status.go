@@ -201,9 +201,9 @@ const (
 	PhaseDeleting Phase = "Deleting"
 )
 
-// Revision is a promoted revision of a Release. A ControllerRevision stores its content. The status has only
+// RevisionStatus is a promoted revision of a Release. A ControllerRevision stores its content. The status has only
 // what the operator needs to observe the revision, and to roll back to its running Pods.
-type Revision struct {
+type RevisionStatus struct {
 	// color is the color that runs the revision.
 	Color Color `json:"color"`
 	// digest identifies everything that the approvals covered.
@@ -320,22 +320,22 @@ type Revision struct {
 
 // RollbackRequest returns the value of RollbackAnnotation that requests a rollback from
 // this revision.
-func (r *Revision) RollbackRequest() string {
+func (r *RevisionStatus) RollbackRequest() string {
 	if r.Irreversible {
 		return IrreversiblePrefix + r.Digest
 	}
 	return r.Digest
 }
 
-// OfSpec reports whether the revision was created from the spec that the argument
+// HasSpecHash reports whether the revision was created from the spec that the argument
 // identifies. The data of its ConfigMaps and Secrets does not matter.
-func (r *Revision) OfSpec(specHash string) bool {
+func (r *RevisionStatus) HasSpecHash(specHash string) bool {
 	return r.SpecHash == specHash
 }
 
 // ActiveStatus is the revision to which traffic was last switched.
 type ActiveStatus struct {
-	Revision `json:",inline"`
+	RevisionStatus `json:",inline"`
 	// epoch is the number of the switch that made the revision active.
 	Epoch int64 `json:"epoch"`
 	// startTime is when all Services selected the revision.
@@ -356,7 +356,7 @@ type ActiveStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
-	Retired *Revision `json:"retired,omitempty"`
+	Retired *RevisionStatus `json:"retired,omitempty"`
 	// restored is true if a person made the revision active again by undoing its rollback.
 	// Nobody can undo another rollback of it.
 	// Internal: a later version can change this field.
@@ -408,7 +408,7 @@ type ShortageStatus struct {
 // PreviousStatus is the previous revision. All of its Pods are kept, so that a rollback
 // takes one switch.
 type PreviousStatus struct {
-	Revision `json:",inline"`
+	RevisionStatus `json:",inline"`
 	// scaleDownTime is when the operator scales the previous revision to zero. Unset while
 	// it observes the active revision.
 	// +optional
@@ -431,7 +431,7 @@ type PreviousStatus struct {
 
 // RolledBackStatus is the revision that the last rollback replaced.
 type RolledBackStatus struct {
-	Revision `json:",inline"`
+	RevisionStatus `json:",inline"`
 	// time is when all Services selected the restored revision.
 	Time metav1.Time `json:"time"`
 	// requested is true if somebody requested the rollback. The authors of the revision then cannot
@@ -762,7 +762,7 @@ type SwitchStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
-	To Revision `json:"to"`
+	To RevisionStatus `json:"to"`
 	// overlapSeconds is the number of seconds for which the Services select both colors.
 	// Afterwards, another switch makes them select only the target. Unset without an
 	// overlap.

@@ -138,9 +138,9 @@ type ReleaseIndexList struct {
 	Items           []ReleaseIndex `json:"items"`
 }
 
-// Lists reports whether the API server protects a Service of a Release and its preview
+// ProtectsService reports whether the API server protects a Service of a Release and its preview
 // Service.
-func (i *ReleaseIndex) Lists(release string, s ServiceRef) bool {
+func (i *ReleaseIndex) ProtectsService(release string, s ServiceRef) bool {
 	return i.Releases[release] && i.Services[s.Name] != "" && i.Services[s.PreviewServiceName()] != ""
 }
 

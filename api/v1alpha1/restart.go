@@ -37,13 +37,13 @@ type RestartStatus struct {
 	CancelTime *metav1.Time `json:"cancelTime,omitempty"`
 }
 
-// Open reports whether Pods are still being replaced.
-func (r *RestartStatus) Open() bool {
+// InProgress reports whether Pods are still being replaced.
+func (r *RestartStatus) InProgress() bool {
 	return r != nil && r.CompletionTime == nil && r.CancelTime == nil
 }
 
-// Last returns the number of the last request, or 0 if there was none.
-func (r *RestartStatus) Last() int64 {
+// LastNumber returns the number of the last request, or 0 if there was none.
+func (r *RestartStatus) LastNumber() int64 {
 	if r == nil {
 		return 0
 	}
@@ -52,8 +52,8 @@ func (r *RestartStatus) Last() int64 {
 
 // RestartRequest returns the next valid value of RestartAnnotation for this revision:
 // its digest and a number.
-func (r *Revision) RestartRequest() string {
-	return r.Digest + "/" + strconv.FormatInt(r.Restart.Last()+1, 10)
+func (r *RevisionStatus) RestartRequest() string {
+	return r.Digest + "/" + strconv.FormatInt(r.Restart.LastNumber()+1, 10)
 }
 
 // RestartNumber returns the number in the value of RestartAnnotation. It returns 0 if
@@ -63,14 +63,14 @@ func (r *Revision) RestartRequest() string {
 // returns 5, and sha256:abc/9 returns 9. The requests sha256:abc/4 and sha256:def/5 return 0.
 //
 //guard:i2
-func (r *Revision) RestartNumber(request string) int64 {
+func (r *RevisionStatus) RestartNumber(request string) int64 {
 	digest, number, _ := strings.Cut(request, "/")
 	if digest == "" || digest != r.Digest {
 		return 0
 	}
 
 	requested := ParseNumber(number)
-	last := r.Restart.Last()
+	last := r.Restart.LastNumber()
 	if requested <= last || requested-last > maxRestartStep {
 		return 0
 	}

@@ -19,16 +19,16 @@ func (s *ReleaseStatus) RollbackTarget() string {
 	return ""
 }
 
-// Promoted returns the revisions that have the traffic, or can get it without another approval. The active revision is first.
-func (s *ReleaseStatus) Promoted() (revisions []*Revision) {
+// PromotedRevisions returns the revisions that have the traffic, or can get it without another approval. The active revision is first.
+func (s *ReleaseStatus) PromotedRevisions() (revisions []*RevisionStatus) {
 	if s.Active != nil {
-		revisions = append(revisions, &s.Active.Revision)
+		revisions = append(revisions, &s.Active.RevisionStatus)
 	}
 	if s.Switch.InFlight() {
 		revisions = append(revisions, &s.Switch.To)
 	}
 	if s.Previous != nil {
-		revisions = append(revisions, &s.Previous.Revision)
+		revisions = append(revisions, &s.Previous.RevisionStatus)
 	}
 	if s.Active != nil && s.Active.Retired != nil {
 		revisions = append(revisions, s.Active.Retired)
@@ -39,7 +39,7 @@ func (s *ReleaseStatus) Promoted() (revisions []*Revision) {
 // Digests returns the digests of all revisions that the Release keeps in ControllerRevisions, sorted.
 func (s *ReleaseStatus) Digests() []string {
 	digests := sets.New(s.Arrived)
-	for _, r := range s.Promoted() {
+	for _, r := range s.PromotedRevisions() {
 		digests.Insert(r.Digest)
 	}
 	for _, r := range s.Reviews {

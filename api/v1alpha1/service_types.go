@@ -61,7 +61,7 @@ func Routed(refs []ServiceRef) (services []RoutedService) {
 }
 
 // ServiceRefs returns the Services of the revision as its spec named them.
-func (r *Revision) ServiceRefs() (refs []ServiceRef) {
+func (r *RevisionStatus) ServiceRefs() (refs []ServiceRef) {
 	for _, s := range r.Services {
 		refs = append(refs, s.ServiceRef)
 	}
@@ -158,8 +158,8 @@ func (p ServicePort) withDefaults() corev1.ServicePort {
 	return out
 }
 
-// Served returns the ports with the defaults that the API server fills in, or nil if there are none.
-func (ports ServicePorts) Served() (served []corev1.ServicePort) {
+// WithDefaults returns the ports with the defaults that the API server fills in, or nil if there are none.
+func (ports ServicePorts) WithDefaults() (served []corev1.ServicePort) {
 	for _, p := range ports {
 		served = append(served, p.withDefaults())
 	}
@@ -170,7 +170,7 @@ func (ports ServicePorts) Served() (served []corev1.ServicePort) {
 // the new ports. Otherwise, they are the current ports of the Service.
 func (s RoutedService) ApprovedPorts(current []corev1.ServicePort) []corev1.ServicePort {
 	if len(s.SwitchedPorts) > 0 {
-		return s.SwitchedPorts.Served()
+		return s.SwitchedPorts.WithDefaults()
 	}
 	return current
 }

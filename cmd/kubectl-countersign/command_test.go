@@ -257,17 +257,17 @@ func TestRequests(t *testing.T) {
 const active, candidate = "ACTIVE", "CANDIDATE"
 
 func previous(rel *v1alpha1.Release) {
-	rel.Status.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Green, Digest: other}}
+	rel.Status.Previous = &v1alpha1.PreviousStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: v1alpha1.Green, Digest: other}}
 }
 
 func stored(rel *v1alpha1.Release) {
-	rel.Status.Active.Replaced, rel.Status.Active.Retired = other, &v1alpha1.Revision{Digest: other}
+	rel.Status.Active.Replaced, rel.Status.Active.Retired = other, &v1alpha1.RevisionStatus{Digest: other}
 }
 
 func undoable(rel *v1alpha1.Release) {
 	rel.Status.RolledBack = &v1alpha1.RolledBackStatus{
-		Revision:     v1alpha1.Revision{Digest: other, RevisionHash: rel.Status.Candidate.RevisionHash},
-		UndoDeadline: &metav1.Time{Time: rel.Status.Candidate.StartTime.AddDate(1, 0, 0)},
+		RevisionStatus: v1alpha1.RevisionStatus{Digest: other, RevisionHash: rel.Status.Candidate.RevisionHash},
+		UndoDeadline:   &metav1.Time{Time: rel.Status.Candidate.StartTime.AddDate(1, 0, 0)},
 	}
 }
 

@@ -144,7 +144,7 @@ func (s *terminal) run(input io.Reader, args ...string) (string, error) {
 
 func (s *terminal) runTo(ctx context.Context, out io.Writer, input io.Reader, args ...string) error {
 	streams := genericiooptions.IOStreams{In: input, Out: out, ErrOut: out}
-	root := command.New(streams, command.Terminal{Asks: s.asks}, func(string) (*session.Session, error) {
+	root := command.New(streams, command.Terminal{Interactive: s.asks}, func(string) (*session.Session, error) {
 		return &session.Session{
 			Client: s.client, Namespace: "shop", Now: func() time.Time { return s.now },
 			WhoAmI: func(context.Context) (*view.Person, error) { return &s.person, nil },

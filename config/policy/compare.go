@@ -58,18 +58,18 @@ func (get Getter) readExisting(kind, name string, into Object) error {
 	err := get(name, into)
 	switch {
 	case apierrors.IsNotFound(err):
-		return Difference(fmt.Sprintf("%s %s is missing. %s", kind, name, Install))
+		return Difference(fmt.Sprintf("%s %s is missing. %s", kind, name, InstallAdvice))
 	case err != nil:
 		return fmt.Errorf("read %s %s: %w", kind, name, err)
 	case into.GetDeletionTimestamp() != nil:
-		return Difference(fmt.Sprintf("%s %s is being deleted. %s", kind, name, Install))
+		return Difference(fmt.Sprintf("%s %s is being deleted. %s", kind, name, InstallAdvice))
 	}
 	return nil
 }
 
 func newDifference(kind string, o Object, where string) error {
 	return Difference(fmt.Sprintf("%s %s was changed: %s differs from this version of Countersign. %s",
-		kind, o.GetName(), where, Replace(kind, o.GetName())))
+		kind, o.GetName(), where, ReplaceAdvice(kind, o.GetName())))
 }
 
 //guard:i1

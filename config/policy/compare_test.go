@@ -79,7 +79,7 @@ func TestWeakenedPoliciesAreFound(t *testing.T) {
 		says   string
 	}{
 		"nothing":              {func(stored) {}, ""},
-		"policy deleted":       {func(s stored) { delete(s.policies, votes) }, votes + " is missing. " + Install},
+		"policy deleted":       {func(s stored) { delete(s.policies, votes) }, votes + " is missing. " + InstallAdvice},
 		"binding deleted":      {func(s stored) { delete(s.bindings, votes) }, "Binding " + votes + " is missing"},
 		"policy being deleted": {func(s stored) { s.policies[votes].DeletionTimestamp = new(metav1.Now()) }, votes + " is being deleted"},
 		"binding warns": {func(s stored) {
@@ -158,7 +158,7 @@ func TestWeakenedPoliciesAreFound(t *testing.T) {
 			if (err == nil) != (tc.says == "") || err != nil && !strings.Contains(err.Error(), tc.says) {
 				t.Errorf("got %v, want %q", err, tc.says)
 			}
-			if err != nil && !strings.HasSuffix(err.Error(), Install) && !strings.Contains(err.Error(), "again: kubectl delete ") {
+			if err != nil && !strings.HasSuffix(err.Error(), InstallAdvice) && !strings.Contains(err.Error(), "again: kubectl delete ") {
 				t.Errorf("%v does not say what to do", err)
 			}
 		})

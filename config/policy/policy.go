@@ -34,11 +34,11 @@ import (
 //go:embed *.yaml
 var Files embed.FS
 
-// Install says how to restore a missing object.
-const Install = "Install this version of Countersign again (docs/recovery.md)"
+// InstallAdvice says how to restore a missing object.
+const InstallAdvice = "Install this version of Countersign again (docs/recovery.md)"
 
-// Replace says how to restore a changed object. An installation could leave fields in place that
+// ReplaceAdvice says how to restore a changed object. An installation could leave fields in place that
 // somebody added, so the object has to be deleted first.
-func Replace(kind, name string) string {
+func ReplaceAdvice(kind, name string) string {
 	return fmt.Sprintf("Delete it, then install this version of Countersign again: kubectl delete %s %s", strings.ToLower(kind), name)
 }

@@ -89,8 +89,8 @@ func (c *Chain) Append(ctx context.Context, r *record.Record) error {
 	return nil
 }
 
-// Full returns why promotions must wait, or an empty string.
-func (c *Chain) Full() string {
+// WhyFull returns why promotions must wait, or an empty string.
+func (c *Chain) WhyFull() string {
 	if !c.HasBucket || c.Limit == 0 || c.totalSize() < c.Limit {
 		return ""
 	}

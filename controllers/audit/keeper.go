@@ -42,15 +42,15 @@ type Keeper struct {
 	// Pods reads Pods from the API server.
 	Pods client.Reader
 	// Gate returns the result of the self-test.
-	Gate func() world.Gate
+	Gate func() world.SelfTest
 	// Verifier verifies who changed a policy.
 	Verifier *receipt.Verifier
 	// People says which users are people.
 	People identity.Rule
 	// Bucket may be nil.
 	Bucket *bucket.Bucket
-	// Changed is called when the result of Chain.Full changes. It may be nil.
-	Changed func()
+	// OnFullChanged is called when the result of Chain.Full changes. It may be nil.
+	OnFullChanged func()
 
 	// mu protects pendingPolicies.
 	mu sync.Mutex
@@ -88,7 +88,9 @@ func (k *Keeper) Start(ctx context.Context) error {
 		runPeriodically(ctx, controlPeriod, "Could not record a change of the control", k.recordControl)
 	})
 	all.Go(func() { runPeriodically(ctx, time.Minute, "Could not record the inventory", k.recordInventoryIfDue) })
-	all.Go(func() { runPeriodically(ctx, storePeriod, "Could not upload or delete audit records", k.Store) })
+	all.Go(func() {
+		runPeriodically(ctx, storePeriod, "Could not upload or delete audit records", k.UploadAndPrune)
+	})
 	all.Wait()
 	return nil
 }
@@ -197,7 +199,7 @@ func (k *Keeper) recordPolicyIfChanged(ctx context.Context, change policyChange)
 			}
 		}
 	}
-	r.Attribute(k.People, authors...)
+	r.AttributeTo(k.People, authors...)
 	return k.appendIfChanged(ctx, r)
 }
 
@@ -218,10 +220,10 @@ func (k *Keeper) recordControl(ctx context.Context) error {
 
 // reportUsage updates the metric of the size, and calls Changed if the result of Chain.Full has changed.
 func (k *Keeper) reportUsage() {
-	reason := k.Chain.Full()
-	if reason != k.lastFullReason && k.Changed != nil {
+	reason := k.Chain.WhyFull()
+	if reason != k.lastFullReason && k.OnFullChanged != nil {
 		k.lastFullReason = reason
-		k.Changed()
+		k.OnFullChanged()
 	}
 	if k.Chain.Limit > 0 {
 		usageRatio.Set(float64(k.Chain.totalSize()) / float64(k.Chain.Limit))
@@ -259,7 +261,7 @@ type gateHistory struct {
 // observe returns the record that the gate needs, or nil. Restarts and overload change the state of the gate for a moment,
 // so a new state has to last for settleTime. But a failed self-test gets its record at once, unless the process has just
 // started, because an installation may not be complete yet.
-func (h *gateHistory) observe(gate world.Gate, recordedIntact bool, now time.Time) *record.Control {
+func (h *gateHistory) observe(gate world.SelfTest, recordedIntact bool, now time.Time) *record.Control {
 	if h.firstSeen.IsZero() {
 		h.firstSeen = now
 		h.since = now

@@ -21,7 +21,7 @@ import (
 )
 
 func TestGateRecords(t *testing.T) {
-	states := map[rune]world.Gate{'+': {Intact: true}, '?': {Untested: true}, '!': {}}
+	states := map[rune]world.SelfTest{'+': {Intact: true}, '?': {Untested: true}, '!': {}}
 	for _, c := range []struct {
 		name, every20Seconds string
 		want                 []bool
@@ -90,7 +90,7 @@ func TestRecordOfAPolicyNamesItsAuthors(t *testing.T) {
 					user = strings.Replace(user, ".", ":", 1)
 					const key = v1alpha1.ConfigAuthorsAnnotation
 					p.Annotations[key], err = signer.AddConfigAuthors(t.Context(), p.Annotations[key], user, receipt.ConfigAuthors{
-						Cluster: "c", Kind: receipt.PolicyKind, Name: p.Name, Was: was, Change: configcopy.Change{Hash: record.PolicyVersion(p), Authors: []string{user}},
+						Cluster: "c", Kind: receipt.PolicyKind, Name: p.Name, PreviousHash: was, Change: configcopy.Change{Hash: record.PolicyVersion(p), Authors: []string{user}},
 					})
 				}
 				if err != nil {

@@ -48,8 +48,8 @@ var (
 // Collectors returns the metrics of the records.
 func Collectors() []prometheus.Collector { return []prometheus.Collector{usageRatio, uploadFailing} }
 
-// Store uploads the new records, and deletes old ones. Start calls it periodically.
-func (k *Keeper) Store(ctx context.Context) error {
+// UploadAndPrune uploads the new records, and deletes old ones. Start calls it periodically.
+func (k *Keeper) UploadAndPrune(ctx context.Context) error {
 	// Taking the lock loads the index, if nobody has done that yet.
 	if err := k.Chain.withAppendLock(ctx, func() error { return nil }); err != nil {
 		return err

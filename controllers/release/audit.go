@@ -24,8 +24,8 @@ import (
 type Audit interface {
 	// Append adds a record to the chain. After an error, the record may exist.
 	Append(ctx context.Context, r *record.Record) error
-	// Full says why promotions must wait, or returns an empty string.
-	Full() string
+	// WhyFull says why promotions must wait, or returns an empty string.
+	WhyFull() string
 }
 
 const (
@@ -62,14 +62,14 @@ func (r *Reconciler) readAudit(w *world.World) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	w.Audit = l.stored.Audit(&w.Release)
-	if l.start != nil && (slices.Contains(l.stored, l.start.ID) || evidence.Outdated(l.start, w.Policies)) {
+	if l.start != nil && (slices.Contains(l.stored, l.start.ID) || evidence.HasOutdatedPolicies(l.start, w.Policies)) {
 		l.start = nil
 	}
 	if l.start != nil {
-		w.Audit.StartFailed, w.Audit.Behind = true, true
+		w.Audit.StartFailed, w.Audit.HasBacklog = true, true
 	}
 	if w.Audit.Failure = l.failure; r.Audit != nil {
-		w.Audit.Full = r.Audit.Full()
+		w.Audit.WhyFull = r.Audit.WhyFull()
 	}
 }
 

@@ -33,7 +33,7 @@ type troubled struct {
 	full    string
 }
 
-func (c *troubled) Full() string { return c.full }
+func (c *troubled) WhyFull() string { return c.full }
 func (c *troubled) Append(ctx context.Context, r *record.Record) error {
 	if c.silent != nil {
 		<-c.silent

@@ -35,20 +35,20 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 	ready := world.Endpoints{Blue: 1}
 	s := &world.World{
 		Namespace: world.NamespaceInspection{Passed: true},
-		Now:       time.Unix(1e9, 0), Cluster: "c1", RevisionHash: "r1", SpecHash: "r1", Gate: world.Gate{Intact: true},
+		Now:       time.Unix(1e9, 0), Cluster: "c1", RevisionHash: "r1", SpecHash: "r1", SelfTest: world.SelfTest{Intact: true},
 		Release: v1alpha1.Release{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "u1", Generation: 1, Finalizers: []string{v1alpha1.Finalizer}},
 			Spec:       v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ProgressDeadlineSeconds: 600},
 		},
 		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
 		Authors:  world.Authors{Names: []string{"dev"}, Known: true},
-		Blue: world.Workload{
+		Blue: world.Deployment{
 			Exists: true, Name: "shop-blue", ResourceVersion: "1", RevisionHash: "r1", Template: template, TemplateHash: "h1",
-			Replicas: 1, Settled: true, Total: 1, Updated: 1, Ready: 1, Available: 1,
+			Replicas: 1, StatusIsCurrent: true, Total: 1, Updated: 1, Ready: 1, Available: 1,
 			Pods: []world.Pod{{Name: "shop-blue-0", RevisionHash: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
 		},
 		Services: []world.Service{{
-			Name: "shop", Exists: true, Owner: "shop", Listed: true, ResourceVersion: "1", Unrouted: true,
+			Name: "shop", Exists: true, Owner: "shop", InIndex: true, ResourceVersion: "1", Unrouted: true,
 			Selector: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: v1alpha1.ColorNone},
 			Preview: world.Preview{
 				Name: "shop-preview", Exists: true, ResourceVersion: "1", Color: v1alpha1.Blue, Endpoints: ready,
@@ -81,7 +81,7 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 // intactGate passes each test.
 type intactGate struct{ Gate }
 
-func (intactGate) Try(context.Context) world.Gate { return world.Gate{Intact: true} }
+func (intactGate) Try(context.Context) world.SelfTest { return world.SelfTest{Intact: true} }
 
 // decide returns the confirmed decision. The API server has no Pod of an earlier revision.
 func decide(ctx context.Context, authorizer Authorizer, w *world.World) (effect.Decision, error) {
@@ -92,7 +92,7 @@ func decide(ctx context.Context, authorizer Authorizer, w *world.World) (effect.
 // I14: A rollback reads the Pods of the color that it enters, but never waits for the self-test.
 func TestRollbackDoesNotTestTheGate(t *testing.T) {
 	r := &Reconciler{Live: fake.NewClientBuilder().Build()} // it has no gate to test
-	rollback := effect.Decision{Enters: v1alpha1.Blue, Actions: []effect.Action{effect.ShiftTraffic{To: v1alpha1.Blue}}}
+	rollback := effect.Decision{ColorToReread: v1alpha1.Blue, Actions: []effect.Action{effect.ShiftTraffic{To: v1alpha1.Blue}}}
 	if _, err := r.confirm(t.Context(), world.World{}, rollback); err != nil {
 		t.Error(err)
 	}

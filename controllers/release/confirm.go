@@ -41,8 +41,8 @@ type Authorizer interface {
 //
 //guard:i1
 func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decision) (effect.Decision, error) {
-	reviews, passes := reviewed(w.Release.Status, d.Status), d.PassesGate()
-	if d.Enters == "" && !reviews && passes == "" {
+	reviews, passes := reviewed(w.Release.Status, d.Status), d.GateReason()
+	if d.ColorToReread == "" && !reviews && passes == "" {
 		return d, nil
 	}
 	var rbac sync.WaitGroup
@@ -53,11 +53,11 @@ func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decisi
 	if passes == v1alpha1.SwitchPromote {
 		rbac.Go(func() { votesErr = r.authorizeVotes(ctx, &w) })
 	}
-	if d.Enters != "" {
+	if d.ColorToReread != "" {
 		podsErr = observe.RereadPods(ctx, r.Live, &w)
 	}
 	if passes != "" {
-		w.Gate = r.Gate.Try(ctx)
+		w.SelfTest = r.Gate.Try(ctx)
 	}
 	rbac.Wait()
 	if err := cmp.Or(votesErr, podsErr); err != nil {
@@ -65,7 +65,7 @@ func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decisi
 	}
 	confirmed := rollout.Decide(w)
 	confirmed.WakeBy(d.WakeAt)
-	if passes != "" && !w.Gate.Intact {
+	if passes != "" && !w.SelfTest.Intact {
 		confirmed.WakeBy(w.Now.Add(gateRetryDelay))
 	}
 	if reviewsErr != nil {
@@ -101,8 +101,8 @@ func (r *Reconciler) authorizeVotes(ctx context.Context, w *world.World) (err er
 //
 //guard:i6
 func (r *Reconciler) authorizeReviews(ctx context.Context, w *world.World) (first error) {
-	for i := range w.Reviews {
-		v := &w.Reviews[i]
+	for i := range w.BreakGlassReviews {
+		v := &w.BreakGlassReviews[i]
 		still, err := r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted)
 		v.Permitted, first = still, cmp.Or(first, err)
 	}

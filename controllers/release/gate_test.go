@@ -34,12 +34,12 @@ import (
 
 // gate was intact in the last periodic test. fault is the result of the test before a promotion, if that fails.
 type gate struct {
-	fault *world.Gate
+	fault *world.SelfTest
 	tried int
 }
 
-func (g *gate) State() world.Gate { return world.Gate{Intact: true} }
-func (g *gate) Try(context.Context) world.Gate {
+func (g *gate) State() world.SelfTest { return world.SelfTest{Intact: true} }
+func (g *gate) Try(context.Context) world.SelfTest {
 	if g.tried++; g.fault != nil {
 		return *g.fault
 	}
@@ -174,13 +174,13 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 		Namespace: "prod", Name: "slow", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue", v1alpha1.RevisionLabel: "r0"},
 	}}
 	for name, tc := range map[string]struct {
-		finds      *world.Gate
+		finds      *world.SelfTest
 		missed     *corev1.Pod
 		says       string
 		waitingFor string
 	}{
-		"broken":           {finds: &world.Gate{Why: "a policy is missing"}, says: v1alpha1.ReasonGateBroken},
-		"sec/80 no answer": {finds: &world.Gate{Untested: true, Why: "no answer"}, says: v1alpha1.ReasonGateNotVerified},
+		"broken":           {finds: &world.SelfTest{Why: "a policy is missing"}, says: v1alpha1.ReasonGateBroken},
+		"sec/80 no answer": {finds: &world.SelfTest{Untested: true, Why: "no answer"}, says: v1alpha1.ReasonGateNotVerified},
 		"sec/67 a Pod of an earlier revision that the cache missed": {missed: earlier, says: v1alpha1.ReasonQuorumMet, waitingFor: "Pod slow to end"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -228,7 +228,7 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 // The operator has recorded none, so it unroutes the Service.
 func TestMovedServiceDoesNotFinishABlockedPromotion(t *testing.T) {
 	t.Run("sec/237", func(t *testing.T) {
-		r := newApprovedRig(t, &gate{fault: &world.Gate{Why: "a policy is missing"}})
+		r := newApprovedRig(t, &gate{fault: &world.SelfTest{Why: "a policy is missing"}})
 		_, err := r.reconcile()
 		r.must(err)
 		r.moveService()
@@ -356,7 +356,7 @@ type revokingGate struct {
 	verifier *receipt.Verifier
 }
 
-func (g *revokingGate) State() world.Gate {
+func (g *revokingGate) State() world.SelfTest {
 	g.verifier.Use(receipt.Keys{})
 	return g.gate.State()
 }

@@ -27,7 +27,7 @@ type learned struct {
 	// refused is the last write that the API server refused, for the spec of this generation.
 	refused    string
 	generation int64
-	written    map[v1alpha1.Color]world.Written
+	written    map[v1alpha1.Color]world.TemplateWrite
 	parts      map[world.PartID]string
 	outdated   []string
 	postponed  time.Time // since when the operator postpones a write of the status
@@ -42,7 +42,7 @@ func (m *memory) of(rel *v1alpha1.Release) *learned {
 	if l, has := m.releases.Load(key); has && l.(*learned).uid == rel.UID {
 		return l.(*learned)
 	}
-	l := &learned{uid: rel.UID, written: map[v1alpha1.Color]world.Written{}, parts: map[world.PartID]string{}}
+	l := &learned{uid: rel.UID, written: map[v1alpha1.Color]world.TemplateWrite{}, parts: map[world.PartID]string{}}
 	m.releases.Store(key, l)
 	return l
 }
@@ -56,7 +56,7 @@ func (m *memory) forget(release types.NamespacedName) { m.releases.Delete(releas
 func (m *memory) recall(w *world.World, watched time.Time) {
 	l := m.of(&w.Release)
 	if w.PostponedSince = l.postponed; l.generation == w.Release.Generation {
-		w.Refused = l.refused
+		w.RefusedWrite = l.refused
 	}
 	if !l.unread.IsZero() && w.Now.Sub(l.unread) >= unreadFor {
 		l.readAgain = w.Now.Truncate(time.Microsecond)
@@ -64,7 +64,7 @@ func (m *memory) recall(w *world.World, watched time.Time) {
 	if l.readAgain.After(watched) {
 		watched = l.readAgain
 	}
-	w.Written, w.PartsWritten, w.WatchedSince = l.written, l.parts, watched.Truncate(time.Microsecond)
+	w.TemplateWrites, w.PartWrites, w.WatchedSince = l.written, l.parts, watched.Truncate(time.Microsecond)
 }
 
 // unreadSince records a failed read, and returns since when reads fail.

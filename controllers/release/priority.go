@@ -42,9 +42,9 @@ func priorityOf(rel *v1alpha1.Release, st *v1alpha1.ReleaseStatus) int {
 		sw.InFlight() && (sw.Reason == v1alpha1.SwitchRollback || sw.Reason == v1alpha1.SwitchRepair),
 		active != nil && (active.UnreadyTime != nil || active.FailureTime != nil):
 		return rollbackPriority
-	case sw.Moving() && len(sw.To.AfterSwitch) > 0:
+	case sw.IsPatchingServices() && len(sw.To.AfterSwitch) > 0:
 		return uncheckedPriority
-	case sw.Moving() && rel.Status.Epoch != st.Epoch: // its commit has failed
+	case sw.IsPatchingServices() && rel.Status.Epoch != st.Epoch: // its commit has failed
 		return votePriority
 	}
 	return progressPriority

@@ -216,11 +216,11 @@ func TestPriorityOfEvents(t *testing.T) {
 		return rel
 	}
 	requested := func(request string) *v1alpha1.Release {
-		rel := with(nil, &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: "sha256:new"}})
+		rel := with(nil, &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: "sha256:new"}})
 		rel.Annotations[v1alpha1.RollbackAnnotation] = request
 		return rel
 	}
-	checked, now := v1alpha1.Revision{AfterSwitch: []v1alpha1.Check{{}}}, &metav1.MicroTime{}
+	checked, now := v1alpha1.RevisionStatus{AfterSwitch: []v1alpha1.Check{{}}}, &metav1.MicroTime{}
 	ready, unready := pod(corev1.ConditionTrue, nil), pod(corev1.ConditionFalse, nil)
 	for name, tc := range map[string]struct {
 		before, after client.Object

@@ -47,19 +47,19 @@ const maxBackoff = 10 * time.Second
 // Reporter reports committed decisions as events, metrics and traces.
 type Reporter interface {
 	// Report reports one committed decision.
-	Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Notice)
-	// Conflict counts a write that failed because the object had changed.
-	Conflict()
-	// Gone removes the metrics of a deleted Release.
-	Gone(release types.NamespacedName)
+	Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Event)
+	// CountConflict counts a write that failed because the object had changed.
+	CountConflict()
+	// ForgetRelease removes the metrics of a deleted Release.
+	ForgetRelease(release types.NamespacedName)
 }
 
 // Gate reports whether the admission policies and the webhook still protect votes.
 type Gate interface {
 	// State returns the result of the last self-test.
-	State() world.Gate
+	State() world.SelfTest
 	// Try returns the state for a promotion. It compares the watched policies again, and sends no request.
-	Try(ctx context.Context) world.Gate
+	Try(ctx context.Context) world.SelfTest
 }
 
 // Reconciler reconciles Releases. rollout.Decide decides what it does, and rollout.Postpone when it writes the status.
@@ -109,7 +109,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			r.Checks.Forget(req.NamespacedName)
 			r.memory.forget(req.NamespacedName)
 			if r.Reporter != nil {
-				r.Reporter.Gone(req.NamespacedName)
+				r.Reporter.ForgetRelease(req.NamespacedName)
 			}
 			return reconcile.Result{}, nil
 		}
@@ -137,7 +137,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 //guard:i1
 func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (world.World, error) {
 	// The gate comes first. A new leader may still have old keys, and its gate is not intact until it has the current ones.
-	var gate world.Gate
+	var gate world.SelfTest
 	if r.Gate != nil {
 		gate = r.Gate.State()
 	}
@@ -150,7 +150,7 @@ func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (world.Wor
 	if err != nil {
 		return w, err
 	}
-	w.Gate, w.URL, w.OperatorVersion = gate, rel.PageURL(r.WebURL), v1alpha1.Version
+	w.SelfTest, w.URL, w.OperatorVersion = gate, rel.PageURL(r.WebURL), v1alpha1.Version
 	r.memory.recall(&w, watched)
 	r.readAudit(&w)
 	return w, nil
@@ -174,9 +174,9 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.followUp(ctx, rel, &decision, err)
 	learned.outdated = actor.Outdated
-	notices := decision.Notices
+	notices := decision.Events
 	if act.IsRefused(err) {
-		notices = append(slices.Clone(notices), effect.WriteRefused(err.Error()))
+		notices = append(slices.Clone(notices), effect.WriteRefusedEvent(err.Error()))
 	}
 	if r.Reporter != nil && (len(notices) > 0 || !postponed) {
 		r.Reporter.Report(rel, before, notices)
@@ -218,11 +218,11 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d effect
 		if len(d.Actions) == 0 {
 			return nil
 		}
-		return r.verifyStatus(ctx, rel, d.Starts())
+		return r.verifyStatus(ctx, rel, d.StartsCode())
 	}
 	patch := act.Patch{}.Test(rel.UID, "metadata", "uid")
 	// The first write creates the status, so there is no field to test.
-	if d.Promotes() || d.Starts() || rel.Status.Writes == 0 {
+	if d.Promotes() || d.StartsCode() || rel.Status.Writes == 0 {
 		patch = patch.Test(rel.ResourceVersion, "metadata", "resourceVersion")
 	} else {
 		patch = patch.Test(rel.Status.Writes, "status", "writes")
@@ -262,9 +262,9 @@ const unreadFor = 5 * time.Second
 //guard:i12
 func (r *Reconciler) unread(ctx context.Context, rel *v1alpha1.Release, err error) (reconcile.Result, error) {
 	if now := r.Now(); now.Sub(r.memory.unreadSince(rel, now)) >= unreadFor {
-		before, d := rel.Status, status.Unread(rel, err.Error(), now)
+		before, d := rel.Status, status.ReportReadFailure(rel, err.Error(), now)
 		if r.commit(ctx, rel, d) == nil && r.Reporter != nil {
-			r.Reporter.Report(rel, before, d.Notices)
+			r.Reporter.Report(rel, before, d.Events)
 		}
 	}
 	return reconcile.Result{}, err
@@ -277,7 +277,7 @@ func (r *Reconciler) retryAfter(err error) (reconcile.Result, error) {
 	}
 	if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.IsNotFound(err) || act.IsOutdated(err) {
 		if r.Reporter != nil {
-			r.Reporter.Conflict()
+			r.Reporter.CountConflict()
 		}
 		return reconcile.Result{RequeueAfter: conflictDelay}, nil
 	}

@@ -43,7 +43,7 @@ type rig struct {
 	release.Reconciler
 	// log contains all steps in order.
 	log      []string
-	reported []effect.Notice
+	reported []effect.Event
 	refuse   map[string]error
 	now      time.Time
 }
@@ -111,9 +111,9 @@ func (r *rig) Sync(_ types.NamespacedName, runs []effect.CheckRun) {
 func (r *rig) Results(types.NamespacedName) []world.CheckResult { return nil }
 func (r *rig) Since() time.Time                                 { return time.Time{} }
 func (r *rig) Forget(types.NamespacedName)                      { r.log = append(r.log, "forget") }
-func (r *rig) Conflict()                                        { r.log = append(r.log, "conflict") }
-func (r *rig) Gone(types.NamespacedName)                        { r.log = append(r.log, "gone") }
-func (r *rig) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []effect.Notice) {
+func (r *rig) CountConflict()                                   { r.log = append(r.log, "conflict") }
+func (r *rig) ForgetRelease(types.NamespacedName)               { r.log = append(r.log, "gone") }
+func (r *rig) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []effect.Event) {
 	r.log = append(r.log, fmt.Sprintf("report %d", len(notices)))
 	r.reported = notices
 }
@@ -250,7 +250,7 @@ func TestRefusedWriteIsReported(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 			last := r.reported[len(r.reported)-1]
-			if reported := last.Reason == effect.NoticeWriteRefused && last.Warning; reported != tc.reported {
+			if reported := last.Reason == effect.EventWriteRefused && last.Warning; reported != tc.reported {
 				t.Errorf("it reports %+v", r.reported)
 			}
 			if tc.reported && !strings.Contains(last.Message, tc.with.Error()+". The operator keeps retrying") {
@@ -359,7 +359,7 @@ func inFlight() []client.Object {
 	rel.Spec.Services = append(rel.Spec.Services, v1alpha1.ServiceRef{Name: "admin"})
 	rel.Status = v1alpha1.ReleaseStatus{Epoch: 1, Switch: &v1alpha1.SwitchStatus{
 		Epoch: 1, Reason: v1alpha1.SwitchPromote, StartTime: metav1.NewMicroTime(time.Unix(0, 0)),
-		To: v1alpha1.Revision{Color: v1alpha1.Blue, Digest: "sha256:x", Services: v1alpha1.Routed(rel.Spec.Services)},
+		To: v1alpha1.RevisionStatus{Color: v1alpha1.Blue, Digest: "sha256:x", Services: v1alpha1.Routed(rel.Spec.Services)},
 	}}
 	shop := all[1].(*corev1.Service)
 	shop.Labels = map[string]string{v1alpha1.ReleaseLabel: "shop"}

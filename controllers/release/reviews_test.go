@@ -27,8 +27,8 @@ func reviewedByRBAC(user string) *world.World {
 				{ID: "a", Digest: "d", By: "erin", Authors: []string{"dev"}, DueTime: metav1.NewTime(now.Add(time.Hour))},
 			}},
 		},
-		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
-		Reviews:  []approval.BreakGlassReview{{Slot: "bob", ID: "a", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
+		Policies:          []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
+		BreakGlassReviews: []approval.BreakGlassReview{{Slot: "bob", ID: "a", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
 	}
 }
 
@@ -100,7 +100,7 @@ func TestReviewed(t *testing.T) {
 func TestRBACIsNotAskedAboutAnOldReview(t *testing.T) {
 	s := reviewedByRBAC("bob")
 	s.Release.Status.Reviews = nil
-	if _, err := decide(t.Context(), rbac{}, s); err != nil || len(s.Reviews[0].Permitted) == 0 {
-		t.Errorf("it asks RBAC although no break-glass waits for a review: %+v, %v", s.Reviews, err)
+	if _, err := decide(t.Context(), rbac{}, s); err != nil || len(s.BreakGlassReviews[0].Permitted) == 0 {
+		t.Errorf("it asks RBAC although no break-glass waits for a review: %+v, %v", s.BreakGlassReviews, err)
 	}
 }

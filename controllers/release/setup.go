@@ -80,11 +80,11 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	if err != nil {
 		return err
 	}
-	foreign, err := caches.ForeignSlices(ctx, mgr)
+	foreign, err := caches.NewForeignSliceCache(ctx, mgr)
 	if err != nil {
 		return err
 	}
-	sourceCache, sources, err := caches.Sources(ctx, mgr, live)
+	sourceCache, sources, err := caches.NewSourceCache(ctx, mgr, live)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 		}()
 	}
 
-	if err := caches.Index(ctx, mgr.GetFieldIndexer()); err != nil {
+	if err := caches.AddIndexes(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err
 	}
 	err = mgr.GetFieldIndexer().IndexField(ctx, &v1alpha1.Release{}, serviceIndex, serviceNames)
@@ -139,7 +139,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy), policySpec).
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
-		WatchesRawSource(source.Kind[client.Object](foreign, caches.Slice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
+		WatchesRawSource(source.Kind[client.Object](foreign, caches.BlankEndpointSlice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
 		WatchesRawSource(source.Channel(changed, prioritized(itself, checkPriority(runner)))).
 		WithOptions(controller.Options{
 			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
@@ -177,7 +177,7 @@ func serviceNames(o client.Object) []string {
 	return names
 }
 
-func configNames(o client.Object) []string { return caches.Config(o.(*v1alpha1.Release)) }
+func configNames(o client.Object) []string { return caches.ConfigKeys(o.(*v1alpha1.Release)) }
 
 func itself(_ context.Context, release client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(release)}}
@@ -211,7 +211,7 @@ func (r *Reconciler) naming(ctx context.Context, service types.NamespacedName) [
 // finds the Release that the copy belongs to.
 func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.MapFunc {
 	return func(ctx context.Context, o client.Object) []reconcile.Request {
-		users := r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.Key(kind, o.GetName())})
+		users := r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.ConfigKey(kind, o.GetName())})
 		return append(byLabel(ctx, o), users...)
 	}
 }
@@ -235,7 +235,7 @@ func (r *Reconciler) byAttestation(ctx context.Context, o client.Object) []recon
 
 // byBudget finds the Releases whose Pods a PodDisruptionBudget can cover.
 func (r *Reconciler) byBudget(ctx context.Context, o client.Object) (requests []reconcile.Request) {
-	for _, name := range caches.Concerned(o) {
+	for _, name := range caches.ConcernedReleases(o) {
 		if name == caches.AnyRelease {
 			return r.releases(ctx, client.InNamespace(o.GetNamespace()))
 		}

@@ -77,7 +77,7 @@ func TestEndpointsWakeTheRelease(t *testing.T) {
 	rel := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "web"}, Spec: v1alpha1.ReleaseSpec{Services: []v1alpha1.ServiceRef{{Name: "shop"}}}}
 	r := &Reconciler{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(rel).WithIndex(rel, serviceIndex, serviceNames).Build()}
 	for service, want := range map[string]int{"shop": 1, "shop-preview": 1, "other": 0, "": 0} {
-		slice := caches.Slice()
+		slice := caches.BlankEndpointSlice()
 		slice.Namespace, slice.Name, slice.Labels = "prod", "early", map[string]string{discoveryv1.LabelServiceName: service}
 		if got := r.byEndpoints(t.Context(), slice); len(got) != want || want == 1 && got[0].Name != "web" {
 			t.Errorf("sec/69: a slice of Service %q wakes %v", service, got)

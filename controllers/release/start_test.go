@@ -22,12 +22,12 @@ import (
 // I9, I21: The operator confirms a start like a promotion. The last case shows that nothing else holds the candidate.
 func TestStartsAreConfirmed(t *testing.T) {
 	for name, tc := range map[string]struct {
-		fault *world.Gate
+		fault *world.SelfTest
 		// change happens between the decision and its commit.
 		change func(*rig)
 		starts bool
 	}{
-		"the gate is broken":   {fault: &world.Gate{Why: "a policy is missing"}},
+		"the gate is broken":   {fault: &world.SelfTest{Why: "a policy is missing"}},
 		"the approval expires": {change: func(r *rig) { r.now = r.now.Add(time.Hour) }},
 		"the vote is withdrawn": {change: func(r *rig) {
 			rel := r.release()

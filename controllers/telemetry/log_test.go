@@ -18,7 +18,7 @@ import (
 
 // Log lines about a Release contain its name, digest and phase.
 func TestLog(t *testing.T) {
-	active := &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: "sha256:a"}}
+	active := &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: "sha256:a"}}
 	candidate := &v1alpha1.CandidateStatus{Digest: "sha256:c"}
 	for name, row := range map[string]struct {
 		status v1alpha1.ReleaseStatus
@@ -32,7 +32,7 @@ func TestLog(t *testing.T) {
 			var lines []string
 			reporter := Reporter{Recorder: events.NewFakeRecorder(9), Now: time.Now, Log: funcr.New(func(_, args string) { lines = append(lines, args) }, funcr.Options{})}
 			reporter.Report(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}, Status: row.status}, row.status,
-				[]effect.Notice{{Reason: "Restarted", Message: "they were"}})
+				[]effect.Event{{Reason: "Restarted", Message: "they were"}})
 			want := `"level"=0 "msg"="they were" "namespace"="prod" "release"="shop" ` + row.want + ` "reason"="Restarted"`
 			if len(lines) != 1 || lines[0] != want {
 				t.Errorf("it logs\n%q, want\n%q", lines, want)
@@ -44,7 +44,7 @@ func TestLog(t *testing.T) {
 // heard contains the events that the Notifier got.
 type heard []string
 
-func (h *heard) Notify(rel *v1alpha1.Release, n effect.Notice) {
+func (h *heard) Notify(rel *v1alpha1.Release, n effect.Event) {
 	*h = append(*h, rel.Name+" "+n.Reason)
 }
 
@@ -52,7 +52,7 @@ func (h *heard) Notify(rel *v1alpha1.Release, n effect.Notice) {
 func TestNotifier(t *testing.T) {
 	var elsewhere heard
 	reporter := Reporter{Recorder: events.NewFakeRecorder(9), Now: time.Now, Log: logr.Discard(), Notifier: &elsewhere}
-	reporter.Report(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}, v1alpha1.ReleaseStatus{}, []effect.Notice{{Reason: "Restarted"}, {Reason: "RolledBack"}})
+	reporter.Report(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}, v1alpha1.ReleaseStatus{}, []effect.Event{{Reason: "Restarted"}, {Reason: "RolledBack"}})
 	if want := (heard{"shop Restarted", "shop RolledBack"}); !slices.Equal(elsewhere, want) {
 		t.Errorf("sent are %q, want %q", elsewhere, want)
 	}

@@ -31,7 +31,7 @@ func candidate(revisionNumber int64, since, ready, tested int) *v1alpha1.Candida
 }
 
 func switching(reason v1alpha1.SwitchReason, to int64, intended, patched, settled int) *v1alpha1.SwitchStatus {
-	sw := &v1alpha1.SwitchStatus{Epoch: int64(intended), Reason: reason, To: v1alpha1.Revision{RevisionNumber: to, Color: v1alpha1.Blue}, StartTime: *moment(intended)}
+	sw := &v1alpha1.SwitchStatus{Epoch: int64(intended), Reason: reason, To: v1alpha1.RevisionStatus{RevisionNumber: to, Color: v1alpha1.Blue}, StartTime: *moment(intended)}
 	if patched > 0 {
 		sw.PatchTime = moment(patched)
 	}
@@ -42,7 +42,7 @@ func switching(reason v1alpha1.SwitchReason, to int64, intended, patched, settle
 }
 
 func active(revisionNumber int64, since, finished int) *v1alpha1.ActiveStatus {
-	a := &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{RevisionNumber: revisionNumber, Color: v1alpha1.Blue}, Epoch: revisionNumber, StartTime: *second(since)}
+	a := &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{RevisionNumber: revisionNumber, Color: v1alpha1.Blue}, Epoch: revisionNumber, StartTime: *second(since)}
 	if finished > 0 {
 		a.CompletionTime = second(finished)
 	}

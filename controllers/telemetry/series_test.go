@@ -76,10 +76,10 @@ func TestSeriesOfARelease(t *testing.T) {
 	waiting.Phase = v1alpha1.PhaseDeleting
 	show("a", waiting, &metav1.Time{Time: time.Now()})
 	expect("deleting", "a", "release_phase Deleting=1")
-	reporter.Gone(types.NamespacedName{Namespace: "a", Name: "series"})
+	reporter.ForgetRelease(types.NamespacedName{Namespace: "a", Name: "series"})
 	expect("gone", "a")
 	expect("the other", "b", "release_phase Stable=1")
-	reporter.Gone(types.NamespacedName{Namespace: "b", Name: "series"})
+	reporter.ForgetRelease(types.NamespacedName{Namespace: "b", Name: "series"})
 	if len(reporter.series) != 0 {
 		t.Errorf("it remembers %v", reporter.series)
 	}

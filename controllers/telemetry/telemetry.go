@@ -30,7 +30,7 @@ const noteLimit = 1024
 
 // Notifier sends events to a system outside the cluster.
 type Notifier interface {
-	Notify(*v1alpha1.Release, effect.Notice)
+	Notify(*v1alpha1.Release, effect.Event)
 }
 
 // Reporter reports decisions. It never blocks the reconciler.
@@ -48,7 +48,7 @@ type Reporter struct {
 }
 
 // Report reports one committed decision.
-func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Notice) {
+func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Event) {
 	phases := finishedPhases(&before, &rel.Status, r.Now())
 	r.updateMetrics(rel, before, phases)
 	r.Traces.sendPhases(rel, &before, phases)
@@ -59,7 +59,7 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 			eventType = corev1.EventTypeWarning
 		}
 		note := eventNote(n.Message, rel.Status.URL)
-		if n.Warning || !effect.Routine(n.Reason) {
+		if n.Warning || !effect.IsRoutineEvent(n.Reason) {
 			r.Recorder.Eventf(rel, nil, eventType, n.Reason, eventAction(n), "%s", note)
 		}
 		r.Log.WithValues(rel.LogValues()...).Info(n.Message, "reason", n.Reason)
@@ -81,16 +81,16 @@ func eventNote(message, url string) string {
 
 // eventAction returns a different action for each message. Kubernetes merges events with the same
 // reason and action, and keeps only the first note.
-func eventAction(n effect.Notice) string {
+func eventAction(n effect.Event) string {
 	sum := sha256.Sum256([]byte(n.Message))
 	return n.Reason + "-" + hex.EncodeToString(sum[:8])
 }
 
-// Gone removes the metrics of a deleted Release.
-func (r *Reporter) Gone(release types.NamespacedName) {
+// ForgetRelease removes the metrics of a deleted Release.
+func (r *Reporter) ForgetRelease(release types.NamespacedName) {
 	r.deleteSeries(release)
 	r.Traces.forgetRelease(release)
 }
 
-// Conflict counts a write that failed because the object had changed.
-func (r *Reporter) Conflict() { conflicts.Inc() }
+// CountConflict counts a write that failed because the object had changed.
+func (r *Reporter) CountConflict() { conflicts.Inc() }

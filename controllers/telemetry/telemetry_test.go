@@ -33,7 +33,7 @@ func at(d time.Duration) *metav1.MicroTime {
 }
 
 // eventsOf returns the events of one report.
-func eventsOf(t *testing.T, before, after v1alpha1.ReleaseStatus, notices ...effect.Notice) []string {
+func eventsOf(t *testing.T, before, after v1alpha1.ReleaseStatus, notices ...effect.Event) []string {
 	t.Helper()
 	recorder := events.NewFakeRecorder(9)
 	reporter := Reporter{Recorder: recorder, Log: logr.Discard(), Now: func() time.Time { return began }}
@@ -47,8 +47,8 @@ func eventsOf(t *testing.T, before, after v1alpha1.ReleaseStatus, notices ...eff
 
 func TestEvents(t *testing.T) {
 	said := eventsOf(t, v1alpha1.ReleaseStatus{}, v1alpha1.ReleaseStatus{},
-		effect.Notice{Reason: effect.NoticeTrafficSwitched, Message: "100% of it"},
-		effect.Notice{Reason: effect.NoticeRolledBack, Message: "x" + strings.Repeat("é", 1000), Warning: true})
+		effect.Event{Reason: effect.EventTrafficSwitched, Message: "100% of it"},
+		effect.Event{Reason: effect.EventRolledBack, Message: "x" + strings.Repeat("é", 1000), Warning: true})
 	if len(said) != 2 || said[0] != "Normal TrafficSwitched 100% of it" {
 		t.Fatalf("it said %q", said)
 	}
@@ -91,9 +91,9 @@ func TestEveryNoteIsAnEvent(t *testing.T) {
 	}
 	reporter := Reporter{Recorder: broadcaster.NewRecorder(scheme, "countersign.dev/operator"), Log: logr.Discard(), Now: time.Now}
 	tell := func(messages ...string) (said []string) {
-		var notices []effect.Notice
+		var notices []effect.Event
 		for _, m := range messages {
-			notices = append(notices, effect.Notice{Warning: true, Reason: effect.NoticeApprovalCounted, Message: m})
+			notices = append(notices, effect.Event{Warning: true, Reason: effect.EventApprovalCounted, Message: m})
 		}
 		reporter.Report(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}}, v1alpha1.ReleaseStatus{}, notices)
 		for range messages {
@@ -117,8 +117,8 @@ func TestEveryNoteIsAnEvent(t *testing.T) {
 
 // The API server refuses an event if its action is longer than 128 characters.
 func TestActionsAreShort(t *testing.T) {
-	for _, reason := range []string{effect.NoticeRolledBack, effect.NoticeBreakGlassReviewed} {
-		a, b := eventAction(effect.Notice{Reason: reason, Message: strings.Repeat("x", 2000)}), eventAction(effect.Notice{Reason: reason, Message: strings.Repeat("x", 2001)})
+	for _, reason := range []string{effect.EventRolledBack, effect.EventBreakGlassReviewed} {
+		a, b := eventAction(effect.Event{Reason: reason, Message: strings.Repeat("x", 2000)}), eventAction(effect.Event{Reason: reason, Message: strings.Repeat("x", 2001)})
 		if a == b || len(a) > 128 || !strings.HasPrefix(a, reason) {
 			t.Errorf("the actions are %q and %q", a, b)
 		}
@@ -216,7 +216,7 @@ func TestSwitches(t *testing.T) {
 }
 
 func TestConflicts(t *testing.T) {
-	grows(t, `countersign_conflicts_total`, 1, (&Reporter{}).Conflict)
+	grows(t, `countersign_conflicts_total`, 1, (&Reporter{}).CountConflict)
 }
 
 func TestBreakGlassMetrics(t *testing.T) {

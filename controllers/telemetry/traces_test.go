@@ -211,7 +211,7 @@ func TestTracesWaitForNobody(t *testing.T) {
 	if n := len(reporter.Traces.startTimes[types.NamespacedName{}]); n > startTimesLimit {
 		t.Errorf("it remembers %d contents of one Release", n)
 	}
-	reporter.Gone(types.NamespacedName{})
+	reporter.ForgetRelease(types.NamespacedName{})
 	if len(reporter.Traces.startTimes) != 0 {
 		t.Error("it remembers a Release that is gone")
 	}

@@ -124,7 +124,7 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha1.ReleaseStatu
 	if now.Active != nil || now.Previous == nil {
 		return
 	}
-	to := now.Previous.Revision
+	to := now.Previous.RevisionStatus
 	image := o.offered[c.to.Digest].image // without Services, the template is a worker that has not run yet
 	if !o.sim.parts.app.colorless {
 		image = o.copiedImage(actor, c, to.Color)

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// foreignSlices reads the metadata of EndpointSlices as caches.ForeignSlices does.
+// foreignSlices reads the metadata of EndpointSlices as caches.NewForeignSliceCache does.
 type foreignSlices struct{ *modelClient }
 
 // List implements client.Reader.

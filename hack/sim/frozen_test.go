@@ -14,12 +14,14 @@ import (
 // lateGate passed its last self-test, but fails the test just before each promotion.
 type lateGate struct{ intactGate }
 
-func (lateGate) Try(context.Context) world.Gate { return frozenGate{}.State() }
+func (lateGate) Try(context.Context) world.SelfTest { return frozenGate{}.State() }
 
 // frozenGate has failed its last self-test.
 type frozenGate struct{ lateGate }
 
-func (frozenGate) State() world.Gate { return world.Gate{Why: "an admission policy is missing"} }
+func (frozenGate) State() world.SelfTest {
+	return world.SelfTest{Why: "an admission policy is missing"}
+}
 
 // TestFrozenGate checks that nothing is promoted while the self-test of the admission policies
 // fails.

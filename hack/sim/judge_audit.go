@@ -161,7 +161,7 @@ func (o *oracle) waitingRecords(r record, rel *v1alpha1.Release) {
 func (o *oracle) serviceLost(svc *corev1.Service) {
 	rel := o.sim.release()
 	if rel != nil && rel.Status.ServiceUIDs[svc.Name] == string(svc.UID) && !slices.Contains(rel.Status.Active.RemovedServices, svc.Name) &&
-		!rel.Status.Switch.Moving() {
+		!rel.Status.Switch.IsPatchingServices() {
 		o.archive.owed = append(o.archive.owed, detailID{string(rel.UID), audited.TypeServiceLoss, svc.Name, ""})
 	}
 }
@@ -304,7 +304,7 @@ func (o *oracle) allRecorded() {
 		}
 		at = r.Switch.To
 	}
-	if active := rel.Status.Active; !rel.Status.Switch.Moving() && (active == nil && at != "" || active != nil && active.Digest != at) {
+	if active := rel.Status.Active; !rel.Status.Switch.IsPatchingServices() && (active == nil && at != "" || active != nil && active.Digest != at) {
 		o.sim.violate("I22", "the records end at %q, which is not active", at)
 	}
 }

@@ -158,7 +158,7 @@ func (o *oracle) verdicts(actor string, was, now *v1alpha1.ReleaseStatus) {
 		o.observed = o.sinceDecision(actor)
 		return
 	}
-	if a.FailureTime != nil && had.FailureTime == nil || a.ObservedSeconds < had.ObservedSeconds && a.Restart.Last() == had.Restart.Last() {
+	if a.FailureTime != nil && had.FailureTime == nil || a.ObservedSeconds < had.ObservedSeconds && a.Restart.LastNumber() == had.Restart.LastNumber() {
 		o.blamed(actor, a.Color, a.Digest, "its observation starts again: "+now.WaitingFor)
 	}
 	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !o.givesUp(actor, was, now) {

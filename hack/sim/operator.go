@@ -251,7 +251,7 @@ func (o *operator) crashed(where string) {
 }
 
 // Report implements release.Reporter.
-func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []effect.Notice) {
+func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices []effect.Event) {
 	for _, n := range notices {
 		o.sim.seen.notice(n.Reason)
 		if n.Message == "" {
@@ -260,13 +260,13 @@ func (o *operator) Report(_ *v1alpha1.Release, _ v1alpha1.ReleaseStatus, notices
 	}
 }
 
-// Conflict implements release.Reporter.
-func (o *operator) Conflict() {
+// CountConflict implements release.Reporter.
+func (o *operator) CountConflict() {
 	o.sim.seen.add("conflicts")
 }
 
-// Gone implements release.Reporter.
-func (o *operator) Gone(types.NamespacedName) {}
+// ForgetRelease implements release.Reporter.
+func (o *operator) ForgetRelease(types.NamespacedName) {}
 
 var _ release.Reporter = &operator{}
 var _ client.Reader = &modelClient{}
@@ -275,8 +275,8 @@ var _ client.Reader = &modelClient{}
 // deleted.
 type intactGate struct{}
 
-func (intactGate) State() world.Gate              { return world.Gate{Intact: true} }
-func (intactGate) Try(context.Context) world.Gate { return world.Gate{Intact: true} }
+func (intactGate) State() world.SelfTest              { return world.SelfTest{Intact: true} }
+func (intactGate) Try(context.Context) world.SelfTest { return world.SelfTest{Intact: true} }
 
 // operatorGate is the self-test of one operator. Sometimes it gets no answer.
 type operatorGate struct {
@@ -284,11 +284,11 @@ type operatorGate struct {
 	operator *operator
 }
 
-func (g operatorGate) Try(ctx context.Context) world.Gate {
+func (g operatorGate) Try(ctx context.Context) world.SelfTest {
 	s := g.operator.sim
 	if !s.calm && s.chance(2*s.weather.serverError) {
 		s.seen.add("self-tests without an answer")
-		return world.Gate{Untested: true, Why: "the API server does not answer"}
+		return world.SelfTest{Untested: true, Why: "the API server does not answer"}
 	}
 	gate := g.Gate.Try(ctx)
 	g.operator.run.tested = gate.Intact

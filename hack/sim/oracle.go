@@ -127,7 +127,7 @@ type offer struct {
 type commitment struct {
 	epoch  int64
 	reason v1alpha1.SwitchReason
-	to     v1alpha1.Revision
+	to     v1alpha1.RevisionStatus
 	image  string
 	// active is the digest of the active revision before the switch.
 	active string

@@ -22,7 +22,7 @@ func (s *sim) requestRestart() {
 	if !s.restarts.on || rel == nil || rel.Status.Active == nil || rng.IntN(1000) >= 25 {
 		return
 	}
-	digest, number := rel.Status.Active.Digest, rel.Status.Active.Restart.Last()+int64(1+rng.IntN(3))
+	digest, number := rel.Status.Active.Digest, rel.Status.Active.Restart.LastNumber()+int64(1+rng.IntN(3))
 	by := []user{dave, mallory, argocd}[rng.IntN(3)]
 	switch rng.IntN(12) {
 	case 0:
@@ -105,7 +105,7 @@ func (o *oracle) restartRequested(was, now *v1alpha1.ReleaseStatus) {
 	if r != nil && r.CancelTime != nil && (had == nil || had.CancelTime == nil) {
 		o.sim.seen.add("restarts canceled")
 	}
-	if r == nil || r.Open() && had.Open() && had.Number == r.Number || !r.Open() {
+	if r == nil || r.InProgress() && had.InProgress() && had.Number == r.Number || !r.InProgress() {
 		return
 	}
 	asked := o.asked[v1alpha1.RestartAnnotation]
@@ -114,8 +114,8 @@ func (o *oracle) restartRequested(was, now *v1alpha1.ReleaseStatus) {
 	switch {
 	case !named || asked.value != fmt.Sprintf("%s/%d", now.Active.Digest, r.Number):
 		o.violateIfKnown("I2", "the Pods of %s are restarted as requested by %s with number %d, but the request is %+v", now.Active.Digest, r.AskedBy, r.Number, asked)
-	case had.Last() >= r.Number:
-		o.sim.violate("I2", "the Pods of %s are restarted with number %d after number %d", now.Active.Digest, r.Number, had.Last())
+	case had.LastNumber() >= r.Number:
+		o.sim.violate("I2", "the Pods of %s are restarted with number %d after number %d", now.Active.Digest, r.Number, had.LastNumber())
 	case was.Active == nil || was.Active.Digest != now.Active.Digest || sw.SettleTime == nil && sw.CancelTime == nil:
 		o.sim.violate("I2", "the Pods of %s are restarted during the switch of epoch %d", now.Active.Digest, sw.Epoch)
 	}
@@ -128,7 +128,7 @@ func (s *sim) restartsAtRest(rel *v1alpha1.Release, told bool) {
 	if a == nil {
 		return
 	}
-	if a.Restart.Open() && !told && rel.Spec.ProgressDeadlineSeconds > 0 {
+	if a.Restart.InProgress() && !told && rel.Spec.ProgressDeadlineSeconds > 0 {
 		s.violate("liveness", "restart %[2]d of %[1]s is not finished, and condition Stalled is missing", a.Color, a.Restart.Number)
 	}
 	request := rel.Annotations[v1alpha1.RestartAnnotation]

@@ -47,7 +47,7 @@ func through(t *testing.T, seed uint64, rough func(*weather)) int {
 	for range s.weather.steps {
 		s.step()
 	}
-	got := s.seen.notices[effect.NoticeTrafficSwitched]
+	got := s.seen.notices[effect.EventTrafficSwitched]
 	s.settleDown()
 	return got
 }

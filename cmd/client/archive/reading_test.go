@@ -107,7 +107,7 @@ func TestAListNamesImagesTestsUnknownPeopleAndApprovals(t *testing.T) {
 	all := story()
 	second := all[secondAt].Switch
 	second.Images, second.Evidence.UnknownAuthor = append(second.Images, "migrate:2"), "ConfigMap settings"
-	all[rollbackAt].Attribute(identity.Rule{}, "system:serviceaccount:shop:oncall-erin")
+	all[rollbackAt].AttributeTo(identity.Rule{}, "system:serviceaccount:shop:oncall-erin")
 	lines, _ := linked(all)
 	const unknown = "an unknown person through system:serviceaccount:shop:oncall-erin"
 	has(t, listed(t, filed(lines), Query{Kind: "changes"}, ""), "registry.example.com/shop/api@", "migrate:2", "smoke passed", "github:alice, an unknown author", "see record 3", unknown)

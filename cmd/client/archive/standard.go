@@ -30,7 +30,7 @@ func (rc *recordChecker) verifyAttestations(e *record.Evidence) (statements []*a
 	}
 	for _, envelope := range e.Attestations {
 		s, _, err := attestation.Open(envelope, keys)
-		if errors.Is(err, attestation.ErrForeign) && auditorGaveKeys {
+		if errors.Is(err, attestation.ErrUntrustedKey) && auditorGaveKeys {
 			return nil, errors.New("no key in --attestation-key signed its attestation")
 		}
 		if err != nil {

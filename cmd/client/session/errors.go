@@ -55,7 +55,7 @@ func (s *Session) Explain(err error, verb, resource string) error {
 			user = found[1]
 		}
 		return fmt.Errorf("you are not allowed to %s %s in namespace %s\nAsk an administrator to run: kubectl create rolebinding %s-%s -n %s --clusterrole=%s --user=%s\nDetails: %w",
-			verb, resource, s.Namespace, strings.ToLower(approval.Slot(user, func(string) bool { return false })), role, s.Namespace, role, user, err)
+			verb, resource, s.Namespace, strings.ToLower(approval.SuggestSlot(user, func(string) bool { return false })), role, s.Namespace, role, user, err)
 	case strings.Contains(message, "failed calling webhook"):
 		return fmt.Errorf("%w\nRollbacks still work, also with kubectl countersign rollback\n"+
 			"Ask the platform team to restore the webhook (docs/recovery.md)\nDetails: %w", ErrNoWebhook, err)

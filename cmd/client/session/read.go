@@ -61,7 +61,7 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 	}
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		d := &appsv1.Deployment{}
-		if ok, err := s.optional(ctx, w, world.WorkloadName(name, c), d, "deployments"); err != nil {
+		if ok, err := s.optional(ctx, w, world.DeploymentName(name, c), d, "deployments"); err != nil {
 			return nil, err
 		} else if ok && rel.Spec.HasServices() {
 			w.Deployments[c] = d

@@ -86,7 +86,7 @@ func SlotOf(rel *v1alpha1.Release, user string, kind receipt.Kind) string {
 	if slot, owns := kind.SlotOf(rel, user); owns {
 		return slot
 	}
-	return approval.Slot(user, func(slot string) bool {
+	return approval.SuggestSlot(user, func(slot string) bool {
 		_, taken := rel.Annotations[kind.ReceiptPrefix+slot]
 		return taken
 	})

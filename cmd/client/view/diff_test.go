@@ -75,7 +75,7 @@ func application(change func(*World, *revision.Revision)) *World {
 
 	rel.Spec.Steps = []v1alpha1.Step{rel.Spec.Steps[0], stepOf("seed", "app@"+two)}
 	r := resolve("debug", steady, worker("mail", "app@"+two), worker("fresh", "tool:latest"))
-	rel.Status = v1alpha1.ReleaseStatus{Phase: v1alpha1.PhaseAwaitingApproval, WaitingFor: "1 approval from bob or carol", Active: &v1alpha1.ActiveStatus{Revision: w.Revisions[active].Status()}}
+	rel.Status = v1alpha1.ReleaseStatus{Phase: v1alpha1.PhaseAwaitingApproval, WaitingFor: "1 approval from bob or carol", Active: &v1alpha1.ActiveStatus{RevisionStatus: w.Revisions[active].Status()}}
 	if change != nil {
 		change(w, r)
 	}

@@ -188,10 +188,10 @@ func (c *Checkup) login(g *Gate) {
 		c.find(GuardLogin, StateUnknown, "You are not allowed to read which logins can vote. That requires ClusterRole policy-viewer")
 	case !g.People.IsPerson(g.Person.User):
 		c.find(GuardLogin, StateOpen, "%s cannot vote, because this cluster counts the name as a program. See docs/identity.md", g.Person.User)
-	case g.Logins.Prove(g.Person.Extra):
+	case g.Logins.ProvePersonalLogin(g.Person.Extra):
 		c.find(GuardLogin, StateIntact, "%s signed in personally and can vote, if a policy allows it", g.Person.User)
 	default:
-		c.find(GuardLogin, StateOpen, "%s cannot vote with this login, because it lacks %s. See docs/identity.md", g.Person.User, g.Logins.Wanted())
+		c.find(GuardLogin, StateOpen, "%s cannot vote with this login, because it lacks %s. See docs/identity.md", g.Person.User, g.Logins.DescribeAccepted())
 	}
 }
 

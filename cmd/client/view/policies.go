@@ -22,7 +22,7 @@ type PolicySummary struct {
 
 func PoliciesOf(policies []v1alpha1.ApprovalPolicy, namespace string, now time.Time) Policies {
 	applicable := approval.Applicable(policies, namespace)
-	closed, _ := approval.Closed(applicable, now)
+	closed, _ := approval.WhyWindowsClosed(applicable, now)
 	return Policies{Namespace: namespace, Policies: summaries(policies, namespace, now), ChangeFreeze: approval.ChangeFreeze(applicable).String(), Closed: closed.String()}
 }
 

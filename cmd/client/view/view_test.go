@@ -201,9 +201,9 @@ func TestQueuedCandidate(t *testing.T) {
 	w := &World{Deployments: map[v1alpha1.Color]*appsv1.Deployment{v1alpha1.Green: {}}}
 	w.Release.Spec.Services = []v1alpha1.ServiceRef{{Name: "shop"}}
 	st := &w.Release.Status
-	st.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Blue, Digest: "sha256:2", ObservationSeconds: 600}}
+	st.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: v1alpha1.Blue, Digest: "sha256:2", ObservationSeconds: 600}}
 	w.Now, st.Active.ObservedSeconds = time.Date(2026, 1, 2, 12, 2, 0, 0, time.UTC), 120
-	st.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Green}}
+	st.Previous = &v1alpha1.PreviousStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: v1alpha1.Green}}
 	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green}
 	w.Release.Annotations = map[string]string{v1alpha1.RollbackAnnotation: st.Active.RollbackRequest()}
 	text := ReportOf(w).Text(Style{})
@@ -215,7 +215,7 @@ func TestQueuedCandidate(t *testing.T) {
 func TestHealthHasAnAge(t *testing.T) {
 	w := &World{Now: time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)}
 	st := &w.Release.Status
-	st.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
+	st.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
 	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
 	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", State: v1alpha1.CheckPassed, Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
 	contains(t, ReportOf(w).Text(Style{}), "observed 150 of 600 seconds, as of 40s ago", "3m ago", "is not healthy: check smoke fails")
@@ -226,7 +226,7 @@ func TestHealthHasAnAge(t *testing.T) {
 func TestUndoIsShown(t *testing.T) {
 	w := &World{Now: time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)}
 	st := &w.Release.Status
-	st.Active, st.Candidate = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
+	st.Active, st.Candidate = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
 	contains(t, ReportOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, a person can undo", "kubectl countersign undo")
 	if w.Now = w.Now.Add(time.Hour); strings.Contains(ReportOf(w).Text(Style{}), "undo") {

@@ -78,7 +78,7 @@ func (w *World) weigh(y *You, policies []approval.Policy) {
 	rel, c, who, subject := &w.Release, w.status().Candidate, w.Person, w.subject()
 	eligible, why := approval.Eligibility(policies, subject, who.User, who.Groups, who.Permitted...)
 	if !eligible && who.Unrestricted && approval.LacksRole(policies, subject, who.User, who.Groups) {
-		why = approval.Unrestricted(who.User, rel.Namespace)
+		why = approval.ExplainWildcardRole(who.User, rel.Namespace)
 	}
 	mayReject, _ := approval.MayReject(policies, subject, who.User, who.Groups, who.Permitted...)
 	mayBreakGlass, _ := approval.MayBreakGlass(policies, subject, who.User, who.Groups)
@@ -86,7 +86,7 @@ func (w *World) weigh(y *You, policies []approval.Policy) {
 	approved, vote := w.withOwnVote(policies, approval.Approve)
 	_, rejection := w.withOwnVote(policies, approval.Reject)
 	y.MayReject, y.Veto, y.MayBreakGlass = (mayReject || y.Unsure) && !who.ReadOnly && !y.Rejected(), rejection.Counted, mayBreakGlass && !who.ReadOnly
-	if y.Ineligible = !eligible && !y.Unsure; now.ExpireEarly() {
+	if y.Ineligible = !eligible && !y.Unsure; now.ExpiresBeforeWindow() {
 		y.Expires = now.ValidUntil
 	}
 	switch {
@@ -126,7 +126,7 @@ func (w *World) subject() approval.Subject {
 
 // effect describes the verdict that an approval would cause.
 func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor time.Duration) string {
-	closed, opens := approval.Closed(policies, w.Now)
+	closed, opens := approval.WhyWindowsClosed(policies, w.Now)
 	next, verb := "The traffic", "switch"
 	switch steps := w.stepsAhead(); {
 	case len(steps) > 0:
@@ -212,8 +212,8 @@ func (p *Person) LoginProblem(accepted identity.Logins, rule identity.Rule) stri
 	switch {
 	case !rule.IsPerson(p.User):
 		return "Only people can vote, and " + p.User + " is not a person"
-	case accepted != nil && !accepted.Prove(p.Extra):
-		return "You cannot vote, because your login does not prove that you signed in personally. It lacks " + accepted.Wanted() + ". Ask the platform team (docs/identity.md)"
+	case accepted != nil && !accepted.ProvePersonalLogin(p.Extra):
+		return "You cannot vote, because your login does not prove that you signed in personally. It lacks " + accepted.DescribeAccepted() + ". Ask the platform team (docs/identity.md)"
 	}
 	return ""
 }

@@ -35,8 +35,8 @@ type plugin struct {
 
 // Terminal describes the terminal of the user.
 type Terminal struct {
-	// Asks is true if the plugin can ask the user to confirm.
-	Asks bool
+	// Interactive is true if the plugin can ask the user to confirm.
+	Interactive bool
 	// Color is true if the output may have colors.
 	Color bool
 }

@@ -25,7 +25,7 @@ func (p *plugin) voteCommand(verb session.Verb, short string) *cobra.Command {
 
 // askToConfirm asks the user a question. A script has no terminal, so it must pass a flag instead, as advice says.
 func (p *plugin) askToConfirm(question, flag, advice string) error {
-	if !p.terminal.Asks {
+	if !p.terminal.Interactive {
 		return fmt.Errorf("%s is required without a terminal\n%s", flag, advice)
 	}
 	_, _ = fmt.Fprintf(p.Out, "%s [y/N] ", question)

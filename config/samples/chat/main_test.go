@@ -62,9 +62,9 @@ func TestRelay(t *testing.T) {
 		}
 	}
 	rel.Spec.Services, rel.Status.Candidate = []v1alpha1.ServiceRef{{Name: "shop"}}, &v1alpha1.CandidateStatus{TestTime: new(metav1.Now())}
-	sender.Notify(rel, effect.Notice{Reason: effect.NoticeChecksPassed})
+	sender.Notify(rel, effect.Event{Reason: effect.EventChecksPassed})
 	posted("shop in prod is tested and waits for you")
 	rel.Spec.Steps, rel.Status.Candidate = []v1alpha1.Step{{Name: "migrate"}}, &v1alpha1.CandidateStatus{}
-	sender.Notify(rel, effect.Notice{Reason: effect.NoticeApprovalRequested})
+	sender.Notify(rel, effect.Event{Reason: effect.EventApprovalRequested})
 	posted("has not started yet, and waits for you. After the approval, it runs these steps: migrate.")
 }

@@ -75,8 +75,8 @@ func cluster(t *testing.T, objects ...client.Object) client.Client {
 // revision and of a switch.
 func TestIndexFollowsReleases(t *testing.T) {
 	shop, other := release("shop", "shop", "admin/admin-next"), release("aside", "admin")
-	shop.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "dropped"}})}}
-	shop.Status.Switch = &v1alpha1.SwitchStatus{To: v1alpha1.Revision{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "coming"}})}}
+	shop.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "dropped"}})}}
+	shop.Status.Switch = &v1alpha1.SwitchStatus{To: v1alpha1.RevisionStatus{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "coming"}})}}
 	elsewhere := release("elsewhere", "elsewhere")
 	elsewhere.Namespace = "test"
 	c := cluster(t, shop, other, elsewhere)
@@ -150,7 +150,7 @@ func TestNewServicesUpdateTheIndex(t *testing.T) {
 	if servicesChanged(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
 		t.Error("another phase updates the index")
 	}
-	after.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "dropped"}})}}
+	after.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "dropped"}})}}
 	if !servicesChanged(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
 		t.Error("another Service does not update the index")
 	}
@@ -161,7 +161,7 @@ func TestIndexKeepsWhatADeletedReleaseLeaves(t *testing.T) {
 	promoted := func() *v1alpha1.Release {
 		rel := release("shop", "shop", "admin")
 		rel.Finalizers = []string{v1alpha1.Finalizer}
-		rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
+		rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{
 			Digest: "d1", Color: v1alpha1.Blue, RemovedServices: []string{"old"}, PortHashes: map[string]string{"shop": "p", "admin": "p", "old": "p"},
 		}}
 		return rel

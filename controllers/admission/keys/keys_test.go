@@ -261,7 +261,7 @@ func TestForeignKeys(t *testing.T) {
 	more := i.configMap(t)
 	more.Data["more.json"] = more.Data[receipt.KeysEntry]
 	i.must(t, i.Update(t.Context(), more))
-	if err := i.ring.maintainKeys(t.Context()); !errors.Is(err, ErrForeign) {
+	if err := i.ring.maintainKeys(t.Context()); !errors.Is(err, ErrChangedByOtherUser) {
 		t.Errorf("with another receipt.KeysEntry: %v", err)
 	}
 	attacker := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -271,7 +271,7 @@ func TestForeignKeys(t *testing.T) {
 	c.Data = map[string]string{receipt.KeysEntry: text}
 	i.must(t, i.Update(t.Context(), c))
 	for what, err := range map[string]error{"maintain": i.ring.maintainKeys(t.Context()), "try": i.ring.Verify(t.Context())} {
-		if !errors.Is(err, ErrForeign) || !strings.Contains(err.Error(), "countersign.dev/rotate=compromised") {
+		if !errors.Is(err, ErrChangedByOtherUser) || !strings.Contains(err.Error(), "countersign.dev/rotate=compromised") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -281,7 +281,7 @@ func TestForeignKeys(t *testing.T) {
 	c.Data["more.json"] = more.Data["more.json"] // the recovery below has to remove this entry, too
 	i.must(t, i.Update(t.Context(), c))
 	i.ask(t, "now")
-	if err := i.ring.maintainKeys(t.Context()); !errors.Is(err, ErrForeign) {
+	if err := i.ring.maintainKeys(t.Context()); !errors.Is(err, ErrChangedByOtherUser) {
 		t.Errorf("an ordinary rotation replaced the changed ConfigMap: %v", err)
 	}
 	if err := i.holder.Refresh(t.Context()); err == nil || i.holder.Check(nil) == nil {

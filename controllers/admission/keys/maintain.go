@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// ErrForeign means that another user changed the ConfigMap.
-var ErrForeign = errors.New("another user changed it")
+// ErrChangedByOtherUser means that another user changed the ConfigMap.
+var ErrChangedByOtherUser = errors.New("another user changed it")
 
 // maintainKeys restores a deleted ConfigMap, performs requested rotations, and
 // replaces keys that are too old or missing.
@@ -31,11 +31,11 @@ func (r *Ring) maintainKeys(ctx context.Context) error {
 		deleted := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: receipt.KeysConfigMap}}
 		r.recordEvent(deleted, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", receipt.KeysConfigMap)
 		return r.createConfigMap(ctx, set)
-	case err != nil && !errors.Is(err, ErrForeign):
+	case err != nil && !errors.Is(err, ErrChangedByOtherUser):
 		return err
 	}
 
-	// If another user changed the ConfigMap, err is ErrForeign. The operator then accepts only the request Compromised.
+	// If another user changed the ConfigMap, err is ErrChangedByOtherUser. The operator then accepts only the request Compromised.
 	request := configMap.Annotations[RotateAnnotation]
 	switch {
 	case request == Compromised:
@@ -66,7 +66,7 @@ func (r *Ring) compareConfigMap(ctx context.Context, set receipt.KeySet) (*corev
 		return configMap, fmt.Errorf(
 			"ConfigMap %s/%s does not have the keys that the operator trusts: %w; find out who did it, "+
 				"then replace the keys, after which everybody has to vote again: kubectl annotate configmap %s -n %s --overwrite %s=%s",
-			r.Namespace, receipt.KeysConfigMap, ErrForeign, receipt.KeysConfigMap, r.Namespace, RotateAnnotation, Compromised)
+			r.Namespace, receipt.KeysConfigMap, ErrChangedByOtherUser, receipt.KeysConfigMap, r.Namespace, RotateAnnotation, Compromised)
 	}
 	return configMap, nil
 }

@@ -100,9 +100,9 @@ func (g *guard) unverifiedMessage(systemNamespace string) string {
 
 // combineGuards combines the state of all guards. It reports the first guard with a problem. Guards are
 // sorted so that the cause comes first.
-func (t *Tester) combineGuards() world.Gate {
+func (t *Tester) combineGuards() world.SelfTest {
 	if len(t.guards) == 0 {
-		return world.Gate{Untested: true, Why: "the gate has not been tested yet"}
+		return world.SelfTest{Untested: true, Why: "the gate has not been tested yet"}
 	}
 	for _, g := range t.guards {
 		if g.fault != nil {
@@ -111,14 +111,14 @@ func (t *Tester) combineGuards() world.Gate {
 	}
 	for _, g := range t.guards {
 		if g.isUnverified() {
-			return world.Gate{Untested: true, Why: g.unverifiedMessage(t.SystemNamespace)}
+			return world.SelfTest{Untested: true, Why: g.unverifiedMessage(t.SystemNamespace)}
 		}
 	}
-	return world.Gate{Intact: true}
+	return world.SelfTest{Intact: true}
 }
 
-func brokenGate(guard string, fault error) world.Gate {
-	return world.Gate{Why: guard + ": " + fault.Error()}
+func brokenGate(guard string, fault error) world.SelfTest {
+	return world.SelfTest{Why: guard + ": " + fault.Error()}
 }
 
 // allGuardsAnswered reports whether every guard has answered the last test.

@@ -103,7 +103,7 @@ func expectRefusalBy(name string, answer error) error {
 	switch {
 	case answer == nil:
 		return newFault("ValidatingAdmissionPolicy %s allowed a forbidden request. %s",
-			name, policy.Replace("ValidatingAdmissionPolicy", name))
+			name, policy.ReplaceAdvice("ValidatingAdmissionPolicy", name))
 	case isRefusal(answer) && strings.Contains(answer.Error(), "ValidatingAdmissionPolicy '"+name+"' with binding"):
 		return nil
 	}

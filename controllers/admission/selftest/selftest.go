@@ -103,7 +103,7 @@ type Tester struct {
 
 	mu           sync.Mutex
 	guards       []*guard
-	lastReported world.Gate // the state in the last event
+	lastReported world.SelfTest // the state in the last event
 }
 
 func (t *Tester) init() {
@@ -114,7 +114,7 @@ func (t *Tester) init() {
 }
 
 // State returns the state of the gate after the last test.
-func (t *Tester) State() world.Gate {
+func (t *Tester) State() world.SelfTest {
 	t.init()
 	t.firstWaitOnce.Do(func() {
 		select {
@@ -128,13 +128,13 @@ func (t *Tester) State() world.Gate {
 }
 
 // noAnswer is the state for a promotion that has to wait for the next test.
-var noAnswer = world.Gate{Untested: true, Why: "the API server or the webhook does not answer the self-test"}
+var noAnswer = world.SelfTest{Untested: true, Why: "the API server or the webhook does not answer the self-test"}
 
 // Try returns the state of the gate for a promotion, without a request. It is stricter than State:
 // it sees a change that the watch has just delivered, and every guard must have answered the last test.
 //
 //guard:i1
-func (t *Tester) Try(ctx context.Context) world.Gate {
+func (t *Tester) Try(ctx context.Context) world.SelfTest {
 	gate := t.State()
 	if !gate.Intact {
 		return gate
@@ -228,7 +228,7 @@ func (t *Tester) compareConfiguration(ctx context.Context) error {
 // checkKeys returns a fault if the trusted keys are missing or not the operator's.
 func (t *Tester) checkKeys(ctx context.Context) error {
 	err := t.Keys(ctx)
-	if errors.Is(err, keys.ErrForeign) || apierrors.IsNotFound(err) {
+	if errors.Is(err, keys.ErrChangedByOtherUser) || apierrors.IsNotFound(err) {
 		return fault{err}
 	}
 	return err
@@ -277,7 +277,7 @@ func (t *Tester) saveFindings(ctx context.Context, findings []finding) (passed b
 }
 
 // describeGate returns the type, the reason and the message of the event about a state.
-func describeGate(gate world.Gate) (eventType, reason, message string) {
+func describeGate(gate world.SelfTest) (eventType, reason, message string) {
 	switch {
 	case gate.Untested:
 		return corev1.EventTypeWarning, eventUnverified, "promotions are stopped: " + gate.Why
@@ -287,7 +287,7 @@ func describeGate(gate world.Gate) (eventType, reason, message string) {
 	return corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
 }
 
-func (t *Tester) reportChange(ctx context.Context, gate world.Gate) {
+func (t *Tester) reportChange(ctx context.Context, gate world.SelfTest) {
 	eventType, reason, message := describeGate(gate)
 	log.FromContext(ctx).WithName("gate").Info(message, "reason", reason)
 	if t.Recorder != nil {

@@ -177,7 +177,7 @@ func TestResultIsStoredOnlyWhenItChanges(t *testing.T) {
 	if first, second := stored(v1alpha1.SelfTestPassed, "passed"), stored(v1alpha1.SelfTestPassed, "passed"); first != second {
 		t.Error("the operator wrote the same result again")
 	}
-	w.keys = keys.ErrForeign
+	w.keys = keys.ErrChangedByOtherUser
 	stored(v1alpha1.ReasonGateBroken, "keys: ")
 	w.keys = nil
 	stored(v1alpha1.SelfTestPassed, "passed")
@@ -189,7 +189,7 @@ func TestMissingGuardsBreakTheGate(t *testing.T) {
 		change func(*fixture)
 		says   string
 	}{
-		"keys": {func(w *fixture) { w.keys = fmt.Errorf("they are replaced: %w", keys.ErrForeign) }, "keys: they are"},
+		"keys": {func(w *fixture) { w.keys = fmt.Errorf("they are replaced: %w", keys.ErrChangedByOtherUser) }, "keys: they are"},
 		"other signer": {func(w *fixture) {
 			w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32))))
 		}, "not from a trusted key"},

@@ -55,7 +55,7 @@ func (w *Webhook) recordAuthors(ctx context.Context, r *request) error {
 		r.keep(v1alpha1.AuthorsReceiptAnnotation)
 		return nil
 	}
-	if !receipt.SafeUser(r.user) {
+	if !receipt.IsSafeUser(r.user) {
 		return refuse("Username", "You cannot change Release %s, because your username has unsupported characters.\n"+usernames, r.new.Name, r.user)
 	}
 	revision, err := digest.SpecHash(r.new.Spec)
@@ -104,7 +104,7 @@ func author(user authenticationv1.UserInfo, logins identity.Logins) []string {
 	switch {
 	case !identified(user, logins):
 		return nil
-	case !identity.OfKubernetes(user.Username) && !logins.Prove(user.Extra):
+	case !identity.OfKubernetes(user.Username) && !logins.ProvePersonalLogin(user.Extra):
 		return []string{user.Username, receipt.CertificateAuthor}
 	}
 	return []string{user.Username}
@@ -113,15 +113,15 @@ func author(user authenticationv1.UserInfo, logins identity.Logins) []string {
 // restoresActive reports whether a change returns to the spec of the active revision. That is always
 // possible, so that nobody can lock others out of a Release by many small changes.
 func (r *request) restoresActive(revision string) bool {
-	return r.old != nil && r.old.Status.Active != nil && r.old.Status.Active.OfSpec(revision)
+	return r.old != nil && r.old.Status.Active != nil && r.old.Status.Active.HasSpecHash(revision)
 }
 
 // previousAuthors returns the authors of earlier changes that are not promoted yet.
 //
 //guard:i6
-func (w *Webhook) previousAuthors(r *request, revision string) (receipt.Record, error) {
+func (w *Webhook) previousAuthors(r *request, revision string) (receipt.AuthorList, error) {
 	if r.old == nil || nothingPending(r.old) {
-		return receipt.Record{}, nil
+		return receipt.AuthorList{}, nil
 	}
 	record := w.knownAuthors(r)
 	if record.Known {
@@ -130,19 +130,19 @@ func (w *Webhook) previousAuthors(r *request, revision string) (receipt.Record, 
 	// The active revision is already approved, so restoring its spec needs no record of the
 	// authors. This is also how people recover from an invalid record.
 	if r.restoresActive(revision) {
-		return receipt.Record{Names: r.namedAuthors()}, nil
+		return receipt.AuthorList{Names: r.namedAuthors()}, nil
 	}
-	return receipt.Record{}, refuse("AuthorsUnknown",
+	return receipt.AuthorList{}, refuse("AuthorsUnknown",
 		"You cannot change Release %s, because the list of its authors is not valid:\n- %s\n"+
 			"First apply the spec of the active revision, then apply this change.\n"+
 			"If there is no active revision, delete the Release and create it again.", r.new.Name, record.Why)
 }
 
 // knownAuthors returns the authors that the receipt proves for the previous spec.
-func (w *Webhook) knownAuthors(r *request) receipt.Record {
+func (w *Webhook) knownAuthors(r *request) receipt.AuthorList {
 	revision, err := digest.SpecHash(r.old.Spec)
 	if err != nil {
-		return receipt.Record{Why: err.Error()}
+		return receipt.AuthorList{Why: err.Error()}
 	}
 	return receipt.KnownAuthors(r.old, revision, w.Cluster, w.Verifier)
 }
@@ -156,7 +156,7 @@ func (r *request) namedAuthors() []string {
 	if err := json.Unmarshal([]byte(text), &names); err != nil {
 		return nil
 	}
-	unsafe := func(name string) bool { return !receipt.SafeUser(name) }
+	unsafe := func(name string) bool { return !receipt.IsSafeUser(name) }
 	if text != `["`+strings.Join(names, `","`)+`"]` || slices.ContainsFunc(names, unsafe) {
 		return nil
 	}
@@ -170,5 +170,5 @@ func (r *request) namedAuthors() []string {
 func nothingPending(was *v1alpha1.Release) bool {
 	s := was.Status
 	revision, err := digest.SpecHash(was.Spec)
-	return err == nil && s.Candidate == nil && s.Active != nil && s.Active.OfSpec(revision) && s.ObservedGeneration == was.Generation
+	return err == nil && s.Candidate == nil && s.Active != nil && s.Active.HasSpecHash(revision) && s.ObservedGeneration == was.Generation
 }

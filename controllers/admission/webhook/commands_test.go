@@ -21,8 +21,8 @@ var served = "sha256:" + strings.Repeat("5", 64)
 // canRollBack returns a Release that can roll back.
 func canRollBack(t *testing.T, changes ...func(*v1alpha1.Release)) *v1alpha1.Release {
 	rel := stored(t)
-	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: served, RevisionHash: "r"}}
-	rel.Status.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Digest: "sha256:" + strings.Repeat("4", 64)}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: served, RevisionHash: "r"}}
+	rel.Status.Previous = &v1alpha1.PreviousStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: "sha256:" + strings.Repeat("4", 64)}}
 	for _, change := range changes {
 		change(rel)
 	}
@@ -35,7 +35,7 @@ var earlier = "sha256:" + strings.Repeat("3", 64)
 func onlyStored(t *testing.T, irreversible bool) *v1alpha1.Release {
 	return canRollBack(t, func(rel *v1alpha1.Release) {
 		rel.Status.Previous = nil
-		rel.Status.Active.Replaced, rel.Status.Active.Retired, rel.Status.Active.Irreversible = earlier, &v1alpha1.Revision{Digest: earlier}, irreversible
+		rel.Status.Active.Replaced, rel.Status.Active.Retired, rel.Status.Active.Irreversible = earlier, &v1alpha1.RevisionStatus{Digest: earlier}, irreversible
 	})
 }
 
@@ -160,7 +160,7 @@ func TestUndoRequest(t *testing.T) {
 		notes(v1alpha1.RollbackAnnotation, candidate, rollbackBy, "erin@corp")(rel)
 		st := &rel.Status
 		st.Active.Retired, st.Candidate.RevisionHash, st.Candidate.Halted = nil, "r2", &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonRolledBack}
-		st.RolledBack = &v1alpha1.RolledBackStatus{Revision: v1alpha1.Revision{Digest: candidate, RevisionHash: "r2"}, UndoDeadline: &metav1.Time{Time: noon().Add(time.Second)}}
+		st.RolledBack = &v1alpha1.RolledBackStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: candidate, RevisionHash: "r2"}, UndoDeadline: &metav1.Time{Time: noon().Add(time.Second)}}
 		change(st)
 		return rel
 	}

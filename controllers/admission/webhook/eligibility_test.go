@@ -35,7 +35,7 @@ func TestEligibility(t *testing.T) {
 		"AuthorOnRecord": {reason: "only the annotation names the author", was: stored(t, wroteBy(t, qa)), change: cast, refused: "Ineligible"},
 		"EarlierAuthor": {reason: "the author of the active spec learns why they are still an author", change: cast, refused: "Ineligible", says: []string{"for an earlier version"},
 			was: stored(t, wroteBy(t, qa), func(rel *v1alpha1.Release) {
-				rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{SpecHash: rel.Status.Candidate.SpecHash}}
+				rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{SpecHash: rel.Status.Candidate.SpecHash}}
 			})},
 		"NotNamed": {reason: "no rule names the user", by: person("eve@corp", "oidc:dev"), change: cast, refused: "Ineligible",
 			says: []string{"no rule names eve@corp", "prod/qa, prod/security", "- 1 approval from a member of oidc:qa (rule prod/qa)"}},

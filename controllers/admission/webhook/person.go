@@ -19,13 +19,13 @@ func (r *request) checkPerson(do string) error {
 	switch {
 	case identity.OfKubernetes(r.user):
 		return refuse("Bot", "Only people can %s.\n%s is not a person. Ask a person whom the policy names. Details: %s", do, r.user, r.describe())
-	case !receipt.SafeUser(r.user):
+	case !receipt.IsSafeUser(r.user):
 		return refuse("Username", "You cannot %s, because your username has unsupported characters.\n"+usernames, do, r.user)
 	case !r.people.IsPerson(r.user):
 		return refuse("Bot", "Only people can %s.\n%s is not a person in this cluster. If you are one, ask the platform team to set the chart value people (docs/identity.md).", do, r.user)
-	case !r.logins.Prove(r.req.UserInfo.Extra):
+	case !r.logins.ProvePersonalLogin(r.req.UserInfo.Extra):
 		return refuse("Credential", "You cannot %s: the request does not prove that %s signed in personally.\n"+
-			"Do not use --as. If you do not use it, your login lacks %s. Ask the platform team for a login that can vote (docs/identity.md).", do, r.user, r.logins.Wanted())
+			"Do not use --as. If you do not use it, your login lacks %s. Ask the platform team for a login that can vote (docs/identity.md).", do, r.user, r.logins.DescribeAccepted())
 	}
 	return nil
 }
@@ -35,7 +35,7 @@ func (r *request) checkPerson(do string) error {
 //
 //guard:i6
 func identified(user authenticationv1.UserInfo, logins identity.Logins) bool {
-	return identity.OfKubernetes(user.Username) || len(user.Extra[identity.CredentialID]) > 0 || logins.Prove(user.Extra)
+	return identity.OfKubernetes(user.Username) || len(user.Extra[identity.CredentialID]) > 0 || logins.ProvePersonalLogin(user.Extra)
 }
 
 func (r *request) identified() bool { return identified(r.req.UserInfo, r.logins) }

@@ -103,7 +103,7 @@ func (w *PolicyWebhook) sign(ctx context.Context, req admission.Request, was, no
 	if (was.Generation == 0 || record.PolicyHash(&was.Spec) != record.PolicyHash(&now.Spec)) && !dryRun(req) {
 		now.UID, now.Generation = was.UID, was.Generation+1 // the API server sets these after admission
 		text, err = w.Signer.AddConfigAuthors(ctx, text, req.UserInfo.Username, receipt.ConfigAuthors{
-			Cluster: w.Cluster, Kind: receipt.PolicyKind, Name: now.Name, Was: record.PolicyVersion(was),
+			Cluster: w.Cluster, Kind: receipt.PolicyKind, Name: now.Name, PreviousHash: record.PolicyVersion(was),
 			Change: configcopy.Change{Hash: record.PolicyVersion(now), Authors: author(req.UserInfo, w.Logins)},
 		})
 	}

@@ -110,10 +110,10 @@ func manifest() *v1alpha1.Release {
 
 // wroteBy records authors as the webhook does.
 func wroteBy(t testing.TB, names ...string) func(*v1alpha1.Release) {
-	return recorded(t, receipt.Record{Names: names})
+	return recorded(t, receipt.AuthorList{Names: names})
 }
 
-func recorded(t testing.TB, who receipt.Record) func(*v1alpha1.Release) {
+func recorded(t testing.TB, who receipt.AuthorList) func(*v1alpha1.Release) {
 	return func(rel *v1alpha1.Release) {
 		envelope, err := signer("k").SignAuthors(t.Context(), receipt.Authors{
 			Cluster: "c1", Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID), Revision: revision(t, rel.Spec),

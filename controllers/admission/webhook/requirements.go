@@ -55,7 +55,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 		return err
 	}
 	r.warnings = append(r.warnings, templateWarnings(r.new, inlineSpec(r.old), w.specWithNewSources(ctx, r), policies)...)
-	if approval.NeedNone(policies) {
+	if approval.NeedsNoApproval(policies) {
 		return nil
 	}
 	if !approval.AcceptsVotes(policies) {

@@ -66,10 +66,10 @@ func (w *RestartWebhook) Handle(ctx context.Context, req admission.Request) admi
 //guard:i2
 func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, d *appsv1.Deployment) (bool, error) {
 	user, referenced := req.UserInfo.Username, d.Labels[v1alpha1.TemplateOfLabel] != ""
-	if !referenced && d.Labels[v1alpha1.ReleaseLabel] == "" || !receipt.SafeUser(user) {
+	if !referenced && d.Labels[v1alpha1.ReleaseLabel] == "" || !receipt.IsSafeUser(user) {
 		return false, nil
 	}
-	if (referenced || d.Labels[v1alpha1.PartLabel] != "") && restart.ByHand(w.People, user) {
+	if (referenced || d.Labels[v1alpha1.PartLabel] != "") && restart.IsFromPerson(w.People, user) {
 		return true, nil
 	}
 	policies, err := policiesOf(ctx, w.Reader, req.Namespace)

@@ -42,7 +42,7 @@ func (w *ConfigWebhook) sign(ctx context.Context, req admission.Request, kind v1
 		return "", err
 	}
 	change.Authors = author(req.UserInfo, w.Logins)
-	return w.Signer.AddConfigAuthors(ctx, earlier, req.UserInfo.Username, receipt.ConfigAuthors{Cluster: in, Namespace: req.Namespace, Kind: kind, Name: req.Name, Was: was, Change: change})
+	return w.Signer.AddConfigAuthors(ctx, earlier, req.UserInfo.Username, receipt.ConfigAuthors{Cluster: in, Namespace: req.Namespace, Kind: kind, Name: req.Name, PreviousHash: was, Change: change})
 }
 
 // scope returns the receipt.Scope of a namespace. It fails if the namespace is not governed.

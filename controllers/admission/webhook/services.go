@@ -67,7 +67,7 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 	set("/spec/selector", !maps.Equal(now.Spec.Selector, sent.Spec.Selector), now.Spec.Selector)
 	set("/spec/ports", !reflect.DeepEqual(now.Spec.Ports, sent.Spec.Ports), now.Spec.Ports)
 	response := admission.Patched("", patch...)
-	if now.Was != now.Now && servicespec.Waiting(now.Service) != nil {
+	if now.OldPortsHash != now.NewPortsHash && servicespec.WaitingPorts(now.Service) != nil {
 		response = response.WithWarnings("Service " + req.Name + " gets its new ports with the next promotion of Release " + was.Labels[v1alpha1.ReleaseLabel])
 	}
 	return allowConfig(ctx, req, response, err)
@@ -95,12 +95,12 @@ func (w ServiceWebhook) holdBack(ctx context.Context, namespace string, svc *cor
 //
 //guard:i6
 func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, now servicespec.Admitted) error {
-	if now.Was == now.Now || dryRun(req) {
+	if now.OldPortsHash == now.NewPortsHash || dryRun(req) {
 		return nil
 	}
 	earlier := now.Annotations[v1alpha1.ConfigAuthorsAnnotation]
 	delete(now.Annotations, v1alpha1.ConfigAuthorsAnnotation)
-	text, err := w.sign(ctx, req, servicespec.Kind, earlier, now.Was, configcopy.Change{Hash: now.Now})
+	text, err := w.sign(ctx, req, servicespec.Kind, earlier, now.OldPortsHash, configcopy.Change{Hash: now.NewPortsHash})
 	if err == nil {
 		now.Annotations[v1alpha1.ConfigAuthorsAnnotation] = text
 	}

@@ -129,7 +129,7 @@ func (w *Webhook) keepReceipts(r *request, k kind, own []string) error {
 func (w *Webhook) swept(r *request, k receipt.Kind, slot string) bool {
 	text, _ := r.before(k.ReceiptPrefix + slot)
 	_, stays := r.new.Annotations[k.Prefix+slot]
-	return r.user == w.OperatorUser && r.dropped(k.ReceiptPrefix+slot) && !stays && approval.Spent(text, k.Subjects(&r.old.Status)...)
+	return r.user == w.OperatorUser && r.dropped(k.ReceiptPrefix+slot) && !stays && approval.IsObsoleteReceipt(text, k.Subjects(&r.old.Status)...)
 }
 
 //guard:i6
@@ -184,7 +184,7 @@ func (r *request) checkSlot(k kind, s receipt.Statement) error {
 	}
 	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
 	for _, other := range others {
-		otherSubject := k.SlotPerSubject && approval.Spent(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
+		otherSubject := k.SlotPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
 		if r.owner(k.Kind, other) == r.user && !otherSubject {
 			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\nTo change it, run: %s", k.Noun, other, r.suggest(k, other))
 		}
@@ -234,7 +234,7 @@ func (r *request) slotFor(k receipt.Kind) string {
 	if slot, owns := k.SlotOf(r.old, r.user); owns {
 		return slot
 	}
-	return approval.Slot(r.user, func(slot string) bool { return r.owner(k, slot) != "" })
+	return approval.SuggestSlot(r.user, func(slot string) bool { return r.owner(k, slot) != "" })
 }
 
 // suggest returns the command that makes a statement, without the digest.

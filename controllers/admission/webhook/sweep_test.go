@@ -36,6 +36,6 @@ func TestOperatorRemovesSpentStatements(t *testing.T) {
 
 func activeIs(digest string) func(*v1alpha1.Release) {
 	return func(rel *v1alpha1.Release) {
-		rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: digest}}
+		rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: digest}}
 	}
 }

@@ -103,7 +103,7 @@ func (w *Webhook) checkUnrestricted(ctx context.Context, r *request, policies []
 	}
 	unrestricted, err := w.Access.Unrestricted(ctx, r.person(), r.new.Namespace)
 	if unrestricted {
-		return refuse("Ineligible", "%s", explained("You cannot approve Release "+r.new.Name, approval.Unrestricted(r.user, r.new.Namespace)))
+		return refuse("Ineligible", "%s", explained("You cannot approve Release "+r.new.Name, approval.ExplainWildcardRole(r.user, r.new.Namespace)))
 	}
 	return err
 }
@@ -136,7 +136,7 @@ func (r *request) refuseApproval(why approval.Explanation, doubt string, verdict
 	}
 	if slices.Contains(subject.Authors, r.user) && verdict.Outcome != approval.Blocked {
 		refused = r.authored("approve it")
-		if st := r.old.Status; st.Active != nil && st.Candidate != nil && st.Active.OfSpec(st.Candidate.SpecHash) && slices.Contains(r.namedAuthors(), r.user) {
+		if st := r.old.Status; st.Active != nil && st.Candidate != nil && st.Active.HasSpecHash(st.Candidate.SpecHash) && slices.Contains(r.namedAuthors(), r.user) {
 			refused += "\nYou changed the Release itself for an earlier version. You stay an author until another person changes it while there is no candidate."
 		}
 	}
@@ -152,7 +152,7 @@ func (r *request) authored(do string) string {
 }
 
 func (r *request) warnOfVerdict(vote approval.Vote, verdict approval.Verdict) {
-	if verdict.ExpireEarly() {
+	if verdict.ExpiresBeforeWindow() {
 		r.warn("Your vote is saved, but the approvals expire at %s, before the next change window can open at %s. Approve again before it opens",
 			verdict.ValidUntil.UTC().Format(time.RFC3339), verdict.OpensAt.UTC().Format(time.RFC3339))
 	}

@@ -64,7 +64,7 @@ type Actor struct {
 	// Append stores records for auditors.
 	Append func(context.Context, effect.Append) error
 	// Written gets the Pod templates that Do writes. Neither it nor PartsWritten may be nil.
-	Written map[v1alpha1.Color]world.Written
+	Written map[v1alpha1.Color]world.TemplateWrite
 	// PartsWritten gets the world.Fingerprint of each part that Do writes.
 	PartsWritten map[world.PartID]string
 	// Outdated gets the resourceVersions that Deployments had before Do scaled them. The cache waits for all other

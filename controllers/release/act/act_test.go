@@ -93,7 +93,7 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 				return w.List(ctx, l, opts...)
 			},
 		}).Build()
-	c.actor = act.Actor{Client: c, Live: c, Now: time.Now, Written: map[v1alpha1.Color]world.Written{}, PartsWritten: map[world.PartID]string{}}
+	c.actor = act.Actor{Client: c, Live: c, Now: time.Now, Written: map[v1alpha1.Color]world.TemplateWrite{}, PartsWritten: map[world.PartID]string{}}
 	return c
 }
 
@@ -184,7 +184,7 @@ func routed(name string) (*corev1.Service, world.Seen) {
 	svc.Labels = map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoleLabel: v1alpha1.RoleActive}
 	svc.Annotations = map[string]string{v1alpha1.EpochAnnotation: "3"}
 	svc.Spec.Selector = ours("blue")
-	return svc, world.Seen{Service: name, UID: "u", Selector: ours("blue"), At: 3}
+	return svc, world.Seen{Service: name, UID: "u", Selector: ours("blue"), SeenEpoch: 3}
 }
 
 func TestTakeOwnership(t *testing.T) {

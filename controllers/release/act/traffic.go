@@ -107,7 +107,7 @@ func (c change) patch(seen world.Seen) client.Patch {
 //guard:i10
 func (c change) tested(seen world.Seen) Patch {
 	p := Patch{}.Test(seen.UID, "metadata", "uid")
-	p = p.Test(epoch(seen.At)[v1alpha1.EpochAnnotation], "metadata", "annotations", v1alpha1.EpochAnnotation)
+	p = p.Test(epoch(seen.SeenEpoch)[v1alpha1.EpochAnnotation], "metadata", "annotations", v1alpha1.EpochAnnotation)
 	p = p.Test(seen.Selector, "spec", "selector")
 	for field, values := range map[string]map[string]string{"labels": c.labels, "annotations": c.annotations} {
 		for key, value := range values {

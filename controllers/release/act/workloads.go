@@ -50,7 +50,7 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 	}
 	d := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, m.Color), Labels: inherit(rel, nil, labels),
+			Namespace: rel.Namespace, Name: world.DeploymentName(rel.Name, m.Color), Labels: inherit(rel, nil, labels),
 		},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: &m.Replicas, Selector: &metav1.LabelSelector{MatchLabels: labels}, Template: *template,
@@ -105,7 +105,7 @@ func (a *Actor) wrote(m effect.ApplyDeployment, sent, stored *corev1.PodTemplate
 	if err != nil {
 		return err
 	}
-	a.Written[m.Color] = world.Written{
+	a.Written[m.Color] = world.TemplateWrite{
 		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Digest: m.Digest, RevisionNumber: m.RevisionNumber, Time: a.Now(),
 	}
 	return nil
@@ -184,7 +184,7 @@ func unchangedSpec(rel *v1alpha1.Release, generation int64) Patch {
 }
 
 func workload(rel *v1alpha1.Release, c v1alpha1.Color) *appsv1.Deployment {
-	return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: world.WorkloadName(rel.Name, c)}}
+	return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: world.DeploymentName(rel.Name, c)}}
 }
 
 func annotate(template *corev1.PodTemplateSpec, key string, number int64) {

@@ -44,7 +44,7 @@ func TestOrphan(t *testing.T) {
 	c.must(release(),
 		effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template},
 		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
-		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), At: 4}})
+		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), SeenEpoch: 4}})
 	blue := effect.Ref{Kind: effect.Deployment, Name: "shop-blue", UID: string(get[appsv1.Deployment](c, "shop-blue").UID)}
 	c.must(release(), effect.Orphan{Ref: blue, Owners: []effect.Ref{{Kind: effect.Service, Name: "shop", UID: "u"}}})
 	svc, d := get[corev1.Service](c, "shop"), get[appsv1.Deployment](c, "shop-blue")

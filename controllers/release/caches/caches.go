@@ -106,7 +106,7 @@ func trimRelease(r *v1alpha1.Release) {
 		outline.Spec.Services = append(outline.Spec.Services, v1alpha1.ServiceRef{Name: s.Name, PreviewName: s.PreviewName})
 	}
 	if a := r.Status.Active; a != nil {
-		outline.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
+		outline.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{
 			Digest:       a.Digest,
 			Color:        a.Color,
 			TemplateHash: a.TemplateHash,
@@ -114,7 +114,7 @@ func trimRelease(r *v1alpha1.Release) {
 		}}
 	}
 	trimMetadata(&outline)
-	outline.Annotations = map[string]string{outlineAnnotation: strings.Join(Config(r), " ")}
+	outline.Annotations = map[string]string{outlineAnnotation: strings.Join(ConfigKeys(r), " ")}
 	*r = outline
 }
 
@@ -126,7 +126,7 @@ func trimPolicy(p *v1alpha1.ApprovalPolicy) {
 
 func trimDeployment(d *appsv1.Deployment) {
 	annotations := pickKeys(d.Annotations, v1alpha1.RestartRequestAnnotation, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation)
-	ownedByServices := LeftToServices(d)
+	ownedByServices := IsOwnedByServices(d)
 	trimMetadata(d)
 	d.Annotations = annotations
 	if ownedByServices {
@@ -141,8 +141,8 @@ func trimDeployment(d *appsv1.Deployment) {
 	}
 }
 
-// LeftToServices reports whether a deleted Release has made its Services the owners of a Deployment.
-func LeftToServices(d *appsv1.Deployment) bool {
+// IsOwnedByServices reports whether a deleted Release has made its Services the owners of a Deployment.
+func IsOwnedByServices(d *appsv1.Deployment) bool {
 	return len(d.OwnerReferences) > 0 && d.OwnerReferences[0].Kind == "Service"
 }
 
@@ -306,15 +306,15 @@ func pickKeys(from map[string]string, keys ...string) (picked map[string]string)
 	return picked
 }
 
-// Config returns the keys of the ConfigMaps and Secrets that the operator copies for a Release.
-func Config(rel *v1alpha1.Release) []string {
+// ConfigKeys returns the keys of the ConfigMaps and Secrets that the operator copies for a Release.
+func ConfigKeys(rel *v1alpha1.Release) []string {
 	if listed, found := rel.Annotations[outlineAnnotation]; found {
 		return strings.Fields(listed)
 	}
 	copied, _ := configcopy.Split(resolved.From(rel.Spec, resolved.Objects{}))
 	keys := make([]string, 0, len(copied))
 	for _, s := range copied {
-		keys = append(keys, Key(s.Kind, s.Name))
+		keys = append(keys, ConfigKey(s.Kind, s.Name))
 	}
 
 	// The spec does not say what the template in a workloadRef uses, but the status does.
@@ -327,12 +327,12 @@ func Config(rel *v1alpha1.Release) []string {
 		inStatus = st.Active.Config
 	}
 	for _, c := range inStatus {
-		keys = append(keys, Key(c.Kind, c.Name))
+		keys = append(keys, ConfigKey(c.Kind, c.Name))
 	}
 
 	// The Secrets of the active and the previous revision can still rotate, or become outdated.
 	for _, c := range promotedConfig(&rel.Status) {
-		key := Key(c.Kind, c.Name)
+		key := ConfigKey(c.Kind, c.Name)
 		if c.Kind == v1alpha1.Secret && !slices.Contains(keys, key) {
 			keys = append(keys, key)
 		}
@@ -350,8 +350,8 @@ func promotedConfig(st *v1alpha1.ReleaseStatus) (config []v1alpha1.ConfigCopy) {
 	return config
 }
 
-// Key identifies a ConfigMap or Secret in its namespace.
-func Key(kind v1alpha1.ConfigKind, name string) string { return string(kind) + "/" + name }
+// ConfigKey identifies a ConfigMap or Secret in its namespace.
+func ConfigKey(kind v1alpha1.ConfigKind, name string) string { return string(kind) + "/" + name }
 
 // Changed ignores updates of fields that the cache does not keep, such as the node of a Pod.
 var Changed = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {

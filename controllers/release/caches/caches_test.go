@@ -86,7 +86,7 @@ func TestLargeObjects(t *testing.T) {
 	unowned := &corev1.Service{ObjectMeta: meta(), Spec: corev1.ServiceSpec{Selector: many}}
 	delete(unowned.Labels, v1alpha1.ReleaseLabel)
 	rel := &v1alpha1.Release{ObjectMeta: meta(), Spec: v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "web"}}}}
-	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "dropped"}})}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "dropped"}})}}
 	options, err := Options()
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func TestLargeObjects(t *testing.T) {
 	if trimService(small); small.Spec.Selector["app"] != "web" {
 		t.Error("the selector of a Service without a Release is missing: the operator would not see which Pods it selects")
 	}
-	if config := Config(rel); !slices.Equal(config, []string{"ConfigMap/settings"}) || rel.Spec.Services[0].Name != "web" {
+	if config := ConfigKeys(rel); !slices.Equal(config, []string{"ConfigMap/settings"}) || rel.Spec.Services[0].Name != "web" {
 		t.Errorf("a change of %v wakes it, and one of its Services %v", config, rel.Spec.Services)
 	}
 	if len(rel.Spec.Services) != 2 || rel.Spec.Services[1].Name != "dropped" {
@@ -329,7 +329,7 @@ func TestForeignSlice(t *testing.T) {
 		{SliceManager, "", nil, false}, {SliceManager, "shop", nil, false},
 	} {
 		want := map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: tc.manager}
-		m := Slice()
+		m := BlankEndpointSlice()
 		m.Labels, m.Annotations, m.Finalizers = maps.Clone(want), map[string]string{"large": "text"}, tc.finalizers
 		m.Labels["large"] = "text"
 		if m.Labels[v1alpha1.ReleaseLabel] = tc.release; !tc.foreign && tc.release != "" {

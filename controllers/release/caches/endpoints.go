@@ -32,9 +32,9 @@ func IsForeign(slice metav1.Object) bool {
 	return slice.GetLabels()[discoveryv1.LabelManagedBy] != SliceManager || len(slice.GetFinalizers()) > 0
 }
 
-// ForeignSlices returns a cache that finds foreign EndpointSlices by their Service. No label identifies
+// NewForeignSliceCache returns a cache that finds foreign EndpointSlices by their Service. No label identifies
 // them, so it watches the metadata of all slices.
-func ForeignSlices(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error) {
+func NewForeignSliceCache(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error) {
 	c, err := cache.New(mgr.GetConfig(), cache.Options{
 		HTTPClient:       mgr.GetHTTPClient(),
 		Scheme:           mgr.GetScheme(),
@@ -42,7 +42,7 @@ func ForeignSlices(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error) {
 		DefaultTransform: newTransform(trimForeignSlice),
 	})
 	if err == nil {
-		err = errors.Join(indexLabel(ctx, c, Slice(), discoveryv1.LabelServiceName), mgr.Add(c))
+		err = errors.Join(indexLabel(ctx, c, BlankEndpointSlice(), discoveryv1.LabelServiceName), mgr.Add(c))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("set up the cache of foreign EndpointSlices: %w", err)
@@ -71,8 +71,8 @@ func trimForeignSlice(m *metav1.PartialObjectMetadata) {
 	m.Finalizers = finalizers
 }
 
-// Slice returns an EndpointSlice for reading only its metadata.
-func Slice() *metav1.PartialObjectMetadata {
+// BlankEndpointSlice returns an EndpointSlice for reading only its metadata.
+func BlankEndpointSlice() *metav1.PartialObjectMetadata {
 	m := &metav1.PartialObjectMetadata{}
 	m.SetGroupVersionKind(discoveryv1.SchemeGroupVersion.WithKind("EndpointSlice"))
 	return m

@@ -21,9 +21,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Index adds indexes to the manager's cache for the labels by which the operator lists objects. A list
+// AddIndexes adds indexes to the manager's cache for the labels by which the operator lists objects. A list
 // then does not look at every object of the namespace.
-func Index(ctx context.Context, cache client.FieldIndexer) error {
+func AddIndexes(ctx context.Context, cache client.FieldIndexer) error {
 	kindsByLabel := map[string][]client.Object{
 		v1alpha1.ReleaseLabel: {
 			&appsv1.Deployment{},
@@ -46,7 +46,7 @@ func Index(ctx context.Context, cache client.FieldIndexer) error {
 	}
 	return errors.Join(
 		cache.IndexField(ctx, &corev1.Service{}, concernsIndex, serviceKeys),
-		cache.IndexField(ctx, &policyv1.PodDisruptionBudget{}, concernsIndex, Concerned),
+		cache.IndexField(ctx, &policyv1.PodDisruptionBudget{}, concernsIndex, ConcernedReleases),
 	)
 }
 
@@ -66,10 +66,10 @@ const AnyRelease = "*"
 // ApplyToList implements client.ListOption.
 func (Concerning) ApplyToList(*client.ListOptions) {}
 
-// Concerned returns the Releases that own a Service, or whose Pods a Service or a PodDisruptionBudget can select.
+// ConcernedReleases returns the Releases that own a Service, or whose Pods a Service or a PodDisruptionBudget can select.
 //
 //guard:i12
-func Concerned(o client.Object) []string {
+func ConcernedReleases(o client.Object) []string {
 	var selected, owner string
 	switch o := o.(type) {
 	case *corev1.Service:

@@ -35,11 +35,11 @@ const (
 	TestInterrupted TestState = "interrupted"
 )
 
-// Test returns the state of the test in a Pod, and since when it runs. The test consists of the containers that have
+// TestStateOf returns the state of the test in a Pod, and since when it runs. The test consists of the containers that have
 // the operator's environment variables. Nobody can change those in a Pod, unlike an annotation.
 //
 //guard:i8
-func Test(p *corev1.Pod) (state TestState, since time.Time) {
+func TestStateOf(p *corev1.Pod) (state TestState, since time.Time) {
 	if isFromCache(p) {
 		text, number, _ := strings.Cut(p.Annotations[testKey], " ")
 		if seconds, err := strconv.ParseInt(number, 10, 64); err == nil {
@@ -124,7 +124,7 @@ func encodeTest(p *corev1.Pod) string {
 	if p.Labels[v1alpha1.CheckLabel] == "" && !isStep(p) {
 		return ""
 	}
-	state, since := Test(p)
+	state, since := TestStateOf(p)
 	if since.IsZero() {
 		return string(state)
 	}

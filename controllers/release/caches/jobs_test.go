@@ -60,7 +60,7 @@ func TestStateOfATest(t *testing.T) {
 			change(p)
 		}
 		for _, form := range []string{"from the API server", "from the cache"} {
-			if state, since := Test(p); state != tc.want || since.Equal(running.Running.StartedAt.Time) != tc.runs || !tc.runs && !since.IsZero() {
+			if state, since := TestStateOf(p); state != tc.want || since.Equal(running.Running.StartedAt.Time) != tc.runs || !tc.runs && !since.IsZero() {
 				t.Errorf("%s, %s: the state is %q since %s", name, form, state, since)
 			}
 			trimPod(p)

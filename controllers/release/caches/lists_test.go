@@ -110,7 +110,7 @@ func TestConcerned(t *testing.T) {
 		budget("all", &metav1.LabelSelector{}): AnyRelease,
 		budget("web-green", &metav1.LabelSelector{MatchLabels: of("shop")}): "shop",
 	} {
-		if got := strings.Join(Concerned(o), " "); got != want {
+		if got := strings.Join(ConcernedReleases(o), " "); got != want {
 			t.Errorf("%v concerns %q, want %q", o, got, want)
 		}
 	}

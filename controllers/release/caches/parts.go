@@ -94,7 +94,7 @@ func partAnnotations(o metav1.Object, pod corev1.PodSpec) map[string]string {
 	}
 	var keys []string
 	for _, ref := range Copies(o, pod) {
-		keys = append(keys, Key(ref.Kind, ref.Name))
+		keys = append(keys, ConfigKey(ref.Kind, ref.Name))
 	}
 	return map[string]string{copiesKey: strings.Join(keys, " ")}
 }

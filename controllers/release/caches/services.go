@@ -22,10 +22,10 @@ func Selecting(key, value string) Concerning { return Concerning(key + "=" + val
 func serviceKeys(o client.Object) []string {
 	selector := o.(*corev1.Service).Spec.Selector
 	if len(selector) == 0 || selector[v1alpha1.ReleaseLabel] != "" {
-		return Concerned(o)
+		return ConcernedReleases(o)
 	}
 	first := slices.Min(slices.Collect(maps.Keys(selector)))
-	return append(Concerned(o), string(Selecting(first, selector[first])))
+	return append(ConcernedReleases(o), string(Selecting(first, selector[first])))
 }
 
 // transformService trims a Service. Of metadata.managedFields, it keeps only the position of the operator's entry.

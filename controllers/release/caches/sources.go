@@ -21,9 +21,9 @@ import (
 	"github.com/countersign/countersign/controllers/rules/mirror"
 )
 
-// Sources returns a cache of the Deployments and CronJobs that Releases name in a workloadRef, and its reader. A selector cannot
+// NewSourceCache returns a cache of the Deployments and CronJobs that Releases name in a workloadRef, and its reader. A selector cannot
 // ask for one of two labels, so the manager's cache does not have them.
-func Sources(ctx context.Context, mgr ctrl.Manager, live client.Reader) (cache.Cache, client.Reader, error) {
+func NewSourceCache(ctx context.Context, mgr ctrl.Manager, live client.Reader) (cache.Cache, client.Reader, error) {
 	selector, err := labels.Parse(v1alpha1.TemplateOfLabel)
 	if err != nil {
 		return nil, nil, err

@@ -90,7 +90,7 @@ func withTimeout(ask question, run Run) question {
 
 // unlessIgnored returns nil for a fault that the run counts as a success.
 func unlessIgnored(run Run, err error) error {
-	if isFailure(err) && faultOf(err)&run.Ignores != 0 {
+	if isFailure(err) && faultOf(err)&run.IgnoredFaults != 0 {
 		return nil
 	}
 	return err

@@ -69,7 +69,7 @@ func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
 func TestIgnoredFaults(t *testing.T) {
 	for _, err := range []error{late, closed, errors.New("500")} {
 		for _, ignores := range []world.CheckFault{world.NoAnswer, world.Refused, world.WrongAnswer} {
-			got := withTimeout(func(context.Context, Target) error { return err }, Run{Ignores: ignores})(t.Context(), Target{})
+			got := withTimeout(func(context.Context, Target) error { return err }, Run{IgnoredFaults: ignores})(t.Context(), Target{})
 			if (got == nil) != (faultOf(err) == ignores) {
 				t.Errorf("a run that ignores %d turns %v into %v", ignores, err, got)
 			}

@@ -23,12 +23,12 @@ func always(fault world.CheckFault) func(Run, Target) Answer {
 func TestFailureOfAStoppedPodIsForgotten(t *testing.T) {
 	c := counterOf(v1alpha1.StageBeforeSwitch, "a")
 	c.Round(always(world.Refused), nil, time.Time{})
-	c.Retarget(Run{Targets: []Target{{Pod: "b"}}, Stopped: "other"})
+	c.Retarget(Run{Targets: []Target{{Pod: "b"}}, StoppedPod: "other"})
 	c.Round(always(world.Refused), nil, time.Time{})
 	if r := c.Result(); r.State != v1alpha1.CheckFailed || r.Pod != "a" {
 		t.Errorf("got %+v, want the final failure of Pod a", r)
 	}
-	c.Retarget(Run{Targets: []Target{{Pod: "b"}}, Stopped: "a"})
+	c.Retarget(Run{Targets: []Target{{Pod: "b"}}, StoppedPod: "a"})
 	if r := c.Result(); r.State != v1alpha1.CheckRunning || r.Failures != 0 {
 		t.Errorf("got %+v, want no failure", r)
 	}

@@ -145,8 +145,8 @@ func (p *Prober) Sync(release types.NamespacedName, runs []Run) {
 func (st *runState) updateTargets(run Run) {
 	runNow := len(st.run.Targets) == 0
 	st.run.Targets = run.Targets
-	if run.Stopped != "" && run.Stopped == st.result.Pod {
-		st.result = st.result.Forgiven()
+	if run.StoppedPod != "" && run.StoppedPod == st.result.Pod {
+		st.result = st.result.WithoutFailures()
 		st.result.Pod = ""
 		st.unanswered = 0
 		runNow = true

@@ -29,15 +29,15 @@ import (
 //
 //guard:i1
 func (o *Observer) arrived(ctx context.Context, w *world.World) error {
-	if w.Release.Status.Active != nil || len(w.Problems) > 0 {
+	if w.Release.Status.Active != nil || len(w.SpecProblems) > 0 {
 		return nil
 	}
-	spec, sources, ran := w.ArrivedSpec()
+	spec, sources, ran := w.InitialSpec()
 	if !ran {
 		return nil
 	}
 
-	was, objects := cmp.Or(w.Stored(w.Release.Status.Arrived), &revision.Stored{}), revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Written.Services)}
+	was, objects := cmp.Or(w.StoredRevision(w.Release.Status.Arrived), &revision.Stored{}), revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Written.Services)}
 	for _, c := range was.Config {
 		m, err := o.metadata(ctx, w.Release.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
 		if err != nil {
@@ -47,18 +47,18 @@ func (o *Observer) arrived(ctx context.Context, w *world.World) error {
 			objects.Config = append(objects.Config, c)
 		}
 	}
-	a := &world.Arrived{Revision: revision.New(w.Owner(), spec, w.SpecHash, objects)}
+	a := &world.InitialRevision{Revision: revision.New(w.Owner(), spec, w.SpecHash, objects)}
 	// An apply of this revision has the steps and checks of the Release, and so their ConfigMaps and Secrets.
 	spec.Written.Steps = w.Spec.Written.Steps
 	spec.Checks = w.Spec.Checks
 	var err error
-	if a.Missing, a.Pruned, err = o.resolve(ctx, w, spec, &a.Revision); err != nil {
+	if a.Missing, a.CopiesOfDeletedOriginals, err = o.resolve(ctx, w, spec, &a.Revision); err != nil {
 		return err
 	}
-	a.Pruned = slices.DeleteFunc(a.Pruned, func(c v1alpha1.ConfigCopy) bool {
+	a.CopiesOfDeletedOriginals = slices.DeleteFunc(a.CopiesOfDeletedOriginals, func(c v1alpha1.ConfigCopy) bool {
 		return slices.ContainsFunc(w.Config.Wanted, func(wanted v1alpha1.ConfigCopy) bool { return wanted.Kind == c.Kind && wanted.Name == c.Name })
 	})
-	if w.Arrived = a; len(was.Images) > 0 && slices.Contains(was.Sources, sources[0]) {
+	if w.InitialRevision = a; len(was.Images) > 0 && slices.Contains(was.Sources, sources[0]) {
 		a.Images = was.Images
 	}
 	return o.arrivedImages(ctx, w)
@@ -69,7 +69,7 @@ func (o *Observer) arrived(ctx context.Context, w *world.World) error {
 //
 //guard:i21
 func (o *Observer) arrivedImages(ctx context.Context, w *world.World) error {
-	old, r := &w.AdoptedDeployment, &w.Arrived.Revision
+	old, r := &w.AdoptedDeployment, &w.InitialRevision.Revision
 	if tagged := speccheck.Tagged(old.Template.Spec); len(tagged) > 0 && len(r.Images) == 0 {
 		pods, err := o.somePods(ctx, w, labels.SelectorFromSet(labels.Merge(old.Template.Labels, labels.Set{servicespec.HashLabel: old.PodTemplateHash})))
 		for i := range pods {
@@ -98,13 +98,13 @@ func (o *Observer) strangers(ctx context.Context, w *world.World) (err error) {
 	old, active := &w.AdoptedDeployment, w.Release.Status.Active
 	for i := range w.Services {
 		switch svc := &w.Services[i]; {
-		case w.New(active, svc):
-			svc.Stranger, err = o.stranger(ctx, w, svc, w.Workload(active.Color).Template.Spec, v1alpha1.ReleaseLabel+"!="+w.Release.Name)
-			if svc.Stranger == "" && err == nil {
-				svc.Stranger, err = o.stranger(ctx, w, svc, w.Workload(active.Color).Template.Spec, v1alpha1.PartLabel)
+		case w.IsNewService(active, svc):
+			svc.OtherWorkload, err = o.stranger(ctx, w, svc, w.Deployment(active.Color).Template.Spec, v1alpha1.ReleaseLabel+"!="+w.Release.Name)
+			if svc.OtherWorkload == "" && err == nil {
+				svc.OtherWorkload, err = o.stranger(ctx, w, svc, w.Deployment(active.Color).Template.Spec, v1alpha1.PartLabel)
 			}
-		case w.Arrived != nil && old.Stranger == "" && svc.Owner == "" && world.Matches(svc.Selector, old.Template.Labels):
-			old.Stranger, err = o.stranger(ctx, w, svc, old.Template.Spec, fmt.Sprintf("%s!=%s,!%s", servicespec.HashLabel, old.PodTemplateHash, v1alpha1.ReleaseLabel))
+		case w.InitialRevision != nil && old.OtherWorkload == "" && svc.Owner == "" && world.SelectorMatches(svc.Selector, old.Template.Labels):
+			old.OtherWorkload, err = o.stranger(ctx, w, svc, old.Template.Spec, fmt.Sprintf("%s!=%s,!%s", servicespec.HashLabel, old.PodTemplateHash, v1alpha1.ReleaseLabel))
 		}
 		if err != nil {
 			return err

@@ -65,7 +65,7 @@ type signedValue struct {
 //guard:i6
 func (o *Observer) attestations(ctx context.Context, w *world.World) error {
 	st := &w.Release.Status
-	if !approval.RequiresAttestations(w.Policies) || w.Deleting() || st.Active != nil && st.Active.RevisionHash == w.RevisionHash {
+	if !approval.RequiresAttestations(w.Policies) || w.IsDeleting() || st.Active != nil && st.Active.RevisionHash == w.RevisionHash {
 		return nil
 	}
 	var list metav1.PartialObjectMetadataList

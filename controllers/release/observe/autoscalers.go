@@ -30,7 +30,7 @@ const (
 //
 //guard:i18
 func (o *Observer) autoscaler(ctx context.Context, rel *v1alpha1.Release, w *world.World) {
-	if w.Source.Name == "" || w.Deleting() {
+	if w.Source.Name == "" || w.IsDeleting() {
 		return
 	}
 	ignored := rel.Spec.Replicas != nil
@@ -54,7 +54,7 @@ func (o *Observer) autoscaler(ctx context.Context, rel *v1alpha1.Release, w *wor
 		return "", nil
 	})
 	name, unsized := strings.CutPrefix(name, "Release/")
-	w.Autoscaler = world.Autoscaler{Name: name, Ignored: ignored, Unsized: unsized}
+	w.Autoscaler = world.Autoscaler{Name: name, Ignored: ignored, ScalesReleaseWithoutReplicas: unsized}
 }
 
 // countsPods reports whether the size that a metric asks for depends on the selected Pods. It does not for a total that

@@ -28,7 +28,7 @@ func TestAutoscalersOfTheReferencedDeployment(t *testing.T) {
 		"it measures a queue":      {"Deployment", queue, nil, world.Autoscaler{}},
 		"the Release has its size": {"Deployment", queue, new(int32(2)), world.Autoscaler{Name: "a", Ignored: true}},
 		"it scales the Release":    {"Release", memory, new(int32(2)), world.Autoscaler{Ignored: true}},
-		"it cannot read the scale": {"Release", memory, nil, world.Autoscaler{Name: "a", Unsized: true}},
+		"it cannot read the scale": {"Release", memory, nil, world.Autoscaler{Name: "a", ScalesReleaseWithoutReplicas: true}},
 	} {
 		r := newReader(t, &appsv1.Deployment{ObjectMeta: meta("shop"), Spec: appsv1.DeploymentSpec{Selector: &metav1.LabelSelector{}}},
 			&autoscalingv2.HorizontalPodAutoscaler{ObjectMeta: meta("a"), Spec: autoscalingv2.HorizontalPodAutoscalerSpec{

@@ -41,7 +41,7 @@ func countsBoth(b *policyv1.PodDisruptionBudget, w *world.World) bool {
 	if b.DeletionTimestamp != nil || most != nil && most.Type == intstr.Int || most == nil && b.Spec.MinAvailable == nil {
 		return false
 	}
-	for color, workload := range map[v1alpha1.Color]*world.Workload{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
+	for color, workload := range map[v1alpha1.Color]*world.Deployment{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
 		if own := workload.Template.Labels; covers(b, own) && covers(b, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(color.Other())})) {
 			return true
 		}

@@ -44,8 +44,8 @@ func TestCheckTemplates(t *testing.T) {
 	if err := r.Delete(t.Context(), template); err != nil {
 		t.Fatal(err)
 	}
-	if none := look(t, o, rel); !strings.Contains(strings.Join(none.Problems, "; "), "CheckTemplate p99 does not exist") {
-		t.Errorf("without the CheckTemplate, the problems are %q", none.Problems)
+	if none := look(t, o, rel); !strings.Contains(strings.Join(none.SpecProblems, "; "), "CheckTemplate p99 does not exist") {
+		t.Errorf("without the CheckTemplate, the problems are %q", none.SpecProblems)
 	}
 	r.broken = "CheckTemplate"
 	if _, err := o.Read(t.Context(), rel, nil, noon); !errors.Is(err, errBroken) {

@@ -30,7 +30,7 @@ import (
 // their metadata. So the operator reads the data of each version once from the API server, and
 // remembers only its hash.
 func (o *Observer) config(ctx context.Context, w *world.World) error {
-	r := w.Newest()
+	r := w.NewestRevision()
 	missing, _, err := o.resolve(ctx, w, w.Spec, &r)
 	w.RevisionHash, w.Config.Wanted, w.Config.Missing = r.Hash(), r.Config, missing
 	_, w.Config.Live = configcopy.Split(w.Spec)
@@ -46,9 +46,9 @@ func (o *Observer) stepsLeftBehind(ctx context.Context, w *world.World) error {
 	if st.Active == nil {
 		return nil
 	}
-	from, to := &st.Active.Revision, w.Stored(st.RollbackTarget())
+	from, to := &st.Active.RevisionStatus, w.StoredRevision(st.RollbackTarget())
 	if st.RolledBack != nil {
-		from, to = &st.RolledBack.Revision, w.Stored(st.Active.Digest)
+		from, to = &st.RolledBack.RevisionStatus, w.StoredRevision(st.Active.Digest)
 	}
 	if to == nil || from.SpecHash != w.SpecHash || to.SpecHash == w.SpecHash || from.RevisionHash == w.RevisionHash {
 		return nil

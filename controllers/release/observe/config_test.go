@@ -136,7 +136,7 @@ func TestCopies(t *testing.T) {
 	wanted := look(t, observer(r, r, nil, key), configured()).Config.Wanted[0].Copy
 	unused := "shop-settings-" + strings.Repeat("0", 32) + ".countersign-copy"
 	rel := configured()
-	rel.Status.Previous = &v1alpha1.PreviousStatus{Revision: v1alpha1.Revision{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "previous", Hash: "h"}}}}
+	rel.Status.Previous = &v1alpha1.PreviousStatus{RevisionStatus: v1alpha1.RevisionStatus{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "previous", Hash: "h"}}}}
 	r = newReader(t, settings, configMap(wanted, "one", v1alpha1.ReleaseLabel, "shop"), configMap(unused, "", v1alpha1.ReleaseLabel, "shop", v1alpha1.UnusedLabel, "true"),
 		configMap("previous", "zero"), configMap("own", "", v1alpha1.ReleaseLabel, "shop"), configMap("shop-x-"+strings.Repeat("1", 32)+".countersign-copy", "", v1alpha1.ReleaseLabel, "other"))
 	s := look(t, observer(r, r, nil, key), rel)
@@ -179,7 +179,7 @@ func TestSecretsThatCannotBeRead(t *testing.T) {
 			copied := secret("copied", "p")
 			copied.Labels[v1alpha1.ReleaseLabel] = "shop"
 			rel := configured()
-			rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copied", Hash: "h"}}}}
+			rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copied", Hash: "h"}}}}
 			s := look(t, o(newReader(t, configMap("settings", "one"), secret("password", "p"), copied)), rel)
 			if len(s.Config.Missing) != 1 || !strings.Contains(s.Config.Missing[0], "The operator cannot read Secret password") {
 				t.Errorf("missing: %v", s.Config.Missing)
@@ -259,7 +259,7 @@ func TestChangesSinceActive(t *testing.T) {
 	text := ""
 	for _, c := range []receipt.ConfigAuthors{
 		{Change: contents.Change{Hash: hasher.ForReceipt(approved), Authors: []string{"alice"}}},
-		{Was: hasher.ForReceipt(approved), Change: contents.Change{Hash: hasher.ForReceipt(current), Authors: []string{"bob"}}},
+		{PreviousHash: hasher.ForReceipt(approved), Change: contents.Change{Hash: hasher.ForReceipt(current), Authors: []string{"bob"}}},
 	} {
 		c.Cluster, c.Namespace, c.Kind, c.Name = "c1", settings.Namespace, v1alpha1.ConfigMap, "settings"
 		if text, err = signer.AddConfigAuthors(t.Context(), text, c.Authors[0], c); err != nil {
@@ -268,7 +268,7 @@ func TestChangesSinceActive(t *testing.T) {
 	}
 	settings.Annotations = map[string]string{v1alpha1.ConfigAuthorsAnnotation: text}
 	rel := configured()
-	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Hash: approved}}}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Hash: approved}}}}
 	r := newReader(t, settings)
 	o := observer(r, r, &observe.Memory{}, key)
 	o.Verifier = receipt.NewVerifier(signer.Public())

@@ -71,7 +71,7 @@ func unfinished(st *v1alpha1.ReleaseStatus) (names []string) {
 //guard:i8
 func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) world.Job {
 	job := world.Job{
-		Name: j.Name, UID: string(j.UID), ResourceVersion: j.ResourceVersion, Leaving: j.DeletionTimestamp != nil, CreationTime: j.CreationTimestamp.Time,
+		Name: j.Name, UID: string(j.UID), ResourceVersion: j.ResourceVersion, Terminating: j.DeletionTimestamp != nil, CreationTime: j.CreationTimestamp.Time,
 		Task:    world.Task{Check: j.Labels[v1alpha1.CheckLabel], Step: j.Labels[v1alpha1.StepLabel], Digest: j.Annotations[v1alpha1.DigestAnnotation]},
 		Targets: j.Annotations[v1alpha1.TargetsAnnotation], Suspended: ptr.Deref(j.Spec.Suspend, false),
 	}
@@ -89,7 +89,7 @@ func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) world.Job {
 		}
 	}
 	// Kubernetes writes the start time together with the number of the Pods that it has created.
-	job.Podless = len(own) == 0 && j.Status.StartTime != nil && j.Status.Active+j.Status.Failed+j.Status.Succeeded == 0
+	job.CannotCreatePod = len(own) == 0 && j.Status.StartTime != nil && j.Status.Active+j.Status.Failed+j.Status.Succeeded == 0
 	slices.SortStableFunc(own, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	for _, pod := range own { // the last try explains a failure
 		readTest(&job, pod)
@@ -102,7 +102,7 @@ func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) world.Job {
 //
 //guard:i8
 func readTest(job *world.Job, pod *corev1.Pod) {
-	switch state, since := caches.Test(pod); state {
+	switch state, since := caches.TestStateOf(pod); state {
 	case caches.TestWaits:
 	case caches.TestInterrupted:
 		job.Interrupted = true
@@ -110,7 +110,7 @@ func readTest(job *world.Job, pod *corev1.Pod) {
 		job.Started, job.RunningSince = true, since
 	case caches.TestPassed, caches.TestFailed:
 		if job.Started = true; !job.Done {
-			job.Done, job.Lingers, job.Succeeded, job.TestFailed = true, true, state == caches.TestPassed, state == caches.TestFailed
+			job.Done, job.SidecarStillRuns, job.Succeeded, job.TestFailed = true, true, state == caches.TestPassed, state == caches.TestFailed
 		}
 	}
 	if !job.Succeeded {

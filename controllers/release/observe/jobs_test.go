@@ -49,7 +49,7 @@ func TestJobs(t *testing.T) {
 	}{
 		"Running":                          {job(nil), is},
 		"its Pod is not in the cache yet":  {job(func(j *batchv1.Job) { j.Status.StartTime, j.Status.Active = new(metav1.Now()), 1 }), is},
-		"Kubernetes cannot create its Pod": {job(func(j *batchv1.Job) { j.Status.StartTime = new(metav1.Now()) }), with(func(j *world.Job) { j.Podless = true })},
+		"Kubernetes cannot create its Pod": {job(func(j *batchv1.Job) { j.Status.StartTime = new(metav1.Now()) }), with(func(j *world.Job) { j.CannotCreatePod = true })},
 		"Complete":                         {job(ended(batchv1.JobComplete, corev1.ConditionTrue, "")), with(func(j *world.Job) { j.Done, j.Succeeded = true, true })},
 		"Failed":                           {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "DeadlineExceeded")), with(func(j *world.Job) { j.Done, j.Reason = true, "DeadlineExceeded" })},
 		"TestFailed": {job(ended(batchv1.JobFailed, corev1.ConditionTrue, "PodFailurePolicy")),
@@ -59,7 +59,7 @@ func TestJobs(t *testing.T) {
 		"OfNobody":         {job(func(j *batchv1.Job) { j.OwnerReferences = nil }), foreign},
 		"OfAnEarlierOne":   {job(func(j *batchv1.Job) { j.OwnerReferences[0].UID = "other" }), foreign},
 		"Leaving": {job(func(j *batchv1.Job) { j.DeletionTimestamp, j.Finalizers = new(metav1.Now()), []string{"a/b"} }),
-			with(func(j *world.Job) { j.Leaving = true })},
+			with(func(j *world.Job) { j.Terminating = true })},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rel, r := release(), newReader(t, tc.job)

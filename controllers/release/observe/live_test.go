@@ -32,7 +32,7 @@ func TestUnownedServicesAreReadLive(t *testing.T) {
 		t.Errorf("it sees %+v, %v", s.Services[0], err)
 	}
 	promoted, blue := release(), &appsv1.Deployment{ObjectMeta: meta("shop-blue")}
-	promoted.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Blue}}
+	promoted.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: v1alpha1.Blue}}
 	cache, live = newReader(t, blue, service("shop", nil), endpoints("shop", "e", "foreign-pod")), newReader(t)
 	if _, err := readWorld(t, promoted, cache, live); err != nil || len(live.read) > 0 {
 		t.Errorf("what the cache has is read live: %v, %v", live.read, err)
@@ -218,7 +218,7 @@ func TestOwnDeploymentIsReadFromTheCache(t *testing.T) {
 	for color, reads := range map[v1alpha1.Color]int{v1alpha1.Blue: 0, v1alpha1.Green: 1} {
 		live := newReader(t, deployment("blue"))
 		o := observer(newReader(t, deployment("blue")), live, nil, key)
-		o.Written = map[v1alpha1.Color]world.Written{color: {}}
+		o.Written = map[v1alpha1.Color]world.TemplateWrite{color: {}}
 		if w := look(t, o, release()); !w.Blue.Exists || live.read["Deployment"] != reads {
 			t.Errorf("after a write of %s, it reads %v, and blue exists: %t", color, live.read, w.Blue.Exists)
 		}
@@ -233,7 +233,7 @@ func TestReplicaSetThatStillWantsPods(t *testing.T) {
 				ObjectMeta: meta("shop-blue", v1alpha1.ReleaseLabel, "shop", v1alpha1.ColorLabel, "blue"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(2))},
 				Status: appsv1.DeploymentStatus{Replicas: 2, UpdatedReplicas: 2, AvailableReplicas: 2, UnavailableReplicas: unavailable},
 			}
-			if got := see(t, d).Blue.Complete(2); got != complete {
+			if got := see(t, d).Blue.IsComplete(2); got != complete {
 				t.Errorf("with %d more wanted Pods, the color is complete: %t", unavailable, got)
 			}
 		}

@@ -19,9 +19,9 @@ import (
 
 // manifest reads what people wrote for a Service, and who changed its ports.
 func (o *Observer) manifest(w *world.World, svc *corev1.Service) world.Manifest {
-	m := world.Manifest{Selector: servicespec.Selector(svc), Ports: servicespec.Waiting(svc), OperatorEntry: servicespec.OperatorEntry(svc)}
-	if m.Wanted, m.Served = servicespec.Revision(svc); m.Ports != nil {
-		hash := servicespec.Hash(m.Ports.Served())
+	m := world.Manifest{Selector: servicespec.Selector(svc), Ports: servicespec.WaitingPorts(svc), OperatorEntry: servicespec.OperatorEntry(svc)}
+	if m.WantedPortsHash, m.ServedPortsHash = servicespec.RevisionHashes(svc); m.Ports != nil {
+		hash := servicespec.Hash(m.Ports.WithDefaults())
 		w.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}] = o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, hash)
 	}
 	return m
@@ -38,7 +38,7 @@ func (o *Observer) otherServices(ctx context.Context, w *world.World) error {
 		for i := range list.Items {
 			svc := &list.Items[i]
 			known := func(s world.Service) bool { return s.Name == svc.Name || s.Preview.Name == svc.Name }
-			if world.Matches(svc.Spec.Selector, labels) && !slices.ContainsFunc(w.Services, known) {
+			if world.SelectorMatches(svc.Spec.Selector, labels) && !slices.ContainsFunc(w.Services, known) {
 				w.OtherServices = append(w.OtherServices, svc.Name)
 			}
 		}

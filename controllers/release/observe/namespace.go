@@ -25,6 +25,6 @@ func (o *Observer) namespace(ctx context.Context, w *world.World) error {
 	o.scope = receipt.Scope(o.Cluster, string(o.index.UID))
 	w.Namespace = world.NamespaceInspection{Passed: o.index.Inspected, BlockingObject: o.index.Planted, UntrustedNames: o.index.Spent}
 	w.IndexFull = o.index.Full()
-	w.Unlisted, w.Left = !o.index.Releases[w.Release.Name], o.index.Left[w.Release.Name]
+	w.NotInIndex, w.RevisionOfDeletedRelease = !o.index.Releases[w.Release.Name], o.index.Left[w.Release.Name]
 	return nil
 }

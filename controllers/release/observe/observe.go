@@ -61,7 +61,7 @@ type Observer struct {
 	// People says which users are people.
 	People identity.Rule
 	// Written are the colors whose Deployment this process has written for the Release. Client has these writes.
-	Written map[v1alpha1.Color]world.Written
+	Written map[v1alpha1.Color]world.TemplateWrite
 
 	// index is the ReleaseIndex of the current Read, and scope is what receipts in its namespace must name.
 	index *v1alpha1.ReleaseIndex
@@ -71,7 +71,7 @@ type Observer struct {
 // Read reads the state of a Release. Missing objects are part of the result. An error
 // means that a read failed and is worth a retry.
 func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (world.World, error) {
-	w := world.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, Results: results}
+	w := world.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, CheckResults: results}
 	if err := o.namespace(ctx, &w); err != nil {
 		return w, err
 	}
@@ -87,7 +87,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	w.Policies = approval.Applicable(policies.Items, rel.Namespace)
 	w.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
 	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
-	w.Reviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
+	w.BreakGlassReviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
 	w.Authors = world.Authors(receipt.KnownAuthors(rel, w.SpecHash, o.Cluster, o.Verifier))
 	w.OtherWorkloads = otherworkloads.RulesOf(policies.Items, rel.Namespace)
 	// Each read needs what the earlier ones have found.
@@ -134,6 +134,6 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	}
 
 	w.Spec = resolved.From(written, objects)
-	w.Problems = slices.Concat(speccheck.Problems(w.Spec), problems)
+	w.SpecProblems = slices.Concat(speccheck.Problems(w.Spec), problems)
 	return nil
 }

@@ -68,7 +68,7 @@ func newReader(t *testing.T, objects ...client.Object) *reader {
 	for _, kind := range caches.SourceKinds() {
 		builder.WithIndex(kind, v1alpha1.TemplateOfLabel, func(o client.Object) []string { return []string{o.GetLabels()[v1alpha1.TemplateOfLabel]} })
 	}
-	if err := caches.Index(t.Context(), indexer{builder}); err != nil {
+	if err := caches.AddIndexes(t.Context(), indexer{builder}); err != nil {
 		t.Fatal(err)
 	}
 	r.Client = builder.WithInterceptorFuncs(interceptor.Funcs{
@@ -219,7 +219,7 @@ func TestReleaseWithoutObjects(t *testing.T) {
 	if s.Blue.Exists || s.Green.Exists || s.Blue.Name != "shop-blue" || len(s.Services) != 1 || s.Services[0].Exists || s.Services[0].Preview.Name != "shop-preview" {
 		t.Errorf("it sees %+v", s)
 	}
-	if len(s.Policies) > 0 || s.Authors.Known || s.Authors.Why == "" || s.RevisionHash == "" || s.Cluster != "c1" || !s.Now.Equal(noon) || len(s.Results) != 1 {
+	if len(s.Policies) > 0 || s.Authors.Known || s.Authors.Why == "" || s.RevisionHash == "" || s.Cluster != "c1" || !s.Now.Equal(noon) || len(s.CheckResults) != 1 {
 		t.Errorf("it sees %+v", s)
 	}
 }
@@ -245,7 +245,7 @@ func TestWorkloads(t *testing.T) {
 	leaving.DeletionTimestamp, leaving.Finalizers = &now, []string{"foregroundDeletion"}
 	s := see(t, deployment("blue"), leaving, pod("b", "blue", true), pod("a", "blue", false), pod("x", "pink", true))
 	b := s.Blue
-	if !b.Exists || b.Foreign || b.RevisionHash != "r1" || b.Restarts != 7 || b.Replicas != 3 || !b.Settled || b.Total != 4 || b.Updated != 3 || b.Available != 1 || b.ResourceVersion == "" {
+	if !b.Exists || b.Foreign || b.RevisionHash != "r1" || b.Restarts != 7 || b.Replicas != 3 || !b.StatusIsCurrent || b.Total != 4 || b.Updated != 3 || b.Available != 1 || b.ResourceVersion == "" {
 		t.Errorf("blue is %+v", b)
 	}
 	if b.Ready != 1 {
@@ -268,7 +268,7 @@ func TestWorkloads(t *testing.T) {
 	foreign, unsettled := deployment("blue"), deployment("green")
 	foreign.Labels[v1alpha1.ReleaseLabel] = "other"
 	unsettled.Generation = 3
-	if s := see(t, foreign, unsettled); !s.Blue.Foreign || s.Green.Settled {
+	if s := see(t, foreign, unsettled); !s.Blue.Foreign || s.Green.StatusIsCurrent {
 		t.Errorf("blue is %+v, green %+v", s.Blue, s.Green)
 	}
 }
@@ -288,7 +288,7 @@ func TestOrphanedDeployment(t *testing.T) {
 		})
 	}
 	rel, live := release(), newReader(t, given)
-	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: "green"}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: "green"}}
 	if _, err := readWorld(t, rel, newReader(t, deployment("blue")), live); err != nil || live.read["Deployment"] != 1 {
 		t.Errorf("after a promotion, it should read the cache: %v, %v", live.read, err)
 	}
@@ -316,7 +316,7 @@ func TestServices(t *testing.T) {
 		}, func(s world.Service) bool { return s.Epoch == 0 }},
 		"sec/186 an epoch that nothing explains": {func(s *corev1.Service) {
 			s.Annotations = map[string]string{v1alpha1.EpochAnnotation: "999999999999999998"}
-		}, func(s world.Service) bool { return s.Epoch == 0 && !s.Marked }},
+		}, func(s world.Service) bool { return s.Epoch == 0 && !s.HasOwnerAndEpoch }},
 		"sec/89 a small one": {func(s *corev1.Service) {
 			s.Labels, s.Annotations = nil, map[string]string{v1alpha1.EpochAnnotation: "7"}
 		}, func(s world.Service) bool { return s.Epoch == 0 }},
@@ -431,11 +431,11 @@ func TestOnlySmallRevisionsOfTheStatusAreDecoded(t *testing.T) {
 				stored.Data = other.Data
 			}
 			if tc.known {
-				rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: of}}
+				rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: of}}
 			}
 			r := newReader(t, stored)
 			s := look(t, observer(r, r, &observe.Memory{}, key), rel)
-			if len(s.Revisions) != 1 || (s.Stored(of) != nil) != tc.decoded || s.Revisions[0].Invalid != (tc.known && !tc.decoded) {
+			if len(s.Revisions) != 1 || (s.StoredRevision(of) != nil) != tc.decoded || s.Revisions[0].Invalid != (tc.known && !tc.decoded) {
 				t.Errorf("it sees %+v", s.Revisions)
 			}
 		})
@@ -458,13 +458,13 @@ func TestLargeRevisionsComeFromTheAPIServer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			rel := release()
 			stored, of := storedRevision(padding(tc.bytes))
-			rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: of}}
+			rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: of}}
 			live := newReader(t, stored.DeepCopy())
 			if tc.err != nil {
 				live.broken, live.err = "ControllerRevision", tc.err
 			}
 			s, err := readWorld(t, rel, caches.NewClient(newReader(t, inCache(t, []client.Object{stored})...), live), live)
-			if (err != nil) != tc.fails || (s.Stored(of) != nil) != tc.decoded {
+			if (err != nil) != tc.fails || (s.StoredRevision(of) != nil) != tc.decoded {
 				t.Errorf("it sees %+v, %v", s.Revisions, err)
 			}
 		})
@@ -488,8 +488,8 @@ func TestTerminatingEndpoints(t *testing.T) {
 		want       world.Endpoints
 	}{
 		"ready":                      {discoveryv1.EndpointConditions{Ready: new(true)}, world.Endpoints{Blue: 1}},
-		"sec/67 terminating, serves": {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true), Terminating: new(true)}, world.Endpoints{Blue: 1, Leaving: 1}},
-		"sec/67 not known to serve":  {discoveryv1.EndpointConditions{Ready: new(false), Terminating: new(true)}, world.Endpoints{Blue: 1, Leaving: 1}},
+		"sec/67 terminating, serves": {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true), Terminating: new(true)}, world.Endpoints{Blue: 1, Terminating: 1}},
+		"sec/67 not known to serve":  {discoveryv1.EndpointConditions{Ready: new(false), Terminating: new(true)}, world.Endpoints{Blue: 1, Terminating: 1}},
 		"terminating, does not":      {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(false), Terminating: new(true)}, world.Endpoints{}},
 		"starting":                   {discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true)}, world.Endpoints{}},
 	} {
@@ -530,10 +530,10 @@ func TestUnusedPreviews(t *testing.T) {
 func TestServicesBesidesTheSpec(t *testing.T) {
 	r := newReader(t)
 	rel := release()
-	content := func(name string) v1alpha1.Revision {
-		return v1alpha1.Revision{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "shop"}, {Name: name}})}
+	content := func(name string) v1alpha1.RevisionStatus {
+		return v1alpha1.RevisionStatus{Services: v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "shop"}, {Name: name}})}
 	}
-	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: content("admin")}
+	rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: content("admin")}
 	rel.Status.Switch = &v1alpha1.SwitchStatus{To: content("api")}
 	s, err := readWorld(t, rel, r, r)
 	if err != nil || len(s.Services) != 3 || s.Services[1].Name != "admin" || s.Services[2].Name != "api" {
@@ -556,8 +556,8 @@ func TestOrphanedServices(t *testing.T) {
 			api.Labels = map[string]string{v1alpha1.ReleaseLabel: owner, v1alpha1.RoleLabel: v1alpha1.RoleActive}
 			r := newReader(t, api.DeepCopy(), narrowed.DeepCopy())
 			s, err := readWorld(t, release(), r, r)
-			if err != nil || len(s.Orphaned) != 1 || s.Orphaned[0].Name != "api" || s.Orphaned[0].Color != v1alpha1.Blue {
-				t.Errorf("it sees %+v, %v", s.Orphaned, err)
+			if err != nil || len(s.OrphanedServices) != 1 || s.OrphanedServices[0].Name != "api" || s.OrphanedServices[0].Color != v1alpha1.Blue {
+				t.Errorf("it sees %+v, %v", s.OrphanedServices, err)
 			}
 		})
 	}
@@ -598,8 +598,8 @@ func TestListed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			index := whole.DeepCopy()
 			tc.change(index)
-			if s := see(t, service("shop", nil), index); s.Services[0].Listed != tc.listed || s.IndexFull {
-				t.Errorf("it is listed: %t, and the index is full: %t", s.Services[0].Listed, s.IndexFull)
+			if s := see(t, service("shop", nil), index); s.Services[0].InIndex != tc.listed || s.IndexFull {
+				t.Errorf("it is listed: %t, and the index is full: %t", s.Services[0].InIndex, s.IndexFull)
 			}
 		})
 	}
@@ -616,11 +616,11 @@ func (i indexer) IndexField(_ context.Context, o client.Object, field string, ex
 func TestALargeRevisionIsReadOnce(t *testing.T) {
 	rel := release()
 	stored, of := storedRevision(padding(16 << 10))
-	rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Digest: of}}
+	rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: of}}
 	live := newReader(t, stored.DeepCopy())
 	o := observer(caches.NewClient(newReader(t, inCache(t, []client.Object{stored})...), live), live, &observe.Memory{}, key)
 	for range 2 {
-		if s := look(t, o, rel); s.Stored(of) == nil || live.read["ControllerRevision"] != 1 {
+		if s := look(t, o, rel); s.StoredRevision(of) == nil || live.read["ControllerRevision"] != 1 {
 			t.Errorf("it sees %+v after it read %v", s.Revisions, live.read)
 		}
 	}

@@ -33,8 +33,8 @@ func (o *Observer) parts(ctx context.Context, w *world.World, pods []corev1.Pod)
 		ids = append(ids, world.IDOf(part.Workload))
 	}
 	var needed []v1alpha1.Workload
-	for _, r := range w.Release.Status.Promoted() {
-		if stored := w.Stored(r.Digest); stored != nil && (r.Digest != w.Release.Status.RollbackTarget() || w.Release.Status.Switch.Moving()) {
+	for _, r := range w.Release.Status.PromotedRevisions() {
+		if stored := w.StoredRevision(r.Digest); stored != nil && (r.Digest != w.Release.Status.RollbackTarget() || w.Release.Status.Switch.IsPatchingServices()) {
 			needed = append(needed, stored.Parts()...)
 		}
 	}
@@ -119,7 +119,7 @@ func (o *Observer) part(ctx context.Context, w *world.World, id world.PartID, po
 	}
 	switch object := object.(type) {
 	case *appsv1.Deployment:
-		fill(&p.Workload, object)
+		fill(&p.Deployment, object)
 		p.RevisionHash, p.Pods = object.Spec.Template.Labels[v1alpha1.ContentLabel], podsOfWorker(pods, id.Name)
 	case *batchv1.CronJob:
 		p.Exists, p.ResourceVersion, p.Generation = object.DeletionTimestamp == nil, object.ResourceVersion, object.Generation

@@ -38,8 +38,8 @@ func (o *Observer) readPartSource(
 			err = o.oldPods(ctx, object, &source)
 		case *batchv1.CronJob:
 			if object.Status.LastScheduleTime != nil {
-				source.Ran = new(resolved.ContentOf(object))
-				source.RanHash = source.Hash
+				source.InitialContent = new(resolved.ContentOf(object))
+				source.InitialHash = source.Hash
 			}
 		}
 	}
@@ -51,7 +51,7 @@ func (o *Observer) readPartSource(
 // oldPods reads the ReplicaSets of the Deployment of a worker. A paused Deployment gets no new ones, so one empty
 // answer is enough for each generation.
 func (o *Observer) oldPods(ctx context.Context, d *appsv1.Deployment, source *world.Source) error {
-	empty, quiet := v1alpha1.ConfigRef{Kind: "EmptySource", Name: d.Name}, source.Held() && source.Settled && mirror.OwnPods(d) == 0
+	empty, quiet := v1alpha1.ConfigRef{Kind: "EmptySource", Name: d.Name}, source.PausedByRelease() && source.StatusIsCurrent && mirror.OwnPods(d) == 0
 	if _, known := o.Memory.get(d, empty, nil); known && quiet {
 		return nil
 	}
@@ -59,10 +59,10 @@ func (o *Observer) oldPods(ctx context.Context, d *appsv1.Deployment, source *wo
 	if serving != nil && bounded(serving.Spec.Template) == nil {
 		ran := resolved.ContentOf(d)
 		ran.Template = serving.Spec.Template
-		source.Ran = &ran
-		source.RanHash, _ = digest.SourceHash(ran) // without a canonical form, the revision gets no digest either
+		source.InitialContent = &ran
+		source.InitialHash, _ = digest.SourceHash(ran) // without a canonical form, the revision gets no digest either
 	}
-	if err == nil && quiet && !source.Ending && len(source.ReplicaSets) == 0 {
+	if err == nil && quiet && !source.HasTerminatingReplicaSet && len(source.ReplicaSets) == 0 {
 		o.Memory.put(d, empty, Contents{})
 	}
 	return err

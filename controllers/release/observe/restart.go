@@ -13,7 +13,7 @@ import (
 // the color's template replaces its Pods, and so fulfills all earlier requests.
 //
 //guard:i2
-func restartRequest(w *world.World, color *world.Workload) restart.Request {
+func restartRequest(w *world.World, color *world.Deployment) restart.Request {
 	if !color.Exists {
 		return restart.Request{}
 	}

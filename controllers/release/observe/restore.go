@@ -38,7 +38,7 @@ func ownStatus(rel *v1alpha1.Release) v1alpha1.ReleaseStatus {
 //
 //guard:i1
 func (o *Observer) restore(ctx context.Context, w *world.World) error {
-	if st := &w.Release.Status; st.Active != nil || st.Switch != nil || w.Colorless() && w.Left.Digest != "" {
+	if st := &w.Release.Status; st.Active != nil || st.Switch != nil || w.HasNoServices() && w.RevisionOfDeletedRelease.Digest != "" {
 		return nil
 	}
 	if err := o.awaitBackup(ctx, w); err != nil {
@@ -67,10 +67,10 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 		var missing client.Object
 		key := client.ObjectKey{Namespace: rel.Namespace, Name: svc.Name}
 		switch {
-		case !svc.Exists && (w.FromBackup(v1alpha1.Blue) || w.FromBackup(v1alpha1.Green)):
+		case !svc.Exists && (w.IsFromBackup(v1alpha1.Blue) || w.IsFromBackup(v1alpha1.Green)):
 			missing = &corev1.Service{}
-		case svc.Owner == rel.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green) && w.Workload(svc.Color).ResourceVersion == "":
-			missing, key.Name = &appsv1.Deployment{}, world.WorkloadName(rel.Name, svc.Color)
+		case svc.Owner == rel.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green) && w.Deployment(svc.Color).ResourceVersion == "":
+			missing, key.Name = &appsv1.Deployment{}, world.DeploymentName(rel.Name, svc.Color)
 		default:
 			continue
 		}
@@ -91,7 +91,7 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 func (o *Observer) restoredRevision(ctx context.Context, w *world.World) error {
 	all, err := o.revisionObjects(ctx, &w.Release)
 	all = slices.DeleteFunc(all, func(r appsv1.ControllerRevision) bool {
-		return r.Labels[v1alpha1.RevisionLabel] != w.Workload(w.Restore.Color).RevisionHash
+		return r.Labels[v1alpha1.RevisionLabel] != w.Deployment(w.Restore.Color).RevisionHash
 	})
 	if len(all) == 0 {
 		return err
@@ -111,7 +111,7 @@ func (o *Observer) restoredRevision(ctx context.Context, w *world.World) error {
 //
 //guard:i1
 func (o *Observer) restoredCopies(ctx context.Context, w *world.World) error {
-	rel, r := &w.Release, w.Restored()
+	rel, r := &w.Release, w.RestoredRevision()
 	config := slices.Clone(r.Config)
 	for _, workload := range r.Workloads { // without a stored revision, only the templates name the copies
 		for _, s := range configcopy.Sources(*workload.Pod()) {

@@ -33,8 +33,8 @@ func (o *Observer) services(ctx context.Context, w *world.World) error {
 		if other := o.index.Promoted[ref.Name]; svc.Exists && other != w.Release.Name { // it may be new, and wait for that Release
 			svc.Owner = cmp.Or(svc.Owner, other)
 		}
-		svc.Listed = o.index.Lists(w.Release.Name, ref)
-		svc.Preview.Available = svc.Preview.Available && cmp.Or(o.index.Services[svc.Preview.Name], w.Release.Name) == w.Release.Name
+		svc.InIndex = o.index.ProtectsService(w.Release.Name, ref)
+		svc.Preview.CanBeTakenOver = svc.Preview.CanBeTakenOver && cmp.Or(o.index.Services[svc.Preview.Name], w.Release.Name) == w.Release.Name
 		w.Services = append(w.Services, svc)
 	}
 	if err := o.otherServices(ctx, w); err != nil {
@@ -67,7 +67,7 @@ func (o *Observer) unlistedServices(ctx context.Context, w *world.World) error {
 			}
 			w.Services = append(w.Services, forgotten)
 		case color != "": // orphaned, and maybe taken over by another Release, but it still selects a color
-			w.Orphaned = append(w.Orphaned, world.Service{
+			w.OrphanedServices = append(w.OrphanedServices, world.Service{
 				Name: svc.Name, UID: string(svc.UID), Exists: true, Color: color, Selector: svc.Spec.Selector, ResourceVersion: svc.ResourceVersion,
 				Owner: owner, Epoch: epochOf(svc, rel.Status.Epoch),
 			})
@@ -94,7 +94,7 @@ func (o *Observer) service(ctx context.Context, w *world.World, ref v1alpha1.Ser
 	if err != nil {
 		return out, err
 	}
-	if out.ForeignEndpoints, out.Unguarded, err = o.foreignEndpoints(ctx, rel.Namespace, ref.Name, awaitsSelector(rel.Name, active)); err != nil {
+	if out.ForeignEndpoints, out.HasUnlabeledSlices, err = o.foreignEndpoints(ctx, rel.Namespace, ref.Name, awaitsSelector(rel.Name, active)); err != nil {
 		return out, err
 	}
 	if out.Preview.ForeignEndpoints, _, err = o.foreignEndpoints(ctx, rel.Namespace, out.Preview.Name, false); err != nil {
@@ -109,7 +109,7 @@ func (o *Observer) service(ctx context.Context, w *world.World, ref v1alpha1.Ser
 		out.Selector = active.Spec.Selector
 		out.Color, out.Unrouted = selectedColor(rel.Name, active.Spec.Selector)
 		_, ours := servicespec.Split(active.Spec.Selector)
-		out.Both = maps.Equal(ours, world.SelectorOfBoth(rel.Name))
+		out.SelectsBothColors = maps.Equal(ours, world.SelectorOfBoth(rel.Name))
 		unnarrowed := maps.Clone(active.Spec.Selector)
 		delete(unnarrowed, servicespec.HashLabel)
 		if original := rel.Status.Adopted.Selector(ref.Name); len(original) > 0 && maps.Equal(original, unnarrowed) {
@@ -117,7 +117,7 @@ func (o *Observer) service(ctx context.Context, w *world.World, ref v1alpha1.Ser
 		}
 		out.Headless, out.Manifest = active.Spec.ClusterIP == corev1.ClusterIPNone, o.manifest(w, active)
 		out.Epoch = epochOf(active, rel.Status.Epoch)
-		out.Marked = out.Owner != "" && active.Annotations[v1alpha1.EpochAnnotation] == strconv.FormatInt(out.Epoch, 10)
+		out.HasOwnerAndEpoch = out.Owner != "" && active.Annotations[v1alpha1.EpochAnnotation] == strconv.FormatInt(out.Epoch, 10)
 		out.Ports = active.Spec.Ports
 		if out.Endpoints, err = o.endpoints(ctx, w, &out); err != nil {
 			return out, err
@@ -136,8 +136,8 @@ func (o *Observer) preview(ctx context.Context, w *world.World, pv *world.Previe
 	}
 	pv.Exists = true
 	pv.Foreign = svc.Labels[v1alpha1.ReleaseLabel] != w.Release.Name || svc.Labels[v1alpha1.RoleLabel] != v1alpha1.RolePreview
-	pv.Available = svc.Labels[v1alpha1.ReleaseLabel] == "" && unsupported(svc) == ""
-	pv.OfPeople = pv.Foreign || svc.Annotations[v1alpha1.SelectorAnnotation] != ""
+	pv.CanBeTakenOver = svc.Labels[v1alpha1.ReleaseLabel] == "" && unsupported(svc) == ""
+	pv.HasManifest = pv.Foreign || svc.Annotations[v1alpha1.SelectorAnnotation] != ""
 	pv.Manifest = world.Manifest{Selector: servicespec.Selector(svc), OperatorEntry: servicespec.OperatorEntry(svc)}
 	pv.ResourceVersion = svc.ResourceVersion
 	pv.Selector = svc.Spec.Selector
@@ -155,7 +155,7 @@ func (o *Observer) preview(ctx context.Context, w *world.World, pv *world.Previe
 func (o *Observer) activeService(ctx context.Context, rel *v1alpha1.Release, name string) (*corev1.Service, error) {
 	svc, err := get(ctx, o.Client, rel.Namespace, name)
 	sw := rel.Status.Switch
-	if sw.Moving() && sw.Reason.Promotes() && (svc == nil || epochOf(svc, sw.Epoch) != sw.Epoch) {
+	if sw.IsPatchingServices() && sw.Reason.Promotes() && (svc == nil || epochOf(svc, sw.Epoch) != sw.Epoch) {
 		return get(ctx, o.Live, rel.Namespace, name)
 	}
 	return svc, err
@@ -272,7 +272,7 @@ const maxSlices = 4
 //guard:i18
 func (o *Observer) endpoints(ctx context.Context, w *world.World, svc *world.Service) (world.Endpoints, error) {
 	found, err := slicesOf(ctx, o.Client, w, svc.Name)
-	unused := (len(svc.Selector) == 0 || svc.Unrouted) && !svc.Unguarded && svc.ForeignEndpoints == ""
+	unused := (len(svc.Selector) == 0 || svc.Unrouted) && !svc.HasUnlabeledSlices && svc.ForeignEndpoints == ""
 	if err != nil || len(found.Items) > 0 || unused && len(w.Blue.Pods)+len(w.Green.Pods) == 0 {
 		return count(w, found.Items, getsTraffic), err
 	}
@@ -352,7 +352,7 @@ func leaves(c discoveryv1.EndpointConditions) bool { return c.Terminating != nil
 func count(w *world.World, found []discoveryv1.EndpointSlice, counts func(discoveryv1.EndpointConditions) bool) world.Endpoints {
 	colors, outdated := map[string]v1alpha1.Color{}, map[string]bool{}
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		workload := w.Workload(c)
+		workload := w.Deployment(c)
 		for _, pod := range workload.Pods {
 			colors[pod.Name], outdated[pod.Name] = c, pod.RevisionHash != workload.RevisionHash
 		}
@@ -373,7 +373,7 @@ func count(w *world.World, found []discoveryv1.EndpointSlice, counts func(discov
 			}
 			seen[pod] = true
 			if leaves(ep.Conditions) {
-				e.Leaving++
+				e.Terminating++
 			}
 			if outdated[pod] {
 				e.Outdated++

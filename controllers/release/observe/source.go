@@ -49,7 +49,7 @@ func (o *Observer) readBlueGreenSource(
 	w.Config.Changes[ref.ConfigRef] = ofTemplate(changes)
 	rel.Labels = labels.Merge(d.Labels, rel.Labels)
 
-	if st := rel.Status; st.Active != nil && st.Adopted == nil && w.Source.Held() && mirror.OwnPods(d) == 0 {
+	if st := rel.Status; st.Active != nil && st.Adopted == nil && w.Source.PausedByRelease() && mirror.OwnPods(d) == 0 {
 		return "", nil
 	}
 	serving, err := o.replicaSets(ctx, d, &w.Source, rel.Status.Adopted)
@@ -132,12 +132,12 @@ func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.So
 	}
 	switch o := object.(type) {
 	case *appsv1.Deployment:
-		s.Paused, s.Settled, s.RollsOut = o.Spec.Paused, o.Status.ObservedGeneration >= o.Generation, o.Status.UpdatedReplicas != o.Status.Replicas
-		s.Recreates, s.RestartRequest = o.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType, restart.Parse(o.Annotations)
-		s.Replicas, s.Shown = ptr.Deref(o.Spec.Replicas, 1), mirror.Parse(o.Annotations)
-		s.Shows = equality.Semantic.DeepEqual(o.Status, mirror.Status(o, o.Status, time.Time{}))
+		s.Paused, s.StatusIsCurrent, s.RollingOut = o.Spec.Paused, o.Status.ObservedGeneration >= o.Generation, o.Status.UpdatedReplicas != o.Status.Replicas
+		s.UsesRecreate, s.RestartRequest = o.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType, restart.Parse(o.Annotations)
+		s.Replicas, s.MirroredPods = ptr.Deref(o.Spec.Replicas, 1), mirror.Parse(o.Annotations)
+		s.StatusMatchesMirror = equality.Semantic.DeepEqual(o.Status, mirror.Status(o, o.Status, time.Time{}))
 	case *batchv1.CronJob:
-		s.CronJob, s.Paused, s.Settled, s.HasJob = true, ptr.Deref(o.Spec.Suspend, false), true, len(o.Status.Active) > 0
+		s.CronJob, s.Paused, s.StatusIsCurrent, s.HasJob = true, ptr.Deref(o.Spec.Suspend, false), true, len(o.Status.Active) > 0
 		s.RunRequest = v1alpha1.ParseNumber(o.Annotations[v1alpha1.RunAnnotation])
 		s.Unchanged = o.Annotations[v1alpha1.ScheduledAnnotation] != "" && v1alpha1.ParseNumber(o.Annotations[v1alpha1.SuspendedAtAnnotation]) == o.Generation
 	}
@@ -190,7 +190,7 @@ func (o *Observer) replicaSets(ctx context.Context, d *appsv1.Deployment, source
 		}
 		for _, set := range list.Items {
 			if own := metav1.IsControlledBy(&set, d); !own || set.DeletionTimestamp != nil {
-				source.Ending = source.Ending || own && slices.Contains(set.Finalizers, metav1.FinalizerDeleteDependents)
+				source.HasTerminatingReplicaSet = source.HasTerminatingReplicaSet || own && slices.Contains(set.Finalizers, metav1.FinalizerDeleteDependents)
 				continue
 			}
 			delete(set.Spec.Template.Labels, appsv1.DefaultDeploymentUniqueLabelKey)
@@ -228,7 +228,7 @@ func (o *Observer) formerSources(ctx context.Context, w *world.World) error {
 		refs = append(refs, v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: cronJobs.Items[i].Name})
 	}
 	for _, named := range rel.Spec.References() {
-		if refs = slices.DeleteFunc(refs, func(ref v1alpha1.ConfigRef) bool { return ref == named.ConfigRef }); w.Deleting() {
+		if refs = slices.DeleteFunc(refs, func(ref v1alpha1.ConfigRef) bool { return ref == named.ConfigRef }); w.IsDeleting() {
 			refs = append(refs, named.ConfigRef) // the cache may not have it yet
 		}
 	}
@@ -261,7 +261,7 @@ func (o *Observer) formerSources(ctx context.Context, w *world.World) error {
 func keepSize(w *world.World) {
 	active := w.Release.Status.Active
 	sizeIsUnknown := w.Spec.BlueGreenSource() != "" && w.Spec.Replicas == nil
-	if sizeIsUnknown && active != nil && w.Workload(active.Color).Exists {
-		w.Spec.Replicas = new(w.Workload(active.Color).Replicas)
+	if sizeIsUnknown && active != nil && w.Deployment(active.Color).Exists {
+		w.Spec.Replicas = new(w.Deployment(active.Color).Replicas)
 	}
 }

@@ -47,8 +47,8 @@ func replicaSet(image string, replicas int32, owner *appsv1.Deployment) *appsv1.
 func TestWorkloadRef(t *testing.T) {
 	t.Run("the Deployment gives its template, and its replicas unless the Release has its own", func(t *testing.T) {
 		r, rel := newReader(t, referenced("v1", nil)), referencing()
-		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 4 || s.Spec.BlueGreenTemplate().Spec.Containers[0].Image != "v1" || len(s.Problems) > 0 {
-			t.Errorf("the spec is %+v, with problems %q", s.Spec, s.Problems)
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 4 || s.Spec.BlueGreenTemplate().Spec.Containers[0].Image != "v1" || len(s.SpecProblems) > 0 {
+			t.Errorf("the spec is %+v, with problems %q", s.Spec, s.SpecProblems)
 		}
 		rel.Spec.Replicas = new(int32(2))
 		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 2 {
@@ -58,16 +58,16 @@ func TestWorkloadRef(t *testing.T) {
 	t.Run("the active color keeps its size while the Deployment is missing", func(t *testing.T) {
 		blue := &appsv1.Deployment{ObjectMeta: meta("shop-blue"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(7))}}
 		r, rel := newReader(t, blue, service("shop", nil)), referencing()
-		rel.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: v1alpha1.Blue}}
-		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 7 || len(s.Problems) != 1 || !strings.Contains(s.Problems[0], "does not exist") {
-			t.Errorf("it has %d replicas, and says %q", s.Replicas(), s.Problems)
+		rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: v1alpha1.Blue}}
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 7 || len(s.SpecProblems) != 1 || !strings.Contains(s.SpecProblems[0], "does not exist") {
+			t.Errorf("it has %d replicas, and says %q", s.Replicas(), s.SpecProblems)
 		}
 	})
 	t.Run("sec/132 a Deployment of another Release is no source", func(t *testing.T) {
 		for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.TemplateOfLabel} {
 			r := newReader(t, referenced("v1", map[string]string{label: "other"}))
-			if s := look(t, observer(r, r, nil, key), referencing()); s.Source.Name != "" || len(s.Problems) != 1 {
-				t.Errorf("with %s, the source is %+v, and it says %q", label, s.Source, s.Problems)
+			if s := look(t, observer(r, r, nil, key), referencing()); s.Source.Name != "" || len(s.SpecProblems) != 1 {
+				t.Errorf("with %s, the source is %+v, and it says %q", label, s.Source, s.SpecProblems)
 			}
 		}
 	})
@@ -78,7 +78,7 @@ func TestWorkloadRef(t *testing.T) {
 		before := look(t, observer(r, r, nil, key), referencing())
 		r = newReader(t, append(sets, referenced("v2", nil))...)
 		s := look(t, observer(r, r, nil, key), referencing())
-		if a := s.AdoptedDeployment; a.PodTemplateHash != "v1" || s.Arrived.Hash() != before.RevisionHash || s.RevisionHash == before.RevisionHash {
+		if a := s.AdoptedDeployment; a.PodTemplateHash != "v1" || s.InitialRevision.Hash() != before.RevisionHash || s.RevisionHash == before.RevisionHash {
 			t.Errorf("the old Pods are %+v, want v1 with revision %s", a, before.RevisionHash)
 		}
 		if found := s.Source.ReplicaSets; len(found) != 3 || found[0].Replicas != 0 {

@@ -23,8 +23,8 @@ func TestUnreadableObjects(t *testing.T) {
 			rel := configured()
 			rel.Spec.Template.Spec.Containers[0].EnvFrom[0].ConfigMapRef.Name = name
 			r := newReader(t, secret("password", "p"))
-			if s := look(t, observer(r, r, &observe.Memory{}, key), rel); len(s.Config.Missing) != 1 || len(s.Problems) != 1 {
-				t.Errorf("missing %q, problems %q, want one of each", s.Config.Missing, s.Problems)
+			if s := look(t, observer(r, r, &observe.Memory{}, key), rel); len(s.Config.Missing) != 1 || len(s.SpecProblems) != 1 {
+				t.Errorf("missing %q, problems %q, want one of each", s.Config.Missing, s.SpecProblems)
 			}
 			if r.read["ConfigMap"] != 0 {
 				t.Errorf("the operator asks for ConfigMap %s", name)
@@ -38,16 +38,16 @@ func TestUnreadableObjects(t *testing.T) {
 	} {
 		t.Run(name+" in the Deployment of a workloadRef", func(t *testing.T) {
 			r := newReader(t, &appsv1.Deployment{ObjectMeta: meta("old"), Spec: appsv1.DeploymentSpec{Template: template}})
-			if s := look(t, observer(r, r, &observe.Memory{}, key), referencing()); len(s.Problems) != 1 || len(s.Spec.BlueGreenTemplate().Spec.Containers) > 0 {
-				t.Errorf("it keeps %d containers, and says %q", len(s.Spec.BlueGreenTemplate().Spec.Containers), s.Problems)
+			if s := look(t, observer(r, r, &observe.Memory{}, key), referencing()); len(s.SpecProblems) != 1 || len(s.Spec.BlueGreenTemplate().Spec.Containers) > 0 {
+				t.Errorf("it keeps %d containers, and says %q", len(s.Spec.BlueGreenTemplate().Spec.Containers), s.SpecProblems)
 			}
 		})
 	}
 	t.Run("sec/176 the Deployment of a workloadRef is too large", func(t *testing.T) {
 		r := newReader(t)
 		r.broken, r.err = "Deployment", apierrors.NewRequestEntityTooLargeError("deployment")
-		if s := look(t, observer(newReader(t), r, &observe.Memory{}, key), referencing()); len(s.Problems) != 1 || !strings.Contains(s.Problems[0], "too large") {
-			t.Errorf("it says %q", s.Problems)
+		if s := look(t, observer(newReader(t), r, &observe.Memory{}, key), referencing()); len(s.SpecProblems) != 1 || !strings.Contains(s.SpecProblems[0], "too large") {
+			t.Errorf("it says %q", s.SpecProblems)
 		}
 	})
 	t.Run("sec/141 Deployment with the name of a color", func(t *testing.T) {

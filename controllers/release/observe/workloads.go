@@ -31,8 +31,8 @@ func (o *Observer) workloads(ctx context.Context, w *world.World) error {
 	if err != nil {
 		return err
 	}
-	for color, workload := range map[v1alpha1.Color]*world.Workload{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
-		if w.Colorless() {
+	for color, workload := range map[v1alpha1.Color]*world.Deployment{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
+		if w.HasNoServices() {
 			break
 		}
 		workload.Pods = podsOf(pods.Items, color)
@@ -79,8 +79,8 @@ func RereadPods(ctx context.Context, live client.Reader, w *world.World) error {
 	}
 }
 
-func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1alpha1.Color, w *world.Workload) error {
-	w.Name = world.WorkloadName(rel.Name, color)
+func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1alpha1.Color, w *world.Deployment) error {
+	w.Name = world.DeploymentName(rel.Name, color)
 	d := &appsv1.Deployment{}
 	key := types.NamespacedName{Namespace: rel.Namespace, Name: w.Name}
 	err := o.Client.Get(ctx, key, d)
@@ -117,7 +117,7 @@ const maxTemplate = 512 << 10
 // large template gets no hash, and so matches no revision.
 //
 //guard:i18
-func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *world.Workload) (*appsv1.Deployment, error) {
+func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *world.Deployment) (*appsv1.Deployment, error) {
 	d := &appsv1.Deployment{}
 	if err := o.Live.Get(ctx, key, d); err != nil && !apierrors.IsRequestEntityTooLargeError(err) {
 		return nil, err
@@ -132,19 +132,19 @@ func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *worl
 }
 
 // fill copies the fields that all Deployments have.
-func fill(w *world.Workload, d *appsv1.Deployment) {
+func fill(w *world.Deployment, d *appsv1.Deployment) {
 	w.UID = string(d.UID)
 	w.Name, w.Exists, w.ResourceVersion = d.Name, d.DeletionTimestamp == nil, d.ResourceVersion
-	w.Generation, w.Paused, w.Left = d.Generation, d.Spec.Paused, caches.LeftToServices(d)
+	w.Generation, w.Paused, w.OwnedByServices = d.Generation, d.Spec.Paused, caches.IsOwnedByServices(d)
 	w.RevisionHash = d.Spec.Template.Labels[v1alpha1.RevisionLabel]
 	w.Template = d.Spec.Template
 	w.Restarts = v1alpha1.ParseNumber(d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation])
 	w.RestartRequest = restart.Parse(d.Annotations)
 	w.Replicas = ptr.Deref(d.Spec.Replicas, 0)
-	w.Settled = d.Status.ObservedGeneration >= d.Generation
+	w.StatusIsCurrent = d.Status.ObservedGeneration >= d.Generation
 	w.Total, w.Updated = d.Status.Replicas, d.Status.UpdatedReplicas
 	w.Ready, w.Available = d.Status.ReadyReplicas, d.Status.AvailableReplicas
-	w.Surplus = d.Status.AvailableReplicas+d.Status.UnavailableReplicas > w.Replicas // the sum is what all ReplicaSets want
+	w.WantsExtraPods = d.Status.AvailableReplicas+d.Status.UnavailableReplicas > w.Replicas // the sum is what all ReplicaSets want
 	for _, c := range d.Status.Conditions {
 		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
 			w.Trouble, w.OverQuota = c.Message, strings.Contains(c.Message, "exceeded quota")
@@ -188,7 +188,7 @@ func podOf(p *corev1.Pod) world.Pod {
 		pod.RevisionHash = "" // somebody created it with the labels of a revision
 	}
 	if !pod.Ready && !pod.Terminating {
-		pod.Unplaced, pod.InitContainer = caches.Unplaced(p), caches.InitContainer(p)
+		pod.Unschedulable, pod.InitContainer = caches.Unplaced(p), caches.InitContainer(p)
 		failed, started := caches.Unready(p)
 		if pod.Trouble, pod.Failed = caches.Trouble(p), failed; started != nil {
 			pod.StartTime = started.Time
@@ -203,7 +203,7 @@ func podOf(p *corev1.Pod) world.Pod {
 //guard:i3
 func readyPods(pods []world.Pod) (n int32) {
 	for _, pod := range pods {
-		if pod.Serves() {
+		if pod.IsServing() {
 			n++
 		}
 	}

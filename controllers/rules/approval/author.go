@@ -89,9 +89,9 @@ func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha1.UnknownAut
 	return nil
 }
 
-// Unknown describes a change of the subject whose author could be any approver. It is empty if there is none.
+// DescribeUnknownAuthor describes a change of the subject whose author could be any approver. It is empty if there is none.
 //
 //guard:i6
-func Unknown(s Subject) string {
+func DescribeUnknownAuthor(s Subject) string {
 	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor(), s.describeUncutAttestation())
 }

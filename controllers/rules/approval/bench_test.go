@@ -33,7 +33,7 @@ func BenchmarkWindows(b *testing.B) {
 	policies := leapfrog()
 	b.Run("Closed", func(b *testing.B) {
 		for b.Loop() {
-			_, _ = approval.Closed(policies, noon())
+			_, _ = approval.WhyWindowsClosed(policies, noon())
 		}
 	})
 	b.Run("Problems", func(b *testing.B) {

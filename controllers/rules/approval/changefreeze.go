@@ -34,11 +34,11 @@ func ChangeFreeze(policies []Policy) Explanation {
 	return Explanation{}
 }
 
-// Closed says which policy's windows are closed now. It is empty if all are open. nextChange is when
+// WhyWindowsClosed says which policy's windows are closed now. It is empty if all are open. nextChange is when
 // to ask again, or zero if the answer never changes.
 //
 //guard:i1
-func Closed(policies []Policy, now time.Time) (why Explanation, nextChange time.Time) {
+func WhyWindowsClosed(policies []Policy, now time.Time) (why Explanation, nextChange time.Time) {
 	closedPolicy := ""
 	var all calendars
 	for _, p := range sortedByName(policies) {
@@ -74,20 +74,20 @@ func Closed(policies []Policy, now time.Time) (why Explanation, nextChange time.
 // NextWindow says when the next window opens. It is empty if all are open, or if the search for the
 // next one found none.
 func NextWindow(policies []Policy, now time.Time) string {
-	closed, at := Closed(policies, now)
+	closed, at := WhyWindowsClosed(policies, now)
 	if closed.Reason == "" {
 		return ""
 	}
-	return Opening(policies, at)
+	return FormatOpeningTime(policies, at)
 }
 
-// Opening formats the time at which closed windows are to be checked again. It is empty if they do not
+// FormatOpeningTime formats the time at which closed windows are to be checked again. It is empty if they do not
 // open then.
-func Opening(policies []Policy, at time.Time) string {
+func FormatOpeningTime(policies []Policy, at time.Time) string {
 	if at.IsZero() {
 		return ""
 	}
-	if closed, _ := Closed(policies, at); closed.Reason != "" {
+	if closed, _ := WhyWindowsClosed(policies, at); closed.Reason != "" {
 		return ""
 	}
 	return at.UTC().Format("2006-01-02 15:04 UTC")

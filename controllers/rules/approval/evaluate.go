@@ -84,7 +84,7 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 //guard:i6
 func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 	freeze := ChangeFreeze(policies)
-	closed, nextWindowChange := Closed(policies, now)
+	closed, nextWindowChange := WhyWindowsClosed(policies, now)
 	missingAttestation := b.subject.describeMissingAttestation(policies)
 
 	switch {

@@ -53,9 +53,9 @@ const (
 	messageFromFuture = "its time is in the future; fix the clocks of the control plane, then withdraw it and cast it again"
 )
 
-// Unrestricted says why administrators are not approvers. A role that allows everything does not
+// ExplainWildcardRole says why administrators are not approvers. A role that allows everything does not
 // count as a permission to approve.
-func Unrestricted(user, namespace string) Explanation {
+func ExplainWildcardRole(user, namespace string) Explanation {
 	return Explanation{
 		Reason:  fmt.Sprintf("%s may do everything in namespace %s, which does not count as an approval role", user, namespace),
 		Advice:  "use an account that has only this role",

@@ -11,10 +11,10 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// Spent reports whether the vote beside this receipt no longer has an effect. That is so if the vote was withdrawn, is
+// IsObsoleteReceipt reports whether the vote beside this receipt no longer has an effect. That is so if the vote was withdrawn, is
 // unreadable, or is about none of the given digests or IDs. Another person may then use its slot. The admission
 // policies compare the same parts of the receipt.
-func Spent(receipt string, digests ...string) bool {
+func IsObsoleteReceipt(receipt string, digests ...string) bool {
 	for _, digest := range digests {
 		if digest == "" {
 			continue

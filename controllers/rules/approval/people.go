@@ -165,7 +165,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 		persons:       indexPersons(all),
 		personRule:    subject.People,
 		authors:       map[string]string{},
-		unknownAuthor: Unknown(subject),
+		unknownAuthor: DescribeUnknownAuthor(subject),
 	}
 
 	// Unlike e.unknownAuthor, this leaves out describeUncutAttestation, because no policy refuses such an attestation.

@@ -92,8 +92,8 @@ func (p Policy) hasNoSeats() bool { return len(p.Rules) == 0 && p.Name != Excess
 //guard:i8
 func (p Policy) allowsPromotions() bool { return !p.hasNoSeats() || p.WithoutApproval }
 
-// NeedNone reports whether the policies allow promotions without any approval.
-func NeedNone(policies []Policy) bool {
+// NeedsNoApproval reports whether the policies allow promotions without any approval.
+func NeedsNoApproval(policies []Policy) bool {
 	return !AcceptsVotes(policies) && slices.ContainsFunc(policies, Policy.allowsPromotions)
 }
 

@@ -187,7 +187,7 @@ func TestExcessivePolicies(t *testing.T) {
 			if excess := got[0].Name == approval.ExcessName; excess != tc.excess {
 				t.Fatalf("got %d policies, the first is %s", len(got), got[0].Name)
 			}
-			if tc.excess && approval.NeedNone(got) {
+			if tc.excess && approval.NeedsNoApproval(got) {
 				t.Error("the policies need no approval")
 			}
 			if level, _ := approval.RequiresPodSecurity(got); level != "baseline" {

@@ -115,5 +115,5 @@ func otherSettings(field, template string, has, want v1alpha1.Check) (problems [
 
 // StartsEarly reports whether the policies require approvals, and let the Pods of a candidate start before them.
 func StartsEarly(policies []Policy) bool {
-	return !NeedNone(policies) && RequiresApprovalBeforeStart(policies) == ""
+	return !NeedsNoApproval(policies) && RequiresApprovalBeforeStart(policies) == ""
 }

@@ -12,9 +12,9 @@ const maxSlot = 63
 // anySlot is a placeholder for users whose name gives no free slot.
 const anySlot = "my-name"
 
-// Slot suggests a free slot for a user's first vote, based on their name. The slot never proves who
+// SuggestSlot suggests a free slot for a user's first vote, based on their name. The slot never proves who
 // voted.
-func Slot(user string, taken func(slot string) bool) string {
+func SuggestSlot(user string, taken func(slot string) bool) string {
 	name, _, _ := strings.Cut(user, "@")
 	for _, candidate := range []string{name, user} {
 		slot := strings.Trim(strings.Map(slotCharacter, candidate), "-_.")

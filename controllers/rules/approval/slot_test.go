@@ -18,7 +18,7 @@ func TestSlot(t *testing.T) {
 		{"-.-", "", "my-name"},
 		{strings.Repeat("a", 62) + "-b", "", strings.Repeat("a", 62)},
 	} {
-		if got := approval.Slot(row.user, func(slot string) bool { return slot == row.taken }); got != row.want {
+		if got := approval.SuggestSlot(row.user, func(slot string) bool { return slot == row.taken }); got != row.want {
 			t.Errorf("slot of %s when %q is taken: %q, want %q", row.user, row.taken, got, row.want)
 		}
 	}

@@ -164,7 +164,7 @@ type Verdict struct {
 	Message string
 }
 
-// ExpireEarly reports whether the approvals expire before a window can open.
-func (v Verdict) ExpireEarly() bool {
+// ExpiresBeforeWindow reports whether the approvals expire before a window can open.
+func (v Verdict) ExpiresBeforeWindow() bool {
 	return v.Reason == v1alpha1.ReasonOutsideWindow && !v.ValidUntil.IsZero() && v.ValidUntil.Before(v.OpensAt)
 }

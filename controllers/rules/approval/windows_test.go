@@ -123,7 +123,7 @@ func TestClosed(t *testing.T) {
 		"closed in the past":        {exclude(noon().Add(-time.Hour), noon()), "", time.Time{}},
 		"an unused time zone":       {approval.Windows{TimeZone: "Local"}, "", time.Time{}},
 	} {
-		closed, changes := approval.Closed([]approval.Policy{{Name: "b", Windows: tc.windows}, {Name: "a", Windows: tc.windows}}, noon())
+		closed, changes := approval.WhyWindowsClosed([]approval.Policy{{Name: "b", Windows: tc.windows}, {Name: "a", Windows: tc.windows}}, noon())
 		why := closed.String()
 		if !strings.Contains(why, tc.says) || (why == "") != (tc.says == "") || !changes.Equal(tc.changes) {
 			t.Errorf("%s: got %q until %s, want %q until %s", name, why, changes, tc.says, tc.changes)
@@ -148,17 +148,17 @@ func TestWindowsChangeAtTheAnnouncedTime(t *testing.T) {
 		}
 		day := rapid.SampledFrom([]string{"2026-03-28T12:00:00Z", "2026-10-24T12:00:00Z", "2026-06-06T12:00:00Z"}).Draw(t, "day")
 		now := at(day).Add(time.Duration(rapid.IntRange(0, 48*60).Draw(t, "minute")) * time.Minute)
-		closed, next := approval.Closed(policies, now)
+		closed, next := approval.WhyWindowsClosed(policies, now)
 		if closed.Reason == "" || next.After(now.Add(20*24*time.Hour)) {
 			return // if the change is far ahead, this is only when to search again
 		}
 		if next.IsZero() {
 			next = now.Add(72 * time.Hour) // it never opens
-		} else if why, _ := approval.Closed(policies, next); why.Reason != "" {
+		} else if why, _ := approval.WhyWindowsClosed(policies, next); why.Reason != "" {
 			t.Fatalf("at %s it is to open at %s, and does not", now.In(zone), next.In(zone))
 		}
 		for then := now; then.Before(next) && then.Before(now.Add(72*time.Hour)); then = then.Add(time.Minute) {
-			if why, _ := approval.Closed(policies, then); why.Reason == "" {
+			if why, _ := approval.WhyWindowsClosed(policies, then); why.Reason == "" {
 				t.Fatalf("at %s it is to open at %s, and is open at %s", now.In(zone), next.In(zone), then.In(zone))
 			}
 		}
@@ -223,8 +223,8 @@ func TestExpireEarly(t *testing.T) {
 	for valid, early := range map[time.Duration]bool{time.Hour: true, 10000 * time.Hour: false} {
 		p := with(policy("prod", users("qa", 1, "bob")), validFor(valid), func(p *approval.Policy) { p.Windows.Allow = weekly("0 9 1 1 *", time.Hour) })
 		subject := approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}
-		if v := approval.Evaluate([]approval.Policy{p}, subject, []approval.Vote{aged(0, yes("bob"))}, noon()); v.ExpireEarly() != early {
-			t.Errorf("valid for %s: early %v, want %v: %+v", valid, v.ExpireEarly(), early, v)
+		if v := approval.Evaluate([]approval.Policy{p}, subject, []approval.Vote{aged(0, yes("bob"))}, noon()); v.ExpiresBeforeWindow() != early {
+			t.Errorf("valid for %s: early %v, want %v: %+v", valid, v.ExpiresBeforeWindow(), early, v)
 		}
 	}
 }
@@ -260,7 +260,7 @@ func TestLongExclusionEnds(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	looks := 0
-	for closed, next := approval.Closed([]approval.Policy{p}, now); closed.Reason != ""; closed, next = approval.Closed([]approval.Policy{p}, now) {
+	for closed, next := approval.WhyWindowsClosed([]approval.Policy{p}, now); closed.Reason != ""; closed, next = approval.WhyWindowsClosed([]approval.Policy{p}, now) {
 		if looks++; !next.After(now) || looks > 100 || strings.Contains(closed.String(), "foreseen") {
 			t.Fatalf("at %s it looks again at %s: %s", now, next, closed)
 		}
@@ -290,7 +290,7 @@ func leapfrog() (policies []approval.Policy) {
 // The search for the next opening stops soon, even for the worst windows.
 func TestSearchIsBounded(t *testing.T) {
 	t.Run("sec/100", func(t *testing.T) {
-		closed, next := approval.Closed(leapfrog(), noon())
+		closed, next := approval.WhyWindowsClosed(leapfrog(), noon())
 		if closed.Reason == "" || !next.After(noon()) || next.After(noon().Add(time.Hour)) {
 			t.Errorf("it searches until %s: %s", next, closed)
 		}

@@ -44,10 +44,10 @@ const (
 
 // The reasons to ignore an attestation. Each error of Open wraps one of them.
 var (
-	ErrDamaged   = errors.New("the attestation is damaged")
-	ErrOversized = errors.New("the attestation is larger than 1 MiB")
-	ErrUnsigned  = errors.New("the attestation has no signature")
-	ErrForeign   = errors.New("no key of the policy signed the attestation")
+	ErrDamaged      = errors.New("the attestation is damaged")
+	ErrOversized    = errors.New("the attestation is larger than 1 MiB")
+	ErrUnsigned     = errors.New("the attestation has no signature")
+	ErrUntrustedKey = errors.New("no key of the policy signed the attestation")
 )
 
 var (
@@ -158,7 +158,7 @@ func Open(raw []byte, keys []crypto.PublicKey) (*Statement, map[int]string, erro
 	}
 	signatures := verifySignatures(dsse.PAE(PayloadType, payload), e.Signatures[:], keys)
 	if len(signatures) == 0 {
-		return nil, nil, ErrForeign
+		return nil, nil, ErrUntrustedKey
 	}
 
 	statement := &Statement{Payload: payload}

@@ -71,7 +71,7 @@ func TestOnlyTheKeyThatSignedOpensAnEnvelope(t *testing.T) {
 			if got, _, err := Open(value, append(others, public)); err != nil || !reflect.DeepEqual(got.Predicate, envelopeStatement().Predicate) || !reflect.DeepEqual(got.Subject, envelopeStatement().Subject) {
 				t.Errorf("%T: got %+v, %v", key, got, err)
 			}
-			if _, _, err := Open(value, others); !errors.Is(err, ErrForeign) {
+			if _, _, err := Open(value, others); !errors.Is(err, ErrUntrustedKey) {
 				t.Errorf("%T with other keys: %v", key, err)
 			}
 		}
@@ -110,7 +110,7 @@ func badEnvelopes() map[error][][]byte {
 		},
 		ErrOversized: {make([]byte, MaxSize+1), gzipped(make([]byte, MaxSize+1))},
 		ErrUnsigned:  {envelopeOf(good, func(e *dsse.Envelope) { e.Signatures = nil })},
-		ErrForeign: {envelopeOf(good, func(e *dsse.Envelope) {
+		ErrUntrustedKey: {envelopeOf(good, func(e *dsse.Envelope) {
 			e.Payload = base64.StdEncoding.EncodeToString(bytes.ReplaceAll(good, []byte("alice"), []byte("carol")))
 		})},
 	}
@@ -138,7 +138,7 @@ func FuzzOpen(f *testing.F) {
 		if err == nil && !bytes.Equal(s.Payload, payload) {
 			t.Fatalf("forged: %+v", s)
 		}
-		if err != nil && !slices.ContainsFunc([]error{ErrDamaged, ErrOversized, ErrUnsigned, ErrForeign}, func(e error) bool { return errors.Is(err, e) }) {
+		if err != nil && !slices.ContainsFunc([]error{ErrDamaged, ErrOversized, ErrUnsigned, ErrUntrustedKey}, func(e error) bool { return errors.Is(err, e) }) {
 			t.Fatalf("an error without a reason: %v", err)
 		}
 		if s, _, err := Open(envelopeOf(input, nil), keys); err == nil && (len(s.Subject) == 0 || len(s.Predicate.Changes) > MaxChanges) {
@@ -162,7 +162,7 @@ func TestOpenReadsTheBundleOfCosign(t *testing.T) {
 	if _, _, err := Open(Envelope(s.Payload, signatures[1]), []crypto.PublicKey{key}); err != nil {
 		t.Errorf("the envelope for the archive is not valid: %v", err)
 	}
-	if _, _, err := Open(bundle, []crypto.PublicKey{envelopeKey.Public()}); !errors.Is(err, ErrForeign) {
+	if _, _, err := Open(bundle, []crypto.PublicKey{envelopeKey.Public()}); !errors.Is(err, ErrUntrustedKey) {
 		t.Errorf("with another key: %v", err)
 	}
 }

@@ -108,7 +108,7 @@ func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 //
 //guard:i1
 func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
-	template = placement.Written(template)
+	template = placement.WithoutSeparation(template)
 	template.Labels = maps.Clone(template.Labels)
 	for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, v1alpha1.RevisionLabel, v1alpha1.RoutableLabel} {
 		delete(template.Labels, label)

@@ -58,10 +58,10 @@ func (l Logins) String() string {
 	return string(text)
 }
 
-// Prove reports whether a user signed in personally.
+// ProvePersonalLogin reports whether a user signed in personally.
 //
 //guard:i6
-func (l Logins) Prove(extra map[string]authenticationv1.ExtraValue) bool {
+func (l Logins) ProvePersonalLogin(extra map[string]authenticationv1.ExtraValue) bool {
 	for key, prefix := range l {
 		if slices.ContainsFunc(extra[key], func(value string) bool { return strings.HasPrefix(value, prefix) }) {
 			return true
@@ -76,8 +76,8 @@ func (l Logins) TrustImpersonation() bool {
 	return trusted
 }
 
-// Wanted lists the accepted entries for a message.
-func (l Logins) Wanted() string {
+// DescribeAccepted lists the accepted entries for a message.
+func (l Logins) DescribeAccepted() string {
 	var entries []string
 	for key, prefix := range l {
 		if prefix != "" {

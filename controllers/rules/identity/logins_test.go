@@ -36,7 +36,7 @@ func TestProve(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := p.Prove(tc.extra); got != tc.proves {
+			if got := p.ProvePersonalLogin(tc.extra); got != tc.proves {
 				t.Errorf("got %t", got)
 			}
 			if p.String() != tc.logins {
@@ -44,7 +44,7 @@ func TestProve(t *testing.T) {
 			}
 		})
 	}
-	if Logins(nil).Prove(map[string]authenticationv1.ExtraValue{"": {""}}) {
+	if Logins(nil).ProvePersonalLogin(map[string]authenticationv1.ExtraValue{"": {""}}) {
 		t.Error("a missing list accepts somebody")
 	}
 }

@@ -91,7 +91,7 @@ func normal(in Input) form {
 	}
 	for _, ref := range f.Spec.Services {
 		if ports, has := in.Ports[ref.Name]; has {
-			ports = v1alpha1.PortsOf(ports).Served()
+			ports = v1alpha1.PortsOf(ports).WithDefaults()
 			slices.SortFunc(ports, func(a, b corev1.ServicePort) int {
 				return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 			})

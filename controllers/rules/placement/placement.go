@@ -34,7 +34,7 @@ func Separate(t *corev1.PodTemplateSpec, own, other string) {
 	// An author can write rules that look like the rules that Separate adds. Approvers see only the result of Written,
 	// which lacks such rules, so the Pods must not have them either. Written needs the label to remove them.
 	t.Labels = labels.Merge(t.Labels, labels.Set{v1alpha1.DeploymentLabel: own})
-	*t = Written(*t)
+	*t = WithoutSeparation(*t)
 
 	t.Labels[v1alpha1.DeploymentLabel] = own
 	for _, s := range perColorSelectors(&t.Spec) {
@@ -57,8 +57,8 @@ func Separate(t *corev1.PodTemplateSpec, own, other string) {
 	})
 }
 
-// Written returns a template without the changes of Separate. It is the same for both colors.
-func Written(t corev1.PodTemplateSpec) corev1.PodTemplateSpec {
+// WithoutSeparation returns a template without the changes of Separate. It is the same for both colors.
+func WithoutSeparation(t corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	if _, separated := t.Labels[v1alpha1.DeploymentLabel]; !separated {
 		return t
 	}

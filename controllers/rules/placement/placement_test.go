@@ -79,7 +79,7 @@ func TestBothColorsHaveTheWrittenTemplate(t *testing.T) {
 		if Separate(&again, "shop-blue", "shop-green"); !reflect.DeepEqual(again, blue) {
 			t.Errorf("the template of green becomes %v in blue, want %v", again, blue)
 		}
-		if got := Written(blue); !reflect.DeepEqual(got, parse(t, text)) || blue.Labels[v1alpha1.DeploymentLabel] == "" {
+		if got := WithoutSeparation(blue); !reflect.DeepEqual(got, parse(t, text)) || blue.Labels[v1alpha1.DeploymentLabel] == "" {
 			t.Errorf("the written template is %v, and the argument %v", got, blue)
 		}
 	}

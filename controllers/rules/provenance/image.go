@@ -16,10 +16,10 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// Image returns the subject for an image of a Pod.
+// ImageSubject returns the subject for an image of a Pod.
 //
 //guard:i6
-func Image(image string) Subject {
+func ImageSubject(image string) Subject {
 	parsed := speccheck.ParseImage(image)
 	repository := strings.ToLower(parsed.Name)
 	digest := parsed.Digest
@@ -67,11 +67,11 @@ func repositorySpellings(name string) []string {
 	return []string{name, reference.FamiliarName(full), host + "/" + reference.Path(full)}
 }
 
-// Pin adds the digests that attestations name for the tags among some images. pinned has the tags that already have a
+// PinAttestedTags adds the digests that attestations name for the tags among some images. pinned has the tags that already have a
 // digest, as NAME:TAG@DIGEST. If several attestations name a tag, a pinned digest that is among them stays, or the newest wins.
 //
 //guard:i1
-func Pin(policies []approval.Policy, images, pinned []string, read Attestations) []string {
+func PinAttestedTags(policies []approval.Policy, images, pinned []string, read Attestations) []string {
 	pinned = slices.Clone(pinned)
 	for _, image := range images {
 		if speccheck.ParseImage(image).Tag == "" {
@@ -98,7 +98,9 @@ func Pin(policies []approval.Policy, images, pinned []string, read Attestations)
 //guard:i1
 func attestedDigests(policies []approval.Policy, image string, read Attestations) (attested []string) {
 	for _, found := range read.Found {
-		trustsAttestation := func(p approval.Policy) bool { return found.SignedFor(p) && Image(image).Required(p.Attestations) }
+		trustsAttestation := func(p approval.Policy) bool {
+			return found.SignedFor(p) && ImageSubject(image).Required(p.Attestations)
+		}
 		for _, subject := range found.Statement.Subject {
 			if subject.Name == image && slices.ContainsFunc(policies, trustsAttestation) {
 				attested = append(attested, image+"@sha256:"+subject.Digest["sha256"])

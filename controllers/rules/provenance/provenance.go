@@ -90,8 +90,8 @@ type Result struct {
 // Trace returns the changes of each subject since the active revision, which can be nil.
 //
 //guard:i6
-func Trace(policies []approval.Policy, subjects []Subject, read Attestations, active *v1alpha1.Revision) (r Result) {
-	active = cmp.Or(active, &v1alpha1.Revision{})
+func Trace(policies []approval.Policy, subjects []Subject, read Attestations, active *v1alpha1.RevisionStatus) (r Result) {
+	active = cmp.Or(active, &v1alpha1.RevisionStatus{})
 	for _, s := range subjects {
 		requiring := slices.DeleteFunc(slices.Clone(policies), func(p approval.Policy) bool {
 			return p.Attestations == nil || !s.Required(p.Attestations)

@@ -42,7 +42,7 @@ func trace(policies []approval.Policy, image, active string, found ...provenance
 	if active != "" {
 		commits[build(1)] = active
 	}
-	return provenance.Trace(policies, []provenance.Subject{provenance.Image(image)}, provenance.Attestations{Found: found}, &v1alpha1.Revision{Commits: commits})
+	return provenance.Trace(policies, []provenance.Subject{provenance.ImageSubject(image)}, provenance.Attestations{Found: found}, &v1alpha1.RevisionStatus{Commits: commits})
 }
 
 func TestTrace(t *testing.T) {
@@ -119,8 +119,8 @@ func TestHundredsOfAuthorsFitIntoTheStatus(t *testing.T) {
 
 // A check can run a newer image of the repository than the Pods that serve.
 func TestTheListEndsAtTheOldestActiveCommit(t *testing.T) {
-	active := &v1alpha1.Revision{Commits: map[string]string{build(1): "a", build(2): "c"}}
-	got := provenance.Trace([]approval.Policy{policy("k", "")}, []provenance.Subject{provenance.Image(build(2))},
+	active := &v1alpha1.RevisionStatus{Commits: map[string]string{build(1): "a", build(2): "c"}}
+	got := provenance.Trace([]approval.Policy{policy("k", "")}, []provenance.Subject{provenance.ImageSubject(build(2))},
 		provenance.Attestations{Found: []provenance.Found{signed("k", "c", "b", "a")}}, active).Provenance[0]
 	if len(got.Changes) != 2 || got.Uncut {
 		t.Errorf("got %+v, want the changes c and b", got)

@@ -21,9 +21,9 @@ type Candidate struct {
 	// Tags are its images that the manifests name without a digest. Each has the digest that runs, if the operator knows it.
 	Tags []string
 	// Active is the revision that the candidate would replace.
-	Active *v1alpha1.Revision
+	Active *v1alpha1.RevisionStatus
 	// RolledBack is the revision that has failed since Active got the traffic, or nil.
-	RolledBack *v1alpha1.Revision
+	RolledBack *v1alpha1.RevisionStatus
 }
 
 // Reviews says which rules the code reviews of a candidate meet. First, the attestations must explain each difference
@@ -71,7 +71,7 @@ func Reviews(policies []approval.Policy, c Candidate, read Attestations) *v1alph
 //
 //guard:i6
 func (c Candidate) changesToReview(trusted approval.Policy, r Result) (changes []v1alpha1.Change, anyNewerThanRollback bool) {
-	isVendorImage := func(image string) bool { return !Image(image).Required(trusted.Attestations) }
+	isVendorImage := func(image string) bool { return !ImageSubject(image).Required(trusted.Attestations) }
 	for i, p := range r.Provenance {
 		newerCount := c.newerThanRollback(c.Subjects[i], p.Changes)
 		for position, change := range slices.Backward(p.Changes) {
@@ -153,7 +153,7 @@ func (c Candidate) describeSubjectGap(s Subject, p v1alpha1.Provenance, origin s
 //guard:i6
 func attestsTag(policy approval.Policy, tag, pinned string, read Attestations) bool {
 	policies := []approval.Policy{policy}
-	return len(Pin(policies, []string{tag}, nil, read)) > 0 && Pin(policies, []string{tag}, []string{pinned}, read)[0] == pinned
+	return len(PinAttestedTags(policies, []string{tag}, nil, read)) > 0 && PinAttestedTags(policies, []string{tag}, []string{pinned}, read)[0] == pinned
 }
 
 // newerThanRollback returns how many of a subject's changes are newer than the revision that was rolled back.

@@ -51,11 +51,11 @@ func newRelease(code, config string) *release {
 	r := &release{code: signed("k").Statement, config: &attestation.Statement{}, keys: []string{"k"}}
 	r.code.Predicate = attestation.Predicate{Repository: "code", Changes: history(code)}
 	r.config.Predicate = attestation.Predicate{Repository: "config", Changes: history(config)}
-	r.Subjects = []provenance.Subject{provenance.Image(build(2)), {
+	r.Subjects = []provenance.Subject{provenance.ImageSubject(build(2)), {
 		Name: manifests, Repository: manifests, Required: func(*v1alpha1.Attestations) bool { return true },
 		Matches: func(s *attestation.Statement) (bool, string) { return s == r.config, "" },
 	}}
-	r.Active = &v1alpha1.Revision{Commits: map[string]string{build(1): "a", manifests: "m"}, Origins: map[string]string{build(1): "code", manifests: "config"}}
+	r.Active = &v1alpha1.RevisionStatus{Commits: map[string]string{build(1): "a", manifests: "m"}, Origins: map[string]string{build(1): "code", manifests: "config"}}
 	return r
 }
 
@@ -66,10 +66,10 @@ func (r *release) reviews() *v1alpha1.CodeReviews {
 func TestWhatIsAStandardChange(t *testing.T) {
 	const tag = api + ":v2"
 	pinned, proxy := strings.Replace(build(2), api, tag, 1), "example.com/proxy:1@sha256:"+strings.Repeat("7", 64)
-	sameImage := func(r *release) { r.Subjects[0] = provenance.Image(build(1)) }
+	sameImage := func(r *release) { r.Subjects[0] = provenance.ImageSubject(build(1)) }
 	failed := func(code, config string) func(*release) {
 		return func(r *release) {
-			r.RolledBack = &v1alpha1.Revision{Commits: map[string]string{build(3): code, manifests: config}}
+			r.RolledBack = &v1alpha1.RevisionStatus{Commits: map[string]string{build(3): code, manifests: config}}
 		}
 	}
 	for name, c := range map[string]struct {
@@ -163,7 +163,7 @@ func TestAnAttestationPinsATag(t *testing.T) {
 		"another tag":                {[]provenance.Found{naming("k", api+":v3", 2), naming("k", api, 2)}, nil, nil},
 		"a foreign key":              {[]provenance.Found{naming("l", tag, 2)}, nil, nil},
 	} {
-		if got := provenance.Pin(acceptsReviews, []string{tag, api}, c.pinned, provenance.Attestations{Found: c.found}); !slices.Equal(got, c.want) {
+		if got := provenance.PinAttestedTags(acceptsReviews, []string{tag, api}, c.pinned, provenance.Attestations{Found: c.found}); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

@@ -36,7 +36,7 @@ func Parse(s string) (Annotation, error) {
 		return Annotation{}, fmt.Errorf("the receipt does not have the form %q", version+" <user> <vote> <envelope>")
 	}
 	a := Annotation{User: fields[1], Summary: fields[2], Envelope: fields[3]}
-	if !SafeUser(a.User) {
+	if !IsSafeUser(a.User) {
 		return Annotation{}, errors.New("the receipt has no valid user")
 	}
 	if a.Summary == "" || a.Envelope == "" {
@@ -51,7 +51,7 @@ func Parse(s string) (Annotation, error) {
 //guard:i6
 func Owner(s string) (user string, named bool) {
 	fields := strings.SplitN(s, " ", 3)
-	if len(fields) < 3 || fields[0] != version || !SafeUser(fields[1]) {
+	if len(fields) < 3 || fields[0] != version || !IsSafeUser(fields[1]) {
 		return "", false
 	}
 	return fields[1], true
@@ -67,7 +67,7 @@ const CertificateAuthor = "system:certificate"
 func FormatAuthors(names []string) (string, error) {
 	names = sortedUnique(names)
 	for _, name := range names {
-		if !SafeUser(name) {
+		if !IsSafeUser(name) {
 			return "", fmt.Errorf("username %q has characters that are not allowed", name)
 		}
 	}

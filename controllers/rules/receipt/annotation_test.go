@@ -60,12 +60,12 @@ func TestAuthorsAnnotation(t *testing.T) {
 
 func TestSafeUser(t *testing.T) {
 	for _, good := range []string{"a", "alice@example.com", "system:serviceaccount:argocd:bot", "oidc:x/y#z+1=2_3-4", strings.Repeat("a", 253)} {
-		if !SafeUser(good) {
+		if !IsSafeUser(good) {
 			t.Errorf("%q was refused", good)
 		}
 	}
 	for _, bad := range []string{"", " a", "a b", "a\n", `a"`, "ä", "-a", "a,b", "a<b", strings.Repeat("a", 254)} {
-		if SafeUser(bad) {
+		if IsSafeUser(bad) {
 			t.Errorf("%q was accepted", bad)
 		}
 	}

@@ -28,8 +28,8 @@ type ConfigAuthors struct {
 	Namespace string              `json:"namespace"`
 	Kind      v1alpha1.ConfigKind `json:"kind"`
 	Name      string              `json:"name"`
-	// Was is the hash of the data before the change, or empty for a new object.
-	Was string `json:"was,omitempty"`
+	// PreviousHash is the hash of the data before the change, or empty for a new object.
+	PreviousHash string `json:"was,omitempty"`
 	configcopy.Change
 }
 
@@ -48,7 +48,7 @@ func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, 
 	if err := c.checkFields(); err != nil {
 		return "", fmt.Errorf("sign the authors of a %s: %w", c.Kind, err)
 	}
-	if !SafeUser(user) {
+	if !IsSafeUser(user) {
 		return "", fmt.Errorf("username %q has characters that are not allowed", user)
 	}
 	envelope, err := s.signPayload(ctx, ConfigPayloadType, c)
@@ -81,7 +81,7 @@ func (v *Verifier) ConfigChanges(cluster string, kind v1alpha1.ConfigKind, objec
 			break // The entry belongs to another object.
 		}
 		changes = append(changes, c.Change)
-		hash = c.Was
+		hash = c.PreviousHash
 	}
 	if hash != "" && len(changes) > 0 {
 		changes = append(changes, configcopy.Change{Hash: hash})

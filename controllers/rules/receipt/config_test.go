@@ -16,7 +16,7 @@ import (
 // TestConfigChanges checks which entries count that lead to the current data.
 func TestConfigChanges(t *testing.T) {
 	add := func(annotation, user, was, hash string, change func(*ConfigAuthors)) string {
-		c := ConfigAuthors{Cluster: "c1", Namespace: "shop", Kind: v1alpha1.ConfigMap, Name: "settings", Was: was, Change: configcopy.Change{Hash: hash, Authors: []string{user}}}
+		c := ConfigAuthors{Cluster: "c1", Namespace: "shop", Kind: v1alpha1.ConfigMap, Name: "settings", PreviousHash: was, Change: configcopy.Change{Hash: hash, Authors: []string{user}}}
 		if change != nil {
 			change(&c)
 		}

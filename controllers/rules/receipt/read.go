@@ -194,8 +194,8 @@ func (i releaseID) describeDifference(other releaseID) string {
 	return "it was written for an earlier Release of the same name"
 }
 
-// Record is the list of users who changed the spec since the last promotion.
-type Record struct {
+// AuthorList is the list of users who changed the spec since the last promotion.
+type AuthorList struct {
 	// Names are the usernames.
 	Names []string
 	// Known is true if the list has a valid receipt for this Release and revision. Otherwise Names is empty.
@@ -205,12 +205,12 @@ type Record struct {
 }
 
 // KnownAuthors returns the authors of a revision.
-func KnownAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) Record {
+func KnownAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) AuthorList {
 	signed, err := verifyAuthors(rel, revision, cluster, v)
 	if err != nil {
-		return Record{Why: err.Error()}
+		return AuthorList{Why: err.Error()}
 	}
-	return Record{Names: signed.Authors, Known: true}
+	return AuthorList{Names: signed.Authors, Known: true}
 }
 
 // verifyAuthors compares the annotation that lists the authors with its receipt, and returns the signed content.

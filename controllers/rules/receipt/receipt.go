@@ -36,8 +36,8 @@ const AuthorsPayloadType = "application/vnd.countersign.authors.v1+json"
 // confusion.
 var safeUser = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9@._:/#+=-]{0,252}$`)
 
-// SafeUser reports whether a receipt can record a username.
-func SafeUser(name string) bool { return safeUser.MatchString(name) }
+// IsSafeUser reports whether a receipt can record a username.
+func IsSafeUser(name string) bool { return safeUser.MatchString(name) }
 
 // Authors proves who changed the spec since the last promotion.
 type Authors struct {
@@ -82,7 +82,7 @@ func (a Authors) checkFields() error {
 	if len(a.Authors) == 0 {
 		return errors.New("authors are missing")
 	}
-	if slices.ContainsFunc(a.Authors, func(name string) bool { return !SafeUser(name) }) {
+	if slices.ContainsFunc(a.Authors, func(name string) bool { return !IsSafeUser(name) }) {
 		return errors.New("an author has unsupported characters")
 	}
 	return nil

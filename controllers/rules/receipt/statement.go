@@ -170,7 +170,7 @@ func (s Statement) canonicalForm() Statement {
 //guard:i6
 func (k Kind) checkFields(s Statement) error {
 	switch {
-	case !SafeUser(s.User):
+	case !IsSafeUser(s.User):
 		return errors.New("user is missing or has unsupported characters")
 	case !k.hasRequiredFields(s):
 		return fmt.Errorf("it does not have the fields of a %s", k.Noun)

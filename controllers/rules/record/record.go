@@ -72,10 +72,10 @@ type Record struct {
 	Inventory *Inventory `json:"inventory,omitempty"`
 }
 
-// Attribute says who caused the event. An empty name, or no name at all, stands for a write that nobody saw.
+// AttributeTo says who caused the event. An empty name, or no name at all, stands for a write that nobody saw.
 //
 //guard:i22
-func (r *Record) Attribute(people identity.Rule, users ...string) {
+func (r *Record) AttributeTo(people identity.Rule, users ...string) {
 	r.UnknownPerson = len(users) == 0
 	for _, user := range users {
 		if user != "" && !slices.Contains(r.By, user) {

@@ -88,10 +88,10 @@ func splitMarks(template *corev1.PodTemplateSpec) (bare *corev1.PodTemplateSpec,
 	return bare, marks
 }
 
-// ByHand reports whether the restart requests of a user come from a person. That includes Argo CD's server, which
+// IsFromPerson reports whether the restart requests of a user come from a person. That includes Argo CD's server, which
 // syncs no manifests, and restarts Pods only when somebody presses its button. Tenants can give a ServiceAccount the
 // same name, but they gain nothing, because they can already restart a Release.
-func ByHand(people identity.Rule, user string) bool {
+func IsFromPerson(people identity.Rule, user string) bool {
 	if people.IsPerson(user) {
 		return true
 	}

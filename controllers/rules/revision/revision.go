@@ -83,7 +83,7 @@ type Owner struct {
 type Service struct {
 	Name  string               `json:"name"`
 	Ports []corev1.ServicePort `json:"ports"`
-	// PortsHash is from servicespec.Revision. It is empty for the ports that the Service began with.
+	// PortsHash is from servicespec.RevisionHashes. It is empty for the ports that the Service began with.
 	PortsHash string `json:"portsHash,omitempty"`
 }
 

@@ -77,9 +77,9 @@ func ObjectName(release, digest string) string {
 // Status returns what the status of a Release keeps of a promoted revision. The caller adds the color and the Services.
 //
 //guard:i1
-func (s *Stored) Status() v1alpha1.Revision {
+func (s *Stored) Status() v1alpha1.RevisionStatus {
 	spec := &s.Spec
-	st := v1alpha1.Revision{
+	st := v1alpha1.RevisionStatus{
 		Digest: s.Digest, RevisionHash: s.Hash(), RevisionNumber: s.Number, SpecHash: s.SpecHash, Sources: s.Sources, Config: s.Config, Images: s.Images,
 		Irreversible: spec.Irreversible, ObservationSeconds: spec.ObservationSeconds, OverlapSeconds: spec.OverlapSeconds,
 		ScaleDownDelaySeconds: *cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600))), ReadinessGraceSeconds: *cmp.Or(spec.ReadinessGraceSeconds, new(int32(15))),

@@ -68,13 +68,13 @@ func (w *model) readAdopted(s *world.World) {
 	record(w.rel.Spec.Template)
 	s.Source = world.Source{
 		Name: "legacy", Hash: w.hashOf(w.rel.Spec.Template),
-		Labeled: w.source.held, Paused: w.source.held, Settled: true, RollsOut: w.source.rollsOut, Recreates: w.source.recreates,
+		Labeled: w.source.held, Paused: w.source.held, StatusIsCurrent: true, RollingOut: w.source.rollsOut, UsesRecreate: w.source.recreates,
 	}
-	s.Source.Shown, s.Source.Shows = w.shown[s.Source.Name], true
+	s.Source.MirroredPods, s.Source.StatusMatchesMirror = w.shown[s.Source.Name], true
 	if a := &s.AdoptedDeployment; w.adopted.exists {
 		s.Source.ReplicaSets = []world.ReplicaSet{{Name: "legacy-1", Replicas: w.adopted.replicas, TemplateHash: w.hashOf(w.adopted.template)}}
 		if w.rel.Status.Active == nil {
-			a.Workload, a.PodTemplateHash = w.asRead(w.adopted, "legacy"), "1"
+			a.Deployment, a.PodTemplateHash = w.asRead(w.adopted, "legacy"), "1"
 		}
 	}
 	if w.rel.DeletionTimestamp != nil && w.source.held {
@@ -84,25 +84,25 @@ func (w *model) readAdopted(s *world.World) {
 
 // readArrived resolves what the old Pods run as package observe does.
 func (w *model) readArrived(s *world.World) {
-	spec, sources, ran := s.ArrivedSpec()
+	spec, sources, ran := s.InitialSpec()
 	if !ran || w.rel.Status.Active != nil {
 		return
 	}
-	a := &world.Arrived{}
+	a := &world.InitialRevision{}
 	a.Revision = revision.New(s.Owner(), spec, s.SpecHash, revision.Objects{Sources: sources, Services: s.ServedPorts(spec.Written.Services)})
 	a.Config, a.Missing = w.resolve(spec)
-	for _, was := range cmp.Or(s.Stored(w.rel.Status.Arrived), &revision.Stored{}).Config {
+	for _, was := range cmp.Or(s.StoredRevision(w.rel.Status.Arrived), &revision.Stored{}).Config {
 		ref := v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}
 		if i := slices.IndexFunc(a.Config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == was.Kind && c.Name == was.Name }); i >= 0 {
 			if a.Config[i], a.Missing = was, nil; w.config[ref] == "" {
-				a.Pruned = append(a.Pruned, was)
+				a.CopiesOfDeletedOriginals = append(a.CopiesOfDeletedOriginals, was)
 			}
 		}
 	}
 	if w.adopted.ready() > 0 {
 		a.Images = speccheck.PinAll(speccheck.Tagged(spec.BlueGreenTemplate().Spec), w.adopted.images())
 	}
-	s.Arrived = a
+	s.InitialRevision = a
 }
 
 // withSameTemplate has old Pods that run the template of the Deployment.

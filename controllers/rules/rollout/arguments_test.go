@@ -31,7 +31,7 @@ func (w *model) keepsArguments(in world.World) {
 	var results fingerprints
 	keep(&results, in)
 	switch {
-	case in.Deleting():
+	case in.IsDeleting():
 		repeatDeletion(&results, &in)
 	case in.Restore != nil:
 		repeatRestore(&results, &in)
@@ -48,43 +48,43 @@ func (w *model) keepsArguments(in world.World) {
 func repeatRollout(results *fingerprints, in *world.World) {
 	services := keep(results, traffic.Resume(in))
 	active := keep(results, serving.Watch(in, services))
-	services = keep(results, traffic.Own(services, active.Routes(), active.Move))
+	services = keep(results, traffic.ManageServices(services, active.Routes(), active.SwitchRequest))
 
 	cand := keep(results, candidate.Advance(in, nil, services, active))
-	cand = keep(results, candidate.Hold(cand, gate.Closed(in, services, active, cand)))
-	active = keep(results, serving.CopyAdopted(active, cand.Slot()))
-	cand = keep(results, candidate.Test(cand, active))
+	cand = keep(results, candidate.StopIfUnapproved(cand, gate.IsClosedForPods(in, services, active, cand)))
+	active = keep(results, serving.CopyAdopted(active, cand.IdleColorUse()))
+	cand = keep(results, candidate.RunChecks(cand, active))
 
-	votes := keep(results, gate.Judge(in, services, active, cand))
+	votes := keep(results, gate.CountVotes(in, services, active, cand))
 	cand = keep(results, candidate.Proceed(cand, votes.Permits()))
-	votes = keep(results, gate.Promote(votes, cand))
+	votes = keep(results, gate.PromoteIfOpen(votes, cand))
 
-	active = keep(results, serving.Keep(active, cand.Slot(), votes.Move))
-	services = keep(results, traffic.Move(services, active.Routes(), cmp.Or(active.Move, votes.Move), votes.ValidUntil()))
-	services = keep(results, traffic.RecordStart(services, cand.Status, cand.Output().Actions))
+	active = keep(results, serving.SyncDeployments(active, cand.IdleColorUse(), votes.SwitchRequest))
+	services = keep(results, traffic.RunSwitch(services, active.Routes(), cmp.Or(active.SwitchRequest, votes.SwitchRequest), votes.ValidUntil()))
+	services = keep(results, traffic.RequireReviewOfStart(services, cand.Status, cand.Output().Actions))
 
 	cleanup := keep(results, upkeep.Plan(in, services, active, cand, votes))
 	status.Report(in, effect.NewOutput(in), services, active, cand, votes, cleanup)
 }
 
 func repeatDeletion(results *fingerprints, in *world.World) {
-	services := keep(results, traffic.Finish(in))
-	active := keep(results, serving.Follow(in, services))
-	cand := keep(results, candidate.Follow(in, services, active))
-	cleanup := keep(results, upkeep.Remove(in, services, active, cand))
-	if cleanup.Move != nil {
-		services = keep(results, traffic.Move(services, active.Routes(), cleanup.Move, time.Time{}))
+	services := keep(results, traffic.FinishForDeletion(in))
+	active := keep(results, serving.FollowSwitch(in, services))
+	cand := keep(results, candidate.FollowSwitch(in, services, active))
+	cleanup := keep(results, upkeep.PlanDeletion(in, services, active, cand))
+	if cleanup.SwitchRequest != nil {
+		services = keep(results, traffic.RunSwitch(services, active.Routes(), cleanup.SwitchRequest, time.Time{}))
 	}
-	status.Report(in, effect.NewOutput(in), services, active, cand, gate.Recorded(in, services, active, cand), cleanup)
+	status.Report(in, effect.NewOutput(in), services, active, cand, gate.FromStatus(in, services, active, cand), cleanup)
 }
 
 func repeatRestore(results *fingerprints, in *world.World) {
 	upkeep.Reclaim(in)
-	services := keep(results, traffic.Recorded(in))
-	keep(results, serving.Recorded(in, services))
+	services := keep(results, traffic.FromStatus(in))
+	keep(results, serving.FromStatus(in, services))
 	active := keep(results, serving.Restore(in, services))
-	keep(results, candidate.Recorded(in, services, active))
-	traffic.Move(services, active.Routes(), active.Move, time.Time{})
+	keep(results, candidate.FromStatus(in, services, active))
+	traffic.RunSwitch(services, active.Routes(), active.SwitchRequest, time.Time{})
 }
 
 func TestKeepsArgumentsRepeatsEachCallOfDecide(t *testing.T) {

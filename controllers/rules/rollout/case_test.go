@@ -89,7 +89,7 @@ type model struct {
 	sick map[v1alpha1.Color]world.CheckFault
 	// since is when the operator started. written is what it remembers, and admit changes its writes.
 	since   time.Time
-	written map[v1alpha1.Color]world.Written
+	written map[v1alpha1.Color]world.TemplateWrite
 	admit   func(*corev1.PodTemplateSpec)
 	// records are the stored revisions, by name. recorded lists the writes to them.
 	records map[string]*world.RevisionObject
@@ -182,7 +182,7 @@ func newModel(t tester, changes ...func(*model)) *model {
 		colors:   map[v1alpha1.Color]*color{blue: {}, green: {}},
 		services: map[string]*service{}, foreign: map[string]string{}, votes: map[string]approval.Vote{},
 		outcomes: map[string]v1alpha1.CheckState{}, promoted: map[string]bool{}, offered: map[string]map[world.PartID]string{},
-		sick: map[v1alpha1.Color]world.CheckFault{}, written: map[v1alpha1.Color]world.Written{},
+		sick: map[v1alpha1.Color]world.CheckFault{}, written: map[v1alpha1.Color]world.TemplateWrite{},
 		records: map[string]*world.RevisionObject{}, labels: map[string]string{}, jobs: map[string]*world.Job{}, config: map[v1alpha1.ConfigRef]string{}, copies: map[v1alpha1.ConfigRef]*world.Copy{},
 	}
 	w.rel = v1alpha1.Release{
@@ -355,15 +355,15 @@ func (w *model) observe() world.World {
 	}
 	s := world.World{
 		Namespace: world.NamespaceInspection{Passed: !w.ungoverned, BlockingObject: w.planted, UntrustedNames: w.spent},
-		IndexFull: w.full, Orphaned: w.returned, Refused: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, Written: maps.Clone(w.written),
-		Now: w.now, Release: *rel, Spec: spec, SpecHash: specHash, Cluster: "c1", Problems: slices.Clone(w.problems),
-		Policies: slices.Clone(w.policies), Authors: w.authors, Results: slices.Clone(w.results),
-		Blue: w.workload(blue), Green: w.workload(green), Gate: world.Gate{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
-		BreakGlassRequests: slices.Clone(w.breakGlassRequests), Reviews: slices.Clone(w.reviews),
+		IndexFull: w.full, OrphanedServices: w.returned, RefusedWrite: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, TemplateWrites: maps.Clone(w.written),
+		Now: w.now, Release: *rel, Spec: spec, SpecHash: specHash, Cluster: "c1", SpecProblems: slices.Clone(w.problems),
+		Policies: slices.Clone(w.policies), Authors: w.authors, CheckResults: slices.Clone(w.results),
+		Blue: w.workload(blue), Green: w.workload(green), SelfTest: world.SelfTest{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
+		BreakGlassRequests: slices.Clone(w.breakGlassRequests), BreakGlassReviews: slices.Clone(w.reviews),
 	}
-	s.SharedBudget, s.Unlisted = w.sharedBudget, w.unlisted
-	if a := w.rel.Status.Active; a != nil && s.Deleting() {
-		s.Left = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color}
+	s.SharedBudget, s.NotInIndex = w.sharedBudget, w.unlisted
+	if a := w.rel.Status.Active; a != nil && s.IsDeleting() {
+		s.RevisionOfDeletedRelease = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color}
 	}
 	w.readParts(&s)
 
@@ -419,12 +419,12 @@ func (w *model) refs() []v1alpha1.ServiceRef {
 	return refs
 }
 
-func (w *model) workload(c v1alpha1.Color) world.Workload {
-	return w.asRead(w.colors[c], world.WorkloadName("shop", c))
+func (w *model) workload(c v1alpha1.Color) world.Deployment {
+	return w.asRead(w.colors[c], world.DeploymentName("shop", c))
 }
 
-func (w *model) asRead(m *color, name string) world.Workload {
-	out := world.Workload{Name: name}
+func (w *model) asRead(m *color, name string) world.Deployment {
+	out := world.Deployment{Name: name}
 	if !m.exists && !m.leaving {
 		return out
 	}
@@ -436,7 +436,7 @@ func (w *model) asRead(m *color, name string) world.Workload {
 	out.RevisionHash, out.Template, out.TemplateHash = m.revision, *m.template.DeepCopy(), hash
 	out.Restarts = v1alpha1.ParseNumber(m.template.Annotations[v1alpha1.RestartsAnnotation])
 	out.Paused = m.paused
-	out.Replicas, out.Settled, out.Total, out.Updated = m.replicas, true, m.replicas+m.older, m.replicas
+	out.Replicas, out.StatusIsCurrent, out.Total, out.Updated = m.replicas, true, m.replicas+m.older, m.replicas
 	out.Ready, out.Available, out.Trouble = m.ready(), m.ready(), m.quota
 	for i := range m.replicas {
 		out.Pods = append(out.Pods, world.Pod{
@@ -445,7 +445,7 @@ func (w *model) asRead(m *color, name string) world.Workload {
 		if pod := &out.Pods[i]; !pod.Ready {
 			pod.Trouble, pod.Failed = m.trouble, m.starting.IsZero() && !m.waiting
 			pod.StartTime = m.starting
-			if pod.Unplaced = w.room > 0 && i >= m.placed; pod.Unplaced {
+			if pod.Unschedulable = w.room > 0 && i >= m.placed; pod.Unschedulable {
 				pod.Failed = false
 			}
 		}

@@ -49,7 +49,7 @@ func configured(image string) corev1.PodTemplateSpec {
 // readConfig reads ConfigMaps and Secrets as package observe does.
 func (w *model) readConfig(s *world.World) {
 	s.Config.Wanted, s.Config.Missing = w.resolve(s.Spec)
-	s.RevisionHash = new(s.Newest()).Hash()
+	s.RevisionHash = new(s.NewestRevision()).Hash()
 	_, s.Config.Live = configcopy.Split(s.Spec)
 	for _, ref := range slices.SortedFunc(maps.Keys(w.copies), func(a, b v1alpha1.ConfigRef) int { return cmp.Compare(a.Name, b.Name) }) {
 		s.Config.Copies = append(s.Config.Copies, *w.copies[ref])

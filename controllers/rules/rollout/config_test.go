@@ -76,7 +76,7 @@ func TestConfig(t *testing.T) {
 			w.config[settings], w.writes = "sha256:s2", 1<<30
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsNotice(effect.NoticeSwitchCanceled)
+			w.wantsNotice(effect.EventSwitchCanceled)
 		},
 		"sec/11 a copy that is gone at the decision": func(t *testing.T) {
 			w := stable(t, withConfig)
@@ -90,7 +90,7 @@ func TestConfig(t *testing.T) {
 			delete(w.copies, w.copiesOf(green)[0])
 			w.step()
 			w.wantsTraffic(blue)
-			w.wantsNotice(effect.NoticeSwitchCanceled)
+			w.wantsNotice(effect.EventSwitchCanceled)
 			w.run()
 			w.wantsTraffic(green) // it was created again, and the vote still counts
 		},
@@ -99,7 +99,7 @@ func TestConfig(t *testing.T) {
 			w.config[password] = "hmac-sha256:p2"
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsNotice(effect.NoticeCandidateDetected)
+			w.wantsNotice(effect.EventCandidateDetected)
 			w.config[password] = "hmac-sha256:p1" // as it was: nothing to release
 			w.run()
 			w.wants(v1alpha1.PhaseStable)
@@ -174,7 +174,7 @@ func TestConfig(t *testing.T) {
 		"a recorded revision lists its configuration": func(t *testing.T) {
 			w := stable(t, withConfig, withChecks)
 			revision, err := digest.SpecHash(w.rel.Spec)
-			if a := w.rel.Status.Active; err != nil || len(a.Config) != 2 || a.RevisionHash == revision || !a.OfSpec(revision) {
+			if a := w.rel.Status.Active; err != nil || len(a.Config) != 2 || a.RevisionHash == revision || !a.HasSpecHash(revision) {
 				t.Errorf("active is %+v, and the revision of the spec is %s", a, revision)
 			}
 			w.config[settings] = "sha256:s2"
@@ -212,7 +212,7 @@ func TestConfig(t *testing.T) {
 				if c := w.copies[ref]; c == nil || c.Unused {
 					t.Errorf("%s: it is %+v", color, c)
 				}
-				w.wantsNoNotice(effect.NoticeConfigRestored)
+				w.wantsNoNotice(effect.EventConfigRestored)
 				w.wantsTraffic(green)
 			}
 		},
@@ -383,14 +383,14 @@ func TestConfigFaults(t *testing.T) {
 			w := stable(t, withConfig)
 			delete(w.copies, w.copiesOf(blue)[0])
 			w.run()
-			w.wantsNotice(effect.NoticeConfigRestored)
+			w.wantsNotice(effect.EventConfigRestored)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
 		"a copy of the active revision is replaced": func(t *testing.T) {
 			w := stable(t, withConfig)
 			w.copies[w.copiesOf(blue)[0]].Hash = "sha256:evil"
 			w.run()
-			w.wantsNotice(effect.NoticeConfigRestored)
+			w.wantsNotice(effect.EventConfigRestored)
 			w.wantsConfig(blue, "sha256:s1", "hmac-sha256:p1")
 		},
 		"a copy of the active revision is deleted, and the original has changed": func(t *testing.T) {
@@ -408,7 +408,7 @@ func TestConfigFaults(t *testing.T) {
 			w.copies[w.copiesOf(blue)[0]].Foreign = true
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonNameTaken, "settings")
-			w.wantsNoNotice(effect.NoticeConfigRestored)
+			w.wantsNoNotice(effect.EventConfigRestored)
 			w.config[settings] = "sha256:s2"
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonDrifted, "settings for blue")
@@ -436,7 +436,7 @@ func TestConfigFaults(t *testing.T) {
 			w.approveBoth()
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsNoNotice(effect.NoticeConfigRestored)
+			w.wantsNoNotice(effect.EventConfigRestored)
 			for _, c := range w.copies {
 				if c.UID == "" {
 					t.Error("it was replaced")
@@ -461,16 +461,16 @@ func TestConfigFaults(t *testing.T) {
 // never touches a foreign object.
 func TestCopiesOnRecordAreKept(t *testing.T) {
 	config := []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "settings", Copy: "copy", Hash: "sha256:s1"}}
-	revision := v1alpha1.Revision{Color: blue, Digest: "sha256:x", Config: config}
+	revision := v1alpha1.RevisionStatus{Color: blue, Digest: "sha256:x", Config: config}
 	rows := map[string]func(*world.World){
 		"nothing":       func(*world.World) {},
 		"of others":     func(s *world.World) { s.Config.Copies[0].Foreign = true },
 		"of the spec":   func(s *world.World) { s.Config.Wanted = config },
-		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: revision} },
+		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: revision} },
 		"of the previous revision": func(s *world.World) {
-			s.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{Color: green, ScaleDownDelaySeconds: 60}}
+			s.Release.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: green, ScaleDownDelaySeconds: 60}}
 			s.Spec.Written.Paused = true // no candidate takes its place
-			s.Release.Status.Previous = &v1alpha1.PreviousStatus{Revision: revision}
+			s.Release.Status.Previous = &v1alpha1.PreviousStatus{RevisionStatus: revision}
 		},
 		"of the candidate": func(s *world.World) {
 			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: blue, RevisionHash: s.RevisionHash, Config: config}
@@ -527,8 +527,8 @@ func TestOneApplyWarnsOfAnIrreversibleRevision(t *testing.T) {
 	w.config[settings] += "2"
 	w.step()
 	w.rel.Spec.Irreversible = true
-	if w.step(); len(w.last.Notices) != 1 || !strings.Contains(w.last.Notices[0].Message, "marked irreversible") {
-		t.Errorf("the events are %v", w.last.Notices)
+	if w.step(); len(w.last.Events) != 1 || !strings.Contains(w.last.Events[0].Message, "marked irreversible") {
+		t.Errorf("the events are %v", w.last.Events)
 	}
 }
 

@@ -22,12 +22,12 @@ import (
 // Decide computes the next writes from a World. It handles every input and is deterministic.
 // After all its actions are done, another call returns no actions.
 func Decide(w world.World) effect.Decision {
-	w.Results = w.WithoutStopped()
+	w.CheckResults = w.ResultsWithoutStoppedPods()
 	in := &w
 	switch {
-	case in.Colorless() && in.Left.Digest != "":
+	case in.HasNoServices() && in.RevisionOfDeletedRelease.Digest != "":
 		return decideForNameConflict(in)
-	case in.Deleting():
+	case in.IsDeleting():
 		return decideForDeletion(in)
 	case in.Restore != nil:
 		return decideForRestore(in)
@@ -45,24 +45,24 @@ func decideForRollout(in *world.World) effect.Decision {
 	// learns of that request now, because a candidate waits while traffic is about to move.
 	services := traffic.Resume(in)
 	active := serving.Watch(in, services)
-	services = traffic.Own(services, active.Routes(), active.Move)
+	services = traffic.ManageServices(services, active.Routes(), active.SwitchRequest)
 
 	// 2. Deploy and test the candidate. Before the first promotion, the other color gets a copy of the adopted Pods. That copy
 	// needs the same approval as the candidate, so the candidate learns first whether the gate is closed.
-	cand := candidate.Advance(in, faults.First(effect.Blocker), services, active)
-	cand = candidate.Hold(cand, gate.Closed(in, services, active, cand))
-	active = serving.CopyAdopted(active, cand.Slot())
-	cand = candidate.Test(cand, active)
+	cand := candidate.Advance(in, faults.FirstWait(effect.Blocker), services, active)
+	cand = candidate.StopIfUnapproved(cand, gate.IsClosedForPods(in, services, active, cand))
+	active = serving.CopyAdopted(active, cand.IdleColorUse())
+	cand = candidate.RunChecks(cand, active)
 
 	// 3. Count the votes, and do what they allow: run a step, start or scale up the Pods, or request the promotion.
-	votes := gate.Judge(in, services, active, cand)
+	votes := gate.CountVotes(in, services, active, cand)
 	cand = candidate.Proceed(cand, votes.Permits())
-	votes = gate.Promote(votes, cand)
+	votes = gate.PromoteIfOpen(votes, cand)
 
 	// 4. Scale the colors, and start at most one switch. A rollback wins over a promotion.
-	active = serving.Keep(active, cand.Slot(), votes.Move)
-	services = traffic.Move(services, active.Routes(), cmp.Or(active.Move, votes.Move), votes.ValidUntil())
-	services = traffic.RecordStart(services, cand.Status, cand.Output().Actions)
+	active = serving.SyncDeployments(active, cand.IdleColorUse(), votes.SwitchRequest)
+	services = traffic.RunSwitch(services, active.Routes(), cmp.Or(active.SwitchRequest, votes.SwitchRequest), votes.ValidUntil())
+	services = traffic.RequireReviewOfStart(services, cand.Status, cand.Output().Actions)
 
 	// 5. Clean up, and report.
 	cleanup := upkeep.Plan(in, services, active, cand, votes)
@@ -71,16 +71,16 @@ func decideForRollout(in *world.World) effect.Decision {
 
 // decideForDeletion decides for a deleted Release. No revision advances, but a promotion that has moved the traffic is recorded.
 func decideForDeletion(in *world.World) effect.Decision {
-	services := traffic.Finish(in)
-	active := serving.Follow(in, services)
-	cand := candidate.Follow(in, services, active)
+	services := traffic.FinishForDeletion(in)
+	active := serving.FollowSwitch(in, services)
+	cand := candidate.FollowSwitch(in, services, active)
 
-	cleanup := upkeep.Remove(in, services, active, cand)
-	if cleanup.Move != nil {
-		services = traffic.Move(services, active.Routes(), cleanup.Move, time.Time{})
+	cleanup := upkeep.PlanDeletion(in, services, active, cand)
+	if cleanup.SwitchRequest != nil {
+		services = traffic.RunSwitch(services, active.Routes(), cleanup.SwitchRequest, time.Time{})
 	}
 
-	votes := gate.Recorded(in, services, active, cand)
+	votes := gate.FromStatus(in, services, active, cand)
 	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, cleanup)
 }
 
@@ -94,15 +94,15 @@ func decideForNameConflict(in *world.World) effect.Decision {
 	faults.WakeBy(in.Now.Add(world.PollInterval))
 	faults.Block(v1alpha1.ReasonInvalidSpec, "A deleted Release with this name has left Services that still have traffic").
 		Advise("Delete this Release. Then create it with these Services, or with another name")
-	if in.Deleting() && slices.Contains(in.Release.Finalizers, v1alpha1.Finalizer) {
+	if in.IsDeleting() && slices.Contains(in.Release.Finalizers, v1alpha1.Finalizer) {
 		faults.Do(effect.RemoveFinalizer{})
 	}
 
-	services := traffic.Recorded(in)
-	active := serving.Recorded(in, services)
-	cand := candidate.Recorded(in, services, active)
-	votes := gate.Recorded(in, services, active, cand)
-	return status.Report(in, faults, services, active, cand, votes, upkeep.Result{})
+	services := traffic.FromStatus(in)
+	active := serving.FromStatus(in, services)
+	cand := candidate.FromStatus(in, services, active)
+	votes := gate.FromStatus(in, services, active, cand)
+	return status.Report(in, faults, services, active, cand, votes, upkeep.State{})
 }
 
 // decideForRestore decides for a Release from a backup, or one that returns after its deletion. It changes no Pod and no Service
@@ -115,19 +115,19 @@ func decideForRestore(in *world.World) effect.Decision {
 		return onlyWrite(actions)
 	}
 
-	services := traffic.Recorded(in)
+	services := traffic.FromStatus(in)
 	active := serving.Restore(in, services)
-	isStoringRevision := active.Move == nil && active.Output().First(effect.Blocker) == nil
+	isStoringRevision := active.SwitchRequest == nil && active.Output().FirstWait(effect.Blocker) == nil
 	if isStoringRevision { // tools would take any report of this short step for a failure
-		return onlyWrite(active.Output().Later)
+		return onlyWrite(active.Output().LaterActions)
 	}
 
 	// The operator may have seen the Release before its other objects, and have taken its spec for a candidate.
-	cand := candidate.Recorded(in, services, active)
+	cand := candidate.FromStatus(in, services, active)
 	cand.Status = nil
 	cand.Checks = nil
 
-	services = traffic.Move(services, active.Routes(), active.Move, time.Time{})
-	votes := gate.Recorded(in, services, active, cand)
-	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, upkeep.Result{})
+	services = traffic.RunSwitch(services, active.Routes(), active.SwitchRequest, time.Time{})
+	votes := gate.FromStatus(in, services, active, cand)
+	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, upkeep.State{})
 }

@@ -44,7 +44,7 @@ func TestApplicationEndsWithItsServices(t *testing.T) {
 			w.deleteShop()
 			gone(w)
 			w.wantsActions("Delete shop-preview", "Delete blue", "Delete green", "RemoveFinalizer")
-			w.wantsNoNotice(effect.NoticeApplicationKept)
+			w.wantsNoNotice(effect.EventApplicationKept)
 		},
 		"the Release is deleted first": func(t *testing.T) {
 			w := stable(t, withTwoServices)
@@ -52,7 +52,7 @@ func TestApplicationEndsWithItsServices(t *testing.T) {
 				t.Errorf("the owners are %s", got)
 			}
 			w.wantsTraffic(blue)
-			w.wantsNotice(effect.NoticeApplicationKept)
+			w.wantsNotice(effect.EventApplicationKept)
 		},
 		"one of two Services is left": func(t *testing.T) {
 			w := stable(t, withTwoServices)

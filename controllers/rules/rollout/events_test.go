@@ -13,7 +13,7 @@ import (
 // Every notice is explained, once.
 func TestEachEventIsExplained(t *testing.T) {
 	declared, explained := constants("effect/events.go", "Notice"), map[string]bool{}
-	for _, e := range effect.Events() {
+	for _, e := range effect.EventExplanations() {
 		if explained[e.Reason] {
 			t.Errorf("%s is explained twice", e.Reason)
 		}

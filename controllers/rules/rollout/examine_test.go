@@ -77,8 +77,8 @@ func (w *model) quiet() {
 		later := s
 		later.Now = w.now.Add(at)
 		d := rollout.Decide(later)
-		if len(d.Actions) > 0 || len(d.Notices) > 0 || !reflect.DeepEqual(d.Status, s.Release.Status) {
-			w.t.Errorf("I13: %s later, before it is woken: actions %v, notices %v, %s", at, d.Actions, d.Notices, difference(s.Release.Status, d.Status))
+		if len(d.Actions) > 0 || len(d.Events) > 0 || !reflect.DeepEqual(d.Status, s.Release.Status) {
+			w.t.Errorf("I13: %s later, before it is woken: actions %v, notices %v, %s", at, d.Actions, d.Events, difference(s.Release.Status, d.Status))
 		}
 	}
 }
@@ -110,7 +110,7 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 			// An earlier revision, which must not wait for Services of a spec that nobody has approved.
 			counted.Services = slices.DeleteFunc(slices.Clone(s.Services), func(svc world.Service) bool { return !s.Release.Status.Active.Routes(svc.Name) })
 		}
-		if counted.InUse(c) {
+		if counted.ColorIsInUse(c) {
 			w.t.Errorf("I2: %s, and %s is in use", spell(a), c)
 		}
 		// Deleting a Release gives up the rollback target.
@@ -120,16 +120,16 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 	}
 	switch a := a.(type) {
 	case effect.ApplyDeployment:
-		if m := s.Workload(a.Color); m.Exists {
+		if m := s.Deployment(a.Color); m.Exists {
 			idle(a.Color)
 		}
 	case effect.Scale:
-		if a.Replicas == 0 && !s.ScaledToZero() {
+		if a.Replicas == 0 && !s.IsScaledToZero() {
 			idle(a.Color)
 		}
 	case effect.Restart:
 		st := d.Status
-		if st.Active == nil || st.Active.Color != a.Color || !st.Active.Restart.Open() || st.Active.Restart.Number != a.Number {
+		if st.Active == nil || st.Active.Color != a.Color || !st.Active.Restart.InProgress() || st.Active.Restart.Number != a.Number {
 			w.t.Errorf("I9: %s, but the status records %+v", spell(a), st.Active)
 		}
 		if sw := st.Switch; sw.SettleTime == nil && sw.CancelTime == nil {
@@ -162,9 +162,9 @@ func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic
 	if !begins || !sw.Reason.Promotes() {
 		return
 	}
-	m := s.Workload(a.To)
+	m := s.Deployment(a.To)
 	w.mayPromote(s, d, a)
-	if sw.To.TemplateHash != m.TemplateHash || !m.None && m.Available < max(1, *s.Release.Spec.Replicas) || len(s.Problems) > 0 {
+	if sw.To.TemplateHash != m.TemplateHash || !m.NotNeeded && m.Available < max(1, *s.Release.Spec.Replicas) || len(s.SpecProblems) > 0 {
 		w.t.Errorf("I1: %s is a promotion of %+v to a color with %+v", spell(a), sw.To, m)
 	}
 }
@@ -183,7 +183,7 @@ func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraff
 	}
 	until := verdict.ValidUntil
 	if back := d.Status.RolledBack; sw.Reason == v1alpha1.SwitchUndo {
-		if !w.promoted[sw.To.Digest] || sw.To.TemplateHash != back.TemplateHash || len(verdict.Vetoes) > 0 || !s.Gate.Intact || !a.ValidUntil.Equal(back.Time.Add(24*time.Hour)) {
+		if !w.promoted[sw.To.Digest] || sw.To.TemplateHash != back.TemplateHash || len(verdict.Vetoes) > 0 || !s.SelfTest.Intact || !a.ValidUntil.Equal(back.Time.Add(24*time.Hour)) {
 			w.t.Errorf("I1: %s undoes the rollback of %+v, and the votes come to %+v", spell(a), back, verdict)
 		}
 		return
@@ -228,7 +228,7 @@ func lint(t tester, d effect.Decision) {
 	for _, problem := range kstatustest.Problems(&d.Status) {
 		t.Errorf("kstatus: %s", problem)
 	}
-	for _, n := range d.Notices {
+	for _, n := range d.Events {
 		texts["notice "+n.Reason] = n.Message
 	}
 	for i, warning := range d.Status.Warnings {

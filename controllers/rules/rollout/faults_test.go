@@ -25,7 +25,7 @@ func TestFaults(t *testing.T) {
 		"a Service has too many ports to change them": {v1alpha1.ReasonServiceUnsupported, "has more than 16 ports, so a rollback could not restore them after a change. Apply its earlier manifest again",
 			func(w *model) {
 				w.run()
-				w.services["admin"].ports = manyPorts(17).Served()
+				w.services["admin"].ports = manyPorts(17).WithDefaults()
 				w.applyPorts("admin", manyPorts(16)...)
 			}, func(w *model) { w.applyPorts("admin", manyPorts(17)...) }},
 		"sec/86 a Service belongs to another Release": {v1alpha1.ReasonNameTaken, "belongs to Release other. Use another Service",

@@ -56,7 +56,7 @@ func TestForeignEndpoints(t *testing.T) {
 			w.step()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
 			w.wantsActions("DeletePod rogue")
-			w.wantsNotice(effect.NoticePodDeleted)
+			w.wantsNotice(effect.EventPodDeleted)
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
 		},

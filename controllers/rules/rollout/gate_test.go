@@ -222,7 +222,7 @@ func TestEndpointsOnly(t *testing.T) {
 		"some of foreign Pods":    {world.Endpoints{Green: 2, Other: 1}, false},
 		"of the earlier revision": {world.Endpoints{Green: 3, Outdated: 1}, false},
 	} {
-		if got := tc.e.Only(green, 2); got != tc.only {
+		if got := tc.e.AllBelongTo(green, 2); got != tc.only {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

@@ -129,7 +129,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w := growing(t)
 			for round, tested := range []bool{false, true} {
 				s := w.observe()
-				s.Results[0].Attempt, s.Results[0].State = int32(round), v1alpha1.CheckPassed
+				s.CheckResults[0].Attempt, s.CheckResults[0].State = int32(round), v1alpha1.CheckPassed
 				if d := rollout.Decide(s); (d.Status.Switch.Epoch == 2) != tested {
 					t.Errorf("with a result of round %d: %+v", round, d.Status.Checks)
 				}

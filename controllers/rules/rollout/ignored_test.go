@@ -30,7 +30,7 @@ func TestBreakGlassIgnored(t *testing.T) {
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Groups = nil })
 			want := "The break-glass request in slot erin does not count: "
 			const command = ". To remove it: kubectl annotate release shop -n prod --overwrite break-glass.countersign.dev/erin-"
-			if !slices.ContainsFunc(rollout.Decide(w.observe()).Notices, func(n effect.Notice) bool {
+			if !slices.ContainsFunc(rollout.Decide(w.observe()).Events, func(n effect.Event) bool {
 				return n.Warning && n.Reason == "BreakGlassIgnored" && strings.HasPrefix(n.Message, want) && strings.HasSuffix(n.Message, command)
 			}) {
 				t.Errorf("no notice says %q", want)

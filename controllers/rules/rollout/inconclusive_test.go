@@ -93,8 +93,8 @@ func TestInconclusive(t *testing.T) {
 			had := w.rel.Status.Checks[0]
 			s := w.observe()
 			s.Now = s.Now.Add(time.Minute)
-			for i := range s.Results {
-				s.Results[i].Message, s.Results[i].At = "it does not pass", s.Now
+			for i := range s.CheckResults {
+				s.CheckResults[i].Message, s.CheckResults[i].At = "it does not pass", s.Now
 			}
 			if got := rollout.Decide(s).Status.Checks[0]; got.Message != "it does not pass" || !got.Time.After(had.Time.Time) {
 				t.Errorf("it was %+v and is %+v", had, got)

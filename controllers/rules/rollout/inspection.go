@@ -24,12 +24,12 @@ const sourcePoll = 5 * time.Second
 type inspection struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
-	out effect.Stage
+	out effect.Output
 
 	active *v1alpha1.ActiveStatus
 }
 
-func findFaults(in *world.World) effect.Stage {
+func findFaults(in *world.World) effect.Output {
 	i := inspection{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
 	i.findFaults()
 	return i.out
@@ -39,7 +39,7 @@ func (i *inspection) findFaults() {
 	if !slices.Contains(i.in.Release.Finalizers, v1alpha1.Finalizer) {
 		i.out.Do(effect.AddFinalizer{}) // before anything exists that a deletion has to clean up
 	}
-	for _, problem := range i.in.Problems {
+	for _, problem := range i.in.SpecProblems {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
 	}
 	if i.active == nil || i.active.RevisionHash != i.in.RevisionHash { // a policy can be newer than the active revision
@@ -78,7 +78,7 @@ func (i *inspection) findFaults() {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
 			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
 	}
-	if w := i.in.Workload(i.in.IdleColor(i.active, i.in.Release.Status.Candidate)); w.Foreign {
+	if w := i.in.Deployment(i.in.IdleColor(i.active, i.in.Release.Status.Candidate)); w.Foreign {
 		i.out.WakeBy(i.in.Now.Add(world.PollInterval))
 		i.out.Block(v1alpha1.ReasonNameTaken, "Deployment %s exists and does not belong to this Release", w.Name).
 			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s", w.Name, i.in.Release.Namespace)
@@ -161,7 +161,7 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 	case svc.Owner != "" && svc.Owner != i.in.Release.Name:
 		i.out.Block(v1alpha1.ReasonNameTaken, "Service %s in spec.services belongs to Release %s", name, svc.Owner).
 			Advise("Use another Service, or ask the owner of that Release")
-	case !svc.Listed && i.in.IndexFull:
+	case !svc.InIndex && i.in.IndexFull:
 		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned, "Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.in.Release.Namespace, name).
 			Advise("Create the Release in another namespace")
 	case svc.Unsupported != "":
@@ -169,7 +169,7 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 	case world.PortsDiffer(i.in.SpecServices(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
 		i.out.Block(v1alpha1.ReasonServiceUnsupported, "Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha1.MaxServicePorts).
 			Advise("Apply its earlier manifest again. To change the ports, use a new Service")
-	case svc.Preview.Foreign && !svc.Preview.Available:
+	case svc.Preview.Foreign && !svc.Preview.CanBeTakenOver:
 		i.out.Block(v1alpha1.ReasonNameTaken, "Service %s cannot be the preview of Service %s, because it has another owner or cannot select Pods", preview, name).Advise(otherPreview)
 	}
 }

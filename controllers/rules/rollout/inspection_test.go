@@ -23,9 +23,9 @@ func TestFaultsOfAService(t *testing.T) {
 		{"its preview is foreign", func(p *Case) { p.Services[0].Preview.Foreign = true }, "block NameTaken"},
 		{"foreign endpoints", func(p *Case) { p.Services[0].ForeignEndpoints = "endpointslice/x" }, "block ForeignEndpoints"},
 		{"foreign endpoints of the preview", func(p *Case) { p.Services[0].Preview.ForeignEndpoints = "endpointslice/x" }, "block ForeignEndpoints"},
-		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
+		{"not listed yet", func(p *Case) { p.Services[0].InIndex = false }, NoEffect},
 		{"listed in a full index", func(p *Case) { p.IndexFull = true }, NoEffect},
-		{"no room in the index", func(p *Case) { p.Services[0].Listed, p.IndexFull = false, true }, "block NamespaceNotGoverned"},
+		{"no room in the index", func(p *Case) { p.Services[0].InIndex, p.IndexFull = false, true }, "block NamespaceNotGoverned"},
 		{"unsupported", func(p *Case) { p.Services[0].Unsupported = "has no ports" }, "block ServiceUnsupported"},
 		{"other ports than its manifest", PortsInManifest, NoEffect},
 		{"too many other ports", All(PortsInManifest, func(p *Case) { p.Services[0].Ports = make([]corev1.ServicePort, 17) }), "block ServiceUnsupported"},
@@ -60,4 +60,4 @@ var tables = Tables[*inspection](func(p *Case) *inspection {
 })
 
 // Output lets the tables read the effects of the inspection.
-func (i *inspection) Output() effect.Stage { return i.out }
+func (i *inspection) Output() effect.Output { return i.out }

@@ -30,7 +30,7 @@ func withJob(w *model) {
 
 // createJob creates a suspended Job as the API server does, and reports whether to continue.
 func (w *model) createJob(a effect.CreateJob) bool {
-	if a.Step != "" && !w.last.Starts() {
+	if a.Step != "" && !w.last.StartsCode() {
 		w.t.Errorf("I20: nothing verifies the gate before the Job of step %s is created", a.Step)
 	}
 	if w.jobs[a.Name] != nil {
@@ -46,7 +46,7 @@ func (w *model) createJob(a effect.CreateJob) bool {
 // startJob resumes a Job. The status must have its UID, and a step needs the open gate and runs alone (I20).
 func (w *model) startJob(a effect.StartJob) {
 	steps, job := w.rel.Status.Steps, w.jobs[a.Name]
-	if a.Step != "" && (!w.last.Starts() || len(steps) == 0 || steps[len(steps)-1].Job.UID != a.UID || w.runningStep() != nil) {
+	if a.Step != "" && (!w.last.StartsCode() || len(steps) == 0 || steps[len(steps)-1].Job.UID != a.UID || w.runningStep() != nil) {
 		w.t.Errorf("I20: %s with the status %+v, beside %+v", spell(a), steps, w.runningStep())
 	}
 	if a.Step == "" && !slices.ContainsFunc(w.rel.Status.Checks, func(c v1alpha1.CheckStatus) bool { return c.Job != nil && c.Job.UID == a.UID }) {
@@ -60,7 +60,7 @@ func (w *model) deleteJob(a effect.Delete) bool {
 	if job == nil || job.UID != a.UID || a.ResourceVersion != "" && a.ResourceVersion != job.ResourceVersion {
 		return false
 	}
-	if job.Step != "" && !job.Done && !job.Suspended && !job.Podless {
+	if job.Step != "" && !job.Done && !job.Suspended && !job.CannotCreatePod {
 		w.t.Errorf("I20: the operator stops step %s", job.Step)
 	}
 	delete(w.jobs, a.Name)
@@ -203,7 +203,7 @@ func TestJobs(t *testing.T) {
 				w.run()
 				w.wantsCheck(v1alpha1.CheckRunning, " is running")
 				w.failTest()
-				w.theJob().Lingers = true
+				w.theJob().SidecarStillRuns = true
 			}
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonCheckFailed, "Check e2e failed")
@@ -308,7 +308,7 @@ func TestJobs(t *testing.T) {
 		},
 		"a Job that is being deleted does not count": func(t *testing.T) {
 			w := jobbed(t)
-			w.theJob().Leaving = true
+			w.theJob().Terminating = true
 			w.succeed()
 			w.run()
 			w.wantsCheck(v1alpha1.CheckRunning, "Kubernetes is deleting Job")

@@ -31,7 +31,7 @@ func TestLateDecisions(t *testing.T) {
 			r := w.activeResult()
 			r.State, r.Failures, r.Pod = v1alpha1.CheckFailed, 3, "evicted"
 			w.step()
-			if run := w.activeRun(); run.Stopped != "evicted" {
+			if run := w.activeRun(); run.StoppedPod != "evicted" {
 				t.Errorf("the runner does not learn of the eviction: %+v", run)
 			}
 			w.run()

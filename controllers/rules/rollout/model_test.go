@@ -59,7 +59,7 @@ func (w *model) step() bool {
 	idle := len(d.Actions) == 0 && reflect.DeepEqual(s.Release.Status, d.Status)
 	w.rel.Status = *d.Status.DeepCopy()
 	w.offer()
-	for _, n := range d.Notices {
+	for _, n := range d.Events {
 		w.reported = append(w.reported, n.Reason)
 		coverage.notice(n.Reason)
 	}
@@ -108,7 +108,7 @@ func (w *model) find(r effect.CheckRun) world.CheckResult {
 		}
 	}
 	for c, fault := range w.sick {
-		if fault&^r.Ignores == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
+		if fault&^r.IgnoredFaults == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
 			continue
 		}
 		found.State, found.Unreachable = v1alpha1.CheckFailed, fault&^world.WrongAnswer
@@ -128,7 +128,7 @@ func (w *model) admitted(c v1alpha1.Color, revisionNumber int64, of string) {
 	}
 	before, _ := digest.TemplateHash(*sent)
 	after, _ := digest.TemplateHash(m.template)
-	w.written[c] = world.Written{
+	w.written[c] = world.TemplateWrite{
 		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Digest: of, RevisionNumber: revisionNumber, Time: w.now,
 	}
 }
@@ -218,7 +218,7 @@ func (w *model) carry(a effect.Action) bool {
 // colorOf returns the color of a Deployment. It is empty for other objects.
 func colorOf(ref effect.Ref) v1alpha1.Color {
 	for _, c := range []v1alpha1.Color{blue, green} {
-		if ref.Kind == effect.Deployment && ref.Name == world.WorkloadName("shop", c) {
+		if ref.Kind == effect.Deployment && ref.Name == world.DeploymentName("shop", c) {
 			return c
 		}
 	}
@@ -407,20 +407,20 @@ func selects(selector, labels map[string]string) bool {
 
 // read is a Service and its preview as package observe reads them.
 func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
-	out := world.Service{Name: ref.Name, Listed: !w.unlisted, Preview: world.Preview{Name: ref.PreviewServiceName()}}
+	out := world.Service{Name: ref.Name, InIndex: !w.unlisted, Preview: world.Preview{Name: ref.PreviewServiceName()}}
 	out.ForeignEndpoints, out.Preview.ForeignEndpoints = w.foreign[ref.Name], w.foreign[ref.PreviewServiceName()]
 	if svc := w.services[ref.Name]; svc != nil {
 		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
 		out.ResourceVersion, out.Selector, out.Epoch = fmt.Sprint(svc.version), svc.selector, svc.epoch
 		out.Deletable = svc.deletable
 		out.Color, out.Unrouted = routesTo(svc.selector)
-		out.Both = maps.Equal(svc.selector, bothColors)
+		out.SelectsBothColors = maps.Equal(svc.selector, bothColors)
 		if original := w.rel.Status.Adopted.Selector(ref.Name); original != nil && maps.Equal(original, svc.selector) {
 			out.Color = v1alpha1.Adopted
 		}
 		out.Ports, out.Endpoints = svc.ports, svc.endpoints
-		out.Manifest.Ports = servicespec.Waiting(svc.stored())
-		out.Manifest.Wanted, out.Manifest.Served = servicespec.Revision(svc.stored())
+		out.Manifest.Ports = servicespec.WaitingPorts(svc.stored())
+		out.Manifest.WantedPortsHash, out.Manifest.ServedPortsHash = servicespec.RevisionHashes(svc.stored())
 	}
 	if pv := w.services[ref.PreviewServiceName()]; pv != nil {
 		out.Preview.Exists, out.Preview.Foreign = true, !pv.preview

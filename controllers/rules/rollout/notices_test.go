@@ -12,7 +12,7 @@ import (
 
 // The operator quotes the API server's message for a permanent refusal.
 func TestWriteRefused(t *testing.T) {
-	n := effect.WriteRefused("create Deployment prod/shop-green: exceeded quota")
+	n := effect.WriteRefusedEvent("create Deployment prod/shop-green: exceeded quota")
 	coverage.notice(n.Reason)
 	if !n.Warning || !strings.HasPrefix(n.Message, "create Deployment prod/shop-green: exceeded quota. ") {
 		t.Errorf("it says %+v", n)

@@ -134,7 +134,7 @@ func TestJobAfterTheSwitch(t *testing.T) {
 			w.wantsTraffic(green)
 			w.pass(time.Second)
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "did not finish within 900 seconds. Fix the cause, or increase job.timeoutSeconds. "+effect.AllowChecks)
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "did not finish within 900 seconds. Fix the cause, or increase job.timeoutSeconds. "+effect.NetworkPolicyAdvice)
 			if len(w.jobs) > 0 {
 				t.Errorf("it still runs: %v", w.jobs)
 			}
@@ -241,7 +241,7 @@ func TestJobAfterTheSwitch(t *testing.T) {
 		"the operator deletes a Job that has passed, if a sidecar keeps it running": func(t *testing.T) {
 			w := afterJob(t)
 			w.passTest()
-			w.lastJob().Lingers = true
+			w.lastJob().SidecarStillRuns = true
 			w.run()
 			if w.wantsCheck(v1alpha1.CheckPassed, "succeeded"); len(w.jobs) > 0 {
 				t.Errorf("it still runs: %v", w.jobs)

@@ -61,8 +61,8 @@ func (w *model) readParts(s *world.World) {
 		if content.Source == "" {
 			continue
 		}
-		source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.PartCronJob, Labeled: true, Paused: true, Settled: true}
-		source.Shown, source.Shows = w.shown[source.Name], true
+		source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.PartCronJob, Labeled: true, Paused: true, StatusIsCurrent: true}
+		source.MirroredPods, source.StatusMatchesMirror = w.shown[source.Name], true
 		source.Hash, _ = digest.SourceHash(content)
 		ref := source.Ref().ConfigRef
 		if changes := w.parts.changes[ref]; len(changes) == 0 || changes[len(changes)-1].Hash != source.Hash {
@@ -70,10 +70,10 @@ func (w *model) readParts(s *world.World) {
 		}
 		s.PartSources = append(s.PartSources, world.PartSource{Part: content.Name, Source: source})
 	}
-	s.PartsWritten, s.PartCopies = maps.Clone(w.parts.written), slices.Clone(w.parts.pinned)
+	s.PartWrites, s.PartCopies = maps.Clone(w.parts.written), slices.Clone(w.parts.pinned)
 	for _, id := range slices.SortedFunc(maps.Keys(w.parts.objects), func(a, b world.PartID) int { return cmp.Compare(a.Name, b.Name) }) {
 		p := *w.parts.objects[id]
-		p.Settled, p.Total, p.Updated = true, p.Replicas, p.Replicas
+		p.StatusIsCurrent, p.Total, p.Updated = true, p.Replicas, p.Replicas
 		for i := range p.Replicas {
 			pod := world.Pod{Name: fmt.Sprint(p.Name, i), RevisionHash: p.RevisionHash, Ready: true}
 			if ail := w.parts.ails[imageOf(p.Template)]; ail != nil {
@@ -101,7 +101,7 @@ func (w *model) writePart(action effect.Action) bool {
 			w.t.Errorf("I19: %s gets content that is not active", id)
 		}
 		if w.parts.objects[id] == nil {
-			w.parts.objects[id] = &world.Part{ID: id, Workload: world.Workload{UID: "uid", Exists: true, Name: v1alpha1.PartName("shop", id.Name)}}
+			w.parts.objects[id] = &world.Part{ID: id, Deployment: world.Deployment{UID: "uid", Exists: true, Name: v1alpha1.PartName("shop", id.Name)}}
 			if id.Kind == v1alpha1.PartWorker {
 				w.parts.objects[id].Replicas = 1
 			}

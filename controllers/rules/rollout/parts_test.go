@@ -102,7 +102,7 @@ func TestAnUnchangedPartOnlyGetsTheEpoch(t *testing.T) {
 	if w.wantsStarts(""); w.parts.objects[mail].Epoch != "2" {
 		t.Errorf("the worker has epoch %s", w.parts.objects[mail].Epoch)
 	}
-	w.wantsNoNotice(effect.NoticePartRestored)
+	w.wantsNoNotice(effect.EventPartRestored)
 }
 
 func TestTheOperatorRestoresParts(t *testing.T) {
@@ -112,7 +112,7 @@ func TestTheOperatorRestoresParts(t *testing.T) {
 	delete(w.parts.objects, invoices)
 	w.run()
 	w.wantsStarts("mail v1, invoices v1")
-	w.wantsNotice(effect.NoticePartRestored)
+	w.wantsNotice(effect.EventPartRestored)
 
 	active := w.rel.Status.Active.Digest
 	name := revision.ObjectName("shop", active)
@@ -130,7 +130,7 @@ func TestTheOperatorRestoresParts(t *testing.T) {
 
 func TestAForeignObjectBlocksThePromotionOfAPart(t *testing.T) {
 	w := stable(t)
-	w.parts.objects[invoices] = &world.Part{ID: invoices, Workload: world.Workload{Name: "shop-invoices-active", Foreign: true}}
+	w.parts.objects[invoices] = &world.Part{ID: invoices, Deployment: world.Deployment{Name: "shop-invoices-active", Foreign: true}}
 	w.editParts("v1")
 	w.run()
 	w.wantsStalled(v1alpha1.ReasonNameTaken, "kubectl delete cronjob shop-invoices-active")
@@ -221,7 +221,7 @@ func TestAWorkerFailsTheRevision(t *testing.T) {
 		"a probe that fails":           {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Failed = false, true }, 15 * time.Second},
 		"a Pod that never gets ready":  {func(pod *world.Pod, since time.Time) { pod.Ready, pod.StartTime = false, since }, 600 * time.Second},
 		"an image that does not exist": {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Trouble = false, "it cannot pull" }, 600 * time.Second},
-		"no node has room":             {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Unplaced = false, true }, -1},
+		"no node has room":             {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Unschedulable = false, true }, -1},
 		"Kubernetes evicts its Pods":   {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Terminating = false, true }, -1},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -459,7 +459,7 @@ func TestImages(t *testing.T) {
 			w.approve("bob")
 			w.run()
 			w.lag = false
-			promotes := func(change func(*world.Workload)) bool {
+			promotes := func(change func(*world.Deployment)) bool {
 				s := w.observe()
 				change(&s.Green)
 				sw := rollout.Decide(s).Status.Switch
@@ -469,15 +469,15 @@ func TestImages(t *testing.T) {
 			leaving, starting := other, other
 			leaving.Ready, leaving.Terminating, starting.Images = true, true, nil
 			for name, tc := range map[string]struct {
-				change func(*world.Workload)
+				change func(*world.Deployment)
 				want   bool
 			}{
-				"all":             {func(*world.Workload) {}, true},
-				"none is known":   {func(g *world.Workload) { g.Pods = nil }, false},
-				"one is not":      {func(g *world.Workload) { g.Pods = g.Pods[1:] }, false},
-				"one more starts": {func(g *world.Workload) { g.Pods = append(g.Pods, starting) }, true},
-				"another starts":  {func(g *world.Workload) { g.Pods = append(g.Pods, other) }, false},
-				"another ends":    {func(g *world.Workload) { g.Pods = append(g.Pods, leaving) }, false},
+				"all":             {func(*world.Deployment) {}, true},
+				"none is known":   {func(g *world.Deployment) { g.Pods = nil }, false},
+				"one is not":      {func(g *world.Deployment) { g.Pods = g.Pods[1:] }, false},
+				"one more starts": {func(g *world.Deployment) { g.Pods = append(g.Pods, starting) }, true},
+				"another starts":  {func(g *world.Deployment) { g.Pods = append(g.Pods, other) }, false},
+				"another ends":    {func(g *world.Deployment) { g.Pods = append(g.Pods, leaving) }, false},
 			} {
 				if got := promotes(tc.change); got != tc.want {
 					t.Errorf("%s: it is promoted: %v", name, got)

@@ -35,8 +35,8 @@ func Postpone(w *world.World, d effect.Decision) (later effect.Decision, postpon
 	later = effect.Decision{Status: was, Checks: d.Checks, WakeAt: d.WakeAt}
 	var until time.Time
 	switch {
-	case w.Deleting(), d.Reverts, stalled(was), stalled(d.Status):
-	case slices.ContainsFunc(d.Notices, func(n effect.Notice) bool { return n.Warning }):
+	case w.IsDeleting(), d.ApplyRequestsRollback, stalled(was), stalled(d.Status):
+	case slices.ContainsFunc(d.Events, func(n effect.Event) bool { return n.Warning }):
 	case onlyLands(was, d):
 		until = was.Switch.StartTime.Add(switchWait)
 	case onlyStarts(was, d):
@@ -59,7 +59,7 @@ func stalled(st v1alpha1.ReleaseStatus) bool {
 //guard:i9
 func onlyLands(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
 	sw, active := d.Status.Switch, d.Status.Active
-	return was.Switch.Moving() && sw.Epoch == was.Switch.Epoch && sw.Reason.Promotes() && sw.PatchTime != nil && sw.OverlapSeconds == 0 &&
+	return was.Switch.IsPatchingServices() && sw.Epoch == was.Switch.Epoch && sw.Reason.Promotes() && sw.PatchTime != nil && sw.OverlapSeconds == 0 &&
 		active.ObservedTime == nil && active.UnreadyTime == nil && len(d.Actions) == 0
 }
 
@@ -85,7 +85,7 @@ func foundAgain(was, next v1alpha1.ReleaseStatus) bool {
 		return recorded.Digest == "" && equality.Semantic.DeepEqual(withoutProgress(*recorded), withoutProgress(*c))
 	}
 	// Only the status remembers the images of tags, and since when a candidate waits for more changes.
-	return len(c.Images) == 0 && !candidate.Collects(c, next.Active)
+	return len(c.Images) == 0 && !candidate.MayBePartOfApply(c, next.Active)
 }
 
 // onlyCandidateDiffers ignores the fields that each decision computes again.

@@ -57,10 +57,10 @@ func TestPostponedWrites(t *testing.T) {
 			w.pass(4 * time.Second)
 			w.wantsActions("ApplyDeployment green 3")
 			w.wantsWrites("")
-			w.wantsNoNotice(effect.NoticeCandidateDetected)
+			w.wantsNoNotice(effect.EventCandidateDetected)
 			w.pass(time.Second)
 			w.wantsWrites("Preparing")
-			w.wantsNotice(effect.NoticeCandidateDetected)
+			w.wantsNotice(effect.EventCandidateDetected)
 			if c := w.rel.Status.Candidate; c.Digest == "" || !c.StartTime.Time.Equal(began) {
 				t.Errorf("the candidate is %+v, want a digest and the start %s", c, began)
 			}
@@ -76,7 +76,7 @@ func TestPostponedWrites(t *testing.T) {
 			w.wantsWrites("Switching")
 			w.pass(time.Second)
 			w.wantsWrites("Switching")
-			w.wantsNotice(effect.NoticeTrafficSwitched)
+			w.wantsNotice(effect.EventTrafficSwitched)
 		},
 		"the images of a tag are recorded before all Pods start": func(t *testing.T) {
 			w := postponing(t, withChecks)
@@ -97,7 +97,7 @@ func TestPostponedWrites(t *testing.T) {
 			w.run()
 			w.did, w.rel.DeletionTimestamp = nil, &metav1.Time{Time: w.now}
 			w.run()
-			w.wantsNotice(effect.NoticeTrafficSwitched)
+			w.wantsNotice(effect.EventTrafficSwitched)
 			w.wantsActions()
 			w.lag = false
 			w.run()

@@ -27,7 +27,7 @@ func (w *model) restarts(c v1alpha1.Color) string {
 func (w *model) wantsRestart(number int64, finished bool) {
 	w.t.Helper()
 	r := w.rel.Status.Active.Restart
-	if r.Last() != number || r != nil && (r.CompletionTime != nil) != finished {
+	if r.LastNumber() != number || r != nil && (r.CompletionTime != nil) != finished {
 		w.t.Errorf("on record is %+v, want number %d, finished %t", r, number, finished)
 	}
 }

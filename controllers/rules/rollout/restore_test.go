@@ -96,7 +96,7 @@ func TestRestore(t *testing.T) {
 		"the waiting spec needs approvals, and gives the restored revision none of its settings": func(t *testing.T) {
 			w := waitingInBackup(t)
 			w.confirmRestore()
-			w.wantsNotice(effect.NoticeBackupRestored)
+			w.wantsNotice(effect.EventBackupRestored)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			w.wantsTraffic(blue)
 			if a, h := w.rel.Status.Active, w.rel.Status.History; a.OverlapSeconds != 0 || len(a.AfterSwitch) != 1 || h[0].AskedBy != "root" || !strings.HasPrefix(h[0].Image, "v1") {
@@ -119,7 +119,7 @@ func TestRestore(t *testing.T) {
 			w.fromBackup().confirmRestore()
 			w.wants(v1alpha1.PhaseStable)
 			w.wantsActions("Shift blue epoch 2")
-			if a := w.rel.Status.Active; len(a.AfterSwitch) != 1 || a.Restart.Last() != 7 {
+			if a := w.rel.Status.Active; len(a.AfterSwitch) != 1 || a.Restart.LastNumber() != 7 {
 				t.Errorf("the active revision is %+v", a)
 			}
 		},
@@ -144,7 +144,7 @@ func TestRestore(t *testing.T) {
 			decide := func(own int32) []effect.Action {
 				s := w.observe()
 				s.Restore.Confirmed = w.rel.Status.Restore.Digest
-				s.Parts = []world.Part{{ID: mail, Workload: s.Blue}}
+				s.Parts = []world.Part{{ID: mail, Deployment: s.Blue}}
 				s.Parts[0].Available = own
 				s.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{ReplicaSets: []world.ReplicaSet{{Name: "shop-mail-active-1", OfColor: true}}}}}
 				return rollout.Decide(s).Actions

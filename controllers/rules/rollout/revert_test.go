@@ -51,7 +51,7 @@ func TestApplyOfTheRollbackTarget(t *testing.T) {
 			target := w.rel.Status.Previous.Digest
 			w.applies("v1")
 			w.wantsReverted(target)
-			w.wantsNoNotice(effect.NoticeCandidateDetected)
+			w.wantsNoNotice(effect.EventCandidateDetected)
 		},
 		"the status records it at once, and is not ready before the switch": func(t *testing.T) {
 			w := secondObserved(t)
@@ -146,10 +146,10 @@ func TestApplyOfTheRollbackTarget(t *testing.T) {
 }
 
 // reconfigured is a world whose second revision, in green, differs from the first one only in a ConfigMap.
-func reconfigured(t *testing.T) (w *model, first v1alpha1.Revision) {
+func reconfigured(t *testing.T) (w *model, first v1alpha1.RevisionStatus) {
 	t.Helper()
 	w = stable(t, withConfig)
-	first = w.rel.Status.Active.Revision
+	first = w.rel.Status.Active.RevisionStatus
 	w.config[settings] = "sha256:s2"
 	w.run()
 	w.pass(10 * time.Second)

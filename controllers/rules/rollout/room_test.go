@@ -65,7 +65,7 @@ func TestTheActiveColorComesFirst(t *testing.T) {
 			w.did, w.reported = nil, nil
 			w.pass(time.Second)
 			w.wantsActions("Scale blue 1", "Scale blue 5")
-			w.wantsNotice(effect.NoticeRiskDetected)
+			w.wantsNotice(effect.EventRiskDetected)
 			if got := w.colors[green].ready(); got != 5 {
 				t.Errorf("the active color has %d ready Pods, want 5", got)
 			}
@@ -129,12 +129,12 @@ func TestWarnings(t *testing.T) {
 			w.sharedBudget = "team"
 			w.run()
 			w.wantsWarning("PodDisruptionBudget team", "a whole number in maxUnavailable")
-			w.wantsNotice(effect.NoticeRiskDetected)
+			w.wantsNotice(effect.EventRiskDetected)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.reported = nil
 			w.release("v2")
 			w.wantsTraffic(green)
-			w.wantsNoNotice(effect.NoticeRiskDetected)
+			w.wantsNoNotice(effect.EventRiskDetected)
 			w.sharedBudget = ""
 			w.run()
 			w.wantsWarning()

@@ -39,11 +39,11 @@ func TestARotationReachesTheActiveRevision(t *testing.T) {
 			keys = append(keys, r.Keys...)
 		}
 	}
-	for _, n := range d.Notices {
+	for _, n := range d.Events {
 		coverage.notice(n.Reason)
 		reasons = append(reasons, n.Reason)
 	}
-	if !slices.Equal(keys, []string{"a"}) || !slices.Contains(reasons, effect.NoticeSecretRotated) || !slices.Contains(reasons, effect.NoticeRiskDetected) {
+	if !slices.Equal(keys, []string{"a"}) || !slices.Contains(reasons, effect.EventSecretRotated) || !slices.Contains(reasons, effect.EventRiskDetected) {
 		t.Errorf("the operator rotates %v, with the events %v", keys, reasons)
 	}
 	if st := d.Status; !slices.Equal(st.OutdatedSecrets, []string{"password"}) || !strings.Contains(strings.Join(st.Warnings, " "), "Secret password (b)") {

@@ -120,7 +120,7 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.run()
 			w.askRollback("olga")
 			w.step()
-			if n := w.last.Notices[0]; !n.Warning || !strings.Contains(n.Message, "although it fails check live") {
+			if n := w.last.Events[0]; !n.Warning || !strings.Contains(n.Message, "although it fails check live") {
 				t.Errorf("the event is %+v", n)
 			}
 			w.run()
@@ -245,8 +245,8 @@ func TestUnwatchedTimeDoesNotCount(t *testing.T) {
 		"failed rounds still count after a restart": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			s := w.observe()
-			s.Results[0].State, s.Results[0].Failures = v1alpha1.CheckRunning, 2
-			s.Release.Status, s.Results = rollout.Decide(s).Status, nil
+			s.CheckResults[0].State, s.CheckResults[0].Failures = v1alpha1.CheckRunning, 2
+			s.Release.Status, s.CheckResults = rollout.Decide(s).Status, nil
 			if runs := ofSpec(rollout.Decide(s).Checks); runs[0].Failures != 2 {
 				t.Errorf("the new process begins with %+v", runs)
 			}
@@ -617,7 +617,7 @@ func TestOtherAdmissionControllers(t *testing.T) {
 func TestFailedReadShowsInTheStatus(t *testing.T) {
 	w := stable(t)
 	for _, why := range []string{"Too large resource version: 7", "Too large resource version: 8"} {
-		d := status.Unread(&w.rel, why, w.now)
+		d := status.ReportReadFailure(&w.rel, why, w.now)
 		lint(t, d)
 		w.rel.Status = d.Status
 		w.wantsStalled(v1alpha1.ReasonReadFailed, "version: 7")
@@ -636,10 +636,10 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 			w.did, w.reported = nil, nil
 			w.pass(9 * time.Second)
 			w.wantsActions()
-			w.wantsNoNotice(effect.NoticePreviousUnhealthy)
+			w.wantsNoNotice(effect.EventPreviousUnhealthy)
 			w.pass(5 * time.Minute)
 			w.wantsActions("DeletePod shop-blue-0", "DeletePod shop-blue-1", "DeletePod shop-blue-2")
-			w.wantsNotice(effect.NoticePreviousUnhealthy)
+			w.wantsNotice(effect.EventPreviousUnhealthy)
 		},
 		"a previous revision that fails later keeps its Pods": func(t *testing.T) {
 			w := secondObserved(t, withChecks)

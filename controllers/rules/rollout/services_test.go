@@ -34,7 +34,7 @@ func (svc *service) stored() *corev1.Service {
 
 // applyPorts replaces the manifest of a Service as dev. If the Release owns the Service, the webhook only records the ports.
 func (w *model) applyPorts(name string, ports ...v1alpha1.ServicePort) {
-	svc, served := w.services[name], v1alpha1.ServicePorts(ports).Served()
+	svc, served := w.services[name], v1alpha1.ServicePorts(ports).WithDefaults()
 	w.touch(&svc.version, func() {
 		if svc.owner == "" {
 			svc.ports = served
@@ -42,9 +42,9 @@ func (w *model) applyPorts(name string, ports ...v1alpha1.ServicePort) {
 		}
 		admitted := servicespec.Admit(svc.stored(), &corev1.Service{Spec: corev1.ServiceSpec{Ports: served}}, "")
 		if len(svc.changes) == 0 {
-			svc.changes = []configcopy.Change{{Hash: admitted.Was}}
+			svc.changes = []configcopy.Change{{Hash: admitted.OldPortsHash}}
 		}
-		svc.record, svc.changes = admitted.Annotations[v1alpha1.PortsAnnotation], append(svc.changes, configcopy.Change{Hash: admitted.Now, Authors: []string{"dev"}})
+		svc.record, svc.changes = admitted.Annotations[v1alpha1.PortsAnnotation], append(svc.changes, configcopy.Change{Hash: admitted.NewPortsHash, Authors: []string{"dev"}})
 	})
 }
 
@@ -96,7 +96,7 @@ func TestServicesOfTheTeam(t *testing.T) {
 				change(&port)
 				w.applyPorts("shop", port)
 				w.run()
-				want := v1alpha1.ServicePorts{port}.Served()
+				want := v1alpha1.ServicePorts{port}.WithDefaults()
 				if reflect.DeepEqual(w.services["shop"].ports, want) {
 					t.Errorf("%s: the ports changed before the approval", what)
 				}

@@ -36,16 +36,16 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 		}
 	}
 	in := &world.World{Release: v1alpha1.Release{Status: full}}
-	flow := traffic.Recorded(in)
-	active := serving.Recorded(in, flow)
-	cand := candidate.Recorded(in, flow, active)
-	ruling, rest := gate.Recorded(in, flow, active, cand), upkeep.Remove(in, flow, active, cand)
+	flow := traffic.FromStatus(in)
+	active := serving.FromStatus(in, flow)
+	cand := candidate.FromStatus(in, flow, active)
+	ruling, rest := gate.FromStatus(in, flow, active, cand), upkeep.PlanDeletion(in, flow, active, cand)
 	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
 	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase WaitingFor WaitingReason Warnings Conditions") {
 		owners[name] = []string{"status"}
 	}
 	for stage, fill := range map[string]func(*v1alpha1.ReleaseStatus){
-		"traffic": flow.Fill, "serving": active.Fill, "candidate": cand.Fill, "gate": ruling.Fill, "upkeep": rest.Fill,
+		"traffic": flow.FillStatus, "serving": active.FillStatus, "candidate": cand.FillStatus, "gate": ruling.FillStatus, "upkeep": rest.FillStatus,
 	} {
 		var st v1alpha1.ReleaseStatus
 		fill(&st)

@@ -54,12 +54,12 @@ func TestApprovalBeforeStart(t *testing.T) {
 		"I21 the order is digest, votes, Pods, checks, switch": func(t *testing.T) {
 			w := held(t)
 			w.wantsActions("ApplyDeployment green 0")
-			w.wantsNotice(effect.NoticeApprovalRequested)
+			w.wantsNotice(effect.EventApprovalRequested)
 			w.wantsWaiting("1 approval from bob or carol")
 			w.reported = nil
 			w.pass(100 * time.Hour) // far beyond the progress deadline
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsNoNotice(effect.NoticeApprovalRequested)
+			w.wantsNoNotice(effect.EventApprovalRequested)
 			w.approve("bob")
 			w.run()
 			w.wantsActions("VerifyGate", "Scale green 3", "RoutePreview shop-preview green", "CreateJob", "StartJob e2e")
@@ -73,7 +73,7 @@ func TestApprovalBeforeStart(t *testing.T) {
 				w := newModel(t, approvalFirst, withChecks, func(w *model) { w.rel.Spec.PreviewReplicas, w.postpones = preview, true })
 				w.run()
 				w.wants(v1alpha1.PhaseAwaitingApproval)
-				w.wantsNotice(effect.NoticeApprovalRequested)
+				w.wantsNotice(effect.EventApprovalRequested)
 				w.wantsNothingStarted(blue)
 				w.approve("bob")
 				w.run()
@@ -101,12 +101,12 @@ func TestApprovalBeforeStart(t *testing.T) {
 			w := held(t)
 			w.approve("bob")
 			s := w.observe()
-			if !rollout.Decide(s).Starts() {
+			if !rollout.Decide(s).StartsCode() {
 				t.Fatal("it does not start")
 			}
 			unseen, surplus, older := s, s, s
-			unseen.Green.Settled, surplus.Green.Surplus, older.Green.Total = false, true, 1
-			if rollout.Decide(unseen).Starts() || rollout.Decide(surplus).Starts() || rollout.Decide(older).Starts() {
+			unseen.Green.StatusIsCurrent, surplus.Green.WantsExtraPods, older.Green.Total = false, true, 1
+			if rollout.Decide(unseen).StartsCode() || rollout.Decide(surplus).StartsCode() || rollout.Decide(older).StartsCode() {
 				t.Error("it scales a Deployment that still has a ReplicaSet of another template")
 			}
 		},
@@ -217,7 +217,7 @@ func TestCandidateLosesItsPodsWithItsApproval(t *testing.T) {
 		first := w.theJob().Name
 		w.withdraw("bob")
 		w.run()
-		w.wantsNotice(effect.NoticeCandidateStopped)
+		w.wantsNotice(effect.EventCandidateStopped)
 		w.wants(v1alpha1.PhaseAwaitingApproval)
 		w.approve("bob")
 		w.run()

@@ -114,8 +114,8 @@ func TestStepsRunInOrder(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsSteps("migrate=Succeeded seed=Succeeded", 2)
-			w.wantsNotice(effect.NoticeStepStarted)
-			w.wantsNotice(effect.NoticeStepSucceeded)
+			w.wantsNotice(effect.EventStepStarted)
+			w.wantsNotice(effect.EventStepSucceeded)
 		})
 	}
 }
@@ -142,7 +142,7 @@ func TestStepsNeedTheOpenGate(t *testing.T) {
 			w.step() // it creates the suspended Job
 			closes(w)
 			w.run()
-			if w.runningStep() != nil || slices.Contains(w.reported, effect.NoticeStepStarted) {
+			if w.runningStep() != nil || slices.Contains(w.reported, effect.EventStepStarted) {
 				t.Errorf("the step has started: %v", w.did)
 			}
 		})
@@ -188,14 +188,14 @@ func TestStepsThatFail(t *testing.T) {
 			job := w.runningStep()
 			job.Done, job.Trouble, job.Logs = true, "its container step ended with exit code 1", "password hunter2 is wrong"
 			w.step()
-			for _, n := range w.last.Notices {
+			for _, n := range w.last.Events {
 				if strings.Contains(n.Message+w.rel.Status.WaitingFor, "hunter2") {
 					t.Errorf("the event %s has the logs", n.Reason)
 				}
 			}
 			w.pass(3 * time.Hour)
 			w.wantsStalled(v1alpha1.ReasonStepFailed, "Its last log lines: password hunter2 is wrong")
-			w.wantsNotice(effect.NoticeStepFailed)
+			w.wantsNotice(effect.EventStepFailed)
 			w.wantsSteps("migrate=Failed", 1)
 			w.wantsTraffic(blue)
 		},
@@ -305,12 +305,12 @@ func TestStepsAndOtherChanges(t *testing.T) {
 		"a step for which Kubernetes creates no Pod does not keep a fix waiting": func(t *testing.T) {
 			w := migrating(t)
 			job := w.runningStep()
-			job.Podless = true
+			job.CannotCreatePod = true
 			w.pass(time.Hour)
 			w.wantsWaiting("Kubernetes cannot create its Pod")
 			w.wantsSteps("migrate=Running", 1)
 			w.release("v3")
-			if w.wantsSteps("migrate=Running", 2); w.jobs[job.Name] != nil || slices.Contains(w.reported, effect.NoticeStepFailed) {
+			if w.wantsSteps("migrate=Running", 2); w.jobs[job.Name] != nil || slices.Contains(w.reported, effect.EventStepFailed) {
 				t.Errorf("there are the Jobs %v and the events %v", w.jobs, w.reported)
 			}
 		},
@@ -329,7 +329,7 @@ func TestStepsAndOtherChanges(t *testing.T) {
 		"a sidecar that never ends is stopped after the result": func(t *testing.T) {
 			w := migrating(t)
 			job := w.runningStep()
-			job.Lingers = true
+			job.SidecarStillRuns = true
 			w.finish("migrate")
 			if w.wantsSteps("migrate=Succeeded seed=Running", 2); w.jobs[job.Name] != nil {
 				t.Error("its Job remains")

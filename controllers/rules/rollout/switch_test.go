@@ -436,7 +436,7 @@ func TestServiceDeletionIsAllowed(t *testing.T) {
 			w.addService("shop")
 			w.writes = 0
 			w.step()
-			if sw := w.rel.Status.Switch; sw.Reason != v1alpha1.SwitchRepair || !sw.Moving() {
+			if sw := w.rel.Status.Switch; sw.Reason != v1alpha1.SwitchRepair || !sw.IsPatchingServices() {
 				t.Fatalf("the switch is %+v, want a repair in progress", sw)
 			}
 			w.deleteShop()

@@ -111,8 +111,8 @@ func anyRefs(t *rapid.T) []v1alpha1.ServiceRef {
 	return anyOf(t, "refs", nil, []v1alpha1.ServiceRef{{Name: "shop"}}, []v1alpha1.ServiceRef{{Name: "shop", Ports: []int32{80}}, {Name: "admin", PreviewName: "x"}})
 }
 
-func anyRevision(t *rapid.T) v1alpha1.Revision {
-	return v1alpha1.Revision{
+func anyRevision(t *rapid.T) v1alpha1.RevisionStatus {
+	return v1alpha1.RevisionStatus{
 		Color: anyColor(t), Digest: anyText(t), RevisionHash: anyText(t), TemplateHash: anyText(t), RevisionNumber: anyInt(t),
 		Services: anyServices(t), ObservationSeconds: int32(anyInt(t)), ScaleDownDelaySeconds: int32(anyInt(t)), ReadinessGraceSeconds: int32(anyInt(t)),
 		AfterSwitch: anyOf(t, "checks", nil, []v1alpha1.Check{check("live")}),
@@ -124,12 +124,12 @@ func anyStatus(t *rapid.T) v1alpha1.ReleaseStatus {
 		RevisionNumber: anyInt(t), Epoch: anyInt(t), Phase: v1alpha1.Phase(anyText(t)),
 		Active: maybe(t, "active", func(t *rapid.T) v1alpha1.ActiveStatus {
 			return v1alpha1.ActiveStatus{
-				Revision: anyRevision(t), Epoch: anyInt(t), StartTime: anyTime(t), CompletionTime: maybe(t, "finished", anyTime),
+				RevisionStatus: anyRevision(t), Epoch: anyInt(t), StartTime: anyTime(t), CompletionTime: maybe(t, "finished", anyTime),
 				UnreadyTime: maybe(t, "unready", anyTime), Failed: anyText(t), ObservedSeconds: int32(anyInt(t)),
 			}
 		}),
 		Previous: maybe(t, "previous", func(t *rapid.T) v1alpha1.PreviousStatus {
-			return v1alpha1.PreviousStatus{Revision: anyRevision(t), ScaleDownTime: maybe(t, "kept", anyTime)}
+			return v1alpha1.PreviousStatus{RevisionStatus: anyRevision(t), ScaleDownTime: maybe(t, "kept", anyTime)}
 		}),
 		Candidate: maybe(t, "candidate", anyCandidate),
 		Switch:    maybe(t, "switch", anySwitch),
@@ -164,11 +164,11 @@ func anySwitch(t *rapid.T) v1alpha1.SwitchStatus {
 	}
 }
 
-func anyWorkload(t *rapid.T) world.Workload {
-	return world.Workload{
+func anyWorkload(t *rapid.T) world.Deployment {
+	return world.Deployment{
 		Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Name: "w", ResourceVersion: anyText(t),
 		RevisionHash: anyText(t), TemplateHash: anyText(t), Template: template("v1"), Replicas: int32(anyInt(t)),
-		Settled: rapid.Bool().Draw(t, "settled"), Total: int32(anyInt(t)), Updated: int32(anyInt(t)), Ready: int32(anyInt(t)), Available: int32(anyInt(t)),
+		StatusIsCurrent: rapid.Bool().Draw(t, "settled"), Total: int32(anyInt(t)), Updated: int32(anyInt(t)), Ready: int32(anyInt(t)), Available: int32(anyInt(t)),
 		Pods: anyOf(t, "pods", nil, []world.Pod{{Name: "p", IP: "10.0.0.1", RevisionHash: "x", Ready: true}}),
 	}
 }
@@ -177,7 +177,7 @@ func anyService(t *rapid.T, name string) world.Service {
 	return world.Service{
 		Name: name, Exists: rapid.Bool().Draw(t, "exists"), Owner: anyOf(t, "owner", "", "shop", "other"), Unsupported: anyOf(t, "unsupported", "", "", "x"),
 		ResourceVersion: anyText(t), Selector: anyOf(t, "selector", nil, ours("blue"), map[string]string{"app": "shop"}),
-		Listed: rapid.Bool().Draw(t, "listed"), Color: anyColor(t), Both: rapid.Bool().Draw(t, "both"), Unrouted: rapid.Bool().Draw(t, "unrouted"), Epoch: anyInt(t),
+		InIndex: rapid.Bool().Draw(t, "listed"), Color: anyColor(t), SelectsBothColors: rapid.Bool().Draw(t, "both"), Unrouted: rapid.Bool().Draw(t, "unrouted"), Epoch: anyInt(t),
 		ForeignEndpoints: anyOf(t, "foreign endpoints", "", "", "endpointslice/x"),
 		Endpoints:        world.Endpoints{Blue: anyOf(t, "n", 0, 1), Green: anyOf(t, "n", 0, 1), Other: anyOf(t, "n", 0, 1)},
 		Preview:          world.Preview{Name: name + "-preview", Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Color: anyColor(t)},
@@ -203,16 +203,16 @@ func anyWorld(t *rapid.T) world.World {
 	return world.World{
 		Jobs: anyOf(t, "jobs", nil, []world.Job{{
 			Name: "j", UID: anyText(t), Task: world.Task{Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t)}, Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
-			Suspended: rapid.Bool().Draw(t, "suspended"), Foreign: rapid.Bool().Draw(t, "foreign"), Leaving: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
+			Suspended: rapid.Bool().Draw(t, "suspended"), Foreign: rapid.Bool().Draw(t, "foreign"), Terminating: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
 		}}),
 		Namespace: world.NamespaceInspection{Passed: true},
 		Now:       start, Release: rel, Spec: resolved.From(rel.Spec, resolved.Objects{}), RevisionHash: anyText(t), Cluster: anyOf(t, "cluster", "", "c1"),
-		Problems: anyOf(t, "problems", nil, nil, []string{"x"}), Policies: anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
+		SpecProblems: anyOf(t, "problems", nil, nil, []string{"x"}), Policies: anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
 		BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
-		Reviews:            anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", ID: anyText(t), User: "bob"}}),
+		BreakGlassReviews:  anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", ID: anyText(t), User: "bob"}}),
 		Votes:              anyOf(t, "votes", nil, []approval.Vote{{Slot: "s"}}),
 		Authors:            world.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
-		Blue:               anyWorkload(t), Green: anyWorkload(t), Gate: world.Gate{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
+		Blue:               anyWorkload(t), Green: anyWorkload(t), SelfTest: world.SelfTest{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
 		UnusedPreviews: anyOf(t, "strays", nil, []world.Preview{{Name: "x", Exists: true}}, []world.Preview{{Name: "x", Foreign: true}}),
 		Services:       anyOf(t, "services", nil, []world.Service{anyService(t, "shop")}, []world.Service{anyService(t, "shop"), anyService(t, "admin")}),
 	}

@@ -68,7 +68,7 @@ func transitions() map[string]transition {
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
 			s := w.observe() // with an aborted candidate that still runs
 			idle := s.Release.Status.Active.Color.Other()
-			s.RevisionHash, s.Blue, s.Green = "aborted", s.Workload(idle.Other()), s.Workload(idle.Other())
+			s.RevisionHash, s.Blue, s.Green = "aborted", s.Deployment(idle.Other()), s.Deployment(idle.Other())
 			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: idle, RevisionHash: "aborted", Halted: &v1alpha1.HaltedStatus{Time: metav1.NewTime(w.now)}}
 			return rollout.Decide(s).WakeAt.Equal(w.now.Add(time.Minute))
 		}},
@@ -158,7 +158,7 @@ func (w *model) become(tr transition, change func(*v1alpha1.ReleaseSpec)) {
 // counters.
 func (w *model) picture() string {
 	a, out := w.rel.Status.Active, &strings.Builder{}
-	revision := a.Revision
+	revision := a.RevisionStatus
 	revision.Color, revision.Digest, revision.RevisionNumber = "", "", 0
 	fmt.Fprintf(out, "%s %s\n%+v\n", w.rel.Status.Phase, w.rel.Status.WaitingFor, revision)
 	for _, c := range []v1alpha1.Color{a.Color, a.Color.Other()} {

@@ -86,7 +86,7 @@ func TestScaleToZero(t *testing.T) {
 			w.wantsReplicas(blue, 0)
 			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsNoNotice(effect.NoticeReleaseFinished)
+			w.wantsNoNotice(effect.EventReleaseFinished)
 		},
 		"a rollback needs no Pod": func(t *testing.T) {
 			for _, after := range []time.Duration{0, 2 * time.Hour} { // the second one restores a record

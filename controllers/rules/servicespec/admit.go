@@ -19,9 +19,9 @@ import (
 // Admitted is a write of a Service as the API server should store it.
 type Admitted struct {
 	*corev1.Service
-	// Was and Now are the hashes of the manifest's ports before and after the write. Both are empty if the write does
+	// OldPortsHash and Now are the hashes of the manifest's ports before and after the write. Both are empty if the write does
 	// not change these ports.
-	Was, Now string
+	OldPortsHash, NewPortsHash string
 }
 
 // Admit restores what the operator wrote to a Service, and saves the values of the manifest in annotations instead.
@@ -80,7 +80,7 @@ func (a *Admitted) keepSelector(stored *corev1.Service) {
 // keepPorts keeps the stored ports, except for their node ports. It saves the wanted ports in an annotation.
 func (a *Admitted) keepPorts(stored *corev1.Service, wanted []corev1.ServicePort) {
 	saved := savedPortsOf(stored)
-	savedHash := Hash(saved.Ports.Served())
+	savedHash := Hash(saved.Ports.WithDefaults())
 	wantedHash := Hash(wanted)
 	if savedHash != wantedHash {
 		// A manifest can always return to the stored ports, even if they are more than a status has room for.
@@ -90,8 +90,8 @@ func (a *Admitted) keepPorts(stored *corev1.Service, wanted []corev1.ServicePort
 		saved.Ports = v1alpha1.PortsOf(wanted)
 		text, _ := json.Marshal(saved) // ports always have an encoding
 		a.Annotations[v1alpha1.PortsAnnotation] = string(text)
-		a.Was = savedHash
-		a.Now = wantedHash
+		a.OldPortsHash = savedHash
+		a.NewPortsHash = wantedHash
 	}
 
 	sentPorts := a.Spec.Ports
@@ -140,7 +140,7 @@ func (w writeRequest) manifestPorts() []corev1.ServicePort {
 //	a manifest with 80     http:80           http:80
 //	kubectl label          http:80           http:81
 func (w writeRequest) inferManifestPorts(merged []corev1.ServicePort) []corev1.ServicePort {
-	saved := savedPortsOf(w.stored).Ports.Served()
+	saved := savedPortsOf(w.stored).Ports.WithDefaults()
 
 	// An apply that returns to the stored ports differs from an unrelated write only by its selector. For that reason,
 	// the operator leaves the manifest's keys out of the selector while ports wait.
@@ -231,6 +231,6 @@ func (w writeRequest) clientSideAppliedPorts() (ports []corev1.ServicePort, ok b
 	if json.Unmarshal([]byte(text), &applied) != nil {
 		return nil, false
 	}
-	ports = applied.Spec.Ports.Served()
+	ports = applied.Spec.Ports.WithDefaults()
 	return ports, len(ports) > 0
 }

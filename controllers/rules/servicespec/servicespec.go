@@ -124,7 +124,7 @@ type savedPorts struct {
 
 // savedPortsOf returns the ports in the annotation. Without a valid annotation, it returns the ports of the Service.
 func savedPortsOf(svc *corev1.Service) (saved savedPorts) {
-	if json.Unmarshal(trustedAnnotation(svc, v1alpha1.PortsAnnotation), &saved) != nil || !areValidPorts(saved.Ports.Served()) {
+	if json.Unmarshal(trustedAnnotation(svc, v1alpha1.PortsAnnotation), &saved) != nil || !areValidPorts(saved.Ports.WithDefaults()) {
 		return savedPorts{Ports: v1alpha1.PortsOf(svc.Spec.Ports), FirstHash: Hash(svc.Spec.Ports)}
 	}
 	return saved
@@ -182,24 +182,24 @@ func Hash(ports []corev1.ServicePort) string {
 	}))
 }
 
-// Waiting returns the ports of the manifest if the Service has others, or nil.
-func Waiting(svc *corev1.Service) v1alpha1.ServicePorts {
+// WaitingPorts returns the ports of the manifest if the Service has others, or nil.
+func WaitingPorts(svc *corev1.Service) v1alpha1.ServicePorts {
 	if len(trustedAnnotation(svc, v1alpha1.PortsAnnotation)) == 0 {
 		return nil
 	}
-	if saved := savedPortsOf(svc); Hash(saved.Ports.Served()) != Hash(svc.Spec.Ports) {
+	if saved := savedPortsOf(svc); Hash(saved.Ports.WithDefaults()) != Hash(svc.Spec.Ports) {
 		return saved.Ports
 	}
 	return nil
 }
 
-// Revision returns what the ports of the manifest add to the hash of a revision, and what the ports of the Service add.
+// RevisionHashes returns what the ports of the manifest add to the hash of a revision, and what the ports of the Service add.
 // The ports that the Service began with add nothing. So an earlier manifest gives the earlier hash, and a switch changes
 // no hash.
 //
 // For example, a Service began with port 80, and its manifest now has port 81. Then wanted is the hash of port 81, and
 // served is empty. After the switch, both are the hash of port 81. If the manifest returns to port 80, wanted is empty.
-func Revision(svc *corev1.Service) (wanted, served string) {
+func RevisionHashes(svc *corev1.Service) (wanted, served string) {
 	if len(trustedAnnotation(svc, v1alpha1.PortsAnnotation)) == 0 {
 		return "", ""
 	}
@@ -210,7 +210,7 @@ func Revision(svc *corev1.Service) (wanted, served string) {
 		}
 		return ""
 	}
-	return hashUnlessFirst(saved.Ports.Served()), hashUnlessFirst(svc.Spec.Ports)
+	return hashUnlessFirst(saved.Ports.WithDefaults()), hashUnlessFirst(svc.Spec.Ports)
 }
 
 // OperatorEntry returns the position of the operator's entry in metadata.managedFields, from 1, or 0 if there is none.

@@ -74,13 +74,13 @@ func TestPortsOfTheManifest(t *testing.T) {
 			sent.Spec.Ports = ports(tc.sent)
 			tc.how(sent)
 			got := Admit(was, sent, "tool")
-			if waiting := Waiting(got.Service).Served(); Hash(waiting) != Hash(ports(tc.want)) {
+			if waiting := WaitingPorts(got.Service).WithDefaults(); Hash(waiting) != Hash(ports(tc.want)) {
 				t.Errorf("it waits for %v, want %q", waiting, tc.want)
 			}
 			if fmt.Sprint(got.Spec) != fmt.Sprint(was.Spec) || !maps.Equal(got.Labels, was.Labels) {
 				t.Errorf("the Service changes to %v", got.Service)
 			}
-			if changed := got.Was != got.Now; changed != (tc.want != tc.recorded) {
+			if changed := got.OldPortsHash != got.NewPortsHash; changed != (tc.want != tc.recorded) {
 				t.Errorf("the write has an author: %t", changed)
 			}
 		})
@@ -89,17 +89,17 @@ func TestPortsOfTheManifest(t *testing.T) {
 
 func TestEarlierPortsGiveTheEarlierRevision(t *testing.T) {
 	svc := routed("a:80", "a:81")
-	moved, served := Revision(svc)
+	moved, served := RevisionHashes(svc)
 	if moved == "" || served != "" {
 		t.Errorf("the ports add %q and %q to the revision", moved, served)
 	}
 	svc.Spec.Ports = ports("a:81")
-	if wanted, served := Revision(svc); wanted != moved || served != moved || Waiting(svc) != nil {
+	if wanted, served := RevisionHashes(svc); wanted != moved || served != moved || WaitingPorts(svc) != nil {
 		t.Errorf("the switch changes the revision from %q to %q", moved, wanted)
 	}
 	back := svc.DeepCopy()
 	back.Spec.Ports = ports("a:80")
-	if wanted, _ := Revision(Admit(svc, back, "").Service); wanted != "" {
+	if wanted, _ := RevisionHashes(Admit(svc, back, "").Service); wanted != "" {
 		t.Errorf("the first ports add %q to the revision", wanted)
 	}
 }
@@ -107,7 +107,7 @@ func TestEarlierPortsGiveTheEarlierRevision(t *testing.T) {
 func TestRecordsOfOtherServicesDoNotCount(t *testing.T) {
 	svc := routed("a:80", "a:81")
 	svc.Labels, svc.Annotations[v1alpha1.SelectorAnnotation] = nil, `{"app":"other"}`
-	if wanted, _ := Revision(svc); Waiting(svc) != nil || wanted != "" || Selector(svc) != nil {
-		t.Errorf("it reads %v and %v", Waiting(svc), Selector(svc))
+	if wanted, _ := RevisionHashes(svc); WaitingPorts(svc) != nil || wanted != "" || Selector(svc) != nil {
+		t.Errorf("it reads %v and %v", WaitingPorts(svc), Selector(svc))
 	}
 }

@@ -43,7 +43,7 @@ type eventData struct {
 // of the Release, so receivers can ignore a repeated notification.
 //
 //guard:notify
-func (s *Sender) composeMessage(rel *v1alpha1.Release, n effect.Notice) (message, error) {
+func (s *Sender) composeMessage(rel *v1alpha1.Release, n effect.Event) (message, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s",
 		s.options.Cluster, rel.UID, rel.ResourceVersion, n.Reason, n.Message))
 	m := message{
@@ -52,7 +52,7 @@ func (s *Sender) composeMessage(rel *v1alpha1.Release, n effect.Notice) (message
 		created:   s.options.Now(),
 	}
 
-	explained, _ := effect.Explain(n.Reason)
+	explained, _ := effect.ExplainEvent(n.Reason)
 	digest := rel.Status.NewestDigest()
 	var steps []string
 	tested := false

@@ -97,7 +97,7 @@ func New(o Options) (*Sender, error) {
 		return nil, fmt.Errorf("--notify-key-file: %w", err)
 	}
 	for _, reason := range o.Reasons {
-		if _, known := effect.Explain(reason); !known {
+		if _, known := effect.ExplainEvent(reason); !known {
 			return nil, fmt.Errorf("--notify-reasons: unknown event %q; docs/observability.md lists all events", reason)
 		}
 	}
@@ -132,7 +132,7 @@ func New(o Options) (*Sender, error) {
 }
 
 // Notify adds a notification to the queue, and returns immediately.
-func (s *Sender) Notify(rel *v1alpha1.Release, n effect.Notice) {
+func (s *Sender) Notify(rel *v1alpha1.Release, n effect.Event) {
 	if len(s.options.Reasons) > 0 && !slices.Contains(s.options.Reasons, n.Reason) {
 		return
 	}

@@ -139,7 +139,7 @@ func shop(version string) *v1alpha1.Release {
 	}
 }
 
-var rolledBack = effect.Notice{Warning: true, Reason: effect.NoticeRolledBack, Message: "blue serves again"}
+var rolledBack = effect.Event{Warning: true, Reason: effect.EventRolledBack, Message: "blue serves again"}
 
 func value(t *testing.T, m prometheus.Metric) float64 {
 	t.Helper()
@@ -230,7 +230,7 @@ func TestSignature(t *testing.T) {
 // differ.
 func TestIDs(t *testing.T) {
 	s := sender(t, "http://127.0.0.1:1")
-	of := func(version string, n effect.Notice) string {
+	of := func(version string, n effect.Event) string {
 		m, err := s.composeMessage(shop(version), n)
 		if err != nil {
 			t.Fatal(err)
@@ -464,8 +464,8 @@ func TestNotifyWaitsForNobody(t *testing.T) {
 }
 
 func TestReasons(t *testing.T) {
-	s := sender(t, "http://127.0.0.1:1", func(o *Options) { o.Reasons = []string{effect.NoticeRolledBack} })
-	s.Notify(shop("7"), effect.Notice{Reason: effect.NoticeReleaseFinished, Message: "x"})
+	s := sender(t, "http://127.0.0.1:1", func(o *Options) { o.Reasons = []string{effect.EventRolledBack} })
+	s.Notify(shop("7"), effect.Event{Reason: effect.EventReleaseFinished, Message: "x"})
 	s.Notify(shop("7"), rolledBack)
 	if len(s.queue) != 1 {
 		t.Errorf("%d wait", len(s.queue))

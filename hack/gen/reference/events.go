@@ -19,13 +19,13 @@ func eventTables() string {
 		title  string
 		events []effect.Explanation
 	}{
-		{"Events of a Release", effect.Events()},
+		{"Events of a Release", effect.EventExplanations()},
 		{"Events of the approval gate, in namespace `" + v1alpha1.ProbeNamespace + "`", selftest.Events()},
 		{"Events of the receipt keys, in the namespace of the operator", keys.Events()},
 	} {
 		fmt.Fprintf(&w, "\n### %s\n\n| reason | meaning | what to do |\n|---|---|---|\n", part.title)
 		for _, e := range part.events {
-			if effect.Routine(e.Reason) {
+			if effect.IsRoutineEvent(e.Reason) {
 				e.Means += " Unless it is a Warning, only the log and the notifications have this event."
 			}
 			fmt.Fprintf(&w, "| `%s` | %s | %s |\n", e.Reason, e.Means, e.Next)

@@ -240,7 +240,7 @@ func (s *chainStage) keep(t *testing.T, now func() time.Time) (stop func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keeper := &audit.Keeper{Chain: s.leader(), Verifier: receipts.NewVerifier(), Cache: objects, Pods: s.client, Gate: func() rolloutworld.Gate { return rolloutworld.Gate{Intact: true} }}
+	keeper := &audit.Keeper{Chain: s.leader(), Verifier: receipts.NewVerifier(), Cache: objects, Pods: s.client, Gate: func() rolloutworld.SelfTest { return rolloutworld.SelfTest{Intact: true} }}
 	keeper.Chain.Now = now
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -327,7 +327,7 @@ const smallBound = 30 << 10
 
 func storeRecords(t *testing.T, keeper *audit.Keeper) {
 	t.Helper()
-	if err := harness.Until(t.Context(), patience, keeper.Store); err != nil {
+	if err := harness.Until(t.Context(), patience, keeper.UploadAndPrune); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -338,7 +338,7 @@ func TestChainSaysWhatItDrops(t *testing.T) {
 	chain.Limit = smallBound
 	appendRecords(t, chain, reviewWithKey("a"))
 	appendSome(t, chain, 30)
-	if why := chain.Full(); why != "" {
+	if why := chain.WhyFull(); why != "" {
 		t.Errorf("promotions wait without a bucket: %s", why)
 	}
 	keeper := &audit.Keeper{Chain: chain}
@@ -416,13 +416,13 @@ func TestChainGoesToABucket(t *testing.T) {
 
 	keeper := leader(missing)
 	appendSome(t, keeper.Chain, 30)
-	if err := keeper.Store(t.Context()); err == nil || len(s.stored(t)) != 30 || keeper.Chain.Full() == "" {
-		t.Fatalf("while the bucket refuses (%v), %d records remain, and promotions wait for %q", err, len(s.stored(t)), keeper.Chain.Full())
+	if err := keeper.UploadAndPrune(t.Context()); err == nil || len(s.stored(t)) != 30 || keeper.Chain.WhyFull() == "" {
+		t.Fatalf("while the bucket refuses (%v), %d records remain, and promotions wait for %q", err, len(s.stored(t)), keeper.Chain.WhyFull())
 	}
 	keeper.Bucket = works
 	storeRecords(t, keeper)
-	if got := len(uploadedRecords(t, works, "cluster-001")); got != 30 || len(s.stored(t)) != 10 || keeper.Chain.Full() != "" {
-		t.Fatalf("the bucket has %d records and the cluster %d, and promotions wait for %q", got, len(s.stored(t)), keeper.Chain.Full())
+	if got := len(uploadedRecords(t, works, "cluster-001")); got != 30 || len(s.stored(t)) != 10 || keeper.Chain.WhyFull() != "" {
+		t.Fatalf("the bucket has %d records and the cluster %d, and promotions wait for %q", got, len(s.stored(t)), keeper.Chain.WhyFull())
 	}
 	if err := works.Create(t.Context(), "cluster-001", auditrecord.SegmentName(1, 30), []byte("other")); err == nil {
 		t.Fatal("a segment was overwritten")

@@ -129,7 +129,7 @@ func TestOtherControllers(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.await(t, "the Pods have restarted", func(r *v1alpha1.Release) bool {
-		return r.Status.Active.Restart != nil && !r.Status.Active.Restart.Open()
+		return r.Status.Active.Restart != nil && !r.Status.Active.Restart.InProgress()
 	})
 	second := s.promote(t, "v2", mode).Status.Active
 	if err := s.annotate(t, "alice", v1alpha1.RollbackAnnotation, second.Digest); err != nil {

@@ -77,7 +77,7 @@ func TestPlatformLogins(t *testing.T) {
 							t.Errorf("%s on platform %q: got %v, want a vote: %t", user.how, platform, err, user.votes)
 						}
 					})
-					if logins.Prove(extraOf(user.extra)) != user.votes {
+					if logins.ProvePersonalLogin(extraOf(user.extra)) != user.votes {
 						t.Errorf("the webhook and the admission policies disagree about %s on platform %q", user.how, platform)
 					}
 					t.Logf("platform=%q login=%q votes=%t", platform, user.how, user.votes)

@@ -244,7 +244,7 @@ func (s *shop) awaitRestart(t *testing.T, number int64, who string) *v1alpha1.Re
 	t.Helper()
 	return s.await(t, fmt.Sprintf("restart %d by %s is complete", number, who), func(r *v1alpha1.Release) bool {
 		restart := r.Status.Active.Restart
-		return restart.Last() == number && restart.AskedBy == who && restart.CompletionTime != nil
+		return restart.LastNumber() == number && restart.AskedBy == who && restart.CompletionTime != nil
 	})
 }
 

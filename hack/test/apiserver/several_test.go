@@ -178,7 +178,7 @@ func (f *fleet) asks(t *testing.T, who, args, answer string, meanwhile func(), s
 	streams := genericiooptions.IOStreams{In: slowAnswer{strings.NewReader(answer + "\n"), meanwhile}, Out: &out, ErrOut: &out}
 	flags := genericclioptions.NewConfigFlags(false)
 	*flags.KubeConfig = f.kubeconfig(t, who)
-	root := command.New(streams, command.Terminal{Asks: true}, session.FromFlags(flags, streams))
+	root := command.New(streams, command.Terminal{Interactive: true}, session.FromFlags(flags, streams))
 	root.SetArgs(words(args))
 	err := root.ExecuteContext(t.Context())
 	t.Logf("kubectl countersign %s\n%s%s", args, out.String(), text(err))

@@ -198,6 +198,6 @@ func judge(active, candidate attestation.Predicate) *v1alpha1.CodeReviews {
 	}
 	return provenance.Reviews([]approval.Policy{policy}, provenance.Candidate{
 		Subjects: []provenance.Subject{subject},
-		Active:   &v1alpha1.Revision{Commits: map[string]string{name: active.Commit}, Origins: map[string]string{name: active.Origin()}},
+		Active:   &v1alpha1.RevisionStatus{Commits: map[string]string{name: active.Commit}, Origins: map[string]string{name: active.Origin()}},
 	}, provenance.Attestations{Found: []provenance.Found{{Keys: []string{"key"}, Statement: &attestation.Statement{Predicate: candidate}}}})
 }

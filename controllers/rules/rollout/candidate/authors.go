@@ -53,7 +53,7 @@ func (c *State) configAuthors(active *v1alpha1.ActiveStatus, git world.FromGit) 
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: live[0].Kind, Name: live[0].Name}
 	}
 	for _, check := range append(c.in.ChangedConfig(active), c.changedSources(active)...) {
-		names, known := configcopy.AuthorsSince(c.in.Config.Changes[check.ConfigRef], check.Was)
+		names, known := configcopy.AuthorsSince(c.in.Config.Changes[check.ConfigRef], check.ActiveHash)
 		authors, known = append(authors, names...), known && !check.Unrecorded
 		if git.Release { // programs among the authors of the candidate then count for nothing
 			known = git.Has(check.Kind, check.Name) || known && c.program(names) == ""
@@ -80,7 +80,7 @@ func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.C
 	}
 	for _, now := range c.in.Sources() {
 		if promoted[now.ConfigRef] != now.Hash {
-			changed = append(changed, world.ConfigChange{ConfigRef: now.ConfigRef, Was: promoted[now.ConfigRef]})
+			changed = append(changed, world.ConfigChange{ConfigRef: now.ConfigRef, ActiveHash: promoted[now.ConfigRef]})
 		}
 	}
 	return changed
@@ -88,7 +88,7 @@ func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.C
 
 // adoptedSources returns the sources that have other content in the rollback target of the first promotion.
 func (c *State) adoptedSources() []v1alpha1.Source {
-	target := cmp.Or(c.serving.FirstTarget(), &revision.Revision{})
+	target := cmp.Or(c.serving.FirstRollbackTarget(), &revision.Revision{})
 	return slices.DeleteFunc(slices.Clone(target.Sources), func(s v1alpha1.Source) bool { return slices.Contains(c.in.Sources(), s) })
 }
 

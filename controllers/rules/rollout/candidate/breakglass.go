@@ -34,7 +34,7 @@ func (c *State) reportIgnored(requests []effect.IgnoredRequest) {
 		}
 		st.Ignored = append(st.Ignored, entry)
 		if !slices.Contains(told, entry) {
-			c.out.RecordWarningEvent(effect.NoticeBreakGlassIgnored, text.Sentences(i.String(), "To remove it: "+c.in.AnnotateCommand(v1alpha1.BreakGlassPrefix+i.Slot+"-")))
+			c.out.RecordWarningEvent(effect.EventBreakGlassIgnored, text.Sentences(i.String(), "To remove it: "+c.in.AnnotateCommand(v1alpha1.BreakGlassPrefix+i.Slot+"-")))
 		}
 	}
 }

@@ -35,7 +35,7 @@ import (
 type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
-	out effect.Stage
+	out effect.Output
 
 	// Status is nil if there is no candidate.
 	Status         *v1alpha1.CandidateStatus
@@ -43,13 +43,13 @@ type State struct {
 	RolledBack     *v1alpha1.RolledBackStatus
 	// Checks are the results before the switch.
 	Checks checklist.List
-	// Steps are those of the latest digest that has begun any. StepsOpen is true while the gate is open for the next one.
-	Steps     []v1alpha1.StepStatus
-	StepsOpen bool
+	// Steps are those of the latest digest that has begun any. GateIsOpenForStep is true while the gate is open for the next one.
+	Steps             []v1alpha1.StepStatus
+	GateIsOpenForStep bool
 
 	// startsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
 	startsIrreversibleStep bool
-	traffic                traffic.Flow
+	traffic                traffic.State
 	serving                serving.State
 	// invalid is true if the inspection has found a fault.
 	invalid bool
@@ -61,8 +61,8 @@ type State struct {
 	stepEnded bool
 }
 
-// Recorded returns the state that the status records.
-func Recorded(in *world.World, flow traffic.Flow, active serving.State) State {
+// FromStatus returns the state that the status records.
+func FromStatus(in *world.World, flow traffic.State, active serving.State) State {
 	c := State{in: in, out: effect.NewOutput(in), traffic: flow, serving: active}
 	st := &c.in.Release.Status
 	c.Status, c.revisionNumber, c.RolledBack, c.Checks = st.Candidate, st.RevisionNumber, st.RolledBack.DeepCopy(), checklist.Of(st, v1alpha1.StageBeforeSwitch)
@@ -72,10 +72,10 @@ func Recorded(in *world.World, flow traffic.Flow, active serving.State) State {
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (c *State) Output() effect.Stage { return c.out }
+func (c *State) Output() effect.Output { return c.out }
 
-// Fill sets the fields of the status that this stage owns.
-func (c *State) Fill(st *v1alpha1.ReleaseStatus) {
+// FillStatus sets the fields of the status that this stage owns.
+func (c *State) FillStatus(st *v1alpha1.ReleaseStatus) {
 	st.Candidate, st.RevisionNumber, st.RolledBack = c.Status, c.revisionNumber, c.RolledBack
 	st.Steps = c.Steps
 }
@@ -85,28 +85,28 @@ func (c *State) unshare() {
 	c.Status, c.Checks, c.Steps = c.Status.DeepCopy(), slices.Clone(c.Checks), slices.Clone(c.Steps)
 }
 
-// Slot returns how the candidate uses the idle color.
-func (c *State) Slot() effect.Slot {
-	slot := effect.Slot{Idle: c.Idle(), Workable: c.Workable(), Replaces: c.replaces, StoppedSince: c.stoppedSince()}
+// IdleColorUse returns how the candidate uses the idle color.
+func (c *State) IdleColorUse() effect.IdleColorUse {
+	slot := effect.IdleColorUse{Idle: c.IdleColor(), MayChange: c.MayChangeIdleColor(), ReplacesPrevious: c.replaces, StoppedSince: c.stoppedSince()}
 	slot.StartsIrreversibleStep = c.startsIrreversibleStep
 	if c.Status != nil {
 		slot.Candidate, slot.Unapproved = c.Status.Color, c.unapproved
-		slot.Held = c.in.StartsAfterApproval() && (c.Status.Size != v1alpha1.FullSize || c.in.Workload(c.Status.Color).Replicas == 0)
+		slot.WaitsForApprovalToStart = c.in.StartsAfterApproval() && (c.Status.Size != v1alpha1.FullSize || c.in.Deployment(c.Status.Color).Replicas == 0)
 	}
 	return slot
 }
 
-// Follow only ends a candidate that was promoted, halts one that was rolled back, and records the results of steps.
-func Follow(in *world.World, flow traffic.Flow, active serving.State) State {
-	c := Recorded(in, flow, active)
+// FollowSwitch only ends a candidate that was promoted, halts one that was rolled back, and records the results of steps.
+func FollowSwitch(in *world.World, flow traffic.State, active serving.State) State {
+	c := FromStatus(in, flow, active)
 	c.afterSwitch()
 	c.followSteps()
 	return c
 }
 
 // Advance takes the next step for the newest revision of the spec. invalid is the first fault of the inspection, or nil.
-func Advance(in *world.World, invalid *effect.Wait, flow traffic.Flow, active serving.State) State {
-	c := Follow(in, flow, active)
+func Advance(in *world.World, invalid *effect.Wait, flow traffic.State, active serving.State) State {
+	c := FollowSwitch(in, flow, active)
 	c.invalid = invalid != nil
 	c.pick()
 
@@ -118,7 +118,7 @@ func Advance(in *world.World, invalid *effect.Wait, flow traffic.Flow, active se
 	c.followVeto()
 	c.prepare()
 	c.warnOfContention()
-	if c.Collecting() {
+	if c.WaitsForRestOfApply() {
 		c.out.WakeBy(c.Status.StartTime.Add(c.collectFor()))
 	}
 	return c
@@ -132,14 +132,14 @@ type Permits struct {
 	StartPods *effect.VerifyGate
 	// ScaleUp is true if only its size keeps the candidate from its promotion.
 	ScaleUp bool
-	// Ignored are the break-glass requests that do not count.
-	Ignored []effect.IgnoredRequest
+	// IgnoredRequests are the break-glass requests that do not count.
+	IgnoredRequests []effect.IgnoredRequest
 }
 
 // Proceed does what the gate permits.
 func Proceed(c State, permits Permits) State {
 	c.unshare()
-	c.reportIgnored(permits.Ignored)
+	c.reportIgnored(permits.IgnoredRequests)
 	c.runSteps(permits.RunSteps)
 	c.startPods(permits.StartPods)
 	if permits.ScaleUp {
@@ -150,11 +150,11 @@ func Proceed(c State, permits Permits) State {
 
 // afterSwitch ends a candidate that was promoted, and halts one that was rolled back.
 func (c *State) afterSwitch() {
-	sw := c.traffic.Landed
+	sw := c.traffic.CompletedSwitch
 	if sw == nil {
 		return
 	}
-	switch failed := c.serving.Failed; {
+	switch failed := c.serving.RolledBackRevision; {
 	case sw.Reason.Promotes():
 		c.RolledBack = nil
 		if c.Status != nil && c.Status.Digest == sw.To.Digest {
@@ -199,53 +199,53 @@ func (c *State) pick() {
 	if c.Status != nil && c.in.Authors.Known {
 		c.Status.Authors = allAuthors(c.Status.Authors, c.in.Authors.Names) // also while the spec has faults
 	}
-	if c.traffic.Busy() || len(c.in.Problems) > 0 || len(c.in.Config.Missing) > 0 {
+	if c.traffic.IsSwitching() || len(c.in.SpecProblems) > 0 || len(c.in.Config.Missing) > 0 {
 		return
 	}
 	if a := c.serving.Active; a != nil && a.RevisionHash == c.in.RevisionHash {
 		c.Status = nil
 		return
 	}
-	if c.serving.Reverting { // it gets no digest, because it needs no votes
+	if c.serving.SpecIsRollbackTarget { // it gets no digest, because it needs no votes
 		if c.Status == nil || c.Status.RevisionHash != c.in.RevisionHash {
 			c.supersede()
-			c.out.WakeBy(c.Status.StartTime.Add(serving.CollectFor))
+			c.out.WakeBy(c.Status.StartTime.Add(serving.RollbackApplyDelay))
 		}
 		return
 	}
-	if c.Collecting() && c.Status.RevisionHash != c.in.RevisionHash {
+	if c.WaitsForRestOfApply() && c.Status.RevisionHash != c.in.RevisionHash {
 		c.revisionNumber-- // no digest has this number yet
 		c.supersede()
 		if warning := c.in.IrreversibleWarning(); warning != "" {
-			c.out.Note(effect.NoticeCandidateDetected, warning)
+			c.out.RecordEvent(effect.EventCandidateDetected, warning)
 		}
 		return
 	}
 	if first := c.Status == nil; first || c.Status.RevisionHash != c.in.RevisionHash {
 		c.supersede()
-		c.out.Note(effect.NoticeCandidateDetected, text.Sentences(fmt.Sprintf("The operator prepares revision %d%s", c.Status.RevisionNumber, c.in.In(c.Status.Color)), c.in.IrreversibleWarning()))
-		if first && !c.in.PostponedSince.IsZero() && c.traffic.Landed == nil { // a postponed decision has found it before
+		c.out.RecordEvent(effect.EventCandidateDetected, text.Sentences(fmt.Sprintf("The operator prepares revision %d%s", c.Status.RevisionNumber, c.in.InColorPhrase(c.Status.Color)), c.in.IrreversibleWarning()))
+		if first && !c.in.PostponedSince.IsZero() && c.traffic.CompletedSwitch == nil { // a postponed decision has found it before
 			c.Status.StartTime = *world.WholeSeconds(c.in.PostponedSince)
 			c.refreshDigest()
 		}
 		return
 	}
-	c.Status.Color = c.Idle()
+	c.Status.Color = c.IdleColor()
 	c.addConfigAuthors()
 	c.refreshDigest()
 }
 
-// Collecting reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments
+// WaitsForRestOfApply reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments
 // and the Release in any order. Each state in between would replace the previous Pods by a mix that nobody wrote.
 //
 //guard:i1
-func (c *State) Collecting() bool {
+func (c *State) WaitsForRestOfApply() bool {
 	st := c.Status
-	return st != nil && st.Digest == "" && st.Halted == nil && Collects(st, c.serving.Active) && !c.in.Passed(st.StartTime.Add(c.collectFor()))
+	return st != nil && st.Digest == "" && st.Halted == nil && MayBePartOfApply(st, c.serving.Active) && !c.in.HasPassed(st.StartTime.Add(c.collectFor()))
 }
 
-// Collects reports whether a change of another object than the Release can follow, or has caused the candidate.
-func Collects(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) bool {
+// MayBePartOfApply reports whether a change of another object than the Release can follow, or has caused the candidate.
+func MayBePartOfApply(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) bool {
 	return active != nil && (c.SpecHash == active.SpecHash || len(c.Sources)+len(c.Config) > 0)
 }
 
@@ -268,15 +268,15 @@ func (c *State) collectFor() time.Duration {
 	return applyFor
 }
 
-// Idle is the color for the next candidate.
-func (c *State) Idle() v1alpha1.Color { return c.in.IdleColor(c.serving.Active, c.Status) }
+// IdleColor is the color for the next candidate.
+func (c *State) IdleColor() v1alpha1.Color { return c.in.IdleColor(c.serving.Active, c.Status) }
 
 func (c *State) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 	c.revisionNumber++
 	next := &v1alpha1.CandidateStatus{
 		Color: color, RevisionHash: c.in.RevisionHash, SpecHash: c.in.SpecHash, Sources: c.in.Sources(), RevisionNumber: c.revisionNumber,
 		Config:             slices.Clone(c.in.Config.Wanted),
-		ObservedGeneration: c.in.Release.Generation, StartTime: c.in.Time(),
+		ObservedGeneration: c.in.Release.Generation, StartTime: c.in.Timestamp(),
 	}
 	if c.in.Authors.Known {
 		next.Authors = allAuthors(nil, c.in.Authors.Names)
@@ -287,7 +287,7 @@ func (c *State) fresh(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 // supersede replaces a candidate that was not promoted, if there is one. Its authors are authors of the next
 // candidate as well, because that contains their changes. addConfigAuthors decides whether an unknown author stays.
 func (c *State) supersede() {
-	next := c.fresh(c.Idle())
+	next := c.fresh(c.IdleColor())
 	var earlier []v1alpha1.ConfigCopy
 	if c.Status != nil {
 		next.Authors, next.Contributors = allAuthors(next.Authors, c.Status.Authors), c.Status.Contributors
@@ -297,41 +297,41 @@ func (c *State) supersede() {
 	c.addConfigAuthors(earlier...)
 }
 
-// Deployed reports whether a Deployment has the template of the candidate, unchanged since
+// IsDeployed reports whether a Deployment has the template of the candidate, unchanged since
 // the digest was computed. Each revision counts its own restarts, so a candidate has none.
 //
 //guard:i2
-func Deployed(c *v1alpha1.CandidateStatus, w world.Workload) bool {
-	return w.None || w.Exists && !w.Foreign && w.RevisionHash == c.RevisionHash && w.Restarts == 0 &&
+func IsDeployed(c *v1alpha1.CandidateStatus, w world.Deployment) bool {
+	return w.NotNeeded || w.Exists && !w.Foreign && w.RevisionHash == c.RevisionHash && w.Restarts == 0 &&
 		(c.TemplateHash == "" || c.TemplateHash == w.TemplateHash)
 }
 
-// Workable reports whether the operator may change the idle color for the candidate.
+// MayChangeIdleColor reports whether the operator may change the idle color for the candidate.
 //
 //guard:i2
-func (c *State) Workable() bool {
-	return c.MayContinue() && !c.traffic.Busy() && !c.serving.KeepsPrevious() &&
-		!c.traffic.Narrows() && !c.serving.Restoring && !c.serving.Reverting && c.Occupied() == nil
+func (c *State) MayChangeIdleColor() bool {
+	return c.MayContinue() && !c.traffic.IsSwitching() && !c.serving.KeepsPrevious() &&
+		!c.traffic.IsNarrowingSelectors() && !c.serving.RedeployingPrevious && !c.serving.SpecIsRollbackTarget && c.WaitForTrafficToLeave() == nil
 }
 
-// Occupied says why traffic can still reach the color of the candidate, or is nil.
+// WaitForTrafficToLeave says why traffic can still reach the color of the candidate, or is nil.
 //
 //guard:i2
-func (c *State) Occupied() *effect.Wait {
+func (c *State) WaitForTrafficToLeave() *effect.Wait {
 	switch {
-	case !c.traffic.Fenced():
+	case !c.traffic.IsFenced():
 		return effect.WaitFor("the operator to cancel the interrupted switch on all Services")
-	case c.traffic.LateSwitch():
+	case c.traffic.CanceledSwitchMayStillRoute():
 		return effect.WaitFor("the endpoints of the canceled switch to drain")
-	case c.traffic.Reachable(c.Status.Color):
+	case c.traffic.CanReach(c.Status.Color):
 		return effect.WaitFor("the traffic to leave %s", c.Status.Color)
 	}
 	return nil
 }
 
-// Reverts reports whether the candidate is the rollback target, and that rollback is not aborted.
-func (c *State) Reverts() bool {
-	return c.serving.Reverting && c.Status != nil && c.Status.Halted == nil
+// RequestsRollback reports whether the candidate is the rollback target, and that rollback is not aborted.
+func (c *State) RequestsRollback() bool {
+	return c.serving.SpecIsRollbackTarget && c.Status != nil && c.Status.Halted == nil
 }
 
 // MayContinue reports whether there is a candidate that is not halted, vetoed, paused or blocked.
@@ -343,7 +343,7 @@ func (c *State) MayContinue() bool {
 
 // blocked reports whether people have to fix something before the candidate can continue.
 func (c *State) blocked() bool {
-	return c.invalid || cmp.Or(c.serving.Output().First(effect.Blocker), c.traffic.Output().First(effect.Blocker), c.out.First(effect.Blocker)) != nil
+	return c.invalid || cmp.Or(c.serving.Output().FirstWait(effect.Blocker), c.traffic.Output().FirstWait(effect.Blocker), c.out.FirstWait(effect.Blocker)) != nil
 }
 
 // abort halts the candidate on request. It does not touch the active revision: a switch that has
@@ -351,7 +351,7 @@ func (c *State) blocked() bool {
 //
 //guard:i1
 func (c *State) abort() {
-	if c.Status == nil || c.Status.Halted != nil || c.traffic.Busy() {
+	if c.Status == nil || c.Status.Halted != nil || c.traffic.IsSwitching() {
 		return
 	}
 	if by := c.in.RequesterOf(c.Status, v1alpha1.AbortAnnotation); by != "" {
@@ -365,7 +365,7 @@ func (c *State) abort() {
 //guard:i1
 func (c *State) retry() {
 	was := c.Status
-	if was == nil || was.Halted == nil || !was.Halted.Retryable() || c.traffic.Busy() || was.RevisionHash != c.in.RevisionHash {
+	if was == nil || was.Halted == nil || !was.Halted.Retryable() || c.traffic.IsSwitching() || was.RevisionHash != c.in.RevisionHash {
 		return
 	}
 	by := c.in.RequesterOf(was, v1alpha1.RetryAnnotation)
@@ -375,7 +375,7 @@ func (c *State) retry() {
 	c.supersede()
 	c.Status.TemplateHash = was.TemplateHash // detects changes to the Deployment since then
 	c.Status.Images = was.Images
-	c.out.Note(effect.NoticeCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d, and earlier votes do not count", by, was.RevisionNumber, c.Status.RevisionNumber))
+	c.out.RecordEvent(effect.EventCandidateRetried, fmt.Sprintf("%s requested a retry of revision %d. It is now revision %d, and earlier votes do not count", by, was.RevisionNumber, c.Status.RevisionNumber))
 }
 
 // followVeto stops a vetoed candidate. If its Pods have ended when the veto is withdrawn, the new ones are tested again.
@@ -383,16 +383,16 @@ func (c *State) retry() {
 //guard:i2
 func (c *State) followVeto() {
 	st := c.Status
-	if st == nil || c.traffic.Busy() {
+	if st == nil || c.traffic.IsSwitching() {
 		return
 	}
 	rejects := slices.ContainsFunc(c.in.Votes, func(v approval.Vote) bool { return v.Decision == approval.Reject })
-	switch vetoed := rejects && c.in.Evaluate(st).Outcome == approval.Rejected; {
+	switch vetoed := rejects && c.in.EvaluateVotes(st).Outcome == approval.Rejected; {
 	case vetoed && st.VetoTime == nil:
-		st.VetoTime = c.in.TimePtr()
+		st.VetoTime = c.in.TimestampPtr()
 	case !vetoed && st.VetoTime != nil:
 		st.VetoTime = nil
-		if c.in.Workload(st.Color).Replicas == 0 && st.Halted == nil {
+		if c.in.Deployment(st.Color).Replicas == 0 && st.Halted == nil {
 			c.retest()
 		}
 	}
@@ -404,7 +404,7 @@ func (c *State) followVeto() {
 func (c *State) retest() {
 	st := c.Status
 	st.Attempt++
-	st.ReadyTime, st.TestTime, st.ProgressTime, st.TestedReplicas = nil, nil, c.in.TimePtr(), 0
+	st.ReadyTime, st.TestTime, st.ProgressTime, st.TestedReplicas = nil, nil, c.in.TimestampPtr(), 0
 	c.Checks = nil
 }
 
@@ -417,24 +417,24 @@ func (c *State) stoppedSince() time.Time {
 		return st.Halted.Time.Time
 	case st != nil && st.VetoTime != nil:
 		return st.VetoTime.Time
-	case back != nil && c.in.Workload(c.Idle()).RevisionHash == back.RevisionHash && (st == nil || st.RevisionHash != back.RevisionHash):
+	case back != nil && c.in.Deployment(c.IdleColor()).RevisionHash == back.RevisionHash && (st == nil || st.RevisionHash != back.RevisionHash):
 		return back.Time.Time
 	}
 	return time.Time{}
 }
 
-// Delay says why the operator does not deploy a workable candidate yet, or is nil.
+// WaitBeforeDeploying says why the operator does not deploy a workable candidate yet, or is nil.
 //
 //guard:i1
-func (c *State) Delay() *effect.Wait {
+func (c *State) WaitBeforeDeploying() *effect.Wait {
 	switch {
-	case c.Status != nil && c.Yields():
-		return effect.WaitFor("room for the active Pods of %s%s", c.serving.Active.Color, c.in.Cause(c.serving.Active.Color))
-	case c.Collecting():
+	case c.Status != nil && c.YieldsCapacity():
+		return effect.WaitFor("room for the active Pods of %s%s", c.serving.Active.Color, c.in.TroubleSuffix(c.serving.Active.Color))
+	case c.WaitsForRestOfApply():
 		return effect.WaitFor("more changes of the same apply")
 	case c.in.AwaitsAdoption():
 		return effect.WaitFor("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)", c.in.Source.Name, c.in.Release.Namespace)
-	case c.serving.Undetermined():
+	case c.serving.AwaitsAdoptedImages():
 		return effect.WaitFor("a ready Pod of Deployment %s that reports its images", c.serving.Adopted.Name)
 	}
 	return nil
@@ -446,52 +446,52 @@ func (c *State) Delay() *effect.Wait {
 //guard:i1
 func (c *State) prepare() {
 	st := c.Status
-	if !c.Workable() || c.Delay() != nil {
+	if !c.MayChangeIdleColor() || c.WaitBeforeDeploying() != nil {
 		if st != nil {
 			st.ProgressTime = nil
 		}
 		return
 	}
-	w := c.in.Workload(st.Color)
-	if w.None {
+	w := c.in.Deployment(st.Color)
+	if w.NotNeeded {
 		c.prepareColorless()
 		return
 	}
 	c.chooseSize(w)
-	if st.TestTime == nil && st.ProgressTime == nil && !c.Held() {
-		st.ProgressTime = c.in.TimePtr()
+	if st.TestTime == nil && st.ProgressTime == nil && !c.WaitsForApprovalToStart() {
+		st.ProgressTime = c.in.TimestampPtr()
 	}
-	if w.Leaving() || !c.out.CopyConfig(st.Config) {
+	if w.IsTerminating() || !c.out.EnsureConfigCopies(st.Config) {
 		return
 	}
-	if !Deployed(st, w) || c.lostDigest(w) != "" {
+	if !IsDeployed(st, w) || c.lostDigest(w) != "" {
 		c.deploy(w)
 		return
 	}
 	st.OverwrittenTemplateHash = ""
-	if c.scalable = c.StartsBehindGate(); w.Replicas != c.Size() && !c.scalable {
-		c.out.Scale(st.Color, c.Size())
+	if c.scalable = c.NeedsPermitToStart(); w.Replicas != c.DesiredReplicas() && !c.scalable {
+		c.out.Scale(st.Color, c.DesiredReplicas())
 	}
-	if st.ProgressTime != nil && w.Replicas < c.Size() && w.Ready > 0 { // Pods that an autoscaler adds have their own time to start
-		st.ProgressTime = c.in.TimePtr()
+	if st.ProgressTime != nil && w.Replicas < c.DesiredReplicas() && w.Ready > 0 { // Pods that an autoscaler adds have their own time to start
+		st.ProgressTime = c.in.TimestampPtr()
 	}
-	if c.Held() || !w.Complete(c.Size()) {
+	if c.WaitsForApprovalToStart() || !w.IsComplete(c.DesiredReplicas()) {
 		return
 	}
 	if st.ReadyTime == nil {
-		st.ReadyTime, st.TestedReplicas = c.in.TimePtr(), c.Size()
-		c.out.Note(effect.NoticeCandidateReady, c.podsAvailable())
+		st.ReadyTime, st.TestedReplicas = c.in.TimestampPtr(), c.DesiredReplicas()
+		c.out.RecordEvent(effect.EventCandidateReady, c.podsAvailable())
 	}
 	if st.TestTime == nil {
-		st.TestedReplicas = min(st.TestedReplicas, c.Size())
+		st.TestedReplicas = min(st.TestedReplicas, c.DesiredReplicas())
 	}
 	c.routePreviews(st.Color)
 }
 
 // deploy writes the template of the spec to the idle color.
-func (c *State) deploy(w world.Workload) {
+func (c *State) deploy(w world.Deployment) {
 	st := c.Status
-	own := c.in.OwnWrite(st.Color)
+	own := c.in.LastTemplateWrite(st.Color)
 	fresh := own != nil && own.RevisionNumber == c.revisionNumber
 	if lost := c.lostDigest(w); lost != "" && fresh {
 		c.halt(v1alpha1.ReasonImageDigestLost, text.Sentences(fmt.Sprintf(
@@ -507,8 +507,8 @@ func (c *State) deploy(w world.Workload) {
 	if len(st.Images) == 0 && !c.resolveTags(w) {
 		return
 	}
-	m := c.deployment(st.RevisionHash, c.Size())
-	if c.StartsBehindGate() { // a new template inherits no Pods, and only startPods adds some
+	m := c.deployment(st.RevisionHash, c.DesiredReplicas())
+	if c.NeedsPermitToStart() { // a new template inherits no Pods, and only startPods adds some
 		m.Replicas = 0
 	}
 	c.out.Do(m)
@@ -526,7 +526,7 @@ func (c *State) deployment(hash string, replicas int32) effect.ApplyDeployment {
 // restored Deployment becomes a new candidate, which needs new votes.
 //
 //guard:i1
-func (c *State) changedBeforeDigest(w world.Workload, restored bool) bool {
+func (c *State) changedBeforeDigest(w world.Deployment, restored bool) bool {
 	st := c.Status
 	switch {
 	case !w.Exists || w.Foreign || w.RevisionHash != st.RevisionHash || w.Restarts != 0:
@@ -538,21 +538,21 @@ func (c *State) changedBeforeDigest(w world.Workload, restored bool) bool {
 	c.revisionNumber++
 	st.RevisionNumber, st.Digest, st.TemplateHash, st.OverwrittenTemplateHash = c.revisionNumber, "", "", ""
 	st.ReadyTime, st.TestTime = nil, nil
-	c.out.RecordWarningEvent(effect.NoticeCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because the Pod template of its Deployment in %s has changed, and the operator cannot restore it. It is now revision %d", st.Color, st.RevisionNumber))
+	c.out.RecordWarningEvent(effect.EventCandidateDetected, fmt.Sprintf("The candidate needs new approvals, because the Pod template of its Deployment in %s has changed, and the operator cannot restore it. It is now revision %d", st.Color, st.RevisionNumber))
 	return true
 }
 
 // narrow keeps orphaned Services from selecting the next candidate. They select a color, so the
 // operator adds the revision that runs there now to their selectors.
 func (c *State) narrow(color v1alpha1.Color) {
-	revision, w := "none", c.in.Workload(color)
-	if i := slices.IndexFunc(w.Pods, world.Pod.Serves); i >= 0 {
+	revision, w := "none", c.in.Deployment(color)
+	if i := slices.IndexFunc(w.Pods, world.Pod.IsServing); i >= 0 {
 		revision = w.Pods[i].RevisionHash
 	} else if i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.Ready }); i >= 0 {
 		revision = w.Pods[i].RevisionHash // nodes use a terminating Pod if there is no other one
 	}
-	for i := range c.in.Orphaned {
-		svc := &c.in.Orphaned[i]
+	for i := range c.in.OrphanedServices {
+		svc := &c.in.OrphanedServices[i]
 		if svc.Color != color {
 			continue
 		}
@@ -569,21 +569,21 @@ func (c *State) narrow(color v1alpha1.Color) {
 func (c *State) routePreviews(color v1alpha1.Color) {
 	for i := range c.in.Services {
 		svc := &c.in.Services[i]
-		if c.in.Usable(svc) && c.in.Named(c.serving.Active, svc.Name) {
+		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.serving.Active, svc.Name) {
 			c.routePreview(svc, color)
 		}
 	}
 }
 
-// Test runs the beforeSwitch checks when all Pods of the candidate are available, until the candidate is
+// RunChecks runs the beforeSwitch checks when all Pods of the candidate are available, until the candidate is
 // promoted. It halts a candidate that fails one, or that exceeds its deadline.
-func Test(c State, active serving.State) State {
+func RunChecks(c State, active serving.State) State {
 	c.unshare()
 	c.serving = active
-	if c.Status != nil && active.Output().First(effect.Blocker) != nil { // people have to fix the copy of the old Pods
+	if c.Status != nil && active.Output().FirstWait(effect.Blocker) != nil { // people have to fix the copy of the old Pods
 		c.Status.ProgressTime = nil
 	}
-	if c.Status != nil && c.Stepping() { // steps have their own timeouts, and only later checks count
+	if c.Status != nil && c.IsRunningSteps() { // steps have their own timeouts, and only later checks count
 		c.Status.ProgressTime = nil
 		return c
 	}
@@ -597,15 +597,15 @@ func Test(c State, active serving.State) State {
 
 func (c *State) runChecks() {
 	st := c.Status
-	if !c.Workable() || st.Digest == "" || c.in.Colorless() || c.Held() {
+	if !c.MayChangeIdleColor() || st.Digest == "" || c.in.HasNoServices() || c.WaitsForApprovalToStart() {
 		return
 	}
-	w := c.in.Workload(st.Color)
-	if !Deployed(st, w) || !w.Complete(c.Size()) {
+	w := c.in.Deployment(st.Color)
+	if !IsDeployed(st, w) || !w.IsComplete(c.DesiredReplicas()) {
 		return
 	}
 	declared := checklist.BeforeSwitch(c.in.Spec)
-	c.out.Declare(v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared, w, c.Size(), c.Checks)
+	c.out.DeclareChecks(v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared, w, c.DesiredReplicas(), c.Checks)
 	c.testConnections(w)
 	c.Checks.Record(c.in, v1alpha1.StageBeforeSwitch, st.Digest, st.Attempt, declared)
 	if st.TestTime == nil {
@@ -615,21 +615,21 @@ func (c *State) runChecks() {
 		c.halt(v1alpha1.ReasonCheckFailed, text.Sentences(f, c.howToRetry()))
 		return
 	}
-	if c.out.First(effect.Alarm) != nil {
+	if c.out.FirstWait(effect.Alarm) != nil {
 		st.ProgressTime = nil // people have to fix the ports or the network
 	}
-	if st.TestTime == nil && c.Passes() {
-		st.TestTime, st.ProgressTime = c.in.TimePtr(), nil
-		c.out.Note(effect.NoticeChecksPassed, text.Sentences(fmt.Sprintf("Revision %d (%s) is ready in %s", st.RevisionNumber, text.Short(st.Digest), st.Color),
-			c.checksPassed()+c.OnAllPods(), c.in.IrreversibleWarning()))
+	if st.TestTime == nil && c.PassesChecks() {
+		st.TestTime, st.ProgressTime = c.in.TimestampPtr(), nil
+		c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(fmt.Sprintf("Revision %d (%s) is ready in %s", st.RevisionNumber, text.Short(st.Digest), st.Color),
+			c.checksPassed()+c.OnAllPodsPhrase(), c.in.IrreversibleWarning()))
 	}
 }
 
-// Passes reports whether the candidate has passed its checks, and the operator can still connect to it.
+// PassesChecks reports whether the candidate has passed its checks, and the operator can still connect to it.
 //
 //guard:i8
-func (c *State) Passes() bool {
-	return c.out.First(effect.Alarm) == nil && c.out.PassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.in.Spec))
+func (c *State) PassesChecks() bool {
+	return c.out.FirstWait(effect.Alarm) == nil && c.out.ChecksPassNow(effect.StageConnect) && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.in.Spec))
 }
 
 func (c *State) enforceDeadline() {
@@ -637,22 +637,22 @@ func (c *State) enforceDeadline() {
 	if st == nil || st.Halted != nil || st.TestTime != nil || st.ProgressTime == nil || limit <= 0 {
 		return
 	}
-	if deadline := c.in.DeadlineAfter(st.ProgressTime.Time, limit); !c.in.Passed(deadline) {
+	if deadline := c.in.DeadlineAfter(st.ProgressTime.Time, limit); !c.in.HasPassed(deadline) {
 		c.out.WakeBy(deadline)
 		return
 	}
 	why, next := cmp.Or(c.Checks.Inconclusive(st.Digest), c.unfinishedJob()), c.howToRetry()
-	if why == "" && c.in.Cause(st.Color) == "" {
+	if why == "" && c.in.TroubleSuffix(st.Color) == "" {
 		next = retryByAnnotation + fmt.Sprintf(". To see what is wrong: kubectl describe pods -n %s -l %s", c.in.Release.Namespace, c.in.SelectorOf(st.Color))
 	}
 	c.halt(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(fmt.Sprintf(
-		"The candidate in %s was not ready and tested%s within %d seconds%s", st.Color, c.OnAllPods(), limit, c.in.CauseOrInit(st.Color)), why, next))
+		"The candidate in %s was not ready and tested%s within %d seconds%s", st.Color, c.OnAllPodsPhrase(), limit, c.in.TroubleOrInitSuffix(st.Color)), why, next))
 }
 
 func (c *State) halt(reason, message string) {
 	c.Status.ProgressTime = nil
-	c.Status.Halted = &v1alpha1.HaltedStatus{Reason: reason, Message: text.Clip(message, 1024), Time: c.in.Time()}
-	c.out.RecordWarningEvent(effect.NoticeReleaseHalted, message)
+	c.Status.Halted = &v1alpha1.HaltedStatus{Reason: reason, Message: text.Clip(message, 1024), Time: c.in.Timestamp()}
+	c.out.RecordWarningEvent(effect.EventReleaseHalted, message)
 }
 
 func (c *State) checksPassed() string {

@@ -32,7 +32,7 @@ func TestPickingTheCandidate(t *testing.T) {
 		{"the spec returns to the active revision", func(p *Case) { p.RevisionHash = "r1" }, "-candidate"},
 		{"before the first promotion", NoActive, NoEffect},
 		{"during a switch", All(NoCandidate, Promoting), NoEffect},
-		{"an invalid spec", All(NoCandidate, func(p *Case) { p.Problems = []string{"invalid"} }), NoEffect},
+		{"an invalid spec", All(NoCandidate, func(p *Case) { p.SpecProblems = []string{"invalid"} }), NoEffect},
 		{"a ConfigMap is missing", All(NoCandidate, func(p *Case) { p.Config.Missing = []string{"settings"} }), NoEffect},
 		{"another author", func(p *Case) { p.Authors.Names = []string{"eve"} }, "candidate.authors=[dev eve]"},
 		{"an author without a receipt", func(p *Case) { p.Authors = world.Authors{Names: []string{"eve"}} }, NoEffect},
@@ -125,7 +125,7 @@ func manyAuthors(p *Case) {
 func refreshed(p *Case) {
 	s := tables(p.Commit())
 	s.refreshDigest()
-	s.Fill(&p.Status)
+	s.FillStatus(&p.Status)
 }
 
 func digestComputed(p *Case) { NoDigest(p); refreshed(p) }
@@ -134,7 +134,7 @@ func TestRefreshingTheDigest(t *testing.T) {
 	step := func(p *Case, s *State) {
 		before := s.Status.Digest
 		if s.refreshDigest(); s.Status.Digest == before {
-			s.out.Later = nil // the rows do not store the digest with which they begin
+			s.out.LaterActions = nil // the rows do not store the digest with which they begin
 		}
 	}
 	tables.Step(t, All(WithCandidate, digestComputed), step, []Row{
@@ -167,7 +167,7 @@ func TestVetoesThatKeepTheDigest(t *testing.T) {
 }
 
 func TestDeploymentOfTheCandidate(t *testing.T) {
-	ask := func(p *Case, s *State) any { return Deployed(p.Status.Candidate, p.Green) }
+	ask := func(p *Case, s *State) any { return IsDeployed(p.Status.Candidate, p.Green) }
 	tables.Answer(t, WithCandidate, ask, []Row{
 		{"unchanged", AsIs, "true"},
 		{"no hash is recorded yet", func(p *Case) { p.Status.Candidate.TemplateHash = "" }, "true"},
@@ -180,7 +180,7 @@ func TestDeploymentOfTheCandidate(t *testing.T) {
 }
 
 func TestCandidateMayUseTheIdleColor(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.Workable() }
+	ask := func(p *Case, s *State) any { return s.MayChangeIdleColor() }
 	tables.Answer(t, WithCandidate, ask, []Row{
 		{"the color is free", AsIs, "true"},
 		{"no candidate", NoCandidate, "false"},
@@ -268,7 +268,7 @@ func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
 }
 
 func TestSizeOfTheCandidate(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.Size() }
+	ask := func(p *Case, s *State) any { return s.DesiredReplicas() }
 	tables.Answer(t, All(WithCandidate, PreviewSized), ask, []Row{
 		{"a preview", AsIs, "1"},
 		{"no candidate", NoCandidate, "3"},
@@ -312,7 +312,7 @@ func describeUnknown(u *v1alpha1.UnknownAuthor) string {
 }
 
 func alreadyReported(p *Case) {
-	p.Status.Candidate = Proceed(*tables(p), Permits{Ignored: p.Ignored}).Status
+	p.Status.Candidate = Proceed(*tables(p), Permits{IgnoredRequests: p.Ignored}).Status
 }
 
 func TestReportingIgnoredBreakGlass(t *testing.T) {
@@ -362,13 +362,13 @@ func TestUnknownAuthorOfConfig(t *testing.T) {
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
 var tables = Tables[*State](func(p *Case) *State {
-	flow := traffic.Recorded(p.World)
-	if flow.Landed = p.Landed; p.Move != nil {
-		flow = traffic.Own(flow, effect.Routes{Active: p.Status.Active}, p.Move)
+	flow := traffic.FromStatus(p.World)
+	if flow.CompletedSwitch = p.Landed; p.Move != nil {
+		flow = traffic.ManageServices(flow, effect.Routes{Active: p.Status.Active}, p.Move)
 	}
-	active := serving.Recorded(p.World, flow)
-	active.Restoring = p.Restoring
-	c := Recorded(p.World, flow, active)
+	active := serving.FromStatus(p.World, flow)
+	active.RedeployingPrevious = p.Restoring
+	c := FromStatus(p.World, flow, active)
 	c.Status, c.Checks, c.invalid = p.Status.Candidate, p.BeforeSwitch, p.Invalid
 	return &c
 })

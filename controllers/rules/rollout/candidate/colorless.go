@@ -21,10 +21,10 @@ func (c *State) prepareColorless() {
 	if st.Digest == "" && st.RevisionHash == c.in.RevisionHash {
 		c.refreshDigest()
 	}
-	if !c.out.CopyConfig(st.Config) || st.Digest == "" || st.TestTime != nil || c.in.Unlisted {
+	if !c.out.EnsureConfigCopies(st.Config) || st.Digest == "" || st.TestTime != nil || c.in.NotInIndex {
 		return
 	}
-	st.ReadyTime, st.TestTime = c.in.TimePtr(), c.in.TimePtr()
-	c.out.Note(effect.NoticeChecksPassed, text.Sentences(
+	st.ReadyTime, st.TestTime = c.in.TimestampPtr(), c.in.TimestampPtr()
+	c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(
 		fmt.Sprintf("Revision %d (%s) is ready. It starts after its promotion", st.RevisionNumber, text.Short(st.Digest)), c.in.IrreversibleWarning()))
 }

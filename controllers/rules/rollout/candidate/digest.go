@@ -20,8 +20,8 @@ import (
 //
 //guard:i1
 func (c *State) refreshDigest() {
-	st, w := c.Status, c.in.Workload(c.Status.Color)
-	if !Deployed(st, w) || w.None && c.Collecting() || c.Undoing() || c.lostDigest(w) != "" || c.invalid || c.serving.Output().First(effect.Blocker) != nil || !c.in.ServicesExist() {
+	st, w := c.Status, c.in.Deployment(c.Status.Color)
+	if !IsDeployed(st, w) || w.NotNeeded && c.WaitsForRestOfApply() || c.IsUndoingRollback() || c.lostDigest(w) != "" || c.invalid || c.serving.Output().FirstWait(effect.Blocker) != nil || !c.in.ServicesExist() {
 		return
 	}
 	c.inheritImages(w)
@@ -33,7 +33,7 @@ func (c *State) refreshDigest() {
 		}
 		c.revisionNumber++
 		st.RevisionNumber, st.ReadyTime, st.TestTime = c.revisionNumber, nil, nil
-		c.out.RecordWarningEvent(effect.NoticeCandidateDetected, "The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
+		c.out.RecordWarningEvent(effect.EventCandidateDetected, "The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
 		sealed, err = c.seal(w)
 	}
 	if err != nil {
@@ -41,7 +41,7 @@ func (c *State) refreshDigest() {
 		return
 	}
 	st.Digest, st.TemplateHash, st.ObservedGeneration = sealed.Digest, w.TemplateHash, c.in.Release.Generation
-	c.out.Store(sealed, st.RevisionHash)
+	c.out.EnsureRevisionIsStored(sealed, st.RevisionHash)
 }
 
 // MayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,
@@ -50,7 +50,7 @@ func (c *State) refreshDigest() {
 //guard:i6
 func (c *State) MayBeVetoed() bool {
 	rejects := func(v approval.Vote) bool { return v.Decision == approval.Reject && v.Digest == c.Status.Digest }
-	outcome := c.in.Evaluate(c.Status).Outcome
+	outcome := c.in.EvaluateVotes(c.Status).Outcome
 	return outcome == approval.Rejected || outcome == approval.Blocked && slices.ContainsFunc(c.in.Votes, rejects)
 }
 
@@ -58,14 +58,14 @@ func (c *State) MayBeVetoed() bool {
 //
 //guard:i1
 func (c *State) content() *revision.Revision {
-	r := c.in.Newest()
-	r.Number, r.Images, r.Adopted = c.Status.RevisionNumber, c.Status.Images, c.serving.FirstTarget()
+	r := c.in.NewestRevision()
+	r.Number, r.Images, r.Adopted = c.Status.RevisionNumber, c.Status.Images, c.serving.FirstRollbackTarget()
 	return &r
 }
 
 // seal computes the digest of the candidate from its Deployment.
 //
 //guard:i1
-func (c *State) seal(w world.Workload) (*revision.Stored, error) {
-	return c.in.Seal(c.content().WithTemplate(w.Template), c.Status.Digest)
+func (c *State) seal(w world.Deployment) (*revision.Stored, error) {
+	return c.in.SealRevision(c.content().WithTemplate(w.Template), c.Status.Digest)
 }

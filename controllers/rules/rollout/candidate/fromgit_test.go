@@ -61,7 +61,7 @@ func TestAttestedManifestsNameTheAuthorsBehindATool(t *testing.T) {
 		s.unshare()
 		s.addConfigAuthors()
 		s.trace()
-		subject := s.in.Subject(s.Status)
+		subject := s.in.ApprovalSubject(s.Status)
 		switch verdict := approval.Evaluate(s.in.Policies, subject, nil, s.in.Now); {
 		case subject.UnknownAuthor != nil && verdict.Total == 2:
 			return string(subject.UnknownAuthor.Cause)

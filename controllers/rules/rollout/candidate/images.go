@@ -13,18 +13,18 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// OtherImage says which Pod of the candidate does not run the approved image digests. It is nil if all do.
+// WaitForApprovedImages says which Pod of the candidate does not run the approved image digests. It is nil if all do.
 //
 //guard:i1
-func (c *State) OtherImage() *effect.Wait {
-	w := c.in.Workload(c.Status.Color)
-	pinned := w.NamedByDigest()
+func (c *State) WaitForApprovedImages() *effect.Wait {
+	w := c.in.Deployment(c.Status.Color)
+	pinned := w.PinnedImages()
 	if len(pinned) == 0 {
 		return nil
 	}
 	seen := int32(0)
 	for _, pod := range w.Pods {
-		if !pod.Serves() {
+		if !pod.IsServing() {
 			continue
 		}
 		seen++
@@ -34,7 +34,7 @@ func (c *State) OtherImage() *effect.Wait {
 			}
 		}
 	}
-	if seen < c.Size() {
+	if seen < c.DesiredReplicas() {
 		return effect.WaitFor("the image digests of the Pods")
 	}
 	return nil
@@ -44,7 +44,7 @@ func (c *State) OtherImage() *effect.Wait {
 // there is none, or if the Deployment runs another revision.
 //
 //guard:i1
-func (c *State) lostDigest(w world.Workload) string {
+func (c *State) lostDigest(w world.Deployment) string {
 	if !w.Exists || w.RevisionHash != c.Status.RevisionHash || c.Status.RevisionHash != c.in.RevisionHash {
 		return ""
 	}
@@ -59,7 +59,7 @@ func (c *State) lostDigest(w world.Workload) string {
 //guard:i1
 func (c *State) followTags() {
 	st := c.Status
-	if st == nil || st.RevisionHash != c.in.RevisionHash || st.Halted != nil || c.Undoing() || c.traffic.Busy() || c.in.Attestations.Unread > 0 {
+	if st == nil || st.RevisionHash != c.in.RevisionHash || st.Halted != nil || c.IsUndoingRollback() || c.traffic.IsSwitching() || c.in.Attestations.Unread > 0 {
 		return
 	}
 	pinned, resolved := c.in.PinAttested(st.Images), len(st.Images) > 0 || st.Digest != ""
@@ -73,19 +73,19 @@ func (c *State) followTags() {
 	}
 	if resolved {
 		c.supersede()
-		c.out.Note(effect.NoticeCandidateDetected, fmt.Sprintf("The operator prepares revision %d, because a new attestation names the digest for an image tag. Earlier votes do not count, because they did not cover that digest", c.Status.RevisionNumber))
+		c.out.RecordEvent(effect.EventCandidateDetected, fmt.Sprintf("The operator prepares revision %d, because a new attestation names the digest for an image tag. Earlier votes do not count, because they did not cover that digest", c.Status.RevisionNumber))
 	}
 	c.Status.Images = pinned
 }
 
 // resolveTags starts one Pod of the candidate, and records the image digests that its tags stand for. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
-func (c *State) resolveTags(w world.Workload) (known bool) {
+func (c *State) resolveTags(w world.Deployment) (known bool) {
 	st, tagged := c.Status, speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec)
 	if len(tagged) == 0 {
 		return true
 	}
-	first := st.RevisionHash + world.FirstPod
+	first := st.RevisionHash + world.FirstPodSuffix
 	if w.RevisionHash != first || w.Replicas == 0 {
 		c.out.Do(c.deployment(first, 1))
 		return false
@@ -94,7 +94,7 @@ func (c *State) resolveTags(w world.Workload) (known bool) {
 		st.Images = speccheck.PinAll(tagged, w.Pods[i].Images)
 	}
 	if len(st.Images) > 0 {
-		st.Images, st.ProgressTime = c.in.PinAttested(st.Images), c.in.TimePtr() // all Pods restart
+		st.Images, st.ProgressTime = c.in.PinAttested(st.Images), c.in.TimestampPtr() // all Pods restart
 	}
 	return len(st.Images) > 0
 }
@@ -103,7 +103,7 @@ func (c *State) resolveTags(w world.Workload) (known bool) {
 // candidate keeps these Pods, so no first Pod resolves its tags. Its workers and steps need the digests too.
 //
 //guard:i1
-func (c *State) inheritImages(w world.Workload) {
+func (c *State) inheritImages(w world.Deployment) {
 	if c.Status.Digest != "" || len(c.Status.Images) > 0 {
 		return
 	}

@@ -18,18 +18,18 @@ import (
 // runJobs takes the next step of the checks that are Jobs.
 //
 //guard:i8
-func (c *State) runJobs(declared []v1alpha1.Check, w world.Workload) {
-	st, pods := c.Status, checklist.JobTargets(w, c.Size())
+func (c *State) runJobs(declared []v1alpha1.Check, w world.Deployment) {
+	st, pods := c.Status, checklist.JobTargets(w, c.DesiredReplicas())
 	for _, d := range declared {
 		now := cmp.Or(c.Checks.Find(st.Digest, d.Name), &v1alpha1.CheckStatus{Stage: v1alpha1.StageBeforeSwitch, Name: d.Name, Digest: st.Digest})
 		if d.Job == nil || now.State == v1alpha1.CheckPassed || now.State == v1alpha1.CheckFailed {
 			continue
 		}
-		c.out.RunCheck(effect.JobPlan{Attempt: st.Attempt, Waits: c.jobWaits(d, pods), CreateJob: effect.CreateJob{
+		c.out.RunCheck(effect.JobPlan{Attempt: st.Attempt, WaitingFor: c.jobWaits(d, pods), CreateJob: effect.CreateJob{
 			Task: world.Task{Check: d.Name, Digest: st.Digest}, Spec: d.Job, Stage: v1alpha1.StageBeforeSwitch,
 			Color: st.Color, Services: c.in.Spec.Written.Services, Targets: pods, Config: st.Config,
 		}}, now)
-		now.Message, now.Time = text.Clip(now.Message, 512), c.in.Time()
+		now.Message, now.Time = text.Clip(now.Message, 512), c.in.Timestamp()
 		c.Checks.Set(*now)
 	}
 }
@@ -39,12 +39,12 @@ func (c *State) runJobs(declared []v1alpha1.Check, w world.Workload) {
 //guard:i8
 func (c *State) jobWaits(d v1alpha1.Check, pods []speccheck.JobTarget) string {
 	switch {
-	case c.Status.ReadyTime != nil && !c.in.Passed(c.Status.ReadyTime.Add(world.Seconds(d.InitialDelaySeconds))):
+	case c.Status.ReadyTime != nil && !c.in.HasPassed(c.Status.ReadyTime.Add(world.Seconds(d.InitialDelaySeconds))):
 		c.out.WakeBy(c.Status.ReadyTime.Add(world.Seconds(d.InitialDelaySeconds)))
 		return fmt.Sprintf("The Job starts %d seconds after the Pods are ready", d.InitialDelaySeconds)
 	case len(pods) == 0:
 		return "Some Pods to test are not ready"
-	case !c.in.PreviewsComplete(c.in.Spec.Written.Services, c.Status.Color, c.Size()):
+	case !c.in.PreviewsComplete(c.in.Spec.Written.Services, c.Status.Color, c.DesiredReplicas()):
 		return "The endpoints of the preview Services are not complete"
 	}
 	return ""

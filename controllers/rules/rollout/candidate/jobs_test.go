@@ -19,7 +19,7 @@ func stepOfJob(p *Case, s *State) string {
 	was := p.BeforeSwitch[0]
 	s.runJobs(p.Release.Spec.Checks.BeforeSwitch, p.Green)
 	check := s.Checks[0]
-	s.Checks[0], s.out.Actions = was, s.out.Last
+	s.Checks[0], s.out.Actions = was, s.out.LastActions
 	s.Checks[0].Job = check.Job
 	return string(check.State) + ": " + Says(check.Message,
 		"gives up", "was deleted", "have changed", "could not run", "(run", "starts Job", "Another Job", "deleting", "cannot run its test: quota", "running (kubectl logs job/job -n prod -f)",
@@ -44,7 +44,7 @@ func TestRunningAJob(t *testing.T) {
 		{"foreign", All(JobNotSeen, func(p *Case) { p.Jobs[0].Foreign = true }), "Inconclusive: Another Job, wake 30s"},
 		{"of another check", All(JobNotSeen, func(p *Case) { p.Jobs[0].Check = "other" }), "Inconclusive: Another Job, wake 30s"},
 		{"of another digest", All(JobNotSeen, func(p *Case) { p.Jobs[0].Digest = "d0" }), "Inconclusive: Another Job, wake 30s"},
-		{"terminating", func(p *Case) { p.Jobs[0].Leaving = true }, "Running: deleting"},
+		{"terminating", func(p *Case) { p.Jobs[0].Terminating = true }, "Running: deleting"},
 		{"the Pods changed", func(p *Case) { p.Green.Pods[0].Name = "new" }, "Running: have changed, " + again},
 		{"its Pod cannot start", func(p *Case) { p.Jobs[0].Trouble = "quota" }, "Inconclusive: cannot run its test: quota, checks.e2e.job.trouble=quota"},
 		{"the cause stays recorded", func(p *Case) {

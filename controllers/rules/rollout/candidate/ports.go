@@ -22,12 +22,12 @@ import (
 // application may still start, and because the network can be the cause.
 //
 //guard:i8
-func (c *State) testConnections(w world.Workload) {
+func (c *State) testConnections(w world.Deployment) {
 	st, pod := c.Status, w.Template.Spec
 	connect := func(check v1alpha1.Check, ignores world.CheckFault) world.CheckResult {
 		check.InitialDelaySeconds, check.SuccessThreshold = 0, 1
-		run := effect.CheckRun{Stage: effect.StageConnect, Digest: st.Digest, Attempt: st.Attempt, Check: check, Targets: checklist.Targets(check, w, c.Size()), Ignores: ignores}
-		c.out.Runs = append(c.out.Runs, run)
+		run := effect.CheckRun{Stage: effect.StageConnect, Digest: st.Digest, Attempt: st.Attempt, Check: check, Targets: checklist.Targets(check, w, c.DesiredReplicas()), IgnoredFaults: ignores}
+		c.out.CheckRuns = append(c.out.CheckRuns, run)
 		return run.Result(c.in)
 	}
 	for _, ref := range c.in.SpecServices() {
@@ -64,9 +64,9 @@ func (c *State) testConnections(w world.Workload) {
 		check.PeriodSeconds = min(check.PeriodSeconds, 60)
 		connect(check, world.WrongAnswer)
 	}
-	for _, run := range c.out.Runs {
+	for _, run := range c.out.CheckRuns {
 		switch r := run.Result(c.in); {
-		case r.Unreachable == 0 || run.Ignores&world.NoAnswer != 0:
+		case r.Unreachable == 0 || run.IgnoredFaults&world.NoAnswer != 0:
 		case r.Unreachable == world.Refused:
 			c.out.Alarm(v1alpha1.ReasonChecksUnreachable, "Check %s cannot connect to the candidate: %s", r.Name, r.Message).Advise("Fix the port of the check")
 		default:
@@ -96,16 +96,16 @@ func probes(pod corev1.PodSpec, number int32) bool {
 func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 	pv := svc.Preview
 	a := effect.RoutePreview{
-		Service: svc.Name, Preview: pv.Name, Exists: pv.Exists, Selector: pv.Selector, Color: color, Headless: svc.Headless, Keys: c.in.KeysFor(pv.Manifest.Selector, color),
+		Service: svc.Name, Preview: pv.Name, Exists: pv.Exists, Selector: pv.Selector, Color: color, Headless: svc.Headless, Keys: c.in.SelectorKeysFor(pv.Manifest.Selector, color),
 	}
-	if !pv.OfPeople {
+	if !pv.HasManifest {
 		a.Ports = world.PortsWith(c.in.SpecServices(), svc)
 	}
 	keys, _ := servicespec.Split(pv.Selector)
 	switch {
-	case pv.Foreign && pv.Available && v1alpha1.HasService(c.in.Spec.Written.Services, svc.Name):
+	case pv.Foreign && pv.CanBeTakenOver && v1alpha1.HasService(c.in.Spec.Written.Services, svc.Name):
 		a.TakeOver = pv.ResourceVersion
-	case pv.Foreign, pv.Exists && pv.Color == color && maps.Equal(keys, a.Keys) && (pv.OfPeople || world.SamePorts(pv.Ports, a.Ports)):
+	case pv.Foreign, pv.Exists && pv.Color == color && maps.Equal(keys, a.Keys) && (pv.HasManifest || world.SamePorts(pv.Ports, a.Ports)):
 		return
 	}
 	c.out.Do(a)
@@ -116,7 +116,7 @@ func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 //
 //guard:i1
 func (c *State) UndoesWithOtherPorts() bool {
-	return c.Undoing() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
+	return c.IsUndoingRollback() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
 		return c.in.AwaitsPorts(&svc) && c.in.PortHashes(c.in.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
 	})
 }

@@ -24,7 +24,7 @@ func (c *State) trace() {
 	if st == nil || st.RevisionHash != c.in.RevisionHash {
 		return
 	}
-	traced := c.in.Trace(st, c.serving.Active)
+	traced := c.in.TraceProvenance(st, c.serving.Active)
 	st.Contributors = traced.Contributors(st.Contributors)
 	if c.in.Attestations.Unread > 0 {
 		c.out.WakeBy(c.in.Now.Add(readAgain))
@@ -69,7 +69,7 @@ func (c *State) codeReviews() *v1alpha1.CodeReviews {
 			return &v1alpha1.CodeReviews{Problem: fmt.Sprintf("%s %s differs from the active revision, and no attested commit has that change", changed.Kind, changed.Name)}
 		}
 	}
-	if unknown := approval.Unknown(c.in.Subject(st)); unknown != "" {
+	if unknown := approval.DescribeUnknownAuthor(c.in.ApprovalSubject(st)); unknown != "" {
 		return &v1alpha1.CodeReviews{Problem: unknown}
 	}
 	return reviews

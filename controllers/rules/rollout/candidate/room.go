@@ -10,8 +10,10 @@ import (
 	"github.com/countersign/countersign/controllers/rules/placement"
 )
 
-// Yields reports whether the candidate waits, because the active Pods need its room.
-func (c *State) Yields() bool { return c.serving.IdleSize(c.Size()) < c.Size() }
+// YieldsCapacity reports whether the candidate waits, because the active Pods need its room.
+func (c *State) YieldsCapacity() bool {
+	return c.serving.LimitIdleReplicas(c.DesiredReplicas()) < c.DesiredReplicas()
+}
 
 // usualStart is how long the Pods of a candidate may wait for a node or a volume without a warning.
 const usualStart = 20 * time.Second
@@ -19,19 +21,19 @@ const usualStart = 20 * time.Second
 // warnOfContention names what a waiting candidate shares with the serving Pods. These come first, so only people
 // can help. The warning stays after the candidate has missed its deadline.
 func (c *State) warnOfContention() {
-	st, serves := c.Status, c.in.AdoptedDeployment.Workload
+	st, serves := c.Status, c.in.AdoptedDeployment.Deployment
 	if active := c.serving.Active; active != nil {
-		serves = c.in.Workload(active.Color)
+		serves = c.in.Deployment(active.Color)
 	}
-	if st == nil || c.Held() || st.ReadyTime != nil || serves.Ready == 0 {
+	if st == nil || c.WaitsForApprovalToStart() || st.ReadyTime != nil || serves.Ready == 0 {
 		return
 	}
-	w := c.in.Workload(st.Color)
+	w := c.in.Deployment(st.Color)
 	late := st.Halted != nil && st.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded
-	if !late && w.Unplaced() == 0 {
+	if !late && w.UnschedulablePods() == 0 {
 		return
 	}
-	if at := st.StartTime.Add(usualStart); !c.in.Passed(at) {
+	if at := st.StartTime.Add(usualStart); !c.in.HasPassed(at) {
 		c.out.WakeBy(at)
 		return
 	}

@@ -11,22 +11,24 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
-// Held reports whether the candidate has no Pods and runs no checks, because it starts after its approval.
-func (c *State) Held() bool { return c.Status != nil && c.Status.Size == v1alpha1.NoSize }
+// WaitsForApprovalToStart reports whether the candidate has no Pods and runs no checks, because it starts after its approval.
+func (c *State) WaitsForApprovalToStart() bool {
+	return c.Status != nil && c.Status.Size == v1alpha1.NoSize
+}
 
-// StartsBehindGate reports whether only startPods may give the candidate Pods. That holds for an undo under each policy, because
+// NeedsPermitToStart reports whether only startPods may give the candidate Pods. That holds for an undo under each policy, because
 // its AuditRecord comes before its Pods.
 //
 //guard:i22
-func (c *State) StartsBehindGate() bool { return c.in.StartsAfterApproval() || c.Undoing() }
+func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsUndoingRollback() }
 
-// Hold stops a candidate for which the gate is closed, however it got its Pods. Stage serving scales them down, and stage
+// StopIfUnapproved stops a candidate for which the gate is closed, however it got its Pods. Stage serving scales them down, and stage
 // upkeep deletes the Jobs that the checks no longer list.
 //
 //guard:i21
-func Hold(c State, closed bool) State {
+func StopIfUnapproved(c State, closed bool) State {
 	st := c.Status
-	if !closed || c.traffic.Busy() || c.serving.Reverting || st.Halted != nil && st.Halted.Reason == v1alpha1.ReasonRolledBack {
+	if !closed || c.traffic.IsSwitching() || c.serving.SpecIsRollbackTarget || st.Halted != nil && st.Halted.Reason == v1alpha1.ReasonRolledBack {
 		return c
 	}
 	c.unshare()
@@ -38,10 +40,10 @@ func Hold(c State, closed bool) State {
 	switch was := c.in.Release.Status.Candidate; {
 	case st.Digest == "":
 	case was == nil || was.Digest != st.Digest:
-		c.out.Note(effect.NoticeApprovalRequested, text.Sentences(fmt.Sprintf(
+		c.out.RecordEvent(effect.EventApprovalRequested, text.Sentences(fmt.Sprintf(
 			"Revision %d (%s) needs approval. Its Pods and checks start afterwards", st.RevisionNumber, text.Short(st.Digest)), c.in.IrreversibleWarning()))
 	case was.Size != "" && was.Size != v1alpha1.NoSize:
-		c.out.RecordWarningEvent(effect.NoticeCandidateStopped, fmt.Sprintf("The operator stops revision %d in %s, which may run only while the gate is open", st.RevisionNumber, st.Color))
+		c.out.RecordWarningEvent(effect.EventCandidateStopped, fmt.Sprintf("The operator stops revision %d in %s, which may run only while the gate is open", st.RevisionNumber, st.Color))
 	}
 	return c
 }
@@ -51,7 +53,7 @@ func Hold(c State, closed bool) State {
 //guard:i21
 func (c *State) hold() {
 	st := c.Status
-	if st.Size != "" && !c.Held() {
+	if st.Size != "" && !c.WaitsForApprovalToStart() {
 		c.retest()
 	}
 	if st.Digest != "" { // until then, the results are those of the active revision
@@ -68,19 +70,19 @@ func (c *State) startPods(permit *effect.VerifyGate) {
 		return
 	}
 	st := c.Status
-	w := c.in.Workload(st.Color)
+	w := c.in.Deployment(st.Color)
 	switch {
-	case !c.Held() && w.Replicas == c.Size():
+	case !c.WaitsForApprovalToStart() && w.Replicas == c.DesiredReplicas():
 	case permit == nil:
 		st.ProgressTime = nil
-	case !w.Settled || w.Replicas == 0 && (w.Surplus || w.Total != w.Updated): // Kubernetes would scale up a ReplicaSet of an earlier template
+	case !w.StatusIsCurrent || w.Replicas == 0 && (w.WantsExtraPods || w.Total != w.Updated): // Kubernetes would scale up a ReplicaSet of an earlier template
 	default:
-		if c.Held() {
-			st.Size, st.ProgressTime = v1alpha1.FullSize, c.in.TimePtr()
+		if c.WaitsForApprovalToStart() {
+			st.Size, st.ProgressTime = v1alpha1.FullSize, c.in.TimestampPtr()
 		}
 		c.out.Do(*permit)
-		if w.Replicas != c.Size() {
-			c.out.Scale(st.Color, c.Size())
+		if w.Replicas != c.DesiredReplicas() {
+			c.out.Scale(st.Color, c.DesiredReplicas())
 		}
 	}
 }

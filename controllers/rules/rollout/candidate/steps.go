@@ -23,7 +23,7 @@ import (
 //guard:i20
 func (c *State) followSteps() {
 	c.Steps = slices.DeleteFunc(c.Steps, func(step v1alpha1.StepStatus) bool {
-		return step.State == v1alpha1.StepPending && c.in.JobOf(world.TaskOf(&step), step.Job) == nil && !c.Awaits(&step)
+		return step.State == v1alpha1.StepPending && c.in.JobOf(world.TaskOf(&step), step.Job) == nil && !c.AwaitsStep(&step)
 	})
 	if len(c.Steps) == 0 {
 		c.Steps = nil
@@ -38,12 +38,12 @@ func (c *State) followSteps() {
 	case job == nil:
 		c.failStep(step, v1alpha1.StepUnknown, fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name), "")
 	case job.Done && job.Succeeded:
-		step.State, step.Job.UID, step.Message, step.CompletionTime, c.stepEnded = v1alpha1.StepSucceeded, job.UID, "", c.in.TimePtr(), true
-		c.out.Note(effect.NoticeStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, text.Short(step.Digest)))
+		step.State, step.Job.UID, step.Message, step.CompletionTime, c.stepEnded = v1alpha1.StepSucceeded, job.UID, "", c.in.TimestampPtr(), true
+		c.out.RecordEvent(effect.EventStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, text.Short(step.Digest)))
 	case job.Done:
 		step.Job.UID = job.UID
 		c.failStep(step, v1alpha1.StepFailed, whyFailed(step, job), job.Logs)
-	case job.Suspended, job.Podless && !c.Awaits(step):
+	case job.Suspended, job.CannotCreatePod && !c.AwaitsStep(step):
 		step.State = v1alpha1.StepPending
 	default:
 		step.State, step.Job.UID, step.Job.Trouble = v1alpha1.StepRunning, job.UID, text.Clip(job.Trouble, 384)
@@ -55,7 +55,7 @@ func (c *State) followSteps() {
 // keep the next revision waiting forever.
 func (c *State) StepTrouble(job *world.Job) string {
 	switch {
-	case job.Podless:
+	case job.CannotCreatePod:
 		return fmt.Sprintf("Kubernetes cannot create its Pod. To see why: kubectl describe job %s -n %s", job.Name, c.in.Release.Namespace)
 	case job.Trouble != "" && !job.Started:
 		return fmt.Sprintf("%s. To let it fail: kubectl delete pod -n %s -l %s=%s", text.Clip(job.Trouble, 384), c.in.Release.Namespace, v1alpha1.JobLabel, job.Name)
@@ -83,18 +83,18 @@ func (c *State) failStep(step *v1alpha1.StepStatus, state v1alpha1.StepState, wh
 	if logs != "" {
 		logs = "Its last log lines: " + text.Clip(logs, 512)
 	}
-	step.State, step.Message, step.CompletionTime = state, text.Sentences(why, logs), c.in.TimePtr()
-	c.out.RecordWarningEvent(effect.NoticeStepFailed, why)
-	if c.Awaits(step) {
+	step.State, step.Message, step.CompletionTime = state, text.Sentences(why, logs), c.in.TimestampPtr()
+	c.out.RecordWarningEvent(effect.EventStepFailed, why)
+	if c.AwaitsStep(step) {
 		next := "Find out what the step has changed. " + retryByAnnotation
 		c.halt(v1alpha1.ReasonStepFailed, text.Sentences(why, next))
 		c.Status.Halted.Message = text.Clip(text.Sentences(why, next, logs), 1024)
 	}
 }
 
-// Awaits reports whether a step belongs to a candidate that can still be promoted.
-func (c *State) Awaits(step *v1alpha1.StepStatus) bool {
-	return c.Status != nil && c.Status.Digest == step.Digest && c.Status.Halted == nil && !c.in.Deleting()
+// AwaitsStep reports whether a step belongs to a candidate that can still be promoted.
+func (c *State) AwaitsStep(step *v1alpha1.StepStatus) bool {
+	return c.Status != nil && c.Status.Digest == step.Digest && c.Status.Halted == nil && !c.in.IsDeleting()
 }
 
 // OwnSteps returns the recorded steps if they are those of the candidate.
@@ -110,7 +110,7 @@ func (c *State) OwnSteps() []v1alpha1.StepStatus {
 //
 //guard:i20
 func (c *State) nextStep() *v1alpha1.Step {
-	if c.Undoing() {
+	if c.IsUndoingRollback() {
 		return nil
 	}
 	return world.Find(c.in.Spec.Written.Steps, func(step *v1alpha1.Step) bool {
@@ -121,8 +121,8 @@ func (c *State) nextStep() *v1alpha1.Step {
 // StepsDone reports whether no step keeps the candidate from its promotion.
 func (c *State) StepsDone() bool { return c.nextStep() == nil }
 
-// Stepping reports whether the candidate has begun its steps, and has not finished them.
-func (c *State) Stepping() bool { return len(c.OwnSteps()) > 0 && !c.StepsDone() }
+// IsRunningSteps reports whether the candidate has begun its steps, and has not finished them.
+func (c *State) IsRunningSteps() bool { return len(c.OwnSteps()) > 0 && !c.StepsDone() }
 
 // UnfinishedStep returns the Job of a step that runs or can still start, other than the named one. It may be
 // that of an earlier candidate, or of a deleted Release with the same name.
@@ -130,7 +130,7 @@ func (c *State) Stepping() bool { return len(c.OwnSteps()) > 0 && !c.StepsDone()
 //guard:i20
 func (c *State) UnfinishedStep(except string) *world.Job {
 	return world.Find(c.in.Jobs, func(job *world.Job) bool {
-		return job.Step != "" && !job.Foreign && !job.Done && (!job.Suspended || !job.Leaving) && job.Name != except
+		return job.Step != "" && !job.Foreign && !job.Done && (!job.Suspended || !job.Terminating) && job.Name != except
 	})
 }
 
@@ -144,7 +144,7 @@ func (c *State) runSteps(verify *effect.VerifyGate) {
 	}
 	switch step := c.nextStep(); {
 	case step != nil:
-		c.StepsOpen = true
+		c.GateIsOpenForStep = true
 		c.runStep(step, *verify)
 	case len(c.OwnSteps()) > 0 && c.Status.Size == v1alpha1.PreviewSize && c.Status.TestTime == nil:
 		c.grow()
@@ -165,14 +165,14 @@ func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 		return
 	}
 	if c.OwnSteps() == nil {
-		if c.Steps = nil; !c.in.Colorless() {
+		if c.Steps = nil; !c.in.HasNoServices() {
 			c.retest() // earlier results are about the data before the steps
 			st.ProgressTime = nil
 		}
 	}
 	if n := len(c.Steps); n == 0 || c.Steps[n-1].Name != step.Name {
 		c.Steps = append(c.Steps, v1alpha1.StepStatus{
-			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, Job: run, Irreversible: c.in.Spec.Written.Irreversible, StartTime: c.in.Time(),
+			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, Job: run, Irreversible: c.in.Spec.Written.Irreversible, StartTime: c.in.Timestamp(),
 		})
 	}
 	now := &c.Steps[len(c.Steps)-1]
@@ -181,7 +181,7 @@ func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 	}
 	var write effect.Action
 	first := now.Job.UID == ""
-	if write, now.Message = c.out.Launch(plan, &now.Job); write == nil {
+	if write, now.Message = c.out.NextJobWrite(plan, &now.Job); write == nil {
 		return
 	}
 	c.out.Do(verify)
@@ -189,7 +189,7 @@ func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
 		return
 	}
 	if now.State, c.startsIrreversibleStep = v1alpha1.StepRunning, now.Irreversible; first {
-		now.StartTime = c.in.Time()
-		c.out.Note(effect.NoticeStepStarted, fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(st.Digest), run.Name))
+		now.StartTime = c.in.Timestamp()
+		c.out.RecordEvent(effect.EventStepStarted, fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(st.Digest), run.Name))
 	}
 }

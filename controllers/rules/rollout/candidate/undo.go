@@ -26,17 +26,17 @@ const undoAttempts = 1000
 //
 //guard:i1
 func (c *State) recordRollback(failed *v1alpha1.ActiveStatus, sw *v1alpha1.SwitchStatus) {
-	c.RolledBack = &v1alpha1.RolledBackStatus{Revision: failed.Revision, Time: c.in.Time(), Requested: sw.Request != ""}
+	c.RolledBack = &v1alpha1.RolledBackStatus{RevisionStatus: failed.RevisionStatus, Time: c.in.Timestamp(), Requested: sw.Request != ""}
 	if !failed.Restored {
 		c.RolledBack.UndoDeadline = world.WholeSeconds(c.in.Now.Add(undoFor))
 	}
 }
 
-// Undoing reports whether the candidate is the revision that was rolled back, and a person has undone that. The
+// IsUndoingRollback reports whether the candidate is the revision that was rolled back, and a person has undone that. The
 // candidate then keeps its approved digest, and needs no votes.
 //
 //guard:i1
-func (c *State) Undoing() bool {
+func (c *State) IsUndoingRollback() bool {
 	back, st := c.RolledBack, c.Status
 	return back != nil && back.AskedBy != "" && st != nil && st.Digest == back.Digest && st.Halted == nil
 }
@@ -47,23 +47,23 @@ func (c *State) Undoing() bool {
 //guard:i1
 func (c *State) undo() {
 	back := c.RolledBack
-	if back == nil || c.traffic.Busy() {
+	if back == nil || c.traffic.IsSwitching() {
 		return
 	}
 	by := "" // only the webhook records people, and only people may undo
 	if c.in.Release.Annotations[v1alpha1.UndoAnnotation] == back.Digest {
-		by = c.in.Sender(v1alpha1.UndoAnnotation)
+		by = c.in.AnnotationWriter(v1alpha1.UndoAnnotation)
 	}
 	if by != "" && back.Undoable(c.in.Now) {
 		c.out.WakeBy(back.UndoDeadline.Time)
 	}
 	// An attestation or a policy can show later that the person is an author.
-	if c.Undoing() && approval.WhyNoUndo(c.in.Policies, back, c.Status, back.AskedBy).Reason != "" {
+	if c.IsUndoingRollback() && approval.WhyNoUndo(c.in.Policies, back, c.Status, back.AskedBy).Reason != "" {
 		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(back.AskedBy+" cannot undo the rollback, because they are an author", tryAgain))
 	}
 	switch obstacle, advice := c.undoObstacle(by); {
 	case by == "" || !back.Undoable(c.in.Now):
-		if c.Undoing() {
+		if c.IsUndoingRollback() {
 			c.halt(v1alpha1.ReasonRolledBack, text.Sentences("The request to undo the rollback was withdrawn or has expired", tryAgain))
 		}
 		back.AskedBy = ""
@@ -79,7 +79,7 @@ func (c *State) undo() {
 		st.Halted, st.OverwrittenTemplateHash, st.Size = nil, "", v1alpha1.FullSize
 		st.Attempt += undoAttempts
 		c.retest()
-		c.out.RecordWarningEvent(effect.NoticeUndoStarted, fmt.Sprintf("%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass", by, text.Short(back.Digest), st.Color))
+		c.out.RecordWarningEvent(effect.EventUndoStarted, fmt.Sprintf("%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass", by, text.Short(back.Digest), st.Color))
 	}
 }
 
@@ -87,7 +87,7 @@ func (c *State) undo() {
 // The undo then waits as each candidate does: for the rest of the apply, and until the status no longer has the replaced candidate.
 func (c *State) justApplied() bool {
 	replaced := c.in.Release.Status.Candidate
-	return c.Collecting() || replaced != nil && replaced.RevisionHash != c.Status.RevisionHash
+	return c.WaitsForRestOfApply() || replaced != nil && replaced.RevisionHash != c.Status.RevisionHash
 }
 
 // undoObstacle says why the operator cannot undo the rollback. It is empty if the operator can.

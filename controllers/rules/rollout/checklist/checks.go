@@ -31,10 +31,10 @@ func PodChecks(checks []v1alpha1.Check) []v1alpha1.Check {
 // Targets are the ready Pods of a workload, or none if there are fewer than atLeast.
 //
 //guard:i8
-func Targets(c v1alpha1.Check, w world.Workload, atLeast int32) (known []world.CheckTarget) {
+func Targets(c v1alpha1.Check, w world.Deployment, atLeast int32) (known []world.CheckTarget) {
 	port := PortOf(c, w.Template.Spec)
 	for _, pod := range w.Pods {
-		if pod.Serves() && pod.IP != "" && pod.RevisionHash == w.RevisionHash {
+		if pod.IsServing() && pod.IP != "" && pod.RevisionHash == w.RevisionHash {
 			known = append(known, world.CheckTarget{Pod: pod.Name, IP: pod.IP, Port: port})
 		}
 	}
@@ -45,7 +45,7 @@ func Targets(c v1alpha1.Check, w world.Workload, atLeast int32) (known []world.C
 }
 
 // JobTargets are the same Pods for a Job.
-func JobTargets(w world.Workload, atLeast int32) (pods []speccheck.JobTarget) {
+func JobTargets(w world.Deployment, atLeast int32) (pods []speccheck.JobTarget) {
 	for _, t := range Targets(v1alpha1.Check{}, w, atLeast) {
 		pods = append(pods, speccheck.JobTarget{Pod: t.Pod, IP: t.IP})
 	}
@@ -81,7 +81,7 @@ func (l *List) Record(w *world.World, stage v1alpha1.CheckStage, digest string, 
 	*l = slices.DeleteFunc(*l, func(c v1alpha1.CheckStatus) bool {
 		return c.Digest != digest || !slices.ContainsFunc(declared, func(d v1alpha1.Check) bool { return d.Name == c.Name })
 	})
-	for _, r := range w.Results {
+	for _, r := range w.CheckResults {
 		if r.Stage == stage && r.Digest == digest && r.Attempt == attempt {
 			l.SetResult(r)
 		}
@@ -124,7 +124,7 @@ func (l List) Find(digest, name string) *v1alpha1.CheckStatus {
 // OfJob returns the result of the check that records a Job, or nil.
 func (l List) OfJob(job world.Job) *v1alpha1.CheckStatus {
 	return world.Find(l, func(c *v1alpha1.CheckStatus) bool {
-		return c.Job != nil && job.Runs(world.Task{Check: c.Name, Digest: c.Digest}, *c.Job)
+		return c.Job != nil && job.IsRunOf(world.Task{Check: c.Name, Digest: c.Digest}, *c.Job)
 	})
 }
 

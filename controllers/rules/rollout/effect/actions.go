@@ -75,7 +75,7 @@ type RestoreOriginal struct {
 	Owners []Ref
 }
 
-// CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
+// EnsureConfigCopies copies a ConfigMap or Secret, if it still has the expected data.
 type CopyConfig struct{ v1alpha1.ConfigCopy }
 
 // RotateSecret writes the values of some keys of a Secret into its copy, if the Secret still has the data with the hash From.
@@ -187,13 +187,13 @@ type OrphanSource struct {
 	Unchanged, Shown bool
 }
 
-// EndSource returns the action for a Deployment or CronJob that a Release no longer uses. It stays paused if it would
+// NewOrphanSource returns the action for a Deployment or CronJob that a Release no longer uses. It stays paused if it would
 // otherwise start a template that people may not have approved, or run beside the CronJob that the Release has promoted.
 //
 //guard:i17
-func EndSource(s world.Source, active *v1alpha1.ActiveStatus) OrphanSource {
+func NewOrphanSource(s world.Source, active *v1alpha1.ActiveStatus) OrphanSource {
 	return OrphanSource{
-		Name: s.Name, CronJob: s.CronJob, Generation: s.Generation, Resume: s.RunsItsTemplate() || s.Unchanged && active == nil, Unchanged: s.Unchanged, Shown: s.Shown.Generation > 0,
+		Name: s.Name, CronJob: s.CronJob, Generation: s.Generation, Resume: s.RunsItsTemplate() || s.Unchanged && active == nil, Unchanged: s.Unchanged, Shown: s.MirroredPods.Generation > 0,
 	}
 }
 

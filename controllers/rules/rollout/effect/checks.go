@@ -30,17 +30,17 @@ type CheckRun struct {
 	Check   v1alpha1.Check
 	// Targets must all answer. A run without targets neither passes nor fails.
 	Targets []world.CheckTarget
-	// Ignores are the faults that count as a success.
-	Ignores world.CheckFault
+	// IgnoredFaults are the faults that count as a success.
+	IgnoredFaults world.CheckFault
 	// Failures is the recorded number of failed rounds in a row, with which a new run begins.
 	Failures int32
-	// Stopped is the Pod of the last result, if Kubernetes has stopped it. The runner then forgets its failures.
-	Stopped string
+	// StoppedPod is the Pod of the last result, if Kubernetes has stopped it. The runner then forgets its failures.
+	StoppedPod string
 }
 
-// Declare adds checks against the ready Pods of a workload. With fewer than atLeast ready Pods,
+// DeclareChecks adds checks against the ready Pods of a workload. With fewer than atLeast ready Pods,
 // the checks have no targets and so no result.
-func (s *Stage) Declare(stage v1alpha1.CheckStage, digest string, attempt int32, declared []v1alpha1.Check, w world.Workload, atLeast int32, recorded checklist.List) {
+func (s *Output) DeclareChecks(stage v1alpha1.CheckStage, digest string, attempt int32, declared []v1alpha1.Check, w world.Deployment, atLeast int32, recorded checklist.List) {
 	for _, c := range declared {
 		if c.Job != nil {
 			continue
@@ -49,13 +49,13 @@ func (s *Stage) Declare(stage v1alpha1.CheckStage, digest string, attempt int32,
 		if i := slices.IndexFunc(recorded, func(k v1alpha1.CheckStatus) bool { return k.Name == c.Name && k.Digest == digest }); i >= 0 {
 			run.Failures = recorded[i].Failures
 		}
-		s.Runs = append(s.Runs, run)
+		s.CheckRuns = append(s.CheckRuns, run)
 	}
 }
 
 // Result returns the current result of the run. It is Running if there is none yet.
 func (run CheckRun) Result(in *world.World) world.CheckResult {
-	for _, r := range in.Results {
+	for _, r := range in.CheckResults {
 		if r.Stage == run.Stage && r.Name == run.Check.Name && r.Digest == run.Digest && r.Attempt == run.Attempt {
 			return r
 		}
@@ -63,9 +63,9 @@ func (run CheckRun) Result(in *world.World) world.CheckResult {
 	return world.CheckResult{Name: run.Check.Name, State: v1alpha1.CheckRunning}
 }
 
-// PassNow reports whether all runs of a stage pass now. The status can be older than the operator process.
+// ChecksPassNow reports whether all runs of a stage pass now. The status can be older than the operator process.
 //
 //guard:i8
-func (s Stage) PassNow(of v1alpha1.CheckStage) bool {
-	return !slices.ContainsFunc(s.Runs, func(run CheckRun) bool { return run.Stage == of && run.Result(s.in).State != v1alpha1.CheckPassed })
+func (s Output) ChecksPassNow(of v1alpha1.CheckStage) bool {
+	return !slices.ContainsFunc(s.CheckRuns, func(run CheckRun) bool { return run.Stage == of && run.Result(s.in).State != v1alpha1.CheckPassed })
 }

@@ -25,15 +25,15 @@ import (
 type Decision struct {
 	Status  v1alpha1.ReleaseStatus
 	Actions []Action
-	Notices []Notice
+	Events  []Event
 	// Checks that should run from now on. All others stop.
 	Checks []CheckRun
-	// Enters is the color that gets traffic next, if its Pods are new. Read these Pods from the
+	// ColorToReread is the color that gets traffic next, if its Pods are new. Read these Pods from the
 	// API server and decide again before you act, because a cache can miss a Pod of an
 	// earlier revision. Empty when there is none.
-	Enters v1alpha1.Color
-	// Reverts is true if an apply requests a rollback, which waits for the record of its candidate.
-	Reverts bool
+	ColorToReread v1alpha1.Color
+	// ApplyRequestsRollback is true if an apply requests a rollback, which waits for the record of its candidate.
+	ApplyRequestsRollback bool
 	// WakeAt is when the decision changes even if nothing else does. Zero means never.
 	WakeAt time.Time
 }
@@ -51,7 +51,7 @@ func (d *Decision) WakeBy(at time.Time) { d.WakeAt = approval.Earliest(d.WakeAt,
 
 // Add appends the effects of a stage to a decision. Revisions share copies of ConfigMaps and
 // Secrets, so two stages can ask for the same write.
-func (d *Decision) Add(s Stage) {
+func (d *Decision) Add(s Output) {
 	for _, a := range s.Actions {
 		switch a.(type) {
 		case CopyConfig, MarkConfig, Delete:
@@ -61,10 +61,10 @@ func (d *Decision) Add(s Stage) {
 		}
 		d.Actions = append(d.Actions, a)
 	}
-	d.Notices = append(d.Notices, s.Notices...)
-	for _, run := range s.Runs {
-		if r := run.Result(s.in); s.in.Stopped(r) {
-			run.Stopped = r.Pod
+	d.Events = append(d.Events, s.Events...)
+	for _, run := range s.CheckRuns {
+		if r := run.Result(s.in); s.in.CheckedPodWasStopped(r) {
+			run.StoppedPod = r.Pod
 		}
 		d.Checks = append(d.Checks, run)
 	}

@@ -31,8 +31,8 @@ const MaxJobRuns = 5
 // jobStartsWithin is how long the containers of a Job may take to start before its check is inconclusive.
 const jobStartsWithin = time.Minute
 
-// AllowChecks is the advice for a check that a NetworkPolicy may block.
-const AllowChecks = "If the namespace denies traffic by default, apply Countersign's config/network/allow-checks.yaml"
+// NetworkPolicyAdvice is the advice for a check that a NetworkPolicy may block.
+const NetworkPolicyAdvice = "If the namespace denies traffic by default, apply Countersign's config/network/allow-checks.yaml"
 
 // CreateJob creates the Job of a check or step, suspended. Its Pods use the copies in Config and the digests in Images.
 type CreateJob struct {
@@ -74,8 +74,8 @@ type JobPlan struct {
 	// Attempt is that of the candidate, and Epoch is that of the switch. They distinguish the Jobs of one digest.
 	Attempt int32
 	Epoch   int64
-	// Waits says what the operator waits for before it starts the Job, or is empty.
-	Waits string
+	// WaitingFor says what the operator waits for before it starts the Job, or is empty.
+	WaitingFor string
 }
 
 // NewJobStatus returns the status of a Job that does not exist yet. number is 0 for a step.
@@ -86,13 +86,13 @@ func (plan JobPlan) NewJobStatus(rel *v1alpha1.Release, number int32) v1alpha1.J
 	return v1alpha1.JobStatus{Name: run.Name(), Run: number}
 }
 
-// Launch returns the next write that starts the Job in run, and puts its UID there before the Job can run. Instead of a
+// NextJobWrite returns the next write that starts the Job in run, and puts its UID there before the Job can run. Instead of a
 // write, it returns a problem if people have to fix something first.
 //
 //guard:i20
-func (s *Stage) Launch(plan JobPlan, run *v1alpha1.JobStatus) (write Action, problem string) {
+func (s *Output) NextJobWrite(plan JobPlan, run *v1alpha1.JobStatus) (write Action, problem string) {
 	job := s.in.JobNamed(run.Name)
-	if problem = s.serviceForJobPods(plan.CreateJob); job != nil && !job.Runs(plan.Task, *run) {
+	if problem = s.serviceForJobPods(plan.CreateJob); job != nil && !job.IsRunOf(plan.Task, *run) {
 		problem = fmt.Sprintf("Another Job has the name that the operator needs. Delete it: kubectl delete job %s -n %s", job.Name, s.in.Release.Namespace)
 	}
 	switch {
@@ -109,7 +109,7 @@ func (s *Stage) Launch(plan JobPlan, run *v1alpha1.JobStatus) (write Action, pro
 
 // serviceForJobPods says which Service would send traffic to the Pods of a Job, or is empty. A Service that
 // the operator does not own yet can have any selector.
-func (s *Stage) serviceForJobPods(job CreateJob) string {
+func (s *Output) serviceForJobPods(job CreateJob) string {
 	template, err := job.Spec.PodTemplate()
 	if err != nil {
 		return "job.template is not a valid Pod template"
@@ -118,7 +118,7 @@ func (s *Stage) serviceForJobPods(job CreateJob) string {
 	labels := map[string]string{v1alpha1.ReleaseLabel: s.in.Release.Name, label: name}
 	maps.Copy(labels, template.Labels)
 	for _, svc := range s.in.Services {
-		if svc.Exists && world.Matches(svc.Selector, labels) {
+		if svc.Exists && world.SelectorMatches(svc.Selector, labels) {
 			return fmt.Sprintf("Service %s would send traffic to the Pods of this Job. Remove the labels that it selects from job.template.metadata.labels of %s %s", svc.Name, path.Base(label), name)
 		}
 	}
@@ -128,9 +128,9 @@ func (s *Stage) serviceForJobPods(job CreateJob) string {
 // RunCheck takes the next step of a check that is a Job, before or after the switch, and writes its result to now.
 //
 //guard:i8
-func (s *Stage) RunCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
-	if now.State, now.Message = v1alpha1.CheckRunning, plan.Waits; now.Job == nil {
-		if plan.Waits == "" {
+func (s *Output) RunCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
+	if now.State, now.Message = v1alpha1.CheckRunning, plan.WaitingFor; now.Job == nil {
+		if plan.WaitingFor == "" {
 			s.RepeatCheck(plan, now, "")
 		}
 		return
@@ -138,7 +138,7 @@ func (s *Stage) RunCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
 	switch job := s.in.JobOf(plan.Task, *now.Job); {
 	case job == nil && now.Job.UID != "":
 		s.RepeatCheck(plan, now, "was deleted before it had a result")
-	case job != nil && job.Leaving:
+	case job != nil && job.Terminating:
 		now.Message = fmt.Sprintf("Kubernetes is deleting Job %s", job.Name)
 	case job == nil || job.Suspended:
 		s.launchCheck(plan, now)
@@ -151,7 +151,7 @@ func (s *Stage) RunCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
 // for the first run.
 //
 //guard:i8
-func (s *Stage) RepeatCheck(plan JobPlan, now *v1alpha1.CheckStatus, why string) {
+func (s *Output) RepeatCheck(plan JobPlan, now *v1alpha1.CheckStatus, why string) {
 	number := int32(1)
 	if now.Job != nil {
 		number = now.Job.Run + 1
@@ -172,15 +172,15 @@ func (s *Stage) RepeatCheck(plan JobPlan, now *v1alpha1.CheckStatus, why string)
 // start if the API server refuses the Job.
 //
 //guard:i8
-func (s *Stage) launchCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
-	if now.State, now.Message = v1alpha1.CheckRunning, plan.Waits; plan.Waits != "" {
+func (s *Output) launchCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
+	if now.State, now.Message = v1alpha1.CheckRunning, plan.WaitingFor; plan.WaitingFor != "" {
 		return
 	}
-	write, problem := s.Launch(plan, now.Job)
+	write, problem := s.NextJobWrite(plan, now.Job)
 	if write != nil {
-		s.Last, now.Message = append(s.Last, write), fmt.Sprintf("The operator starts Job %s", now.Job.Name)
-		if s.in.Refused != "" {
-			problem = fmt.Sprintf("The operator cannot start Job %s: %s", now.Job.Name, s.in.Refused)
+		s.LastActions, now.Message = append(s.LastActions, write), fmt.Sprintf("The operator starts Job %s", now.Job.Name)
+		if s.in.RefusedWrite != "" {
+			problem = fmt.Sprintf("The operator cannot start Job %s: %s", now.Job.Name, s.in.RefusedWrite)
 		}
 	}
 	if problem != "" {
@@ -193,7 +193,7 @@ func (s *Stage) launchCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
 // result counts only while all tested Pods still exist.
 //
 //guard:i11
-func (s *Stage) readCheck(plan JobPlan, job *world.Job, now *v1alpha1.CheckStatus) {
+func (s *Output) readCheck(plan JobPlan, job *world.Job, now *v1alpha1.CheckStatus) {
 	now.Job.UID, now.Job.Trouble = job.UID, cmp.Or(text.Clip(job.Trouble, 384), now.Job.Trouble)
 	because, limit := "", plan.Spec.TimeoutSeconds
 	if now.Job.Trouble != "" {
@@ -201,9 +201,9 @@ func (s *Stage) readCheck(plan JobPlan, job *world.Job, now *v1alpha1.CheckStatu
 	}
 	logs := fmt.Sprintf("kubectl logs job/%s -n %s", job.Name, s.in.Release.Namespace)
 	running, end, late := !job.Done && !job.RunningSince.IsZero(), job.RunningSince.Add(world.Seconds(limit)), job.CreationTime.Add(jobStartsWithin)
-	stopped := func(pod string) bool { return s.in.Stopped(world.CheckResult{Pod: pod}) }
+	stopped := func(pod string) bool { return s.in.CheckedPodWasStopped(world.CheckResult{Pod: pod}) }
 	outdated := plan.Stage == v1alpha1.StageBeforeSwitch && !speccheck.TargetsExist(job.Targets, plan.Targets)
-	switch failed := job.TestFailed || running && s.in.Passed(end); {
+	switch failed := job.TestFailed || running && s.in.HasPassed(end); {
 	case outdated && len(plan.Targets) == 0:
 		now.Message = fmt.Sprintf("Some Pods are not ready. The operator waits to confirm that Job %s tests the current Pods", job.Name)
 	case outdated:
@@ -221,10 +221,10 @@ func (s *Stage) readCheck(plan JobPlan, job *world.Job, now *v1alpha1.CheckStatu
 		now.State, now.Message = v1alpha1.CheckFailed, fmt.Sprintf("Job %s failed%s (%s)", job.Name, because, logs)
 	case failed:
 		now.State = v1alpha1.CheckFailed
-		now.Message = fmt.Sprintf("Job %s did not finish within %d seconds. Fix the cause, or increase job.timeoutSeconds. %s", job.Name, limit, AllowChecks)
+		now.Message = fmt.Sprintf("Job %s did not finish within %d seconds. Fix the cause, or increase job.timeoutSeconds. %s", job.Name, limit, NetworkPolicyAdvice)
 	case job.Done:
 		s.RepeatCheck(plan, now, "could not run its test"+because)
-	case !job.Started && (job.Trouble != "" || s.in.Passed(late)):
+	case !job.Started && (job.Trouble != "" || s.in.HasPassed(late)):
 		now.State = v1alpha1.CheckInconclusive
 		now.Message = fmt.Sprintf("Job %s cannot run its test%s (kubectl describe job %[1]s -n %[3]s)", job.Name, because, s.in.Release.Namespace)
 	default:

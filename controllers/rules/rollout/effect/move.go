@@ -11,10 +11,10 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
-// Move is a switch that a stage asks for. Only stage traffic starts it.
-type Move struct {
+// SwitchRequest is a switch that a stage asks for. Only stage traffic starts it.
+type SwitchRequest struct {
 	Reason  v1alpha1.SwitchReason
-	To      v1alpha1.Revision
+	To      v1alpha1.RevisionStatus
 	Message string
 	// NewPods is true if the target has had no traffic since its Pods were replaced (see Decision.Enters).
 	NewPods bool
@@ -31,16 +31,16 @@ type Routes struct {
 	Adopted *v1alpha1.AdoptedStatus
 }
 
-// Slot tells stage serving how the candidate uses the idle color.
-type Slot struct {
+// IdleColorUse tells stage serving how the candidate uses the idle color.
+type IdleColorUse struct {
 	// Idle is the color for the next candidate. Candidate is the color of the current one, or empty.
 	Idle, Candidate v1alpha1.Color
-	// Workable is true if the operator may change that color for the candidate.
-	Workable bool
-	// Replaces is true if this decision replaces the Deployment of the previous revision.
-	Replaces bool
-	// Held is true until a candidate that starts after its approval has started. Unapproved is true while the gate is closed for it.
-	Held, Unapproved bool
+	// MayChange is true if the operator may change that color for the candidate.
+	MayChange bool
+	// ReplacesPrevious is true if this decision replaces the Deployment of the previous revision.
+	ReplacesPrevious bool
+	// WaitsForApprovalToStart is true until a candidate that starts after its approval has started. Unapproved is true while the gate is closed for it.
+	WaitsForApprovalToStart, Unapproved bool
 	// StartsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
 	StartsIrreversibleStep bool
 	// StoppedSince is when the revision in the idle color failed, or people stopped it. It is zero otherwise.

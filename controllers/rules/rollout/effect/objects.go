@@ -51,6 +51,6 @@ func CopyRef(c world.Copy) Ref {
 }
 
 // Delete deletes an object, but not a newer one with the same name.
-func (s *Stage) Delete(kind, name, uid string) {
+func (s *Output) Delete(kind, name, uid string) {
 	s.Do(Delete{Ref: Ref{Kind: kind, Name: name, UID: uid}})
 }

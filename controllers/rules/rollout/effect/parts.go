@@ -32,8 +32,8 @@ type SeenPart struct {
 	Generation                  int64
 }
 
-// See returns what was read of the object of a part.
-func See(id world.PartID, p world.Part) SeenPart {
+// SeenPartOf returns what was read of the object of a part.
+func SeenPartOf(id world.PartID, p world.Part) SeenPart {
 	return SeenPart{PartID: id, UID: p.UID, ResourceVersion: p.ResourceVersion, Epoch: p.Epoch, Generation: p.Generation}
 }
 

@@ -27,7 +27,7 @@ func (DisownFields) isAction()  {}
 
 // EndPreview deletes a preview Service that the operator created. If people wrote it, it gets its own selector back.
 func EndPreview(pv world.Preview) Action {
-	if !pv.OfPeople {
+	if !pv.HasManifest {
 		return Delete{Ref: Ref{Kind: Service, Name: pv.Name, ResourceVersion: pv.ResourceVersion}}
 	}
 	seen := world.Seen{Service: pv.Name, Selector: pv.Selector, ResourceVersion: pv.ResourceVersion}

@@ -24,8 +24,8 @@ type VerifyGate struct {
 
 func (VerifyGate) isAction() {}
 
-// StartIn returns the first VerifyGate among some actions, or nil.
-func StartIn(actions []Action) *VerifyGate {
+// FindVerifyGate returns the first VerifyGate among some actions, or nil.
+func FindVerifyGate(actions []Action) *VerifyGate {
 	for _, a := range actions {
 		if start, is := a.(VerifyGate); is {
 			return &start
@@ -34,17 +34,17 @@ func StartIn(actions []Action) *VerifyGate {
 	return nil
 }
 
-// Starts reports whether the Decision starts code of the candidate because the gate is open.
-func (d Decision) Starts() bool { return StartIn(d.Actions) != nil }
+// StartsCode reports whether the Decision starts code of the candidate because the gate is open.
+func (d Decision) StartsCode() bool { return FindVerifyGate(d.Actions) != nil }
 
-// PassesGate returns how people open the gate for the promotion or the start in a Decision. It is empty if there is neither.
+// GateReason returns how people open the gate for the promotion or the start in a Decision. It is empty if there is neither.
 //
 //guard:i21
-func (d Decision) PassesGate() v1alpha1.SwitchReason {
+func (d Decision) GateReason() v1alpha1.SwitchReason {
 	if d.Promotes() {
 		return d.Status.Switch.Reason
 	}
-	if start := StartIn(d.Actions); start != nil {
+	if start := FindVerifyGate(d.Actions); start != nil {
 		return start.Reason
 	}
 	return ""

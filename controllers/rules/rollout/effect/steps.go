@@ -10,18 +10,18 @@ import (
 )
 
 // Scale sets the replicas of a color.
-func (s *Stage) Scale(c v1alpha1.Color, replicas int32) {
-	w := s.in.Workload(c)
+func (s *Output) Scale(c v1alpha1.Color, replicas int32) {
+	w := s.in.Deployment(c)
 	s.Do(Scale{Color: c, Generation: w.Generation, ResourceVersion: w.ResourceVersion, Replicas: replicas, Resume: w.Paused})
 }
 
-// CopyConfig creates missing copies. It returns false if another object has to be deleted
+// EnsureConfigCopies creates missing copies. It returns false if another object has to be deleted
 // first.
-func (s *Stage) CopyConfig(config []v1alpha1.ConfigCopy) bool {
+func (s *Output) EnsureConfigCopies(config []v1alpha1.ConfigCopy) bool {
 	free := true
 	for _, c := range config {
 		switch have := s.in.CopyOf(c); {
-		case s.in.CopyUsable(c):
+		case s.in.CopyIsUsable(c):
 		case have == nil:
 			s.Do(CopyConfig{ConfigCopy: c})
 		case have.Unused && have.Hash == c.Hash && c.Hash != "":
@@ -42,15 +42,15 @@ func (s *Stage) CopyConfig(config []v1alpha1.ConfigCopy) bool {
 //guard:i1
 func NewApplyDeployment(in *world.World, r *revision.Revision, hash string, c v1alpha1.Color, replicas int32) ApplyDeployment {
 	return ApplyDeployment{
-		Color: c, Generation: in.Workload(c).Generation, RevisionHash: hash, Replicas: replicas, Template: r.Render(r.Workload(v1alpha1.BlueGreen, "")).Template,
+		Color: c, Generation: in.Deployment(c).Generation, RevisionHash: hash, Replicas: replicas, Template: r.Render(r.Workload(v1alpha1.BlueGreen, "")).Template,
 		MinReadySeconds: r.Spec.MinReadySeconds, ProgressDeadlineSeconds: r.Spec.ProgressDeadlineSeconds, EndOld: true,
 	}
 }
 
-// Store creates the ControllerRevision of a revision if it is missing, and reports whether it exists.
+// EnsureRevisionIsStored creates the ControllerRevision of a revision if it is missing, and reports whether it exists.
 //
 //guard:i1
-func (s *Stage) Store(r *revision.Stored, label string) (exists bool) {
+func (s *Output) EnsureRevisionIsStored(r *revision.Stored, label string) (exists bool) {
 	have := s.in.RevisionObject(r.Digest)
 	if have != nil && have.Invalid {
 		s.WakeBy(s.in.Now.Add(world.PollInterval)) // stage upkeep deletes it, and it may lack the label for a watch
@@ -61,7 +61,7 @@ func (s *Stage) Store(r *revision.Stored, label string) (exists bool) {
 }
 
 // DeleteUnusedPreviews deletes preview Services that the spec no longer names.
-func (s *Stage) DeleteUnusedPreviews() {
+func (s *Output) DeleteUnusedPreviews() {
 	for _, pv := range s.in.UnusedPreviews {
 		if pv.Exists && !pv.Foreign {
 			s.Do(EndPreview(pv))

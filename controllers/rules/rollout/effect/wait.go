@@ -68,37 +68,37 @@ func (w *Wait) Advise(advice string, args ...any) *Wait {
 func (w *Wait) String() string { return text.Sentences(w.Problem, w.Advice) }
 
 // Report adds a Wait. A stage reports the most important one first.
-func (s *Stage) Report(severity Severity, w *Wait) *Wait {
-	w.Severity, s.Reported = severity, append(slices.Clip(s.Reported), w)
+func (s *Output) Report(severity Severity, w *Wait) *Wait {
+	w.Severity, s.Waits = severity, append(slices.Clip(s.Waits), w)
 	return w
 }
 
 // Block reports a Blocker.
-func (s *Stage) Block(reason, problem string, args ...any) *Wait {
+func (s *Output) Block(reason, problem string, args ...any) *Wait {
 	return s.Report(Blocker, NewWait(reason, problem, args...))
 }
 
 // Alarm reports an Alarm.
-func (s *Stage) Alarm(reason, problem string, args ...any) *Wait {
+func (s *Output) Alarm(reason, problem string, args ...any) *Wait {
 	return s.Report(Alarm, NewWait(reason, problem, args...))
 }
 
 // Warn reports a Warning.
-func (s *Stage) Warn(problem string, args ...any) *Wait {
+func (s *Output) Warn(problem string, args ...any) *Wait {
 	return s.Report(Warning, NewWait("", problem, args...))
 }
 
-// First returns the most important Wait of the stage with this severity, or nil.
-func (s Stage) First(severity Severity) *Wait {
-	if i := slices.IndexFunc(s.Reported, func(w *Wait) bool { return w.Severity == severity }); i >= 0 {
-		return s.Reported[i]
+// FirstWait returns the most important Wait of the stage with this severity, or nil.
+func (s Output) FirstWait(severity Severity) *Wait {
+	if i := slices.IndexFunc(s.Waits, func(w *Wait) bool { return w.Severity == severity }); i >= 0 {
+		return s.Waits[i]
 	}
 	return nil
 }
 
 // UnreachableAdvice names the usual reasons why checks get no answer.
 const UnreachableAdvice = "A NetworkPolicy or the strict mTLS of a service mesh may block the operator. " +
-	AllowChecks + ". In a mesh, use a job or prometheus check"
+	NetworkPolicyAdvice + ". In a mesh, use a job or prometheus check"
 
 // ForeignEndpoints is an object that adds endpoints to a Service which its selector does not match.
 func ForeignEndpoints(namespace, service, object string) *Wait {
@@ -113,7 +113,7 @@ func ForeignPart(namespace, kind, name string) *Wait {
 }
 
 // BlockUngoverned reports that the admission policies do not protect the namespace yet.
-func (s *Stage) BlockUngoverned() {
+func (s *Output) BlockUngoverned() {
 	s.WakeBy(s.in.Now.Add(world.PollInterval))
 	if s.in.Namespace.BlockingObject == "" {
 		s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The operator could not label and inspect namespace %s", s.in.Release.Namespace).
@@ -125,8 +125,8 @@ func (s *Stage) BlockUngoverned() {
 }
 
 // WaitForOutdatedPod waits for a Pod of an earlier revision in a color. It is nil if there is none.
-func WaitForOutdatedPod(deployment world.Workload) *Wait {
-	if pod := deployment.Leftover(); pod != nil {
+func WaitForOutdatedPod(deployment world.Deployment) *Wait {
+	if pod := deployment.RunningOutdatedPod(); pod != nil {
 		return WaitFor("Pod %s to end", pod.Name)
 	}
 	return nil

@@ -30,7 +30,7 @@ func (t *tracker) note(kind record.Type, id, user string, details record.Details
 		r, user, details = t.about(kind, fmt.Sprint(kind, "/after/", t.waiting[0].ID)), "", record.Details{Overflow: true}
 	}
 	if details.Time, r.Details = t.in.Now.UTC(), &details; !known(r.ID) {
-		r.Attribute(t.in.People, user)
+		r.AttributeTo(t.in.People, user)
 		t.wait(r)
 	}
 }
@@ -81,7 +81,7 @@ func (t *tracker) rotations(actions []effect.Action) {
 func (t *tracker) lostServices() {
 	t.now.ServiceUIDs = nil
 	was, now := t.was.Active, t.now.Active
-	if t.in.Deleting() { // the record of the deletion says that the protection ends
+	if t.in.IsDeleting() { // the record of the deletion says that the protection ends
 		t.now.ServiceUIDs = t.was.ServiceUIDs
 		return
 	}

@@ -23,7 +23,7 @@ type tenant struct{ world.World }
 
 func newTenant() *tenant {
 	w := &tenant{world.World{Now: time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC), Services: []world.Service{{Name: "shop", UID: "1"}}}}
-	w.Release.Status.Active = &v1alpha1.ActiveStatus{Revision: v1alpha1.Revision{
+	w.Release.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{
 		Digest: "active", Services: []v1alpha1.RoutedService{{ServiceRef: v1alpha1.ServiceRef{Name: "shop"}}},
 		Config: []v1alpha1.ConfigCopy{secret("tls")},
 	}}

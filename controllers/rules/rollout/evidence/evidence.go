@@ -25,11 +25,11 @@ func (t *tracker) evidence(reason v1alpha1.SwitchReason, breakGlassID string) (*
 		return nil, nil
 	}
 	c := t.now.Candidate
-	stored := t.in.Stored(c.Digest)
+	stored := t.in.StoredRevision(c.Digest)
 	if stored == nil {
 		return nil, errors.New("the ControllerRevision of the candidate is missing")
 	}
-	verdict, traced := t.in.Evaluate(c), t.in.Trace(c, t.now.Active)
+	verdict, traced := t.in.EvaluateVotes(c), t.in.TraceProvenance(c, t.now.Active)
 	e := &record.Evidence{
 		RevisionNumber: c.RevisionNumber, Content: stored.Content, RequestTime: c.StartTime.UTC(), Required: verdict.Total,
 		Authors: slices.Clone(c.Authors), UnknownAuthor: t.unknownAuthor(c),
@@ -99,10 +99,10 @@ func withoutPeople(policy approval.Policy) approval.Policy {
 	return policy
 }
 
-// Outdated reports whether a record has other policies in its evidence than these.
+// HasOutdatedPolicies reports whether a record has other policies in its evidence than these.
 //
 //guard:i22
-func Outdated(r *record.Record, policies []approval.Policy) bool {
+func HasOutdatedPolicies(r *record.Record, policies []approval.Policy) bool {
 	e := r.Switch.Evidence
 	return e != nil && !slices.EqualFunc(e.PolicyContents, policies, func(had, has approval.Policy) bool { return reflect.DeepEqual(had, withoutPeople(has)) })
 }

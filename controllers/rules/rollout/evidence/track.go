@@ -60,9 +60,9 @@ func (s Stored) Missing(st *v1alpha1.ReleaseStatus) (missing []record.Record, en
 //guard:i22
 func (s Stored) Audit(rel *v1alpha1.Release) world.Audit {
 	missing, _ := s.Missing(&rel.Status)
-	a := world.Audit{Stored: s, Behind: len(missing) > 0}
-	if sw := rel.Status.Switch; sw.Moving() && sw.Reason.Promotes() && !slices.Contains(s, SwitchID(rel, sw)) {
-		a.Unrecorded = sw.Epoch
+	a := world.Audit{Stored: s, HasBacklog: len(missing) > 0}
+	if sw := rel.Status.Switch; sw.IsPatchingServices() && sw.Reason.Promotes() && !slices.Contains(s, SwitchID(rel, sw)) {
+		a.UnrecordedEpoch = sw.Epoch
 	}
 	return a
 }
@@ -120,20 +120,20 @@ func Track(w *world.World, d effect.Decision, verifier *receipt.Verifier) effect
 	var first record.Record
 	var err error
 	at := -1 // the action that waits for the record
-	switch start := effect.StartIn(d.Actions); {
+	switch start := effect.FindVerifyGate(d.Actions); {
 	case begins && sw.Reason.Promotes():
 		at, first = max(0, indexOf[effect.ShiftTraffic](d.Actions)), t.switched(sw)
 		first.Switch.Evidence, err = t.evidence(sw.Reason, first.BreakGlassID)
 	case start != nil && (start.Reason != v1alpha1.SwitchPromote || len(t.now.Steps) == 1 && slices.ContainsFunc(d.Actions, startsStep)):
 		at = indexOf[effect.VerifyGate](d.Actions)
 		first, err = t.started(start)
-	case w.Deleting() && w.LeavesBy() != "" && len(d.Actions) > 0: // each action can end a part of the protection
+	case w.IsDeleting() && w.LeaveRequester() != "" && len(d.Actions) > 0: // each action can end a part of the protection
 		at, first = 0, t.about(record.TypeDeletion, "deletion/leave")
-		first.Deletion, first.By = &record.Deletion{Digest: cmp.Or(digestOf(t.now.Active), w.Left.Digest), Unprotected: true}, []string{w.LeavesBy()}
-	case w.Deleting() && t.now.Active != nil:
+		first.Deletion, first.By = &record.Deletion{Digest: cmp.Or(digestOf(t.now.Active), w.RevisionOfDeletedRelease.Digest), Unprotected: true}, []string{w.LeaveRequester()}
+	case w.IsDeleting() && t.now.Active != nil:
 		at, first = indexOf[effect.RemoveFinalizer](d.Actions), t.about(record.TypeDeletion, "deletion")
 		first.Deletion = &record.Deletion{Digest: t.now.Active.Digest}
-		first.Attribute(t.in.People) // the webhook does not see deletions
+		first.AttributeTo(t.in.People) // the webhook does not see deletions
 	}
 	if at >= 0 {
 		d.Actions = slices.Insert(slices.Clone(d.Actions), at, effect.Action(effect.Append{Records: append(t.waiting, first), Err: err}))
@@ -155,7 +155,7 @@ func (t *tracker) timeGate() {
 		c.GateTime = nil
 	}
 	if c.GateTime == nil && c.Digest != "" && t.now.Phase == v1alpha1.PhaseAwaitingApproval {
-		c.GateTime = t.in.TimePtr()
+		c.GateTime = t.in.TimestampPtr()
 	}
 	t.now.Candidate = &c
 }
@@ -172,7 +172,7 @@ func (t *tracker) about(kind record.Type, id string) record.Record {
 func (t *tracker) canceled() bool {
 	was, now := t.was.Switch, t.now.Switch
 	switch {
-	case !was.Moving() || !was.Reason.Promotes():
+	case !was.IsPatchingServices() || !was.Reason.Promotes():
 		return false
 	case firstEpoch(now) == firstEpoch(was):
 		return now.CancelTime != nil
@@ -209,7 +209,7 @@ func digestOf(active *v1alpha1.ActiveStatus) string {
 //
 //guard:i22
 func (t *tracker) from() string {
-	if sw := t.was.Switch; sw.Moving() && !t.canceled() {
+	if sw := t.was.Switch; sw.IsPatchingServices() && !t.canceled() {
 		return sw.To.Digest
 	}
 	return digestOf(t.was.Active)
@@ -219,14 +219,14 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 	r := t.about(record.TypeSwitch, "")
 	r.ID, r.BreakGlassID, r.Switch = SwitchID(&t.in.Release, sw), breakGlassID(sw), &record.Switch{
 		Epoch: firstEpoch(sw), Reason: sw.Reason, From: t.from(), To: sw.To.Digest, StartTime: sw.StartTime.UTC(),
-		Message: sw.Message, Images: imagesOf(t.in.Stored(sw.To.Digest)),
+		Message: sw.Message, Images: imagesOf(t.in.StoredRevision(sw.To.Digest)),
 	}
 	switch c := t.was.Candidate; {
 	case sw.Request == v1alpha1.ByApply:
-		r.Attribute(t.in.People, c.Authors...)
+		r.AttributeTo(t.in.People, c.Authors...)
 		r.UnknownPerson = r.UnknownPerson || c.UnknownAuthor != nil
 	case sw.Request != "" || sw.AskedBy != "":
-		r.Attribute(t.in.People, sw.AskedBy)
+		r.AttributeTo(t.in.People, sw.AskedBy)
 	}
 	return r
 }
@@ -234,7 +234,7 @@ func (t *tracker) switched(sw *v1alpha1.SwitchStatus) record.Record {
 func (t *tracker) started(start *effect.VerifyGate) (r record.Record, err error) {
 	c, reason := t.now.Candidate, start.Reason
 	r = t.about(record.TypeStart, fmt.Sprintf("start/%s/%s", c.Digest, reason))
-	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.in.Now, Images: imagesOf(t.in.Stored(c.Digest))}
+	r.Switch = &record.Switch{Reason: reason, From: t.from(), To: c.Digest, StartTime: t.in.Now, Images: imagesOf(t.in.StoredRevision(c.Digest))}
 	if g := start.BreakGlass; g != nil {
 		r.ID, r.BreakGlassID = r.ID+"/"+g.ID, g.ID
 	} else if back := t.now.RolledBack; reason == v1alpha1.SwitchUndo {

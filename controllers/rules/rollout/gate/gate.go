@@ -4,7 +4,7 @@
 // Package gate is the stage that decides whether the candidate may get traffic. Judge counts the votes. Promote
 // asks for a switch unless there is an Obstacle, such as a missing approval or a check that has not passed:
 //
-//	ruling := gate.Promote(gate.Judge(in, flow, active, cand), cand)
+//	ruling := gate.PromoteIfOpen(gate.CountVotes(in, flow, active, cand), cand)
 //	if ruling.Move != nil {
 //
 // Steps, and Pods that start only after the approval, run new code before the switch. So they need the same
@@ -29,47 +29,47 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// Ruling is the result of the votes and break-glass requests for the candidate.
-type Ruling struct {
+// State is the result of the votes and break-glass requests for the candidate.
+type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
-	out effect.Stage
+	out effect.Output
 
 	votes     []v1alpha1.VoteStatus
 	approvals string
 	rejected  map[string]string
 	Verdict   approval.Verdict
 	// BreakGlass is the valid break-glass request for the candidate, or nil. Ignored are the invalid requests for its digest.
-	BreakGlass *approval.BreakGlassRequest
-	Ignored    []effect.IgnoredRequest
-	// Move is the promotion that this stage asks for, or nil.
-	Move *effect.Move
+	BreakGlass      *approval.BreakGlassRequest
+	IgnoredRequests []effect.IgnoredRequest
+	// SwitchRequest is the promotion that this stage asks for, or nil.
+	SwitchRequest *effect.SwitchRequest
 
-	traffic   traffic.Flow
+	traffic   traffic.State
 	serving   serving.State
 	candidate candidate.State
 }
 
-// Recorded returns the votes that the status records.
-func Recorded(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) Ruling {
+// FromStatus returns the votes that the status records.
+func FromStatus(in *world.World, flow traffic.State, active serving.State, cand candidate.State) State {
 	st := &in.Release.Status
-	return Ruling{
+	return State{
 		in: in, out: effect.NewOutput(in), traffic: flow, serving: active, candidate: cand,
 		votes: st.Votes, approvals: st.Approvals, rejected: st.Rejected,
 	}
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (g *Ruling) Output() effect.Stage { return g.out }
+func (g *State) Output() effect.Output { return g.out }
 
-// Fill sets the fields of the status that this stage owns.
-func (g *Ruling) Fill(st *v1alpha1.ReleaseStatus) {
+// FillStatus sets the fields of the status that this stage owns.
+func (g *State) FillStatus(st *v1alpha1.ReleaseStatus) {
 	st.Votes, st.Approvals, st.Rejected = g.votes, g.approvals, g.rejected
 }
 
-// Judge evaluates the votes on the candidate and explains each of them.
-func Judge(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) Ruling {
-	g := Recorded(in, flow, active, cand)
+// CountVotes evaluates the votes on the candidate and explains each of them.
+func CountVotes(in *world.World, flow traffic.State, active serving.State, cand candidate.State) State {
+	g := FromStatus(in, flow, active, cand)
 	g.votes, g.approvals, g.rejected = nil, "", g.stillRejected()
 	c := cand.Status
 	if c == nil {
@@ -78,7 +78,7 @@ func Judge(in *world.World, flow traffic.Flow, active serving.State, cand candid
 		}
 		return g
 	}
-	g.Verdict = g.in.Evaluate(c)
+	g.Verdict = g.in.EvaluateVotes(c)
 	g.judgeBreakGlass(c)
 	for _, v := range g.Verdict.Votes {
 		if was := g.record(v.Vote); was != "" && !v.Counted {
@@ -97,8 +97,8 @@ func Judge(in *world.World, flow traffic.Flow, active serving.State, cand candid
 // recorded candidate, because this decision may have replaced it.
 //
 //guard:i6
-func (g *Ruling) stillRejected() (revisions map[string]string) {
-	if sw := g.traffic.Landed; sw != nil && sw.Reason.Promotes() && sw.Reason != v1alpha1.SwitchUndo { // an author can roll back, and undo that
+func (g *State) stillRejected() (revisions map[string]string) {
+	if sw := g.traffic.CompletedSwitch; sw != nil && sw.Reason.Promotes() && sw.Reason != v1alpha1.SwitchUndo { // an author can roll back, and undo that
 		return nil
 	}
 	for _, v := range g.in.Votes {
@@ -118,7 +118,7 @@ func (g *Ruling) stillRejected() (revisions map[string]string) {
 
 // wakeForVotes schedules a new decision for when an approval starts or stops counting. The
 // status shows that even if the candidate is not ready.
-func (g *Ruling) wakeForVotes(c *v1alpha1.CandidateStatus) {
+func (g *State) wakeForVotes(c *v1alpha1.CandidateStatus) {
 	g.out.WakeBy(g.Verdict.ValidUntil)
 	g.out.WakeBy(g.Verdict.OpensAt)
 	for _, v := range g.in.Votes {
@@ -132,7 +132,7 @@ func (g *Ruling) wakeForVotes(c *v1alpha1.CandidateStatus) {
 	}
 }
 
-func (g *Ruling) explain(v approval.ExplainedVote) {
+func (g *State) explain(v approval.ExplainedVote) {
 	vs := v1alpha1.VoteStatus{
 		Slot: text.Clip(v.Slot, 63), User: text.Clip(v.User, 253), Decision: text.Clip(string(v.Decision), 16), Counted: v.Counted,
 		Rule: text.Clip(v.Rule, 320), Why: text.Clip(v.Why, 512),
@@ -147,7 +147,7 @@ func (g *Ruling) explain(v approval.ExplainedVote) {
 
 // record says what a vote did for a revision that was promoted. It is empty if the vote is not
 // valid, or if the history does not have its revision.
-func (g *Ruling) record(v approval.Vote) string {
+func (g *State) record(v approval.Vote) string {
 	if v.Invalid != "" || v.Digest == "" {
 		return ""
 	}
@@ -168,8 +168,8 @@ func (g *Ruling) record(v approval.Vote) string {
 }
 
 // judgeBreakGlass finds the break-glass request that promotes the candidate.
-func (g *Ruling) judgeBreakGlass(c *v1alpha1.CandidateStatus) {
-	g.BreakGlass, g.Ignored = g.validBreakGlass(c)
+func (g *State) judgeBreakGlass(c *v1alpha1.CandidateStatus) {
+	g.BreakGlass, g.IgnoredRequests = g.validBreakGlass(c)
 	if g.BreakGlass != nil {
 		g.out.WakeBy(approval.BreakGlassExpiry(g.in.Policies, *g.BreakGlass))
 	}
@@ -179,8 +179,8 @@ func (g *Ruling) judgeBreakGlass(c *v1alpha1.CandidateStatus) {
 }
 
 // validBreakGlass returns the first valid break-glass request by slot, and why earlier ones are not valid.
-func (g *Ruling) validBreakGlass(c *v1alpha1.CandidateStatus) (valid *approval.BreakGlassRequest, void []effect.IgnoredRequest) {
-	subject := g.in.Subject(c)
+func (g *State) validBreakGlass(c *v1alpha1.CandidateStatus) (valid *approval.BreakGlassRequest, void []effect.IgnoredRequest) {
+	subject := g.in.ApprovalSubject(c)
 	for i := range g.in.BreakGlassRequests {
 		request := &g.in.BreakGlassRequests[i]
 		why := approval.BreakGlassInvalid(g.in.Policies, subject, *request, g.in.Now)
@@ -194,13 +194,13 @@ func (g *Ruling) validBreakGlass(c *v1alpha1.CandidateStatus) (valid *approval.B
 	return nil, void
 }
 
-// Method is how people promote the candidate, or empty. Approvals wait for the review of a
+// PromotionReason is how people promote the candidate, or empty. Approvals wait for the review of a
 // break-glass. Another break-glass does not. The undoing of a rollback waits only for a veto.
 //
 //guard:i1
-func (g *Ruling) Method() v1alpha1.SwitchReason {
+func (g *State) PromotionReason() v1alpha1.SwitchReason {
 	switch {
-	case g.candidate.Undoing():
+	case g.candidate.IsUndoingRollback():
 		if !g.candidate.MayBeVetoed() {
 			return v1alpha1.SwitchUndo
 		}
@@ -215,17 +215,17 @@ func (g *Ruling) Method() v1alpha1.SwitchReason {
 // ValidUntil is when the requested promotion or the one in progress expires, if nothing else changes. Zero means never.
 //
 //guard:i7
-func (g *Ruling) ValidUntil() time.Time {
-	if g.Move != nil {
-		return g.openUntil(g.Move.Reason)
+func (g *State) ValidUntil() time.Time {
+	if g.SwitchRequest != nil {
+		return g.openUntil(g.SwitchRequest.Reason)
 	}
-	return g.openUntil(ptr.Deref(g.traffic.Moving(), v1alpha1.SwitchStatus{}).Reason)
+	return g.openUntil(ptr.Deref(g.traffic.PatchingSwitch(), v1alpha1.SwitchStatus{}).Reason)
 }
 
 // openUntil is when the votes, the request to undo or the break-glass expire. Zero means never.
 //
 //guard:i7
-func (g *Ruling) openUntil(reason v1alpha1.SwitchReason) time.Time {
+func (g *State) openUntil(reason v1alpha1.SwitchReason) time.Time {
 	switch back := g.candidate.RolledBack; {
 	case reason == v1alpha1.SwitchPromote:
 		return g.Verdict.ValidUntil
@@ -237,8 +237,8 @@ func (g *Ruling) openUntil(reason v1alpha1.SwitchReason) time.Time {
 	return g.in.Now
 }
 
-// Spent reports whether the vote in a slot is for a promoted revision. Nobody needs an event that
+// VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. Nobody needs an event that
 // it does not count for the next one.
-func (g *Ruling) Spent(slot string) bool {
+func (g *State) VoteIsForPromotedRevision(slot string) bool {
 	return slices.ContainsFunc(g.in.Votes, func(v approval.Vote) bool { return v.Slot == slot && g.record(v) != "" })
 }

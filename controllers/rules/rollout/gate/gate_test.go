@@ -19,7 +19,7 @@ import (
 )
 
 func TestAskingForAPromotion(t *testing.T) {
-	step := func(_ *Case, s *Ruling) { *s = Promote(*s, s.candidate) }
+	step := func(_ *Case, s *State) { *s = PromoteIfOpen(*s, s.candidate) }
 	tables.Step(t, All(WithCandidate, Approved), step, []Row{
 		{"no obstacle", AsIs, "switch Promote green, reread green, event ReleaseApproved"},
 		{"break-glass", WithBreakGlass, "switch BreakGlass green, reread green"},
@@ -35,8 +35,8 @@ func TestAskingForAPromotion(t *testing.T) {
 		{"Pods are missing", GreenDown, NoEffect},
 		{"the active revision has more Pods", func(p *Case) { p.Blue.Replicas, p.Blue.Ready = 4, 4 }, NoEffect},
 		{"not tested", Untested, NoEffect},
-		{"not approved", func(p *Case) { p.Verdict = p.Evaluate(p.Status.Candidate) }, NoEffect},
-		{"the gate is not verified", func(p *Case) { p.Gate.Intact = false }, NoEffect},
+		{"not approved", func(p *Case) { p.Verdict = p.EvaluateVotes(p.Status.Candidate) }, NoEffect},
+		{"the gate is not verified", func(p *Case) { p.SelfTest.Intact = false }, NoEffect},
 		{"the image of a Pod is unknown", func(p *Case) { p.Green.Pods[0].Images = nil }, NoEffect},
 		{"the Deployment counts a Pod that is not ready", func(p *Case) { p.Green.Pods[0].Ready = false }, NoEffect},
 		{"no image has a digest to compare", func(p *Case) { p.Green.Template.Spec.Containers[0].Image, p.Green.Pods = "app:1", nil },
@@ -51,13 +51,13 @@ func TestAskingForAPromotion(t *testing.T) {
 		{"a preview is too small", All(PreviewSized, func(p *Case) { p.Green.Available = 1 }), NoEffect},
 		{"no room for records", noRoom, NoEffect},
 		{"break-glass without room for records", All(WithBreakGlass, noRoom), "switch BreakGlass green, reread green"},
-		{"break-glass before an earlier record", All(WithBreakGlass, func(p *Case) { p.Audit.Behind = true }), NoEffect},
+		{"break-glass before an earlier record", All(WithBreakGlass, func(p *Case) { p.Audit.HasBacklog = true }), NoEffect},
 		{"very many switches were canceled", All(Canceled, canceledOften(31)), NoEffect},
 		{"fewer switches were canceled", All(Canceled, canceledOften(30)), "switch Promote green, reread green, event ReleaseApproved"},
 	})
 }
 
-func noRoom(p *Case) { p.Audit.Full = "no room" }
+func noRoom(p *Case) { p.Audit.WhyFull = "no room" }
 
 // canceledOften makes this the epoch of a switch that was canceled a minute ago.
 func canceledOften(epoch int64) func(*Case) {
@@ -68,7 +68,7 @@ func canceledOften(epoch int64) func(*Case) {
 }
 
 func TestPreviewGrowsLast(t *testing.T) {
-	ask := func(_ *Case, s *Ruling) any { return s.needsOnlyScaleUp() }
+	ask := func(_ *Case, s *State) any { return s.needsOnlyScaleUp() }
 	tables.Answer(t, All(WithCandidate, Approved, PreviewSized, func(p *Case) { p.Green.Available = 1 }), ask, []Row{
 		{"nothing else is missing", AsIs, "true"},
 		{"not approved", func(p *Case) { p.Verdict = approval.Verdict{} }, "false"},
@@ -91,7 +91,7 @@ func TestPromotionRecordsApproversAndRemovedServices(t *testing.T) {
 }
 
 func TestExpiryOfAPromotion(t *testing.T) {
-	ask := func(p *Case, s *Ruling) any { return s.ValidUntil().Sub(Noon) }
+	ask := func(p *Case, s *State) any { return s.ValidUntil().Sub(Noon) }
 	tables.Answer(t, All(WithCandidate, Approved, Promoting), ask, []Row{
 		{"approvals", AsIs, "1m0s"},
 		{"break-glass", All(WithBreakGlass, func(p *Case) { p.Status.Switch.Reason = v1alpha1.SwitchBreakGlass }), "1h0m0s"},
@@ -107,7 +107,7 @@ func TestRejectedRevisions(t *testing.T) {
 	landed := func(reason v1alpha1.SwitchReason) func(*Case) {
 		return func(p *Case) { p.Landed = &v1alpha1.SwitchStatus{Reason: reason} }
 	}
-	tables.Answer(t, base, func(p *Case, s *Ruling) any { return fmt.Sprint(s.stillRejected()) }, []Row{
+	tables.Answer(t, base, func(p *Case, s *State) any { return fmt.Sprint(s.stillRejected()) }, []Row{
 		{"two rejections", AsIs, "map[d0:r0 d2:r2]"},
 		{"an approval", func(p *Case) { p.Votes[1].Decision = approval.Approve }, "map[d0:r0]"},
 		{"an unknown digest", func(p *Case) { p.Votes[1].Digest = "other" }, "map[d0:r0]"},
@@ -118,16 +118,16 @@ func TestRejectedRevisions(t *testing.T) {
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
-var tables = Tables[*Ruling](func(p *Case) *Ruling {
-	flow := traffic.Recorded(p.World)
-	if flow.Landed = p.Landed; p.Move != nil {
-		flow = traffic.Own(flow, effect.Routes{Active: p.Status.Active}, p.Move)
+var tables = Tables[*State](func(p *Case) *State {
+	flow := traffic.FromStatus(p.World)
+	if flow.CompletedSwitch = p.Landed; p.Move != nil {
+		flow = traffic.ManageServices(flow, effect.Routes{Active: p.Status.Active}, p.Move)
 	}
-	active := serving.Recorded(p.World, flow)
-	active.Restoring = p.Restoring
-	cand := candidate.Recorded(p.World, flow, active)
+	active := serving.FromStatus(p.World, flow)
+	active.RedeployingPrevious = p.Restoring
+	cand := candidate.FromStatus(p.World, flow, active)
 	cand.Checks = p.BeforeSwitch
-	g := Recorded(p.World, flow, active, cand)
+	g := FromStatus(p.World, flow, active, cand)
 	g.Verdict, g.BreakGlass = p.Verdict, p.BreakGlass
 	return &g
 })

@@ -20,18 +20,18 @@ import (
 // needsOnlyScaleUp reports whether the candidate can be promoted as soon as it has its full size.
 //
 //guard:i1
-func (g *Ruling) needsOnlyScaleUp() bool {
-	return g.candidate.Workable() && g.candidate.Status.Size != v1alpha1.FullSize && g.beforeSteps() == nil && g.candidate.StepsDone()
+func (g *State) needsOnlyScaleUp() bool {
+	return g.candidate.MayChangeIdleColor() && g.candidate.Status.Size != v1alpha1.FullSize && g.beforeSteps() == nil && g.candidate.StepsDone()
 }
 
-// Promote asks for a switch to the candidate if there is no obstacle.
+// PromoteIfOpen asks for a switch to the candidate if there is no obstacle.
 //
 //guard:i1
-func Promote(g Ruling, cand candidate.State) Ruling {
-	if g.candidate = cand; cand.Workable() && g.Obstacle() == nil {
-		g.Move = g.promotion()
-		if g.Move.Reason == v1alpha1.SwitchPromote {
-			g.out.Note(effect.NoticeReleaseApproved, fmt.Sprintf("%s approved %s", text.List(g.Move.To.Approvers), text.Short(cand.Status.Digest)))
+func PromoteIfOpen(g State, cand candidate.State) State {
+	if g.candidate = cand; cand.MayChangeIdleColor() && g.Obstacle() == nil {
+		g.SwitchRequest = g.promotion()
+		if g.SwitchRequest.Reason == v1alpha1.SwitchPromote {
+			g.out.RecordEvent(effect.EventReleaseApproved, fmt.Sprintf("%s approved %s", text.List(g.SwitchRequest.To.Approvers), text.Short(cand.Status.Digest)))
 		}
 	}
 	return g
@@ -41,16 +41,16 @@ func Promote(g Ruling, cand candidate.State) Ruling {
 // first. A lack of room stops neither break-glass nor an undo.
 //
 //guard:i22
-func (g *Ruling) awaitsRecords() bool {
-	return g.in.Audit.Behind || g.in.Audit.Full != "" && g.Method() == v1alpha1.SwitchPromote
+func (g *State) awaitsRecords() bool {
+	return g.in.Audit.HasBacklog || g.in.Audit.WhyFull != "" && g.PromotionReason() == v1alpha1.SwitchPromote
 }
 
 // promotion records everything that the operator needs to observe the candidate, and to roll back to it later.
 //
 //guard:i1
-func (g *Ruling) promotion() *effect.Move {
+func (g *State) promotion() *effect.SwitchRequest {
 	c := g.candidate.Status
-	reason := g.Method()
+	reason := g.PromotionReason()
 	services := g.in.ServicesWithActive(g.serving.Active, g.in.SpecServices())
 	var removed []string
 	for _, ref := range services {
@@ -58,12 +58,12 @@ func (g *Ruling) promotion() *effect.Move {
 			removed = append(removed, ref.Name)
 		}
 	}
-	to := g.in.Stored(c.Digest).Status()
-	traced := g.in.Trace(c, g.serving.Active)
+	to := g.in.StoredRevision(c.Digest).Status()
+	traced := g.in.TraceProvenance(c, g.serving.Active)
 	to.Color, to.TemplateHash, to.Authors, to.Approvers = c.Color, c.TemplateHash, slices.Clone(c.Authors), approversOf(g.Verdict)
 	to.Commits, to.Origins = traced.Commits, traced.Origins
 	to.Services, to.RemovedServices, to.PortHashes, to.ReplacedPorts = services, removed, g.in.PortHashes(services), g.portsReplacedBy(g.in.SpecServices())
-	m := &effect.Move{Reason: reason, NewPods: true, BreakGlass: g.BreakGlass, To: to}
+	m := &effect.SwitchRequest{Reason: reason, NewPods: true, BreakGlass: g.BreakGlass, To: to}
 	if back := g.candidate.RolledBack; reason == v1alpha1.SwitchUndo {
 		m.AskedBy, m.Message = back.AskedBy, back.AskedBy+" undid the rollback"
 		m.To.Approvers, m.To.Commits, m.To.Origins, m.To.BreakGlassID = back.Approvers, back.Commits, back.Origins, back.BreakGlassID
@@ -88,14 +88,14 @@ func approversOf(verdict approval.Verdict) []string {
 // place where the gate opens.
 //
 //guard:i1
-func (g *Ruling) Obstacle() *effect.Wait {
+func (g *State) Obstacle() *effect.Wait {
 	switch earlier := g.beforeSteps(); {
 	case earlier != nil:
 		return earlier
 	case !g.candidate.StepsDone():
 		return effect.WaitFor("the steps")
 	case g.candidate.Status.Size != v1alpha1.FullSize:
-		return g.candidate.Growth()
+		return g.candidate.WaitForScaleUp()
 	}
 	return nil
 }
@@ -103,50 +103,50 @@ func (g *Ruling) Obstacle() *effect.Wait {
 // beforeSteps is the first obstacle that also keeps the first step from starting, or nil.
 //
 //guard:i1
-func (g *Ruling) beforeSteps() *effect.Wait {
+func (g *State) beforeSteps() *effect.Wait {
 	c := g.candidate.Status
-	w := g.in.Workload(c.Color)
+	w := g.in.Deployment(c.Color)
 	switch {
 	case !g.prepared():
 		return effect.WaitFor("the candidate to be prepared")
-	case !g.in.Copied(c.Config):
+	case !g.in.CopiesAreUsable(c.Config):
 		return effect.WaitFor("the copies of ConfigMaps and Secrets")
-	case g.in.Stored(c.Digest) == nil:
+	case g.in.StoredRevision(c.Digest) == nil:
 		return effect.WaitFor("ControllerRevision %s", revision.ObjectName(g.in.Release.Name, c.Digest))
-	case g.candidate.Held() && g.Method() == "":
-		return g.Unapproved()
-	case g.candidate.Held() && g.awaitsRecords():
+	case g.candidate.WaitsForApprovalToStart() && g.PromotionReason() == "":
+		return g.WaitForPeople()
+	case g.candidate.WaitsForApprovalToStart() && g.awaitsRecords():
 		return g.unrecorded()
-	case g.candidate.Held() || !w.Complete(g.candidate.Enough()):
+	case g.candidate.WaitsForApprovalToStart() || !w.IsComplete(g.candidate.RequiredReplicas()):
 		return effect.WaitFor("the Pods of %s", c.Color)
-	case c.TestTime == nil || !g.candidate.Passes():
+	case c.TestTime == nil || !g.candidate.PassesChecks():
 		return effect.WaitFor("the checks before the switch")
-	case g.Method() == "":
-		return g.Unapproved()
-	case !g.in.Gate.Intact:
+	case g.PromotionReason() == "":
+		return g.WaitForPeople()
+	case !g.in.SelfTest.Intact:
 		return effect.WaitFor("the gate to be verified")
 	}
-	if pods := cmp.Or(g.candidate.OtherImage(), effect.WaitForOutdatedPod(g.in.Workload(c.Color))); pods != nil {
+	if pods := cmp.Or(g.candidate.WaitForApprovedImages(), effect.WaitForOutdatedPod(g.in.Deployment(c.Color))); pods != nil {
 		return pods
 	}
 	switch other := c.Color.Other(); {
-	case !g.in.PreviewsComplete(g.in.Spec.Written.Services, c.Color, g.candidate.Size()):
+	case !g.in.PreviewsComplete(g.in.Spec.Written.Services, c.Color, g.candidate.DesiredReplicas()):
 		return effect.WaitFor("the endpoints of the preview Services")
 	case g.serving.WaitsForCopy(other):
-		return cmp.Or(effect.WaitForOutdatedPod(g.in.Workload(other)),
-			effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback", world.WorkloadName(g.in.Release.Name, other), g.serving.Adopted.Name))
+		return cmp.Or(effect.WaitForOutdatedPod(g.in.Deployment(other)),
+			effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback", world.DeploymentName(g.in.Release.Name, other), g.serving.Adopted.Name))
 	case !g.traffic.OwnsServices():
 		return effect.WaitFor("the operator to take ownership of the Services and their EndpointSlices (delete any EndpointSlice that does not get the label %s)", v1alpha1.ReleaseLabel)
 	case g.awaitsRecords():
 		return g.unrecorded()
-	case g.traffic.BacksOff():
+	case g.traffic.IsBackingOff():
 		return effect.WaitFor("the next try. %s", g.traffic.Switch.Message)
 	}
 	return nil
 }
 
-// Unapproved says what people still have to do.
-func (g *Ruling) Unapproved() *effect.Wait {
+// WaitForPeople says what people still have to do.
+func (g *State) WaitForPeople() *effect.Wait {
 	if pending := g.traffic.PendingReviews; len(pending) > 0 {
 		return effect.NewWait(v1alpha1.ReasonReviewPending, "a review of the break-glass by %s (%q)", pending[0].By, pending[0].Ticket)
 	}
@@ -154,15 +154,15 @@ func (g *Ruling) Unapproved() *effect.Wait {
 }
 
 // unrecorded says why awaitsRecords is true.
-func (g *Ruling) unrecorded() *effect.Wait {
-	if g.in.Audit.Behind {
+func (g *State) unrecorded() *effect.Wait {
+	if g.in.Audit.HasBacklog {
 		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.in.Audit.Failure))
 	}
-	return effect.WaitFor("room for its audit record. %s", g.in.Audit.Full)
+	return effect.WaitFor("room for its audit record. %s", g.in.Audit.WhyFull)
 }
 
 // portsReplacedBy lists the current ports of the Services whose ports a revision changes.
-func (g *Ruling) portsReplacedBy(refs []v1alpha1.RoutedService) (replaced []v1alpha1.RoutedService) {
+func (g *State) portsReplacedBy(refs []v1alpha1.RoutedService) (replaced []v1alpha1.RoutedService) {
 	for i := range g.in.Services {
 		if svc := &g.in.Services[i]; world.PortsDiffer(refs, svc) {
 			replaced = append(replaced, v1alpha1.RoutedService{ServiceRef: v1alpha1.ServiceRef{Name: svc.Name}, SwitchedPorts: v1alpha1.PortsOf(svc.Ports)})

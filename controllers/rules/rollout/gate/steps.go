@@ -9,13 +9,13 @@ import "github.com/countersign/countersign/controllers/rules/rollout/effect"
 // first step waits for everything that a switch waits for, except for Pods that only start later.
 //
 //guard:i20
-func (g *Ruling) stepPermit() *effect.VerifyGate {
+func (g *State) stepPermit() *effect.VerifyGate {
 	if len(g.in.Spec.Written.Steps) == 0 || !g.MayStart() {
 		return nil
 	}
 	// The first step waits until the Pods have passed their checks, unless the Pods start after the steps.
 	isFirstStep := g.candidate.OwnSteps() == nil
-	podsStartFirst := !g.candidate.Held()
+	podsStartFirst := !g.candidate.WaitsForApprovalToStart()
 	if isFirstStep && podsStartFirst {
 		if g.beforeSteps() != nil || g.candidate.StepsDone() {
 			return nil

@@ -21,29 +21,29 @@ func (s *State) observing() bool { return s.active.CompletionTime == nil }
 //guard:i11
 func (s *State) judge(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
 	id, written := world.IDOf(*p), st.Written != ""
-	h := s.in.Health(have.Workload, s.active.ProgressDeadlineSeconds, time.Time{})
-	s.out.WakeBy(h.Until)
+	h := s.in.HealthOf(have.Deployment, s.active.ProgressDeadlineSeconds, time.Time{})
+	s.out.WakeBy(h.ValidUntil)
 	changing := !written && p.Kind == v1alpha1.PartWorker && s.render(s.content, p).Template.Labels[v1alpha1.ContentLabel] != have.RevisionHash
 	st.FailedBefore = s.recorded(id).FailedBefore
 	if changing {
-		st.FailedBefore = h.Loops || h.FailsAgain && !h.Ready
+		st.FailedBefore = h.CrashLoops || h.FailedRepeatedly && !h.Ready
 	}
 	switch {
 	case st.Message != "":
 	case !written:
 		st.Message = "the operator writes its " + id.ObjectKind()
-	case h.Loops:
+	case h.CrashLoops:
 		st.Message = cmp.Or(h.Trouble, "its Pods keep crashing")
-	case h.Unsteady() || st.AvailableReplicas < st.Replicas:
-		st.Message = cmp.Or(h.Trouble, h.Initializes)
+	case h.IsUnsteady() || st.AvailableReplicas < st.Replicas:
+		st.Message = cmp.Or(h.Trouble, h.InitMessage)
 	}
-	if h.Loops || st.Replicas > 0 && !slices.ContainsFunc(have.Pods, world.Pod.Serves) {
-		s.Down = cmp.Or(s.Down, "Worker "+p.Name+" has no working Pod"+because(st.Message))
+	if h.CrashLoops || st.Replicas > 0 && !slices.ContainsFunc(have.Pods, world.Pod.IsServing) {
+		s.WorkerOutage = cmp.Or(s.WorkerOutage, "Worker "+p.Name+" has no working Pod"+because(st.Message))
 	}
-	if st.UpToDate && st.AvailableReplicas >= st.Replicas && !h.Unsteady() && (h.Ready || st.Replicas == 0) {
+	if st.UpToDate && st.AvailableReplicas >= st.Replicas && !h.IsUnsteady() && (h.Ready || st.Replicas == 0) {
 		return
 	}
-	s.Waits = cmp.Or(s.Waits, id.String()+" to become available"+because(st.Message))
+	s.WaitingFor = cmp.Or(s.WaitingFor, id.String()+" to become available"+because(st.Message))
 	if !s.observing() || st.FailedBefore || !s.changed(p) || s.awaitsOldPods(p) {
 		return
 	}
@@ -57,28 +57,28 @@ func (s *State) judge(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartSt
 //
 //guard:i11
 func (s *State) watchDeadlines(id world.PartID, h world.Health, down bool, st *v1alpha1.PartStatus) {
-	s.Undecided = s.Undecided || down || h.Unsteady()
+	s.MayStillFail = s.MayStillFail || down || h.IsUnsteady()
 	fail := func(what string) {
 		s.Failure = cmp.Or(s.Failure, fmt.Sprintf("The %s %s%s", id, what, because(st.Message)))
 	}
 	switch {
-	case h.Loops:
+	case h.CrashLoops:
 		fail("is in a crash loop")
-	case h.Hangs:
+	case h.StartTimedOut:
 		fail(fmt.Sprintf("has a Pod that did not become ready within %d seconds", s.active.ProgressDeadlineSeconds))
 	}
-	if !down && !h.FailsAgain {
+	if !down && !h.FailedRepeatedly {
 		return
 	}
 	if st.UnreadyTime = s.recorded(id).UnreadyTime; st.UnreadyTime == nil || st.UnreadyTime.Before(&s.active.StartTime) {
-		st.UnreadyTime = s.in.TimePtr()
+		st.UnreadyTime = s.in.TimestampPtr()
 	}
 	limit := s.active.ProgressDeadlineSeconds
-	if h.FailsAgain {
+	if h.FailedRepeatedly {
 		limit = s.active.ReadinessGraceSeconds
 	}
 	deadline := s.in.DeadlineAfter(st.UnreadyTime.Time, limit)
-	if s.out.WakeBy(deadline); s.in.Passed(deadline) {
+	if s.out.WakeBy(deadline); s.in.HasPassed(deadline) {
 		fail(fmt.Sprintf("was not ready for %d seconds", limit))
 	}
 }
@@ -92,7 +92,7 @@ func waitsForRoom(have world.Part) bool {
 		return !pod.Terminating && !pod.Ended && pod.RevisionHash == have.RevisionHash
 	}
 	if slices.ContainsFunc(have.Pods, isNew) {
-		return !slices.ContainsFunc(have.Pods, func(pod world.Pod) bool { return isNew(pod) && !pod.Unplaced })
+		return !slices.ContainsFunc(have.Pods, func(pod world.Pod) bool { return isNew(pod) && !pod.Unschedulable })
 	}
 	return have.OverQuota || slices.ContainsFunc(have.Pods, func(pod world.Pod) bool { return pod.Terminating })
 }

@@ -47,18 +47,18 @@ const recheckDelay = time.Second
 type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
-	out effect.Stage
+	out effect.Output
 
 	// Status is status.parts.
 	Status []v1alpha1.PartStatus
 	// Failure says why a part fails the active revision, or is empty.
 	Failure string
-	// Waits says what the observation waits for, after the words "waiting for". It is empty if all parts are available.
-	Waits string
-	// Undecided is true while a part that the promotion has changed can still fail the revision.
-	Undecided bool
-	// Down says which worker does no work, or is empty.
-	Down string
+	// WaitingFor says what the observation waits for, after the words "waiting for". It is empty if all parts are available.
+	WaitingFor string
+	// MayStillFail is true while a part that the promotion has changed can still fail the revision.
+	MayStillFail bool
+	// WorkerOutage says which worker does no work, or is empty.
+	WorkerOutage string
 
 	active *v1alpha1.ActiveStatus
 	// content is what the active revision runs, and previous is what a rollback would run. Each can be nil.
@@ -66,7 +66,7 @@ type State struct {
 }
 
 // Output returns the writes, events and faults of the parts.
-func (s *State) Output() effect.Stage { return s.out }
+func (s *State) Output() effect.Output { return s.out }
 
 // Watch compares the parts with the active revision.
 //
@@ -78,10 +78,10 @@ func Watch(in *world.World, active *v1alpha1.ActiveStatus, previous *v1alpha1.Pr
 		return s
 	}
 	if previous != nil {
-		s.previous = in.Content(&previous.Revision)
+		s.previous = in.ContentOf(&previous.RevisionStatus)
 	}
-	switch s.content = in.Content(&active.Revision); {
-	case in.Uninstalled():
+	switch s.content = in.ContentOf(&active.RevisionStatus); {
+	case in.IsUninstalled():
 		s.converge(nil, in.Parts)
 	case s.content != nil:
 		s.converge(s.content.Parts(), in.Parts)
@@ -110,18 +110,18 @@ func (s *State) converge(wanted []v1alpha1.Workload, objects []world.Part) {
 //
 //guard:i19
 func (s *State) keepSchedules() {
-	arrived := s.in.Stored(s.in.Release.Status.Arrived)
-	if s.in.Arrived == nil && s.in.Release.Status.Arrived == "" && len(s.in.Problems) == 0 {
+	arrived := s.in.StoredRevision(s.in.Release.Status.Arrived)
+	if s.in.InitialRevision == nil && s.in.Release.Status.Arrived == "" && len(s.in.SpecProblems) == 0 {
 		arrived = &revision.Stored{} // no source has run, so the CronJobs of earlier sources end
 	}
-	if arrived == nil || !s.in.Namespace.Passed || s.in.Unlisted {
+	if arrived == nil || !s.in.Namespace.Passed || s.in.NotInIndex {
 		return
 	}
-	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.in.TimePtr()}, &arrived.Revision
+	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.in.TimestampPtr()}, &arrived.Revision
 	wanted := slices.DeleteFunc(arrived.Parts(), func(p v1alpha1.Workload) bool {
 		source, have := s.in.SourceOfPart(p.Name), s.in.Part(world.IDOf(p))
-		ran := p.Kind == v1alpha1.PartCronJob && p.Source == source.Name && source.CronJob && source.Ran != nil // the spec can have changed its sources
-		return !ran || !source.Held() || have.UID != "" && have.Epoch != "0" || s.in.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
+		ran := p.Kind == v1alpha1.PartCronJob && p.Source == source.Name && source.CronJob && source.InitialContent != nil // the spec can have changed its sources
+		return !ran || !source.PausedByRelease() || have.UID != "" && have.Epoch != "0" || s.in.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
 	})
 	s.converge(wanted, slices.DeleteFunc(slices.Clone(s.in.Parts), func(have world.Part) bool { return have.Epoch != "0" }))
 }
@@ -135,7 +135,7 @@ func (s *State) reportLost() {
 			s.Status = append(s.Status, v1alpha1.PartStatus{
 				Kind: have.ID.Kind, Name: have.ID.Name, Replicas: have.Replicas, AvailableReplicas: have.Available, Suspended: have.Suspended, Message: "its active content is unknown",
 			})
-			s.Waits = have.ID.String() + " to get the active revision"
+			s.WaitingFor = have.ID.String() + " to get the active revision"
 		}
 	}
 	s.out.Alarm(v1alpha1.ReasonDrifted, "Somebody deleted or changed ControllerRevision %s, so the operator cannot deploy the active revision", revision.ObjectName(s.in.Release.Name, s.active.Digest)).
@@ -154,7 +154,7 @@ func (s *State) follow(p *v1alpha1.Workload) v1alpha1.PartStatus {
 	id := world.IDOf(*p)
 	have := s.in.Part(id)
 	st := v1alpha1.PartStatus{Kind: p.Kind, Name: p.Name, Replicas: have.Replicas, Suspended: have.Suspended}
-	if slices.ContainsFunc(have.Pods, world.Pod.Serves) { // the status of the Deployment can be late
+	if slices.ContainsFunc(have.Pods, world.Pod.IsServing) { // the status of the Deployment can be late
 		st.AvailableReplicas = have.Available
 	}
 	if have.Foreign {
@@ -183,29 +183,29 @@ func (s *State) apply(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartSt
 		metav1.SetMetaDataAnnotation(&want.Template.ObjectMeta, v1alpha1.RestartsAnnotation, strconv.FormatInt(restart, 10))
 	}
 	a := effect.ApplyPart{
-		Seen: effect.See(id, have), Epoch: s.active.Epoch, Sent: hash(want), Replicas: s.replicas(id), Suspend: s.suspends(p, have),
+		Seen: effect.SeenPartOf(id, have), Epoch: s.active.Epoch, Sent: hash(want), Replicas: s.replicas(id), Suspend: s.suspends(p, have),
 	}
 	was, now := s.recorded(id).Written, world.Fingerprint(a.Sent, have.TemplateHash)
-	if have.Exists && have.Labeled && !have.Paused && (now == was || now == s.in.PartsWritten[id]) {
-		st.Written, st.UpToDate = now, p.Kind == v1alpha1.PartCronJob || have.Settled && have.Total == have.Updated
+	if have.Exists && have.Labeled && !have.Paused && (now == was || now == s.in.PartWrites[id]) {
+		st.Written, st.UpToDate = now, p.Kind == v1alpha1.PartCronJob || have.StatusIsCurrent && have.Total == have.Updated
 		if have.Epoch != strconv.FormatInt(a.Epoch, 10) || have.Hash != a.Sent || have.Suspended != a.Suspend || a.Replicas != nil && *a.Replicas != have.Replicas {
 			s.out.Do(a)
 		}
 		return
 	}
 	if strings.HasPrefix(was, world.Fingerprint(a.Sent, "")) {
-		s.out.RecordWarningEvent(effect.NoticePartRestored, fmt.Sprintf("Somebody changed or deleted %s %s. The operator restores it", id.ObjectKind(), v1alpha1.PartName(s.in.Release.Name, p.Name)))
+		s.out.RecordWarningEvent(effect.EventPartRestored, fmt.Sprintf("Somebody changed or deleted %s %s. The operator restores it", id.ObjectKind(), v1alpha1.PartName(s.in.Release.Name, p.Name)))
 	}
 	switch {
-	case have.Leaving():
+	case have.IsTerminating():
 		st.Message = "Kubernetes is deleting its " + id.ObjectKind()
-	case !s.in.Copied(copiesOf(want, s.content.Config)):
+	case !s.in.CopiesAreUsable(copiesOf(want, s.content.Config)):
 		st.Message = "a copy of a ConfigMap or Secret is missing"
 	case s.awaitsOldPods(p):
 		st.Message = "the old Pods of Deployment " + p.Source + " still run"
 	default:
 		a.Content = want
-		if s.out.Do(a); s.in.Refused == "" {
+		if s.out.Do(a); s.in.RefusedWrite == "" {
 			s.out.WakeBy(s.in.Now.Add(recheckDelay))
 		}
 	}
@@ -278,7 +278,7 @@ func (s *State) suspends(content *v1alpha1.Workload, have world.Part) bool {
 //guard:i19
 func (s *State) remove(have world.Part) {
 	st := v1alpha1.PartStatus{Kind: have.ID.Kind, Name: have.ID.Name, Suspended: have.Suspended, Message: "the active revision no longer has it"}
-	switch seen := effect.See(have.ID, have); {
+	switch seen := effect.SeenPartOf(have.ID, have); {
 	case have.ID.Kind == v1alpha1.PartCronJob && (!have.Suspended || have.HasJob && have.Epoch != strconv.FormatInt(s.active.Epoch, 10)):
 		s.out.Do(effect.ApplyPart{Seen: seen, Epoch: s.active.Epoch, Suspend: true})
 	case have.HasJob:

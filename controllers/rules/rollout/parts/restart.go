@@ -27,7 +27,7 @@ func (s *State) lastRestart(id world.PartID, have world.Part) int64 {
 		return mark
 	}
 	if s.recorded(id).Written != "" {
-		s.out.Note(effect.NoticeRestartStarted, fmt.Sprintf("%s requested a restart of %s", r.User, id))
+		s.out.RecordEvent(effect.EventRestartStarted, fmt.Sprintf("%s requested a restart of %s", r.User, id))
 	}
 	return r.Time
 }
@@ -41,8 +41,8 @@ func restartMark(r *v1alpha1.RestartStatus) int64 {
 	return r.RequestTime.UnixMicro()
 }
 
-// Restarted reports whether all Pods of the workers are newer than a request.
-func (s *State) Restarted(r *v1alpha1.RestartStatus) bool {
+// WorkersHaveRestarted reports whether all Pods of the workers are newer than a request.
+func (s *State) WorkersHaveRestarted(r *v1alpha1.RestartStatus) bool {
 	return !slices.ContainsFunc(s.Status, func(st v1alpha1.PartStatus) bool {
 		have := s.in.Part(world.PartID{Kind: st.Kind, Name: st.Name})
 		return st.Kind == v1alpha1.PartWorker && (have.Restarts < restartMark(r) || !st.UpToDate || st.AvailableReplicas < st.Replicas)
@@ -65,6 +65,6 @@ func (s *State) runOnce(p *v1alpha1.Workload, have world.Part, st *v1alpha1.Part
 	if job := v1alpha1.RunName(s.in.Release.Name, p.Name, request); s.in.JobNamed(job) != nil {
 		st.RunRequest = request
 	} else {
-		s.out.Do(effect.RunOnce{Seen: effect.See(have.ID, have), Job: job})
+		s.out.Do(effect.RunOnce{Seen: effect.SeenPartOf(have.ID, have), Job: job})
 	}
 }

@@ -27,19 +27,19 @@ const rolloutPoll = 2 * time.Second
 //
 //guard:i1
 func (s *State) holdSources() {
-	if s.in.Source.Recreates {
+	if s.in.Source.UsesRecreate {
 		s.out.Warn("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, with the same volumes and before its approval", s.in.Source.Name).
 			Advise("If two versions must not share their data, delete the Release. Otherwise, set the strategy RollingUpdate")
 	}
 	for _, former := range s.in.FormerSources {
-		s.out.DoLater(effect.EndSource(former, s.Active))
+		s.out.DoLater(effect.NewOrphanSource(former, s.Active))
 	}
 	for _, source := range s.in.AllSources() {
 		switch {
-		case source.Held():
+		case source.PausedByRelease():
 		case source.Name == "":
 			s.out.WakeBy(s.in.Now.Add(world.PollInterval))
-		case source.Part == "" && s.Active == nil && !source.Paused && (!source.Settled || source.RollsOut):
+		case source.Part == "" && s.Active == nil && !source.Paused && (!source.StatusIsCurrent || source.RollingOut):
 			s.out.WakeBy(s.in.Now.Add(rolloutPoll))
 		default:
 			s.out.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
@@ -74,7 +74,7 @@ func (s *State) adopt() {
 	case source.Name == "" || s.in.AwaitsAdoption():
 		return
 	case s.Active != nil:
-		if s.Adopted = before; before == nil && (!source.Held() || len(source.ReplicaSets) > 0) {
+		if s.Adopted = before; before == nil && (!source.PausedByRelease() || len(source.ReplicaSets) > 0) {
 			s.Adopted = &v1alpha1.AdoptedStatus{Name: source.Name, Services: []v1alpha1.AdoptedService{}}
 		}
 		return
@@ -90,13 +90,13 @@ func (s *State) adopt() {
 	}
 	adopted.Services = []v1alpha1.AdoptedService{}
 	for _, named := range s.in.Spec.Written.Services {
-		if svc := s.in.Service(named.Name); svc != nil && s.in.Usable(svc) {
+		if svc := s.in.Service(named.Name); svc != nil && s.in.MayWriteSelector(svc) {
 			if selector := s.selectorBefore(svc, before); selector != nil {
 				adopted.Services = append(adopted.Services, v1alpha1.AdoptedService{Name: svc.Name, Selector: selector})
 			}
 		}
 	}
-	if other := s.in.AdoptedDeployment.Stranger; other != "" {
+	if other := s.in.AdoptedDeployment.OtherWorkload; other != "" {
 		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
 		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "A Service of the Release selects both Deployment %s and %s, which would lose its traffic", source.Name, other).
 			Advise("Give %s a Service of its own, or labels that the Services of the Release do not select", other)
@@ -110,7 +110,7 @@ func (s *State) selectorBefore(svc *world.Service, before *v1alpha1.AdoptedStatu
 		return before.Selector(svc.Name)
 	}
 	selector := maps.Clone(svc.Selector)
-	if delete(selector, servicespec.HashLabel); world.Matches(selector, s.in.AdoptedDeployment.Template.Labels) {
+	if delete(selector, servicespec.HashLabel); world.SelectorMatches(selector, s.in.AdoptedDeployment.Template.Labels) {
 		return selector
 	}
 	return nil
@@ -130,17 +130,17 @@ func (s *State) needsCopy() bool { return s.AdoptedServes() && s.firstTarget != 
 // operator writes the labels of a color.
 //
 //guard:i1
-func CopyAdopted(s State, slot effect.Slot) State {
+func CopyAdopted(s State, slot effect.IdleColorUse) State {
 	color := slot.Candidate.Other()
-	switch w := s.in.Workload(color); {
-	case s.Active != nil || s.Adopted == nil || s.traffic.Reachable(color):
+	switch w := s.in.Deployment(color); {
+	case s.Active != nil || s.Adopted == nil || s.traffic.CanReach(color):
 	case slot.Unapproved && w.Exists && !w.Foreign && w.Replicas > 0:
 		s.out.Scale(color, 0)
-	case !slot.Workable || s.in.AwaitsAdoption():
+	case !slot.MayChange || s.in.AwaitsAdoption():
 	case s.needsCopy():
 		s.unshare()
-		s.deployCopy(color, slot.Held)
-	case (s.Adopted.RevisionHash == "" || s.in.ScaledToZero()) && w.Exists && !w.Foreign && w.Replicas > 0:
+		s.deployCopy(color, slot.WaitsForApprovalToStart)
+	case (s.Adopted.RevisionHash == "" || s.in.IsScaledToZero()) && w.Exists && !w.Foreign && w.Replicas > 0:
 		s.out.Scale(color, 0)
 	}
 	return s
@@ -151,7 +151,7 @@ func CopyAdopted(s State, slot effect.Slot) State {
 //
 //guard:i1
 func (s *State) deployCopy(color v1alpha1.Color, held bool) {
-	w, target, replicas := s.in.Workload(color), s.firstTarget, s.in.Replicas()
+	w, target, replicas := s.in.Deployment(color), s.firstTarget, s.in.Replicas()
 	if held {
 		replicas = 0
 	}
@@ -159,7 +159,7 @@ func (s *State) deployCopy(color v1alpha1.Color, held bool) {
 	case w.Foreign:
 		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", w.Name, recorded.Name).
 			Advise("Delete it, or give the Release another name")
-	case w.Leaving() || s.Undetermined() || !s.in.Copied(target.Config):
+	case w.IsTerminating() || s.AwaitsAdoptedImages() || !s.in.CopiesAreUsable(target.Config):
 	case !w.Exists || w.RevisionHash != recorded.RevisionHash || recorded.CopyTemplateHash != "" && recorded.CopyTemplateHash != w.TemplateHash:
 		recorded.CopyTemplateHash = ""
 		s.out.Do(effect.NewApplyDeployment(s.in, &target.Revision, recorded.RevisionHash, color, replicas))
@@ -171,23 +171,23 @@ func (s *State) deployCopy(color v1alpha1.Color, held bool) {
 	}
 }
 
-// Undetermined reports whether the old Pods have yet to show which images their tags stand for. Approvals cover these images,
+// AwaitsAdoptedImages reports whether the old Pods have yet to show which images their tags stand for. Approvals cover these images,
 // so the candidate waits.
-func (s *State) Undetermined() bool {
+func (s *State) AwaitsAdoptedImages() bool {
 	return s.needsCopy() && len(s.firstTarget.Images) == 0 && len(speccheck.Tagged(s.in.AdoptedDeployment.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
 // false when that Deployment has no ready Pod: then a promotion loses nothing that a rollback could restore.
 func (s *State) WaitsForCopy(c v1alpha1.Color) bool {
-	return (s.needsCopy() || s.in.Colorless() && s.firstTarget != nil) && !s.copyReady(c)
+	return (s.needsCopy() || s.in.HasNoServices() && s.firstTarget != nil) && !s.copyReady(c)
 }
 
 //guard:i1
 func (s *State) copyReady(c v1alpha1.Color) bool {
-	w := s.in.Workload(c)
-	return s.firstTarget != nil && s.arrived == s.firstTarget.Digest && w.Complete(s.in.Replicas()) && w.Leftover() == nil &&
-		(w.None || w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash)
+	w := s.in.Deployment(c)
+	return s.firstTarget != nil && s.arrived == s.firstTarget.Digest && w.IsComplete(s.in.Replicas()) && w.RunningOutdatedPod() == nil &&
+		(w.NotNeeded || w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash)
 }
 
 // copyOfAdopted is what the first promotion can be rolled back to. It is nil without a copy.
@@ -196,10 +196,10 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 		return nil
 	}
 	to := s.firstTarget.Status()
-	to.Color, to.TemplateHash = c, s.in.Workload(c).TemplateHash
+	to.Color, to.TemplateHash = c, s.in.Deployment(c).TemplateHash
 	to.Services = slices.DeleteFunc(v1alpha1.Routed(s.in.Spec.Written.Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
 	to.PortHashes = s.in.PortHashes(to.Services)
-	return &v1alpha1.PreviousStatus{Revision: to}
+	return &v1alpha1.PreviousStatus{RevisionStatus: to}
 }
 
 // scaleDownAdopted deletes the ReplicaSets of the Deployment in spec.workloadRef, once a revision from that
@@ -209,12 +209,12 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 func (s *State) scaleDownAdopted() {
 	source := s.in.Source
 	switch {
-	case s.Adopted == nil || s.Active == nil || !s.runsFrom(s.Adopted.Name) || !s.settled() || s.Observing():
-	case !source.Held() || !source.Settled: // Kubernetes may still create one
+	case s.Adopted == nil || s.Active == nil || !s.runsFrom(s.Adopted.Name) || !s.settled() || s.IsObserving():
+	case !source.PausedByRelease() || !source.StatusIsCurrent: // Kubernetes may still create one
 	case len(source.ReplicaSets) == 0:
 		s.Adopted = nil
-		s.out.Note(effect.NoticeAdoptedScaledDown, fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
-	case s.in.InUse(v1alpha1.Adopted): // the endpoints follow a selector later
+		s.out.RecordEvent(effect.EventAdoptedScaledDown, fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
+	case s.in.ColorIsInUse(v1alpha1.Adopted): // the endpoints follow a selector later
 		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
 	default:
 		s.endOldPods(source, false)

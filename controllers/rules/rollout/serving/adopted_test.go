@@ -17,13 +17,13 @@ import (
 func TestPausingTheDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.holdSources() }
 	resumed := func(p *Case) { p.Source.Labeled, p.Source.Paused = false, false }
-	rollsOut := All(resumed, func(p *Case) { p.Source.RollsOut = true })
+	rollsOut := All(resumed, func(p *Case) { p.Source.RollingOut = true })
 	tables.Step(t, Adopting, step, []Row{
 		{"it is paused", AsIs, NoEffect},
 		{"it runs", resumed, "PauseSource"},
 		{"it has lost only the label", func(p *Case) { p.Source.Labeled = false }, "PauseSource"},
 		{"it rolls out", rollsOut, "wake 2s"},
-		{"Kubernetes has not seen its spec", All(resumed, func(p *Case) { p.Source.Settled = false }), "wake 2s"},
+		{"Kubernetes has not seen its spec", All(resumed, func(p *Case) { p.Source.StatusIsCurrent = false }), "wake 2s"},
 		{"somebody paused its rollout", All(rollsOut, func(p *Case) { p.Source.Paused = true }), "PauseSource"},
 		{"it rolls out after the first promotion", All(rollsOut, func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }), "PauseSource"},
 		{"it is missing", func(p *Case) { p.Source = world.Source{} }, "wake 30s"},
@@ -38,23 +38,23 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 	tables.Step(t, Adopting, step, []Row{
 		{"it is read again regularly", AsIs, "wake 30s"},
 		{"first reading", func(p *Case) { p.Status.Adopted = nil }, "wake 30s, +adopted"},
-		{"Kubernetes has not seen the pause", func(p *Case) { p.Status.Adopted, p.Source.Settled = nil, false }, "wake 30s"},
-		{"Kubernetes has not seen a later change", func(p *Case) { p.Source.Settled = false }, "wake 30s"},
+		{"Kubernetes has not seen the pause", func(p *Case) { p.Status.Adopted, p.Source.StatusIsCurrent = nil, false }, "wake 30s"},
+		{"Kubernetes has not seen a later change", func(p *Case) { p.Source.StatusIsCurrent = false }, "wake 30s"},
 		{"it is not paused", func(p *Case) { p.Status.Adopted, p.Source.Paused = nil, false }, "wake 30s"},
-		{"it is missing", func(p *Case) { p.Source, p.Problems = world.Source{}, []string{"missing"} }, NoEffect},
-		{"the reference is removed", func(p *Case) { p.Release.Spec.WorkloadRef, p.Arrived = nil, nil }, "-adopted, -arrived"},
+		{"it is missing", func(p *Case) { p.Source, p.SpecProblems = world.Source{}, []string{"missing"} }, NoEffect},
+		{"the reference is removed", func(p *Case) { p.Release.Spec.WorkloadRef, p.InitialRevision = nil, nil }, "-adopted, -arrived"},
 		{"the reference is removed during a switch", All(Promoting, func(p *Case) { p.Release.Spec.WorkloadRef = nil }), NoEffect},
 		{"after the first promotion", func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }, "-arrived"},
 		{"after its Pods are gone", promoted, NoEffect},
 		{"somebody created it again", All(promoted, func(p *Case) { p.Source.Paused = false }), "+adopted"},
 		{"it has a ReplicaSet again", All(promoted, func(p *Case) { p.Source.ReplicaSets = []world.ReplicaSet{{}} }), "+adopted"},
 		{"another Deployment starts anew", func(p *Case) { p.Source.Name = "other" }, "wake 30s, -adopted.copyTemplateHash, adopted.name=other"},
-		{"a change invalidates the copy", func(p *Case) { p.Arrived.SpecHash = "other" }, "StoreRevision, wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
-		{"the same revision needs no copy", func(p *Case) { p.RevisionHash = p.Arrived.Hash() }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
+		{"a change invalidates the copy", func(p *Case) { p.InitialRevision.SpecHash = "other" }, "StoreRevision, wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"the same revision needs no copy", func(p *Case) { p.RevisionHash = p.InitialRevision.Hash() }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
 		{"the status gets the digest after the revision is stored", func(p *Case) { p.Status.Arrived, p.Revisions = "", nil }, "StoreRevision, wake 30s"},
 		{"the revision is stored", func(p *Case) { p.Status.Arrived = "" }, "wake 30s, arrived=..."},
-		{"its copies come first", func(p *Case) { p.Arrived.Config = SettingsOnly }, "CopyConfig, StoreRevision(Config), wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
-		{"a ConfigMap is missing", func(p *Case) { p.Arrived.Missing = []string{"settings"} }, unusable},
+		{"its copies come first", func(p *Case) { p.InitialRevision.Config = SettingsOnly }, "CopyConfig, StoreRevision(Config), wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"a ConfigMap is missing", func(p *Case) { p.InitialRevision.Missing = []string{"settings"} }, unusable},
 		{"too many containers", func(p *Case) {
 			p.AdoptedDeployment.Template.Spec.Containers = slices.Repeat(p.AdoptedDeployment.Template.Spec.Containers, 200)
 		}, unusable},
@@ -65,13 +65,13 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"the old Pods have an annotation of the operator", func(p *Case) {
 			p.AdoptedDeployment.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
 		}, unusable},
-		{"too many ConfigMaps", func(p *Case) { p.Arrived.Config = make([]v1alpha1.ConfigCopy, speccheck.MaxCopies+1) },
+		{"too many ConfigMaps", func(p *Case) { p.InitialRevision.Config = make([]v1alpha1.ConfigCopy, speccheck.MaxCopies+1) },
 			unusable + ", -adopted.copyTemplateHash, adopted.revisionHash=..."},
-		{"a Service also selects another Deployment", func(p *Case) { p.AdoptedDeployment.Stranger = "deployment/canary" }, unusable},
+		{"a Service also selects another Deployment", func(p *Case) { p.AdoptedDeployment.OtherWorkload = "deployment/canary" }, unusable},
 		{"the old Pods violate the Pod Security level", func(p *Case) { p.Policies[0].PodSecurity = "restricted" },
 			"warn The old Pods do not meet the Pod Security level restricted of policy prod, so the first promotion has no rollback, wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
 		{"a tool has deleted a ConfigMap of the old Pods", All(WithCopy, func(p *Case) {
-			p.Arrived.Pruned, p.Source.ReplicaSets = SettingsOnly, []world.ReplicaSet{{}}
+			p.InitialRevision.CopiesOfDeletedOriginals, p.Source.ReplicaSets = SettingsOnly, []world.ReplicaSet{{}}
 		}), "RestoreOriginal, event ConfigRestored, wake 30s"},
 		{"a selector is too large for the status", func(p *Case) {
 			p.Services[0].Selector = map[string]string{}
@@ -104,9 +104,9 @@ func TestCopyingTheAdoptedDeployment(t *testing.T) {
 		{"its color has traffic", All(BlueChanged, func(p *Case) { p.Services[0].Endpoints.Blue = 1 }), NoEffect},
 		{"the candidate is halted", All(BlueGone, Aborted), NoEffect},
 		{"the original has no ready Pod", All(BlueGone, func(p *Case) { p.AdoptedDeployment.Ready = 0 }), NoEffect},
-		{"its copies do not exist yet", All(BlueGone, func(p *Case) { p.Stored(p.Status.Arrived).Config = SettingsOnly }), NoEffect},
+		{"its copies do not exist yet", All(BlueGone, func(p *Case) { p.StoredRevision(p.Status.Arrived).Config = SettingsOnly }), NoEffect},
 		{"no old Pod has shown the image of a tag", All(AdoptedByTag, BlueGone), NoEffect},
-		{"an old Pod has shown it", All(AdoptedByTag, BlueGone, func(p *Case) { p.Stored(p.Status.Arrived).Images = []string{"app:1@sha256:1"} }), deploys},
+		{"an old Pod has shown it", All(AdoptedByTag, BlueGone, func(p *Case) { p.StoredRevision(p.Status.Arrived).Images = []string{"app:1@sha256:1"} }), deploys},
 	})
 }
 
@@ -123,7 +123,7 @@ func TestScalingDownTheAdoptedDeployment(t *testing.T) {
 		{"during a switch", EndpointsLag, NoEffect},
 		{"during the observation", Observed, NoEffect},
 		{"it is not paused", func(p *Case) { p.Source.Paused = false }, NoEffect},
-		{"Kubernetes has not seen the pause", func(p *Case) { p.Source.Settled = false }, NoEffect},
+		{"Kubernetes has not seen the pause", func(p *Case) { p.Source.StatusIsCurrent = false }, NoEffect},
 		{"it has no ReplicaSets", func(p *Case) { p.Source.ReplicaSets = nil }, "event AdoptedScaledDown, -adopted"},
 		{"it still has endpoints", func(p *Case) { p.Services[0].Endpoints.Other = 1 }, "wake 30s"},
 	})

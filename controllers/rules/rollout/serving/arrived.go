@@ -19,8 +19,8 @@ import (
 // ConfigMaps and Secrets, so later changes of these do not reach it. The digest of the first candidate includes that
 // revision if the two differ. So it becomes the rollback target only through an approval that showed it.
 
-// FirstTarget returns the revision that the approval of the first candidate makes its rollback target, or nil.
-func (s *State) FirstTarget() *revision.Revision {
+// FirstRollbackTarget returns the revision that the approval of the first candidate makes its rollback target, or nil.
+func (s *State) FirstRollbackTarget() *revision.Revision {
 	if s.firstTarget == nil {
 		return nil
 	}
@@ -34,8 +34,8 @@ func (s *State) keepArrived() {
 	switch {
 	case s.Active != nil:
 		s.arrived, s.firstTarget = "", nil
-	case s.busy() || len(s.in.Problems) > 0 || !s.in.Namespace.Passed:
-	case s.in.Arrived == nil:
+	case s.busy() || len(s.in.SpecProblems) > 0 || !s.in.Namespace.Passed:
+	case s.in.InitialRevision == nil:
 		s.arrived, s.firstTarget = "", nil
 		s.noteCopy("")
 	default:
@@ -47,14 +47,14 @@ func (s *State) keepArrived() {
 
 //guard:i1
 func (s *State) storeArrived() {
-	arrived, err := s.in.Seal(s.in.Arrived.Revision, s.arrived)
+	arrived, err := s.in.SealRevision(s.in.InitialRevision.Revision, s.arrived)
 	problems := s.arrivedProblems(err)
-	if len(problems) == 0 && s.out.CopyConfig(arrived.Config) && s.out.Store(arrived, arrived.Hash()) {
+	if len(problems) == 0 && s.out.EnsureConfigCopies(arrived.Config) && s.out.EnsureRevisionIsStored(arrived, arrived.Hash()) {
 		s.arrived = arrived.Digest
 	}
-	hash := s.in.Arrived.Hash()
+	hash := s.in.InitialRevision.Hash()
 	s.firstTarget = nil
-	switch serves := s.in.Colorless() || s.in.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0; {
+	switch serves := s.in.HasNoServices() || s.in.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0; {
 	case hash == s.in.RevisionHash || !serves:
 		hash = ""
 	case len(problems) > 0:
@@ -78,14 +78,14 @@ func (s *State) noteCopy(hash string) {
 //
 //guard:i1
 func (s *State) arrivedProblems(unsealed error) []string {
-	problems := slices.Clone(s.in.Arrived.Missing)
+	problems := slices.Clone(s.in.InitialRevision.Missing)
 	if unsealed != nil {
 		problems = append(problems, unsealed.Error())
 	}
-	if n := len(s.in.Arrived.Config); n > speccheck.MaxCopies {
+	if n := len(s.in.InitialRevision.Config); n > speccheck.MaxCopies {
 		problems = append(problems, fmt.Sprintf("it uses %d ConfigMaps and Secrets, but the operator can copy only %d; combine some of them", n, speccheck.MaxCopies))
 	}
-	spec, _, _ := s.in.ArrivedSpec()
+	spec, _, _ := s.in.InitialSpec()
 	spec.Written.Config = nil // it may name what only the candidate uses
 	return append(problems, speccheck.Problems(spec)...)
 }
@@ -96,7 +96,7 @@ func (s *State) arrivedProblems(unsealed error) []string {
 //guard:i1
 func (s *State) insecure() bool {
 	level, policy := approval.RequiresPodSecurity(s.in.Policies)
-	spec, _, _ := s.in.ArrivedSpec()
+	spec, _, _ := s.in.InitialSpec()
 	if level == "" || len(speccheck.InsecurePods(spec, level)) == 0 {
 		return false
 	}
@@ -114,10 +114,10 @@ func (s *State) restorePruned() {
 			owners = append(owners, effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID})
 		}
 	}
-	for _, c := range s.in.Arrived.Pruned {
-		if len(owners) > 0 && s.in.CopyUsable(c) {
+	for _, c := range s.in.InitialRevision.CopiesOfDeletedOriginals {
+		if len(owners) > 0 && s.in.CopyIsUsable(c) {
 			s.out.DoLater(effect.RestoreOriginal{ConfigCopy: c, Owners: owners})
-			s.out.RecordWarningEvent(effect.NoticeConfigRestored, fmt.Sprintf("Somebody deleted %s %s, which the old Pods use until the first promotion. The operator restores it from its copy", c.Kind, c.Name))
+			s.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf("Somebody deleted %s %s, which the old Pods use until the first promotion. The operator restores it from its copy", c.Kind, c.Name))
 		}
 	}
 }

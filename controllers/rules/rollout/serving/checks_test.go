@@ -15,7 +15,7 @@ import (
 func liveCheck(state v1alpha1.CheckState) func(*Case) {
 	return func(p *Case) {
 		p.Status.Active.AfterSwitch = []v1alpha1.Check{{Name: "live"}}
-		p.Results = []world.CheckResult{{Stage: v1alpha1.StageAfterSwitch, Name: "live", Digest: "d1", State: state, At: Noon}}
+		p.CheckResults = []world.CheckResult{{Stage: v1alpha1.StageAfterSwitch, Name: "live", Digest: "d1", State: state, At: Noon}}
 	}
 }
 
@@ -25,10 +25,10 @@ func TestRecordingResults(t *testing.T) {
 	}
 	tables.Step(t, liveCheck(v1alpha1.CheckPassed), step, []Row{
 		{"a new result", AsIs, "+checks"},
-		{"a result of another stage", func(p *Case) { p.Results[0].Stage = v1alpha1.StageBeforeSwitch }, NoEffect},
-		{"a result of another digest", func(p *Case) { p.Results[0].Digest = "d0" }, NoEffect},
-		{"a result of another attempt", func(p *Case) { p.Results[0].Attempt = 1 }, NoEffect},
-		{"a record of another digest", func(p *Case) { p.Results, p.AfterSwitch = nil, checklist.List{{Name: "live", Digest: "d0"}} }, "-checks"},
-		{"a record of a removed check", func(p *Case) { p.Results, p.AfterSwitch = nil, checklist.List{{Name: "old", Digest: "d1"}} }, "-checks"},
+		{"a result of another stage", func(p *Case) { p.CheckResults[0].Stage = v1alpha1.StageBeforeSwitch }, NoEffect},
+		{"a result of another digest", func(p *Case) { p.CheckResults[0].Digest = "d0" }, NoEffect},
+		{"a result of another attempt", func(p *Case) { p.CheckResults[0].Attempt = 1 }, NoEffect},
+		{"a record of another digest", func(p *Case) { p.CheckResults, p.AfterSwitch = nil, checklist.List{{Name: "live", Digest: "d0"}} }, "-checks"},
+		{"a record of a removed check", func(p *Case) { p.CheckResults, p.AfterSwitch = nil, checklist.List{{Name: "old", Digest: "d1"}} }, "-checks"},
 	})
 }

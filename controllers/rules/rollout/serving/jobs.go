@@ -23,7 +23,7 @@ const noPodToTest = "The Job starts when a Pod to test is ready"
 func (s *State) dueJobs() (due checklist.List) {
 	for _, d := range s.Active.AfterSwitch {
 		if d.Job != nil {
-			due.Set(v1alpha1.CheckStatus{Stage: v1alpha1.StageAfterSwitch, Name: d.Name, Digest: s.Active.Digest, State: v1alpha1.CheckRunning, Message: noPodToTest, Time: s.in.Time()})
+			due.Set(v1alpha1.CheckStatus{Stage: v1alpha1.StageAfterSwitch, Name: d.Name, Digest: s.Active.Digest, State: v1alpha1.CheckRunning, Message: noPodToTest, Time: s.in.Timestamp()})
 		}
 	}
 	return due
@@ -41,8 +41,8 @@ func (s *State) jobResults() (results checklist.List) {
 	return results
 }
 
-// JobIn names a check of the active revision that is a Job and has a state, or is empty.
-func (s *State) JobIn(state v1alpha1.CheckState) string {
+// JobCheckInState names a check of the active revision that is a Job and has a state, or is empty.
+func (s *State) JobCheckInState(state v1alpha1.CheckState) string {
 	if c := s.jobResults().First(s.Active.Digest, state); c != nil {
 		return c.Name
 	}
@@ -70,7 +70,7 @@ func (s *State) runJobs(previous health) {
 		if now.State == v1alpha1.CheckFailed && recovered {
 			s.out.RepeatCheck(plan, now, "failed while the previous revision was unhealthy too")
 		}
-		now.Message, now.Time = text.Clip(now.Message, 512), s.in.Time()
+		now.Message, now.Time = text.Clip(now.Message, 512), s.in.Timestamp()
 		s.Checks.Set(*now)
 	}
 }
@@ -80,19 +80,19 @@ func (s *State) runJobs(previous health) {
 //guard:i11
 func (s *State) planJob(d v1alpha1.Check) effect.JobPlan {
 	active := s.Active
-	pods, start := checklist.JobTargets(s.in.Workload(active.Color), 1), active.StartTime.Add(world.Seconds(d.InitialDelaySeconds))
+	pods, start := checklist.JobTargets(s.in.Deployment(active.Color), 1), active.StartTime.Add(world.Seconds(d.InitialDelaySeconds))
 	services := slices.DeleteFunc(active.ServiceRefs(), func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) })
 	plan := effect.JobPlan{Epoch: active.Epoch, CreateJob: effect.CreateJob{
 		Task: world.Task{Check: d.Name, Digest: active.Digest}, Spec: d.Job, Stage: v1alpha1.StageAfterSwitch,
 		Color: active.Color, Services: services, Targets: pods, Config: active.Config,
 	}}
 	switch s.out.WakeBy(start); {
-	case !s.in.Passed(start):
-		plan.Waits = fmt.Sprintf("The Job starts %d seconds after the switch", d.InitialDelaySeconds)
+	case !s.in.HasPassed(start):
+		plan.WaitingFor = fmt.Sprintf("The Job starts %d seconds after the switch", d.InitialDelaySeconds)
 	case len(pods) == 0:
-		plan.Waits = noPodToTest
-	case !s.settled() || s.traffic.Overlapping() || len(s.misrouted()) > 0:
-		plan.Waits = "The Job starts when the Services select only " + string(active.Color)
+		plan.WaitingFor = noPodToTest
+	case !s.settled() || s.traffic.IsOverlapping() || len(s.misrouted()) > 0:
+		plan.WaitingFor = "The Job starts when the Services select only " + string(active.Color)
 	}
 	return plan
 }
@@ -106,9 +106,9 @@ func (s *State) awaitsPrevious() (waits bool) {
 	if failed == nil || failed.Job == nil {
 		return false
 	}
-	for _, run := range s.out.Runs {
+	for _, run := range s.out.CheckRuns {
 		// The recorded time can be a second early.
-		if at := failed.Time.Add(world.Seconds(run.Check.PeriodSeconds + run.Check.TimeoutSeconds + 1)); run.Stage == effect.StagePrevious && !s.in.Passed(at) {
+		if at := failed.Time.Add(world.Seconds(run.Check.PeriodSeconds + run.Check.TimeoutSeconds + 1)); run.Stage == effect.StagePrevious && !s.in.HasPassed(at) {
 			s.out.WakeBy(at)
 			waits = true
 		}

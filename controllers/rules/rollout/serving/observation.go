@@ -30,16 +30,16 @@ type failure struct {
 //
 //guard:i11
 func (s *State) observe() {
-	if sw := s.traffic.Moving(); sw != nil && sw.Reason.Promotes() {
+	if sw := s.traffic.PatchingSwitch(); sw != nil && sw.Reason.Promotes() {
 		s.watchHalfSwitched(sw)
 		return
 	}
-	if s.traffic.RollingBack() || s.rollbackRequested() || !s.Observing() {
+	if s.traffic.IsRollingBack() || s.rollbackRequested() || !s.IsObserving() {
 		return
 	}
 	active := s.Active
-	s.out.Declare(v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch, s.in.Workload(active.Color), 1, s.Checks)
-	if s.in.ScaledToZero() {
+	s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch, s.in.Deployment(active.Color), 1, s.Checks)
+	if s.in.IsScaledToZero() {
 		s.pause()
 		return
 	}
@@ -50,7 +50,7 @@ func (s *State) observe() {
 	if why := s.judgeChecks(previous); why != "" && f.why == "" {
 		f, previous.pending = failure{why: why}, previous.pending || s.awaitsPrevious()
 	}
-	if len(checklist.PodChecks(active.AfterSwitch)) > 0 && s.in.Workload(active.Color).Ready > 0 && s.out.PassNow(v1alpha1.StageAfterSwitch) {
+	if len(checklist.PodChecks(active.AfterSwitch)) > 0 && s.in.Deployment(active.Color).Ready > 0 && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch) {
 		previous.unreachable = false // the other active Pods answer, so the operator's network works
 	}
 	if f.why == "" {
@@ -73,7 +73,7 @@ func (s *State) observe() {
 //guard:i3
 func (s *State) pause() {
 	s.count() // the time since the last checkpoint
-	s.out.Runs, s.Checks, s.Active.UnreadyTime, s.Active.FailureTime = nil, s.jobResults(), nil, nil
+	s.out.CheckRuns, s.Checks, s.Active.UnreadyTime, s.Active.FailureTime = nil, s.jobResults(), nil, nil
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}
@@ -84,28 +84,28 @@ func (s *State) pause() {
 //
 //guard:i11
 func (s *State) watchPods() failure {
-	active, w := s.Active, s.in.Workload(s.Active.Color)
-	if w.None {
+	active, w := s.Active, s.in.Deployment(s.Active.Color)
+	if w.NotNeeded {
 		return failure{}
 	}
 	h := s.activeHealth()
-	s.out.WakeBy(h.Until)
-	failed := h.Failed || h.Hangs || h.Loops
-	down := !w.Exists || !slices.ContainsFunc(w.Pods, world.Pod.Serves) // the status of the Deployment can be late
+	s.out.WakeBy(h.ValidUntil)
+	failed := h.Failed || h.StartTimedOut || h.CrashLoops
+	down := !w.Exists || !slices.ContainsFunc(w.Pods, world.Pod.IsServing) // the status of the Deployment can be late
 	if !failed && !down {
 		active.UnreadyTime = nil
 		return failure{}
 	}
 	if active.UnreadyTime == nil {
-		active.UnreadyTime = s.in.TimePtr()
+		active.UnreadyTime = s.in.TimestampPtr()
 	}
 	deadline, grace := s.in.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds), active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
 	switch {
-	case down && (failed || !w.Exists || s.in.Passed(deadline)):
+	case down && (failed || !w.Exists || s.in.HasPassed(deadline)):
 		return failure{fmt.Sprintf("No Pod of %s is ready", active.Color), true}
 	case down:
 		s.out.WakeBy(deadline)
-	case s.in.Passed(grace):
+	case s.in.HasPassed(grace):
 		return failure{fmt.Sprintf("Some Pods of %s were not ready for %d seconds", active.Color, active.ReadinessGraceSeconds), true}
 	default:
 		s.out.WakeBy(grace)
@@ -124,8 +124,8 @@ func (s *State) watchParts() failure {
 // could serve. That is no failure of the revision, so the operator itself waits.
 func (s *State) reportOutage() {
 	active := s.Active
-	if s.in.Workload(active.Color).Ready == 0 && s.in.Cause(active.Color) != "" && s.RollbackTarget() != nil {
-		s.out.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, s.in.Cause(active.Color)).
+	if s.in.Deployment(active.Color).Ready == 0 && s.in.TroubleSuffix(active.Color) != "" && s.RollbackTarget() != nil {
+		s.out.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, s.in.TroubleSuffix(active.Color)).
 			Advise("The revision has not failed, so the operator waits for up to %d seconds. To roll back now: %s", active.ProgressDeadlineSeconds, s.rollbackCommand())
 	}
 }
@@ -139,21 +139,21 @@ func (s *State) rollbackCommand() string {
 //
 //guard:i11
 func (s *State) judgeChecks(previous health) string {
-	for _, run := range s.out.Runs {
+	for _, run := range s.out.CheckRuns {
 		r := run.Result(s.in)
 		blind := r.Unreachable != 0 && previous.silent || r.Unreachable == world.NoAnswer && (!previous.watched || previous.pending)
 		if run.Stage == v1alpha1.StageAfterSwitch && r.State == v1alpha1.CheckFailed && blind {
 			r.State = v1alpha1.CheckInconclusive
 			s.Checks.SetResult(r)
-			s.Blind = effect.NewWait(v1alpha1.ReasonChecksUnreachable, "Check %s gets no answer: %s", r.Name, r.Message)
+			s.UnreachableCheck = effect.NewWait(v1alpha1.ReasonChecksUnreachable, "Check %s gets no answer: %s", r.Name, r.Message)
 		}
 	}
-	if s.Blind != nil {
-		s.Blind.Advice = "The operator cannot see whether the active revision is healthy"
+	if s.UnreachableCheck != nil {
+		s.UnreachableCheck.Advice = "The operator cannot see whether the active revision is healthy"
 		if previous.watched {
-			s.Blind.Advice = "The previous revision does not answer either, so the operator does not roll back"
+			s.UnreachableCheck.Advice = "The previous revision does not answer either, so the operator does not roll back"
 		}
-		s.out.Report(effect.Alarm, s.Blind).Advise(effect.UnreachableAdvice)
+		s.out.Report(effect.Alarm, s.UnreachableCheck).Advise(effect.UnreachableAdvice)
 	}
 	return s.Checks.Failed(s.Active.Digest)
 }
@@ -170,11 +170,11 @@ const leastRecovery = 600
 func (s *State) rollBack(f failure, previous health) {
 	active, to := s.Active, s.Previous
 	if to != nil && previous.better(f) {
-		s.startRollback(to.Revision, f.why, "")
+		s.startRollback(to.RevisionStatus, f.why, "")
 		return
 	}
 	if active.FailureTime == nil {
-		active.FailureTime = s.in.TimePtr()
+		active.FailureTime = s.in.TimestampPtr()
 	}
 	if to == nil {
 		stuck := s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why)
@@ -187,7 +187,7 @@ func (s *State) rollBack(f failure, previous health) {
 		return
 	}
 	deadline := active.FailureTime.Add(world.Seconds(max(active.ProgressDeadlineSeconds, leastRecovery)))
-	recovers := s.in.Unchanged(to.Revision) && !s.in.Passed(deadline)
+	recovers := s.in.DeploymentIsUnchanged(to.RevisionStatus) && !s.in.HasPassed(deadline)
 	if recovers {
 		s.out.WakeBy(deadline)
 	}
@@ -209,7 +209,7 @@ func (s *State) rollBack(f failure, previous health) {
 func (s *State) reportIrreversible(why string) {
 	active, c := s.Active, s.in.Release.Status.Candidate
 	if active.FailureTime == nil {
-		active.FailureTime = s.in.TimePtr()
+		active.FailureTime = s.in.TimestampPtr()
 	}
 	if c != nil && c.StartTime.After(active.FailureTime.Time) {
 		active.Failed, active.FailureTime = text.Clip(why, 1024), nil
@@ -242,7 +242,7 @@ func (s *State) count() {
 	if active.ObservedTime != nil && active.ObservedTime.Time.Before(from) {
 		active.ObservedTime = nil // there was a gap since the last checkpoint
 	}
-	if !s.healthy() || s.JobIn(v1alpha1.CheckInconclusive) != "" || s.Parts.Waits != "" {
+	if !s.healthy() || s.JobCheckInState(v1alpha1.CheckInconclusive) != "" || s.Parts.WaitingFor != "" {
 		s.checkpoint(until)
 		active.ObservedTime = nil
 		s.endForNewerRevision()
@@ -250,19 +250,19 @@ func (s *State) count() {
 		return
 	}
 	if active.ObservedTime == nil {
-		active.ObservedTime = s.in.MicroTime()
+		active.ObservedTime = s.in.MicroTimestamp()
 	}
 	if left := active.ObservationSeconds - active.ObservedSeconds; left > 0 {
 		next := active.ObservedTime.Add(world.Seconds(min(left, max(60, active.ObservationSeconds/checkpoints))))
-		if s.out.WakeBy(next); s.in.Passed(next) {
+		if s.out.WakeBy(next); s.in.HasPassed(next) {
 			s.checkpoint(s.in.Now)
 			s.count()
 		}
 		return
 	}
-	if s.Starting() == "" && s.JobIn(v1alpha1.CheckRunning) == "" {
+	if s.StartingPod() == "" && s.JobCheckInState(v1alpha1.CheckRunning) == "" {
 		s.endObservation()
-		s.out.Note(effect.NoticeReleaseFinished, fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
+		s.out.RecordEvent(effect.EventReleaseFinished, fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
 	}
 }
 
@@ -272,7 +272,7 @@ func (s *State) count() {
 //guard:i3
 func (s *State) passing() (from, until time.Time) {
 	from, until = s.in.WatchedSince, s.in.Now
-	for _, run := range s.out.Runs {
+	for _, run := range s.out.CheckRuns {
 		if r := run.Result(s.in); run.Stage == v1alpha1.StageAfterSwitch {
 			if r.PassedFrom.After(from) {
 				from = r.PassedFrom
@@ -299,27 +299,27 @@ func (s *State) healthy() bool {
 	missing := func(svc world.Service) bool {
 		return !svc.Exists && s.Active.Routes(svc.Name) && v1alpha1.HasService(s.in.Spec.Written.Services, svc.Name)
 	}
-	return !slices.ContainsFunc(s.in.Services, missing) && !s.in.ScaledToZero() && s.settled() && !s.traffic.Overlapping() && len(s.misrouted()) == 0 &&
-		s.Active.UnreadyTime == nil && s.out.PassNow(v1alpha1.StageAfterSwitch)
+	return !slices.ContainsFunc(s.in.Services, missing) && !s.in.IsScaledToZero() && s.settled() && !s.traffic.IsOverlapping() && len(s.misrouted()) == 0 &&
+		s.Active.UnreadyTime == nil && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
 }
 
 // activeHealth judges the Pods of the active color. They ran before the switch, and what they did then does not count.
 func (s *State) activeHealth() world.Health {
-	return s.in.Health(s.in.Workload(s.Active.Color), s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time)
+	return s.in.HealthOf(s.in.Deployment(s.Active.Color), s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time)
 }
 
-// Starting names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
-func (s *State) Starting() string { return s.activeHealth().Starting }
+// StartingPod names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
+func (s *State) StartingPod() string { return s.activeHealth().StartingPod }
 
 // endForNewerRevision ends an observation that cannot get a result, if a newer revision has waited for it long enough.
 //
 //guard:i3
 func (s *State) endForNewerRevision() {
 	active := s.Active
-	stuck := s.Parts.Waits != "" && !s.Parts.Undecided
-	if s.Previous != nil && active.RevisionHash != s.in.RevisionHash && (stuck || s.in.ScaledToZero() || s.Checks.Inconclusive(active.Digest) != "") {
+	stuck := s.Parts.WaitingFor != "" && !s.Parts.MayStillFail
+	if s.Previous != nil && active.RevisionHash != s.in.RevisionHash && (stuck || s.in.IsScaledToZero() || s.Checks.Inconclusive(active.Digest) != "") {
 		deadline := s.in.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
-		if s.out.WakeBy(deadline); s.in.Passed(deadline) {
+		if s.out.WakeBy(deadline); s.in.HasPassed(deadline) {
 			s.endObservation()
 		}
 	}
@@ -330,17 +330,17 @@ func (s *State) endForNewerRevision() {
 func (s *State) reportInconclusive() {
 	active := s.Active
 	why := s.Checks.Inconclusive(active.Digest)
-	if why == "" || !s.Observing() {
+	if why == "" || !s.IsObserving() {
 		return
 	}
 	deadline := active.StartTime.Add(world.Seconds(active.ObservationSeconds + active.ProgressDeadlineSeconds))
-	if s.out.WakeBy(deadline); s.in.Passed(deadline) {
+	if s.out.WakeBy(deadline); s.in.HasPassed(deadline) {
 		s.out.Alarm(v1alpha1.ReasonChecksInconclusive, "The observation is overdue. %s", why).Advise("Fix what the check reads, apply a revision with another check, or roll back")
 	}
 }
 
 func (s *State) endObservation() {
-	s.Active.CompletionTime = s.in.TimePtr()
+	s.Active.CompletionTime = s.in.TimestampPtr()
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}

@@ -20,8 +20,8 @@ func (s *State) warnOfMissedRuns() {
 		if cronJob == nil || ptr.Deref(cronJob.Suspend, false) {
 			continue
 		}
-		wasSuspendedByOperator := source.Ran != nil && source.Held()
-		hasRevisionToRun := s.Active != nil || s.in.Stored(s.arrived) != nil
+		wasSuspendedByOperator := source.InitialContent != nil && source.PausedByRelease()
+		hasRevisionToRun := s.Active != nil || s.in.StoredRevision(s.arrived) != nil
 		if wasSuspendedByOperator && hasRevisionToRun && !s.runsPart(source.Part) {
 			s.out.Warn("CronJob %s is suspended, and misses its runs until its first promotion", source.Name).
 				Advise("Approve the candidate soon, or run it once: kubectl create job %s-once --from=cronjob/%[1]s -n %s", source.Name, s.in.Release.Namespace)
@@ -50,14 +50,14 @@ func (s *State) endOldWorkers() {
 	}
 	var content *revision.Revision
 	if s.Active != nil {
-		content = s.in.Content(&s.Active.Revision)
+		content = s.in.ContentOf(&s.Active.RevisionStatus)
 	}
 	for _, source := range s.in.PartSources {
 		worker := content.Workload(v1alpha1.PartWorker, source.Part)
 		promoted := worker != nil && worker.Source == source.Name
 		switch {
-		case source.CronJob || !source.Held() || len(source.ReplicaSets) == 0 && !source.Ending:
-		case s.isNew(source.Source), promoted && (source.Recreates || s.tookOver(worker.Name)):
+		case source.CronJob || !source.PausedByRelease() || len(source.ReplicaSets) == 0 && !source.HasTerminatingReplicaSet:
+		case s.isNew(source.Source), promoted && (source.UsesRecreate || s.tookOver(worker.Name)):
 			s.endOldPods(source.Source, true)
 		case s.Active != nil && !promoted && len(source.ReplicaSets) > 0:
 			s.out.Warn("Deployment %s ran before it became worker %s, so its old Pods keep running until the next promotion", source.Name, source.Part)
@@ -68,7 +68,7 @@ func (s *State) endOldWorkers() {
 // isNew reports whether somebody has just added a Deployment to an application that already ran. If the whole application
 // is new, its workers run beside its other Pods until the first promotion.
 func (s *State) isNew(source world.Source) bool {
-	young := func(of world.Source) bool { return !s.in.Passed(of.CreationTime.Add(arrivesWithin)) }
+	young := func(of world.Source) bool { return !s.in.HasPassed(of.CreationTime.Add(arrivesWithin)) }
 	return young(source) && (s.Active != nil && source.CreationTime.After(s.in.Release.CreationTimestamp.Time) || s.in.Source.Name != "" && !young(s.in.Source))
 }
 
@@ -76,7 +76,7 @@ func (s *State) isNew(source world.Source) bool {
 //
 //guard:i11
 func (s *State) tookOver(worker string) bool {
-	if s.Observing() && s.Previous != nil && s.in.Content(&s.Previous.Revision).Workload(v1alpha1.PartWorker, worker) == nil {
+	if s.IsObserving() && s.Previous != nil && s.in.ContentOf(&s.Previous.RevisionStatus).Workload(v1alpha1.PartWorker, worker) == nil {
 		return false
 	}
 	return slices.ContainsFunc(s.in.Release.Status.Parts, func(p v1alpha1.PartStatus) bool {

@@ -15,7 +15,7 @@ import (
 
 // withPartSource is a Release whose active part mail comes from an object that the operator has paused.
 func withPartSource(p *Case) {
-	p.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{Name: "shop-mail", Hash: "h", Labeled: true, Paused: true, Settled: true}}}
+	p.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{Name: "shop-mail", Hash: "h", Labeled: true, Paused: true, StatusIsCurrent: true}}}
 	ActiveStored(p)
 	p.Revisions[0].Stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.PartWorker, Name: "mail", Source: "shop-mail"}}
 	p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail"}}
@@ -24,7 +24,7 @@ func withPartSource(p *Case) {
 func TestPausingTheSourcesOfParts(t *testing.T) {
 	unpromoted := func(p *Case) { p.Status.Parts = nil }
 	ran := func(p *Case) {
-		p.PartSources[0].CronJob, p.PartSources[0].Ran, p.Release.Spec.CronJobs = true, &v1alpha1.Workload{}, []v1alpha1.CronJob{{Name: "mail"}}
+		p.PartSources[0].CronJob, p.PartSources[0].InitialContent, p.Release.Spec.CronJobs = true, &v1alpha1.Workload{}, []v1alpha1.CronJob{{Name: "mail"}}
 	}
 	tables.Step(t, withPartSource, func(_ *Case, s *State) { s.holdSources(); s.warnOfMissedRuns() }, []Row{
 		{"it is paused", AsIs, NoEffect},
@@ -43,7 +43,7 @@ func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
 	shows := func(_ *Case, s *State) {
 		s.in.PartSources[0].Replicas = 2
 		s.showPods()
-		s.out.Warn("%s", s.out.Last[len(s.out.Last)-1].(effect.ShowPods).Pods)
+		s.out.Warn("%s", s.out.LastActions[len(s.out.LastActions)-1].(effect.ShowPods).Pods)
 	}
 	unpromoted := func(p *Case) { p.Status.Parts = nil }
 	tables.Step(t, withPartSource, shows, []Row{
@@ -60,7 +60,7 @@ func TestEndingTheOldPodsOfWorkers(t *testing.T) {
 		p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail", UpToDate: true, Replicas: 2, AvailableReplicas: 2}}
 	}
 	starting := func(p *Case) { p.Status.Parts[0].AvailableReplicas = 1 }
-	recreates := func(p *Case) { p.PartSources[0].Recreates = true }
+	recreates := func(p *Case) { p.PartSources[0].UsesRecreate = true }
 	unapproved := func(p *Case) { p.Revisions[0].Stored.Workloads = nil }
 	aged := func(seconds time.Duration) func(*Case) {
 		return func(p *Case) { p.PartSources[0].CreationTime = Ago(seconds).Time }
@@ -79,7 +79,7 @@ func TestEndingTheOldPodsOfWorkers(t *testing.T) {
 		{"it came with the Release of a running application", All(NoActive, aged(5), func(p *Case) { p.Source.Name = "shop" }), deleted},
 		{"the whole application is new", All(NoActive, aged(5), func(p *Case) { p.Source.Name, p.Source.CreationTime = "shop", Ago(5).Time }), NoEffect},
 		{"it is not paused yet", func(p *Case) { p.PartSources[0].Paused = false }, NoEffect},
-		{"their Pods are ending", func(p *Case) { p.PartSources[0].ReplicaSets, p.PartSources[0].Ending = nil, true }, "wake 2s"},
+		{"their Pods are ending", func(p *Case) { p.PartSources[0].ReplicaSets, p.PartSources[0].HasTerminatingReplicaSet = nil, true }, "wake 2s"},
 		{"they are gone", func(p *Case) { p.PartSources[0].ReplicaSets = nil }, NoEffect},
 	})
 }

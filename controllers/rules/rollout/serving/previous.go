@@ -47,16 +47,16 @@ func (s *State) watchPrevious() (h health) {
 	if to == nil {
 		return h
 	}
-	w, noAnswer, wrongAnswer := s.in.Workload(to.Color), "", ""
+	w, noAnswer, wrongAnswer := s.in.Deployment(to.Color), "", ""
 	for _, run := range s.previousRuns(w) {
 		run.Stage, run.Digest, run.Targets = effect.StagePrevious, to.Digest, checklist.Targets(run.Check, w, 1)
 		run.Check.InitialDelaySeconds, run.Check.PeriodSeconds = 0, min(run.Check.PeriodSeconds, watchPeriod)
 		if len(run.Targets) == 0 || run.Targets[0].Port == 0 {
 			continue
 		}
-		s.out.Runs = append(s.out.Runs, run)
+		s.out.CheckRuns = append(s.out.CheckRuns, run)
 		r := run.Result(s.in)
-		h.watched, h.pending = h.watched || run.Ignores&world.NoAnswer == 0, h.pending || r.State == v1alpha1.CheckRunning
+		h.watched, h.pending = h.watched || run.IgnoredFaults&world.NoAnswer == 0, h.pending || r.State == v1alpha1.CheckRunning
 		switch {
 		case r.State != v1alpha1.CheckFailed:
 		case r.Unreachable != 0:
@@ -71,7 +71,7 @@ func (s *State) watchPrevious() (h health) {
 	h.silent = noAnswer != "" && wrongAnswer == ""
 	h.unreachable = h.silent && lacksPods == ""
 	if h.why != "" && to.Unhealthy == "" {
-		s.out.RecordWarningEvent(effect.NoticePreviousUnhealthy, fmt.Sprintf("The previous revision in %s %s", to.Color, h.why))
+		s.out.RecordWarningEvent(effect.EventPreviousUnhealthy, fmt.Sprintf("The previous revision in %s %s", to.Color, h.why))
 	}
 	if h.why != "" || !h.pending {
 		to.Unhealthy = h.why
@@ -85,20 +85,20 @@ func (s *State) watchPrevious() (h health) {
 //guard:i2
 func (s *State) restartBroken(h health) {
 	to := s.Previous
-	if !h.broken || to.RestartTime != nil || !s.healthy() || s.traffic.Reachable(to.Color) {
+	if !h.broken || to.RestartTime != nil || !s.healthy() || s.traffic.CanReach(to.Color) {
 		return
 	}
-	if at := s.Active.StartTime.Add(world.Seconds(s.in.AbortDelay())); !s.in.Passed(at) {
+	if at := s.Active.StartTime.Add(world.Seconds(s.in.AbortDelaySeconds())); !s.in.HasPassed(at) {
 		s.out.WakeBy(at)
 		return
 	}
-	to.RestartTime = s.in.TimePtr()
-	for _, pod := range s.in.Workload(to.Color).Pods {
+	to.RestartTime = s.in.TimestampPtr()
+	for _, pod := range s.in.Deployment(to.Color).Pods {
 		if !pod.Terminating && !pod.Ended {
 			s.out.Delete(effect.Pod, pod.Name, pod.UID)
 		}
 	}
-	s.out.RecordWarningEvent(effect.NoticePreviousUnhealthy, fmt.Sprintf("The operator restarts the failing Pods in %s, so that their clients connect to the active revision", to.Color))
+	s.out.RecordWarningEvent(effect.EventPreviousUnhealthy, fmt.Sprintf("The operator restarts the failing Pods in %s, so that their clients connect to the active revision", to.Color))
 }
 
 // noServerError are the statuses that a healthy revision may send for a request that is not meant for it.
@@ -111,9 +111,9 @@ const watchPeriod = 5
 // active one, as a Deployment may have during a rolling update.
 //
 //guard:i11
-func (s *State) lacksPods(w world.Workload) string {
+func (s *State) lacksPods(w world.Deployment) string {
 	switch active := s.ReadyPods(); {
-	case !s.in.Unchanged(s.Previous.Revision):
+	case !s.in.DeploymentIsUnchanged(s.Previous.RevisionStatus):
 		return "has a changed or deleted Deployment"
 	case s.RollbackTarget() == nil:
 		return w.WhyNotReady()
@@ -125,7 +125,7 @@ func (s *State) lacksPods(w world.Workload) string {
 
 // previousRuns are the checks for the previous revision: its own, or else those of the active revision. Prometheus
 // knows nothing about Pods without traffic. The readiness probe shows a broken dependency before Kubernetes does.
-func (s *State) previousRuns(w world.Workload) (runs []effect.CheckRun) {
+func (s *State) previousRuns(w world.Deployment) (runs []effect.CheckRun) {
 	for _, c := range checklist.PodChecks(s.Previous.AfterSwitch) {
 		runs = append(runs, effect.CheckRun{Check: c})
 	}
@@ -136,7 +136,7 @@ func (s *State) previousRuns(w world.Workload) (runs []effect.CheckRun) {
 	}
 	for _, container := range w.Template.Spec.Containers {
 		if p := container.ReadinessProbe; p != nil && p.HTTPGet != nil && p.HTTPGet.Host == "" {
-			return append(runs, effect.CheckRun{Check: asCheck(p), Ignores: world.Refused | world.NoAnswer})
+			return append(runs, effect.CheckRun{Check: asCheck(p), IgnoredFaults: world.Refused | world.NoAnswer})
 		}
 	}
 	return runs
@@ -151,7 +151,7 @@ func (s *State) borrow(c v1alpha1.Check, pod corev1.PodSpec) effect.CheckRun {
 		}
 	}
 	if c.HTTP == nil {
-		return effect.CheckRun{Check: c, Ignores: world.WrongAnswer}
+		return effect.CheckRun{Check: c, IgnoredFaults: world.WrongAnswer}
 	}
 	c.HTTP.Statuses, c.HTTP.BodyContains, c.HTTP.BodyMatches = []v1alpha1.StatusRange{noServerError}, "", ""
 	return effect.CheckRun{Check: c}
@@ -179,7 +179,7 @@ func (s *State) tcpTargets(refs []v1alpha1.RoutedService) (ports []intstr.IntOrS
 // withReplacedPorts returns Services with the ports that they had before the last promotion.
 func (s *State) withReplacedPorts(refs []v1alpha1.RoutedService) []v1alpha1.RoutedService {
 	var replaced []v1alpha1.RoutedService
-	if sw := s.traffic.Moving(); sw != nil && sw.Reason.Promotes() {
+	if sw := s.traffic.PatchingSwitch(); sw != nil && sw.Reason.Promotes() {
 		replaced = sw.To.ReplacedPorts
 	} else if s.Active != nil {
 		replaced = s.Active.ReplacedPorts
@@ -196,7 +196,7 @@ func (s *State) withReplacedPorts(refs []v1alpha1.RoutedService) []v1alpha1.Rout
 // restorePorts gives the target of a rollback the ports that its Services had.
 //
 //guard:i1
-func (s *State) restorePorts(to *v1alpha1.Revision) {
+func (s *State) restorePorts(to *v1alpha1.RevisionStatus) {
 	to.Services = s.withReplacedPorts(to.Services)
 	hashes := s.in.PortHashes(to.Services)
 	for name, was := range to.PortHashes {

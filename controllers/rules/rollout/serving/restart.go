@@ -22,26 +22,26 @@ func (s *State) restart() {
 	if active == nil || s.busy() {
 		return
 	}
-	w := s.in.Workload(active.Color)
+	w := s.in.Deployment(active.Color)
 	// A restart does not begin before the endpoints follow a switch. A running restart
 	// continues: if no Pod becomes ready, the endpoints never follow, and people must know.
-	if r := cmp.Or(s.requestedRestart(&active.Revision), s.restartByDeployment(w)); r != nil && s.settled() && (!w.Exists || s.in.Unchanged(active.Revision)) {
+	if r := cmp.Or(s.requestedRestart(&active.RevisionStatus), s.restartByDeployment(w)); r != nil && s.settled() && (!w.Exists || s.in.DeploymentIsUnchanged(active.RevisionStatus)) {
 		active.Restart = r
-		if s.Observing() { // new Pods are observed as long as the first ones
+		if s.IsObserving() { // new Pods are observed as long as the first ones
 			active.ObservedSeconds, active.ObservedTime = 0, nil
 		}
-		s.out.Note(effect.NoticeRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, text.Describe(active.Revision)))
+		s.out.RecordEvent(effect.EventRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, text.Describe(active.RevisionStatus)))
 	}
-	if !active.Restart.Open() {
+	if !active.Restart.InProgress() {
 		return
 	}
-	if w.Restarts == active.Restart.Number && w.Complete(s.in.Replicas()) || w.None && s.Parts.Restarted(active.Restart) {
-		active.Restart.CompletionTime = s.in.TimePtr()
-		s.out.Note(effect.NoticeRestarted, fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.Revision), active.Restart.Number))
+	if w.Restarts == active.Restart.Number && w.IsComplete(s.in.Replicas()) || w.NotNeeded && s.Parts.WorkersHaveRestarted(active.Restart) {
+		active.Restart.CompletionTime = s.in.TimestampPtr()
+		s.out.RecordEvent(effect.EventRestarted, fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.RevisionStatus), active.Restart.Number))
 		return
 	}
 	deadline := active.Restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
-	if s.out.WakeBy(deadline); active.ProgressDeadlineSeconds > 0 && s.in.Passed(deadline) {
+	if s.out.WakeBy(deadline); active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
 		s.out.Alarm(v1alpha1.ReasonRestartStuck, "The restart that %s requested is not finished after %d seconds", active.Restart.AskedBy, active.ProgressDeadlineSeconds).
 			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, s.in.PodsCommand(active.Color))
 	}
@@ -50,33 +50,33 @@ func (s *State) restart() {
 // requestedRestart is a new request to restart the Pods of a revision, or nil.
 //
 //guard:i2
-func (s *State) requestedRestart(c *v1alpha1.Revision) *v1alpha1.RestartStatus {
+func (s *State) requestedRestart(c *v1alpha1.RevisionStatus) *v1alpha1.RestartStatus {
 	request := s.in.Release.Annotations[v1alpha1.RestartAnnotation]
 	number := c.RestartNumber(request)
 	if number == 0 {
 		return nil
 	}
-	return &v1alpha1.RestartStatus{Number: number, AskedBy: s.in.Requester(v1alpha1.RestartAnnotation, request), RequestTime: s.in.Time()}
+	return &v1alpha1.RestartStatus{Number: number, AskedBy: s.in.Requester(v1alpha1.RestartAnnotation, request), RequestTime: s.in.Timestamp()}
 }
 
 // restartByDeployment is a new restart for a request on a Deployment, or nil. It waits for the rotation that caused the request.
 //
 //guard:i2
-func (s *State) restartByDeployment(w world.Workload) *v1alpha1.RestartStatus {
+func (s *State) restartByDeployment(w world.Deployment) *v1alpha1.RestartStatus {
 	last := s.Active.Restart
-	if w.RestartRequest.User == "" || last.Open() && w.Restarts != last.Number || s.in.RotationPending(s.Active.Config) {
+	if w.RestartRequest.User == "" || last.InProgress() && w.Restarts != last.Number || s.in.RotationPending(s.Active.Config) {
 		return nil
 	}
-	return &v1alpha1.RestartStatus{Number: last.Last() + 1, AskedBy: w.RestartRequest.User, RequestTime: s.in.Time()}
+	return &v1alpha1.RestartStatus{Number: last.LastNumber() + 1, AskedBy: w.RestartRequest.User, RequestTime: s.in.Timestamp()}
 }
 
 // replacePods makes the active Deployment replace its Pods, if a restart is recorded. It never
 // does that to a changed Deployment, whose new Pods would run what nobody approved.
 //
 //guard:i2
-func (s *State) replacePods(w world.Workload) {
+func (s *State) replacePods(w world.Deployment) {
 	active := s.Active
-	if active.Restart.Open() && s.settled() && s.in.Unchanged(active.Revision) && w.Restarts != active.Restart.Number {
+	if active.Restart.InProgress() && s.settled() && s.in.DeploymentIsUnchanged(active.RevisionStatus) && w.Restarts != active.Restart.Number {
 		s.out.Do(effect.Restart{Color: active.Color, Generation: w.Generation, Number: active.Restart.Number, Requested: w.RestartRequest.Time})
 	}
 }
@@ -85,16 +85,16 @@ func (s *State) replacePods(w world.Workload) {
 // needs the Pods that are ready now.
 //
 //guard:i2
-func (s *State) cancelRestart(c *v1alpha1.Revision) {
+func (s *State) cancelRestart(c *v1alpha1.RevisionStatus) {
 	r := s.requestedRestart(c)
 	if r == nil {
-		if !c.Restart.Open() {
+		if !c.Restart.InProgress() {
 			return
 		}
 		r = c.Restart.DeepCopy()
 	}
-	r.CancelTime = s.in.TimePtr()
+	r.CancelTime = s.in.TimestampPtr()
 	c.Restart = r
-	s.out.RecordWarningEvent(effect.NoticeRestartCanceled, fmt.Sprintf(
+	s.out.RecordWarningEvent(effect.EventRestartCanceled, fmt.Sprintf(
 		"The operator canceled restart %d of the Pods in %s, requested by %s, because traffic moved. Request it again if you still need it", r.Number, text.Describe(*c), r.AskedBy))
 }

@@ -25,9 +25,9 @@ import (
 // proves that people approved the revision, and that the admission policies have protected it since.
 //
 //guard:i1
-func Restore(in *world.World, flow traffic.Flow) State {
-	s := Recorded(in, flow)
-	s.Unconfirmed = nil
+func Restore(in *world.World, flow traffic.State) State {
+	s := FromStatus(in, flow)
+	s.UnconfirmedRestore = nil
 	restored, to, err := s.revisionInBackup()
 	if err != nil {
 		s.out.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
@@ -36,43 +36,43 @@ func Restore(in *world.World, flow traffic.Flow) State {
 	returns := s.returns()
 	confirmed := returns || s.in.Restore.Confirmed == to.Digest
 	if returns { // a Service that somebody has created again needs the ports that people approved
-		maps.Copy(to.PortHashes, s.in.Left.PortHashes)
+		maps.Copy(to.PortHashes, s.in.RevisionOfDeletedRelease.PortHashes)
 	}
 	if source := s.in.Source; source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
 		s.out.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
 	}
-	misadopted := confirmed && s.in.Gate.Intact && s.deleteMisadopted()
-	if by := s.in.Restore.ConfirmedBy; confirmed && s.in.Gate.Intact && s.in.Namespace.Passed && !misadopted {
-		if !s.out.Store(restored, s.in.Workload(to.Color).RevisionHash) {
-			if s.Unconfirmed = s.in.Release.Status.Restore; s.in.Refused != "" {
-				s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the operator cannot store its revision: %s", s.in.Refused)
+	misadopted := confirmed && s.in.SelfTest.Intact && s.deleteMisadopted()
+	if by := s.in.Restore.ConfirmedBy; confirmed && s.in.SelfTest.Intact && s.in.Namespace.Passed && !misadopted {
+		if !s.out.EnsureRevisionIsStored(restored, s.in.Deployment(to.Color).RevisionHash) {
+			if s.UnconfirmedRestore = s.in.Release.Status.Restore; s.in.RefusedWrite != "" {
+				s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the operator cannot store its revision: %s", s.in.RefusedWrite)
 			}
 			return s
 		}
 		if returns {
-			s.ask(effect.Move{Reason: v1alpha1.SwitchRestore, To: to, Message: "The Release returned to revision " + s.in.Left.Digest + ", which was active when somebody deleted it"})
+			s.ask(effect.SwitchRequest{Reason: v1alpha1.SwitchRestore, To: to, Message: "The Release returned to revision " + s.in.RevisionOfDeletedRelease.Digest + ", which was active when somebody deleted it"})
 			return s
 		}
-		s.ask(effect.Move{Reason: v1alpha1.SwitchRestore, To: to, AskedBy: by, Message: by + " confirmed the restore of a backup"})
-		s.out.RecordWarningEvent(effect.NoticeBackupRestored, fmt.Sprintf("%s confirmed that %s comes from a backup. It becomes the active revision without votes", by, text.Describe(to)))
+		s.ask(effect.SwitchRequest{Reason: v1alpha1.SwitchRestore, To: to, AskedBy: by, Message: by + " confirmed the restore of a backup"})
+		s.out.RecordWarningEvent(effect.EventBackupRestored, fmt.Sprintf("%s confirmed that %s comes from a backup. It becomes the active revision without votes", by, text.Describe(to)))
 		return s
 	}
-	s.Unconfirmed = &v1alpha1.RestoreStatus{Digest: to.Digest, Color: to.Color}
-	if containers := s.in.Workload(to.Color).Template.Spec.Containers; len(containers) > 0 {
-		s.Unconfirmed.Image = text.Clip(containers[0].Image, 256)
+	s.UnconfirmedRestore = &v1alpha1.RestoreStatus{Digest: to.Digest, Color: to.Color}
+	if containers := s.in.Deployment(to.Color).Template.Spec.Containers; len(containers) > 0 {
+		s.UnconfirmedRestore.Image = text.Clip(containers[0].Image, 256)
 	}
 	if confirmed && !s.in.Namespace.Passed && !misadopted {
 		s.out.BlockUngoverned()
 	}
-	switch name := s.in.Workload(to.Color).Name; {
+	switch name := s.in.Deployment(to.Color).Name; {
 	case misadopted:
-		s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, and waits until Deployment %s and each worker have their own Pods%s", name, s.in.Cause(to.Color)).
+		s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, and waits until Deployment %s and each worker have their own Pods%s", name, s.in.TroubleSuffix(to.Color)).
 			Advise("The operator then deletes the restored ReplicaSets that the Deployment in a workloadRef has adopted")
 	case confirmed:
-		s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the approval gate is not verified").Advise("%s", s.in.Gate.Why)
+		s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the approval gate is not verified").Advise("%s", s.in.SelfTest.Why)
 	default:
 		pending := s.out.Block(v1alpha1.ReasonRestorePending, "A cluster administrator has to confirm the restore").
-			Advise("The Services select Deployment %s with image %s, and the operator changes nothing", name, s.Unconfirmed.Image)
+			Advise("The Services select Deployment %s with image %s, and the operator changes nothing", name, s.UnconfirmedRestore.Image)
 		if ref := s.in.Restore.Missing; ref.Name != "" {
 			pending.Advise("%s %s is missing, so new Pods cannot start", ref.Kind, ref.Name)
 		}
@@ -83,7 +83,7 @@ func Restore(in *world.World, flow traffic.Flow) State {
 
 // returns reports whether the restored color runs what a deleted Release with this name has left.
 func (s *State) returns() bool {
-	return s.in.Left.Color == s.in.Restore.Color && s.in.Left.TemplateHash == s.in.Workload(s.in.Restore.Color).TemplateHash
+	return s.in.RevisionOfDeletedRelease.Color == s.in.Restore.Color && s.in.RevisionOfDeletedRelease.TemplateHash == s.in.Deployment(s.in.Restore.Color).TemplateHash
 }
 
 // deleteMisadopted reports whether the Deployment in a workloadRef owns ReplicaSets of a color or worker. A backup has no owners,
@@ -91,22 +91,22 @@ func (s *State) returns() bool {
 //
 //guard:i2
 func (s *State) deleteMisadopted() (found bool) {
-	free := func(sets []world.ReplicaSet, w world.Workload) {
-		serving := slices.DeleteFunc(slices.Clone(w.Pods), func(pod world.Pod) bool { return !pod.Serves() })
+	free := func(sets []world.ReplicaSet, w world.Deployment) {
+		serving := slices.DeleteFunc(slices.Clone(w.Pods), func(pod world.Pod) bool { return !pod.IsServing() })
 		for _, set := range sets {
 			if !set.OfColor {
 				continue
 			}
 			found = true
 			s.out.WakeBy(s.in.Now.Add(rolloutPoll))
-			if w.Complete(w.Replicas) || 2*int(w.Available) >= len(serving) {
+			if w.IsComplete(w.Replicas) || 2*int(w.Available) >= len(serving) {
 				s.out.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}})
 			}
 		}
 	}
-	free(s.in.Source.ReplicaSets, s.in.Workload(s.in.Restore.Color))
+	free(s.in.Source.ReplicaSets, s.in.Deployment(s.in.Restore.Color))
 	for _, source := range s.in.PartSources {
-		free(source.ReplicaSets, s.in.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Workload)
+		free(source.ReplicaSets, s.in.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Deployment)
 	}
 	return found
 }
@@ -115,14 +115,14 @@ func (s *State) deleteMisadopted() (found bool) {
 // the one that the revision was made from, both get the same hash, and the spec makes no candidate.
 //
 //guard:i1
-func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revision, err error) {
-	r, w := s.in.Restored(), s.in.Workload(s.in.Restore.Color)
+func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.RevisionStatus, err error) {
+	r, w := s.in.RestoredRevision(), s.in.Deployment(s.in.Restore.Color)
 	services, removed := s.servicesInBackup(r.Spec.Services)
 	approved := r.Services
 	r.Config, r.Services = s.in.Restore.Config, s.in.ServedPorts(r.Spec.Services)
 	for i, served := range r.Services { // the next diff has to show the ports of a Service that somebody has replaced meanwhile
 		j := slices.IndexFunc(approved, func(svc revision.Service) bool { return svc.Name == served.Name })
-		if j >= 0 && s.returns() && s.in.Left.PortHashes[served.Name] != digest.Ports(served.Ports) {
+		if j >= 0 && s.returns() && s.in.RevisionOfDeletedRelease.PortHashes[served.Name] != digest.Ports(served.Ports) {
 			r.Services[i] = approved[j]
 		}
 	}
@@ -131,13 +131,13 @@ func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revis
 			r.Services = append(r.Services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(s.in.ApprovedPorts(ref))})
 		}
 	}
-	if restored, err = s.in.Seal(r, ""); err != nil {
+	if restored, err = s.in.SealRevision(r, ""); err != nil {
 		return nil, to, err
 	}
 	to = restored.Status()
 	to.Color, to.TemplateHash, to.Services, to.RemovedServices, to.PortHashes = s.in.Restore.Color, w.TemplateHash, services, removed, s.in.PortHashes(services)
 	if w.Restarts > 0 { // the next restart needs a larger number
-		to.Restart = &v1alpha1.RestartStatus{Number: w.Restarts, RequestTime: s.in.Time(), CompletionTime: s.in.TimePtr()}
+		to.Restart = &v1alpha1.RestartStatus{Number: w.Restarts, RequestTime: s.in.Timestamp(), CompletionTime: s.in.TimestampPtr()}
 	}
 	return restored, to, nil
 }
@@ -149,7 +149,7 @@ func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (services []v1a
 	refs := slices.Clone(approved)
 	for i := range s.in.Services {
 		svc := &s.in.Services[i]
-		if svc.Owner != s.in.Release.Name || svc.Color != v1alpha1.Blue && svc.Color != v1alpha1.Green && !svc.Both || v1alpha1.HasService(refs, svc.Name) {
+		if svc.Owner != s.in.Release.Name || svc.Color != v1alpha1.Blue && svc.Color != v1alpha1.Green && !svc.SelectsBothColors || v1alpha1.HasService(refs, svc.Name) {
 			continue
 		}
 		if refs = append(refs, v1alpha1.ServiceRef{Name: svc.Name, PreviewName: svc.Preview.Name}); svc.Deletable {
@@ -163,5 +163,5 @@ func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (services []v1a
 
 // recordRestore makes the revision from a backup active. It needs no observation, because the traffic has not moved.
 func (s *State) recordRestore(sw *v1alpha1.SwitchStatus) {
-	s.Active = &v1alpha1.ActiveStatus{Revision: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Time(), CompletionTime: s.in.TimePtr()}
+	s.Active = &v1alpha1.ActiveStatus{RevisionStatus: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Timestamp(), CompletionTime: s.in.TimestampPtr()}
 }

@@ -10,22 +10,22 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
-// CollectFor is how long a rollback waits for more changes of the same apply. Its start is recorded in whole
+// RollbackApplyDelay is how long a rollback waits for more changes of the same apply. Its start is recorded in whole
 // seconds, so it waits at least one second.
-const CollectFor = 2 * time.Second
+const RollbackApplyDelay = 2 * time.Second
 
 // watchRevert turns an apply of the rollback target, as by helm rollback or git revert, into a request for a rollback.
 //
 // One apply writes several objects, and can pass through the rollback target on its way to a new revision. So the
-// request begins only when the recorded candidate has been the target for CollectFor. An abort withdraws it.
+// request begins only when the recorded candidate has been the target for RollbackApplyDelay. An abort withdraws it.
 //
 //guard:i1
 func (s *State) watchRevert() {
 	c := s.in.Release.Status.Candidate
-	if s.Reverting = s.specIsTarget(); !s.Reverting || c == nil || c.RevisionHash != s.in.RevisionHash || c.Halted != nil {
+	if s.SpecIsRollbackTarget = s.specIsTarget(); !s.SpecIsRollbackTarget || c == nil || c.RevisionHash != s.in.RevisionHash || c.Halted != nil {
 		return
 	}
-	if at := c.StartTime.Add(CollectFor); s.in.Passed(at) {
+	if at := c.StartTime.Add(RollbackApplyDelay); s.in.HasPassed(at) {
 		s.applied = s.in.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest()) == ""
 	} else {
 		s.out.WakeBy(at)
@@ -38,7 +38,7 @@ func (s *State) watchRevert() {
 //guard:i1
 func (s *State) specIsTarget() bool {
 	active := s.Active
-	if active == nil || active.Irreversible || active.RevisionHash == s.in.RevisionHash || len(s.in.Problems)+len(s.in.Config.Missing) > 0 {
+	if active == nil || active.Irreversible || active.RevisionHash == s.in.RevisionHash || len(s.in.SpecProblems)+len(s.in.Config.Missing) > 0 {
 		return false
 	}
 	to := s.restorable()
@@ -55,7 +55,7 @@ func (s *State) requester() string {
 
 // rollBackOnRequest starts the requested rollback. The operator does not know who made the last of several changes, so
 // the message of an apply names all authors.
-func (s *State) rollBackOnRequest(to v1alpha1.Revision) {
+func (s *State) rollBackOnRequest(to v1alpha1.RevisionStatus) {
 	if !s.applied {
 		s.startRollback(to, s.requester()+" requested a rollback", v1alpha1.ByRollback)
 		return

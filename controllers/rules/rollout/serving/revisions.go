@@ -20,22 +20,22 @@ import (
 //guard:i1
 func (s *State) storeActive() {
 	active := s.Active
-	if active == nil || s.in.Stored(active.Digest) != nil || active.RevisionHash != s.in.RevisionHash {
+	if active == nil || s.in.StoredRevision(active.Digest) != nil || active.RevisionHash != s.in.RevisionHash {
 		return
 	}
-	if again, err := s.in.Seal(s.in.Content(&active.Revision).WithTemplate(s.in.Workload(active.Color).Template), ""); err == nil && again.Digest == active.Digest {
-		s.out.Store(again, active.RevisionHash)
+	if again, err := s.in.SealRevision(s.in.ContentOf(&active.RevisionStatus).WithTemplate(s.in.Deployment(active.Color).Template), ""); err == nil && again.Digest == active.Digest {
+		s.out.EnsureRevisionIsStored(again, active.RevisionHash)
 	}
 }
 
 // restorable returns the revision that the operator would deploy again for a rollback, or nil.
 //
 //guard:i1
-func (s *State) restorable() *v1alpha1.Revision {
+func (s *State) restorable() *v1alpha1.RevisionStatus {
 	if s.Previous == nil || s.Previous.Failed {
 		return s.Active.Retired
 	}
-	to := s.Previous.Revision
+	to := s.Previous.RevisionStatus
 	to.Restart = nil // a restart belongs to the current Pods, not to the revision
 	return &to
 }
@@ -56,11 +56,11 @@ func (s *State) dropPrevious() {
 //guard:i1
 func (s *State) restoreOnRequest() {
 	active := s.Active
-	if active == nil || s.restorable() == nil || s.busy() || s.Previous != nil && s.in.Unchanged(s.Previous.Revision) {
+	if active == nil || s.restorable() == nil || s.busy() || s.Previous != nil && s.in.DeploymentIsUnchanged(s.Previous.RevisionStatus) {
 		return
 	}
 	by, to := s.requester(), *s.restorable()
-	switch content, w := s.in.Content(&to), s.in.Workload(active.Color.Other()); {
+	switch content, w := s.in.ContentOf(&to), s.in.Deployment(active.Color.Other()); {
 	case by == "":
 		s.keepRestored(to, w)
 	case content == nil:
@@ -69,7 +69,7 @@ func (s *State) restoreOnRequest() {
 	case w.Foreign:
 		s.cannotRollBack(by, active.Replaced, "Deployment "+w.Name+" does not belong to this Release").Advise("To withdraw the request: %s", s.withdrawal())
 	default:
-		s.Restoring = true
+		s.RedeployingPrevious = true
 		s.restore(to, content, by)
 	}
 }
@@ -78,12 +78,12 @@ func (s *State) restoreOnRequest() {
 // withdrawn. The observation still needs its Pods.
 //
 //guard:i3
-func (s *State) keepRestored(to v1alpha1.Revision, w world.Workload) {
+func (s *State) keepRestored(to v1alpha1.RevisionStatus, w world.Deployment) {
 	if c := s.in.Release.Status.Candidate; c != nil && c.Digest != "" && c.RevisionHash == to.RevisionHash {
 		return // these are the Pods of the candidate
 	}
-	if s.Observing() && s.Previous == nil && to.Color != s.Active.Color && w.Exists && w.RevisionHash == to.RevisionHash && s.in.Unchanged(to) {
-		s.Previous, s.Active.Retired = &v1alpha1.PreviousStatus{Revision: to}, nil
+	if s.IsObserving() && s.Previous == nil && to.Color != s.Active.Color && w.Exists && w.RevisionHash == to.RevisionHash && s.in.DeploymentIsUnchanged(to) {
+		s.Previous, s.Active.Retired = &v1alpha1.PreviousStatus{RevisionStatus: to}, nil
 	}
 }
 
@@ -103,26 +103,26 @@ func (s *State) withdrawal() string {
 // restore takes the next step to deploy the previous revision to the idle color, as somebody requested.
 //
 //guard:i1
-func (s *State) restore(to v1alpha1.Revision, content *revision.Revision, by string) {
+func (s *State) restore(to v1alpha1.RevisionStatus, content *revision.Revision, by string) {
 	to.Color = s.Active.Color.Other()
-	w, own := s.in.Workload(to.Color), s.in.OwnWrite(to.Color)
+	w, own := s.in.Deployment(to.Color), s.in.LastTemplateWrite(to.Color)
 	written := own != nil && own.Digest == to.Digest && w.RevisionHash == to.RevisionHash
 	if written && own.LostDigest == "" {
 		to.TemplateHash = own.Stored // other admission controllers may have changed it
 	}
 	switch {
-	case !s.traffic.Fenced() || s.traffic.LateSwitch() || s.traffic.JustLeft(to.Color) || s.serves(to.Color) || w.Leaving():
+	case !s.traffic.IsFenced() || s.traffic.CanceledSwitchMayStillRoute() || s.traffic.HasJustLeft(to.Color) || s.serves(to.Color) || w.IsTerminating():
 		return
 	case !s.restoreConfig(to.Config):
 		s.cannotRollBack(by, s.Active.Replaced, "a copy of a ConfigMap or Secret is gone, and the original has changed").
 			Advise("Restore the original, or withdraw the request: %s", s.withdrawal())
 		return
-	case !s.in.Copied(to.Config):
+	case !s.in.CopiesAreUsable(to.Config):
 		return
-	case w.None:
+	case w.NotNeeded:
 		s.rollBackOnRequest(to)
 		return
-	case written && own.LostDigest != "" && !s.in.Passed(own.Time.Add(rewriteDelay)):
+	case written && own.LostDigest != "" && !s.in.HasPassed(own.Time.Add(rewriteDelay)):
 		s.out.WakeBy(own.Time.Add(rewriteDelay))
 		s.cannotRollBack(by, s.Active.Replaced, "another admission controller removes the digest from the image of container "+own.LostDigest).
 			Advise("Ask the platform team to fix that rule")
@@ -138,17 +138,17 @@ func (s *State) restore(to v1alpha1.Revision, content *revision.Revision, by str
 		s.out.Scale(to.Color, s.in.Replicas())
 	}
 	enough := max(1, s.ReadyPods()) // and not spec.replicas, which anybody can increase
-	if s.in.ScaledToZero() {
+	if s.in.IsScaledToZero() {
 		enough = 0
 	}
-	if s.endOutdatedPods(w, enough) || !w.Complete(enough) {
-		if s.in.Cause(to.Color) != "" {
-			s.cannotRollBack(by, s.Active.Replaced, "its Pods do not start"+s.in.Cause(to.Color))
+	if s.endOutdatedPods(w, enough) || !w.IsComplete(enough) {
+		if s.in.TroubleSuffix(to.Color) != "" {
+			s.cannotRollBack(by, s.Active.Replaced, "its Pods do not start"+s.in.TroubleSuffix(to.Color))
 		}
 		return
 	}
 	s.rollBackOnRequest(to)
-	s.Move.NewPods = true
+	s.SwitchRequest.NewPods = true
 }
 
 // rewriteDelay is the time before the operator writes a template again that admission made unusable.
@@ -163,15 +163,15 @@ const terminationTimeout = 30 * time.Second
 // not use up a quota.
 //
 //guard:i1
-func (s *State) endOutdatedPods(w world.Workload, enough int32) (wait bool) {
+func (s *State) endOutdatedPods(w world.Deployment, enough int32) (wait bool) {
 	for _, pod := range w.OutdatedPods() {
 		if pod.Ended {
 			continue
 		}
 		wait = true
 		s.out.WakeBy(pod.DeletionTime.Add(terminationTimeout))
-		late := pod.Terminating && s.in.Passed(pod.DeletionTime.Add(terminationTimeout))
-		if late || !pod.Terminating && w.Complete(enough) {
+		late := pod.Terminating && s.in.HasPassed(pod.DeletionTime.Add(terminationTimeout))
+		if late || !pod.Terminating && w.IsComplete(enough) {
 			s.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID}, Now: late})
 		}
 	}
@@ -182,7 +182,7 @@ func (s *State) endOutdatedPods(w world.Workload, enough int32) (wait bool) {
 // stop a rollback, because anybody can create them.
 func (s *State) serves(c v1alpha1.Color) bool {
 	return slices.ContainsFunc(s.in.Services, func(svc world.Service) bool {
-		return svc.Owner == s.in.Release.Name && s.Active.Routes(svc.Name) && s.in.Reaches(&svc, c)
+		return svc.Owner == s.in.Release.Name && s.Active.Routes(svc.Name) && s.in.ServiceReaches(&svc, c)
 	})
 }
 
@@ -191,7 +191,7 @@ func (s *State) ReadyPods() int32 {
 	if s.Active == nil {
 		return 0
 	}
-	w := s.in.Workload(s.Active.Color)
+	w := s.in.Deployment(s.Active.Color)
 	return min(w.Ready, w.Replicas)
 }
 
@@ -202,13 +202,13 @@ func (s *State) ReadyPods() int32 {
 func (s *State) restoreConfig(config []v1alpha1.ConfigCopy) bool {
 	for _, c := range config {
 		have := s.in.CopyOf(c)
-		if s.in.CopyUsable(c) || have != nil && (have.Unread || have.Unused && have.Hash == c.Hash) {
+		if s.in.CopyIsUsable(c) || have != nil && (have.Unread || have.Unused && have.Hash == c.Hash) {
 			continue
 		}
 		if have != nil && have.Foreign || !slices.Contains(s.in.Config.Wanted, c) {
 			return false
 		}
 	}
-	s.out.CopyConfig(config)
+	s.out.EnsureConfigCopies(config)
 	return true
 }

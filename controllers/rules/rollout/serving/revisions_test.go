@@ -15,14 +15,14 @@ import (
 // wroteGreen remembers a write of revision 0 that admission turned into the current template.
 func wroteGreen(lostDigest string, age time.Duration) func(*Case) {
 	return func(p *Case) {
-		p.Written = map[v1alpha1.Color]world.Written{Green: {Digest: "d0", Stored: p.Green.TemplateHash, LostDigest: lostDigest, Time: Ago(age).Time}}
+		p.TemplateWrites = map[v1alpha1.Color]world.TemplateWrite{Green: {Digest: "d0", Stored: p.Green.TemplateHash, LostDigest: lostDigest, Time: Ago(age).Time}}
 	}
 }
 
 func TestRestoringARevision(t *testing.T) {
 	ask := func(p *Case, s *State) any {
 		s.restoreOnRequest()
-		if s.Restoring {
+		if s.RedeployingPrevious {
 			return "restoring"
 		}
 		return causeOf(s)

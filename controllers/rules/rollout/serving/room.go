@@ -25,20 +25,20 @@ func (s *State) makeRoom() {
 	if active == nil {
 		return
 	}
-	w, idle := s.in.Workload(active.Color), s.in.Workload(active.Color.Other())
-	if w.WithoutRoom() == 0 || !s.mayYield() {
+	w, idle := s.in.Deployment(active.Color), s.in.Deployment(active.Color.Other())
+	if w.PodsWithoutCapacity() == 0 || !s.mayYield() {
 		active.Shortage = nil
 		return
 	}
 	if active.Shortage == nil {
-		active.Shortage = &v1alpha1.ShortageStatus{StartTime: s.in.Time()}
+		active.Shortage = &v1alpha1.ShortageStatus{StartTime: s.in.Timestamp()}
 	}
 	short := active.Shortage
-	if w.WithRoom() < short.Pods {
-		short.StartTime = s.in.Time()
+	if w.PodsWithCapacity() < short.Pods {
+		short.StartTime = s.in.Timestamp()
 	}
-	if short.StartTime.Time.Equal(s.in.Time().Time) || w.WithRoom() > short.Pods {
-		short.Pods = w.WithRoom()
+	if short.StartTime.Time.Equal(s.in.Timestamp().Time) || w.PodsWithCapacity() > short.Pods {
+		short.Pods = w.PodsWithCapacity()
 	}
 	least := int32(0)
 	if s.KeepsPrevious() {
@@ -46,12 +46,12 @@ func (s *State) makeRoom() {
 	}
 	some, all, end := short.StartTime.Add(yieldSomeAfter), short.StartTime.Add(yieldAllAfter), short.StartTime.Add(yieldUntil)
 	switch {
-	case s.in.Passed(end):
+	case s.in.HasPassed(end):
 		short.IdleReplicas = nil
-	case s.in.Passed(all):
+	case s.in.HasPassed(all):
 		short.IdleReplicas = &least
-	case s.in.Passed(some) && short.IdleReplicas == nil:
-		short.IdleReplicas = new(max(least, idle.WithRoom()-w.WithoutRoom()))
+	case s.in.HasPassed(some) && short.IdleReplicas == nil:
+		short.IdleReplicas = new(max(least, idle.PodsWithCapacity()-w.PodsWithoutCapacity()))
 	}
 	s.out.WakeBy(some)
 	s.out.WakeBy(all)
@@ -67,11 +67,11 @@ func (s *State) makeRoom() {
 //guard:i3
 func (s *State) mayYield() bool {
 	failing := s.KeepsPrevious() && (s.Active.UnreadyTime != nil || s.Active.FailureTime != nil)
-	return !failing && !s.busy() && !s.Restoring && !s.traffic.Reachable(s.Active.Color.Other())
+	return !failing && !s.busy() && !s.RedeployingPrevious && !s.traffic.CanReach(s.Active.Color.Other())
 }
 
-// IdleSize returns how many of some wanted Pods the idle color may have now.
-func (s *State) IdleSize(wanted int32) int32 {
+// LimitIdleReplicas returns how many of some wanted Pods the idle color may have now.
+func (s *State) LimitIdleReplicas(wanted int32) int32 {
 	if a := s.Active; a != nil && a.Shortage != nil && a.Shortage.IdleReplicas != nil {
 		return min(wanted, *a.Shortage.IdleReplicas)
 	}

@@ -43,59 +43,59 @@ import (
 type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
-	out effect.Stage
+	out effect.Output
 
 	Active   *v1alpha1.ActiveStatus
 	Previous *v1alpha1.PreviousStatus
 	Adopted  *v1alpha1.AdoptedStatus
-	// arrived is status.arrived. firstTarget is the value of FirstTarget.
+	// arrived is status.arrived. firstTarget is the value of FirstRollbackTarget.
 	arrived     string
 	firstTarget *revision.Stored
-	// Unconfirmed is the revision from a backup that waits for a confirmation, or nil.
-	Unconfirmed *v1alpha1.RestoreStatus
+	// UnconfirmedRestore is the revision from a backup that waits for a confirmation, or nil.
+	UnconfirmedRestore *v1alpha1.RestoreStatus
 	// Parts are the workers and CronJobs of the active revision.
 	Parts parts.State
 	// Checks are the results after the switch.
 	Checks checklist.List
-	// Move is the rollback, the repair or the end of an overlap that this stage asks for, or nil.
-	Move *effect.Move
-	// Failed is the revision that a rollback replaced in this decision, or nil.
-	Failed *v1alpha1.ActiveStatus
-	// Restoring is true while the operator deploys the previous revision to the idle color for a
+	// SwitchRequest is the rollback, the repair or the end of an overlap that this stage asks for, or nil.
+	SwitchRequest *effect.SwitchRequest
+	// RolledBackRevision is the revision that a rollback replaced in this decision, or nil.
+	RolledBackRevision *v1alpha1.ActiveStatus
+	// RedeployingPrevious is true while the operator deploys the previous revision to the idle color for a
 	// requested rollback.
-	Restoring bool
-	// Reverting is true while the spec is that of the rollback target. The candidate then only stands for that rollback.
-	Reverting bool
-	// Blind is a check that gets no answer from either color. It is nil if the operator can see.
-	Blind *effect.Wait
+	RedeployingPrevious bool
+	// SpecIsRollbackTarget is true while the spec is that of the rollback target. The candidate then only stands for that rollback.
+	SpecIsRollbackTarget bool
+	// UnreachableCheck is a check that gets no answer from either color. It is nil if the operator can see.
+	UnreachableCheck *effect.Wait
 
-	traffic traffic.Flow
+	traffic traffic.State
 	// promoting is true if a promotion starts at the end of this decision.
 	promoting bool
 	// applied is true if an apply requests a rollback, and no annotation does.
 	applied bool
 }
 
-// Recorded returns the state that the status records.
-func Recorded(in *world.World, flow traffic.Flow) State {
+// FromStatus returns the state that the status records.
+func FromStatus(in *world.World, flow traffic.State) State {
 	s := State{in: in, out: effect.NewOutput(in), traffic: flow}
 	st := &s.in.Release.Status
 	s.Active, s.Previous, s.Adopted, s.Checks = st.Active, st.Previous, st.Adopted, checklist.Of(st, v1alpha1.StageAfterSwitch)
-	s.Unconfirmed, s.Parts.Status, s.arrived = st.Restore, st.Parts, st.Arrived
+	s.UnconfirmedRestore, s.Parts.Status, s.arrived = st.Restore, st.Parts, st.Arrived
 	if st.Active == nil && st.Adopted != nil && st.Adopted.RevisionHash != "" {
-		s.firstTarget = s.in.Stored(st.Arrived)
+		s.firstTarget = s.in.StoredRevision(st.Arrived)
 	}
 	s.unshare()
 	return s
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (s *State) Output() effect.Stage { return s.out }
+func (s *State) Output() effect.Output { return s.out }
 
-// Fill sets the fields of the status that this stage owns.
-func (s *State) Fill(st *v1alpha1.ReleaseStatus) {
+// FillStatus sets the fields of the status that this stage owns.
+func (s *State) FillStatus(st *v1alpha1.ReleaseStatus) {
 	st.Active, st.Previous, st.Adopted = s.Active, s.Previous, s.Adopted
-	st.Restore, st.Parts, st.Arrived = s.Unconfirmed, s.Parts.Status, s.arrived
+	st.Restore, st.Parts, st.Arrived = s.UnconfirmedRestore, s.Parts.Status, s.arrived
 }
 
 // unshare copies these fields, so that a change does not show in an earlier value.
@@ -108,11 +108,11 @@ func (s *State) Routes() effect.Routes { return effect.Routes{Active: s.Active, 
 
 // Watch observes the active revision from the decision to switch to it until its observation
 // ends. If it fails, the result asks for a rollback.
-func Watch(in *world.World, flow traffic.Flow) State {
-	s := Recorded(in, flow)
-	s.Unconfirmed = nil
+func Watch(in *world.World, flow traffic.State) State {
+	s := FromStatus(in, flow)
+	s.UnconfirmedRestore = nil
 	s.forgetDeleted()
-	if sw := flow.Landed; sw != nil {
+	if sw := flow.CompletedSwitch; sw != nil {
 		s.recordSwitch(sw)
 	}
 	s.acceptAdmission()
@@ -133,23 +133,25 @@ func Watch(in *world.World, flow traffic.Flow) State {
 	return s
 }
 
-// Follow only records which revision is active after a switch.
-func Follow(in *world.World, flow traffic.Flow) State {
-	s := Recorded(in, flow)
-	if sw := flow.Landed; sw != nil {
+// FollowSwitch only records which revision is active after a switch.
+func FollowSwitch(in *world.World, flow traffic.State) State {
+	s := FromStatus(in, flow)
+	if sw := flow.CompletedSwitch; sw != nil {
 		s.recordSwitch(sw)
 	}
 	return s
 }
 
 // ask requests a switch. The first request of a decision wins.
-func (s *State) ask(m effect.Move) { s.Move = cmp.Or(s.Move, &m) }
+func (s *State) ask(m effect.SwitchRequest) { s.SwitchRequest = cmp.Or(s.SwitchRequest, &m) }
 
 // busy reports whether traffic moves, or will at the end of this decision.
-func (s *State) busy() bool { return s.Move != nil || s.promoting || s.traffic.Moving() != nil }
+func (s *State) busy() bool {
+	return s.SwitchRequest != nil || s.promoting || s.traffic.PatchingSwitch() != nil
+}
 
 // settled reports whether traffic has arrived where the last switch led it, and stays there.
-func (s *State) settled() bool { return !s.busy() && s.traffic.InFlight() == nil }
+func (s *State) settled() bool { return !s.busy() && s.traffic.SwitchInFlight() == nil }
 
 // recordSwitch records which revision is active after a switch.
 func (s *State) recordSwitch(sw *v1alpha1.SwitchStatus) {
@@ -171,7 +173,7 @@ func (s *State) recordSwitch(sw *v1alpha1.SwitchStatus) {
 //guard:i1
 func (s *State) acceptAdmission() {
 	if active := s.Active; active != nil {
-		if own := s.in.OwnWrite(active.Color); own != nil && (own.Sent == active.TemplateHash || own.Digest == active.Digest) && own.LostDigest == "" {
+		if own := s.in.LastTemplateWrite(active.Color); own != nil && (own.Sent == active.TemplateHash || own.Digest == active.Digest) && own.LostDigest == "" {
 			active.TemplateHash = own.Stored
 		}
 	}
@@ -210,15 +212,15 @@ func (s *State) rollbackServices(target []v1alpha1.RoutedService) []v1alpha1.Rou
 //guard:i2
 func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
 	if was := s.Active; was != nil {
-		s.cancelRestart(&was.Revision)
-		s.Previous = &v1alpha1.PreviousStatus{Revision: was.Revision, Failed: was.Failed != ""}
+		s.cancelRestart(&was.RevisionStatus)
+		s.Previous = &v1alpha1.PreviousStatus{RevisionStatus: was.RevisionStatus, Failed: was.Failed != ""}
 	}
-	s.Active = &v1alpha1.ActiveStatus{Revision: sw.To, Epoch: sw.Epoch, StartTime: s.in.Time(), Restored: sw.Reason == v1alpha1.SwitchUndo}
+	s.Active = &v1alpha1.ActiveStatus{RevisionStatus: sw.To, Epoch: sw.Epoch, StartTime: s.in.Timestamp(), Restored: sw.Reason == v1alpha1.SwitchUndo}
 	if s.Previous != nil {
 		s.Active.Replaced = s.Previous.Digest
 	}
 	if s.Active.Restored { // its Pods are new
-		s.cancelRestart(&s.Active.Revision)
+		s.cancelRestart(&s.Active.RevisionStatus)
 	}
 	s.Checks = s.dueJobs()
 }
@@ -228,28 +230,28 @@ func (s *State) recordPromotion(sw *v1alpha1.SwitchStatus) {
 //
 //guard:i2
 func (s *State) recordRollback(sw *v1alpha1.SwitchStatus) {
-	next := &v1alpha1.ActiveStatus{Revision: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Time()}
-	s.cancelRestart(&next.Revision)
+	next := &v1alpha1.ActiveStatus{RevisionStatus: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Timestamp()}
+	s.cancelRestart(&next.RevisionStatus)
 	if was := s.Active; was != nil {
 		next.Services = s.rollbackServices(next.Services)
 		if was.Color == next.Color { // the promotion did not finish
 			next.Replaced, next.Retired, next.Restored = was.Replaced, s.restorable(), was.Restored
 		} else {
-			s.Failed = was
+			s.RolledBackRevision = was
 		}
 	}
 	s.Previous, s.Active = nil, next
-	s.out.RecordWarningEvent(effect.NoticeRolledBack, fmt.Sprintf("%s %s again. Reason for the rollback: %s", text.Describe(sw.To), s.in.Serves(), sw.Message))
+	s.out.RecordWarningEvent(effect.EventRolledBack, fmt.Sprintf("%s %s again. Reason for the rollback: %s", text.Describe(sw.To), s.in.ServesPhrase(), sw.Message))
 }
 
-// Observing reports whether the active revision is under observation.
-func (s *State) Observing() bool { return s.Active != nil && s.Active.CompletionTime == nil }
+// IsObserving reports whether the active revision is under observation.
+func (s *State) IsObserving() bool { return s.Active != nil && s.Active.CompletionTime == nil }
 
 // KeepsPrevious reports whether a rollback of the observed revision needs the idle color. After a
 // first promotion it does not, so the next candidate need not wait.
 //
 //guard:i3
-func (s *State) KeepsPrevious() bool { return s.Observing() && s.Previous != nil }
+func (s *State) KeepsPrevious() bool { return s.IsObserving() && s.Previous != nil }
 
 // watchHalfSwitched rolls back a promotion that cannot finish while some Services already
 // select the candidate.
@@ -269,9 +271,9 @@ func (s *State) watchHalfSwitched(sw *v1alpha1.SwitchStatus) {
 	switch {
 	case by != "":
 		s.startRollback(*to, by+" aborted the release while the operator was switching the Services", v1alpha1.ByAbort)
-	case s.in.Workload(sw.To.Color).Ready == 0:
+	case s.in.Deployment(sw.To.Color).Ready == 0:
 		s.startRollback(*to, "The candidate lost all ready Pods while the operator was switching the Services", "")
-	case !s.in.Passed(deadline):
+	case !s.in.HasPassed(deadline):
 		s.out.WakeBy(deadline)
 	case limit > 0:
 		s.startRollback(*to, fmt.Sprintf("The operator could not switch all Services within %d seconds", limit), "")
@@ -280,9 +282,9 @@ func (s *State) watchHalfSwitched(sw *v1alpha1.SwitchStatus) {
 
 // halfSwitchTarget is the rollback target of a half-finished promotion: the active revision or, for
 // a first promotion, the copy of the adopted Deployment while that has ready Pods.
-func (s *State) halfSwitchTarget() *v1alpha1.Revision {
+func (s *State) halfSwitchTarget() *v1alpha1.RevisionStatus {
 	if s.Active != nil {
-		return &s.Active.Revision
+		return &s.Active.RevisionStatus
 	}
 	return s.RollbackTarget()
 }
@@ -291,10 +293,10 @@ func (s *State) halfSwitchTarget() *v1alpha1.Revision {
 // while a ready Pod there runs something else: the operator deletes that Pod. At zero replicas, it needs no Pod.
 //
 //guard:i1
-func (s *State) RollbackTarget() *v1alpha1.Revision {
-	if to := s.Previous; to != nil && s.in.Unchanged(to.Revision) && (s.in.Workload(to.Color).Ready > 0 || s.in.ScaledToZero() || s.in.Colorless()) &&
-		s.in.Workload(to.Color).OutdatedPod(world.Pod.Serves) == nil {
-		return &to.Revision
+func (s *State) RollbackTarget() *v1alpha1.RevisionStatus {
+	if to := s.Previous; to != nil && s.in.DeploymentIsUnchanged(to.RevisionStatus) && (s.in.Deployment(to.Color).Ready > 0 || s.in.IsScaledToZero() || s.in.HasNoServices()) &&
+		s.in.Deployment(to.Color).OutdatedPod(world.Pod.IsServing) == nil {
+		return &to.RevisionStatus
 	}
 	return nil
 }
@@ -303,7 +305,7 @@ func (s *State) RollbackTarget() *v1alpha1.Revision {
 // Services afterwards than before.
 //
 //guard:i14
-func (s *State) startRollback(to v1alpha1.Revision, why string, request v1alpha1.RollbackRequest) {
+func (s *State) startRollback(to v1alpha1.RevisionStatus, why string, request v1alpha1.RollbackRequest) {
 	if active, approved := s.Active, to.Services; active != nil {
 		to.Services, to.PortHashes = s.rollbackServices(to.Services), maps.Clone(active.PortHashes)
 		to.RemovedServices = slices.DeleteFunc(slices.Clone(active.RemovedServices), func(name string) bool {
@@ -315,9 +317,9 @@ func (s *State) startRollback(to v1alpha1.Revision, why string, request v1alpha1
 	if previous := s.Previous; request != "" && previous != nil && previous.Digest == to.Digest && previous.Unhealthy != "" {
 		warning = ", although it " + previous.Unhealthy
 	}
-	s.out.RecordWarningEvent(effect.NoticeRollbackStarted, fmt.Sprintf("%s. The operator rolls back to %s%s", why, text.Describe(to), warning))
+	s.out.RecordWarningEvent(effect.EventRollbackStarted, fmt.Sprintf("%s. The operator rolls back to %s%s", why, text.Describe(to), warning))
 	key := map[v1alpha1.RollbackRequest]string{v1alpha1.ByRollback: v1alpha1.RollbackAnnotation, v1alpha1.ByAbort: v1alpha1.AbortAnnotation}[request]
-	s.ask(effect.Move{Reason: v1alpha1.SwitchRollback, To: to, Message: why, Request: request, AskedBy: s.in.Sender(key)})
+	s.ask(effect.SwitchRequest{Reason: v1alpha1.SwitchRollback, To: to, Message: why, Request: request, AskedBy: s.in.AnnotationWriter(key)})
 }
 
 // rollbackRequested rolls back to the previous revision on request, also after the observation,
@@ -329,7 +331,7 @@ func (s *State) rollbackRequested() bool {
 	if s.Active == nil || s.Previous == nil {
 		return false
 	}
-	to := s.Previous.Revision
+	to := s.Previous.RevisionStatus
 	by := s.requester()
 	switch {
 	case by == "":
@@ -337,30 +339,30 @@ func (s *State) rollbackRequested() bool {
 	case s.RollbackTarget() != nil:
 		s.rollBackOnRequest(to)
 		return true
-	case s.in.Unchanged(to):
-		s.cannotRollBack(by, to.Digest, fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Workload(to.Color).WhyNotReady())).
+	case s.in.DeploymentIsUnchanged(to):
+		s.cannotRollBack(by, to.Digest, fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Deployment(to.Color).WhyNotReady())).
 			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color))
 	case s.Previous.Failed: // otherwise restoreOnRequest deploys it again
-		s.cannotRollBack(by, to.Digest, "Deployment "+world.WorkloadName(s.in.Release.Name, to.Color)+" no longer has the previous revision").
+		s.cannotRollBack(by, to.Digest, "Deployment "+world.DeploymentName(s.in.Release.Name, to.Color)+" no longer has the previous revision").
 			Advise("Apply the template that you need. To withdraw the request: %s", s.withdrawal())
 	}
 	return false
 }
 
-// Keep scales and repairs the Deployments of the active and the previous revision, after it is
+// SyncDeployments scales and repairs the Deployments of the active and the previous revision, after it is
 // clear whether this decision starts a promotion. The result asks for a rollback if the active Deployment is gone.
-func Keep(s State, slot effect.Slot, promotion *effect.Move) State {
+func SyncDeployments(s State, slot effect.IdleColorUse, promotion *effect.SwitchRequest) State {
 	s.unshare()
 	if slot.StartsIrreversibleStep {
 		s.markIrreversible()
 	}
-	if slot.Replaces {
+	if slot.ReplacesPrevious {
 		s.dropPrevious()
 	}
 	if s.promoting = promotion != nil; s.promoting && s.Active == nil {
 		s.Previous = s.copyOfAdopted(slot.Candidate.Other()) // now: somebody may change the Deployment while traffic moves
 	}
-	if s.in.Uninstalled() {
+	if s.in.IsUninstalled() {
 		s.stop()
 		return s
 	}
@@ -377,7 +379,7 @@ func Keep(s State, slot effect.Slot, promotion *effect.Move) State {
 // stop scales both colors to zero. The revisions stay, so that the application returns with its Deployment and Services.
 func (s *State) stop() {
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		if w := s.in.Workload(c); w.Exists && !w.Foreign && w.Replicas > 0 {
+		if w := s.in.Deployment(c); w.Exists && !w.Foreign && w.Replicas > 0 {
 			s.out.Scale(c, 0)
 		}
 	}
@@ -387,19 +389,19 @@ func (s *State) stop() {
 //
 //guard:i2
 func (s *State) retire() {
-	if s.Active == nil && s.settled() && s.traffic.Fenced() && !s.traffic.LateSwitch() {
+	if s.Active == nil && s.settled() && s.traffic.IsFenced() && !s.traffic.CanceledSwitchMayStillRoute() {
 		s.Previous = nil // the first promotion was canceled, and the next one records its own rollback target
 	}
 	previous := s.Previous
-	if s.Active == nil || previous == nil || !s.settled() || s.Observing() || s.Restoring || s.in.Colorless() {
+	if s.Active == nil || previous == nil || !s.settled() || s.IsObserving() || s.RedeployingPrevious || s.in.HasNoServices() {
 		return
 	}
 	if previous.ScaleDownTime == nil {
 		previous.ScaleDownTime = s.scaleDownTime()
 	}
-	if s.out.WakeBy(previous.ScaleDownTime.Time); s.in.Passed(previous.ScaleDownTime.Time) {
+	if s.out.WakeBy(previous.ScaleDownTime.Time); s.in.HasPassed(previous.ScaleDownTime.Time) {
 		s.dropPrevious()
-		s.out.Note(effect.NoticeColorRetired, fmt.Sprintf("The operator scales %s to zero, because its %d seconds as a rollback target are over", previous.Color, s.Active.ScaleDownDelaySeconds))
+		s.out.RecordEvent(effect.EventColorRetired, fmt.Sprintf("The operator scales %s to zero, because its %d seconds as a rollback target are over", previous.Color, s.Active.ScaleDownDelaySeconds))
 	}
 }
 
@@ -407,30 +409,30 @@ func (s *State) retire() {
 // that people stopped, get abortScaleDownDelaySeconds. Their clients connect again only when they end.
 //
 //guard:i2
-func (s *State) scaleDownIdle(slot effect.Slot) {
+func (s *State) scaleDownIdle(slot effect.IdleColorUse) {
 	free := s.settled()
 	if slot.Unapproved { // the endpoints of a switch may never settle, but a late write of a canceled one would need the Pods
-		free = !s.busy() && s.traffic.Fenced() && !s.traffic.LateSwitch()
+		free = !s.busy() && s.traffic.IsFenced() && !s.traffic.CanceledSwitchMayStillRoute()
 	}
-	if s.Active == nil && slot.Candidate == "" || s.Restoring || !free {
+	if s.Active == nil && slot.Candidate == "" || s.RedeployingPrevious || !free {
 		return
 	}
 	idle := slot.Idle
-	w := s.in.Workload(idle)
+	w := s.in.Deployment(idle)
 	if !w.Exists || w.Foreign || w.Replicas == 0 || s.Previous != nil && s.Previous.Color == idle {
 		return
 	}
 	unused := slot.Candidate == ""
 	if since := slot.StoppedSince; !since.IsZero() {
-		end := since.Add(world.Seconds(s.in.AbortDelay()))
+		end := since.Add(world.Seconds(s.in.AbortDelaySeconds()))
 		s.out.WakeBy(end)
-		unused = s.in.Passed(end)
+		unused = s.in.HasPassed(end)
 	}
-	size := s.IdleSize(w.Replicas)
-	if unused || slot.Unapproved && !slot.Replaces {
+	size := s.LimitIdleReplicas(w.Replicas)
+	if unused || slot.Unapproved && !slot.ReplacesPrevious {
 		size = 0
 	}
-	if size < w.Replicas && !s.traffic.Reachable(idle) {
+	if size < w.Replicas && !s.traffic.CanReach(idle) {
 		s.out.Scale(idle, size)
 	}
 }
@@ -446,22 +448,22 @@ func (s *State) scaleDownTime() *metav1.Time {
 //guard:i2
 func (s *State) keepActive() {
 	active := s.Active
-	if active == nil || s.in.Colorless() {
+	if active == nil || s.in.HasNoServices() {
 		return
 	}
 	if previous := s.Previous; previous != nil && !s.busy() {
-		if w := s.in.Workload(previous.Color); w.Exists && w.TemplateHash == previous.TemplateHash && (w.Paused || w.Replicas != s.IdleSize(s.in.Replicas())) {
-			s.out.Scale(previous.Color, s.IdleSize(s.in.Replicas()))
+		if w := s.in.Deployment(previous.Color); w.Exists && w.TemplateHash == previous.TemplateHash && (w.Paused || w.Replicas != s.LimitIdleReplicas(s.in.Replicas())) {
+			s.out.Scale(previous.Color, s.LimitIdleReplicas(s.in.Replicas()))
 		}
 	}
-	w := s.in.Workload(active.Color)
+	w := s.in.Deployment(active.Color)
 	if w.Exists && w.TemplateHash != active.TemplateHash {
 		s.out.Alarm(v1alpha1.ReasonDrifted, "Somebody changed the active Deployment %s, so it runs a template that nobody approved", w.Name).Advise("Promote a new revision, or roll back")
 	}
 	switch {
 	case w.Exists && (w.Paused || w.Replicas != s.in.Replicas()):
 		s.out.Scale(active.Color, s.in.Replicas())
-	case w.Leaving() || s.busy():
+	case w.IsTerminating() || s.busy():
 	case w.Exists:
 		s.replacePods(w)
 	default:
@@ -474,13 +476,13 @@ func (s *State) keepActive() {
 //guard:i1
 func (s *State) recreate() {
 	active := s.Active
-	switch content, to := s.in.Content(&active.Revision), s.RollbackTarget(); {
+	switch content, to := s.in.ContentOf(&active.RevisionStatus), s.RollbackTarget(); {
 	case to != nil && !active.Irreversible && active.RevisionHash != s.in.RevisionHash:
 		s.startRollback(*to, "Somebody deleted the active Deployment", "")
 	case content != nil && s.restoreConfig(active.Config):
-		if s.in.Copied(active.Config) {
+		if s.in.CopiesAreUsable(active.Config) {
 			m := effect.NewApplyDeployment(s.in, content, active.RevisionHash, active.Color, s.in.Replicas())
-			m.Digest, m.Restarts, m.EndOld = active.Digest, active.Restart.Last(), false
+			m.Digest, m.Restarts, m.EndOld = active.Digest, active.Restart.LastNumber(), false
 			s.out.Do(m)
 		}
 	case active.Irreversible:
@@ -495,19 +497,19 @@ func (s *State) recreate() {
 func (s *State) join() {
 	active := s.Active
 	// Without a ready Pod, the endpoints never follow the last switch.
-	if active == nil || s.busy() || !s.traffic.Fenced() || s.traffic.Overlapping() || s.traffic.JustLeft(active.Color.Other()) || !s.settled() && s.ReadyPods() > 0 {
+	if active == nil || s.busy() || !s.traffic.IsFenced() || s.traffic.IsOverlapping() || s.traffic.HasJustLeft(active.Color.Other()) || !s.settled() && s.ReadyPods() > 0 {
 		return
 	}
 	var names []string
 	for _, ref := range s.in.Spec.Written.Services {
-		if svc := s.in.Service(ref.Name); svc != nil && svc.Listed && s.in.Joins(active, svc) && (active.Routes(ref.Name) || len(active.Services) < world.ServiceLimit) {
+		if svc := s.in.Service(ref.Name); svc != nil && svc.InIndex && s.in.JoinsActiveRevision(active, svc) && (active.Routes(ref.Name) || len(active.Services) < world.ServiceLimit) {
 			if names = append(names, ref.Name); !active.Routes(ref.Name) {
 				active.Services, active.RemovedServices = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref}), append(active.RemovedServices, ref.Name)
 			}
 		}
 	}
 	if len(names) > 0 {
-		s.ask(effect.Move{Reason: v1alpha1.SwitchJoin, To: active.Revision, Message: "The spec lists the new Service " + text.List(names)})
+		s.ask(effect.SwitchRequest{Reason: v1alpha1.SwitchJoin, To: active.RevisionStatus, Message: "The spec lists the new Service " + text.List(names)})
 	}
 }
 
@@ -517,7 +519,7 @@ const repairLimit = 3
 
 // repair restores selectors that somebody changed, and routes Services that somebody created again.
 func (s *State) repair() {
-	if s.Active == nil || !s.settled() || !s.traffic.Fenced() {
+	if s.Active == nil || !s.settled() || !s.traffic.IsFenced() {
 		return
 	}
 	moved := s.misrouted()
@@ -530,7 +532,7 @@ func (s *State) repair() {
 			Advise("Check that the webhook and the admission policies of Countersign are installed")
 		return
 	}
-	s.ask(effect.Move{Reason: v1alpha1.SwitchRepair, To: s.Active.Revision, Message: s.whyRepair(moved[0])})
+	s.ask(effect.SwitchRequest{Reason: v1alpha1.SwitchRepair, To: s.Active.RevisionStatus, Message: s.whyRepair(moved[0])})
 }
 
 // whyRepair says what a repair restores. Either somebody changed the selector, or a slow process
@@ -559,8 +561,8 @@ func (s *State) misrouted() (services []*world.Service) {
 
 // changed reports whether somebody changed what the last switch wrote to a Service.
 func (s *State) changed(svc *world.Service) bool {
-	return s.in.Usable(svc) && (svc.Color != s.Active.Color && !s.traffic.Overlaps(svc) || svc.Owner == "" || svc.Epoch < s.Active.Epoch ||
-		world.PortsDiffer(s.Active.Services, svc) || s.in.Misses(svc.Selector, s.Active.Color))
+	return s.in.MayWriteSelector(svc) && (svc.Color != s.Active.Color && !s.traffic.ServiceOverlaps(svc) || svc.Owner == "" || svc.Epoch < s.Active.Epoch ||
+		world.PortsDiffer(s.Active.Services, svc) || s.in.SelectorMissesPods(svc.Selector, s.Active.Color))
 }
 
 // recentRepairs counts the repairs in the window, and says when the oldest leaves it.
@@ -579,15 +581,15 @@ func (s *State) recentRepairs() (n int, until time.Time) {
 //guard:i4
 func (s *State) endOverlap() {
 	sw := s.traffic.Switch
-	if s.Active == nil || sw == nil || sw.PatchTime == nil || s.busy() || !s.traffic.Overlapping() {
+	if s.Active == nil || sw == nil || sw.PatchTime == nil || s.busy() || !s.traffic.IsOverlapping() {
 		return
 	}
-	if end := sw.PatchTime.Add(world.Seconds(sw.OverlapSeconds)); !s.in.Passed(end) {
+	if end := sw.PatchTime.Add(world.Seconds(sw.OverlapSeconds)); !s.in.HasPassed(end) {
 		s.out.WakeBy(end)
 		return
 	}
-	s.ask(effect.Move{
-		Reason: v1alpha1.SwitchEndOverlap, To: s.Active.Revision,
+	s.ask(effect.SwitchRequest{
+		Reason: v1alpha1.SwitchEndOverlap, To: s.Active.RevisionStatus,
 		Message: fmt.Sprintf("The Services selected both colors for %d seconds (spec.overlapSeconds)", sw.OverlapSeconds),
 	})
 }

@@ -42,12 +42,12 @@ func TestRecordingAPromotion(t *testing.T) {
 
 func TestRecordingARollback(t *testing.T) {
 	step := func(p *Case, s *State) { s.recordRollback(p.Status.Switch) }
-	tables.Step(t, All(WithPrevious, ActiveStored, Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.Revision }), step, []Row{
+	tables.Step(t, All(WithPrevious, ActiveStored, Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.RevisionStatus }), step, []Row{
 		{"the Services of the failed revision stay", WithAdminService,
 			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.observedSeconds, " +
 				"active.revisionHash=r0, active.startTime=now, active.templateHash=h0, -previous"},
 		{"a half-finished promotion changes no rights", func(p *Case) {
-			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.Revision, "d0", true
+			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.RevisionStatus, "d0", true
 		}, "event RolledBack, -active.completionTime, active.epoch=2, -active.observedSeconds, +active.retired, active.startTime=now, -previous"},
 		{"it cancels a restart", All(NoActive, func(p *Case) { p.Status.Switch.To.Restart = &v1alpha1.RestartStatus{Number: 1} }),
 			"event RestartCanceled, event RolledBack, +active, -previous"},
@@ -136,8 +136,8 @@ func recordedCheck(state v1alpha1.CheckState) func(*Case) {
 
 func TestServicesOfARollback(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		s.startRollback(p.Status.Previous.Revision, "", "")
-		return fmt.Sprintf("%d routed, %d deletable", len(s.Move.To.Services), len(s.Move.To.RemovedServices))
+		s.startRollback(p.Status.Previous.RevisionStatus, "", "")
+		return fmt.Sprintf("%d routed, %d deletable", len(s.SwitchRequest.To.Services), len(s.SwitchRequest.To.RemovedServices))
 	}
 	tables.Answer(t, WithPrevious, ask, []Row{
 		{"a Service was added since", WithAdminService, "2 routed, 0 deletable, switch Rollback green, event RollbackStarted"},
@@ -266,7 +266,7 @@ func TestRecordingARestart(t *testing.T) {
 }
 
 func TestCancelingARestart(t *testing.T) {
-	step := func(p *Case, s *State) { s.cancelRestart(&p.Status.Active.Revision) }
+	step := func(p *Case, s *State) { s.cancelRestart(&p.Status.Active.RevisionStatus) }
 	tables.Step(t, AsIs, step, []Row{
 		{"none", AsIs, NoEffect},
 		{"recorded", restartOpen, "event RestartCanceled, active.restart.cancelTime=now"},
@@ -283,24 +283,24 @@ func TestEndingAnOverlap(t *testing.T) {
 		{"no active revision", NoActive, NoEffect},
 		{"no switch", func(p *Case) { p.Status.Switch = nil }, NoEffect},
 		{"a canceled switch", Canceled, NoEffect},
-		{"the Service selects one color", func(p *Case) { p.Services[0].Both = false }, NoEffect},
+		{"the Service selects one color", func(p *Case) { p.Services[0].SelectsBothColors = false }, NoEffect},
 	})
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
 var tables = Tables[*State](func(p *Case) *State {
-	flow := traffic.Recorded(p.World)
-	flow.Landed = p.Landed
-	s := Recorded(p.World, flow)
-	s.Active, s.Previous, s.Checks, s.Restoring, s.Move = p.Status.Active, p.Status.Previous, p.AfterSwitch, p.Restoring, p.Move
+	flow := traffic.FromStatus(p.World)
+	flow.CompletedSwitch = p.Landed
+	s := FromStatus(p.World, flow)
+	s.Active, s.Previous, s.Checks, s.RedeployingPrevious, s.SwitchRequest = p.Status.Active, p.Status.Previous, p.AfterSwitch, p.Restoring, p.Move
 	return &s
 })
 
 // slotOf is what stage candidate would say about the idle color.
-func slotOf(p *Case) effect.Slot {
-	slot := effect.Slot{Idle: Green}
+func slotOf(p *Case) effect.IdleColorUse {
+	slot := effect.IdleColorUse{Idle: Green}
 	if c := p.Status.Candidate; c != nil {
-		if slot.Candidate, slot.Workable = c.Color, c.Halted == nil; c.Halted != nil {
+		if slot.Candidate, slot.MayChange = c.Color, c.Halted == nil; c.Halted != nil {
 			slot.StoppedSince = c.Halted.Time.Time
 		}
 	}
@@ -309,7 +309,7 @@ func slotOf(p *Case) effect.Slot {
 
 // causeOf returns the words of the first alarm that tell its cause from the other causes with the same reason.
 func causeOf(s *State) string {
-	alarm := s.out.First(effect.Alarm)
+	alarm := s.out.FirstWait(effect.Alarm)
 	if alarm == nil {
 		return ""
 	}

@@ -37,7 +37,7 @@ func unknown(reason, message string) finding {
 // Paused exist only while they are true, never the first two together, and Ready is False
 // beside either of them.
 func (r *report) conditions() {
-	if r.in.Deleting() {
+	if r.in.IsDeleting() {
 		r.st.Conditions = slices.DeleteFunc(r.st.Conditions, func(c metav1.Condition) bool {
 			return c.Type != v1alpha1.ConditionReady && c.Type != v1alpha1.ConditionReconciling
 		})
@@ -56,8 +56,8 @@ func (r *report) conditions() {
 	r.set(v1alpha1.ConditionApproved, r.approved())
 }
 
-// Unread returns the decision for a Release whose objects the operator cannot read. It only says so in the status.
-func Unread(rel *v1alpha1.Release, why string, now time.Time) effect.Decision {
+// ReportReadFailure returns the decision for a Release whose objects the operator cannot read. It only says so in the status.
+func ReportReadFailure(rel *v1alpha1.Release, why string, now time.Time) effect.Decision {
 	in := &world.World{Now: now, Release: *rel}
 	r := &report{in: in, out: effect.NewOutput(in), st: *rel.Status.DeepCopy()}
 	if was := meta.FindStatusCondition(r.st.Conditions, v1alpha1.ConditionStalled); was != nil && was.Reason == v1alpha1.ReasonReadFailed {
@@ -73,7 +73,7 @@ func Unread(rel *v1alpha1.Release, why string, now time.Time) effect.Decision {
 	r.set(v1alpha1.ConditionAvailable, unknown(v1alpha1.ReasonReadFailed, message))
 	r.set(v1alpha1.ConditionStalled, yes(v1alpha1.ReasonReadFailed, message))
 	meta.RemoveStatusCondition(&r.st.Conditions, v1alpha1.ConditionReconciling)
-	return effect.Decision{Status: r.st, Notices: []effect.Notice{{Warning: true, Reason: effect.NoticeStalled, Message: text.Clip(message, 1024)}}}
+	return effect.Decision{Status: r.st, Events: []effect.Event{{Warning: true, Reason: effect.EventStalled, Message: text.Clip(message, 1024)}}}
 }
 
 func (r *report) set(kind string, c finding) {
@@ -82,7 +82,7 @@ func (r *report) set(kind string, c finding) {
 	}
 	meta.SetStatusCondition(&r.st.Conditions, metav1.Condition{
 		Type: kind, Status: c.status, Reason: c.reason, Message: text.Clip(c.message, 1024),
-		ObservedGeneration: r.in.Release.Generation, LastTransitionTime: r.in.Time(),
+		ObservedGeneration: r.in.Release.Generation, LastTransitionTime: r.in.Timestamp(),
 	})
 }
 
@@ -99,7 +99,7 @@ func (r *report) ready() finding {
 	switch outage := r.unavailable() && r.firstFault() == nil && r.rollbackRefused() == ""; {
 	case r.st.Phase == v1alpha1.PhaseRollingBack && r.rollbackRefused() == "":
 		return no(v1alpha1.ReasonRollingBack, r.st.Switch.Message)
-	case outage && r.in.Colorless():
+	case outage && r.in.HasNoServices():
 		return r.partsAvailable()
 	case outage:
 		return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of the active revision in %s is ready. Check its Pods: %s",
@@ -108,12 +108,12 @@ func (r *report) ready() finding {
 		return no(stalled.reason, stalled.message)
 	}
 	switch parts := r.serving.Parts; {
-	case r.st.Phase == v1alpha1.PhaseObserving && parts.Waits != "":
-		return no(v1alpha1.ReasonProgressing, "Waiting for "+parts.Waits)
-	case parts.Down != "" && r.reconciling().status != metav1.ConditionTrue:
-		return no(v1alpha1.ReasonUnavailable, parts.Down)
+	case r.st.Phase == v1alpha1.PhaseObserving && parts.WaitingFor != "":
+		return no(v1alpha1.ReasonProgressing, "Waiting for "+parts.WaitingFor)
+	case parts.WorkerOutage != "" && r.reconciling().status != metav1.ConditionTrue:
+		return no(v1alpha1.ReasonUnavailable, parts.WorkerOutage)
 	}
-	if phase := r.st.Phase; r.in.ScaledToZero() && (phase == v1alpha1.PhaseStable || phase == v1alpha1.PhaseObserving) {
+	if phase := r.st.Phase; r.in.IsScaledToZero() && (phase == v1alpha1.PhaseStable || phase == v1alpha1.PhaseObserving) {
 		return yes(v1alpha1.ReasonScaledToZero, scaledToZero)
 	}
 	switch r.st.Phase {
@@ -125,12 +125,12 @@ func (r *report) ready() finding {
 	case v1alpha1.PhaseAwaitingApproval:
 		return r.unlessFirst(yes(v1alpha1.ReasonAwaitingApproval, r.approved().message))
 	case v1alpha1.PhaseStable:
-		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.Serves())
+		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.ServesPhrase())
 	case v1alpha1.PhaseObserving:
 		if why := r.serving.Checks.Inconclusive(r.st.Active.Digest); why != "" {
 			return yes(v1alpha1.ReasonChecksInconclusive, why+". The observation continues until every check passes")
 		}
-		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.Serves()+" and is under observation")
+		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.ServesPhrase()+" and is under observation")
 	case v1alpha1.PhaseTesting:
 		if why := r.candidate.Checks.Inconclusive(r.st.Candidate.Digest); why != "" {
 			return no(v1alpha1.ReasonChecksInconclusive, why)
@@ -185,9 +185,9 @@ func (r *report) stalled() finding {
 		return yes(c.Halted.Reason, c.Halted.Message)
 	case r.gate.Verdict.Outcome == approval.Rejected:
 		return yes(v1alpha1.ReasonRejected, r.gate.Verdict.Message)
-	case r.gate.Verdict.Outcome == approval.Blocked && c != nil && c.Digest != "" && r.gate.Method() == "":
+	case r.gate.Verdict.Outcome == approval.Blocked && c != nil && c.Digest != "" && r.gate.PromotionReason() == "":
 		return yes(r.gate.Verdict.Reason, r.blockedMessage())
-	case r.gateUnverified() && !r.in.Gate.Untested:
+	case r.gateUnverified() && !r.in.SelfTest.Untested:
 		return yes(v1alpha1.ReasonGateBroken, r.gateMessage())
 	}
 	return finding{}
@@ -196,27 +196,27 @@ func (r *report) stalled() finding {
 // rollbackRefused is the refusal that keeps a rollback from changing its Services, or empty. A refusal from before the
 // rollback can be about any write.
 func (r *report) rollbackRefused() string {
-	if was, sw := r.in.Release.Status.Switch, r.traffic.Moving(); r.st.Phase == v1alpha1.PhaseRollingBack && sw != nil && was != nil && was.Epoch == sw.Epoch {
-		return r.in.Refused
+	if was, sw := r.in.Release.Status.Switch, r.traffic.PatchingSwitch(); r.st.Phase == v1alpha1.PhaseRollingBack && sw != nil && was != nil && was.Epoch == sw.Epoch {
+		return r.in.RefusedWrite
 	}
 	return ""
 }
 
 // gateUnverified reports whether people agreed to the promotion, but the gate is not verified.
 func (r *report) gateUnverified() bool {
-	return (r.gate.Verdict.Outcome == approval.Approved || r.gate.Method() != "") && !r.in.Gate.Intact
+	return (r.gate.Verdict.Outcome == approval.Approved || r.gate.PromotionReason() != "") && !r.in.SelfTest.Intact
 }
 
 func (r *report) gateMessage() string {
-	if r.in.Gate.Untested {
-		return "The approval gate is not verified yet, so the operator promotes nothing: " + r.in.Gate.Why
+	if r.in.SelfTest.Untested {
+		return "The approval gate is not verified yet, so the operator promotes nothing: " + r.in.SelfTest.Why
 	}
-	return "The approval gate is broken, so the operator promotes nothing: " + r.in.Gate.Why
+	return "The approval gate is broken, so the operator promotes nothing: " + r.in.SelfTest.Why
 }
 
 // gateReason distinguishes a missing guard from one that could not be tested.
 func (r *report) gateReason() string {
-	if r.in.Gate.Untested {
+	if r.in.SelfTest.Untested {
 		return v1alpha1.ReasonGateNotVerified
 	}
 	return v1alpha1.ReasonGateBroken
@@ -238,11 +238,11 @@ func (r *report) paused() finding {
 }
 
 func (r *report) released() finding {
-	if a := r.st.Active; a != nil && a.RevisionHash == r.in.RevisionHash && len(r.in.Problems) == 0 && r.st.Phase != v1alpha1.PhaseSwitching {
-		if r.in.ScaledToZero() {
+	if a := r.st.Active; a != nil && a.RevisionHash == r.in.RevisionHash && len(r.in.SpecProblems) == 0 && r.st.Phase != v1alpha1.PhaseSwitching {
+		if r.in.IsScaledToZero() {
 			return yes(v1alpha1.ReasonServing, "The newest revision is active, but scaled to zero")
 		}
-		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.Serves())
+		return yes(v1alpha1.ReasonServing, "The newest revision "+r.in.ServesPhrase())
 	}
 	if s := r.stalled(); s.status == metav1.ConditionTrue {
 		return no(s.reason, s.message)
@@ -256,7 +256,7 @@ func (r *report) released() finding {
 func (r *report) available() finding {
 	a := r.st.Active
 	switch {
-	case r.in.Colorless():
+	case r.in.HasNoServices():
 		return r.partsAvailable()
 	case r.in.Restore != nil:
 		return r.restoredAvailable()
@@ -266,12 +266,12 @@ func (r *report) available() finding {
 		return yes(v1alpha1.ReasonAdoptedServing, r.earlierPods())
 	case a == nil:
 		return no(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet, so the Services have no endpoints")
-	case r.in.ScaledToZero():
+	case r.in.IsScaledToZero():
 		return no(v1alpha1.ReasonScaledToZero, scaledToZero)
 	}
 	for i := range r.in.Services {
 		svc := &r.in.Services[i]
-		if r.in.Usable(svc) && r.st.Active.Routes(svc.Name) && svc.Endpoints.Of(a.Color) <= svc.Endpoints.Leaving {
+		if r.in.MayWriteSelector(svc) && r.st.Active.Routes(svc.Name) && svc.Endpoints.Of(a.Color) <= svc.Endpoints.Terminating {
 			return no(v1alpha1.ReasonUnavailable, fmt.Sprintf("Service %s has no ready endpoint in %s", svc.Name, a.Color))
 		}
 	}
@@ -284,7 +284,7 @@ func (r *report) available() finding {
 	if why := r.serving.Checks.Failed(a.Digest); why != "" {
 		return no(v1alpha1.ReasonCheckFailed, why)
 	}
-	if doubt := cmp.Or(r.foreignTraffic(), r.serving.Blind); doubt != nil {
+	if doubt := cmp.Or(r.foreignTraffic(), r.serving.UnreachableCheck); doubt != nil {
 		return unknown(doubt.Reason, doubt.String())
 	}
 	if why := r.serving.Checks.Inconclusive(a.Digest); why != "" && a.CompletionTime != nil {
@@ -299,12 +299,12 @@ func (r *report) available() finding {
 func (r *report) earlierPods() string {
 	for _, ref := range r.in.Spec.Written.Services {
 		svc := r.in.Service(ref.Name)
-		if svc == nil || !r.in.Usable(svc) {
+		if svc == nil || !r.in.MayWriteSelector(svc) {
 			continue
 		}
 		for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 			if svc.Color == c && svc.Endpoints.Of(c) > 0 && r.in.MayServe(r.st.Active, c) {
-				return fmt.Sprintf("Deployment %s of an earlier Release still serves Service %s, because no revision has been promoted yet", world.WorkloadName(r.in.Release.Name, c), svc.Name)
+				return fmt.Sprintf("Deployment %s of an earlier Release still serves Service %s, because no revision has been promoted yet", world.DeploymentName(r.in.Release.Name, c), svc.Name)
 			}
 		}
 		if svc.Color == "" && svc.Endpoints.Other > 0 {
@@ -319,7 +319,7 @@ func (r *report) approved() finding {
 	switch {
 	case c == nil:
 		return unknown(v1alpha1.ReasonNoCandidate, "There is no candidate")
-	case r.serving.Reverting:
+	case r.serving.SpecIsRollbackTarget:
 		return unknown(v1alpha1.ReasonNoCandidate, "Somebody applied the previous revision. That is a rollback, which needs no approval")
 	case c.Digest == "":
 		return no(v1alpha1.ReasonProgressing, "The candidate has no digest yet. You can vote when the operator has created its Deployment")
@@ -327,11 +327,11 @@ func (r *report) approved() finding {
 		return no(v1alpha1.ReasonProgressing, "Nobody can vote, because the candidate is from an earlier spec. The operator has not prepared the current one yet")
 	case r.gateUnverified():
 		return no(r.gateReason(), r.gateMessage())
-	case r.gate.Method() == v1alpha1.SwitchUndo:
+	case r.gate.PromotionReason() == v1alpha1.SwitchUndo:
 		return yes(v1alpha1.ReasonRollbackUndone, r.st.RolledBack.AskedBy+" undoes the rollback of this revision, which people have approved before")
-	case r.gate.Method() == v1alpha1.SwitchBreakGlass:
+	case r.gate.PromotionReason() == v1alpha1.SwitchBreakGlass:
 		return yes(v1alpha1.ReasonBreakGlass, fmt.Sprintf("%s promotes the candidate with break-glass (%q: %q)", r.gate.BreakGlass.User, r.gate.BreakGlass.Ticket, r.gate.BreakGlass.Reason))
-	case r.gate.Verdict.Outcome == approval.Approved && r.gate.Method() == "" && len(r.st.Reviews) > 0:
+	case r.gate.Verdict.Outcome == approval.Approved && r.gate.PromotionReason() == "" && len(r.st.Reviews) > 0:
 		return no(v1alpha1.ReasonReviewPending, "All required approvals are there, but a review is missing. "+r.reviewPending().message)
 	case r.gate.Verdict.Outcome == approval.Approved:
 		return yes(v1alpha1.ReasonQuorumMet, "All required approvals are there")
@@ -355,8 +355,8 @@ func (r *report) foreignTraffic() *effect.Wait {
 			return effect.ForeignEndpoints(r.in.Release.Namespace, svc.Name, svc.ForeignEndpoints)
 		}
 	}
-	if a := r.st.Active; a != nil && r.traffic.InFlight() == nil {
-		if pod := r.in.Workload(a.Color).OutdatedPod(world.Pod.Serves); pod != nil {
+	if a := r.st.Active; a != nil && r.traffic.SwitchInFlight() == nil {
+		if pod := r.in.Deployment(a.Color).OutdatedPod(world.Pod.IsServing); pod != nil {
 			return effect.NewWait(v1alpha1.ReasonForeignEndpoints, "Pod %s gets traffic, but it does not run the active revision", pod.Name).Advise("The operator deletes it")
 		}
 	}
@@ -379,16 +379,16 @@ func (r *report) reviewPending() finding {
 
 // breakGlassMessage says why the first break-glass request does not count.
 func (r *report) breakGlassMessage() string {
-	if len(r.gate.Ignored) == 0 {
+	if len(r.gate.IgnoredRequests) == 0 {
 		return ""
 	}
-	return r.gate.Ignored[0].String()
+	return r.gate.IgnoredRequests[0].String()
 }
 
 // rolledBackNote warns approvers if the candidate has the spec of the revision that was rolled back. A changed Secret is
 // enough to make such a candidate.
 func (r *report) rolledBackNote() string {
-	if back, c := r.st.RolledBack, r.st.Candidate; back != nil && c != nil && back.OfSpec(c.SpecHash) && slices.Equal(back.Sources, c.Sources) {
+	if back, c := r.st.RolledBack, r.st.Candidate; back != nil && c != nil && back.HasSpecHash(c.SpecHash) && slices.Equal(back.Sources, c.Sources) {
 		return "A revision with the same spec was rolled back"
 	}
 	return ""
@@ -415,8 +415,8 @@ func (r *report) configNote() string {
 // restoredAvailable says whether the revision from a backup serves traffic.
 func (r *report) restoredAvailable() finding {
 	color := r.in.Restore.Color
-	if slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return svc.Endpoints.Of(color) > svc.Endpoints.Leaving }) {
+	if slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return svc.Endpoints.Of(color) > svc.Endpoints.Terminating }) {
 		return yes(v1alpha1.ReasonRestorePending, fmt.Sprintf("The restored Pods in %s serve traffic", color))
 	}
-	return no(v1alpha1.ReasonRestorePending, fmt.Sprintf("No restored Pod in %s is ready%s", color, r.in.Cause(color)))
+	return no(v1alpha1.ReasonRestorePending, fmt.Sprintf("No restored Pod in %s is ready%s", color, r.in.TroubleSuffix(color)))
 }

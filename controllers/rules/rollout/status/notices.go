@@ -30,12 +30,12 @@ func (r *report) notify() {
 			}
 			message := fmt.Sprintf("The vote of %s (%s) counts: %s", who, v.Decision, v.Why)
 			if v.Decision == "reject" {
-				r.out.RecordWarningEvent(effect.NoticeApprovalCounted, message)
+				r.out.RecordWarningEvent(effect.EventApprovalCounted, message)
 			} else {
-				r.out.Note(effect.NoticeApprovalCounted, message)
+				r.out.RecordEvent(effect.EventApprovalCounted, message)
 			}
-		} else if st.Candidate != nil && !r.gate.Spent(v.Slot) {
-			r.out.RecordWarningEvent(effect.NoticeApprovalIgnored, fmt.Sprintf("The vote of %s does not count: %s", who, v.Why))
+		} else if st.Candidate != nil && !r.gate.VoteIsForPromotedRevision(v.Slot) {
+			r.out.RecordWarningEvent(effect.EventApprovalIgnored, fmt.Sprintf("The vote of %s does not count: %s", who, v.Why))
 		}
 	}
 	s := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled)
@@ -44,11 +44,11 @@ func (r *report) notify() {
 		return
 	}
 	if s.Reason == v1alpha1.ReasonRejected {
-		r.out.RecordWarningEvent(effect.NoticeReleaseRejected, s.Message)
+		r.out.RecordWarningEvent(effect.EventReleaseRejected, s.Message)
 		return
 	}
 	if st.Candidate == nil || st.Candidate.Halted == nil || st.Candidate.Halted.Reason != s.Reason {
-		r.out.RecordWarningEvent(effect.NoticeStalled, s.Message)
+		r.out.RecordWarningEvent(effect.EventStalled, s.Message)
 	}
 }
 
@@ -57,14 +57,14 @@ const maxWarnings = 8
 
 // warn lists the warnings of all stages in the status, and sends an event for each new one.
 func (r *report) warn() {
-	for _, w := range slices.Concat(r.inspection.Reported, r.traffic.Output().Reported, r.serving.Output().Reported, r.candidate.Output().Reported, r.gate.Output().Reported, r.upkeep.Output().Reported) {
+	for _, w := range slices.Concat(r.inspection.Waits, r.traffic.Output().Waits, r.serving.Output().Waits, r.candidate.Output().Waits, r.gate.Output().Waits, r.upkeep.Output().Waits) {
 		message := text.Clip(w.String(), 512)
 		if w.Severity != effect.Warning || slices.Contains(r.st.Warnings, message) || len(r.st.Warnings) == maxWarnings {
 			continue
 		}
 		r.st.Warnings = append(r.st.Warnings, message)
 		if !slices.Contains(r.in.Release.Status.Warnings, message) {
-			r.out.RecordWarningEvent(effect.NoticeRiskDetected, message)
+			r.out.RecordWarningEvent(effect.EventRiskDetected, message)
 		}
 	}
 }

@@ -29,34 +29,34 @@ import (
 type report struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
-	out effect.Stage
+	out effect.Output
 
-	inspection effect.Stage
-	traffic    traffic.Flow
+	inspection effect.Output
+	traffic    traffic.State
 	serving    serving.State
 	candidate  candidate.State
-	gate       gate.Ruling
-	upkeep     upkeep.Result
+	gate       gate.State
+	upkeep     upkeep.State
 	st         v1alpha1.ReleaseStatus
 }
 
 // Report joins the results of all stages. Only people and tools read what it adds to the status.
-func Report(in *world.World, inspection effect.Stage, flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling, rest upkeep.Result) effect.Decision {
+func Report(in *world.World, inspection effect.Output, flow traffic.State, active serving.State, cand candidate.State, ruling gate.State, rest upkeep.State) effect.Decision {
 	r := report{in: in, out: effect.NewOutput(in), inspection: inspection, traffic: flow, serving: active, candidate: cand, gate: ruling, upkeep: rest}
-	flow.Fill(&r.st)
-	active.Fill(&r.st)
-	cand.Fill(&r.st)
-	ruling.Fill(&r.st)
-	rest.Fill(&r.st)
+	flow.FillStatus(&r.st)
+	active.FillStatus(&r.st)
+	cand.FillStatus(&r.st)
+	ruling.FillStatus(&r.st)
+	rest.FillStatus(&r.st)
 	r.fill()
 	r.notify()
 	r.warn()
 
 	// The operator stops at the first error, so what an unapproved spec needs comes last. It must not delay a rollback,
 	// or the active revision. Only the finalizer of a new Release comes first.
-	d := effect.Decision{Status: r.st, Enters: flow.Enters, Reverts: cand.Reverts()}
-	later := effect.Stage{Actions: slices.Concat(active.Output().Later, flow.Output().Later, cand.Output().Later)}
-	for _, s := range []effect.Stage{inspection, flow.Output(), active.Output(), rest.Output(), later, cand.Output(), ruling.Output(), r.out, {Actions: slices.Concat(active.Output().Last, cand.Output().Last)}} {
+	d := effect.Decision{Status: r.st, ColorToReread: flow.ColorToReread, ApplyRequestsRollback: cand.RequestsRollback()}
+	later := effect.Output{Actions: slices.Concat(active.Output().LaterActions, flow.Output().LaterActions, cand.Output().LaterActions)}
+	for _, s := range []effect.Output{inspection, flow.Output(), active.Output(), rest.Output(), later, cand.Output(), ruling.Output(), r.out, {Actions: slices.Concat(active.Output().LastActions, cand.Output().LastActions)}} {
 		d.Add(s)
 	}
 	return d
@@ -70,9 +70,9 @@ func (r *report) fill() {
 	st.WorkloadObservedGeneration, st.OperatorVersion = r.in.SourceGenerations(), r.in.OperatorVersion
 	st.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
 	if a := st.Active; a != nil {
-		st.Replicas, st.Selector = r.in.Workload(a.Color).Total, r.in.SelectorOf(a.Color)
+		st.Replicas, st.Selector = r.in.Deployment(a.Color).Total, r.in.SelectorOf(a.Color)
 	}
-	if r.in.Colorless() {
+	if r.in.HasNoServices() {
 		st.Replicas, st.Selector = r.mainWorker()
 	}
 	st.Phase = r.phase()
@@ -83,29 +83,29 @@ func (r *report) fill() {
 
 // blocker is the most important fault that prevents a promotion, or nil.
 func (r *report) blocker() *effect.Wait {
-	return cmp.Or(r.inspection.First(effect.Blocker), r.serving.Output().First(effect.Blocker), r.traffic.Output().First(effect.Blocker), r.candidate.Output().First(effect.Blocker))
+	return cmp.Or(r.inspection.FirstWait(effect.Blocker), r.serving.Output().FirstWait(effect.Blocker), r.traffic.Output().FirstWait(effect.Blocker), r.candidate.Output().FirstWait(effect.Blocker))
 }
 
 // firstFault is the most important fault, or nil. Those about the active revision come first, because users notice them.
 func (r *report) firstFault() *effect.Wait {
-	return cmp.Or(r.serving.Output().First(effect.Alarm), r.blocker(), r.upkeep.Output().First(effect.Alarm), r.candidate.Output().First(effect.Refusal), r.candidate.Output().First(effect.Alarm))
+	return cmp.Or(r.serving.Output().FirstWait(effect.Alarm), r.blocker(), r.upkeep.Output().FirstWait(effect.Alarm), r.candidate.Output().FirstWait(effect.Refusal), r.candidate.Output().FirstWait(effect.Alarm))
 }
 
 func (r *report) phase() v1alpha1.Phase {
-	c, w := r.st.Candidate, world.Workload{}
+	c, w := r.st.Candidate, world.Deployment{}
 	if c != nil {
-		w = r.in.Workload(c.Color)
+		w = r.in.Deployment(c.Color)
 	}
 	switch {
-	case r.in.Deleting():
+	case r.in.IsDeleting():
 		return v1alpha1.PhaseDeleting
-	case r.traffic.RollingBack() && !r.stuck():
+	case r.traffic.IsRollingBack() && !r.stuck():
 		return v1alpha1.PhaseRollingBack
-	case r.traffic.InFlight() != nil && !r.stuck():
+	case r.traffic.SwitchInFlight() != nil && !r.stuck():
 		return v1alpha1.PhaseSwitching
-	case r.serving.Restoring || r.candidate.Reverts():
+	case r.serving.RedeployingPrevious || r.candidate.RequestsRollback():
 		return v1alpha1.PhasePreparing
-	case r.serving.Observing() && (c == nil || r.serving.KeepsPrevious()):
+	case r.serving.IsObserving() && (c == nil || r.serving.KeepsPrevious()):
 		return v1alpha1.PhaseObserving
 	case c != nil && (c.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected):
 		return v1alpha1.PhaseHalted
@@ -117,13 +117,13 @@ func (r *report) phase() v1alpha1.Phase {
 		return v1alpha1.PhaseStable
 	case r.runsSteps():
 		return v1alpha1.PhaseRunningSteps
-	case r.candidate.Stepping():
+	case r.candidate.IsRunningSteps():
 		return v1alpha1.PhaseAwaitingApproval // the gate has closed between two steps
-	case r.candidate.Held() && c.Digest != "" && !r.gate.MayStart() && r.blocker() == nil:
+	case r.candidate.WaitsForApprovalToStart() && c.Digest != "" && !r.gate.MayStart() && r.blocker() == nil:
 		return v1alpha1.PhaseAwaitingApproval
-	case c == nil || c.Digest == "" || r.candidate.Held() || !w.Complete(r.candidate.Size()) || w.Leftover() != nil:
+	case c == nil || c.Digest == "" || r.candidate.WaitsForApprovalToStart() || !w.IsComplete(r.candidate.DesiredReplicas()) || w.RunningOutdatedPod() != nil:
 		return v1alpha1.PhasePreparing // AwaitingApproval means that only approvals are missing
-	case c.TestTime == nil || r.candidate.Output().First(effect.Alarm) != nil || r.candidate.Undoing():
+	case c.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsUndoingRollback():
 		return v1alpha1.PhaseTesting
 	}
 	return v1alpha1.PhaseAwaitingApproval
@@ -131,14 +131,14 @@ func (r *report) phase() v1alpha1.Phase {
 
 // unavailable reports whether the active revision should have Pods, and has no ready one.
 func (r *report) unavailable() bool {
-	if r.in.Colorless() {
+	if r.in.HasNoServices() {
 		return r.stoppedWorker() != ""
 	}
-	return r.st.Active != nil && !r.in.ScaledToZero() && r.in.Workload(r.st.Active.Color).Ready == 0
+	return r.st.Active != nil && !r.in.IsScaledToZero() && r.in.Deployment(r.st.Active.Color).Ready == 0
 }
 
 // stuck reports whether a switch cannot settle, because its target has no ready Pod and so no
 // endpoints. Nothing else waits for such a switch.
 func (r *report) stuck() bool {
-	return r.traffic.Moving() == nil && r.in.Workload(r.st.Switch.To.Color).Ready == 0
+	return r.traffic.PatchingSwitch() == nil && r.in.Deployment(r.st.Switch.To.Color).Ready == 0
 }

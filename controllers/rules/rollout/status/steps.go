@@ -13,7 +13,7 @@ import (
 // runsSteps reports whether a step of the candidate runs, or the gate is open for the next one.
 func (r *report) runsSteps() bool {
 	own := r.candidate.OwnSteps()
-	return r.candidate.StepsOpen || len(own) > 0 && own[len(own)-1].State == v1alpha1.StepRunning
+	return r.candidate.GateIsOpenForStep || len(own) > 0 && own[len(own)-1].State == v1alpha1.StepRunning
 }
 
 // stepPhrase names the step that the Release waits for, in any phase. It is empty if there is none.
@@ -24,13 +24,13 @@ func (r *report) stepPhrase() string {
 			detail = " (" + step.Message + ")"
 		}
 		switch {
-		case step.State == v1alpha1.StepPending && r.candidate.StepsOpen:
+		case step.State == v1alpha1.StepPending && r.candidate.GateIsOpenForStep:
 			return "step " + step.Name + " to start" + detail
 		case step.State == v1alpha1.StepRunning:
 			return "step " + step.Name + " to finish" + detail
 		}
 	}
-	if job := r.candidate.UnfinishedStep(""); job != nil && (!job.Suspended || r.candidate.StepsOpen) {
+	if job := r.candidate.UnfinishedStep(""); job != nil && (!job.Suspended || r.candidate.GateIsOpenForStep) {
 		phrase := fmt.Sprintf("step %s of %s to finish", job.Step, text.Short(job.Digest))
 		if trouble := r.candidate.StepTrouble(job); trouble != "" {
 			phrase += " (" + trouble + ")"

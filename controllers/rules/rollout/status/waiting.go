@@ -26,16 +26,16 @@ func (r *report) waitingFor() string {
 		if why := r.rollbackRefused(); why != "" {
 			return "the API server to accept the rollback: " + why
 		}
-		if r.in.Colorless() {
+		if r.in.HasNoServices() {
 			return "the workers and CronJobs to change"
 		}
 		return "the Services to select " + string(r.st.Switch.To.Color)
 	}
 	if a := r.st.Active; r.unavailable() { // an outage comes first
-		if r.in.Colorless() {
+		if r.in.HasNoServices() {
 			return phrases("an available Pod of worker "+r.stoppedWorker(), r.nextStep())
 		}
-		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, r.in.Cause(a.Color))
+		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, r.in.TroubleSuffix(a.Color))
 		return phrases(outage, r.nextStep(), r.stepPhrase())
 	}
 	return phrases(r.nextStep(), r.stepPhrase(), r.stepsRan())
@@ -51,10 +51,10 @@ func phrases(all ...string) string {
 func (r *report) draining() string {
 	back := r.st.RolledBack
 	if back == nil || r.st.Candidate != nil && r.st.Candidate.RevisionHash == back.RevisionHash && r.st.Candidate.Halted == nil ||
-		!slices.ContainsFunc(r.in.Workload(back.Color).Pods, func(pod world.Pod) bool { return pod.RevisionHash == back.RevisionHash && !pod.Ended }) {
+		!slices.ContainsFunc(r.in.Deployment(back.Color).Pods, func(pod world.Pod) bool { return pod.RevisionHash == back.RevisionHash && !pod.Ended }) {
 		return ""
 	}
-	return fmt.Sprintf("The failed Pods of %s have not ended yet, and open connections still reach them (abortScaleDownDelaySeconds: %d)", back.Color, r.in.AbortDelay())
+	return fmt.Sprintf("The failed Pods of %s have not ended yet, and open connections still reach them (abortScaleDownDelaySeconds: %d)", back.Color, r.in.AbortDelaySeconds())
 }
 
 // observation says what the observation waits for.
@@ -62,20 +62,20 @@ func (r *report) observation() string {
 	a := r.st.Active
 	unclear := r.serving.Checks.First(a.Digest, v1alpha1.CheckInconclusive)
 	switch {
-	case r.in.ScaledToZero():
+	case r.in.IsScaledToZero():
 		return "the Release to be scaled up, because time without Pods does not count as observation"
 	case a.FailureTime != nil:
-		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.in.In(a.Color))
+		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.in.InColorPhrase(a.Color))
 	case unclear != nil:
 		return fmt.Sprintf("a result of check %s to continue the observation", unclear.Name)
-	case r.serving.Parts.Waits != "":
-		return r.serving.Parts.Waits
-	case r.in.Workload(a.Color).Ready > 0 && r.in.Cause(a.Color) != "":
-		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s", a.ObservationSeconds, a.Color, r.in.Cause(a.Color))
-	case a.ObservedSeconds == a.ObservationSeconds && r.serving.JobIn(v1alpha1.CheckRunning) != "":
-		return "the Job of check " + r.serving.JobIn(v1alpha1.CheckRunning)
-	case a.ObservedSeconds == a.ObservationSeconds && r.serving.Starting() != "":
-		return fmt.Sprintf("Pod %s to become ready", r.serving.Starting())
+	case r.serving.Parts.WaitingFor != "":
+		return r.serving.Parts.WaitingFor
+	case r.in.Deployment(a.Color).Ready > 0 && r.in.TroubleSuffix(a.Color) != "":
+		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s", a.ObservationSeconds, a.Color, r.in.TroubleSuffix(a.Color))
+	case a.ObservedSeconds == a.ObservationSeconds && r.serving.JobCheckInState(v1alpha1.CheckRunning) != "":
+		return "the Job of check " + r.serving.JobCheckInState(v1alpha1.CheckRunning)
+	case a.ObservedSeconds == a.ObservationSeconds && r.serving.StartingPod() != "":
+		return fmt.Sprintf("Pod %s to become ready", r.serving.StartingPod())
 	}
 	return fmt.Sprintf("%d seconds of observation", a.ObservationSeconds)
 }
@@ -85,7 +85,7 @@ func (r *report) nextStep() string {
 	c := r.st.Candidate
 	switch r.st.Phase {
 	case v1alpha1.PhaseObserving:
-		if sw := r.st.Switch; sw != nil && r.traffic.Overlapping() {
+		if sw := r.st.Switch; sw != nil && r.traffic.IsOverlapping() {
 			return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
 		}
 		observation := r.observation()
@@ -97,7 +97,7 @@ func (r *report) nextStep() string {
 		if c.Halted != nil && c.Halted.Retryable() && len(r.gate.Verdict.Vetoes) == 0 {
 			why := haltedBy[c.Halted.Reason]
 			if c.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded {
-				why += r.in.Cause(c.Color)
+				why += r.in.TroubleSuffix(c.Color)
 			}
 			return "a new version or a retry (" + why + ")"
 		}
@@ -106,24 +106,24 @@ func (r *report) nextStep() string {
 		}
 		return "a new version, or " + text.List(r.gate.Verdict.Vetoes) + " to withdraw the veto"
 	}
-	if idle := r.candidate.Idle(); r.serving.Restoring {
-		if w := r.in.Workload(idle); w.Total == w.Updated && effect.WaitForOutdatedPod(r.in.Workload(idle)) != nil {
-			return effect.WaitForOutdatedPod(r.in.Workload(idle)).Problem
+	if idle := r.candidate.IdleColor(); r.serving.RedeployingPrevious {
+		if w := r.in.Deployment(idle); w.Total == w.Updated && effect.WaitForOutdatedPod(r.in.Deployment(idle)) != nil {
+			return effect.WaitForOutdatedPod(r.in.Deployment(idle)).Problem
 		}
 		instead := ""
-		if c != nil && c.Halted == nil && !r.serving.Reverting {
+		if c != nil && c.Halted == nil && !r.serving.SpecIsRollbackTarget {
 			instead = " (to start the candidate instead, withdraw the request)"
 		}
-		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Active.Replaced), instead, r.in.Cause(idle))
+		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Active.Replaced), instead, r.in.TroubleSuffix(idle))
 	}
-	if r.candidate.Reverts() {
+	if r.candidate.RequestsRollback() {
 		return "the rollback to the previous revision, which somebody applied"
 	}
 	if r.in.Audit.StartFailed && r.candidate.MayContinue() {
 		return text.Sentences("the audit record of its start", r.in.Audit.Failure)
 	}
-	if r.in.Refused != "" {
-		return "the API server to accept a write: " + r.in.Refused
+	if r.in.RefusedWrite != "" {
+		return "the API server to accept a write: " + r.in.RefusedWrite
 	}
 	if blocker := r.blocker(); blocker != nil {
 		return blocker.Problem
@@ -132,42 +132,42 @@ func (r *report) nextStep() string {
 	case v1alpha1.PhasePaused:
 		return "spec.paused to be set to false"
 	case v1alpha1.PhasePreparing:
-		if c != nil && r.candidate.Grown() && c.ReadyTime == nil {
-			return r.candidate.Growth().Problem
+		if c != nil && r.candidate.HasScaledUp() && c.ReadyTime == nil {
+			return r.candidate.WaitForScaleUp().Problem
 		}
-		if delay := r.candidate.Delay(); delay != nil {
+		if delay := r.candidate.WaitBeforeDeploying(); delay != nil {
 			return delay.Problem
 		}
-		if c != nil && r.in.Workload(c.Color).Complete(r.candidate.Size()) {
-			return cmp.Or(r.candidate.OtherImage().Phrase(), effect.WaitForOutdatedPod(r.in.Workload(c.Color)).Phrase(), "the Pods of "+string(c.Color))
+		if c != nil && r.in.Deployment(c.Color).IsComplete(r.candidate.DesiredReplicas()) {
+			return cmp.Or(r.candidate.WaitForApprovedImages().Phrase(), effect.WaitForOutdatedPod(r.in.Deployment(c.Color)).Phrase(), "the Pods of "+string(c.Color))
 		}
 		if c != nil {
-			return "the Pods of " + string(c.Color) + r.in.CauseOrInit(c.Color)
+			return "the Pods of " + string(c.Color) + r.in.TroubleOrInitSuffix(c.Color)
 		}
 	case v1alpha1.PhaseTesting:
-		if alarm := r.candidate.Output().First(effect.Alarm); alarm != nil {
+		if alarm := r.candidate.Output().FirstWait(effect.Alarm); alarm != nil {
 			return alarm.Problem
 		}
 		if c.TestTime != nil {
 			return r.missing() // a rollback is being undone
 		}
-		return "the checks before the switch" + r.candidate.OnAllPods()
+		return "the checks before the switch" + r.candidate.OnAllPodsPhrase()
 	case v1alpha1.PhaseAwaitingApproval:
 		return r.missing() + r.marked()
 	case v1alpha1.PhaseStable, v1alpha1.PhaseUnavailable:
 		switch a := r.st.Active; {
 		case a.Failed != "":
 			return "a fixed template, because the active revision failed"
-		case a.Restart.Open():
+		case a.Restart.InProgress():
 			return fmt.Sprintf("the Pods of %s to restart", a.Color)
-		case r.in.Workload(a.Color).Ready > 0 && r.in.Cause(a.Color) != "":
-			return fmt.Sprintf("more Pods of %s%s", a.Color, r.in.Cause(a.Color))
+		case r.in.Deployment(a.Color).Ready > 0 && r.in.TroubleSuffix(a.Color) != "":
+			return fmt.Sprintf("more Pods of %s%s", a.Color, r.in.TroubleSuffix(a.Color))
 		case len(r.st.Reviews) > 0:
-			return r.gate.Unapproved().Problem
+			return r.gate.WaitForPeople().Problem
 		case r.firstFault() != nil:
 			return r.firstFault().Problem
-		case r.serving.Parts.Down != "" && !r.unavailable():
-			return r.serving.Parts.Waits
+		case r.serving.Parts.WorkerOutage != "" && !r.unavailable():
+			return r.serving.Parts.WaitingFor
 		}
 	}
 	return ""
@@ -176,15 +176,15 @@ func (r *report) nextStep() string {
 // missing says which approvals are missing, or what else blocks the promotion.
 func (r *report) missing() string {
 	switch {
-	case r.gate.Method() != "" && r.candidate.Occupied() != nil:
-		return r.candidate.Occupied().Problem
-	case r.gateUnverified() && r.in.Gate.Untested:
+	case r.gate.PromotionReason() != "" && r.candidate.WaitForTrafficToLeave() != nil:
+		return r.candidate.WaitForTrafficToLeave().Problem
+	case r.gateUnverified() && r.in.SelfTest.Untested:
 		return "the gate to be verified (" + v1alpha1.ReasonGateNotVerified + ")"
 	case r.gateUnverified():
 		return "the gate to be fixed (" + v1alpha1.ReasonGateBroken + ")"
 	case r.gate.AwaitsAttestations():
 		return "the operator to read the ConfigMaps with the label " + v1alpha1.AttestationLabel
-	case r.gate.Method() != "" || r.gate.Verdict.Outcome == approval.Approved:
+	case r.gate.PromotionReason() != "" || r.gate.Verdict.Outcome == approval.Approved:
 		return r.gate.Obstacle().Phrase()
 	case r.gate.Verdict.Reason == v1alpha1.ReasonNoPolicy:
 		return "an ApprovalPolicy with rules for this namespace"
@@ -197,7 +197,7 @@ func (r *report) missing() string {
 	case r.gate.Verdict.Reason == v1alpha1.ReasonOutsideWindow && r.gate.Verdict.OpensAt.IsZero():
 		return "the change windows of the policies to be fixed"
 	case r.gate.Verdict.Reason == v1alpha1.ReasonOutsideWindow:
-		if at := approval.Opening(r.in.Policies, r.gate.Verdict.OpensAt); at != "" {
+		if at := approval.FormatOpeningTime(r.in.Policies, r.gate.Verdict.OpensAt); at != "" {
 			return "the next change window at " + at
 		}
 		return "the next change window"
@@ -205,7 +205,7 @@ func (r *report) missing() string {
 		return "more people who may approve: " + r.seats()
 	}
 	if len(r.st.Reviews) > 0 {
-		return r.seats() + "; " + r.gate.Unapproved().Problem
+		return r.seats() + "; " + r.gate.WaitForPeople().Problem
 	}
 	return r.seats()
 }

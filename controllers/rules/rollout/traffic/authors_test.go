@@ -40,13 +40,13 @@ func TestALateAttestationExcludesAReviewer(t *testing.T) {
 		w := &world.World{}
 		w.Policies = []approval.Policy{{Name: "shop", Attestations: &v1alpha1.Attestations{PublicKeys: []string{"k"}, Images: []string{"*"}}}}
 		w.Policies[0].ValidFor, w.Policies[0].Rules = time.Hour, []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"alice"}}}
-		w.Reviews = []approval.BreakGlassReview{{ID: "a", User: "alice"}}
+		w.BreakGlassReviews = []approval.BreakGlassReview{{ID: "a", User: "alice"}}
 		w.Release.Spec.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: image + "@sha256:" + hash}}
 		w.Spec = resolved.From(w.Release.Spec, resolved.Objects{})
 		pending := v1alpha1.PendingReview{ID: "a", Digest: "d1", By: "erin"}
 		w.Release.Status = v1alpha1.ReleaseStatus{Candidate: &v1alpha1.CandidateStatus{Digest: "d1"}, Reviews: []v1alpha1.PendingReview{pending}}
 		tc.change(w)
-		flow := Recorded(w)
+		flow := FromStatus(w)
 		flow.review()
 		stays := len(flow.PendingReviews) == 1 && slices.Contains(flow.PendingReviews[0].Authors, "alice")
 		atSwitch := flow.pendingReview("d1", nil, &approval.BreakGlassRequest{})

@@ -10,12 +10,12 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Finish records how far a promotion got before the Release was deleted. It writes no Service.
+// FinishForDeletion records how far a promotion got before the Release was deleted. It writes no Service.
 //
 //guard:i17
-func Finish(in *world.World) Flow {
-	t := Recorded(in)
-	sw := t.InFlight()
+func FinishForDeletion(in *world.World) State {
+	t := FromStatus(in)
+	sw := t.SwitchInFlight()
 	if sw == nil || !sw.Reason.Promotes() {
 		return t
 	}
@@ -30,7 +30,7 @@ func Finish(in *world.World) Flow {
 // DrainedTime is until when a deletion waits, because nodes may still send traffic to the other color.
 //
 //guard:i4
-func (t *Flow) DrainedTime() time.Time {
+func (t *State) DrainedTime() time.Time {
 	sw, until := t.Switch, t.forwardsUntil()
 	switch {
 	case sw == nil || !until.IsZero():

@@ -12,11 +12,11 @@ import (
 	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
-// Narrows reports whether a Service has yet to select only the old Pods. Until then, a new Pod with their labels
+// IsNarrowingSelectors reports whether a Service has yet to select only the old Pods. Until then, a new Pod with their labels
 // would get traffic.
 //
 //guard:i1
-func (t *Flow) Narrows() bool { return t.narrows }
+func (t *State) IsNarrowingSelectors() bool { return t.narrows }
 
 // oldPods returns the selector with which a Service reaches only the old Pods, or nil if it never selected them.
 func oldPods(adopted *v1alpha1.AdoptedStatus, svc *world.Service) map[string]string {
@@ -30,7 +30,7 @@ func oldPods(adopted *v1alpha1.AdoptedStatus, svc *world.Service) map[string]str
 // narrow makes a Service select only the old Pods, and reports whether that is still to do. It keeps its endpoints.
 //
 //guard:i1
-func (t *Flow) narrow(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool {
+func (t *State) narrow(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool {
 	want := oldPods(adopted, svc)
 	if t.active != nil || want[servicespec.HashLabel] == "" || maps.Equal(svc.Selector, want) ||
 		svc.Unrouted || svc.Color != "" && svc.Color != v1alpha1.Adopted {
@@ -41,7 +41,7 @@ func (t *Flow) narrow(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool 
 	case svc.Owner != "":
 		t.epoch = t.nextEpoch()
 		t.take(effect.TakeOwnership{Seen: svc.Seen(), Restore: want, Epoch: t.epoch})
-	case svc.Listed && svc.ForeignEndpoints == "":
+	case svc.InIndex && svc.ForeignEndpoints == "":
 		t.take(effect.TakeOwnership{Seen: svc.Seen(), Restore: want})
 	}
 	return true
@@ -49,13 +49,13 @@ func (t *Flow) narrow(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool 
 
 // followManifests keeps the Services such that tools can apply their manifests, and see no difference afterwards.
 // It changes no endpoints.
-func (t *Flow) followManifests() {
+func (t *State) followManifests() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
 		if pv := svc.Preview; !pv.Foreign && pv.Manifest.OperatorEntry > 0 {
 			t.out.DoLater(effect.DisownFields{Service: pv.Name, Entry: pv.Manifest.OperatorEntry})
 		}
-		if svc.Owner != t.in.Release.Name || !t.in.Named(t.active, svc.Name) || t.takingOwnership {
+		if svc.Owner != t.in.Release.Name || !t.in.NamesService(t.active, svc.Name) || t.takingOwnership {
 			continue
 		}
 		if selector := t.withOwnKeys(svc); !maps.Equal(selector, svc.Selector) {
@@ -68,22 +68,22 @@ func (t *Flow) followManifests() {
 
 // withOwnKeys returns the selector of a routed Service with the keys of its manifest. It has none of them while
 // ports wait: Helm 3 sends nothing for a manifest that the Service matches, so it could not withdraw those ports.
-func (t *Flow) withOwnKeys(svc *world.Service) map[string]string {
-	if !t.active.Routes(svc.Name) || !svc.Marked || svc.Color != t.active.Color || !t.in.Workload(svc.Color).Exists || t.in.Misses(svc.Selector, svc.Color) {
+func (t *State) withOwnKeys(svc *world.Service) map[string]string {
+	if !t.active.Routes(svc.Name) || !svc.HasOwnerAndEpoch || svc.Color != t.active.Color || !t.in.Deployment(svc.Color).Exists || t.in.SelectorMissesPods(svc.Selector, svc.Color) {
 		return svc.Selector
 	}
 	_, ours := servicespec.Split(svc.Selector)
 	if t.in.AwaitsPorts(svc) {
 		return ours
 	}
-	return servicespec.Join(t.in.KeysFor(svc.Manifest.Selector, svc.Color), ours)
+	return servicespec.Join(t.in.SelectorKeysFor(svc.Manifest.Selector, svc.Color), ours)
 }
 
 // keysAfter returns the keys of its manifest that a Service keeps in a switch.
-func (t *Flow) keysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[string]string {
-	keys := t.in.KeysFor(svc.Manifest.Selector, sw.To.Color)
+func (t *State) keysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[string]string {
+	keys := t.in.SelectorKeysFor(svc.Manifest.Selector, sw.To.Color)
 	if sw.OverlapSeconds > 0 {
-		return t.in.KeysFor(keys, sw.To.Color.Other())
+		return t.in.SelectorKeysFor(keys, sw.To.Color.Other())
 	}
 	return keys
 }
@@ -91,9 +91,9 @@ func (t *Flow) keysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[stri
 // orphan gives back a Service that the spec no longer names. An unrouted one must not get the candidate that way.
 //
 //guard:i1
-func (t *Flow) orphan(svc *world.Service) {
+func (t *State) orphan(svc *world.Service) {
 	a := effect.OrphanService{Seen: svc.Seen()}
-	if svc.HeldBack() && !(svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)) {
+	if svc.SelectorIsWithheld() && !(svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)) {
 		a.Restore = svc.Manifest.Selector
 	}
 	t.out.DoLater(a)

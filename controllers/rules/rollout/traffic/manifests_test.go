@@ -13,9 +13,9 @@ import (
 )
 
 func TestNarrowingToTheOldPods(t *testing.T) {
-	step := func(p *Case, s *Flow) {
-		if s.takeOwnership(p.Status.Adopted); s.Narrows() {
-			s.out.Note("Waits", "")
+	step := func(p *Case, s *State) {
+		if s.takeOwnership(p.Status.Adopted); s.IsNarrowingSelectors() {
+			s.out.RecordEvent("Waits", "")
 		}
 	}
 	narrowed := func(hash string) func(*Case) {
@@ -28,7 +28,7 @@ func TestNarrowingToTheOldPods(t *testing.T) {
 		p.Status.Adopted.PodTemplateHash, p.Release.Spec.Template.Labels = "old", p.Services[0].Selector
 	}), step, []Row{
 		{"a new Service", unowned, "TakeOwnership(shop Restore), event Waits"},
-		{"not listed yet", All(unowned, func(p *Case) { p.Services[0].Listed = false }), "event Waits"},
+		{"not listed yet", All(unowned, func(p *Case) { p.Services[0].InIndex = false }), "event Waits"},
 		{"an owned Service", AsIs, "TakeOwnership(shop Restore), event Waits, epoch=2"},
 		{"narrowed", narrowed("old"), NoEffect},
 		{"narrowed to other Pods", narrowed("older"), "TakeOwnership(shop Restore), event Waits, epoch=2"},
@@ -37,14 +37,14 @@ func TestNarrowingToTheOldPods(t *testing.T) {
 }
 
 func TestKeysOfTheManifest(t *testing.T) {
-	ask := func(p *Case, s *Flow) any {
+	ask := func(p *Case, s *State) any {
 		own, _ := servicespec.Split(s.withOwnKeys(&p.Services[0]))
-		return fmt.Sprint(own, s.keysAfter(&v1alpha1.SwitchStatus{To: v1alpha1.Revision{Color: v1alpha1.Green}}, &p.Services[0]),
-			s.keysAfter(&v1alpha1.SwitchStatus{To: v1alpha1.Revision{Color: v1alpha1.Green}, OverlapSeconds: 5}, &p.Services[0]))
+		return fmt.Sprint(own, s.keysAfter(&v1alpha1.SwitchStatus{To: v1alpha1.RevisionStatus{Color: v1alpha1.Green}}, &p.Services[0]),
+			s.keysAfter(&v1alpha1.SwitchStatus{To: v1alpha1.RevisionStatus{Color: v1alpha1.Green}, OverlapSeconds: 5}, &p.Services[0]))
 	}
 	tables.Answer(t, func(p *Case) {
 		p.Blue.Template.Labels, p.Green.Template.Labels = map[string]string{"app": "shop", "v": "1"}, map[string]string{"app": "shop", "v": "2"}
-		p.Services[0].Marked, p.Services[0].Manifest.Selector = true, p.Green.Template.Labels
+		p.Services[0].HasOwnerAndEpoch, p.Services[0].Manifest.Selector = true, p.Green.Template.Labels
 	}, ask, []Row{
 		{"a label that only the candidate has", AsIs, "map[app:shop] map[app:shop v:2] map[app:shop]"},
 		{"ports wait", func(p *Case) { p.Services[0].Manifest.Ports = []v1alpha1.ServicePort{{Port: 81}} }, "map[] map[app:shop v:2] map[app:shop]"},

@@ -19,24 +19,24 @@ import (
 // changed its Deployment.
 //
 //guard:i4
-func (t *Flow) overlap(m effect.Move) int32 {
+func (t *State) overlap(m effect.SwitchRequest) int32 {
 	from := t.active
-	if from == nil || from.Color == m.To.Color || !t.in.Unchanged(from.Revision) || t.in.Workload(from.Color).Ready == 0 ||
-		slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return svc.Both || world.PortsDiffer(m.To.Services, &svc) }) {
+	if from == nil || from.Color == m.To.Color || !t.in.DeploymentIsUnchanged(from.RevisionStatus) || t.in.Deployment(from.Color).Ready == 0 ||
+		slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return svc.SelectsBothColors || world.PortsDiffer(m.To.Services, &svc) }) {
 		return 0
 	}
 	return max(from.OverlapSeconds, m.To.OverlapSeconds)
 }
 
-// Overlaps reports whether a Service selects both colors because the last switch has an overlap.
+// ServiceOverlaps reports whether a Service selects both colors because the last switch has an overlap.
 //
 //guard:i4
-func (t *Flow) Overlaps(svc *world.Service) bool {
+func (t *State) ServiceOverlaps(svc *world.Service) bool {
 	sw := t.Switch
-	return svc.Both && sw != nil && sw.CancelTime == nil && sw.OverlapSeconds > 0 && svc.Epoch == sw.Epoch
+	return svc.SelectsBothColors && sw != nil && sw.CancelTime == nil && sw.OverlapSeconds > 0 && svc.Epoch == sw.Epoch
 }
 
-// Overlapping reports whether any Service selects both colors.
-func (t *Flow) Overlapping() bool {
-	return slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return t.in.Usable(&svc) && svc.Both })
+// IsOverlapping reports whether any Service selects both colors.
+func (t *State) IsOverlapping() bool {
+	return slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return t.in.MayWriteSelector(&svc) && svc.SelectsBothColors })
 }

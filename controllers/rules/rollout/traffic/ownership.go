@@ -13,13 +13,13 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Own takes ownership of the Services in the spec, and orphans those that
+// ManageServices takes ownership of the Services in the spec, and orphans those that
 // the Release no longer needs. It waits while a switch is in progress or requested.
-func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
-	if t.active, t.requested = routes.Active, request != nil; t.Busy() {
+func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest) State {
+	if t.active, t.requested = routes.Active, request != nil; t.IsSwitching() {
 		return t
 	}
-	if len(t.in.Problems) == 0 && !t.in.AwaitsAdoption() && t.in.AdoptedDeployment.Stranger == "" {
+	if len(t.in.SpecProblems) == 0 && !t.in.AwaitsAdoption() && t.in.AdoptedDeployment.OtherWorkload == "" {
 		t.takeOwnership(routes.Adopted)
 		t.orphanServices()
 	}
@@ -34,10 +34,10 @@ func Own(t Flow, routes effect.Routes, request *effect.Move) Flow {
 // other endpoints, that would be an outage, so people have to change the selector.
 //
 //guard:i1
-func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
+func (t *State) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
-		if !t.in.Usable(svc) || !v1alpha1.HasService(t.in.Spec.Written.Services, svc.Name) || t.active.Routes(svc.Name) || t.in.Joins(t.active, svc) || svc.Unrouted && svc.Owner != "" {
+		if !t.in.MayWriteSelector(svc) || !v1alpha1.HasService(t.in.Spec.Written.Services, svc.Name) || t.active.Routes(svc.Name) || t.in.JoinsActiveRevision(t.active, svc) || svc.Unrouted && svc.Owner != "" {
 			continue
 		}
 		if t.narrow(adopted, svc) {
@@ -52,7 +52,7 @@ func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 		case !rightly && caught && serves:
 			t.out.WakeBy(t.in.Now.Add(world.PollInterval))
 			t.out.Block(v1alpha1.ReasonSelectorConflict, "The selector of Service %s matches the Pods of the candidate, which is not approved yet", svc.Name).Advise("%s", t.selectorAdvice(svc))
-		case svc.Owner == "" && (!svc.Listed || svc.ForeignEndpoints != ""): // later
+		case svc.Owner == "" && (!svc.InIndex || svc.ForeignEndpoints != ""): // later
 		case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.in.AdoptedDeployment.Ready > 0:
 			// The old Pods still serve, by endpoints that Kubernetes left behind.
 			t.out.Block(v1alpha1.ReasonSelectorConflict, "Service %s has no selector, so the operator cannot keep its traffic on the old Pods", svc.Name).
@@ -73,24 +73,24 @@ func (t *Flow) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 	}
 }
 
-func (t *Flow) take(c effect.TakeOwnership) {
+func (t *State) take(c effect.TakeOwnership) {
 	t.takingOwnership = true
 	t.out.DoLater(c)
 }
 
 // unroute makes a Service select nothing, after somebody made it select an unapproved revision.
-func (t *Flow) unroute(svc *world.Service) {
+func (t *State) unroute(svc *world.Service) {
 	t.epoch = t.nextEpoch()
 	t.take(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true, Epoch: t.epoch})
 }
 
 // selectsCandidate reports whether a selector would match Pods of the candidate in either color.
-func (t *Flow) selectsCandidate(selector map[string]string) bool {
+func (t *State) selectsCandidate(selector map[string]string) bool {
 	return t.in.MatchesCandidate(selector, t.in.Spec.BlueGreenTemplate().Labels)
 }
 
 // hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate.
-func (t *Flow) hasOtherEndpoints(svc *world.Service) bool {
+func (t *State) hasOtherEndpoints(svc *world.Service) bool {
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		if svc.Endpoints.Of(c) > 0 && t.in.MayServe(t.active, c) {
 			return true
@@ -101,12 +101,12 @@ func (t *Flow) hasOtherEndpoints(svc *world.Service) bool {
 
 // orphanServices orphans Services that neither the spec nor the active revision names. If somebody made
 // such a Service select an unapproved revision, the operator first makes it select nothing.
-func (t *Flow) orphanServices() {
+func (t *State) orphanServices() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
 		switch {
-		case svc.Owner != t.in.Release.Name || t.in.Named(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "":
-		case svc.Both, svc.Color != "" && svc.Color != v1alpha1.Adopted && !t.in.MayServe(t.active, svc.Color):
+		case svc.Owner != t.in.Release.Name || t.in.NamesService(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "":
+		case svc.SelectsBothColors, svc.Color != "" && svc.Color != v1alpha1.Adopted && !t.in.MayServe(t.active, svc.Color):
 			t.unroute(svc)
 		default:
 			if svc.Preview.Exists && !svc.Preview.Foreign {
@@ -123,7 +123,7 @@ func (t *Flow) orphanServices() {
 // unapproved revision.
 //
 //guard:i2
-func (t *Flow) allowDeletion() {
+func (t *State) allowDeletion() {
 	if t.active == nil {
 		return
 	}
@@ -137,18 +137,18 @@ func (t *Flow) allowDeletion() {
 }
 
 // OwnsServices reports whether the Release owns all Services of the spec.
-func (t *Flow) OwnsServices() bool {
+func (t *State) OwnsServices() bool {
 	// While the operator takes ownership, it corrects a misrouted Service.
 	return !t.takingOwnership && !slices.ContainsFunc(t.in.Spec.Written.Services, func(ref v1alpha1.ServiceRef) bool {
 		svc := t.in.Service(ref.Name)
-		return svc == nil || !t.in.Usable(svc) || svc.Owner != t.in.Release.Name || !svc.Listed || svc.Unguarded
+		return svc == nil || !t.in.MayWriteSelector(svc) || svc.Owner != t.in.Release.Name || !svc.InIndex || svc.HasUnlabeledSlices
 	})
 }
 
 // selectorAdvice says how to keep a selector from matching the candidate.
-func (t *Flow) selectorAdvice(svc *world.Service) string {
-	if svc.Stranger != "" {
-		return fmt.Sprintf("It also selects %s, which would lose its traffic. Give the Service a selector that matches only one of them", svc.Stranger)
+func (t *State) selectorAdvice(svc *world.Service) string {
+	if svc.OtherWorkload != "" {
+		return fmt.Sprintf("It also selects %s, which would lose its traffic. Give the Service a selector that matches only one of them", svc.OtherWorkload)
 	}
 	if t.in.MatchesCandidate(svc.Selector, nil) {
 		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: kubectl edit service %s -n %s",

@@ -17,7 +17,7 @@ import (
 // recordBreakGlass records who used break-glass, and that another user has to review it.
 //
 //guard:i1
-func (t *Flow) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlassRequest) {
+func (t *State) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlassRequest) {
 	sw.To.BreakGlassID = g.ID
 	sw.BreakGlass = &v1alpha1.BreakGlassUse{ID: g.ID, By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512)}
 	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", g.User, g.Ticket, g.Reason), 1024)
@@ -27,11 +27,11 @@ func (t *Flow) recordBreakGlass(sw *v1alpha1.SwitchStatus, g *approval.BreakGlas
 	} else {
 		t.PendingReviews = append(t.PendingReviews, pending)
 	}
-	t.out.RecordWarningEvent(effect.NoticeBreakGlassUsed, fmt.Sprintf("%s promotes %s with break-glass (%q: %q). Another approver has to review this: %s",
+	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf("%s promotes %s with break-glass (%q: %q). Another approver has to review this: %s",
 		g.User, text.Short(sw.To.Digest), g.Ticket, g.Reason, t.in.ReviewCommand(g.ID)))
 }
 
-func (t *Flow) pendingReview(digest string, authors []string, g *approval.BreakGlassRequest) v1alpha1.PendingReview {
+func (t *State) pendingReview(digest string, authors []string, g *approval.BreakGlassRequest) v1alpha1.PendingReview {
 	return v1alpha1.PendingReview{
 		ID: g.ID, Digest: digest, By: g.User, Ticket: text.Clip(g.Ticket, 64), Reason: text.Clip(g.Reason, 512),
 		Authors: authorsNow(t.in, digest, authors), DueTime: *world.WholeSeconds(t.in.Now.Add(approval.ReviewWithin(t.in.Policies))),
@@ -39,7 +39,7 @@ func (t *Flow) pendingReview(digest string, authors []string, g *approval.BreakG
 }
 
 // pendingIndex returns the position of a use among the pending reviews, or -1.
-func (t *Flow) pendingIndex(id string) int {
+func (t *State) pendingIndex(id string) int {
 	return slices.IndexFunc(t.PendingReviews, func(r v1alpha1.PendingReview) bool { return r.ID == id })
 }
 
@@ -56,7 +56,7 @@ func authorsNow(w *world.World, digest string, authors []string) []string {
 	case c.RevisionHash != w.RevisionHash: // the spec has other images now
 		return withContributors(authors, c.Contributors)
 	}
-	return withContributors(authors, w.Trace(c, st.Active).Contributors(c.Contributors))
+	return withContributors(authors, w.TraceProvenance(c, st.Active).Contributors(c.Contributors))
 }
 
 func withContributors(authors []string, contributors []v1alpha1.Contributor) []string {
@@ -69,12 +69,12 @@ func withContributors(authors []string, contributors []v1alpha1.Contributor) []s
 	return authors
 }
 
-// RecordStart requires a review if break-glass starts code of the candidate in one of these actions. The review
+// RequireReviewOfStart requires a review if break-glass starts code of the candidate in one of these actions. The review
 // is required even if somebody aborts the candidate before the switch.
 //
 //guard:i21
-func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions []effect.Action) Flow {
-	start := effect.StartIn(actions)
+func RequireReviewOfStart(t State, c *v1alpha1.CandidateStatus, actions []effect.Action) State {
+	start := effect.FindVerifyGate(actions)
 	if start == nil || start.BreakGlass == nil {
 		return t
 	}
@@ -88,7 +88,7 @@ func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions []effect.Action) F
 		return t
 	}
 	t.PendingReviews = append(t.PendingReviews, pending)
-	t.out.RecordWarningEvent(effect.NoticeBreakGlassUsed, fmt.Sprintf("%s starts %s with break-glass (%q: %q). Another approver has to review this: %s",
+	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf("%s starts %s with break-glass (%q: %q). Another approver has to review this: %s",
 		pending.By, text.Short(c.Digest), pending.Ticket, pending.Reason, t.in.ReviewCommand(pending.ID)))
 	return t
 }
@@ -96,7 +96,7 @@ func RecordStart(t Flow, c *v1alpha1.CandidateStatus, actions []effect.Action) F
 // forgetReview removes the review of a canceled switch, unless its use of break-glass has started code, or may have moved traffic.
 //
 //guard:i21
-func (t *Flow) forgetReview(use *v1alpha1.BreakGlassUse, mayHaveMoved bool) {
+func (t *State) forgetReview(use *v1alpha1.BreakGlassUse, mayHaveMoved bool) {
 	switch i := t.pendingIndex(use.ID); {
 	case i < 0:
 	case mayHaveMoved:
@@ -107,7 +107,7 @@ func (t *Flow) forgetReview(use *v1alpha1.BreakGlassUse, mayHaveMoved bool) {
 }
 
 // review removes reviewed uses of break-glass from the status, and reports overdue reviews.
-func (t *Flow) review() {
+func (t *State) review() {
 	var left []v1alpha1.PendingReview
 	for _, pending := range t.PendingReviews {
 		pending.Authors = authorsNow(t.in, pending.Digest, pending.Authors)
@@ -115,9 +115,9 @@ func (t *Flow) review() {
 			t.reviewed(pending, review.User)
 			continue
 		}
-		if t.out.WakeBy(pending.DueTime.Time); !pending.Overdue && t.in.Passed(pending.DueTime.Time) {
+		if t.out.WakeBy(pending.DueTime.Time); !pending.Overdue && t.in.HasPassed(pending.DueTime.Time) {
 			pending.Overdue = true
-			t.out.RecordWarningEvent(effect.NoticeReviewOverdue, fmt.Sprintf("The review of the break-glass by %s (%q) is overdue. To review it: %s",
+			t.out.RecordWarningEvent(effect.EventReviewOverdue, fmt.Sprintf("The review of the break-glass by %s (%q) is overdue. To review it: %s",
 				pending.By, pending.Ticket, t.in.ReviewCommand(pending.ID)))
 		}
 		left = append(left, pending)
@@ -129,7 +129,7 @@ func (t *Flow) review() {
 //
 //guard:i1
 func ReviewOf(w *world.World, pending v1alpha1.PendingReview) *approval.BreakGlassReview {
-	for _, r := range w.Reviews {
+	for _, r := range w.BreakGlassReviews {
 		if r.Invalid != "" || r.ID == "" || r.ID != pending.ID {
 			continue
 		}
@@ -142,10 +142,10 @@ func ReviewOf(w *world.World, pending v1alpha1.PendingReview) *approval.BreakGla
 }
 
 // reviewed records a review in the switch and in the history.
-func (t *Flow) reviewed(pending v1alpha1.PendingReview, by string) {
+func (t *State) reviewed(pending v1alpha1.PendingReview, by string) {
 	record := func(g *v1alpha1.BreakGlassUse) {
 		if g != nil && g.ID == pending.ID {
-			g.ReviewedBy, g.ReviewTime = by, t.in.TimePtr()
+			g.ReviewedBy, g.ReviewTime = by, t.in.TimestampPtr()
 		}
 	}
 	for i := range t.History {
@@ -154,5 +154,5 @@ func (t *Flow) reviewed(pending v1alpha1.PendingReview, by string) {
 	if t.Switch != nil {
 		record(t.Switch.BreakGlass)
 	}
-	t.out.Note(effect.NoticeBreakGlassReviewed, fmt.Sprintf("%s reviewed the break-glass by %s (%q)", by, pending.By, pending.Ticket))
+	t.out.RecordEvent(effect.EventBreakGlassReviewed, fmt.Sprintf("%s reviewed the break-glass by %s (%q)", by, pending.By, pending.Ticket))
 }

@@ -30,21 +30,21 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Flow is the state of the switch in this decision.
-type Flow struct {
+// State is the state of the switch in this decision.
+type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
-	out effect.Stage
+	out effect.Output
 
 	// Switch is the switch in progress or the last one, or nil.
 	Switch         *v1alpha1.SwitchStatus
 	epoch          int64
 	History        []v1alpha1.HistoryEntry
 	PendingReviews []v1alpha1.PendingReview
-	// Landed is the switch that reached its last Service in this decision, or nil.
-	Landed *v1alpha1.SwitchStatus
-	// Enters is the value of Decision.Enters.
-	Enters v1alpha1.Color
+	// CompletedSwitch is the switch that reached its last Service in this decision, or nil.
+	CompletedSwitch *v1alpha1.SwitchStatus
+	// ColorToReread is the value of Decision.Enters.
+	ColorToReread v1alpha1.Color
 
 	// active is the revision whose Services follow every switch.
 	active *v1alpha1.ActiveStatus
@@ -63,29 +63,29 @@ const (
 	RepairWindow = 10 * time.Minute
 )
 
-// Recorded returns the state that the status records.
-func Recorded(in *world.World) Flow {
-	t := Flow{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
+// FromStatus returns the state that the status records.
+func FromStatus(in *world.World) State {
+	t := State{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
 	t.copyFrom(&in.Release.Status)
 	return t
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (t *Flow) Output() effect.Stage { return t.out }
+func (t *State) Output() effect.Output { return t.out }
 
-// Fill sets the fields of the status that this stage owns.
-func (t *Flow) Fill(st *v1alpha1.ReleaseStatus) {
+// FillStatus sets the fields of the status that this stage owns.
+func (t *State) FillStatus(st *v1alpha1.ReleaseStatus) {
 	st.Switch, st.Epoch, st.History, st.Reviews = t.Switch, t.epoch, t.History, t.PendingReviews
 }
 
-func (t *Flow) copyFrom(st *v1alpha1.ReleaseStatus) {
+func (t *State) copyFrom(st *v1alpha1.ReleaseStatus) {
 	own := (&v1alpha1.ReleaseStatus{Switch: st.Switch, History: st.History, Reviews: st.Reviews}).DeepCopy()
 	t.Switch, t.epoch, t.History, t.PendingReviews = own.Switch, st.Epoch, own.History, own.Reviews
 }
 
 // Resume finds out how far the recorded switch got, and which uses of break-glass are reviewed.
-func Resume(in *world.World) Flow {
-	t := Recorded(in)
+func Resume(in *world.World) State {
+	t := FromStatus(in)
 	t.updateSwitch()
 	t.review()
 	t.out.WakeBy(t.forwardsUntil())
@@ -94,57 +94,57 @@ func Resume(in *world.World) Flow {
 	return t
 }
 
-// Move starts the requested switch, if there is one, and continues the one in progress. No other function
+// RunSwitch starts the requested switch, if there is one, and continues the one in progress. No other function
 // moves traffic. ValidUntil is when a promotion expires.
-func Move(t Flow, routes effect.Routes, request *effect.Move, validUntil time.Time) Flow {
-	if request == nil && t.Moving() == nil {
+func RunSwitch(t State, routes effect.Routes, request *effect.SwitchRequest, validUntil time.Time) State {
+	if request == nil && t.PatchingSwitch() == nil {
 		return t
 	}
 	var before v1alpha1.ReleaseStatus
-	t.Fill(&before)
+	t.FillStatus(&before)
 	t.copyFrom(&before)
 	if t.active = routes.Active; request != nil {
 		t.begin(*request)
 	}
 	t.renumber(t.Switch)
 	t.shift(t.Switch, validUntil)
-	if t.in.Colorless() {
+	if t.in.HasNoServices() {
 		t.out.WakeBy(t.in.Now.Add(time.Millisecond)) // no change of a Service causes the next decision
 	}
 	return t
 }
 
-// InFlight is the switch in progress, or nil.
-func (t *Flow) InFlight() *v1alpha1.SwitchStatus {
+// SwitchInFlight is the switch in progress, or nil.
+func (t *State) SwitchInFlight() *v1alpha1.SwitchStatus {
 	if t.Switch.InFlight() {
 		return t.Switch
 	}
 	return nil
 }
 
-// Moving is a switch that has not changed all Services yet, or nil. Candidates do not wait for
+// PatchingSwitch is a switch that has not changed all Services yet, or nil. Candidates do not wait for
 // the endpoints afterwards: without a ready Pod there are none, and the wait would never end.
-func (t *Flow) Moving() *v1alpha1.SwitchStatus {
-	if t.Switch.Moving() {
+func (t *State) PatchingSwitch() *v1alpha1.SwitchStatus {
+	if t.Switch.IsPatchingServices() {
 		return t.Switch
 	}
 	return nil
 }
 
-// Busy reports whether traffic moves, or will at the end of this decision.
-func (t *Flow) Busy() bool { return t.requested || t.Moving() != nil }
+// IsSwitching reports whether traffic moves, or will at the end of this decision.
+func (t *State) IsSwitching() bool { return t.requested || t.PatchingSwitch() != nil }
 
-// RollingBack reports whether a rollback is in progress.
-func (t *Flow) RollingBack() bool {
-	sw := t.InFlight()
+// IsRollingBack reports whether a rollback is in progress.
+func (t *State) IsRollingBack() bool {
+	sw := t.SwitchInFlight()
 	return sw != nil && sw.Reason == v1alpha1.SwitchRollback
 }
 
 // updateSwitch updates the record of the last switch from the state of the Services.
 //
 //guard:i12
-func (t *Flow) updateSwitch() {
-	sw := t.InFlight()
+func (t *State) updateSwitch() {
+	sw := t.SwitchInFlight()
 	if sw == nil {
 		t.fence()
 		return
@@ -153,7 +153,7 @@ func (t *Flow) updateSwitch() {
 	switch {
 	case sw.PatchTime != nil:
 		if !all {
-			sw.SettleTime = t.in.MicroTime() // somebody changed a Service: a new switch repairs it
+			sw.SettleTime = t.in.MicroTimestamp() // somebody changed a Service: a new switch repairs it
 			return
 		}
 		t.settle(sw)
@@ -166,15 +166,15 @@ func (t *Flow) updateSwitch() {
 
 // begin records a switch, and replaces one that is in progress. The operator writes this record
 // before any Service, so that it can resume the switch after a crash.
-func (t *Flow) begin(m effect.Move) {
-	if was := t.Moving(); was != nil && was.Reason.Promotes() {
+func (t *State) begin(m effect.SwitchRequest) {
+	if was := t.PatchingSwitch(); was != nil && was.Reason.Promotes() {
 		if _, some := t.progress(was); some {
 			t.remember(was) // its revision had traffic
 		}
 	}
 	t.epoch = t.nextEpoch()
 	sw := &v1alpha1.SwitchStatus{
-		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), Request: m.Request, AskedBy: m.AskedBy, StartTime: *t.in.MicroTime(),
+		Epoch: t.epoch, Reason: m.Reason, To: *m.To.DeepCopy(), Message: text.Clip(m.Message, 1024), Request: m.Request, AskedBy: m.AskedBy, StartTime: *t.in.MicroTimestamp(),
 		OverlapSeconds: t.overlap(m),
 	}
 	if t.active != nil {
@@ -185,7 +185,7 @@ func (t *Flow) begin(m effect.Move) {
 		sw.From = &from
 	}
 	if t.Switch = sw; m.NewPods {
-		t.Enters = m.To.Color
+		t.ColorToReread = m.To.Color
 	}
 	if m.Reason == v1alpha1.SwitchBreakGlass {
 		t.recordBreakGlass(sw, m.BreakGlass)
@@ -194,10 +194,10 @@ func (t *Flow) begin(m effect.Move) {
 
 // nextEpoch is larger than all earlier epochs. A Service can have a larger one than the status if
 // the Release was restored from a backup.
-func (t *Flow) nextEpoch() int64 {
+func (t *State) nextEpoch() int64 {
 	last := t.epoch
 	for i := range t.in.Services {
-		if e := t.in.Services[i].Epoch; t.in.Usable(&t.in.Services[i]) && e < math.MaxInt64 {
+		if e := t.in.Services[i].Epoch; t.in.MayWriteSelector(&t.in.Services[i]) && e < math.MaxInt64 {
 			last = max(last, e)
 		}
 	}
@@ -206,18 +206,18 @@ func (t *Flow) nextEpoch() int64 {
 
 // moves reports whether a switch changes a Service. A Service that was added to the spec later
 // changes only if it has joined the active revision.
-func (t *Flow) moves(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
-	return t.in.Usable(svc) && t.in.MayRoute(t.active, svc) && (v1alpha1.HasService(sw.To.Services, svc.Name) || t.active.Routes(svc.Name))
+func (t *State) moves(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
+	return t.in.MayWriteSelector(svc) && t.in.MayRoute(t.active, svc) && (v1alpha1.HasService(sw.To.Services, svc.Name) || t.active.Routes(svc.Name))
 }
 
 // shift switches the Services that do not select the target yet.
 //
 //guard:i12
-func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
+func (t *State) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	a := effect.ShiftTraffic{Epoch: sw.Epoch, To: sw.To.Color, Overlap: sw.OverlapSeconds > 0}
 	a.Urgent = sw.Reason == v1alpha1.SwitchRollback && sw.Request != v1alpha1.ByApply
 	_, moved := t.progress(sw)
-	a.Begun = moved && !t.in.Colorless()
+	a.Begun = moved && !t.in.HasNoServices()
 	if sw.Reason.Promotes() {
 		a.Policies = t.in.Policies
 		if !a.Begun {
@@ -245,7 +245,7 @@ func (t *Flow) shift(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 			}
 		}
 	}
-	if len(a.Services) > 0 || t.in.Colorless() && sw.Reason.Promotes() { // this action makes the operator confirm a promotion
+	if len(a.Services) > 0 || t.in.HasNoServices() && sw.Reason.Promotes() { // this action makes the operator confirm a promotion
 		t.out.Do(a)
 	}
 }
@@ -256,14 +256,14 @@ func arrived(svc *world.Service, sw *v1alpha1.SwitchStatus) bool {
 
 // selects reports whether a Service has the selector that a switch gives it.
 func selects(svc *world.Service, sw *v1alpha1.SwitchStatus) bool {
-	return svc.Color == sw.To.Color || svc.Both && sw.OverlapSeconds > 0
+	return svc.Color == sw.To.Color || svc.SelectsBothColors && sw.OverlapSeconds > 0
 }
 
 // renumber gives a switch a new epoch after somebody changed the selector or the epoch of a
 // Service. The operator can only write a larger epoch.
 //
 //guard:i2
-func (t *Flow) renumber(sw *v1alpha1.SwitchStatus) {
+func (t *State) renumber(sw *v1alpha1.SwitchStatus) {
 	if t.movedAway(sw) == nil {
 		return
 	}
@@ -272,15 +272,15 @@ func (t *Flow) renumber(sw *v1alpha1.SwitchStatus) {
 }
 
 // movedAway returns a Service that somebody changed after a switch, or nil.
-func (t *Flow) movedAway(sw *v1alpha1.SwitchStatus) *world.Service {
+func (t *State) movedAway(sw *v1alpha1.SwitchStatus) *world.Service {
 	return world.Find(t.in.Services, func(svc *world.Service) bool { return t.moves(sw, svc) && svc.Epoch >= sw.Epoch && !selects(svc, sw) })
 }
 
 // progress reports whether all, and whether some, Services of a switch select the target.
 //
 //guard:i22
-func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
-	all, some = true, t.withoutServices(sw) && t.in.Audit.Unrecorded != sw.Epoch // without Services, the record is the whole switch
+func (t *State) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
+	all, some = true, t.withoutServices(sw) && t.in.Audit.UnrecordedEpoch != sw.Epoch // without Services, the record is the whole switch
 	for i := range t.in.Services {
 		if svc := &t.in.Services[i]; t.moves(sw, svc) {
 			all = all && arrived(svc, sw)
@@ -292,16 +292,16 @@ func (t *Flow) progress(sw *v1alpha1.SwitchStatus) (all, some bool) {
 
 // withoutServices reports whether a switch has no Service to wait for. That also holds for a rollback or a repair
 // after somebody has replaced each Service of the active revision with one that has other ports.
-func (t *Flow) withoutServices(sw *v1alpha1.SwitchStatus) bool {
+func (t *State) withoutServices(sw *v1alpha1.SwitchStatus) bool {
 	awaited := func(ref v1alpha1.RoutedService) bool {
 		svc := t.in.Service(ref.Name)
 		return svc == nil || !svc.Exists || t.moves(sw, svc)
 	}
-	return t.in.Colorless() || !sw.Reason.Promotes() && !slices.ContainsFunc(sw.To.Services, awaited)
+	return t.in.HasNoServices() || !sw.Reason.Promotes() && !slices.ContainsFunc(sw.To.Services, awaited)
 }
 
 // HasMoved reports whether some Services already select the target of the switch in progress.
-func (t *Flow) HasMoved(routes effect.Routes) bool {
+func (t *State) HasMoved(routes effect.Routes) bool {
 	with := *t
 	with.active = routes.Active
 	_, some := with.progress(t.Switch)
@@ -313,13 +313,13 @@ func (t *Flow) HasMoved(routes effect.Routes) bool {
 // moved, so a break-glass still needs its review.
 //
 //guard:i7
-func (t *Flow) cancel(sw *v1alpha1.SwitchStatus) {
-	sw.CancelTime = t.in.MicroTime()
+func (t *State) cancel(sw *v1alpha1.SwitchStatus) {
+	sw.CancelTime = t.in.MicroTimestamp()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
-	if t.in.Refused != "" {
-		sw.Message = text.Clip("No traffic moved. The API server last refused this write: "+t.in.Refused, 1024)
+	if t.in.RefusedWrite != "" {
+		sw.Message = text.Clip("No traffic moved. The API server last refused this write: "+t.in.RefusedWrite, 1024)
 	}
-	t.out.RecordWarningEvent(effect.NoticeSwitchCanceled, sw.Message)
+	t.out.RecordWarningEvent(effect.EventSwitchCanceled, sw.Message)
 	deleted := func(ref v1alpha1.RoutedService) bool {
 		svc := t.in.Service(ref.Name)
 		return svc == nil || svc.Owner != t.in.Release.Name
@@ -339,16 +339,16 @@ const (
 	slowDelay  = 5 * time.Minute
 )
 
-// BacksOff reports whether the next promotion has to wait, because the last ones were canceled. For
+// IsBackingOff reports whether the next promotion has to wait, because the last ones were canceled. For
 // example, another admission policy can refuse each of them.
 //
 //guard:i18
-func (t *Flow) BacksOff() bool {
-	return !t.in.Passed(t.retryTime()) && t.tries() >= quickTries
+func (t *State) IsBackingOff() bool {
+	return !t.in.HasPassed(t.retryTime()) && t.tries() >= quickTries
 }
 
 // tries counts the switches since the active one. Each uses one epoch.
-func (t *Flow) tries() int64 {
+func (t *State) tries() int64 {
 	if t.active != nil {
 		return t.Switch.Epoch - t.active.Epoch
 	}
@@ -356,7 +356,7 @@ func (t *Flow) tries() int64 {
 }
 
 // retryTime is the earliest time for another try of a canceled switch, or zero.
-func (t *Flow) retryTime() time.Time {
+func (t *State) retryTime() time.Time {
 	switch sw := t.Switch; {
 	case sw == nil || sw.CancelTime == nil:
 		return time.Time{}
@@ -368,7 +368,7 @@ func (t *Flow) retryTime() time.Time {
 }
 
 // fence makes sure that no slow process can carry out the last switch after it was canceled.
-func (t *Flow) fence() {
+func (t *State) fence() {
 	sw := t.unfenced()
 	if sw == nil {
 		return
@@ -387,7 +387,7 @@ func (t *Flow) fence() {
 // unfenced returns the last switch if a slow process can still carry out an older one, or nil. This
 // is possible after a canceled switch. It is also possible after the rollback of a half-finished
 // promotion, because that does not write the Services that the promotion had not reached.
-func (t *Flow) unfenced() *v1alpha1.SwitchStatus {
+func (t *State) unfenced() *v1alpha1.SwitchStatus {
 	sw := t.Switch
 	if sw == nil || sw.CancelTime == nil && sw.Reason != v1alpha1.SwitchRollback {
 		return nil
@@ -395,23 +395,23 @@ func (t *Flow) unfenced() *v1alpha1.SwitchStatus {
 	return sw
 }
 
-// Fenced reports whether a canceled switch can no longer happen.
-func (t *Flow) Fenced() bool {
+// IsFenced reports whether a canceled switch can no longer happen.
+func (t *State) IsFenced() bool {
 	sw := t.unfenced()
 	return sw == nil || world.Find(t.in.Services, func(svc *world.Service) bool { return t.behind(sw, svc) }) == nil
 }
 
 // behind reports whether a slow process can still carry out an older switch than this one in a
 // Service. The Release owned the Service before that switch.
-func (t *Flow) behind(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
+func (t *State) behind(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
 	return svc.Owner == t.in.Release.Name && svc.Epoch < sw.Epoch
 }
 
-// LateSwitch reports whether a canceled switch still changed a Service. The operator has corrected
+// CanceledSwitchMayStillRoute reports whether a canceled switch still changed a Service. The operator has corrected
 // the selector since, but the endpoints may not be updated yet.
-func (t *Flow) LateSwitch() bool { return !t.in.Passed(t.lateUntil()) }
+func (t *State) CanceledSwitchMayStillRoute() bool { return !t.in.HasPassed(t.lateUntil()) }
 
-func (t *Flow) lateUntil() time.Time {
+func (t *State) lateUntil() time.Time {
 	if sw := t.Switch; sw != nil && sw.CancelTime != nil && t.epoch > sw.Epoch {
 		return sw.CancelTime.Add(world.PollInterval)
 	}
@@ -422,24 +422,24 @@ func (t *Flow) lateUntil() time.Time {
 // rules at most once a second.
 const forwarding = 3 * time.Second
 
-// Reachable reports whether a color can still get traffic. If so, its Pods must stay. This is the
+// CanReach reports whether a color can still get traffic. If so, its Pods must stay. This is the
 // case while a Service selects it or has endpoints in it, and until the nodes follow.
 //
 //guard:i2
-func (t *Flow) Reachable(c v1alpha1.Color) bool { return t.in.InUse(c) || t.JustLeft(c) }
+func (t *State) CanReach(c v1alpha1.Color) bool { return t.in.ColorIsInUse(c) || t.HasJustLeft(c) }
 
-// JustLeft reports whether traffic left a color so recently that nodes may still send some.
+// HasJustLeft reports whether traffic left a color so recently that nodes may still send some.
 //
 //guard:i2
-func (t *Flow) JustLeft(c v1alpha1.Color) bool {
-	return !t.in.Passed(t.forwardsUntil()) && *t.Switch.From == c
+func (t *State) HasJustLeft(c v1alpha1.Color) bool {
+	return !t.in.HasPassed(t.forwardsUntil()) && *t.Switch.From == c
 }
 
 // forwardsUntil is until when nodes may send traffic to the color that the last switch left, or zero.
 //
 //guard:i2
-func (t *Flow) forwardsUntil() time.Time {
-	if sw := t.Switch; sw != nil && sw.SettleTime != nil && sw.From != nil && *sw.From != sw.To.Color && !t.in.Colorless() {
+func (t *State) forwardsUntil() time.Time {
+	if sw := t.Switch; sw != nil && sw.SettleTime != nil && sw.From != nil && *sw.From != sw.To.Color && !t.in.HasNoServices() {
 		return sw.SettleTime.Add(forwarding)
 	}
 	return time.Time{}
@@ -448,7 +448,7 @@ func (t *Flow) forwardsUntil() time.Time {
 // endpointsFollow reports whether all endpoints of the Services belong to the target of a switch
 // or, during an overlap, to either color.
 // It is false if all Services are missing.
-func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
+func (t *State) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 	followed := t.withoutServices(sw)
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
@@ -456,14 +456,14 @@ func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 			continue
 		}
 		least := 1
-		if svc.Unrouted || t.in.ScaledToZero() {
+		if svc.Unrouted || t.in.IsScaledToZero() {
 			least = 0 // it has no endpoints on purpose
 		}
 		endpoints := svc.Endpoints
-		if svc.Both {
+		if svc.SelectsBothColors {
 			endpoints = endpoints.Without(sw.To.Color.Other())
 		}
-		if svc.ForeignEndpoints != "" || !endpoints.Only(sw.To.Color, least) {
+		if svc.ForeignEndpoints != "" || !endpoints.AllBelongTo(sw.To.Color, least) {
 			return false
 		}
 		followed = true
@@ -472,8 +472,8 @@ func (t *Flow) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 }
 
 // land records that all Services select the target.
-func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
-	sw.PatchTime = t.in.MicroTime()
+func (t *State) land(sw *v1alpha1.SwitchStatus) {
+	sw.PatchTime = t.in.MicroTimestamp()
 	if since := t.in.PostponedSince; since.After(sw.StartTime.Time) { // a postponed decision has seen it before
 		sw.PatchTime.Time = since.Truncate(time.Microsecond)
 	}
@@ -482,7 +482,7 @@ func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
 		selected = fmt.Sprintf("both colors for %d seconds, and then %s", sw.OverlapSeconds, selected)
 	}
 	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
-	if t.in.Colorless() {
+	if t.in.HasNoServices() {
 		message = fmt.Sprintf("The workers and CronJobs follow %s (epoch %d, %s)", text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
 	}
 	if sw.Reason == v1alpha1.SwitchPromote {
@@ -490,31 +490,31 @@ func (t *Flow) land(sw *v1alpha1.SwitchStatus) {
 	}
 	switch sw.Reason {
 	case v1alpha1.SwitchPromote, v1alpha1.SwitchEndOverlap, v1alpha1.SwitchJoin:
-		t.out.Note(effect.NoticeTrafficSwitched, text.Clip(message, 1024))
+		t.out.RecordEvent(effect.EventTrafficSwitched, text.Clip(message, 1024))
 	default:
-		t.out.RecordWarningEvent(effect.NoticeTrafficSwitched, text.Clip(message, 1024))
+		t.out.RecordWarningEvent(effect.EventTrafficSwitched, text.Clip(message, 1024))
 	}
 	if sw.Reason == v1alpha1.SwitchRepair {
-		t.out.RecordWarningEvent(effect.NoticeSelectorRepaired, sw.Message)
+		t.out.RecordWarningEvent(effect.EventSelectorRepaired, sw.Message)
 	}
-	t.Landed = sw
+	t.CompletedSwitch = sw
 	t.remember(sw)
 	if sw.Reason.Promotes() {
-		t.active = &v1alpha1.ActiveStatus{Revision: sw.To}
+		t.active = &v1alpha1.ActiveStatus{RevisionStatus: sw.To}
 	}
 	t.settle(sw)
 }
 
 // remember adds a switch to the history. The end of an overlap belongs to its switch.
-func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
+func (t *State) remember(sw *v1alpha1.SwitchStatus) {
 	if sw.Reason == v1alpha1.SwitchEndOverlap {
 		return
 	}
 	entry := v1alpha1.HistoryEntry{
 		Epoch: sw.Epoch, Reason: sw.Reason, Color: sw.To.Color, Digest: sw.To.Digest,
-		BreakGlass: sw.BreakGlass.DeepCopy(), Request: sw.Request, AskedBy: sw.AskedBy, Time: t.in.Time(),
+		BreakGlass: sw.BreakGlass.DeepCopy(), Request: sw.Request, AskedBy: sw.AskedBy, Time: t.in.Timestamp(),
 	}
-	if r := t.in.Content(&sw.To); r != nil && len(r.Workloads) > 0 {
+	if r := t.in.ContentOf(&sw.To); r != nil && len(r.Workloads) > 0 {
 		if containers := r.Render(&r.Workloads[0]).Pod().Spec.Containers; len(containers) > 0 {
 			entry.Image = text.Clip(containers[0].Image, 512)
 		}
@@ -526,7 +526,7 @@ func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
 	}
 	kept := []v1alpha1.HistoryEntry{entry}
 	for _, h := range t.History {
-		if len(kept) < historyLimit || h.Reason == v1alpha1.SwitchRepair && !t.in.Passed(h.Time.Add(RepairWindow)) {
+		if len(kept) < historyLimit || h.Reason == v1alpha1.SwitchRepair && !t.in.HasPassed(h.Time.Add(RepairWindow)) {
 			kept = append(kept, h)
 		}
 	}
@@ -534,11 +534,11 @@ func (t *Flow) remember(sw *v1alpha1.SwitchStatus) {
 }
 
 // settle records that the endpoints follow the selectors.
-func (t *Flow) settle(sw *v1alpha1.SwitchStatus) {
+func (t *State) settle(sw *v1alpha1.SwitchStatus) {
 	if t.endpointsFollow(sw) {
-		sw.SettleTime = t.in.MicroTime()
-		if sw.OverlapSeconds == 0 && !t.in.Colorless() {
-			t.out.Note(effect.NoticeTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
+		sw.SettleTime = t.in.MicroTimestamp()
+		if sw.OverlapSeconds == 0 && !t.in.HasNoServices() {
+			t.out.RecordEvent(effect.EventTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func TestReviewerOfABreakGlass(t *testing.T) {
-	ask := func(p *Case, s *Flow) any {
+	ask := func(p *Case, s *State) any {
 		if r := ReviewOf(s.in, p.Status.Reviews[0]); r != nil {
 			return r.User
 		}
@@ -22,18 +22,18 @@ func TestReviewerOfABreakGlass(t *testing.T) {
 	}
 	tables.Answer(t, func(p *Case) {
 		p.Status.Reviews = []v1alpha1.PendingReview{{ID: "a", Digest: "d1", By: "eve"}}
-		p.Reviews = []approval.BreakGlassReview{{ID: "a", User: "bob"}}
+		p.BreakGlassReviews = []approval.BreakGlassReview{{ID: "a", User: "bob"}}
 	}, ask, []Row{
 		{"an approver", AsIs, "bob"},
-		{"not an approver", func(p *Case) { p.Reviews[0].User = "dev" }, NoEffect},
-		{"an invalid receipt", func(p *Case) { p.Reviews[0].Invalid = "forged" }, NoEffect},
-		{"another use of the digest", func(p *Case) { p.Reviews[0].ID = "b" }, NoEffect},
-		{"empty IDs do not match", func(p *Case) { p.Reviews[0].ID, p.Status.Reviews[0].ID = "", "" }, NoEffect},
+		{"not an approver", func(p *Case) { p.BreakGlassReviews[0].User = "dev" }, NoEffect},
+		{"an invalid receipt", func(p *Case) { p.BreakGlassReviews[0].Invalid = "forged" }, NoEffect},
+		{"another use of the digest", func(p *Case) { p.BreakGlassReviews[0].ID = "b" }, NoEffect},
+		{"empty IDs do not match", func(p *Case) { p.BreakGlassReviews[0].ID, p.Status.Reviews[0].ID = "", "" }, NoEffect},
 	})
 }
 
 func TestRecordingABreakGlass(t *testing.T) {
-	step := func(p *Case, s *Flow) { s.recordBreakGlass(p.Status.Switch, p.BreakGlass) }
+	step := func(p *Case, s *State) { s.recordBreakGlass(p.Status.Switch, p.BreakGlass) }
 	tables.Step(t, All(WithCandidate, WithBreakGlass, Promoting), step, []Row{
 		{"it needs a review", AsIs, "event BreakGlassUsed, +reviews, +switch.breakGlass, switch.message=..., switch.to.breakGlassID=use"},
 	})
@@ -52,7 +52,7 @@ func selectsColor(c v1alpha1.Color) func(*Case) {
 }
 
 func TestTakingOwnership(t *testing.T) {
-	step := func(p *Case, s *Flow) { s.takeOwnership(p.Status.Adopted) }
+	step := func(p *Case, s *State) { s.takeOwnership(p.Status.Adopted) }
 	tables.Step(t, NewService, step, []Row{
 		{"no selector", AsIs, "TakeOwnership(shop Unroute)"},
 		{"somebody removed the selector", owned, "TakeOwnership(shop Unroute), epoch=2"},
@@ -61,8 +61,8 @@ func TestTakingOwnership(t *testing.T) {
 		{"a Service of the active revision", func(p *Case) { p.Status.Active.Services = Routed("shop") }, NoEffect},
 		{"already unrouted", All(owned, func(p *Case) { p.Services[0].Unrouted = true }), NoEffect},
 		{"unrouted without an owner", func(p *Case) { p.Services[0].Unrouted = true }, "TakeOwnership(shop Unroute)"},
-		{"not listed yet", func(p *Case) { p.Services[0].Listed = false }, NoEffect},
-		{"owned and no longer listed", All(owned, selectsColor(Green), func(p *Case) { p.Services[0].Listed = false }),
+		{"not listed yet", func(p *Case) { p.Services[0].InIndex = false }, NoEffect},
+		{"owned and no longer listed", All(owned, selectsColor(Green), func(p *Case) { p.Services[0].InIndex = false }),
 			"TakeOwnership(shop Unroute), epoch=2"},
 		{"foreign endpoints", func(p *Case) { p.Services[0].ForeignEndpoints = "endpointslice/x" }, NoEffect},
 		{"it selects other Pods", All(selectsApp("old"), func(p *Case) { p.Services[0].Endpoints.Other = 1 }), "TakeOwnership(shop)"},
@@ -71,7 +71,7 @@ func TestTakingOwnership(t *testing.T) {
 		{"it would select the first candidate", All(selectsApp("shop"), NoActive), "TakeOwnership(shop Unroute)"},
 		{"it would select the candidate while orphaned Pods run", All(selectsApp("shop"), NoActive, WithCandidate, GreenForeign),
 			"TakeOwnership(shop Unroute)"},
-		{"it would select the candidate and has other endpoints", All(selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other, p.Services[0].Stranger = 1, "deployment/spot" }),
+		{"it would select the candidate and has other endpoints", All(selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other, p.Services[0].OtherWorkload = 1, "deployment/spot" }),
 			"block SelectorConflict, wake 30s"},
 		{"the adopted selector would select the candidate", All(Adopting, func(p *Case) {
 			p.Release.Spec.Template.Labels, p.Services[0].Endpoints = p.Services[0].Selector, world.Endpoints{}
@@ -90,7 +90,7 @@ func TestTakingOwnership(t *testing.T) {
 }
 
 func TestAllowingTheDeletionOfAService(t *testing.T) {
-	step := func(p *Case, s *Flow) { s.allowDeletion() }
+	step := func(p *Case, s *State) { s.allowDeletion() }
 	tables.Step(t, func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }, step, []Row{
 		{"its removal was approved", func(p *Case) { p.Release.Spec.Services = nil }, "MarkService(shop Deletable)"},
 		{"it has joined, and the spec names it", AsIs, NoEffect},
@@ -103,9 +103,9 @@ func TestAllowingTheDeletionOfAService(t *testing.T) {
 func patched(p *Case) { p.Status.Switch.PatchTime = MicroAgo(1) }
 
 func TestResumingASwitch(t *testing.T) {
-	ask := func(p *Case, s *Flow) any {
+	ask := func(p *Case, s *State) any {
 		s.updateSwitch()
-		if s.Landed != nil {
+		if s.CompletedSwitch != nil {
 			return "landed"
 		}
 		return ""
@@ -129,7 +129,7 @@ func TestResumingASwitch(t *testing.T) {
 }
 
 func TestShiftingTraffic(t *testing.T) {
-	step := func(p *Case, s *Flow) { s.shift(p.Status.Switch, Noon) }
+	step := func(p *Case, s *State) { s.shift(p.Status.Switch, Noon) }
 	tables.Step(t, All(WithAdminService, Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), step, []Row{
 		{"a promotion", AsIs, "ShiftTraffic(green Config Policies)"},
 		{"a promotion without policies", func(p *Case) { p.Policies = nil }, "ShiftTraffic(green Config Policies)"},
@@ -151,7 +151,7 @@ func TestPromotionCarriesItsPolicies(t *testing.T) {
 }
 
 func TestCancelingABreakGlass(t *testing.T) {
-	ask := func(p *Case, s *Flow) any {
+	ask := func(p *Case, s *State) any {
 		s.cancel(p.Status.Switch)
 		return Says(p.Status.Switch.Message, "interrupted", "refused")
 	}
@@ -161,7 +161,7 @@ func TestCancelingABreakGlass(t *testing.T) {
 		{"it has started steps", func(p *Case) { p.Status.Reviews[0].Started = true }, "interrupted, Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 		{"another use of the digest", func(p *Case) { p.Status.Reviews[0].ID = "b" }, "interrupted, Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 		{"it needs no review", AsIs, "interrupted, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
-		{"the API server refused it", func(p *Case) { p.Refused = "forbidden" },
+		{"the API server refused it", func(p *Case) { p.RefusedWrite = "forbidden" },
 			"refused, Fence, event SwitchCanceled, -reviews, switch.cancelTime=now, switch.message=..."},
 		{"a deleted Service may have moved", ServiceGone, "interrupted, event SwitchCanceled, reviews.d2.started=true, switch.cancelTime=now, switch.message=..."},
 		{"a Service that was not read may have moved", ServiceNotRead, "interrupted, event SwitchCanceled, reviews.d2.started=true, switch.cancelTime=now, switch.message=..."},
@@ -169,7 +169,7 @@ func TestCancelingABreakGlass(t *testing.T) {
 }
 
 func TestRenumberingASwitch(t *testing.T) {
-	step := func(p *Case, s *Flow) { s.renumber(p.Status.Switch) }
+	step := func(p *Case, s *State) { s.renumber(p.Status.Switch) }
 	tables.Step(t, Promoting, step, []Row{
 		{"its epoch is unused", AsIs, NoEffect},
 		{"a Service has used its epoch", func(p *Case) { p.Services[0].Epoch = 2 }, "epoch=3, switch.epoch=3, switch.firstEpoch=2"},
@@ -177,7 +177,7 @@ func TestRenumberingASwitch(t *testing.T) {
 }
 
 func TestWaitingAfterCanceledSwitches(t *testing.T) {
-	ask := func(p *Case, s *Flow) any { return s.BacksOff() }
+	ask := func(p *Case, s *State) any { return s.IsBackingOff() }
 	tables.Answer(t, All(Canceled, func(p *Case) { p.Status.Switch.Epoch = 4 }), ask, []Row{
 		{"three in a row", AsIs, "true"},
 		{"two in a row", func(p *Case) { p.Status.Active.Epoch = 2 }, "false"},
@@ -188,7 +188,7 @@ func TestWaitingAfterCanceledSwitches(t *testing.T) {
 }
 
 func TestTrafficJustLeftAColor(t *testing.T) {
-	ask := func(p *Case, s *Flow) any { return s.JustLeft(Green) }
+	ask := func(p *Case, s *State) any { return s.HasJustLeft(Green) }
 	tables.Answer(t, JustLeftGreen, ask, []Row{
 		{"a second ago", AsIs, "true"},
 		{"the nodes have followed", func(p *Case) { p.Status.Switch.SettleTime = MicroAgo(3) }, "false"},
@@ -200,7 +200,7 @@ func TestTrafficJustLeftAColor(t *testing.T) {
 }
 
 func TestLengthOfAnOverlap(t *testing.T) {
-	ask := func(p *Case, s *Flow) any { return s.overlap(effect.Move{To: RevisionIn(Green, "2")}) }
+	ask := func(p *Case, s *State) any { return s.overlap(effect.SwitchRequest{To: RevisionIn(Green, "2")}) }
 	tables.Answer(t, All(WithCandidate, func(p *Case) { p.Status.Active.OverlapSeconds = 20 }), ask, []Row{
 		{"both colors are healthy", AsIs, "20"},
 		{"the first promotion", NoActive, "0"},
@@ -212,10 +212,10 @@ func TestLengthOfAnOverlap(t *testing.T) {
 }
 
 func TestServiceInAnOverlap(t *testing.T) {
-	ask := func(p *Case, s *Flow) any { return s.Overlaps(&p.Services[0]) }
+	ask := func(p *Case, s *State) any { return s.ServiceOverlaps(&p.Services[0]) }
 	tables.Answer(t, All(EndpointsLag, SelectsBoth, func(p *Case) { p.Status.Switch.OverlapSeconds = 20 }), ask, []Row{
 		{"the switch wrote the selector", AsIs, "true"},
-		{"it selects one color", func(p *Case) { p.Services[0].Both = false }, "false"},
+		{"it selects one color", func(p *Case) { p.Services[0].SelectsBothColors = false }, "false"},
 		{"no switch", func(p *Case) { p.Status.Switch = nil }, "false"},
 		{"a canceled switch", func(p *Case) { p.Status.Switch.CancelTime = MicroAgo(1) }, "false"},
 		{"a switch without an overlap", func(p *Case) { p.Status.Switch.OverlapSeconds = 0 }, "false"},
@@ -224,15 +224,15 @@ func TestServiceInAnOverlap(t *testing.T) {
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
-var tables = Tables[*Flow](func(p *Case) *Flow {
-	t := Recorded(p.World)
+var tables = Tables[*State](func(p *Case) *State {
+	t := FromStatus(p.World)
 	t.Switch, t.active, t.requested = p.Status.Switch, p.Status.Active, p.Move != nil
 	return &t
 })
 
 // Questions schedule nothing, so Resume decides again whenever an answer changes with time.
 func TestTimersOfASwitch(t *testing.T) {
-	step := func(p *Case, s *Flow) { *s = Resume(p.World) }
+	step := func(p *Case, s *State) { *s = Resume(p.World) }
 	tables.Step(t, AsIs, step, []Row{
 		{"no switch", AsIs, NoEffect},
 		{"nodes still forward", JustLeftGreen, "wake 2s"},

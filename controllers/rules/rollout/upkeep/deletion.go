@@ -16,7 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Remove cleans up after a Release. It leaves each Deployment with traffic to its Services: the application keeps
+// PlanDeletion cleans up after a Release. It leaves each Deployment with traffic to its Services: the application keeps
 // running until the last of them is deleted, whether before the Release or after it. It deletes the other
 // Deployment and the preview Services, but never an active Service.
 //
@@ -24,22 +24,22 @@ import (
 // its owners change. It loses these labels only if a person has set v1alpha1.LeaveAnnotation, or before the first promotion.
 //
 //guard:i17
-func Remove(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) Result {
+func PlanDeletion(in *world.World, flow traffic.State, active serving.State, cand candidate.State) State {
 	u := recorded(in, flow, active, cand)
 	u.cleanUp()
 	return u
 }
 
 //guard:i17
-func (u *Result) cleanUp() {
+func (u *State) cleanUp() {
 	if !slices.Contains(u.in.Release.Finalizers, v1alpha1.Finalizer) {
 		return
 	}
-	if u.serving.Active != nil && u.traffic.Overlapping() { // the Services must not keep selecting both colors
-		u.Move = &effect.Move{Reason: v1alpha1.SwitchEndOverlap, To: u.serving.Active.Revision, Message: "Somebody deleted the Release"}
+	if u.serving.Active != nil && u.traffic.IsOverlapping() { // the Services must not keep selecting both colors
+		u.SwitchRequest = &effect.SwitchRequest{Reason: v1alpha1.SwitchEndOverlap, To: u.serving.Active.RevisionStatus, Message: "Somebody deleted the Release"}
 		return
 	}
-	if until := u.traffic.DrainedTime(); !u.in.Passed(until) {
+	if until := u.traffic.DrainedTime(); !u.in.HasPassed(until) {
 		u.out.WakeBy(until)
 		return
 	}
@@ -55,8 +55,8 @@ func (u *Result) cleanUp() {
 		}
 		switch a := u.serving.Active; {
 		case svc.Owner != u.in.Release.Name:
-		case guarded && (u.routed(*svc) || a.PromotedPorts()[svc.Name]+u.in.Left.PortHashes[svc.Name] != ""):
-			if u.routed(*svc) && a.Routes(svc.Name) && u.in.Left.Digest != a.Digest && u.in.Namespace.Passed { // the ReleaseIndex needs the status
+		case guarded && (u.routed(*svc) || a.PromotedPorts()[svc.Name]+u.in.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""):
+			if u.routed(*svc) && a.Routes(svc.Name) && u.in.RevisionOfDeletedRelease.Digest != a.Digest && u.in.Namespace.Passed { // the ReleaseIndex needs the status
 				u.out.WakeBy(u.in.Now.Add(world.PollInterval))
 				return
 			}
@@ -68,8 +68,8 @@ func (u *Result) cleanUp() {
 	var staying []v1alpha1.Color
 	var owners []effect.Ref
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		w, services := u.in.Workload(c), u.servicesOf(c)
-		active := u.serving.Active != nil && u.serving.Active.Color == c || u.in.Restore != nil && u.in.Restore.Color == c || u.in.Left.Color == c
+		w, services := u.in.Deployment(c), u.servicesOf(c)
+		active := u.serving.Active != nil && u.serving.Active.Color == c || u.in.Restore != nil && u.in.Restore.Color == c || u.in.RevisionOfDeletedRelease.Color == c
 		switch {
 		case w.Foreign:
 			staying = append(staying, c) // orphaned before
@@ -80,14 +80,14 @@ func (u *Result) cleanUp() {
 				owners, how = append(owners, ref), "and stays protected"
 			}
 			u.out.Do(effect.Orphan{Ref: ref, Owners: services, Guarded: guarded})
-			u.out.RecordWarningEvent(effect.NoticeApplicationKept, fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", w.Name, how, services[0].Name))
+			u.out.RecordWarningEvent(effect.EventApplicationKept, fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", w.Name, how, services[0].Name))
 		default:
 			u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}})
 		}
 	}
 	u.deleteConfig(staying, u.leaveParts(guarded), owners, guarded)
 	for _, source := range u.in.FormerSources {
-		u.out.Do(effect.EndSource(source, u.serving.Active))
+		u.out.Do(effect.NewOrphanSource(source, u.serving.Active))
 	}
 	u.deleteJobs()
 	u.leaveRevisions(owners)
@@ -101,20 +101,20 @@ func (u *Result) cleanUp() {
 // active revision yet, and must not free what the earlier one has left.
 //
 //guard:i17
-func (u *Result) staysGuarded() bool {
-	promoted := u.serving.Active != nil || u.in.Restore != nil || u.in.Left.Digest != ""
-	return u.in.LeavesBy() == "" && (u.in.Colorless() || promoted && slices.ContainsFunc(u.in.Services, u.routed))
+func (u *State) staysGuarded() bool {
+	promoted := u.serving.Active != nil || u.in.Restore != nil || u.in.RevisionOfDeletedRelease.Digest != ""
+	return u.in.LeaveRequester() == "" && (u.in.HasNoServices() || promoted && slices.ContainsFunc(u.in.Services, u.routed))
 }
 
 // routed reports whether a Service of the Release selects a color.
-func (u *Result) routed(svc world.Service) bool {
-	return svc.Owner == u.in.Release.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.Both)
+func (u *State) routed(svc world.Service) bool {
+	return svc.Owner == u.in.Release.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.SelectsBothColors)
 }
 
 // leaveRevisions gives the stored revision that runs to its Deployments, so that a Release that returns finds it. It
 // deletes the others. Without an active revision, the Release has only those that an earlier one has left.
-func (u *Result) leaveRevisions(owners []effect.Ref) {
-	a, sw := u.serving.Active, u.traffic.InFlight()
+func (u *State) leaveRevisions(owners []effect.Ref) {
+	a, sw := u.serving.Active, u.traffic.SwitchInFlight()
 	for _, o := range u.in.Revisions {
 		ref := effect.Ref{Kind: effect.ControllerRevision, Name: o.Name, UID: o.UID}
 		stores := func(digest string) bool { return o.Name == revision.ObjectName(u.in.Release.Name, digest) }
@@ -132,7 +132,7 @@ func (u *Result) leaveRevisions(owners []effect.Ref) {
 //
 //guard:i17
 func Reclaim(w *world.World) (actions []effect.Action) {
-	if !w.Workload(w.Restore.Color).Left {
+	if !w.Deployment(w.Restore.Color).OwnedByServices {
 		return nil
 	}
 	for _, have := range w.Config.Copies {
@@ -141,7 +141,7 @@ func Reclaim(w *world.World) (actions []effect.Action) {
 		}
 	}
 	for _, c := range []v1alpha1.Color{w.Restore.Color.Other(), w.Restore.Color} {
-		if d := w.Workload(c); d.Left && !d.Foreign {
+		if d := w.Deployment(c); d.OwnedByServices && !d.Foreign {
 			actions = append(actions, effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: d.Name, UID: d.UID}, Guarded: true})
 		}
 	}
@@ -151,16 +151,16 @@ func Reclaim(w *world.World) (actions []effect.Action) {
 // servicesOf returns the Services that keep a color running: those that reach it, and those of its active revision.
 //
 //guard:i17
-func (u *Result) servicesOf(c v1alpha1.Color) (services []effect.Ref) {
+func (u *State) servicesOf(c v1alpha1.Color) (services []effect.Ref) {
 	a := u.serving.Active
 	active := a != nil && a.Color == c
 	for i := range u.in.Services {
-		if svc := &u.in.Services[i]; u.in.Reaches(svc, c) || active && svc.Exists && a.Routes(svc.Name) {
+		if svc := &u.in.Services[i]; u.in.ServiceReaches(svc, c) || active && svc.Exists && a.Routes(svc.Name) {
 			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
 		}
 	}
-	for i := range u.in.Orphaned {
-		if svc := &u.in.Orphaned[i]; active && svc.Color == c {
+	for i := range u.in.OrphanedServices {
+		if svc := &u.in.OrphanedServices[i]; active && svc.Color == c {
 			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
 		}
 	}
@@ -169,11 +169,11 @@ func (u *Result) servicesOf(c v1alpha1.Color) (services []effect.Ref) {
 
 // deleteConfig leaves the copies that remaining Deployments use to these. The active revision can have more copies, for
 // example for its checks, and those go to owners. It deletes the others.
-func (u *Result) deleteConfig(staying []v1alpha1.Color, parts []world.Part, owners []effect.Ref, guarded bool) {
+func (u *State) deleteConfig(staying []v1alpha1.Color, parts []world.Part, owners []effect.Ref, guarded bool) {
 	for _, have := range u.in.Config.Copies {
 		users := u.partsUsing(have.ConfigRef, parts)
 		for _, c := range staying {
-			if w := u.in.Workload(c); slices.Contains(u.in.References(c), have.ConfigRef) {
+			if w := u.in.Deployment(c); slices.Contains(u.in.References(c), have.ConfigRef) {
 				users = append(users, effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID})
 			}
 		}

@@ -15,12 +15,12 @@ import (
 // keepParts adds the writes of the workers and CronJobs. They wait for the end of a switch, so that no switch waits for them.
 //
 //guard:i19
-func (u *Result) keepParts() {
+func (u *State) keepParts() {
 	parts := u.serving.Parts
-	if u.traffic.Moving() == nil {
+	if u.traffic.PatchingSwitch() == nil {
 		u.out.Actions = append(u.out.Actions, parts.Output().Actions...)
 	}
-	u.out.Notices, u.out.Reported = append(u.out.Notices, parts.Output().Notices...), append(u.out.Reported, parts.Output().Reported...)
+	u.out.Events, u.out.Waits = append(u.out.Events, parts.Output().Events...), append(u.out.Waits, parts.Output().Waits...)
 	u.out.WakeBy(parts.Output().WakeAt)
 }
 
@@ -28,8 +28,8 @@ func (u *Result) keepParts() {
 // while it has a Service or, if it never had one, while the part has its source. It returns the parts that stay.
 //
 //guard:i17
-func (u *Result) leaveParts(guarded bool) (staying []world.Part) {
-	a, color := u.serving.Active, u.in.Left.Color
+func (u *State) leaveParts(guarded bool) (staying []world.Part) {
+	a, color := u.serving.Active, u.in.RevisionOfDeletedRelease.Color
 	if a != nil {
 		color = a.Color
 	} else if u.in.Restore != nil {
@@ -39,13 +39,13 @@ func (u *Result) leaveParts(guarded bool) (staying []world.Part) {
 		orphan := effect.Orphan{Ref: refOf(have), Part: true, Guarded: guarded}
 		if color != "" && have.Hash != "" {
 			orphan.Owners = u.servicesOf(color)
-			if source := u.in.SourceOfPart(have.ID.Name); u.in.Colorless() && source.Name != "" {
+			if source := u.in.SourceOfPart(have.ID.Name); u.in.HasNoServices() && source.Name != "" {
 				orphan.Owners = append(orphan.Owners, effect.Ref{Kind: string(source.Kind()), Name: source.Name, UID: source.UID})
 			}
 		}
 		switch {
 		case have.Foreign || !have.Exists:
-		case !have.Labeled, a == nil && u.in.Colorless():
+		case !have.Labeled, a == nil && u.in.HasNoServices():
 			staying = append(staying, have) // an earlier Release has left it
 		case len(orphan.Owners) > 0:
 			staying = append(staying, have)
@@ -58,7 +58,7 @@ func (u *Result) leaveParts(guarded bool) (staying []world.Part) {
 }
 
 // partsUsing returns the parts that become the owners of a copy. If only older Pods or Jobs use it, it stays with all of them.
-func (u *Result) partsUsing(ref v1alpha1.ConfigRef, staying []world.Part) []effect.Ref {
+func (u *State) partsUsing(ref v1alpha1.ConfigRef, staying []world.Part) []effect.Ref {
 	var users, all []effect.Ref
 	for _, have := range staying {
 		if all = append(all, refOf(have)); slices.ContainsFunc(configcopy.Sources(have.Template), func(s configcopy.Source) bool { return s.ConfigRef == ref }) {

@@ -18,17 +18,17 @@ import (
 // rotate passes rotations to the copies of all revisions, so that no rollback restores an expired value.
 //
 //guard:i1
-func (u *Result) rotate() {
+func (u *State) rotate() {
 	secrets := u.in.Config.Secrets
 	for _, c := range u.in.RotatingCopies() {
 		d, _ := secrets.Difference(c)
-		if len(d.Rotated) == 0 || !u.in.CopyUsable(c) {
+		if len(d.Rotated) == 0 || !u.in.CopyIsUsable(c) {
 			continue
 		}
 		original := secrets.Originals[c.Name]
 		u.out.Do(effect.RotateSecret{ConfigCopy: c, From: original.Hash, Keys: d.Rotated})
 		if a := u.serving.Active; a != nil && slices.Contains(a.Config, c) {
-			u.out.Note(effect.NoticeSecretRotated, fmt.Sprintf("%s rotated Secret %s. The operator passes the new values to the active Pods: %s",
+			u.out.RecordEvent(effect.EventSecretRotated, fmt.Sprintf("%s rotated Secret %s. The operator passes the new values to the active Pods: %s",
 				original.Values[d.Rotated[0]].Writer, c.Name, text.Clip(strings.Join(d.Rotated, ", "), 256)))
 		}
 	}
@@ -38,19 +38,19 @@ func (u *Result) rotate() {
 // would send traffic to Pods that have read an expired value. It comes after rotate, so the new Pods get the new values.
 //
 //guard:i2
-func (u *Result) restartIdle() {
-	color := u.candidate.Idle()
-	w, previous, c := u.in.Workload(color), u.serving.Previous, u.candidate.Status
-	if w.RestartRequest.User == "" || w.Replicas == 0 || u.traffic.Busy() || u.traffic.Reachable(color) || u.serving.Restoring {
+func (u *State) restartIdle() {
+	color := u.candidate.IdleColor()
+	w, previous, c := u.in.Deployment(color), u.serving.Previous, u.candidate.Status
+	if w.RestartRequest.User == "" || w.Replicas == 0 || u.traffic.IsSwitching() || u.traffic.CanReach(color) || u.serving.RedeployingPrevious {
 		return
 	}
-	if previous != nil && previous.Color == color && u.in.Unchanged(previous.Revision) || u.candidate.MayContinue() && c.Color == color && candidate.Deployed(c, w) {
+	if previous != nil && previous.Color == color && u.in.DeploymentIsUnchanged(previous.RevisionStatus) || u.candidate.MayContinue() && c.Color == color && candidate.IsDeployed(c, w) {
 		u.out.Do(effect.Restart{Color: color, Generation: w.Generation, Requested: w.RestartRequest.Time})
 	}
 }
 
 // reportSecrets warns of Secrets that are outdated in the active revision, or will be after their next rotation.
-func (u *Result) reportSecrets() {
+func (u *State) reportSecrets() {
 	secrets := u.in.Config.Secrets
 	u.outdated = nil
 	if a := u.serving.Active; a != nil {

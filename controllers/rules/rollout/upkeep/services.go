@@ -19,14 +19,14 @@ const podsEndWithin = 5 * time.Minute
 // selector again. That has to wait until no unapproved Pod with the same labels runs.
 //
 //guard:i1
-func (u *Result) orphanService(svc *world.Service) bool {
+func (u *State) orphanService(svc *world.Service) bool {
 	a := effect.OrphanService{Seen: svc.Seen()}
 	limit := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
 	switch {
-	case !svc.HeldBack():
+	case !svc.SelectorIsWithheld():
 	case !u.runsUnapproved(v1alpha1.Blue) && !u.runsUnapproved(v1alpha1.Green):
 		a.Restore = svc.Manifest.Selector
-	case !u.in.Passed(limit):
+	case !u.in.HasPassed(limit):
 		u.out.WakeBy(limit)
 		return false
 	}
@@ -35,8 +35,8 @@ func (u *Result) orphanService(svc *world.Service) bool {
 }
 
 // runsUnapproved reports whether a color other than the active one has a Pod that can get traffic, or can start one.
-func (u *Result) runsUnapproved(c v1alpha1.Color) bool {
-	w, active := u.in.Workload(c), u.serving.Active
+func (u *State) runsUnapproved(c v1alpha1.Color) bool {
+	w, active := u.in.Deployment(c), u.serving.Active
 	if w.Foreign || active != nil && active.Color == c {
 		return false
 	}

@@ -15,13 +15,13 @@ import (
 // its logs while the status lists it, unless a sidecar keeps its Pod alive.
 //
 //guard:i20
-func (u *Result) deleteStep(job *world.Job) {
+func (u *State) deleteStep(job *world.Job) {
 	steps := u.candidate.Steps
-	i := slices.IndexFunc(steps, func(step v1alpha1.StepStatus) bool { return job.Runs(world.TaskOf(&step), step.Job) })
+	i := slices.IndexFunc(steps, func(step v1alpha1.StepStatus) bool { return job.IsRunOf(world.TaskOf(&step), step.Job) })
 	switch {
-	case job.Done && (i < 0 || job.Lingers || u.in.Deleting()):
+	case job.Done && (i < 0 || job.SidecarStillRuns || u.in.IsDeleting()):
 		u.out.Delete(effect.Job, job.Name, job.UID)
-	case !job.Done && (job.Suspended || job.Podless) && (i < 0 || steps[i].State == v1alpha1.StepPending && !u.candidate.Awaits(&steps[i])):
+	case !job.Done && (job.Suspended || job.CannotCreatePod) && (i < 0 || steps[i].State == v1alpha1.StepPending && !u.candidate.AwaitsStep(&steps[i])):
 		u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion}}) // the cache can miss its start
 	}
 }

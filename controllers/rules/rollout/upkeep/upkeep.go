@@ -28,44 +28,44 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Result has the writes that neither move traffic nor change the template of a Deployment.
-type Result struct {
+// State has the writes that neither move traffic nor change the template of a Deployment.
+type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
-	out effect.Stage
+	out effect.Output
 
 	// outdated are the Secrets with other values than the active revision uses.
 	outdated []string
-	// Move is the switch that a deletion waits for, or nil.
-	Move *effect.Move
+	// SwitchRequest is the switch that a deletion waits for, or nil.
+	SwitchRequest *effect.SwitchRequest
 
-	traffic   traffic.Flow
+	traffic   traffic.State
 	serving   serving.State
 	candidate candidate.State
 }
 
-func recorded(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State) Result {
-	return Result{in: in, out: effect.NewOutput(in), traffic: flow, serving: active, candidate: cand, outdated: in.Release.Status.OutdatedSecrets}
+func recorded(in *world.World, flow traffic.State, active serving.State, cand candidate.State) State {
+	return State{in: in, out: effect.NewOutput(in), traffic: flow, serving: active, candidate: cand, outdated: in.Release.Status.OutdatedSecrets}
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (u *Result) Output() effect.Stage { return u.out }
+func (u *State) Output() effect.Output { return u.out }
 
-// Fill sets the fields of the status that this stage owns.
-func (u *Result) Fill(st *v1alpha1.ReleaseStatus) {
+// FillStatus sets the fields of the status that this stage owns.
+func (u *State) FillStatus(st *v1alpha1.ReleaseStatus) {
 	st.OutdatedSecrets = u.outdated
 }
 
 // Plan restores what the recorded revisions need, and deletes what none of them needs.
-func Plan(in *world.World, flow traffic.Flow, active serving.State, cand candidate.State, ruling gate.Ruling) Result {
+func Plan(in *world.World, flow traffic.State, active serving.State, cand candidate.State, ruling gate.State) State {
 	u := recorded(in, flow, active, cand)
 	var st v1alpha1.ReleaseStatus
-	flow.Fill(&st)
-	active.Fill(&st)
-	cand.Fill(&st)
-	ruling.Fill(&st)
-	if u.in.Refused != "" {
-		u.out.Alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.in.Refused)
+	flow.FillStatus(&st)
+	active.FillStatus(&st)
+	cand.FillStatus(&st)
+	ruling.FillStatus(&st)
+	if u.in.RefusedWrite != "" {
+		u.out.Alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.in.RefusedWrite)
 	}
 	for _, r := range u.running() {
 		u.keepCopies(r)
@@ -85,7 +85,7 @@ func Plan(in *world.World, flow traffic.Flow, active serving.State, cand candida
 }
 
 // warnOfSelectors names objects that a team wrote for one Deployment, and that now select both colors.
-func (u *Result) warnOfSelectors() {
+func (u *State) warnOfSelectors() {
 	if u.in.SharedBudget != "" {
 		u.out.Warn("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", u.in.SharedBudget).
 			Advise("Give it a whole number in maxUnavailable instead, such as 1")
@@ -93,7 +93,7 @@ func (u *Result) warnOfSelectors() {
 	switch a := u.in.Autoscaler; {
 	case a.Name == "":
 		return
-	case a.Unsized:
+	case a.ScalesReleaseWithoutReplicas:
 		u.out.Warn("HorizontalPodAutoscaler %s cannot read the scale of the Release, because spec.replicas is unset", a.Name).
 			Advise("Set it once: kubectl scale release %s -n %s --replicas=%d", u.in.Release.Name, u.in.Release.Namespace, u.in.Replicas())
 	case a.Ignored:
@@ -109,12 +109,12 @@ func (u *Result) warnOfSelectors() {
 // deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. Somebody changed or
 // created them while an admission policy was missing. A backup can also have a Pod without its ReplicaSet, for which
 // the candidate would wait forever.
-func (u *Result) deleteOutdatedPods() {
+func (u *State) deleteOutdatedPods() {
 	for _, r := range u.running() {
 		u.deleteOutdatedPod(r)
 	}
-	if c := u.candidate.Status; u.serving.Previous == nil && u.candidate.Workable() && u.in.Workload(c.Color).OutdatedPod(world.Pod.Ownerless) != nil {
-		u.deleteOutdatedPod(v1alpha1.Revision{Color: c.Color, TemplateHash: c.TemplateHash})
+	if c := u.candidate.Status; u.serving.Previous == nil && u.candidate.MayChangeIdleColor() && u.in.Deployment(c.Color).OutdatedPod(world.Pod.HasNoOwner) != nil {
+		u.deleteOutdatedPod(v1alpha1.RevisionStatus{Color: c.Color, TemplateHash: c.TemplateHash})
 	}
 }
 
@@ -122,9 +122,9 @@ func (u *Result) deleteOutdatedPods() {
 // ready as well.
 //
 //guard:i1
-func (u *Result) deleteOutdatedPod(content v1alpha1.Revision) {
-	w := u.in.Workload(content.Color)
-	if !u.in.Unchanged(content) || w.Paused || !w.Settled || w.Total != w.Updated {
+func (u *State) deleteOutdatedPod(content v1alpha1.RevisionStatus) {
+	w := u.in.Deployment(content.Color)
+	if !u.in.DeploymentIsUnchanged(content) || w.Paused || !w.StatusIsCurrent || w.Total != w.Updated {
 		return // the Deployment itself is about to replace Pods
 	}
 	pod := w.OutdatedPod(func(pod world.Pod) bool {
@@ -134,32 +134,32 @@ func (u *Result) deleteOutdatedPod(content v1alpha1.Revision) {
 		return
 	}
 	u.out.Delete(effect.Pod, pod.Name, pod.UID)
-	u.out.RecordWarningEvent(effect.NoticePodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
+	u.out.RecordWarningEvent(effect.EventPodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
 }
 
 // running returns the active and the previous revision, as far as they exist.
-func (u *Result) running() (all []v1alpha1.Revision) {
+func (u *State) running() (all []v1alpha1.RevisionStatus) {
 	if a := u.serving.Active; a != nil {
-		all = append(all, a.Revision)
+		all = append(all, a.RevisionStatus)
 	}
 	if previous := u.serving.Previous; previous != nil {
-		all = append(all, previous.Revision)
+		all = append(all, previous.RevisionStatus)
 	}
 	return all
 }
 
 // keepCopies restores changed or deleted copies of a revision. It reports a copy that it cannot restore, because the
 // original has changed.
-func (u *Result) keepCopies(content v1alpha1.Revision) {
+func (u *State) keepCopies(content v1alpha1.RevisionStatus) {
 	for _, c := range content.Config {
 		have := u.in.CopyOf(c)
 		switch {
-		case u.in.CopyUsable(c) || have != nil && have.Unread:
+		case u.in.CopyIsUsable(c) || have != nil && have.Unread:
 		case have != nil && have.Unused && have.Hash == c.Hash:
-			u.out.CopyConfig([]v1alpha1.ConfigCopy{c})
+			u.out.EnsureConfigCopies([]v1alpha1.ConfigCopy{c})
 		case slices.Contains(u.in.Config.Wanted, c) && (have == nil || !have.Foreign):
-			u.out.CopyConfig([]v1alpha1.ConfigCopy{c})
-			u.out.RecordWarningEvent(effect.NoticeConfigRestored, fmt.Sprintf(
+			u.out.EnsureConfigCopies([]v1alpha1.ConfigCopy{c})
+			u.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
 				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it", c.Kind, c.Copy, c.Name, content.Color))
 		default:
 			harm := "a rollback to it can fail. Restore the original"
@@ -176,7 +176,7 @@ func (u *Result) keepCopies(content v1alpha1.Revision) {
 // unused first, so that a slow process cannot delete a copy that is needed again.
 //
 //guard:i2
-func (u *Result) collect(st *v1alpha1.ReleaseStatus) {
+func (u *State) collect(st *v1alpha1.ReleaseStatus) {
 	if u.candidate.UnfinishedStep("") != nil { // it may use the copies of a candidate that is gone
 		return
 	}
@@ -196,10 +196,10 @@ func (u *Result) collect(st *v1alpha1.ReleaseStatus) {
 // a halted candidate.
 //
 //guard:i8
-func (u *Result) deleteJobs() {
+func (u *State) deleteJobs() {
 	for _, job := range u.in.Jobs {
 		switch {
-		case job.Foreign || job.Leaving:
+		case job.Foreign || job.Terminating:
 		case job.Step != "":
 			u.deleteStep(&job)
 		case !u.keepsJob(job):
@@ -209,16 +209,16 @@ func (u *Result) deleteJobs() {
 }
 
 //guard:i8
-func (u *Result) keepsJob(job world.Job) bool {
-	if u.in.Deleting() {
+func (u *State) keepsJob(job world.Job) bool {
+	if u.in.IsDeleting() {
 		return false
 	}
 	check := cmp.Or(u.candidate.Checks.OfJob(job), u.serving.Checks.OfJob(job))
-	if job.Lingers && job.Succeeded && (check == nil || check.State == v1alpha1.CheckPassed) {
+	if job.SidecarStillRuns && job.Succeeded && (check == nil || check.State == v1alpha1.CheckPassed) {
 		return false // Kubernetes would let it run until its deadline, and then call it failed
 	}
 	if a := u.serving.Active; a != nil && a.Digest == job.Digest {
-		return job.Done || u.serving.Observing() && u.serving.Checks.OfJob(job) != nil && check.State != v1alpha1.CheckFailed
+		return job.Done || u.serving.IsObserving() && u.serving.Checks.OfJob(job) != nil && check.State != v1alpha1.CheckFailed
 	}
 	if back := u.candidate.RolledBack; back != nil && back.Digest == job.Digest && job.TestFailed {
 		return true // its logs explain the rollback
@@ -237,8 +237,8 @@ func (u *Result) keepsJob(job world.Job) bool {
 // Release has an active revision, because a restore may need one.
 //
 //guard:i1
-func (u *Result) deleteRevisions(keep ...string) {
-	fromBackup := u.in.FromBackup(v1alpha1.Blue) || u.in.FromBackup(v1alpha1.Green)
+func (u *State) deleteRevisions(keep ...string) {
+	fromBackup := u.in.IsFromBackup(v1alpha1.Blue) || u.in.IsFromBackup(v1alpha1.Green)
 	for _, o := range u.in.Revisions {
 		kept := slices.ContainsFunc(keep, func(digest string) bool { return o.Name == revision.ObjectName(u.in.Release.Name, digest) })
 		if o.Invalid || !kept && (!o.Restored && !fromBackup || u.serving.Active != nil) {
@@ -256,8 +256,8 @@ const (
 
 // sweep frees slots when few are left. Until then, withdrawn votes and votes on earlier revisions
 // stay as a record. use is the valid break-glass request, or nil.
-func (u *Result) sweep(st *v1alpha1.ReleaseStatus, use *approval.BreakGlassRequest) {
-	if u.traffic.Busy() {
+func (u *State) sweep(st *v1alpha1.ReleaseStatus, use *approval.BreakGlassRequest) {
+	if u.traffic.IsSwitching() {
 		return
 	}
 	keys := u.spentSlots(v1alpha1.ReceiptPrefix, voteSlots, approval.VoteDigests(st), v1alpha1.VotePrefix, v1alpha1.CommentPrefix)
@@ -273,7 +273,7 @@ func (u *Result) sweep(st *v1alpha1.ReleaseStatus, use *approval.BreakGlassReque
 }
 
 // spentSlots are the annotations of slots without an effect, if at least limit slots are taken.
-func (u *Result) spentSlots(receipts string, limit int, contents []string, beside ...string) (keys []string) {
+func (u *State) spentSlots(receipts string, limit int, contents []string, beside ...string) (keys []string) {
 	annotations := u.in.Release.Annotations
 	taken := 0
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
@@ -282,7 +282,7 @@ func (u *Result) spentSlots(receipts string, limit int, contents []string, besid
 			continue
 		}
 		taken++
-		if !approval.Spent(annotations[key], contents...) {
+		if !approval.IsObsoleteReceipt(annotations[key], contents...) {
 			continue
 		}
 		keys = append(keys, key)

@@ -17,7 +17,7 @@ import (
 )
 
 func TestDeletingJobs(t *testing.T) {
-	step := func(p *Case, s *Result) { s.deleteJobs() }
+	step := func(p *Case, s *State) { s.deleteJobs() }
 	tables.Step(t, WithJob, step, []Row{
 		{"the current run", AsIs, NoEffect},
 		{"before the first promotion", NoActive, NoEffect},
@@ -25,7 +25,7 @@ func TestDeletingJobs(t *testing.T) {
 		{"the Release is deleted", ReleaseDeleted, "DeleteJob"},
 		{"no candidate", NoCandidate, "DeleteJob"},
 		{"foreign", All(NoCandidate, func(p *Case) { p.Jobs[0].Foreign = true }), NoEffect},
-		{"terminating", All(NoCandidate, func(p *Case) { p.Jobs[0].Leaving = true }), NoEffect},
+		{"terminating", All(NoCandidate, func(p *Case) { p.Jobs[0].Terminating = true }), NoEffect},
 		{"finished for the active revision", All(JobDone, func(p *Case) { p.Jobs[0].Digest = "d1" }), NoEffect},
 		{"the candidate has a new digest", func(p *Case) { p.Status.Candidate.Digest = "d3" }, "DeleteJob"},
 		{"empty digests do not match", All(NoDigest, func(p *Case) { p.Jobs[0].Digest, p.BeforeSwitch[0].Digest = "", "" }), "DeleteJob"},
@@ -49,10 +49,10 @@ func leaves(p *Case) {
 }
 
 func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
-	step := func(p *Case, s *Result) { s.cleanUp() }
+	step := func(p *Case, s *State) { s.cleanUp() }
 	const kept = "OrphanDeployment(blue Guarded), RemoveFinalizer, event ApplicationKept"
-	listed := func(p *Case) { p.Left = v1alpha1.LeftRevision{Digest: "d1", Color: Blue} }
-	unlisted := func(p *Case) { p.Left = v1alpha1.LeftRevision{} }
+	listed := func(p *Case) { p.RevisionOfDeletedRelease = v1alpha1.LeftRevision{Digest: "d1", Color: Blue} }
+	unlisted := func(p *Case) { p.RevisionOfDeletedRelease = v1alpha1.LeftRevision{} }
 	tables.Step(t, All(ReleaseDeleted, listed), step, []Row{
 		{"only the owners change", AsIs, kept},
 		{"the copies and the stored revision stay", All(blueUsesCopy, ActiveStored),
@@ -69,15 +69,15 @@ func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
 }
 
 func TestReclaimingAnApplication(t *testing.T) {
-	step := func(p *Case, s *Result) { s.out.Actions = Reclaim(p.World) }
-	tables.Step(t, All(WithCopy, func(p *Case) { p.Restore, p.Blue.Left = &world.Restore{Color: Blue}, true }), step, []Row{
-		{"the restored color comes last", func(p *Case) { p.Green.Left, p.Green.Name = true, "shop-green" }, "OrphanConfigMap(Guarded), OrphanDeployment(green Guarded), OrphanDeployment(blue Guarded)"},
-		{"no Service owns it", func(p *Case) { p.Blue.Left = false }, NoEffect},
+	step := func(p *Case, s *State) { s.out.Actions = Reclaim(p.World) }
+	tables.Step(t, All(WithCopy, func(p *Case) { p.Restore, p.Blue.OwnedByServices = &world.Restore{Color: Blue}, true }), step, []Row{
+		{"the restored color comes last", func(p *Case) { p.Green.OwnedByServices, p.Green.Name = true, "shop-green" }, "OrphanConfigMap(Guarded), OrphanDeployment(green Guarded), OrphanDeployment(blue Guarded)"},
+		{"no Service owns it", func(p *Case) { p.Blue.OwnedByServices = false }, NoEffect},
 	})
 }
 
 func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
-	step := func(p *Case, s *Result) { s.cleanUp() }
+	step := func(p *Case, s *State) { s.cleanUp() }
 	tables.Step(t, All(ReleaseDeleted, leaves), step, []Row{
 		{"the active color keeps its copies", blueUsesCopy,
 			"OrphanService(shop), OrphanDeployment(blue), OrphanConfigMap(blue), RemoveFinalizer, event ApplicationKept"},
@@ -86,7 +86,7 @@ func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
 		{"the candidate and the stored revisions are deleted", All(WithJob, ActiveStored),
 			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteJob, DeleteControllerRevision, DeleteControllerRevision, RemoveFinalizer, event ApplicationKept"},
 		{"the Services are gone, so the application goes too", ServiceGone, "DeleteDeployment(blue), RemoveFinalizer"},
-		{"a Service of another Release selects the active color", All(ServiceGone, func(p *Case) { p.Orphaned = []world.Service{{Exists: true, Color: Blue}} }),
+		{"a Service of another Release selects the active color", All(ServiceGone, func(p *Case) { p.OrphanedServices = []world.Service{{Exists: true, Color: Blue}} }),
 			"OrphanDeployment(blue), RemoveFinalizer, event ApplicationKept"},
 		{"a color has traffic before the first promotion", All(WithCandidate, NoActive),
 			"DeleteService, OrphanService(shop), OrphanDeployment(blue), DeleteDeployment(green), DeleteControllerRevision, RemoveFinalizer, event ApplicationKept"},
@@ -112,7 +112,7 @@ func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
 }
 
 func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
-	step := func(p *Case, s *Result) { s.deleteOutdatedPod(p.Status.Previous.Revision) }
+	step := func(p *Case, s *State) { s.deleteOutdatedPod(p.Status.Previous.RevisionStatus) }
 	tables.Step(t, All(WithPrevious, OtherPodInGreen), step, []Row{
 		{"all Pods are ready", AsIs, "DeletePod, event PodDeleted"},
 		{"another Pod is not ready", func(p *Case) { p.Green.Ready = 2 }, NoEffect},
@@ -121,13 +121,13 @@ func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
 		{"it has ended", func(p *Case) { p.Green.Pods[0].Ended = true }, NoEffect},
 		{"a changed Deployment", GreenChanged, NoEffect},
 		{"a paused Deployment", func(p *Case) { p.Green.Paused = true }, NoEffect},
-		{"a Deployment with a stale status", func(p *Case) { p.Green.Settled = false }, NoEffect},
+		{"a Deployment with a stale status", func(p *Case) { p.Green.StatusIsCurrent = false }, NoEffect},
 		{"the Deployment is replacing Pods", func(p *Case) { p.Green.Total = 4 }, NoEffect},
 	})
 }
 
 func TestCollectingCopies(t *testing.T) {
-	step := func(p *Case, s *Result) { s.collect(&p.Status) }
+	step := func(p *Case, s *State) { s.collect(&p.Status) }
 	tables.Step(t, WithCopy, step, []Row{
 		{"unused", NoActive, "MarkConfig(Unused)"},
 		{"already marked", func(p *Case) { p.Config.Copies[0].Unused = true }, "DeleteConfigMap"},
@@ -141,7 +141,7 @@ func TestCollectingCopies(t *testing.T) {
 }
 
 func TestDeletingStoredRevisions(t *testing.T) {
-	step := func(p *Case, s *Result) { s.deleteRevisions(p.Status.Digests()...) }
+	step := func(p *Case, s *State) { s.deleteRevisions(p.Status.Digests()...) }
 	older := func(p *Case) { p.Status.Active.Retired = nil }
 	ofBackup := func(p *Case) { p.Revisions[0].Restored = true }
 	tables.Step(t, ReplacedStored, step, []Row{
@@ -155,14 +155,14 @@ func TestDeletingStoredRevisions(t *testing.T) {
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
-var tables = Tables[*Result](func(p *Case) *Result {
-	flow := traffic.Recorded(p.World)
-	if flow.Landed = p.Landed; p.Move != nil {
-		flow = traffic.Own(flow, effect.Routes{Active: p.Status.Active}, p.Move)
+var tables = Tables[*State](func(p *Case) *State {
+	flow := traffic.FromStatus(p.World)
+	if flow.CompletedSwitch = p.Landed; p.Move != nil {
+		flow = traffic.ManageServices(flow, effect.Routes{Active: p.Status.Active}, p.Move)
 	}
-	active := serving.Recorded(p.World, flow)
-	active.Restoring = p.Restoring
-	cand := candidate.Recorded(p.World, flow, active)
+	active := serving.FromStatus(p.World, flow)
+	active.RedeployingPrevious = p.Restoring
+	cand := candidate.FromStatus(p.World, flow, active)
 	cand.Checks = p.BeforeSwitch
 	u := recorded(p.World, flow, active, cand)
 	return &u

@@ -13,15 +13,15 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// Trace returns all attested changes from the active revision to a candidate of the current spec. active can be nil.
+// TraceProvenance returns all attested changes from the active revision to a candidate of the current spec. active can be nil.
 // The result is empty if no policy requires attestations.
 //
 //guard:i6
-func (w *World) Trace(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) provenance.Result {
+func (w *World) TraceProvenance(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) provenance.Result {
 	if !approval.RequiresAttestations(w.Policies) {
 		return provenance.Result{}
 	}
-	return provenance.Trace(w.Policies, w.subjects(c), w.Attestations, &cmp.Or(active, &v1alpha1.ActiveStatus{}).Revision)
+	return provenance.Trace(w.Policies, w.subjects(c), w.Attestations, &cmp.Or(active, &v1alpha1.ActiveStatus{}).RevisionStatus)
 }
 
 // PinAttested returns the pinned images of a candidate with the digests that attestations name for the tags of the spec.
@@ -29,16 +29,16 @@ func (w *World) PinAttested(pinned []string) []string {
 	if len(w.Attestations.Found) == 0 {
 		return pinned
 	}
-	return provenance.Pin(w.Policies, speccheck.Images(w.Spec, nil), pinned, w.Attestations)
+	return provenance.PinAttestedTags(w.Policies, speccheck.Images(w.Spec, nil), pinned, w.Attestations)
 }
 
 // CodeReviews says which rules the reviews of the commits from the active revision to a candidate meet. back can be nil.
 //
 //guard:i6
 func (w *World) CodeReviews(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus, back *v1alpha1.RolledBackStatus) *v1alpha1.CodeReviews {
-	of := provenance.Candidate{Subjects: w.subjects(c), Active: &active.Revision}
+	of := provenance.Candidate{Subjects: w.subjects(c), Active: &active.RevisionStatus}
 	if back != nil {
-		of.RolledBack = &back.Revision
+		of.RolledBack = &back.RevisionStatus
 	}
 	for _, image := range speccheck.Images(w.Spec, c.Images) {
 		if speccheck.ParseImage(image).Digest == "" || slices.Contains(c.Images, image) {
@@ -53,7 +53,7 @@ func (w *World) CodeReviews(c *v1alpha1.CandidateStatus, active *v1alpha1.Active
 //guard:i6
 func (w *World) subjects(c *v1alpha1.CandidateStatus) (subjects []provenance.Subject) {
 	for _, image := range speccheck.Images(w.Spec, c.Images) {
-		s := provenance.Image(image)
+		s := provenance.ImageSubject(image)
 		if !slices.ContainsFunc(subjects, func(other provenance.Subject) bool { return other.Name == s.Name }) {
 			subjects = append(subjects, s)
 		}

@@ -5,15 +5,15 @@ package world
 
 // Audit is what this process knows about the records for auditors.
 type Audit struct {
-	// Full says why the cluster has no room for more records, or is empty.
-	Full string
+	// WhyFull says why the cluster has no room for more records, or is empty.
+	WhyFull string
 	// Stored has the IDs of the latest records that this process has stored for the Release.
 	Stored []string
-	// Behind is true until the operator has stored all of status.unrecorded. Failure is its last error.
-	Behind  bool
-	Failure string
+	// HasBacklog is true until the operator has stored all of status.unrecorded. Failure is its last error.
+	HasBacklog bool
+	Failure    string
 	// StartFailed is true while the operator tries again to store the record of a start. Behind is then true, too.
 	StartFailed bool
-	// Unrecorded is the epoch of a promotion in progress whose record this process has not stored, or 0.
-	Unrecorded int64
+	// UnrecordedEpoch is the epoch of a promotion in progress whose record this process has not stored, or 0.
+	UnrecordedEpoch int64
 }

@@ -32,7 +32,7 @@ type Config struct {
 // is empty if that revision does not use it.
 type ConfigChange struct {
 	v1alpha1.ConfigRef
-	Was string
+	ActiveHash string
 	// Absent is true if the object is optional and does not exist. Somebody may have deleted it.
 	Absent bool
 	// Unrecorded is true if no receipt can name the author, because somebody has created the object again.
@@ -59,17 +59,17 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		if before.Hash = w.Config.Secrets.Synced(before); before.Absent {
 			before.Hash = ""
 		}
-		changed = append(changed, ConfigChange{ConfigRef: ref, Was: before.Hash, Absent: c.Absent})
+		changed = append(changed, ConfigChange{ConfigRef: ref, ActiveHash: before.Hash, Absent: c.Absent})
 	}
 	return append(changed, w.changedPorts(active)...)
 }
 
 // NewConfig returns the copies that the next approval covers: those of the spec, and those of the revision that arrived.
 func (w *World) NewConfig() []v1alpha1.ConfigCopy {
-	if w.Arrived == nil {
+	if w.InitialRevision == nil {
 		return w.Config.Wanted
 	}
-	return slices.Concat(w.Config.Wanted, w.Arrived.Config)
+	return slices.Concat(w.Config.Wanted, w.InitialRevision.Config)
 }
 
 // Copy is a copy, or a foreign object with its name.
@@ -92,50 +92,50 @@ func (w *World) CopyOf(c v1alpha1.ConfigCopy) *Copy {
 	return Find(w.Config.Copies, func(have *Copy) bool { return have.Kind == c.Kind && have.Name == c.Copy })
 }
 
-// CopyUsable reports whether a copy exists, has the expected data and is in use.
+// CopyIsUsable reports whether a copy exists, has the expected data and is in use.
 //
 //guard:i1
-func (w *World) CopyUsable(c v1alpha1.ConfigCopy) bool {
+func (w *World) CopyIsUsable(c v1alpha1.ConfigCopy) bool {
 	have := w.CopyOf(c)
 	return have != nil && !have.Foreign && !have.Unused && c.Hash != "" && have.Hash == c.Hash
 }
 
-// Copied reports whether all copies of a revision are valid.
-func (w *World) Copied(config []v1alpha1.ConfigCopy) bool {
-	return !slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool { return !w.CopyUsable(c) })
+// CopiesAreUsable reports whether all copies of a revision are valid.
+func (w *World) CopiesAreUsable(config []v1alpha1.ConfigCopy) bool {
+	return !slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool { return !w.CopyIsUsable(c) })
 }
 
 // References are the ConfigMaps and Secrets that the templates of colors use.
 func (w *World) References(colors ...v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
 	for _, color := range colors {
-		for _, source := range configcopy.Sources(w.Workload(color).Template) {
+		for _, source := range configcopy.Sources(w.Deployment(color).Template) {
 			refs = append(refs, source.ConfigRef)
 		}
 	}
 	return refs
 }
 
-// Known identifies a revision of the status by its hash, and has its copies.
-type Known struct {
+// KnownRevision identifies a revision of the status by its hash, and has its copies.
+type KnownRevision struct {
 	Hash   string
 	Config []v1alpha1.ConfigCopy
 }
 
 // KnownRevisions returns the revisions in a status. Rotations can make several of them equal to the spec, and then
 // the first one counts. A halted candidate is first, so that it stays halted.
-func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []Known) {
-	for _, r := range st.Promoted() {
-		known = append(known, Known{r.RevisionHash, r.Config})
+func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []KnownRevision) {
+	for _, r := range st.PromotedRevisions() {
+		known = append(known, KnownRevision{r.RevisionHash, r.Config})
 	}
 	if c := st.Candidate; c != nil {
 		at := 0
 		if st.Active != nil && c.Halted == nil {
 			at = 1
 		}
-		known = slices.Insert(known, at, Known{c.RevisionHash, c.Config})
+		known = slices.Insert(known, at, KnownRevision{c.RevisionHash, c.Config})
 	}
-	if arrived := w.Stored(st.Arrived); arrived != nil {
-		known = append(known, Known{arrived.Hash(), arrived.Config})
+	if arrived := w.StoredRevision(st.Arrived); arrived != nil {
+		known = append(known, KnownRevision{arrived.Hash(), arrived.Config})
 	}
 	return known
 }
@@ -143,7 +143,7 @@ func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []Known) {
 // NeededCopies returns the copies that the next approval covers, and those of the revisions in a status.
 func (w *World) NeededCopies(st *v1alpha1.ReleaseStatus) sets.Set[v1alpha1.ConfigRef] {
 	needed := sets.New[v1alpha1.ConfigRef]()
-	for _, known := range append(w.KnownRevisions(st), Known{Config: w.NewConfig()}) {
+	for _, known := range append(w.KnownRevisions(st), KnownRevision{Config: w.NewConfig()}) {
 		for _, c := range known.Config {
 			needed.Insert(v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
 		}

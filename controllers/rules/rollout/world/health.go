@@ -21,29 +21,29 @@ const (
 type Health struct {
 	// Ready is true if one of them works.
 	Ready bool
-	// Failed is true if one is not ready by its own fault. FailsAgain ignores a Pod that has crashed only once.
-	Failed, FailsAgain bool
-	// Recovers is true if one has crashed a moment ago. Starting names one that has yet to become ready.
-	Recovers bool
-	Starting string
-	// Loops is true if one is in a crash loop. Hangs is true if one did not become ready in time.
-	Loops, Hangs bool
+	// Failed is true if one is not ready by its own fault. FailedRepeatedly ignores a Pod that has crashed only once.
+	Failed, FailedRepeatedly bool
+	// Recovering is true if one has crashed a moment ago. Starting names one that has yet to become ready.
+	Recovering  bool
+	StartingPod string
+	// CrashLoops is true if one is in a crash loop. Hangs is true if one did not become ready in time.
+	CrashLoops, StartTimedOut bool
 	// Trouble is what Kubernetes says about them, or empty. Initializes says which init container has not finished.
-	Trouble, Initializes string
-	// Until is when time alone changes the result, or zero.
-	Until time.Time
+	Trouble, InitMessage string
+	// ValidUntil is when time alone changes the result, or zero.
+	ValidUntil time.Time
 }
 
-// Health judges the Pods of a color or of a worker that have its newest template. Each Pod has startSeconds to become
+// HealthOf judges the Pods of a color or of a worker that have its newest template. Each Pod has startSeconds to become
 // ready. Crashes from which a Pod recovered before since do not count.
 //
 //guard:i11
-func (w *World) Health(of Workload, startSeconds int32, since time.Time) (h Health) {
+func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h Health) {
 	passed := func(deadline time.Time) bool {
-		if !w.Passed(deadline) {
-			h.Until = approval.Earliest(h.Until, deadline)
+		if !w.HasPassed(deadline) {
+			h.ValidUntil = approval.Earliest(h.ValidUntil, deadline)
 		}
-		return w.Passed(deadline)
+		return w.HasPassed(deadline)
 	}
 	for _, pod := range of.Pods {
 		if pod.Terminating || pod.Ended || pod.RevisionHash != of.RevisionHash {
@@ -51,14 +51,14 @@ func (w *World) Health(of Workload, startSeconds int32, since time.Time) (h Heal
 		}
 		recovers := pod.Crashes > 0 && pod.RestartTime.After(since) && !passed(pod.RestartTime.Add(recoveryTime))
 		if pod.InitContainer != "" {
-			h.Initializes = "its init container " + pod.InitContainer + " has not finished"
+			h.InitMessage = "its init container " + pod.InitContainer + " has not finished"
 		}
 		if !pod.StartTime.IsZero() {
-			h.Starting, h.Hangs = cmp.Or(h.Starting, pod.Name), passed(w.DeadlineAfter(pod.StartTime, startSeconds)) || h.Hangs
+			h.StartingPod, h.StartTimedOut = cmp.Or(h.StartingPod, pod.Name), passed(w.DeadlineAfter(pod.StartTime, startSeconds)) || h.StartTimedOut
 		}
-		h.Ready, h.Recovers, h.Trouble = h.Ready || pod.Ready, h.Recovers || recovers, cmp.Or(h.Trouble, pod.Trouble)
-		h.Failed, h.FailsAgain = h.Failed || pod.Failed, h.FailsAgain || pod.Failed && pod.Crashes != 1
-		h.Loops = h.Loops || pod.Crashes >= crashLimit && (pod.Failed || recovers)
+		h.Ready, h.Recovering, h.Trouble = h.Ready || pod.Ready, h.Recovering || recovers, cmp.Or(h.Trouble, pod.Trouble)
+		h.Failed, h.FailedRepeatedly = h.Failed || pod.Failed, h.FailedRepeatedly || pod.Failed && pod.Crashes != 1
+		h.CrashLoops = h.CrashLoops || pod.Crashes >= crashLimit && (pod.Failed || recovers)
 	}
 	if h.Trouble == "" && of.Trouble != "" {
 		h.Trouble = "Kubernetes cannot create its Pods: " + of.Trouble
@@ -66,5 +66,5 @@ func (w *World) Health(of Workload, startSeconds int32, since time.Time) (h Heal
 	return h
 }
 
-// Unsteady reports whether a Pod has yet to show that it can run.
-func (h Health) Unsteady() bool { return h.Failed || h.Recovers || h.Starting != "" }
+// IsUnsteady reports whether a Pod has yet to show that it can run.
+func (h Health) IsUnsteady() bool { return h.Failed || h.Recovering || h.StartingPod != "" }

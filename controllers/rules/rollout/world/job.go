@@ -21,16 +21,16 @@ type Job struct {
 	Task
 	// Foreign is true when the Release does not own it.
 	Foreign bool
-	// Leaving is true while it is being deleted.
-	Leaving bool
+	// Terminating is true while it is being deleted.
+	Terminating bool
 	// Targets are the Pods that a check tests.
 	Targets string
 	// CreationTime is when the operator created it.
 	CreationTime time.Time
 	// Suspended is true until the operator starts it.
 	Suspended bool
-	// Podless is true if Kubernetes has tried to create its first Pod, and could not.
-	Podless bool
+	// CannotCreatePod is true if Kubernetes has tried to create its first Pod, and could not.
+	CannotCreatePod bool
 	// Started is true when the containers of its template run or have a result. RunningSince is since when they
 	// run, and zero after they have ended.
 	Started      bool
@@ -42,18 +42,18 @@ type Job struct {
 	TestFailed bool
 	// Interrupted is true if Kubernetes or a person stopped one of its Pods.
 	Interrupted bool
-	// Lingers is true if it is Done, but an injected sidecar keeps its Pod running.
-	Lingers bool
+	// SidecarStillRuns is true if it is Done, but an injected sidecar keeps its Pod running.
+	SidecarStillRuns bool
 	// Trouble is why its Pods cannot run, or why they failed.
 	Trouble string
 	// Logs are the last lines that a failed container of a step wrote.
 	Logs string
 }
 
-// Runs reports whether this is the Job that the status names for a Task, and not another Job with the same name.
+// IsRunOf reports whether this is the Job that the status names for a Task, and not another Job with the same name.
 //
 //guard:i20
-func (j *Job) Runs(t Task, run v1alpha1.JobStatus) bool {
+func (j *Job) IsRunOf(t Task, run v1alpha1.JobStatus) bool {
 	return j.Name == run.Name && j.Task == t && !j.Foreign && (run.UID == "" || run.UID == j.UID)
 }
 
@@ -64,5 +64,5 @@ func (w *World) JobNamed(name string) *Job {
 
 // JobOf returns the Job that the status names for a Task, or nil.
 func (w *World) JobOf(t Task, run v1alpha1.JobStatus) *Job {
-	return Find(w.Jobs, func(j *Job) bool { return j.Runs(t, run) })
+	return Find(w.Jobs, func(j *Job) bool { return j.IsRunOf(t, run) })
 }

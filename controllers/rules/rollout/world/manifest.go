@@ -17,8 +17,8 @@ type Manifest struct {
 	Selector map[string]string
 	// Ports is nil unless the Service has others.
 	Ports v1alpha1.ServicePorts
-	// Wanted and Served are what the ports of the manifest and those of the Service add to the hash of a revision.
-	Wanted, Served string
+	// WantedPortsHash and Served are what the ports of the manifest and those of the Service add to the hash of a revision.
+	WantedPortsHash, ServedPortsHash string
 	// OperatorEntry is the position of the operator's entry in metadata.managedFields, from 1, or 0.
 	OperatorEntry int
 }
@@ -51,20 +51,20 @@ func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigCha
 		case promoted != "" && svc.Exists && !active.Routes(svc.Name) && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && promoted != digest.Ports(svc.Ports):
 			changed = append(changed, ConfigChange{ConfigRef: ref, Unrecorded: true})
 		case w.AwaitsPorts(svc):
-			changed = append(changed, ConfigChange{ConfigRef: ref, Was: servicespec.Hash(svc.Ports)})
+			changed = append(changed, ConfigChange{ConfigRef: ref, ActiveHash: servicespec.Hash(svc.Ports)})
 		}
 	}
 	return changed
 }
 
-// KeysFor returns the keys of a selector that the Pods of a color have, or nil. Labels can differ between
+// SelectorKeysFor returns the keys of a selector that the Pods of a color have, or nil. Labels can differ between
 // revisions, and any other key would leave the Service without Pods.
 //
 //guard:i2
-func (w *World) KeysFor(selector map[string]string, c v1alpha1.Color) map[string]string {
+func (w *World) SelectorKeysFor(selector map[string]string, c v1alpha1.Color) map[string]string {
 	keys, _ := servicespec.Split(selector)
 	maps.DeleteFunc(keys, func(key, value string) bool {
-		has, is := w.Workload(c).Template.Labels[key]
+		has, is := w.Deployment(c).Template.Labels[key]
 		return !is || has != value
 	})
 	if len(keys) == 0 {
@@ -73,13 +73,13 @@ func (w *World) KeysFor(selector map[string]string, c v1alpha1.Color) map[string
 	return keys
 }
 
-// Misses reports whether a selector has a key of people that the Pods of a color lack.
-func (w *World) Misses(selector map[string]string, c v1alpha1.Color) bool {
+// SelectorMissesPods reports whether a selector has a key of people that the Pods of a color lack.
+func (w *World) SelectorMissesPods(selector map[string]string, c v1alpha1.Color) bool {
 	own, _ := servicespec.Split(selector)
-	return w.Workload(c).Exists && len(own) > len(w.KeysFor(own, c))
+	return w.Deployment(c).Exists && len(own) > len(w.SelectorKeysFor(own, c))
 }
 
-// HeldBack reports whether the operator has changed the selector of the manifest, but has not routed the Service to a color.
-func (s *Service) HeldBack() bool {
+// SelectorIsWithheld reports whether the operator has changed the selector of the manifest, but has not routed the Service to a color.
+func (s *Service) SelectorIsWithheld() bool {
 	return len(s.Manifest.Selector) > 0 && (s.Unrouted || s.Selector[servicespec.HashLabel] != "")
 }

@@ -35,7 +35,7 @@ type Part struct {
 	ID PartID
 	// Workload has the fields of a Deployment. Its RevisionHash, and that of its Pods, is v1alpha1.ContentLabel.
 	// Its TemplateHash comes from StoredHash. A CronJob has no Pods and no counts.
-	Workload
+	Deployment
 	// Labeled is false for an object that a deleted Release has left.
 	Labeled bool
 	// Epoch and Hash are the annotations of the operator's last write.

@@ -21,12 +21,12 @@ func (w *World) ApprovedPorts(ref v1alpha1.RoutedService) []corev1.ServicePort {
 	if svc := w.Service(ref.Name); svc != nil {
 		return ref.ApprovedPorts(svc.Ports)
 	}
-	return ref.SwitchedPorts.Served()
+	return ref.SwitchedPorts.WithDefaults()
 }
 
 // portsIn returns the ports that a revision lists for a Service, or nil.
 func portsIn(refs []v1alpha1.RoutedService, name string) []corev1.ServicePort {
-	return ptr.Deref(Find(refs, func(r *v1alpha1.RoutedService) bool { return r.Name == name }), v1alpha1.RoutedService{}).SwitchedPorts.Served()
+	return ptr.Deref(Find(refs, func(r *v1alpha1.RoutedService) bool { return r.Name == name }), v1alpha1.RoutedService{}).SwitchedPorts.WithDefaults()
 }
 
 // PortsDiffer reports whether a Service has other ports than a revision lists for it. It ignores what the API

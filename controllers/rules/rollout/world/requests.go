@@ -20,11 +20,11 @@ func (w *World) Requester(key, value string) string {
 	if strings.TrimPrefix(value, v1alpha1.IrreversiblePrefix) == "" || w.Release.Annotations[key] != value {
 		return ""
 	}
-	return cmp.Or(w.Sender(key), "an unknown user")
+	return cmp.Or(w.AnnotationWriter(key), "an unknown user")
 }
 
-// Sender is the user who set an annotation. It is empty if the webhook did not see that user.
-func (w *World) Sender(key string) string {
+// AnnotationWriter is the user who set an annotation. It is empty if the webhook did not see that user.
+func (w *World) AnnotationWriter(key string) string {
 	return text.Clip(w.Release.Annotations[key+v1alpha1.RequesterSuffix], 253)
 }
 

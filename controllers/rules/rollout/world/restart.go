@@ -25,7 +25,7 @@ func (w *World) NewestRestart(fulfilled int64, worker bool, own, ofSource restar
 		if r.Time <= max(fulfilled, newest.Time) || r.Time > w.Now.Add(clockSkew).UnixMicro() {
 			continue
 		}
-		if onSource := i == 1; (onSource || worker) && restart.ByHand(w.People, r.User) || slices.Contains(approval.TrustedTo(w.Policies, v1alpha1.RestartPods), r.User) {
+		if onSource := i == 1; (onSource || worker) && restart.IsFromPerson(w.People, r.User) || slices.Contains(approval.TrustedTo(w.Policies, v1alpha1.RestartPods), r.User) {
 			newest = r
 		}
 	}

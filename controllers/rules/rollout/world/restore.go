@@ -24,11 +24,11 @@ type Restore struct {
 	Confirmed, ConfirmedBy string
 }
 
-// FromBackup reports whether the Deployment of a color has the labels of the Release, but was made for another UID.
+// IsFromBackup reports whether the Deployment of a color has the labels of the Release, but was made for another UID.
 //
 //guard:i1
-func (w *World) FromBackup(c v1alpha1.Color) bool {
-	workload := w.Workload(c)
+func (w *World) IsFromBackup(c v1alpha1.Color) bool {
+	workload := w.Deployment(c)
 	from := digest.OriginOf(workload.Template)
 	return workload.Exists && !workload.Foreign && from != "" && from != digest.Origin(string(w.Release.UID))
 }
@@ -38,7 +38,7 @@ func (w *World) FromBackup(c v1alpha1.Color) bool {
 //
 //guard:i1
 func (w *World) RestoredColor() (color v1alpha1.Color) {
-	written := func(of Workload) int64 {
+	written := func(of Deployment) int64 {
 		return v1alpha1.ParseNumber(of.Template.Annotations[v1alpha1.WrittenAnnotation])
 	}
 	older := v1alpha1.Blue
@@ -49,22 +49,22 @@ func (w *World) RestoredColor() (color v1alpha1.Color) {
 	for i := range w.Services {
 		svc := &w.Services[i]
 		selected := svc.Color
-		if svc.Both {
+		if svc.SelectsBothColors {
 			selected = older
 		}
-		if svc.Owner == w.Release.Name && (selected == v1alpha1.Blue || selected == v1alpha1.Green) && w.FromBackup(selected) && svc.Epoch > epoch {
+		if svc.Owner == w.Release.Name && (selected == v1alpha1.Blue || selected == v1alpha1.Green) && w.IsFromBackup(selected) && svc.Epoch > epoch {
 			color, epoch = selected, svc.Epoch
 		}
 	}
 	return color
 }
 
-// Restored returns the revision that the Deployment of a backup runs, without its ConfigMaps, Secrets and Services. If the
+// RestoredRevision returns the revision that the Deployment of a backup runs, without its ConfigMaps, Secrets and Services. If the
 // backup lacks that revision, it comes from the running objects. Checks and settings then have their defaults, because nobody
 // may have approved those of the spec.
 //
 //guard:i1
-func (w *World) Restored() revision.Revision {
+func (w *World) RestoredRevision() revision.Revision {
 	defaults := resolved.Spec{Written: v1alpha1.ReleaseSpec{ObservationSeconds: 600, ProgressDeadlineSeconds: 600}}
 	r := revision.New(w.Owner(), defaults, "", revision.Objects{})
 	r.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen}}
@@ -72,7 +72,7 @@ func (w *World) Restored() revision.Revision {
 		if have.Exists && have.Labeled && have.Hash != "" {
 			content := have.Content.DeepCopy()
 			content.Name = have.ID.Name
-			WithoutMarks(content.Pod())
+			RemoveOperatorMetadata(content.Pod())
 			r.Workloads = append(r.Workloads, *content)
 		}
 	}
@@ -80,11 +80,11 @@ func (w *World) Restored() revision.Revision {
 		r = stored.Revision
 		r.Owner, r.Number, r.Adopted = w.Owner(), 0, nil
 	}
-	return r.WithTemplate(w.Workload(w.Restore.Color).Template)
+	return r.WithTemplate(w.Deployment(w.Restore.Color).Template)
 }
 
-// WithoutMarks removes the labels and annotations that the operator writes for one Deployment.
-func WithoutMarks(template *corev1.PodTemplateSpec) {
+// RemoveOperatorMetadata removes the labels and annotations that the operator writes for one Deployment.
+func RemoveOperatorMetadata(template *corev1.PodTemplateSpec) {
 	for _, key := range []string{v1alpha1.RestartsAnnotation, v1alpha1.WrittenAnnotation, v1alpha1.ApprovedKeysAnnotation, v1alpha1.OriginAnnotation} {
 		delete(template.Annotations, key)
 	}

@@ -54,29 +54,29 @@ type CheckResult struct {
 	Pod string
 }
 
-// Forgiven returns the result without its failures.
-func (r CheckResult) Forgiven() CheckResult {
+// WithoutFailures returns the result without its failures.
+func (r CheckResult) WithoutFailures() CheckResult {
 	if r.Failures, r.Unreachable = 0, 0; r.State != v1alpha1.CheckPassed {
 		r.State, r.Message = v1alpha1.CheckRunning, "Kubernetes stopped Pod "+r.Pod+" during the check"
 	}
 	return r
 }
 
-// Stopped reports whether Kubernetes has evicted, deleted or lost the Pod that failed a check.
+// CheckedPodWasStopped reports whether Kubernetes has evicted, deleted or lost the Pod that failed a check.
 //
 //guard:i11
-func (w *World) Stopped(r CheckResult) bool {
+func (w *World) CheckedPodWasStopped(r CheckResult) bool {
 	runs := func(pod Pod) bool { return pod.Name == r.Pod && !pod.Terminating && (pod.Ready || pod.Failed) }
 	return r.Pod != "" && !slices.ContainsFunc(w.Blue.Pods, runs) && !slices.ContainsFunc(w.Green.Pods, runs)
 }
 
-// WithoutStopped returns the results without the failures of stopped Pods. A check keeps asking such a Pod until the
+// ResultsWithoutStoppedPods returns the results without the failures of stopped Pods. A check keeps asking such a Pod until the
 // next decision, which can be late.
-func (w *World) WithoutStopped() []CheckResult {
-	results := slices.Clone(w.Results)
+func (w *World) ResultsWithoutStoppedPods() []CheckResult {
+	results := slices.Clone(w.CheckResults)
 	for i, r := range results {
-		if w.Stopped(r) {
-			results[i] = r.Forgiven()
+		if w.CheckedPodWasStopped(r) {
+			results[i] = r.WithoutFailures()
 		}
 	}
 	return results

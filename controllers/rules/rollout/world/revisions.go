@@ -33,22 +33,22 @@ func (w *World) RevisionObject(digest string) *RevisionObject {
 	return Find(w.Revisions, func(o *RevisionObject) bool { return o.Name == name })
 }
 
-// Stored returns the stored revision with a digest, or nil.
+// StoredRevision returns the stored revision with a digest, or nil.
 //
 //guard:i1
-func (w *World) Stored(digest string) *revision.Stored {
+func (w *World) StoredRevision(digest string) *revision.Stored {
 	if o := w.RevisionObject(digest); o != nil {
 		return o.Stored
 	}
 	return nil
 }
 
-// Seal adds the keys of its Secrets to a revision, and computes its digest, unless it equals the stored one with the digest that it had before.
+// SealRevision adds the keys of its Secrets to a revision, and computes its digest, unless it equals the stored one with the digest that it had before.
 //
 //guard:i1
-func (w *World) Seal(r revision.Revision, before string) (*revision.Stored, error) {
+func (w *World) SealRevision(r revision.Revision, before string) (*revision.Stored, error) {
 	r.SecretKeys = w.secretKeys(r.Config)
-	if s := w.Stored(before); s != nil && equality.Semantic.DeepEqual(&s.Revision, &r) {
+	if s := w.StoredRevision(before); s != nil && equality.Semantic.DeepEqual(&s.Revision, &r) {
 		return s, nil
 	}
 	return r.Seal()
@@ -80,15 +80,15 @@ func (w *World) Owner() revision.Owner {
 	return revision.Owner{Cluster: w.Cluster, Namespace: w.Release.Namespace, Name: w.Release.Name, UID: string(w.Release.UID)}
 }
 
-// Newest returns the revision of the current spec, with the ports in the manifests of its Services.
+// NewestRevision returns the revision of the current spec, with the ports in the manifests of its Services.
 //
 //guard:i1
-func (w *World) Newest() revision.Revision {
+func (w *World) NewestRevision() revision.Revision {
 	objects := revision.Objects{Sources: w.Sources(), Config: w.Config.Wanted}
 	for _, ref := range w.SpecServices() {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
 		ports := ref.ApprovedPorts(svc.Ports)
-		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: w.promotedHash(ref.Name, ports, svc.Manifest.Wanted)})
+		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: w.promotedHash(ref.Name, ports, svc.Manifest.WantedPortsHash)})
 	}
 	return revision.New(w.Owner(), w.Spec, w.SpecHash, objects)
 }
@@ -108,7 +108,7 @@ func (w *World) promotedHash(service string, ports []corev1.ServicePort, recorde
 		digests = append(digests, st.RolledBack.Digest)
 	}
 	for _, digest := range digests {
-		for _, was := range cmp.Or(w.Stored(digest), &revision.Stored{}).Services {
+		for _, was := range cmp.Or(w.StoredRevision(digest), &revision.Stored{}).Services {
 			if was.Name == service && SamePorts(byPort(was.Ports), byPort(ports)) {
 				return was.PortsHash
 			}
@@ -121,32 +121,32 @@ func (w *World) promotedHash(service string, ports []corev1.ServicePort, recorde
 func (w *World) ServedPorts(refs []v1alpha1.ServiceRef) (services []revision.Service) {
 	for _, ref := range refs {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
-		services = append(services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(svc.Ports), PortsHash: svc.Manifest.Served})
+		services = append(services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(svc.Ports), PortsHash: svc.Manifest.ServedPortsHash})
 	}
 	return services
 }
 
-// Content returns what a promoted revision runs. If its ControllerRevision is lost, the spec can still have the same
+// ContentOf returns what a promoted revision runs. If its ControllerRevision is lost, the spec can still have the same
 // content. Otherwise the result is nil.
 //
 //guard:i19
-func (w *World) Content(of *v1alpha1.Revision) *revision.Revision {
-	if s := w.Stored(of.Digest); s != nil {
+func (w *World) ContentOf(of *v1alpha1.RevisionStatus) *revision.Revision {
+	if s := w.StoredRevision(of.Digest); s != nil {
 		return &s.Revision
 	}
 	if of.RevisionHash != w.RevisionHash {
 		return nil
 	}
-	r := w.Newest()
+	r := w.NewestRevision()
 	r.Number, r.Images = of.RevisionNumber, of.Images
 	return &r
 }
 
-// ArrivedSpec returns the spec with the content that its sources ran when the Release arrived, and with the hashes of that
+// InitialSpec returns the spec with the content that its sources ran when the Release arrived, and with the hashes of that
 // content. ran is false if none of them ran anything. A part keeps the content that the operator first stored for it.
 //
 //guard:i19
-func (w *World) ArrivedSpec() (spec resolved.Spec, sources []v1alpha1.Source, ran bool) {
+func (w *World) InitialSpec() (spec resolved.Spec, sources []v1alpha1.Source, ran bool) {
 	spec = w.Spec
 	sources = w.Sources()
 
@@ -160,13 +160,13 @@ func (w *World) ArrivedSpec() (spec resolved.Spec, sources []v1alpha1.Source, ra
 		sources[0].Hash = old.TemplateHash
 		ran = true
 	}
-	was := cmp.Or(w.Stored(w.Release.Status.Arrived), &revision.Stored{})
+	was := cmp.Or(w.StoredRevision(w.Release.Status.Arrived), &revision.Stored{})
 	for _, source := range w.PartSources {
-		if source.Ran == nil {
+		if source.InitialContent == nil {
 			continue
 		}
 		same := func(s v1alpha1.Source) bool { return s.ConfigRef == source.Ref().ConfigRef }
-		content, hash := source.Ran, source.RanHash
+		content, hash := source.InitialContent, source.InitialHash
 		if first := was.Workload(content.Kind, source.Part); first != nil && first.Source == source.Name {
 			content, hash = first, was.Sources[slices.IndexFunc(was.Sources, same)].Hash
 		}

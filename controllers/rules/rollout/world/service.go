@@ -23,11 +23,11 @@ type Service struct {
 	Exists bool
 	// Owner is the Release in its label. Empty before a Release takes ownership.
 	Owner string
-	// Marked is true when that label and the epoch are valid.
-	Marked bool
-	// Listed is true when the ReleaseIndex has it and its preview. Then the API server refuses
+	// HasOwnerAndEpoch is true when that label and the epoch are valid.
+	HasOwnerAndEpoch bool
+	// InIndex is true when the ReleaseIndex has it and its preview. Then the API server refuses
 	// endpoints that people add to them.
-	Listed bool
+	InIndex bool
 	// Deletable is true when its label allows people to delete it.
 	Deletable bool
 	// Unsupported says why the operator cannot switch the Service, and what to do. Empty if it can.
@@ -36,8 +36,8 @@ type Service struct {
 	Selector             map[string]string
 	// Color that it selects, or Adopted if it selects the adopted Deployment, or empty.
 	Color v1alpha1.Color
-	// Both is true when it selects both colors (spec.overlapSeconds).
-	Both bool
+	// SelectsBothColors is true when it selects both colors (spec.overlapSeconds).
+	SelectsBothColors bool
 	// Unrouted is true when the operator made it select nothing.
 	Unrouted bool
 	// Epoch of the last switch that wrote the selector.
@@ -47,11 +47,11 @@ type Service struct {
 	// ForeignEndpoints is the first object that adds endpoints which the selector does not match,
 	// in the notation of kubectl. Empty when there is none.
 	ForeignEndpoints string
-	// Unguarded is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
+	// HasUnlabeledSlices is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
 	// People can still write the others.
-	Unguarded bool
-	// Stranger names a workload outside the colors whose Pods it selects. The operator looks for one only if the Service is New.
-	Stranger string
+	HasUnlabeledSlices bool
+	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only if the Service is New.
+	OtherWorkload string
 	// Headless is true when it has no cluster IP.
 	Headless bool
 	Manifest Manifest
@@ -65,8 +65,8 @@ type Seen struct {
 	// UID differs if somebody deleted the Service and it was created again.
 	UID      string
 	Selector map[string]string
-	// At is its epoch.
-	At int64
+	// SeenEpoch is its epoch.
+	SeenEpoch int64
 	// ResourceVersion is compared until the operator owns the Service. Then it is empty, because
 	// only the operator writes the selector and the epoch, and other changes do not matter.
 	ResourceVersion string
@@ -74,8 +74,8 @@ type Seen struct {
 
 // Seen is the state that a write of the Service compares.
 func (s *Service) Seen() Seen {
-	seen := Seen{Service: s.Name, UID: s.UID, Selector: s.Selector, At: s.Epoch}
-	if !s.Marked {
+	seen := Seen{Service: s.Name, UID: s.UID, Selector: s.Selector, SeenEpoch: s.Epoch}
+	if !s.HasOwnerAndEpoch {
 		seen.ResourceVersion = s.ResourceVersion
 	}
 	return seen
@@ -87,10 +87,10 @@ type Preview struct {
 	Exists bool
 	// Foreign is true when it exists and is not the Release's preview.
 	Foreign bool
-	// Available is true when it is Foreign, but the Release may take ownership of it.
-	Available bool
-	// OfPeople is true when it has a manifest. The operator then changes only its selector.
-	OfPeople        bool
+	// CanBeTakenOver is true when it is Foreign, but the Release may take ownership of it.
+	CanBeTakenOver bool
+	// HasManifest is true when it has a manifest. The operator then changes only its selector.
+	HasManifest     bool
 	Manifest        Manifest
 	ResourceVersion string
 	Selector        map[string]string
@@ -105,9 +105,9 @@ type Preview struct {
 // a preview Service, only ready ones count.
 type Endpoints struct {
 	Blue, Green, Other int
-	// Leaving are the terminating ones among them. Nodes send traffic to these when no other
+	// Terminating are the terminating ones among them. Nodes send traffic to these when no other
 	// endpoint is ready.
-	Leaving int
+	Terminating int
 	// Outdated are those of Blue and Green whose Pods have an older template than their
 	// Deployment.
 	Outdated int
@@ -124,10 +124,10 @@ func (e Endpoints) Of(c v1alpha1.Color) int {
 	return e.Green
 }
 
-// Only reports whether there are at least n ready endpoints, and all belong to the current template
+// AllBelongTo reports whether there are at least n ready endpoints, and all belong to the current template
 // of color c.
-func (e Endpoints) Only(c v1alpha1.Color, n int) bool {
-	return e.Of(c) >= n+e.Leaving && e.Outdated == 0 && e.Of(c) == e.Blue+e.Green+e.Other
+func (e Endpoints) AllBelongTo(c v1alpha1.Color, n int) bool {
+	return e.Of(c) >= n+e.Terminating && e.Outdated == 0 && e.Of(c) == e.Blue+e.Green+e.Other
 }
 
 // Without returns the endpoints without those of a color.
@@ -150,19 +150,19 @@ func (w *World) Service(name string) *Service {
 	return Find(w.Services, func(svc *Service) bool { return svc.Name == name })
 }
 
-// InUse reports whether a Service selects the color by any labels, or still has endpoints in it.
+// ColorIsInUse reports whether a Service selects the color by any labels, or still has endpoints in it.
 // Preview Services do not count, because they have no live traffic.
-func (w *World) InUse(c v1alpha1.Color) bool {
-	return slices.ContainsFunc(w.Services, func(svc Service) bool { return w.Reaches(&svc, c) })
+func (w *World) ColorIsInUse(c v1alpha1.Color) bool {
+	return slices.ContainsFunc(w.Services, func(svc Service) bool { return w.ServiceReaches(&svc, c) })
 }
 
-func (w *World) Reaches(svc *Service, c v1alpha1.Color) bool {
-	return svc.Exists && (svc.Color == c || svc.Endpoints.Of(c) > 0 || Matches(svc.Selector, w.Workload(c).Template.Labels))
+func (w *World) ServiceReaches(svc *Service, c v1alpha1.Color) bool {
+	return svc.Exists && (svc.Color == c || svc.Endpoints.Of(c) > 0 || SelectorMatches(svc.Selector, w.Deployment(c).Template.Labels))
 }
 
-// Usable reports whether the operator may write the selector of a Service. It always may if the
+// MayWriteSelector reports whether the operator may write the selector of a Service. It always may if the
 // Release owns the Service: a rollback must not wait for an unsupported field.
-func (w *World) Usable(svc *Service) bool {
+func (w *World) MayWriteSelector(svc *Service) bool {
 	return svc.Exists && (svc.Owner == w.Release.Name || svc.Owner == "" && svc.Unsupported == "")
 }
 
@@ -171,23 +171,23 @@ func (w *World) Usable(svc *Service) bool {
 //
 //guard:i1
 func (w *World) MayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return svc.Owner == w.Release.Name || w.Joins(active, svc) ||
+	return svc.Owner == w.Release.Name || w.JoinsActiveRevision(active, svc) ||
 		active != nil && !slices.Contains(active.RemovedServices, svc.Name) && active.PortHashes[svc.Name] == digest.Ports(svc.Ports)
 }
 
-// New reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
+// IsNewService reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
 // of the application. Until the operator routes it, such a Service can reach a candidate.
-func (w *World) New(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return active != nil && svc.Owner == "" && svc.Color == "" && w.Usable(svc) && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && active.PromotedPorts()[svc.Name] == "" &&
-		(Matches(svc.Selector, w.Workload(active.Color).Template.Labels) || w.MatchesCandidate(svc.Selector, w.Spec.BlueGreenTemplate().Labels))
+func (w *World) IsNewService(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return active != nil && svc.Owner == "" && svc.Color == "" && w.MayWriteSelector(svc) && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && active.PromotedPorts()[svc.Name] == "" &&
+		(SelectorMatches(svc.Selector, w.Deployment(active.Color).Template.Labels) || w.MatchesCandidate(svc.Selector, w.Spec.BlueGreenTemplate().Labels))
 }
 
-// Joins reports whether the operator routes a new Service to the active color without an approval. Anybody can create a
+// JoinsActiveRevision reports whether the operator routes a new Service to the active color without an approval. Anybody can create a
 // Service that selects these Pods. But if the Service also selects another workload, that workload would lose its traffic.
 //
 //guard:i1
-func (w *World) Joins(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return w.New(active, svc) && svc.Stranger == "" && svc.ForeignEndpoints == ""
+func (w *World) JoinsActiveRevision(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return w.IsNewService(active, svc) && svc.OtherWorkload == "" && svc.ForeignEndpoints == ""
 }
 
 // MayServe reports whether a color may have traffic. It does if its revision was promoted,
@@ -196,12 +196,12 @@ func (w *World) MayServe(active *v1alpha1.ActiveStatus, c v1alpha1.Color) bool {
 	if active != nil {
 		return active.Color == c
 	}
-	workload := w.Workload(c)
+	workload := w.Deployment(c)
 	return (!workload.Exists || workload.Foreign) && len(workload.Pods) > 0
 }
 
-// Named reports whether the spec or the active revision names a Service.
-func (w *World) Named(active *v1alpha1.ActiveStatus, service string) bool {
+// NamesService reports whether the spec or the active revision names a Service.
+func (w *World) NamesService(active *v1alpha1.ActiveStatus, service string) bool {
 	return v1alpha1.HasService(w.Spec.Written.Services, service) || active.Routes(service)
 }
 
@@ -215,7 +215,7 @@ func (w *World) ServicesWithActive(active *v1alpha1.ActiveStatus, services []v1a
 	})
 	if active != nil {
 		for _, r := range active.Services {
-			if svc := w.Service(r.Name); !v1alpha1.HasService(refs, r.Name) && svc != nil && w.Usable(svc) {
+			if svc := w.Service(r.Name); !v1alpha1.HasService(refs, r.Name) && svc != nil && w.MayWriteSelector(svc) {
 				refs = append(refs, r)
 			}
 		}
@@ -240,7 +240,7 @@ func (w *World) ServicesExist() bool {
 func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Color, n int32) bool {
 	for _, ref := range services {
 		svc := w.Service(ref.Name)
-		if svc == nil || svc.Preview.Foreign || svc.Preview.Color != c || !svc.Preview.Endpoints.Only(c, int(n)) {
+		if svc == nil || svc.Preview.Foreign || svc.Preview.Color != c || !svc.Preview.Endpoints.AllBelongTo(c, int(n)) {
 			return false
 		}
 	}
@@ -251,11 +251,11 @@ func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Colo
 func (w *World) MatchesCandidate(selector, by map[string]string) bool {
 	own := labels.Merge(by, labels.Set{v1alpha1.ReleaseLabel: w.Release.Name, v1alpha1.RevisionLabel: w.RevisionHash, v1alpha1.RoutableLabel: "true"})
 	return slices.ContainsFunc([]v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green}, func(c v1alpha1.Color) bool {
-		return Matches(selector, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(c)}))
+		return SelectorMatches(selector, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(c)}))
 	})
 }
 
-// Matches reports whether the selector of a Service matches these labels. An empty selector matches nothing.
-func Matches(selector, of map[string]string) bool {
+// SelectorMatches reports whether the selector of a Service matches these labels. An empty selector matches nothing.
+func SelectorMatches(selector, of map[string]string) bool {
 	return len(selector) > 0 && labels.SelectorFromValidatedSet(selector).Matches(labels.Set(of))
 }

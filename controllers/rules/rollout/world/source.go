@@ -29,29 +29,29 @@ type Source struct {
 	Gone bool
 	// Labeled is true when it has v1alpha1.TemplateOfLabel with the name of the Release.
 	Labeled, Paused bool
-	// Settled is true when Kubernetes has seen its newest spec.
-	Settled bool
-	// RollsOut is true while it has Pods of another template.
-	RollsOut bool
+	// StatusIsCurrent is true when Kubernetes has seen its newest spec.
+	StatusIsCurrent bool
+	// RollingOut is true while it has Pods of another template.
+	RollingOut bool
 	// Replicas is the number in the spec of a Deployment. Shown is what the operator last told it to show in its status,
 	// and Shows is true if the status agrees.
-	Replicas int32
-	Shown    mirror.Pods
-	Shows    bool
+	Replicas            int32
+	MirroredPods        mirror.Pods
+	StatusMatchesMirror bool
 	// RunRequest is when somebody last asked for one run of a CronJob, in seconds since 1970, or 0.
 	RunRequest int64
 	// RestartRequest is the last request to restart its Pods.
 	RestartRequest restart.Request
-	// Recreates is true if its strategy is Recreate.
-	Recreates bool
+	// UsesRecreate is true if its strategy is Recreate.
+	UsesRecreate bool
 	// ReplicaSets are read while it may have some. Those without Pods come first.
 	ReplicaSets []ReplicaSet
-	// Ending is true while a deleted ReplicaSet waits for its Pods to end.
-	Ending bool
-	// Ran is what the source of a part ran before the Release arrived, and RanHash is its hash. It is nil if a
+	// HasTerminatingReplicaSet is true while a deleted ReplicaSet waits for its Pods to end.
+	HasTerminatingReplicaSet bool
+	// InitialContent is what the source of a part ran before the Release arrived, and InitialHash is its hash. It is nil if a
 	// Deployment has no ReplicaSet, or if a CronJob has never started a Job.
-	Ran     *v1alpha1.Workload
-	RanHash string
+	InitialContent *v1alpha1.Workload
+	InitialHash    string
 	// HasJob is true while a Job of a CronJob runs.
 	HasJob bool
 	// Unchanged is true if a CronJob ran until the operator suspended it, and its spec is still the same.
@@ -72,7 +72,7 @@ func (w *World) SourceOfPart(name string) Source {
 // OldPodsRemain reports whether the Deployment that a worker comes from may still run Pods of its own.
 func (w *World) OldPodsRemain(part *v1alpha1.Workload) bool {
 	return part.Kind == v1alpha1.PartWorker && part.Source != "" && slices.ContainsFunc(w.PartSources, func(s PartSource) bool {
-		return !s.CronJob && s.Name == part.Source && (!s.Held() || s.Ending || len(s.ReplicaSets) > 0)
+		return !s.CronJob && s.Name == part.Source && (!s.PausedByRelease() || s.HasTerminatingReplicaSet || len(s.ReplicaSets) > 0)
 	})
 }
 
@@ -116,8 +116,8 @@ type ReplicaSet struct {
 	OfColor bool
 }
 
-// Held reports whether the operator has paused the Deployment.
-func (s Source) Held() bool { return s.Labeled && s.Paused }
+// PausedByRelease reports whether the operator has paused the Deployment.
+func (s Source) PausedByRelease() bool { return s.Labeled && s.Paused }
 
 // RunsItsTemplate reports whether the Deployment would start no new template if somebody resumed it. Its template has
 // Pods already or, if the Deployment is scaled to zero, a ReplicaSet.
@@ -130,15 +130,15 @@ func (s Source) RunsItsTemplate() bool {
 // AwaitsAdoption reports whether the Source can still start Pods. Until then, it is not known which of them serve.
 func (w *World) AwaitsAdoption() bool {
 	st := &w.Release.Status
-	return w.Source.Name != "" && st.Active == nil && (!w.Source.Held() || !w.Source.Settled && (st.Adopted == nil || st.Adopted.Name != w.Source.Name))
+	return w.Source.Name != "" && st.Active == nil && (!w.Source.PausedByRelease() || !w.Source.StatusIsCurrent && (st.Adopted == nil || st.Adopted.Name != w.Source.Name))
 }
 
-// Uninstalled reports whether the Source and all Services are gone, as after the uninstall of a chart that does not
+// IsUninstalled reports whether the Source and all Services are gone, as after the uninstall of a chart that does not
 // contain the Release. No request can then reach a Pod.
 //
 //guard:i2
-func (w *World) Uninstalled() bool {
-	return w.Source.Gone && len(w.Orphaned) == 0 && !slices.ContainsFunc(w.Services, func(svc Service) bool { return svc.Exists })
+func (w *World) IsUninstalled() bool {
+	return w.Source.Gone && len(w.OrphanedServices) == 0 && !slices.ContainsFunc(w.Services, func(svc Service) bool { return svc.Exists })
 }
 
 // Kind is the kind of the object.

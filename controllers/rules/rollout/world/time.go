@@ -16,8 +16,8 @@ const PollInterval = 30 * time.Second
 // AutoscalerInterval is the interval for listing the autoscalers of a namespace again.
 const AutoscalerInterval = 5 * time.Minute
 
-// Passed reports whether a time is now or earlier.
-func (w *World) Passed(t time.Time) bool { return !t.After(w.Now) }
+// HasPassed reports whether a time is now or earlier.
+func (w *World) HasPassed(t time.Time) bool { return !t.After(w.Now) }
 
 // DeadlineAfter is some seconds after a time. After a break of the operator, they begin again.
 func (w *World) DeadlineAfter(since time.Time, n int32) time.Time {
@@ -30,12 +30,12 @@ func (w *World) DeadlineAfter(since time.Time, n int32) time.Time {
 // Seconds converts a field of the API to a duration.
 func Seconds(n int32) time.Duration { return time.Duration(n) * time.Second }
 
-// Time is the time of the reading, as the status stores it. TimePtr and MicroTime are the same for other fields.
-func (w *World) Time() metav1.Time { return metav1.NewTime(w.Now.Truncate(time.Second)) }
+// Timestamp is the time of the reading, as the status stores it. TimestampPtr and MicroTimestamp are the same for other fields.
+func (w *World) Timestamp() metav1.Time { return metav1.NewTime(w.Now.Truncate(time.Second)) }
 
-func (w *World) TimePtr() *metav1.Time { t := w.Time(); return &t }
+func (w *World) TimestampPtr() *metav1.Time { t := w.Timestamp(); return &t }
 
-func (w *World) MicroTime() *metav1.MicroTime {
+func (w *World) MicroTimestamp() *metav1.MicroTime {
 	t := metav1.NewMicroTime(w.Now.Truncate(time.Microsecond))
 	return &t
 }

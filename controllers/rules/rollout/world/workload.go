@@ -16,19 +16,19 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Workload is a color's Deployment and its Pods.
-type Workload struct {
-	// None is true for a Release without Services, which has no colors. All other fields are then empty. Such a
+// Deployment is a color's Deployment and its Pods.
+type Deployment struct {
+	// NotNeeded is true for a Release without Services, which has no colors. All other fields are then empty. Such a
 	// workload is always complete, so each stage goes on without waiting for Pods.
-	None bool
+	NotNeeded bool
 	// Exists is false as soon as its deletion starts. It has a ResourceVersion until it is gone.
 	Exists bool
 	// Foreign is true when the Deployment does not have the labels of the Release.
 	Foreign         bool
 	Name, UID       string
 	ResourceVersion string
-	// Left is true while Services own the Deployment, because a deleted Release has left it to them.
-	Left bool
+	// OwnedByServices is true while Services own the Deployment, because a deleted Release has left it to them.
+	OwnedByServices bool
 	// Generation grows with each change of its spec.
 	Generation int64
 	// RevisionHash is that of the spec that its template was made from.
@@ -45,38 +45,38 @@ type Workload struct {
 	// Paused is true when somebody paused the Deployment. Its ReplicaSets keep Pods then that it would
 	// replace.
 	Paused bool
-	// Settled is true when the status of the Deployment is for its newest spec.
-	Settled bool
+	// StatusIsCurrent is true when the status of the Deployment is for its newest spec.
+	StatusIsCurrent bool
 	// Total, Updated, Ready and Available Pods as the Deployment counts them.
 	Total, Updated, Ready, Available int32
-	// Surplus is true when its ReplicaSets together want more than Replicas. One of another template could start Pods later.
-	Surplus bool
-	Pods    []Pod
+	// WantsExtraPods is true when its ReplicaSets together want more than Replicas. One of another template could start Pods later.
+	WantsExtraPods bool
+	Pods           []Pod
 	// Trouble is why Kubernetes cannot create its Pods, for example a full quota. Empty if it can.
 	Trouble string
 	// OverQuota is true if a ResourceQuota is that trouble.
 	OverQuota bool
 }
 
-// WorkloadName is the name of a color's Deployment.
-func WorkloadName(release string, c v1alpha1.Color) string { return release + "-" + string(c) }
+// DeploymentName is the name of a color's Deployment.
+func DeploymentName(release string, c v1alpha1.Color) string { return release + "-" + string(c) }
 
 // AdoptedDeployment is the ReplicaSet of the Source that serves traffic before the first promotion.
 type AdoptedDeployment struct {
-	Workload
+	Deployment
 	// PodTemplateHash is the label pod-template-hash of its Pods. Template does not have that label.
 	PodTemplateHash string
-	// Stranger names another workload with Pods that a Service of the Release selects too, or is empty.
-	Stranger string
+	// OtherWorkload names another workload with Pods that a Service of the Release selects too, or is empty.
+	OtherWorkload string
 }
 
-// Arrived is the revision that ran when the Release arrived. Its Images are those that the old Pods report.
-type Arrived struct {
+// InitialRevision is the revision that ran when the Release arrived. Its Images are those that the old Pods report.
+type InitialRevision struct {
 	revision.Revision
 	// Missing says which of its ConfigMaps and Secrets the operator cannot copy.
 	Missing []string
-	// Pruned are the copies whose original somebody has deleted, and that the spec no longer uses.
-	Pruned []v1alpha1.ConfigCopy
+	// CopiesOfDeletedOriginals are the copies whose original somebody has deleted, and that the spec no longer uses.
+	CopiesOfDeletedOriginals []v1alpha1.ConfigCopy
 }
 
 // Pod is one Pod of a color.
@@ -89,8 +89,8 @@ type Pod struct {
 	Ended bool
 	// Failed is true when it is not ready by its own fault: a container crashed, or its readiness probe no longer succeeds.
 	Failed bool
-	// Unplaced is true while it fits on no node, or waits for its PersistentVolumeClaims.
-	Unplaced bool
+	// Unschedulable is true while it fits on no node, or waits for its PersistentVolumeClaims.
+	Unschedulable bool
 	// StartTime is since when its containers run, if it has not become ready yet. Zero otherwise.
 	StartTime time.Time
 	// Crashes is how often a container has ended, if it last ended with an error. RestartTime is since when it runs again.
@@ -103,62 +103,62 @@ type Pod struct {
 	Images map[string]string
 }
 
-// Serves reports whether the Pod gets the traffic of its color.
-func (p Pod) Serves() bool { return p.Ready && !p.Terminating }
+// IsServing reports whether the Pod gets the traffic of its color.
+func (p Pod) IsServing() bool { return p.Ready && !p.Terminating }
 
-// Ownerless reports whether no ReplicaSet controls the Pod.
-func (p Pod) Ownerless() bool { return p.RevisionHash == "" }
+// HasNoOwner reports whether no ReplicaSet controls the Pod.
+func (p Pod) HasNoOwner() bool { return p.RevisionHash == "" }
 
-// Colorless reports whether the Release has only workers and CronJobs. A switch then only changes the status.
-func (w *World) Colorless() bool { return !w.Spec.Written.HasServices() }
+// HasNoServices reports whether the Release has only workers and CronJobs. A switch then only changes the status.
+func (w *World) HasNoServices() bool { return !w.Spec.Written.HasServices() }
 
-// In returns " in blue" or " in green" for a message, and nothing for a Release without colors.
-func (w *World) In(c v1alpha1.Color) string {
-	if w.Colorless() {
+// InColorPhrase returns " in blue" or " in green" for a message, and nothing for a Release without colors.
+func (w *World) InColorPhrase(c v1alpha1.Color) string {
+	if w.HasNoServices() {
 		return ""
 	}
 	return " in " + string(c)
 }
 
-// Serves says in a message what an active revision does.
-func (w *World) Serves() string {
-	if w.Colorless() {
+// ServesPhrase says in a message what an active revision does.
+func (w *World) ServesPhrase() string {
+	if w.HasNoServices() {
 		return "is active"
 	}
 	return "serves traffic"
 }
 
-// Workload of a color.
-func (w *World) Workload(c v1alpha1.Color) Workload {
-	if w.Colorless() {
-		return Workload{None: true}
+// Deployment of a color.
+func (w *World) Deployment(c v1alpha1.Color) Deployment {
+	if w.HasNoServices() {
+		return Deployment{NotNeeded: true}
 	}
 	switch c {
 	case v1alpha1.Blue:
 		return w.Blue
 	case v1alpha1.Adopted:
-		return w.AdoptedDeployment.Workload
+		return w.AdoptedDeployment.Deployment
 	}
 	return w.Green
 }
 
-// Complete reports whether at least n Pods are available, and all Pods have the newest template.
+// IsComplete reports whether at least n Pods are available, and all Pods have the newest template.
 //
 //guard:i1
-func (w Workload) Complete(n int32) bool {
-	return w.None || w.Exists && !w.Foreign && w.Settled && !w.Surplus &&
+func (w Deployment) IsComplete(n int32) bool {
+	return w.NotNeeded || w.Exists && !w.Foreign && w.StatusIsCurrent && !w.WantsExtraPods &&
 		w.Replicas >= n && w.Total == w.Updated && w.Updated >= n && w.Available >= n
 }
 
-// Leaving reports whether a Deployment is being deleted, so that its name is still in use.
-func (w Workload) Leaving() bool { return !w.Exists && w.ResourceVersion != "" }
+// IsTerminating reports whether a Deployment is being deleted, so that its name is still in use.
+func (w Deployment) IsTerminating() bool { return !w.Exists && w.ResourceVersion != "" }
 
-// Unchanged reports whether the Deployment of a revision is as it was approved.
+// DeploymentIsUnchanged reports whether the Deployment of a revision is as it was approved.
 //
 //guard:i1
-func (w *World) Unchanged(r v1alpha1.Revision) bool {
-	workload := w.Workload(r.Color)
-	return workload.None || workload.Exists && !workload.Foreign && workload.TemplateHash == r.TemplateHash
+func (w *World) DeploymentIsUnchanged(r v1alpha1.RevisionStatus) bool {
+	workload := w.Deployment(r.Color)
+	return workload.NotNeeded || workload.Exists && !workload.Foreign && workload.TemplateHash == r.TemplateHash
 }
 
 // IdleColor is the color for the next candidate. It is never a color that still serves traffic for
@@ -170,71 +170,73 @@ func (w *World) IdleColor(active *v1alpha1.ActiveStatus, c *v1alpha1.CandidateSt
 	if c != nil && c.Digest != "" {
 		return c.Color
 	}
-	if w.InUse(v1alpha1.Blue) && w.MayServe(nil, v1alpha1.Blue) {
+	if w.ColorIsInUse(v1alpha1.Blue) && w.MayServe(nil, v1alpha1.Blue) {
 		return v1alpha1.Green
 	}
 	return v1alpha1.Blue
 }
 
-// Cause says why Pods of a color are not available, after a colon. It is empty if that is unknown.
-func (w *World) Cause(c v1alpha1.Color) string {
-	if trouble := w.Health(w.Workload(c), 0, w.Now).Trouble; trouble != "" {
+// TroubleSuffix says why Pods of a color are not available, after a colon. It is empty if that is unknown.
+func (w *World) TroubleSuffix(c v1alpha1.Color) string {
+	if trouble := w.HealthOf(w.Deployment(c), 0, w.Now).Trouble; trouble != "" {
 		return ": " + text.Clip(trouble, 384)
 	}
 	return ""
 }
 
-// CauseOrInit is like Cause, but also names an init container that has not finished.
-func (w *World) CauseOrInit(c v1alpha1.Color) string {
-	if initializes := w.Health(w.Workload(c), 0, w.Now).Initializes; initializes != "" && w.Cause(c) == "" {
+// TroubleOrInitSuffix is like Cause, but also names an init container that has not finished.
+func (w *World) TroubleOrInitSuffix(c v1alpha1.Color) string {
+	if initializes := w.HealthOf(w.Deployment(c), 0, w.Now).InitMessage; initializes != "" && w.TroubleSuffix(c) == "" {
 		return ": " + initializes
 	}
-	return w.Cause(c)
+	return w.TroubleSuffix(c)
 }
 
 // WhyNotReady says why the Pods cannot take a rollback, after the word "it".
-func (w Workload) WhyNotReady() string {
-	if pod := w.OutdatedPod(Pod.Serves); pod != nil {
+func (w Deployment) WhyNotReady() string {
+	if pod := w.OutdatedPod(Pod.IsServing); pod != nil {
 		return "shares its color with Pod " + pod.Name + " of another revision"
 	}
 	return "has no ready Pod"
 }
 
-// FirstPod marks the revision of the Pod that shows which images the tags of a spec
+// FirstPodSuffix marks the revision of the Pod that shows which images the tags of a spec
 // stand for. Anybody who can push to a registry can move a tag, and Pods that start later would
 // run an image that nobody approved. No candidate has this revision, so the Pod never gets traffic.
-const FirstPod = "-first"
+const FirstPodSuffix = "-first"
 
-// Unplaced is the number of Pods that wait for a node or a volume.
-func (w Workload) Unplaced() (n int32) {
+// UnschedulablePods is the number of Pods that wait for a node or a volume.
+func (w Deployment) UnschedulablePods() (n int32) {
 	for _, pod := range w.Pods {
-		if pod.Unplaced {
+		if pod.Unschedulable {
 			n++
 		}
 	}
 	return n
 }
 
-// WithoutRoom is the number of Pods that wait for quota, a node or a volume.
-func (w Workload) WithoutRoom() int32 {
-	n := w.Unplaced()
+// PodsWithoutCapacity is the number of Pods that wait for quota, a node or a volume.
+func (w Deployment) PodsWithoutCapacity() int32 {
+	n := w.UnschedulablePods()
 	if w.OverQuota {
 		n += max(0, w.Replicas-w.Updated)
 	}
 	return min(n, w.Replicas)
 }
 
-// WithRoom is the number of the other Pods.
-func (w Workload) WithRoom() int32 { return w.Replicas - w.WithoutRoom() }
+// PodsWithCapacity is the number of the other Pods.
+func (w Deployment) PodsWithCapacity() int32 { return w.Replicas - w.PodsWithoutCapacity() }
 
-// Leftover returns a Pod that runs an earlier revision, or nil. A terminating Pod can run for hours, and it would
+// RunningOutdatedPod returns a Pod that runs an earlier revision, or nil. A terminating Pod can run for hours, and it would
 // get the traffic of the color as soon as no other Pod is ready.
 //
 //guard:i1
-func (w Workload) Leftover() *Pod { return w.OutdatedPod(func(pod Pod) bool { return !pod.Ended }) }
+func (w Deployment) RunningOutdatedPod() *Pod {
+	return w.OutdatedPod(func(pod Pod) bool { return !pod.Ended })
+}
 
 // OutdatedPod is the first of some Pods that OutdatedPods returns, or nil.
-func (w Workload) OutdatedPod(some func(Pod) bool) *Pod {
+func (w Deployment) OutdatedPod(some func(Pod) bool) *Pod {
 	return Find(w.OutdatedPods(), func(pod *Pod) bool { return some(*pod) })
 }
 
@@ -242,10 +244,10 @@ func (w Workload) OutdatedPod(some func(Pod) bool) *Pod {
 // terminates runs them: the images of the workload are those that it started with.
 //
 //guard:i1
-func (w Workload) OutdatedPods() (strangers []Pod) {
-	pinned := w.NamedByDigest()
+func (w Deployment) OutdatedPods() (strangers []Pod) {
+	pinned := w.PinnedImages()
 	for _, pod := range w.Pods {
-		ours := pod.RevisionHash == w.RevisionHash || pod.Terminating && pod.RevisionHash == w.RevisionHash+FirstPod
+		ours := pod.RevisionHash == w.RevisionHash || pod.Terminating && pod.RevisionHash == w.RevisionHash+FirstPodSuffix
 		if !ours || runsOther(pod, pinned) {
 			strangers = append(strangers, pod)
 		}
@@ -256,8 +258,8 @@ func (w Workload) OutdatedPods() (strangers []Pod) {
 // PinnedImage is the digest by which a template names the image of a container.
 type PinnedImage struct{ Container, Digest string }
 
-// NamedByDigest returns the images that the template names by their digest, in the order of its containers.
-func (w Workload) NamedByDigest() (pinned []PinnedImage) {
+// PinnedImages returns the images that the template names by their digest, in the order of its containers.
+func (w Deployment) PinnedImages() (pinned []PinnedImage) {
 	for _, c := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
 		if digest := speccheck.ParseImage(c.Image).Digest; digest != "" {
 			pinned = append(pinned, PinnedImage{Container: c.Name, Digest: digest})

@@ -39,8 +39,8 @@ type World struct {
 	RevisionHash, SpecHash string
 	// Restore is nil unless the Release comes from a backup, and has no active revision yet.
 	Restore *Restore
-	// Left is what the ReleaseIndex keeps of a deleted Release with this name, or the zero value.
-	Left v1alpha1.LeftRevision
+	// RevisionOfDeletedRelease is what the ReleaseIndex keeps of a deleted Release with this name, or the zero value.
+	RevisionOfDeletedRelease v1alpha1.LeftRevision
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
 	// People says which users are people.
@@ -49,8 +49,8 @@ type World struct {
 	URL string
 	// OperatorVersion is the version of this operator.
 	OperatorVersion string
-	// Problems of the spec. Each message names the field and the remedy.
-	Problems []string
+	// SpecProblems of the spec. Each message names the field and the remedy.
+	SpecProblems []string
 	// Policies that apply to the Release.
 	Policies []approval.Policy
 	// CheckTemplates that the spec uses, by name. Spec already has their content.
@@ -59,7 +59,7 @@ type World struct {
 	Votes []approval.Vote
 	// BreakGlassRequests are the break-glass requests. They and the Reviews are verified by their receipts.
 	BreakGlassRequests []approval.BreakGlassRequest
-	Reviews            []approval.BreakGlassReview
+	BreakGlassReviews  []approval.BreakGlassReview
 	// Config describes the ConfigMaps and Secrets.
 	Config Config
 	// Authors of the revision as the webhook recorded them.
@@ -67,7 +67,7 @@ type World struct {
 	// Attestations are those of the namespace. They are read only if a policy requires some, and the spec is not active.
 	Attestations provenance.Attestations
 	// Blue and Green are the two workloads.
-	Blue, Green Workload
+	Blue, Green Deployment
 	// Source is the Deployment in spec.workloadRef. It is the zero value if the Release has no Services.
 	Source Source
 	// PartSources are the objects in the workloadRefs of workers and CronJobs. Spec has their content.
@@ -79,14 +79,14 @@ type World struct {
 	// Services in the order of spec.services, then other ones of the active revision or of a switch
 	// in progress.
 	Services []Service
-	// Orphaned are Services that the Release does not own, but that select a color, whatever runs there.
-	Orphaned []Service
+	// OrphanedServices are Services that the Release does not own, but that select a color, whatever runs there.
+	OrphanedServices []Service
 	// Namespace says whether the admission policies protect the namespace of the Release.
 	Namespace NamespaceInspection
 	// OtherServices are the names of Services that select the Pods of the template, but that the Release does not switch.
 	OtherServices []string
-	// Unlisted is true until the ReleaseIndex has the Release. The guards do not protect its parts before.
-	Unlisted bool
+	// NotInIndex is true until the ReleaseIndex has the Release. The guards do not protect its parts before.
+	NotInIndex bool
 	// IndexFull is true when the ReleaseIndex has no room for another Service.
 	IndexFull bool
 	// UnusedPreviews are preview Services that the Release no longer needs.
@@ -94,31 +94,31 @@ type World struct {
 	// SharedBudget is a PodDisruptionBudget that counts idle Pods as active ones, or empty.
 	SharedBudget string
 	Autoscaler   Autoscaler
-	// Results of the checks.
-	Results []CheckResult
+	// CheckResults of the checks.
+	CheckResults []CheckResult
 	// Revisions are the ControllerRevisions of the Release.
 	Revisions []RevisionObject
-	// Arrived is what the sources ran when the Release arrived. It is nil if they ran nothing, and after the first promotion.
-	Arrived *Arrived
+	// InitialRevision is what the sources ran when the Release arrived. It is nil if they ran nothing, and after the first promotion.
+	InitialRevision *InitialRevision
 	// OtherWorkloads says which Pods the policies refuse without a Release.
 	OtherWorkloads otherworkloads.Rules
 	// Parts are the objects that run parts.
 	Parts []Part
 	// PartCopies are the copies of ConfigMaps and Secrets that these objects, their Jobs or their Pods still use.
 	PartCopies []v1alpha1.ConfigRef
-	// PartsWritten has the Fingerprint of the last write of this process to each part.
-	PartsWritten map[PartID]string
+	// PartWrites has the Fingerprint of the last write of this process to each part.
+	PartWrites map[PartID]string
 	// Jobs of checks and steps, and foreign Jobs with the name of one.
 	Jobs []Job
-	// Refused is the last write for this spec that the API server refused, and why. Empty after it
+	// RefusedWrite is the last write for this spec that the API server refused, and why. Empty after it
 	// accepted one.
-	Refused string
-	// Written is the last template that this process wrote to each color.
-	Written map[v1alpha1.Color]Written
+	RefusedWrite string
+	// TemplateWrites is the last template that this process wrote to each color.
+	TemplateWrites map[v1alpha1.Color]TemplateWrite
 	// Audit is the state of the records for auditors.
 	Audit Audit
-	// Gate is the result of the self-test. With the zero value, nothing is promoted.
-	Gate Gate
+	// SelfTest is the result of the self-test. With the zero value, nothing is promoted.
+	SelfTest SelfTest
 }
 
 // NamespaceInspection is what the operator found before the first Release of a namespace. Until then, no admission
@@ -137,12 +137,12 @@ type Autoscaler struct {
 	Name string
 	// Ignored is true if it has no effect at all, because the Release has its own replicas.
 	Ignored bool
-	// Unsized is true if it scales the Release instead, which has no replicas of its own. Kubernetes cannot read such a scale.
-	Unsized bool
+	// ScalesReleaseWithoutReplicas is true if it scales the Release instead, which has no replicas of its own. Kubernetes cannot read such a scale.
+	ScalesReleaseWithoutReplicas bool
 }
 
-// Written is a write of a Pod template. Other admission controllers can change it.
-type Written struct {
+// TemplateWrite is a write of a Pod template. Other admission controllers can change it.
+type TemplateWrite struct {
 	// Sent and Stored are the hashes of the template before and after admission.
 	Sent, Stored string
 	// LostDigest is the container whose image lost its digest in admission, or empty.
@@ -154,19 +154,19 @@ type Written struct {
 	Time           time.Time
 }
 
-// OwnWrite returns the write that the template of a color comes from. It returns nil if somebody may have changed the
+// LastTemplateWrite returns the write that the template of a color comes from. It returns nil if somebody may have changed the
 // template since.
 //
 //guard:i1
-func (w *World) OwnWrite(c v1alpha1.Color) *Written {
-	if written, has := w.Written[c]; has && written.Stored == w.Workload(c).TemplateHash {
+func (w *World) LastTemplateWrite(c v1alpha1.Color) *TemplateWrite {
+	if written, has := w.TemplateWrites[c]; has && written.Stored == w.Deployment(c).TemplateHash {
 		return &written
 	}
 	return nil
 }
 
-// Gate is the result of the self-test of the approval gate.
-type Gate struct {
+// SelfTest is the result of the self-test of the approval gate.
+type SelfTest struct {
 	// Intact is true when all guards passed a recent test.
 	Intact bool
 	// Untested is true when no guard failed, but there is no recent result either.
@@ -186,7 +186,7 @@ type Authors struct {
 
 // Replicas is the number of Pods that a color with traffic should have.
 func (w *World) Replicas() int32 {
-	if w.Uninstalled() {
+	if w.IsUninstalled() {
 		return 0
 	}
 	if r := w.Spec.Replicas; r != nil && *r >= 0 {
@@ -195,28 +195,30 @@ func (w *World) Replicas() int32 {
 	return 1
 }
 
-// ScaledToZero reports whether people or an autoscaler have stopped the application. Only a candidate has a Pod then.
-func (w *World) ScaledToZero() bool { return w.Replicas() == 0 && !w.Colorless() }
+// IsScaledToZero reports whether people or an autoscaler have stopped the application. Only a candidate has a Pod then.
+func (w *World) IsScaledToZero() bool { return w.Replicas() == 0 && !w.HasNoServices() }
 
 // StartsAfterApproval reports whether a candidate may have Pods and Jobs only while the gate is open. Without
 // Services, a candidate has no Pods at all.
 //
 //guard:i21
 func (w *World) StartsAfterApproval() bool {
-	return !w.Colorless() && (ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != "")
+	return !w.HasNoServices() && (ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != "")
 }
 
-// AbortDelay is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
+// AbortDelaySeconds is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
 // a Pod that ignores SIGTERM has ended after 40 seconds.
-func (w *World) AbortDelay() int32 { return ptr.Deref(w.Spec.Written.AbortScaleDownDelaySeconds, 10) }
+func (w *World) AbortDelaySeconds() int32 {
+	return ptr.Deref(w.Spec.Written.AbortScaleDownDelaySeconds, 10)
+}
 
-// Deleting reports whether somebody has deleted the Release.
-func (w *World) Deleting() bool { return w.Release.DeletionTimestamp != nil }
+// IsDeleting reports whether somebody has deleted the Release.
+func (w *World) IsDeleting() bool { return w.Release.DeletionTimestamp != nil }
 
-// LeavesBy returns the person who has asked that the deletion of the Release ends its protection, or is empty.
+// LeaveRequester returns the person who has asked that the deletion of the Release ends its protection, or is empty.
 //
 //guard:i17
-func (w *World) LeavesBy() string {
+func (w *World) LeaveRequester() string {
 	if w.Release.Annotations[v1alpha1.LeaveAnnotation] != "true" {
 		return ""
 	}
@@ -233,15 +235,15 @@ func Find[T any](list []T, matches func(*T) bool) *T {
 	return nil
 }
 
-// Evaluate counts the votes on a candidate.
-func (w *World) Evaluate(c *v1alpha1.CandidateStatus) approval.Verdict {
-	return approval.Evaluate(w.Policies, w.Subject(c), w.Votes, w.Now)
+// EvaluateVotes counts the votes on a candidate.
+func (w *World) EvaluateVotes(c *v1alpha1.CandidateStatus) approval.Verdict {
+	return approval.Evaluate(w.Policies, w.ApprovalSubject(c), w.Votes, w.Now)
 }
 
-// Subject describes a candidate for package approval.
+// ApprovalSubject describes a candidate for package approval.
 //
 //guard:i1
-func (w *World) Subject(c *v1alpha1.CandidateStatus) approval.Subject {
+func (w *World) ApprovalSubject(c *v1alpha1.CandidateStatus) approval.Subject {
 	subject := approval.SubjectOf(&w.Release.Status, c)
 	subject.AuthorsKnown, subject.People = w.Authors.Known, w.People
 	return subject

@@ -27,15 +27,17 @@ func TestPodsThatRunSomethingElse(t *testing.T) {
 	ask := func(p *Case, _ none) any { return len(p.Blue.OutdatedPods()) }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"none", AsIs, "0"},
-		{"a first Pod that runs", func(p *Case) { p.Blue.Pods[0].RevisionHash += world.FirstPod }, "1"},
-		{"a first Pod that terminates", func(p *Case) { p.Blue.Pods[0].RevisionHash, p.Blue.Pods[0].Terminating = "r1"+world.FirstPod, true }, "0"},
+		{"a first Pod that runs", func(p *Case) { p.Blue.Pods[0].RevisionHash += world.FirstPodSuffix }, "1"},
+		{"a first Pod that terminates", func(p *Case) {
+			p.Blue.Pods[0].RevisionHash, p.Blue.Pods[0].Terminating = "r1"+world.FirstPodSuffix, true
+		}, "0"},
 		{"another revision that terminates", func(p *Case) { p.Blue.Pods[0].RevisionHash, p.Blue.Pods[0].Terminating = "r0", true }, "1"},
 		{"another image", func(p *Case) { p.Blue.Pods[0].Images["app"] = "other" }, "1"},
 	})
 }
 
 func TestEarlierDataOfConfig(t *testing.T) {
-	ask := func(p *Case, _ none) any { return p.ChangedConfig(p.Status.Active)[0].Was }
+	ask := func(p *Case, _ none) any { return p.ChangedConfig(p.Status.Active)[0].ActiveHash }
 	tables.Answer(t, All(SettingsWanted, func(p *Case) {
 		p.Status.Active.Config = []v1alpha1.ConfigCopy{{Kind: Settings.Kind, Name: Settings.Name, Hash: "c0"}}
 	}), ask, []Row{
@@ -55,7 +57,7 @@ func TestRoutingARecreatedService(t *testing.T) {
 }
 
 func TestFindingTheContentOfARevision(t *testing.T) {
-	ask := func(p *Case, _ none) any { return p.Content(p.Status.Active.Retired) != nil }
+	ask := func(p *Case, _ none) any { return p.ContentOf(p.Status.Active.Retired) != nil }
 	tables.Answer(t, ReplacedStored, ask, []Row{
 		{"it is stored", AsIs, "true"},
 		{"its ControllerRevision is gone", NothingStored, "false"},
@@ -68,7 +70,7 @@ func TestCopyWithoutAHashIsNotUsable(t *testing.T) {
 	p, wanted := Stable(), Settings
 	WithCopy(p)
 	wanted.Hash, p.Config.Copies[0].Hash = "", ""
-	if p.CopyUsable(wanted) {
+	if p.CopyIsUsable(wanted) {
 		t.Error("two empty hashes match")
 	}
 }
@@ -83,7 +85,7 @@ func TestFailuresOfRunningPodsCountInBothColors(t *testing.T) {
 	w.Blue.Pods = []world.Pod{{Name: "blue", Ready: true}, {Name: "evicted", Ready: true, Terminating: true}}
 	w.Green.Pods = []world.Pod{{Name: "green", Ready: true}}
 	for pod, want := range map[string]bool{"blue": false, "green": false, "evicted": true, "gone": true} {
-		if got := w.Stopped(world.CheckResult{Pod: pod}); got != want {
+		if got := w.CheckedPodWasStopped(world.CheckResult{Pod: pod}); got != want {
 			t.Errorf("Stopped for Pod %s is %t, want %t", pod, got, want)
 		}
 	}
@@ -91,7 +93,7 @@ func TestFailuresOfRunningPodsCountInBothColors(t *testing.T) {
 
 func TestAnEmptyValueDoesNotMatchAMissingLabel(t *testing.T) {
 	selector := map[string]string{"app": "shop", "canary": ""}
-	if world.Matches(selector, map[string]string{"app": "shop"}) || !world.Matches(selector, selector) || world.Matches(nil, selector) {
+	if world.SelectorMatches(selector, map[string]string{"app": "shop"}) || !world.SelectorMatches(selector, selector) || world.SelectorMatches(nil, selector) {
 		t.Error("a selector matches other Pods than in Kubernetes")
 	}
 }
@@ -100,7 +102,7 @@ func TestACrashLoopCountsAlsoWhileThePodIsReady(t *testing.T) {
 	crashed := func(n int32, seconds time.Duration) func(*Case) {
 		return func(p *Case) { p.Blue.Pods[0].Crashes, p.Blue.Pods[0].RestartTime = n, Ago(seconds).Time }
 	}
-	ask := func(p *Case, _ none) any { return p.Health(p.Blue, 60, Ago(20).Time).Loops }
+	ask := func(p *Case, _ none) any { return p.HealthOf(p.Blue, 60, Ago(20).Time).CrashLoops }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"it has crashed three times", crashed(3, 5), "true"},
 		{"it has crashed twice", crashed(2, 5), "false"},
@@ -113,7 +115,7 @@ func TestARevisionKeepsTheKeysOfARotatingSecret(t *testing.T) {
 	p, db := Stable(), v1alpha1.ConfigCopy{Kind: v1alpha1.Secret, Name: "db", Copy: "db-1", Hash: "h1", Rotates: true}
 	write := func(hash string, password byte) *revision.Stored {
 		p.Config.Secrets.Originals = map[string]configcopy.Secret{"db": {Hash: hash, Values: configcopy.Values{"user": {}, "password": {Hash: [16]byte{password}}}}}
-		stored, _ := p.Seal(p.Newest(), "")
+		stored, _ := p.SealRevision(p.NewestRevision(), "")
 		return stored
 	}
 	p.Config.Wanted = []v1alpha1.ConfigCopy{db}

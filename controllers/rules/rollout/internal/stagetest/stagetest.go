@@ -43,7 +43,7 @@ type Case struct {
 	Status                    v1alpha1.ReleaseStatus
 	BeforeSwitch, AfterSwitch checklist.List
 	// Move, Landed and Restoring are about switches, Invalid is about the inspection, and the rest is about votes.
-	Move       *effect.Move
+	Move       *effect.SwitchRequest
 	Landed     *v1alpha1.SwitchStatus
 	Restoring  bool
 	Invalid    bool
@@ -131,8 +131,8 @@ func field[T any](stage any, name string) (value T, has bool) {
 
 func statusOf(p *Case, stage any) v1alpha1.ReleaseStatus {
 	st := p.Status
-	if owner, is := stage.(interface{ Fill(*v1alpha1.ReleaseStatus) }); is {
-		owner.Fill(&st)
+	if owner, is := stage.(interface{ FillStatus(*v1alpha1.ReleaseStatus) }); is {
+		owner.FillStatus(&st)
 	}
 	if checks, has := field[checklist.List](stage, "Checks"); has {
 		st.Checks = checks
@@ -141,22 +141,22 @@ func statusOf(p *Case, stage any) v1alpha1.ReleaseStatus {
 }
 
 func effects(stage any) (found []string) {
-	if m, _ := field[*effect.Move](stage, "Move"); m != nil {
+	if m, _ := field[*effect.SwitchRequest](stage, "SwitchRequest"); m != nil {
 		if found = append(found, fmt.Sprintf("switch %s %s", m.Reason, m.To.Color)); m.NewPods {
 			found = append(found, "reread "+string(m.To.Color))
 		}
 	}
-	s := stage.(interface{ Output() effect.Stage }).Output()
-	for _, a := range slices.Concat(s.Actions, s.Later) {
+	s := stage.(interface{ Output() effect.Output }).Output()
+	for _, a := range slices.Concat(s.Actions, s.LaterActions) {
 		found = append(found, describeAction(a))
 	}
-	for _, run := range s.Runs {
+	for _, run := range s.CheckRuns {
 		found = append(found, "check "+run.Check.Name)
 	}
-	for _, n := range s.Notices {
+	for _, n := range s.Events {
 		found = append(found, "event "+n.Reason)
 	}
-	for _, w := range s.Reported {
+	for _, w := range s.Waits {
 		found = append(found, [...]string{effect.Warning: "warn " + w.Problem, effect.Refusal: "refuse ", effect.Alarm: "alarm ", effect.Blocker: "block "}[w.Severity]+w.Reason)
 	}
 	if !s.WakeAt.IsZero() {

@@ -27,7 +27,7 @@ func Adopting(p *Case) {
 	p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{
 		{Kind: v1alpha1.Deployment, Name: "old"}: {{Hash: "h1", Authors: []string{"dana"}}, {Hash: "h2", Authors: []string{"dana"}}},
 	}
-	p.AdoptedDeployment.Workload = Running("1")
+	p.AdoptedDeployment.Deployment = Running("1")
 	p.AdoptedDeployment.Template.Labels = labels
 	p.Services[0].Color, p.Services[0].Selector, p.Services[0].Endpoints = v1alpha1.Adopted, labels, world.Endpoints{Other: 3}
 	Arriving(p)
@@ -36,9 +36,9 @@ func Adopting(p *Case) {
 
 // Arriving resolves and stores what the old Pods run, and gives its hash to blue.
 func Arriving(p *Case) {
-	spec, sources, _ := p.ArrivedSpec()
-	p.Arrived = &world.Arrived{Revision: revision.New(p.Owner(), spec, p.SpecHash, revision.Objects{Sources: sources})}
-	stored, _ := p.Arrived.Seal()
+	spec, sources, _ := p.InitialSpec()
+	p.InitialRevision = &world.InitialRevision{Revision: revision.New(p.Owner(), spec, p.SpecHash, revision.Objects{Sources: sources})}
+	stored, _ := p.InitialRevision.Seal()
 	p.Revisions = append(p.Revisions, world.RevisionObject{Name: revision.ObjectName("shop", stored.Digest), Stored: stored})
 	p.Status.Arrived, p.Blue.RevisionHash = stored.Digest, stored.Hash()
 	for i := range p.Blue.Pods {
@@ -49,7 +49,7 @@ func Arriving(p *Case) {
 // Referencing is a Release with a workloadRef, whose Deployment the operator has paused.
 func Referencing(p *Case) {
 	p.Release.Spec.WorkloadRef = &v1alpha1.WorkloadRef{Name: "old"}
-	p.Source = world.Source{Name: "old", Hash: "h2", Labeled: true, Paused: true, Settled: true}
+	p.Source = world.Source{Name: "old", Hash: "h2", Labeled: true, Paused: true, StatusIsCurrent: true}
 	p.ResolveSpec()
 }
 
@@ -91,7 +91,7 @@ func Approved(p *Case) {
 }
 
 func WithBreakGlass(p *Case) {
-	p.Verdict, p.BreakGlass = p.Evaluate(p.Status.Candidate), &approval.BreakGlassRequest{ID: "use", User: "eve", At: Noon}
+	p.Verdict, p.BreakGlass = p.EvaluateVotes(p.Status.Candidate), &approval.BreakGlassRequest{ID: "use", User: "eve", At: Noon}
 }
 
 func IgnoredIn(slots string) func(*Case) {
@@ -104,7 +104,7 @@ func IgnoredIn(slots string) func(*Case) {
 
 // NewService makes shop a Service without a selector that the active revision does not have.
 func NewService(p *Case) {
-	p.Status.Active.Services, p.Services[0] = nil, world.Service{Name: "shop", Exists: true, Listed: true}
+	p.Status.Active.Services, p.Services[0] = nil, world.Service{Name: "shop", Exists: true, InIndex: true}
 }
 
 func RetiredHasSettings(p *Case) { p.Status.Active.Retired.Config = SettingsOnly }
@@ -139,18 +139,18 @@ func ServiceRefs(names ...string) (refs []v1alpha1.ServiceRef) {
 }
 
 // RevisionIn is revision n. Revision 1 has the name r1, the digest d1 and the template hash h1.
-func RevisionIn(c v1alpha1.Color, n string) v1alpha1.Revision {
-	return v1alpha1.Revision{
+func RevisionIn(c v1alpha1.Color, n string) v1alpha1.RevisionStatus {
+	return v1alpha1.RevisionStatus{
 		Color: c, RevisionHash: "r" + n, Digest: "d" + n, TemplateHash: "h" + n, Services: Routed("shop"),
 		ObservationSeconds: 60, ProgressDeadlineSeconds: 300, ReadinessGraceSeconds: 15,
 	}
 }
 
 // Running is a Deployment with three ready Pods of revision n.
-func Running(n string) world.Workload {
-	w := world.Workload{
+func Running(n string) world.Deployment {
+	w := world.Deployment{
 		Name:   map[bool]string{true: "shop-blue", false: "shop-green"}[n == "1"],
-		Exists: true, ResourceVersion: "1", RevisionHash: "r" + n, TemplateHash: "h" + n, Settled: true,
+		Exists: true, ResourceVersion: "1", RevisionHash: "r" + n, TemplateHash: "h" + n, StatusIsCurrent: true,
 		Replicas: 3, Total: 3, Updated: 3, Ready: 3, Available: 3,
 	}
 	w.Template.Labels = map[string]string{v1alpha1.RoutableLabel: "true"}
@@ -163,7 +163,7 @@ func Running(n string) world.Workload {
 
 func BlueService(name string) world.Service {
 	return world.Service{
-		Name: name, Exists: true, Owner: "shop", Listed: true, Color: Blue, Epoch: 1,
+		Name: name, Exists: true, Owner: "shop", InIndex: true, Color: Blue, Epoch: 1,
 		Endpoints: world.Endpoints{Blue: 3}, Preview: world.Preview{Name: name + "-preview"},
 	}
 }
@@ -173,7 +173,7 @@ func Stable() *Case {
 	s := &world.World{
 		Now: Noon, Cluster: "c1", RevisionHash: "r1", Blue: Running("1"), Services: []world.Service{BlueService("shop")},
 		Namespace: world.NamespaceInspection{Passed: true},
-		Authors:   world.Authors{Known: true}, Gate: world.Gate{Intact: true},
+		Authors:   world.Authors{Known: true}, SelfTest: world.SelfTest{Intact: true},
 		Policies: []approval.Policy{{
 			Name: "prod", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}, CanVeto: true}},
 		}},
@@ -182,7 +182,7 @@ func Stable() *Case {
 	s.Release.Spec = v1alpha1.ReleaseSpec{Replicas: new(int32(3)), Services: ServiceRefs("shop"), Template: Running("1").Template}
 	s.Release.Spec.Template.Labels = map[string]string{"app": "shop"}
 	s.Release.Status = v1alpha1.ReleaseStatus{Epoch: 1, RevisionNumber: 1, Active: &v1alpha1.ActiveStatus{
-		Revision: RevisionIn(Blue, "1"), Epoch: 1, StartTime: *Ago(120), CompletionTime: Ago(60), ObservedSeconds: 60,
+		RevisionStatus: RevisionIn(Blue, "1"), Epoch: 1, StartTime: *Ago(120), CompletionTime: Ago(60), ObservedSeconds: 60,
 	}}
 	p := &Case{World: s, Status: *s.Release.Status.DeepCopy()}
 	p.ResolveSpec()
@@ -202,7 +202,7 @@ func NewSpec(p *Case) { p.RevisionHash = "r2" }
 func ScaledUp(p *Case) { *p.Release.Spec.Replicas = 5 }
 
 func WithPrevious(p *Case) {
-	p.Green, p.Status.Previous = Running("0"), &v1alpha1.PreviousStatus{Revision: RevisionIn(Green, "0")}
+	p.Green, p.Status.Previous = Running("0"), &v1alpha1.PreviousStatus{RevisionStatus: RevisionIn(Green, "0")}
 }
 
 func NoPrevious(p *Case) { p.Status.Previous = nil }
@@ -257,7 +257,7 @@ func ReleaseDeleted(p *Case) { p.Release.DeletionTimestamp = Ago(0) }
 
 // Deployments.
 
-func BlueGone(p *Case) { p.Blue = world.Workload{} }
+func BlueGone(p *Case) { p.Blue = world.Deployment{} }
 
 func BlueTerminating(p *Case) { p.Blue.Exists = false }
 
@@ -274,7 +274,7 @@ func BlueEvicted(p *Case) {
 	}
 }
 
-func GreenGone(p *Case) { p.Green = world.Workload{} }
+func GreenGone(p *Case) { p.Green = world.Deployment{} }
 
 func GreenTerminating(p *Case) { p.Green.Exists = false }
 
@@ -288,7 +288,7 @@ func OtherPodInGreen(p *Case) { p.Green.Pods[0].RevisionHash = "other" }
 
 // Services and switches.
 
-func ServiceGone(p *Case) { p.Services[0] = world.Service{Name: "shop", Listed: true} }
+func ServiceGone(p *Case) { p.Services[0] = world.Service{Name: "shop", InIndex: true} }
 
 func ServiceNotRead(p *Case) { p.Services = nil }
 
@@ -298,7 +298,7 @@ func OtherOwner(p *Case) { p.Services[0].Owner = "other" }
 
 func GreenInUse(p *Case) { p.Services[0].Endpoints.Green = 1 }
 
-func SelectsBoth(p *Case) { p.Services[0].Color, p.Services[0].Both = "", true }
+func SelectsBoth(p *Case) { p.Services[0].Color, p.Services[0].SelectsBothColors = "", true }
 
 func WithAdminService(p *Case) {
 	p.Services, p.Status.Active.Services = append(p.Services, BlueService("admin")), Routed("shop", "admin")
@@ -307,7 +307,7 @@ func WithAdminService(p *Case) {
 func PortsInManifest(p *Case) { p.Services[0].Manifest.Ports = v1alpha1.ServicePorts{{Port: 80}} }
 
 func SwitchRequested(p *Case) {
-	p.Move = &effect.Move{Reason: v1alpha1.SwitchRepair, To: RevisionIn(Blue, "1")}
+	p.Move = &effect.SwitchRequest{Reason: v1alpha1.SwitchRepair, To: RevisionIn(Blue, "1")}
 }
 
 // Promoting records a switch to green that has not changed a Service yet.

@@ -42,7 +42,7 @@ func Sentences(parts ...string) string {
 func List(names []string) string { return strings.Join(names, ", ") }
 
 // Describe names a revision for people: its color and short digest. Without Services, its number replaces the color.
-func Describe(r v1alpha1.Revision) string {
+func Describe(r v1alpha1.RevisionStatus) string {
 	if r.TemplateHash == "" {
 		return fmt.Sprintf("revision %d (%s)", r.RevisionNumber, Short(r.Digest))
 	}

@@ -18,9 +18,9 @@ func TestOneLine(t *testing.T) {
 			"a\r\x1b[2J\u2028b\u202ec":       "a  [2J b c",
 			"Café, 日本":                       "Café, 日本",
 		} {
-			s := effect.Stage{}
-			if s.Note("x", in); s.Notices[0].Message != want || text.Clip(in, 99) != want {
-				t.Errorf("%q becomes %q and %q, want %q", in, s.Notices[0].Message, text.Clip(in, 99), want)
+			s := effect.Output{}
+			if s.RecordEvent("x", in); s.Events[0].Message != want || text.Clip(in, 99) != want {
+				t.Errorf("%q becomes %q and %q, want %q", in, s.Events[0].Message, text.Clip(in, 99), want)
 			}
 		}
 	})
