@@ -169,7 +169,7 @@ func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
 	rel.Labels = w.Release.Labels // they can come from spec.workloadRef
 	learned := r.memory.of(rel)
-	actor := &act.Actor{Client: r.Client, Live: r.Live, Hasher: r.Hasher, Now: r.Now, Written: learned.written, PartsWritten: learned.parts}
+	actor := &act.Actor{Client: act.WithDebugLog(r.Client), Live: r.Live, Hasher: r.Hasher, Now: r.Now, Written: learned.written, PartsWritten: learned.parts}
 	actor.Append = func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, rel, a) }
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.followUp(ctx, rel, &decision, err)
@@ -231,12 +231,23 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d effect
 	d.Status.UID = cmp.Or(d.Status.UID, string(rel.UID))
 	patch = patch.Set(d.Status, "status")
 	written := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name}}
-	if err := act.Moved(r.Client.Status().Patch(ctx, written, patch)); err != nil {
+	err := act.Moved(r.Client.Status().Patch(ctx, written, patch))
+	act.LogWrite(act.WithReason(ctx, whyStatusChanges(d)), "patch", "Release/"+rel.Name+"/status", err)
+	if err != nil {
 		return fmt.Errorf("write the status of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
 	// The spec and metadata stay as they were when the operator decided on the actions.
 	rel.Status, rel.ResourceVersion = written.Status, written.ResourceVersion
 	return nil
+}
+
+// whyStatusChanges is the reason of a write of the status in the debug log.
+func whyStatusChanges(d effect.Decision) string {
+	why := "the phase is " + string(d.Status.Phase)
+	if d.Status.WaitingFor != "" {
+		why += ", and the Release waits for " + d.Status.WaitingFor
+	}
+	return why
 }
 
 // verifyStatus returns a conflict if the API server has a newer status than rel. Actions that need no new status still

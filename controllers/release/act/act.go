@@ -81,8 +81,9 @@ type Actor struct {
 //guard:i14
 func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []effect.Action) (refused error) {
 	for _, action := range actions {
-		err := a.do(ctx, rel, action)
-		switch a.disownWritten(ctx, rel.Namespace); {
+		err := a.do(WithReason(ctx, action.Why()), rel, action)
+		a.disownWritten(WithReason(ctx, effect.DisownFields{}.Why()), rel.Namespace)
+		switch {
 		case IsRefused(err) && independent(action):
 			refused = cmp.Or(refused, err)
 		case err != nil:

@@ -73,7 +73,9 @@ func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha1.Release, o effec
 // showPods uses the status subresource, so the generation of the Deployment stays the same.
 func (a *Actor) showPods(ctx context.Context, rel *v1alpha1.Release, s effect.ShowPods) error {
 	patch := merge{"metadata": map[string]any{"annotations": map[string]any{mirror.Annotation: s.Pods.String()}}}
-	if err := a.Client.Status().Patch(ctx, sourceNamed(rel, s.Name, false), patch, direct); client.IgnoreNotFound(err) != nil {
+	err := a.Client.Status().Patch(ctx, sourceNamed(rel, s.Name, false), patch, direct)
+	LogWrite(ctx, "patch", "Deployment/"+s.Name+"/status", err)
+	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("patch the status of Deployment %s/%s: %w", rel.Namespace, s.Name, err)
 	}
 	return nil

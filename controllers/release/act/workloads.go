@@ -123,7 +123,9 @@ func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s effect.Scale
 	patch := merge{"metadata": map[string]any{"resourceVersion": s.ResourceVersion}, "spec": map[string]any{"replicas": s.Replicas}}
 	scale := &autoscalingv1.Scale{}
 	d.ResourceVersion = s.ResourceVersion // the client reads it after the write, but the answer goes to scale
-	if err := a.Client.SubResource("scale").Patch(ctx, d, patch, client.WithSubResourceBody(scale)); err != nil {
+	err := a.Client.SubResource("scale").Patch(ctx, d, patch, client.WithSubResourceBody(scale))
+	LogWrite(ctx, "patch", "Deployment/"+d.Name+"/scale", err)
+	if err != nil {
 		return fmt.Errorf("scale Deployment %s/%s: %w", d.Namespace, d.Name, err)
 	}
 	if scale.ResourceVersion != s.ResourceVersion {

@@ -470,7 +470,7 @@ func (c *State) prepare() {
 	}
 	st.OverwrittenTemplateHash = ""
 	if c.scalable = c.NeedsPermitToStart(); w.Replicas != c.DesiredReplicas() && !c.scalable {
-		c.out.Scale(st.Color, c.DesiredReplicas())
+		c.out.Scale(st.Color, c.DesiredReplicas(), "the candidate needs another number of Pods")
 	}
 	if st.ProgressTime != nil && w.Replicas < c.DesiredReplicas() && w.Ready > 0 { // Pods that an autoscaler adds have their own time to start
 		st.ProgressTime = c.in.TimestampPtr()

@@ -82,7 +82,7 @@ func (c *State) startPods(permit *effect.VerifyGate) {
 		}
 		c.out.Do(*permit)
 		if w.Replicas != c.DesiredReplicas() {
-			c.out.Scale(st.Color, c.DesiredReplicas())
+			c.out.Scale(st.Color, c.DesiredReplicas(), "the gate is open for the Pods of the candidate")
 		}
 	}
 }

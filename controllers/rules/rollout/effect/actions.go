@@ -15,8 +15,11 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Action is one write to the API server. Only this package has implementations.
-type Action interface{ isAction() }
+// Action is one write to the API server. Package act has a case for each implementation.
+type Action interface {
+	// Why returns the reason of the write for the debug log, as a sentence without a capital letter or a period.
+	Why() string
+}
 
 // NarrowSelector makes an orphaned Service select only the revision that it has now.
 type NarrowSelector struct {
@@ -101,6 +104,8 @@ type Scale struct {
 	Replicas        int32
 	// Resume also makes a paused Deployment continue.
 	Resume bool
+	// Because is the result of Why.
+	Because string
 }
 
 // Restart replaces the Pods of a color by writing the number of the restart to the template of its
@@ -215,25 +220,3 @@ type OrphanService struct {
 	// Restore, if not nil, is the selector of its manifest.
 	Restore map[string]string
 }
-
-func (TakeOwnership) isAction()     {}
-func (MarkService) isAction()       {}
-func (ApplyDeployment) isAction()   {}
-func (Scale) isAction()             {}
-func (Restart) isAction()           {}
-func (RoutePreview) isAction()      {}
-func (ShiftTraffic) isAction()      {}
-func (Fence) isAction()             {}
-func (PauseSource) isAction()       {}
-func (ShowPods) isAction()          {}
-func (OrphanSource) isAction()      {}
-func (AddFinalizer) isAction()      {}
-func (RemoveFinalizer) isAction()   {}
-func (RemoveAnnotations) isAction() {}
-func (NarrowSelector) isAction()    {}
-func (OrphanService) isAction()     {}
-func (CopyConfig) isAction()        {}
-func (RotateSecret) isAction()      {}
-func (MarkConfig) isAction()        {}
-func (StoreRevision) isAction()     {}
-func (RestoreOriginal) isAction()   {}

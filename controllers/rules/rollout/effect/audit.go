@@ -11,5 +11,3 @@ type Append struct {
 	// Err says why a record could not be made. The action then fails.
 	Err error
 }
-
-func (Append) isAction() {}

@@ -64,9 +64,6 @@ type StartJob struct {
 	world.Task
 }
 
-func (CreateJob) isAction() {}
-func (StartJob) isAction()  {}
-
 // JobPlan says how to run a check or step.
 type JobPlan struct {
 	// CreateJob has no name yet.

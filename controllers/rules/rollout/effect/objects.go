@@ -29,6 +29,8 @@ type Delete struct {
 	Foreground bool
 	// Now deletes a Pod without waiting for its node.
 	Now bool
+	// Because is the result of Why.
+	Because string
 }
 
 // Orphan replaces the owners of a Deployment, a CronJob, a copy or a stored revision. The object keeps working without the
@@ -42,15 +44,12 @@ type Orphan struct {
 	Guarded bool
 }
 
-func (Delete) isAction() {}
-func (Orphan) isAction() {}
-
 // CopyRef refers to the copy of a ConfigMap or Secret, unless somebody has changed it.
 func CopyRef(c world.Copy) Ref {
 	return Ref{Kind: string(c.Kind), Name: c.Name, UID: c.UID, ResourceVersion: c.ResourceVersion}
 }
 
 // Delete deletes an object, but not a newer one with the same name.
-func (s *Output) Delete(kind, name, uid string) {
-	s.Do(Delete{Ref: Ref{Kind: kind, Name: name, UID: uid}})
+func (s *Output) Delete(kind, name, uid, because string) {
+	s.Do(Delete{Ref: Ref{Kind: kind, Name: name, UID: uid}, Because: because})
 }

@@ -22,13 +22,10 @@ type DisownFields struct {
 	Entry   int
 }
 
-func (AlignSelector) isAction() {}
-func (DisownFields) isAction()  {}
-
 // EndPreview deletes a preview Service that the operator created. If people wrote it, it gets its own selector back.
 func EndPreview(pv world.Preview) Action {
 	if !pv.HasManifest {
-		return Delete{Ref: Ref{Kind: Service, Name: pv.Name, ResourceVersion: pv.ResourceVersion}}
+		return Delete{Ref: Ref{Kind: Service, Name: pv.Name, ResourceVersion: pv.ResourceVersion}, Because: "the Release no longer needs this preview Service"}
 	}
 	seen := world.Seen{Service: pv.Name, Selector: pv.Selector, ResourceVersion: pv.ResourceVersion}
 	return OrphanService{Seen: seen, Restore: servicespec.Join(pv.Manifest.Selector, nil)}

@@ -22,8 +22,6 @@ type VerifyGate struct {
 	ValidUntil time.Time
 }
 
-func (VerifyGate) isAction() {}
-
 // FindVerifyGate returns the first VerifyGate among some actions, or nil.
 func FindVerifyGate(actions []Action) *VerifyGate {
 	for _, a := range actions {

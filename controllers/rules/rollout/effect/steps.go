@@ -10,9 +10,9 @@ import (
 )
 
 // Scale sets the replicas of a color.
-func (s *Output) Scale(c v1alpha1.Color, replicas int32) {
+func (s *Output) Scale(c v1alpha1.Color, replicas int32, because string) {
 	w := s.in.Deployment(c)
-	s.Do(Scale{Color: c, Generation: w.Generation, ResourceVersion: w.ResourceVersion, Replicas: replicas, Resume: w.Paused})
+	s.Do(Scale{Color: c, Generation: w.Generation, ResourceVersion: w.ResourceVersion, Replicas: replicas, Resume: w.Paused, Because: because})
 }
 
 // EnsureConfigCopies creates missing copies. It returns false if another object has to be deleted
@@ -28,7 +28,7 @@ func (s *Output) EnsureConfigCopies(config []v1alpha1.ConfigCopy) bool {
 			s.Do(MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion})
 		case !have.Foreign && !have.Unread:
 			free = false
-			s.Do(Delete{Ref: CopyRef(*have)})
+			s.Do(Delete{Ref: CopyRef(*have), Because: "this copy has other data than the revision needs"})
 		default:
 			free = false
 		}

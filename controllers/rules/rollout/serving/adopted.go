@@ -52,7 +52,7 @@ func (s *State) holdSources() {
 //guard:i2
 func (s *State) endOldPods(source world.Source, foreground bool) {
 	for _, set := range source.ReplicaSets {
-		s.out.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Foreground: foreground})
+		s.out.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Foreground: foreground, Because: "the Release has taken over from these old Pods"})
 	}
 	s.out.WakeBy(s.in.Now.Add(rolloutPoll)) // no watch reports ReplicaSets
 }
@@ -135,13 +135,13 @@ func CopyAdopted(s State, slot effect.IdleColorUse) State {
 	switch w := s.in.Deployment(color); {
 	case s.Active != nil || s.Adopted == nil || s.traffic.CanReach(color):
 	case slot.Unapproved && w.Exists && !w.Foreign && w.Replicas > 0:
-		s.out.Scale(color, 0)
+		s.out.Scale(color, 0, "the copy of the old Pods may run only while the gate is open")
 	case !slot.MayChange || s.in.AwaitsAdoption():
 	case s.needsCopy():
 		s.unshare()
 		s.deployCopy(color, slot.WaitsForApprovalToStart)
 	case (s.Adopted.RevisionHash == "" || s.in.IsScaledToZero()) && w.Exists && !w.Foreign && w.Replicas > 0:
-		s.out.Scale(color, 0)
+		s.out.Scale(color, 0, "no rollback needs the copy of the old Pods")
 	}
 	return s
 }
@@ -166,7 +166,7 @@ func (s *State) deployCopy(color v1alpha1.Color, held bool) {
 	default:
 		recorded.CopyTemplateHash = w.TemplateHash
 		if w.Replicas != replicas {
-			s.out.Scale(color, replicas)
+			s.out.Scale(color, replicas, "the copy of the old Pods needs another number of Pods")
 		}
 	}
 }

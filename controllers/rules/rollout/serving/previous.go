@@ -95,7 +95,7 @@ func (s *State) restartBroken(h health) {
 	to.RestartTime = s.in.TimestampPtr()
 	for _, pod := range s.in.Deployment(to.Color).Pods {
 		if !pod.Terminating && !pod.Ended {
-			s.out.Delete(effect.Pod, pod.Name, pod.UID)
+			s.out.Delete(effect.Pod, pod.Name, pod.UID, "clients of this failing Pod have to connect to the active revision")
 		}
 	}
 	s.out.RecordWarningEvent(effect.EventPreviousUnhealthy, fmt.Sprintf("The operator restarts the failing Pods in %s, so that their clients connect to the active revision", to.Color))

@@ -100,7 +100,7 @@ func (s *State) deleteMisadopted() (found bool) {
 			found = true
 			s.out.WakeBy(s.in.Now.Add(rolloutPoll))
 			if w.IsComplete(w.Replicas) || 2*int(w.Available) >= len(serving) {
-				s.out.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}})
+				s.out.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Because: "the wrong Deployment has adopted this ReplicaSet after a restore"})
 			}
 		}
 	}

@@ -135,7 +135,7 @@ func (s *State) restore(to v1alpha1.RevisionStatus, content *revision.Revision, 
 		return
 	}
 	if w.Replicas != s.in.Replicas() {
-		s.out.Scale(to.Color, s.in.Replicas())
+		s.out.Scale(to.Color, s.in.Replicas(), "a requested rollback needs these Pods")
 	}
 	enough := max(1, s.ReadyPods()) // and not spec.replicas, which anybody can increase
 	if s.in.IsScaledToZero() {
@@ -172,7 +172,7 @@ func (s *State) endOutdatedPods(w world.Deployment, enough int32) (wait bool) {
 		s.out.WakeBy(pod.DeletionTime.Add(terminationTimeout))
 		late := pod.Terminating && s.in.HasPassed(pod.DeletionTime.Add(terminationTimeout))
 		if late || !pod.Terminating && w.IsComplete(enough) {
-			s.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID}, Now: late})
+			s.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID}, Now: late, Because: "a rollback waits for this Pod of another revision"})
 		}
 	}
 	return wait

@@ -380,7 +380,7 @@ func SyncDeployments(s State, slot effect.IdleColorUse, promotion *effect.Switch
 func (s *State) stop() {
 	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		if w := s.in.Deployment(c); w.Exists && !w.Foreign && w.Replicas > 0 {
-			s.out.Scale(c, 0)
+			s.out.Scale(c, 0, "the Deployment and all Services of the application are gone")
 		}
 	}
 }
@@ -433,7 +433,7 @@ func (s *State) scaleDownIdle(slot effect.IdleColorUse) {
 		size = 0
 	}
 	if size < w.Replicas && !s.traffic.CanReach(idle) {
-		s.out.Scale(idle, size)
+		s.out.Scale(idle, size, "these Pods of the idle color are unused or unapproved, or the active Pods need their capacity")
 	}
 }
 
@@ -453,7 +453,7 @@ func (s *State) keepActive() {
 	}
 	if previous := s.Previous; previous != nil && !s.busy() {
 		if w := s.in.Deployment(previous.Color); w.Exists && w.TemplateHash == previous.TemplateHash && (w.Paused || w.Replicas != s.LimitIdleReplicas(s.in.Replicas())) {
-			s.out.Scale(previous.Color, s.LimitIdleReplicas(s.in.Replicas()))
+			s.out.Scale(previous.Color, s.LimitIdleReplicas(s.in.Replicas()), "the previous revision stays ready for a rollback")
 		}
 	}
 	w := s.in.Deployment(active.Color)
@@ -462,7 +462,7 @@ func (s *State) keepActive() {
 	}
 	switch {
 	case w.Exists && (w.Paused || w.Replicas != s.in.Replicas()):
-		s.out.Scale(active.Color, s.in.Replicas())
+		s.out.Scale(active.Color, s.in.Replicas(), "the active color follows the replicas of the Release")
 	case w.IsTerminating() || s.busy():
 	case w.Exists:
 		s.replacePods(w)

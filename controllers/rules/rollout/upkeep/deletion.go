@@ -82,7 +82,7 @@ func (u *State) cleanUp() {
 			u.out.Do(effect.Orphan{Ref: ref, Owners: services, Guarded: guarded})
 			u.out.RecordWarningEvent(effect.EventApplicationKept, fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", w.Name, how, services[0].Name))
 		default:
-			u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}})
+			u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}, Because: "somebody deleted the Release, and no Service needs this color"})
 		}
 	}
 	u.deleteConfig(staying, u.leaveParts(guarded), owners, guarded)
@@ -121,7 +121,7 @@ func (u *State) leaveRevisions(owners []effect.Ref) {
 		if len(owners) > 0 && (a == nil || stores(a.Digest) || sw != nil && stores(sw.To.Digest)) {
 			u.out.Do(effect.Orphan{Ref: ref, Owners: owners, Guarded: true})
 		} else {
-			u.out.Do(effect.Delete{Ref: ref})
+			u.out.Do(effect.Delete{Ref: ref, Because: "somebody deleted the Release, and this revision does not keep running"})
 		}
 	}
 }
@@ -185,7 +185,7 @@ func (u *State) deleteConfig(staying []v1alpha1.Color, parts []world.Part, owner
 		case len(users) > 0:
 			u.out.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: users, Guarded: guarded})
 		default:
-			u.out.Do(effect.Delete{Ref: effect.CopyRef(have)})
+			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "somebody deleted the Release, and no Pod keeps using this copy"})
 		}
 	}
 }

@@ -20,8 +20,8 @@ func (u *State) deleteStep(job *world.Job) {
 	i := slices.IndexFunc(steps, func(step v1alpha1.StepStatus) bool { return job.IsRunOf(world.TaskOf(&step), step.Job) })
 	switch {
 	case job.Done && (i < 0 || job.SidecarStillRuns || u.in.IsDeleting()):
-		u.out.Delete(effect.Job, job.Name, job.UID)
+		u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs the Job of this step")
 	case !job.Done && (job.Suspended || job.CannotCreatePod) && (i < 0 || steps[i].State == v1alpha1.StepPending && !u.candidate.AwaitsStep(&steps[i])):
-		u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion}}) // the cache can miss its start
+		u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion}, Because: "this step must no longer start"}) // the cache can miss its start
 	}
 }

@@ -133,7 +133,7 @@ func (u *State) deleteOutdatedPod(content v1alpha1.RevisionStatus) {
 	if pod == nil {
 		return
 	}
-	u.out.Delete(effect.Pod, pod.Name, pod.UID)
+	u.out.Delete(effect.Pod, pod.Name, pod.UID, "this Pod does not run the revision of its color")
 	u.out.RecordWarningEvent(effect.EventPodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
 }
 
@@ -185,7 +185,7 @@ func (u *State) collect(st *v1alpha1.ReleaseStatus) {
 		switch {
 		case have.Foreign || used.Has(have.ConfigRef):
 		case have.Unused:
-			u.out.Do(effect.Delete{Ref: effect.CopyRef(have)})
+			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "no revision uses this copy"})
 		default:
 			u.out.Do(effect.MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Unused: true})
 		}
@@ -203,7 +203,7 @@ func (u *State) deleteJobs() {
 		case job.Step != "":
 			u.deleteStep(&job)
 		case !u.keepsJob(job):
-			u.out.Delete(effect.Job, job.Name, job.UID)
+			u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs the Job of this check")
 		}
 	}
 }
@@ -242,7 +242,7 @@ func (u *State) deleteRevisions(keep ...string) {
 	for _, o := range u.in.Revisions {
 		kept := slices.ContainsFunc(keep, func(digest string) bool { return o.Name == revision.ObjectName(u.in.Release.Name, digest) })
 		if o.Invalid || !kept && (!o.Restored && !fromBackup || u.serving.Active != nil) {
-			u.out.Delete(effect.ControllerRevision, o.Name, o.UID)
+			u.out.Delete(effect.ControllerRevision, o.Name, o.UID, "the status does not name this revision, or its data is invalid")
 		}
 	}
 }

@@ -1,0 +1,95 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+// Each action says why the operator makes its write. The debug log prints that beside the request. An action that the
+// stages use for several reasons has the field Because instead.
+
+func (a Scale) Why() string  { return a.Because }
+func (a Delete) Why() string { return a.Because }
+
+// The Release itself.
+
+func (AddFinalizer) Why() string      { return "a deletion of the Release has to wait for the cleanup" }
+func (RemoveFinalizer) Why() string   { return "the cleanup of the deleted Release is done" }
+func (RemoveAnnotations) Why() string { return "these votes or requests no longer have an effect" }
+func (StoreRevision) Why() string     { return "approvers and rollbacks need the content of this revision" }
+func (Append) Why() string            { return "auditors get an AuditRecord before the next write" }
+func (VerifyGate) Why() string        { return "the gate has to be open before code of the candidate starts" }
+func (Orphan) Why() string {
+	return "this object outlives the deleted Release, or returns to a new one"
+}
+
+// Services.
+
+func (TakeOwnership) Why() string  { return "the admission policies have to protect this Service" }
+func (NarrowSelector) Why() string { return "this orphaned Service must not select the next candidate" }
+func (AlignSelector) Why() string  { return "the selector follows the manifest of the Service" }
+func (DisownFields) Why() string {
+	return "a server-side apply of the manifest must not report a conflict"
+}
+func (RoutePreview) Why() string  { return "the preview Service follows the candidate" }
+func (Fence) Why() string         { return "a late write of a canceled switch has to fail" }
+func (OrphanService) Why() string { return "the Release no longer routes this Service" }
+
+func (a MarkService) Why() string {
+	if a.Deletable {
+		return "no approved spec names this Service, so people may delete it"
+	}
+	return "an approved spec names this Service again"
+}
+
+func (a ShiftTraffic) Why() string {
+	switch {
+	case a.Policies != nil:
+		return "a promotion moves the traffic to " + string(a.To)
+	case a.Urgent:
+		return "a rollback moves the traffic to " + string(a.To)
+	}
+	return "status.switch routes the Services to " + string(a.To)
+}
+
+// Workloads.
+
+func (Restart) Why() string { return "the Pods of this color need a restart" }
+func (RunOnce) Why() string { return "somebody requested one run of the CronJob" }
+func (PauseSource) Why() string {
+	return "a change of the object in a workloadRef must start nothing before its approval"
+}
+func (OrphanSource) Why() string { return "the Release no longer uses this object" }
+func (ShowPods) Why() string {
+	return "the Deployment in a workloadRef shows the Pods that serve in its place"
+}
+func (CreateJob) Why() string { return "a check or a step is due" }
+func (StartJob) Why() string  { return "the status has the UID of this Job, so it may start" }
+
+func (a ApplyDeployment) Why() string {
+	if a.RevisionNumber != 0 {
+		return "this color does not have the template of the candidate"
+	}
+	return "this color has to run a stored revision, for a rollback or after somebody deleted its Deployment"
+}
+
+func (a ApplyPart) Why() string {
+	switch {
+	case a.Content != nil:
+		return "this worker or CronJob does not have the content of the active revision"
+	case a.Sent == "":
+		return "the active revision no longer has this CronJob"
+	}
+	return "the replicas, the suspension or the epoch of this worker or CronJob have changed"
+}
+
+// ConfigMaps and Secrets.
+
+func (CopyConfig) Why() string      { return "a revision needs its own copy of this data" }
+func (RotateSecret) Why() string    { return "a trusted program has rotated values of the original" }
+func (RestoreOriginal) Why() string { return "the old Pods still use this deleted object" }
+
+func (a MarkConfig) Why() string {
+	if a.Unused {
+		return "no revision uses this copy"
+	}
+	return "a revision uses this copy again"
+}
