@@ -7,7 +7,13 @@
 //
 // Decide calls six stages: traffic, serving, candidate, gate, upkeep and status. Each stage is a package, and
 // imports only the stages before it. Each field of the status belongs to one stage, which sets it in its method
-// Fill.
+// FillStatus.
+//
+// The state of each stage has the fields in and out. So a reader can tell what a line does:
+//
+//	c.in.Replicas()      // asks the World
+//	c.DesiredReplicas()  // asks the stage
+//	c.out.Scale(...)     // adds a write to the decision
 //
 // This is the life of a revision:
 //

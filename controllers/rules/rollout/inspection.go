@@ -31,38 +31,59 @@ type inspection struct {
 
 func findFaults(in *world.World) effect.Output {
 	i := inspection{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
-	i.findFaults()
-	return i.out
-}
-
-func (i *inspection) findFaults() {
-	if !slices.Contains(i.in.Release.Finalizers, v1alpha1.Finalizer) {
+	if !slices.Contains(in.Release.Finalizers, v1alpha1.Finalizer) {
 		i.out.Do(effect.AddFinalizer{}) // before anything exists that a deletion has to clean up
 	}
-	for _, problem := range i.in.SpecProblems {
+
+	// The status shows the first fault, so the most basic ones come first.
+	for _, problem := range in.SpecProblems {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
 	}
-	if i.active == nil || i.active.RevisionHash != i.in.RevisionHash { // a policy can be newer than the active revision
+	if !i.specIsActive() { // a policy can be newer than the active revision
 		i.findImageFaults()
 		i.findSecurityFaults()
-		if warning := speccheck.EarlyStart(i.in.Spec); warning != "" && approval.StartsEarly(i.in.Policies) {
-			i.out.Warn("%s", warning)
-		}
-		policy, problems := approval.LacksObservation(i.in.Policies, i.in.Spec.Written)
-		if policy == "" {
-			policy, problems = approval.LacksTemplates(i.in.Policies, i.in.Spec.Written, i.in.CheckTemplates)
-		}
-		for _, problem := range problems {
-			i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
-		}
+		i.warnOfEarlyStart()
+		i.findMissingTests()
 	}
-	if images := speccheck.MovingTags(i.in.Spec); len(images) > 0 && approval.RequiresImageDigests(i.in.Policies) == "" {
-		i.out.Warn("The tag of image %s can move after the approval, because the operator pins only the tags that the Pods of a candidate run", images[0]).
-			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
-	}
+	i.warnOfMovingTags()
 	i.findNamespaceFaults()
 	i.findConfigFaults()
 	i.findPartFaults()
+	i.inspectServices()
+	i.findForeignDeployment()
+	return i.out
+}
+
+func (i *inspection) specIsActive() bool {
+	return i.active != nil && i.active.RevisionHash == i.in.RevisionHash
+}
+
+func (i *inspection) warnOfEarlyStart() {
+	if warning := speccheck.EarlyStart(i.in.Spec); warning != "" && approval.StartsEarly(i.in.Policies) {
+		i.out.Warn("%s", warning)
+	}
+}
+
+// findMissingTests reports a spec that has a shorter observation or fewer checks than a policy requires.
+func (i *inspection) findMissingTests() {
+	policy, problems := approval.LacksObservation(i.in.Policies, i.in.Spec.Written)
+	if policy == "" {
+		policy, problems = approval.LacksTemplates(i.in.Policies, i.in.Spec.Written, i.in.CheckTemplates)
+	}
+	for _, problem := range problems {
+		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
+	}
+}
+
+func (i *inspection) warnOfMovingTags() {
+	if images := speccheck.MovingTags(i.in.Spec); len(images) > 0 && approval.RequiresImageDigests(i.in.Policies) == "" {
+		i.out.Warn("The tag of image %s can move after the approval, "+
+			"because the operator pins only the tags that the Pods of a candidate run", images[0]).
+			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
+	}
+}
+
+func (i *inspection) inspectServices() {
 	for _, ref := range i.in.SpecServices() {
 		if svc := i.in.Service(ref.Name); svc != nil {
 			i.findServiceFaults(svc)
@@ -78,10 +99,16 @@ func (i *inspection) findFaults() {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
 			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
 	}
-	if w := i.in.Deployment(i.in.IdleColor(i.active, i.in.Release.Status.Candidate)); w.Foreign {
+}
+
+// findForeignDeployment reports a Deployment of others that has the name of the idle color.
+func (i *inspection) findForeignDeployment() {
+	idle := i.in.Deployment(i.in.IdleColor(i.active, i.in.Release.Status.Candidate))
+	if idle.Foreign {
 		i.out.WakeBy(i.in.Now.Add(world.PollInterval))
-		i.out.Block(v1alpha1.ReasonNameTaken, "Deployment %s exists and does not belong to this Release", w.Name).
-			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s", w.Name, i.in.Release.Namespace)
+		i.out.Block(v1alpha1.ReasonNameTaken, "Deployment %s exists and does not belong to this Release", idle.Name).
+			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s",
+				idle.Name, i.in.Release.Namespace)
 	}
 }
 
@@ -128,7 +155,8 @@ func (i *inspection) findPartFaults() {
 // findConfigFaults reports missing originals and foreign objects with the name of a copy.
 func (i *inspection) findConfigFaults() {
 	for _, problem := range i.in.Config.Missing {
-		if i.in.Source.Name != "" || len(i.in.PartSources)+len(i.in.CheckTemplates) > 0 { // only the status says what such a Release uses, so no watch reports the object
+		// If another object has the Pod template, the spec does not name the missing object. So no watch reports its creation.
+		if i.in.Source.Name != "" || len(i.in.PartSources)+len(i.in.CheckTemplates) > 0 {
 			i.out.WakeBy(i.in.Now.Add(sourcePoll))
 		}
 		i.out.Block(v1alpha1.ReasonObjectMissing, "%s", problem)
@@ -136,7 +164,8 @@ func (i *inspection) findConfigFaults() {
 	for _, c := range i.in.Config.Wanted {
 		if have := i.in.CopyOf(c); have != nil && have.Foreign {
 			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
-			i.out.Block(v1alpha1.ReasonNameTaken, "%s %s does not belong to this Release, but has the name of the copy of %s", c.Kind, c.Copy, c.Name).
+			i.out.Block(v1alpha1.ReasonNameTaken, "%s %s does not belong to this Release, but has the name of the copy of %s",
+				c.Kind, c.Copy, c.Name).
 				Advise("Delete it: kubectl delete %s %s -n %s", strings.ToLower(string(c.Kind)), c.Copy, i.in.Release.Namespace)
 		}
 	}
@@ -144,17 +173,23 @@ func (i *inspection) findConfigFaults() {
 
 //guard:i1
 func (i *inspection) findServiceFaults(svc *world.Service) {
-	const otherPreview = "Set services[].previewName to another name"
-	name, preview := svc.Name, svc.Preview.Name
+	const (
+		unusablePreview = "Service %s cannot be the preview of Service %s, because %s"
+		otherPreview    = "Set services[].previewName to another name"
+	)
+	name := svc.Name
+	preview := svc.Preview.Name
 	switch {
 	case i.previewTaken(svc):
-		i.out.Block(v1alpha1.ReasonInvalidSpec, "Service %s cannot be the preview of Service %s, because the active revision or another Service uses it", preview, name).Advise(otherPreview)
+		i.out.Block(v1alpha1.ReasonInvalidSpec, unusablePreview, preview, name, "the active revision or another Service uses it").
+			Advise(otherPreview)
 	case svc.ForeignEndpoints != "":
 		i.out.Report(effect.Blocker, effect.ForeignEndpoints(i.in.Release.Namespace, name, svc.ForeignEndpoints))
 	case svc.Preview.ForeignEndpoints != "":
 		i.out.Report(effect.Blocker, effect.ForeignEndpoints(i.in.Release.Namespace, preview, svc.Preview.ForeignEndpoints))
 	case !svc.Exists:
-		missing := i.out.Block(v1alpha1.ReasonObjectMissing, "Service %s in spec.services does not exist", name).Advise("Create it in namespace %s", i.in.Release.Namespace)
+		missing := i.out.Block(v1alpha1.ReasonObjectMissing, "Service %s in spec.services does not exist", name).
+			Advise("Create it in namespace %s", i.in.Release.Namespace)
 		if i.active.Routes(name) {
 			missing.Advice += " with the ports that it had. With other ports, it gets no traffic until the next promotion"
 		}
@@ -162,15 +197,18 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 		i.out.Block(v1alpha1.ReasonNameTaken, "Service %s in spec.services belongs to Release %s", name, svc.Owner).
 			Advise("Use another Service, or ask the owner of that Release")
 	case !svc.InIndex && i.in.IndexFull:
-		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned, "Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.in.Release.Namespace, name).
+		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned,
+			"Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.in.Release.Namespace, name).
 			Advise("Create the Release in another namespace")
 	case svc.Unsupported != "":
 		i.out.Block(v1alpha1.ReasonServiceUnsupported, "Service %s in spec.services %s", name, svc.Unsupported)
 	case world.PortsDiffer(i.in.SpecServices(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
-		i.out.Block(v1alpha1.ReasonServiceUnsupported, "Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha1.MaxServicePorts).
+		i.out.Block(v1alpha1.ReasonServiceUnsupported,
+			"Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha1.MaxServicePorts).
 			Advise("Apply its earlier manifest again. To change the ports, use a new Service")
 	case svc.Preview.Foreign && !svc.Preview.CanBeTakenOver:
-		i.out.Block(v1alpha1.ReasonNameTaken, "Service %s cannot be the preview of Service %s, because it has another owner or cannot select Pods", preview, name).Advise(otherPreview)
+		i.out.Block(v1alpha1.ReasonNameTaken, unusablePreview, preview, name, "it has another owner or cannot select Pods").
+			Advise(otherPreview)
 	}
 }
 
@@ -180,8 +218,10 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 //guard:i8
 func (i *inspection) findPortFaults(ref v1alpha1.RoutedService, svc *world.Service) {
 	for _, number := range ref.Ports {
-		if svc.Exists && !slices.ContainsFunc(ref.ApprovedPorts(svc.Ports), func(p corev1.ServicePort) bool { return p.Port == number }) {
-			i.out.Block(v1alpha1.ReasonInvalidSpec, "spec.services[].ports lists port %d, but Service %s has no such port", number, svc.Name).
+		hasNumber := func(port corev1.ServicePort) bool { return port.Port == number }
+		if svc.Exists && !slices.ContainsFunc(ref.ApprovedPorts(svc.Ports), hasNumber) {
+			i.out.Block(v1alpha1.ReasonInvalidSpec,
+				"spec.services[].ports lists port %d, but Service %s has no such port", number, svc.Name).
 				Advise("List numbers from spec.ports[].port of the Service, or remove the list")
 		}
 	}

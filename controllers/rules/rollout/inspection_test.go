@@ -45,7 +45,7 @@ func TestFaultsOfListedPorts(t *testing.T) {
 }
 
 func TestFaultsOfATemplate(t *testing.T) {
-	step := func(p *Case, s *inspection) { s.findFaults() }
+	step := func(p *Case, s *inspection) { s.out = findFaults(p.World) }
 	tables.Step(t, func(p *Case) {
 		p.Release.Spec.Template.Spec.HostPID, p.Release.Spec.Template.Spec.Containers[0].Image = true, "app:1"
 	}, step, []Row{

@@ -46,15 +46,22 @@ func withoutUnprotectedPods(in *world.World, d effect.Decision) effect.Decision 
 //guard:i1
 func (i *inspection) findNamespaceFaults() {
 	owner := configcopy.Owner{Namespace: i.in.Release.Namespace, Name: i.in.Release.Name, UID: string(i.in.Release.UID)}
-	spent := func(c v1alpha1.ConfigCopy) bool { // a copy from a backup has the name that another Release gave it
-		return slices.Contains(i.in.Namespace.UntrustedNames, c.Copy) && c.Copy == configcopy.CopyName(owner, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}, c.Hash)
+	untrusted := i.in.Namespace.UntrustedNames
+	hasUntrustedName := func(c v1alpha1.ConfigCopy) bool {
+		if !slices.Contains(untrusted, c.Copy) {
+			return false
+		}
+		// A copy from a backup has the name that another Release gave it, and an administrator has confirmed its data.
+		return c.Copy == configcopy.CopyName(owner, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}, c.Hash)
 	}
 	switch {
 	case !i.in.Namespace.Passed:
 		i.out.BlockUngoverned()
-	case i.active != nil && i.active.RevisionHash == i.in.RevisionHash:
-	case slices.Contains(i.in.Namespace.UntrustedNames, i.in.RevisionHash) || slices.ContainsFunc(i.in.Config.Wanted, spent):
-		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned, "Before Countersign protected namespace %s, somebody created objects with the labels or names of this revision", i.in.Release.Namespace).
+	case i.specIsActive():
+	case slices.Contains(untrusted, i.in.RevisionHash) || slices.ContainsFunc(i.in.Config.Wanted, hasUntrustedName):
+		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned,
+			"Before Countersign protected namespace %s, somebody created objects with the labels or names of this revision",
+			owner.Namespace).
 			Advise("Delete the Release and create it again")
 	}
 }

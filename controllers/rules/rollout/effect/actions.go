@@ -197,8 +197,14 @@ type OrphanSource struct {
 //
 //guard:i17
 func NewOrphanSource(s world.Source, active *v1alpha1.ActiveStatus) OrphanSource {
+	ranWithoutRelease := s.Unchanged && active == nil
 	return OrphanSource{
-		Name: s.Name, CronJob: s.CronJob, Generation: s.Generation, Resume: s.RunsItsTemplate() || s.Unchanged && active == nil, Unchanged: s.Unchanged, Shown: s.MirroredPods.Generation > 0,
+		Name:       s.Name,
+		CronJob:    s.CronJob,
+		Generation: s.Generation,
+		Resume:     s.RunsItsTemplate() || ranWithoutRelease,
+		Unchanged:  s.Unchanged,
+		Shown:      s.MirroredPods.Generation > 0,
 	}
 }
 

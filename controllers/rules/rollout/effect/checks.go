@@ -40,16 +40,20 @@ type CheckRun struct {
 
 // DeclareChecks adds checks against the ready Pods of a workload. With fewer than atLeast ready Pods,
 // the checks have no targets and so no result.
-func (s *Output) DeclareChecks(stage v1alpha1.CheckStage, digest string, attempt int32, declared []v1alpha1.Check, w world.Deployment, atLeast int32, recorded checklist.List) {
-	for _, c := range declared {
-		if c.Job != nil {
+func (o *Output) DeclareChecks(
+	stage v1alpha1.CheckStage, digest string, attempt int32,
+	declared []v1alpha1.Check, deployment world.Deployment, atLeast int32, results checklist.List,
+) {
+	for _, check := range declared {
+		if check.Job != nil {
 			continue
 		}
-		run := CheckRun{Stage: stage, Digest: digest, Attempt: attempt, Check: c, Targets: checklist.Targets(c, w, atLeast)}
-		if i := slices.IndexFunc(recorded, func(k v1alpha1.CheckStatus) bool { return k.Name == c.Name && k.Digest == digest }); i >= 0 {
-			run.Failures = recorded[i].Failures
+		run := CheckRun{Stage: stage, Digest: digest, Attempt: attempt, Check: check}
+		run.Targets = checklist.Targets(check, deployment, atLeast)
+		if i := slices.IndexFunc(results, func(r v1alpha1.CheckStatus) bool { return r.Name == check.Name && r.Digest == digest }); i >= 0 {
+			run.Failures = results[i].Failures
 		}
-		s.CheckRuns = append(s.CheckRuns, run)
+		o.CheckRuns = append(o.CheckRuns, run)
 	}
 }
 
@@ -66,6 +70,8 @@ func (run CheckRun) Result(in *world.World) world.CheckResult {
 // ChecksPassNow reports whether all runs of a stage pass now. The status can be older than the operator process.
 //
 //guard:i8
-func (s Output) ChecksPassNow(of v1alpha1.CheckStage) bool {
-	return !slices.ContainsFunc(s.CheckRuns, func(run CheckRun) bool { return run.Stage == of && run.Result(s.in).State != v1alpha1.CheckPassed })
+func (o Output) ChecksPassNow(of v1alpha1.CheckStage) bool {
+	return !slices.ContainsFunc(o.CheckRuns, func(run CheckRun) bool {
+		return run.Stage == of && run.Result(o.in).State != v1alpha1.CheckPassed
+	})
 }

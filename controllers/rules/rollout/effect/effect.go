@@ -2,14 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package effect is the output of a decision: writes, checks, events and the time of the next decision. A stage
-// does not write to the cluster. It collects its effects in a Stage, and package status joins them to a
+// does not write to the cluster. It collects its effects in an Output, and package status joins them to a
 // Decision:
 //
-//	s.Delete(effect.Pod, pod.Name, pod.UID)
-//	s.WakeBy(deadline)
+//	s.out.Scale(v1alpha1.Green, 0, "no revision needs these Pods")
+//	s.out.WakeBy(deadline)
 //
 // A stage cannot import the stages after it. So this package also has the values that later stages pass to
-// earlier stages: Move, Routes and Slot.
+// earlier stages: SwitchRequest, Routes and IdleColorUse.
 package effect
 
 import (
@@ -21,7 +21,7 @@ import (
 )
 
 // Decision is the result of Decide. First write Status, unless rollout.Postpone delays that. Then do the Actions
-// in order, send the Notices, and decide again at WakeAt.
+// in order, send the Events, and decide again at WakeAt.
 type Decision struct {
 	Status  v1alpha1.ReleaseStatus
 	Actions []Action
@@ -32,7 +32,7 @@ type Decision struct {
 	// API server and decide again before you act, because a cache can miss a Pod of an
 	// earlier revision. Empty when there is none.
 	ColorToReread v1alpha1.Color
-	// ApplyRequestsRollback is true if an apply requests a rollback, which waits for the record of its candidate.
+	// ApplyRequestsRollback is true if an apply requests a rollback, which begins only after the status has its candidate.
 	ApplyRequestsRollback bool
 	// WakeAt is when the decision changes even if nothing else does. Zero means never.
 	WakeAt time.Time

@@ -78,7 +78,13 @@ type JobPlan struct {
 // NewJobStatus returns the status of a Job that does not exist yet. number is 0 for a step.
 func (plan JobPlan) NewJobStatus(rel *v1alpha1.Release, number int32) v1alpha1.JobStatus {
 	run := speccheck.JobRun{
-		Release: rel.Name, UID: string(rel.UID), Check: cmp.Or(plan.Step, plan.Check), Digest: plan.Digest, Attempt: plan.Attempt, Epoch: plan.Epoch, Number: number,
+		Release: rel.Name,
+		UID:     string(rel.UID),
+		Check:   cmp.Or(plan.Step, plan.Check),
+		Digest:  plan.Digest,
+		Attempt: plan.Attempt,
+		Epoch:   plan.Epoch,
+		Number:  number,
 	}
 	return v1alpha1.JobStatus{Name: run.Name(), Run: number}
 }
@@ -87,14 +93,16 @@ func (plan JobPlan) NewJobStatus(rel *v1alpha1.Release, number int32) v1alpha1.J
 // write, it returns a problem if people have to fix something first.
 //
 //guard:i20
-func (s *Output) NextJobWrite(plan JobPlan, run *v1alpha1.JobStatus) (write Action, problem string) {
-	job := s.in.JobNamed(run.Name)
-	if problem = s.serviceForJobPods(plan.CreateJob); job != nil && !job.IsRunOf(plan.Task, *run) {
-		problem = fmt.Sprintf("Another Job has the name that the operator needs. Delete it: kubectl delete job %s -n %s", job.Name, s.in.Release.Namespace)
+func (o *Output) NextJobWrite(plan JobPlan, run *v1alpha1.JobStatus) (write Action, problem string) {
+	job := o.in.JobNamed(run.Name)
+	problem = o.serviceForJobPods(plan.CreateJob)
+	if job != nil && !job.IsRunOf(plan.Task, *run) {
+		problem = fmt.Sprintf("Another Job has the name that the operator needs. Delete it: kubectl delete job %s -n %s",
+			job.Name, o.in.Release.Namespace)
 	}
 	switch {
 	case problem != "":
-		s.WakeBy(s.in.Now.Add(world.PollInterval))
+		o.WakeBy(o.in.Now.Add(world.PollInterval))
 		return nil, problem
 	case job == nil:
 		plan.Name = run.Name
@@ -106,41 +114,48 @@ func (s *Output) NextJobWrite(plan JobPlan, run *v1alpha1.JobStatus) (write Acti
 
 // serviceForJobPods says which Service would send traffic to the Pods of a Job, or is empty. A Service that
 // the operator does not own yet can have any selector.
-func (s *Output) serviceForJobPods(job CreateJob) string {
+func (o *Output) serviceForJobPods(job CreateJob) string {
 	template, err := job.Spec.PodTemplate()
 	if err != nil {
 		return "job.template is not a valid Pod template"
 	}
 	label, name := job.Label()
-	labels := map[string]string{v1alpha1.ReleaseLabel: s.in.Release.Name, label: name}
+	labels := map[string]string{v1alpha1.ReleaseLabel: o.in.Release.Name, label: name}
 	maps.Copy(labels, template.Labels)
-	for _, svc := range s.in.Services {
+	for _, svc := range o.in.Services {
 		if svc.Exists && world.SelectorMatches(svc.Selector, labels) {
-			return fmt.Sprintf("Service %s would send traffic to the Pods of this Job. Remove the labels that it selects from job.template.metadata.labels of %s %s", svc.Name, path.Base(label), name)
+			return fmt.Sprintf("Service %s would send traffic to the Pods of this Job. "+
+				"Remove the labels that it selects from job.template.metadata.labels of %s %s", svc.Name, path.Base(label), name)
 		}
 	}
 	return ""
 }
 
-// RunCheck takes the next step of a check that is a Job, before or after the switch, and writes its result to now.
+func setResult(check *v1alpha1.CheckStatus, state v1alpha1.CheckState, message string) {
+	check.State = state
+	check.Message = message
+}
+
+// RunCheck takes the next step of a check that is a Job, before or after the switch, and writes its result to check.
 //
 //guard:i8
-func (s *Output) RunCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
-	if now.State, now.Message = v1alpha1.CheckRunning, plan.WaitingFor; now.Job == nil {
+func (o *Output) RunCheck(plan JobPlan, check *v1alpha1.CheckStatus) {
+	setResult(check, v1alpha1.CheckRunning, plan.WaitingFor)
+	if check.Job == nil {
 		if plan.WaitingFor == "" {
-			s.RepeatCheck(plan, now, "")
+			o.RepeatCheck(plan, check, "")
 		}
 		return
 	}
-	switch job := s.in.JobOf(plan.Task, *now.Job); {
-	case job == nil && now.Job.UID != "":
-		s.RepeatCheck(plan, now, "was deleted before it had a result")
+	switch job := o.in.JobOf(plan.Task, *check.Job); {
+	case job == nil && check.Job.UID != "":
+		o.RepeatCheck(plan, check, "was deleted before it had a result")
 	case job != nil && job.Terminating:
-		now.Message = fmt.Sprintf("Kubernetes is deleting Job %s", job.Name)
+		check.Message = fmt.Sprintf("Kubernetes is deleting Job %s", job.Name)
 	case job == nil || job.Suspended:
-		s.launchCheck(plan, now)
+		o.launchCheck(plan, check)
 	default:
-		s.readCheck(plan, job, now)
+		o.readCheck(plan, job, check)
 	}
 }
 
@@ -148,20 +163,22 @@ func (s *Output) RunCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
 // for the first run.
 //
 //guard:i8
-func (s *Output) RepeatCheck(plan JobPlan, now *v1alpha1.CheckStatus, why string) {
+func (o *Output) RepeatCheck(plan JobPlan, check *v1alpha1.CheckStatus, why string) {
 	number := int32(1)
-	if now.Job != nil {
-		number = now.Job.Run + 1
+	if check.Job != nil {
+		number = check.Job.Run + 1
 	}
-	if number > MaxJobRuns+now.Failures {
-		now.State = v1alpha1.CheckInconclusive
-		now.Message = fmt.Sprintf("Job %s %s. After %d runs without a valid result, the operator gives up. Find out what stops the Pods or deletes the Jobs (kubectl get events -n %s)",
-			now.Job.Name, why, MaxJobRuns, s.in.Release.Namespace)
+	if number > MaxJobRuns+check.Failures {
+		check.State = v1alpha1.CheckInconclusive
+		check.Message = fmt.Sprintf("Job %s %s. After %d runs without a valid result, the operator gives up. "+
+			"Find out what stops the Pods or deletes the Jobs (kubectl get events -n %s)",
+			check.Job.Name, why, MaxJobRuns, o.in.Release.Namespace)
 		return
 	}
-	now.Job = new(plan.NewJobStatus(&s.in.Release, number))
-	if s.launchCheck(plan, now); why != "" {
-		now.Message += fmt.Sprintf(" (run %d, because run %d %s)", number, number-1, why)
+	check.Job = new(plan.NewJobStatus(&o.in.Release, number))
+	o.launchCheck(plan, check)
+	if why != "" {
+		check.Message += fmt.Sprintf(" (run %d, because run %d %s)", number, number-1, why)
 	}
 }
 
@@ -169,67 +186,77 @@ func (s *Output) RepeatCheck(plan JobPlan, now *v1alpha1.CheckStatus, why string
 // start if the API server refuses the Job.
 //
 //guard:i8
-func (s *Output) launchCheck(plan JobPlan, now *v1alpha1.CheckStatus) {
-	if now.State, now.Message = v1alpha1.CheckRunning, plan.WaitingFor; plan.WaitingFor != "" {
+func (o *Output) launchCheck(plan JobPlan, check *v1alpha1.CheckStatus) {
+	setResult(check, v1alpha1.CheckRunning, plan.WaitingFor)
+	if plan.WaitingFor != "" {
 		return
 	}
-	write, problem := s.NextJobWrite(plan, now.Job)
+	write, problem := o.NextJobWrite(plan, check.Job)
 	if write != nil {
-		s.LastActions, now.Message = append(s.LastActions, write), fmt.Sprintf("The operator starts Job %s", now.Job.Name)
-		if s.in.RefusedWrite != "" {
-			problem = fmt.Sprintf("The operator cannot start Job %s: %s", now.Job.Name, s.in.RefusedWrite)
+		o.DoLast(write)
+		check.Message = fmt.Sprintf("The operator starts Job %s", check.Job.Name)
+		if o.in.RefusedWrite != "" {
+			problem = fmt.Sprintf("The operator cannot start Job %s: %s", check.Job.Name, o.in.RefusedWrite)
 		}
 	}
 	if problem != "" {
-		now.State, now.Message = v1alpha1.CheckInconclusive, problem
+		setResult(check, v1alpha1.CheckInconclusive, problem)
 	}
 }
 
-// readCheck writes the result of a Job to now. Only the test itself can fail: its container ends with an error, or runs
+// readCheck writes the result of a Job to check. Only the test itself can fail: its container ends with an error, or runs
 // for too long. The operator repeats a Job that could not start, or that Kubernetes disturbed. Before the switch, a
 // result counts only while all tested Pods still exist.
 //
 //guard:i11
-func (s *Output) readCheck(plan JobPlan, job *world.Job, now *v1alpha1.CheckStatus) {
-	now.Job.UID, now.Job.Trouble = job.UID, cmp.Or(text.Clip(job.Trouble, 384), now.Job.Trouble)
-	because, limit := "", plan.Spec.TimeoutSeconds
-	if now.Job.Trouble != "" {
-		because = ": " + now.Job.Trouble
+func (o *Output) readCheck(plan JobPlan, job *world.Job, check *v1alpha1.CheckStatus) {
+	check.Job.UID = job.UID
+	check.Job.Trouble = cmp.Or(text.Clip(job.Trouble, 384), check.Job.Trouble)
+	because := ""
+	if check.Job.Trouble != "" {
+		because = ": " + check.Job.Trouble
 	}
-	logs := fmt.Sprintf("kubectl logs job/%s -n %s", job.Name, s.in.Release.Namespace)
-	running, end, late := !job.Done && !job.RunningSince.IsZero(), job.RunningSince.Add(world.Seconds(limit)), job.CreationTime.Add(jobStartsWithin)
-	stopped := func(pod string) bool { return s.in.CheckedPodWasStopped(world.CheckResult{Pod: pod}) }
-	outdated := plan.Stage == v1alpha1.StageBeforeSwitch && !speccheck.TargetsExist(job.Targets, plan.Targets)
-	switch failed := job.TestFailed || running && s.in.HasPassed(end); {
-	case outdated && len(plan.Targets) == 0:
-		now.Message = fmt.Sprintf("Some Pods are not ready. The operator waits to confirm that Job %s tests the current Pods", job.Name)
-	case outdated:
-		s.RepeatCheck(plan, now, "tested Pods that have changed")
+	logs := fmt.Sprintf("kubectl logs job/%s -n %s", job.Name, o.in.Release.Namespace)
+
+	startDeadline := job.CreationTime.Add(jobStartsWithin)
+	runDeadline := job.RunningSince.Add(world.Seconds(plan.Spec.TimeoutSeconds))
+	isRunning := !job.Done && !job.RunningSince.IsZero()
+	timedOut := isRunning && o.in.HasPassed(runDeadline)
+	failed := job.TestFailed || timedOut
+	testedOtherPods := plan.Stage == v1alpha1.StageBeforeSwitch && !speccheck.TargetsExist(job.Targets, plan.Targets)
+	wasStopped := func(pod string) bool { return o.in.CheckedPodWasStopped(world.CheckResult{Pod: pod}) }
+
+	switch {
+	case testedOtherPods && len(plan.Targets) == 0:
+		check.Message = fmt.Sprintf("Some Pods are not ready. The operator waits to confirm that Job %s tests the current Pods", job.Name)
+	case testedOtherPods:
+		o.RepeatCheck(plan, check, "tested Pods that have changed")
 	case job.Interrupted:
-		s.RepeatCheck(plan, now, "lost its Pod before it had a result"+because)
+		o.RepeatCheck(plan, check, "lost its Pod before it had a result"+because)
 	case job.Succeeded:
-		now.State, now.Message = v1alpha1.CheckPassed, fmt.Sprintf("Job %s succeeded", job.Name)
-	case failed && slices.ContainsFunc(speccheck.TargetPods(job.Targets), stopped):
-		s.RepeatCheck(plan, now, "failed while Kubernetes stopped a tested Pod")
-	case failed && now.Failures < plan.Spec.BackoffLimit:
-		now.Failures++
-		s.RepeatCheck(plan, now, "failed")
+		setResult(check, v1alpha1.CheckPassed, fmt.Sprintf("Job %s succeeded", job.Name))
+	case failed && slices.ContainsFunc(speccheck.TargetPods(job.Targets), wasStopped):
+		o.RepeatCheck(plan, check, "failed while Kubernetes stopped a tested Pod")
+	case failed && check.Failures < plan.Spec.BackoffLimit:
+		check.Failures++
+		o.RepeatCheck(plan, check, "failed")
 	case job.TestFailed:
-		now.State, now.Message = v1alpha1.CheckFailed, fmt.Sprintf("Job %s failed%s (%s)", job.Name, because, logs)
-	case failed:
-		now.State = v1alpha1.CheckFailed
-		now.Message = fmt.Sprintf("Job %s did not finish within %d seconds. Fix the cause, or increase job.timeoutSeconds. %s", job.Name, limit, NetworkPolicyAdvice)
+		setResult(check, v1alpha1.CheckFailed, fmt.Sprintf("Job %s failed%s (%s)", job.Name, because, logs))
+	case timedOut:
+		setResult(check, v1alpha1.CheckFailed, fmt.Sprintf(
+			"Job %s did not finish within %d seconds. Fix the cause, or increase job.timeoutSeconds. %s",
+			job.Name, plan.Spec.TimeoutSeconds, NetworkPolicyAdvice))
 	case job.Done:
-		s.RepeatCheck(plan, now, "could not run its test"+because)
-	case !job.Started && (job.Trouble != "" || s.in.HasPassed(late)):
-		now.State = v1alpha1.CheckInconclusive
-		now.Message = fmt.Sprintf("Job %s cannot run its test%s (kubectl describe job %[1]s -n %[3]s)", job.Name, because, s.in.Release.Namespace)
+		o.RepeatCheck(plan, check, "could not run its test"+because)
+	case !job.Started && (job.Trouble != "" || o.in.HasPassed(startDeadline)):
+		setResult(check, v1alpha1.CheckInconclusive, fmt.Sprintf(
+			"Job %s cannot run its test%s (kubectl describe job %[1]s -n %[3]s)", job.Name, because, o.in.Release.Namespace))
 	default:
-		now.Message = fmt.Sprintf("Job %s is running (%s -f)", job.Name, logs)
-		if running {
-			s.WakeBy(end)
+		check.Message = fmt.Sprintf("Job %s is running (%s -f)", job.Name, logs)
+		if isRunning {
+			o.WakeBy(runDeadline)
 		} else if !job.Started {
-			s.WakeBy(late)
+			o.WakeBy(startDeadline)
 		}
 	}
 }

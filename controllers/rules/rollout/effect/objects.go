@@ -50,6 +50,6 @@ func CopyRef(c world.Copy) Ref {
 }
 
 // Delete deletes an object, but not a newer one with the same name.
-func (s *Output) Delete(kind, name, uid, because string) {
-	s.Do(Delete{Ref: Ref{Kind: kind, Name: name, UID: uid}, Because: because})
+func (o *Output) Delete(kind, name, uid, because string) {
+	o.Do(Delete{Ref: Ref{Kind: kind, Name: name, UID: uid}, Because: because})
 }

@@ -41,7 +41,10 @@ func SeenPartOf(id world.PartID, p world.Part) SeenPart {
 //
 //guard:i19
 func DeletePart(p world.Part) Delete {
-	return Delete{Ref: Ref{Kind: p.ID.ObjectKind(), Name: p.Name, UID: p.UID, ResourceVersion: p.ResourceVersion}, Because: "no revision that runs has this worker or CronJob"}
+	return Delete{
+		Ref:     Ref{Kind: p.ID.ObjectKind(), Name: p.Name, UID: p.UID, ResourceVersion: p.ResourceVersion},
+		Because: "no revision that runs has this worker or CronJob",
+	}
 }
 
 // RunOnce creates a Job from the CronJob of a part, unless that CronJob has changed since it was read.

@@ -25,7 +25,10 @@ type DisownFields struct {
 // EndPreview deletes a preview Service that the operator created. If people wrote it, it gets its own selector back.
 func EndPreview(pv world.Preview) Action {
 	if !pv.HasManifest {
-		return Delete{Ref: Ref{Kind: Service, Name: pv.Name, ResourceVersion: pv.ResourceVersion}, Because: "the Release no longer needs this preview Service"}
+		return Delete{
+			Ref:     Ref{Kind: Service, Name: pv.Name, ResourceVersion: pv.ResourceVersion},
+			Because: "the Release no longer needs this preview Service",
+		}
 	}
 	seen := world.Seen{Service: pv.Name, Selector: pv.Selector, ResourceVersion: pv.ResourceVersion}
 	return OrphanService{Seen: seen, Restore: servicespec.Join(pv.Manifest.Selector, nil)}

@@ -15,7 +15,7 @@ import (
 
 // Wait is why a Release does not get on, or a risk. The stage that finds the cause also writes the sentences:
 //
-//	s.Block(v1alpha1.ReasonNameTaken, "Service %s belongs to Release %s", name, owner).Advise("Use another Service")
+//	s.out.Block(v1alpha1.ReasonNameTaken, "Service %s belongs to Release %s", name, owner).Advise("Use another Service")
 //
 // Code reads only Reason and Severity.
 type Wait struct {
@@ -68,30 +68,31 @@ func (w *Wait) Advise(advice string, args ...any) *Wait {
 func (w *Wait) String() string { return text.Sentences(w.Problem, w.Advice) }
 
 // Report adds a Wait. A stage reports the most important one first.
-func (s *Output) Report(severity Severity, w *Wait) *Wait {
-	w.Severity, s.Waits = severity, append(slices.Clip(s.Waits), w)
+func (o *Output) Report(severity Severity, w *Wait) *Wait {
+	w.Severity = severity
+	o.Waits = append(slices.Clip(o.Waits), w)
 	return w
 }
 
 // Block reports a Blocker.
-func (s *Output) Block(reason, problem string, args ...any) *Wait {
-	return s.Report(Blocker, NewWait(reason, problem, args...))
+func (o *Output) Block(reason, problem string, args ...any) *Wait {
+	return o.Report(Blocker, NewWait(reason, problem, args...))
 }
 
 // Alarm reports an Alarm.
-func (s *Output) Alarm(reason, problem string, args ...any) *Wait {
-	return s.Report(Alarm, NewWait(reason, problem, args...))
+func (o *Output) Alarm(reason, problem string, args ...any) *Wait {
+	return o.Report(Alarm, NewWait(reason, problem, args...))
 }
 
 // Warn reports a Warning.
-func (s *Output) Warn(problem string, args ...any) *Wait {
-	return s.Report(Warning, NewWait("", problem, args...))
+func (o *Output) Warn(problem string, args ...any) *Wait {
+	return o.Report(Warning, NewWait("", problem, args...))
 }
 
 // FirstWait returns the most important Wait of the stage with this severity, or nil.
-func (s Output) FirstWait(severity Severity) *Wait {
-	if i := slices.IndexFunc(s.Waits, func(w *Wait) bool { return w.Severity == severity }); i >= 0 {
-		return s.Waits[i]
+func (o Output) FirstWait(severity Severity) *Wait {
+	if i := slices.IndexFunc(o.Waits, func(w *Wait) bool { return w.Severity == severity }); i >= 0 {
+		return o.Waits[i]
 	}
 	return nil
 }
@@ -109,19 +110,21 @@ func ForeignEndpoints(namespace, service, object string) *Wait {
 // ForeignPart is an object of others with the name that a worker or CronJob needs.
 func ForeignPart(namespace, kind, name string) *Wait {
 	return NewWait(v1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this Release", kind, name).
-		Advise("Give the worker or CronJob another name in the Release, or delete the object if nobody uses it: kubectl delete %s %s -n %s", strings.ToLower(kind), name, namespace)
+		Advise("Give the worker or CronJob another name in the Release, or delete the object if nobody uses it: kubectl delete %s %s -n %s",
+			strings.ToLower(kind), name, namespace)
 }
 
 // BlockUngoverned reports that the admission policies do not protect the namespace yet.
-func (s *Output) BlockUngoverned() {
-	s.WakeBy(s.in.Now.Add(world.PollInterval))
-	if s.in.Namespace.BlockingObject == "" {
-		s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The operator could not label and inspect namespace %s", s.in.Release.Namespace).
+func (o *Output) BlockUngoverned() {
+	o.WakeBy(o.in.Now.Add(world.PollInterval))
+	if o.in.Namespace.BlockingObject == "" {
+		o.Block(v1alpha1.ReasonNamespaceNotGoverned, "The operator could not label and inspect namespace %s", o.in.Release.Namespace).
 			Advise("Ask the platform team to read the operator's log, and to check the label %s", v1alpha1.GovernedLabel)
 		return
 	}
-	s.Block(v1alpha1.ReasonNamespaceNotGoverned, "The object %s has labels of Countersign, but the operator did not create it", s.in.Namespace.BlockingObject).
-		Advise("Delete it: kubectl delete %s -n %s", s.in.Namespace.BlockingObject, s.in.Release.Namespace)
+	o.Block(v1alpha1.ReasonNamespaceNotGoverned,
+		"The object %s has labels of Countersign, but the operator did not create it", o.in.Namespace.BlockingObject).
+		Advise("Delete it: kubectl delete %s -n %s", o.in.Namespace.BlockingObject, o.in.Release.Namespace)
 }
 
 // WaitForOutdatedPod waits for a Pod of an earlier revision in a color. It is nil if there is none.

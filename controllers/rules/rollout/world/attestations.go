@@ -21,7 +21,7 @@ func (w *World) TraceProvenance(c *v1alpha1.CandidateStatus, active *v1alpha1.Ac
 	if !approval.RequiresAttestations(w.Policies) {
 		return provenance.Result{}
 	}
-	return provenance.Trace(w.Policies, w.subjects(c), w.Attestations, &cmp.Or(active, &v1alpha1.ActiveStatus{}).RevisionStatus)
+	return provenance.Trace(w.Policies, w.attestationSubjects(c), w.Attestations, &cmp.Or(active, &v1alpha1.ActiveStatus{}).RevisionStatus)
 }
 
 // PinAttested returns the pinned images of a candidate with the digests that attestations name for the tags of the spec.
@@ -35,8 +35,10 @@ func (w *World) PinAttested(pinned []string) []string {
 // CodeReviews says which rules the reviews of the commits from the active revision to a candidate meet. back can be nil.
 //
 //guard:i6
-func (w *World) CodeReviews(c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus, back *v1alpha1.RolledBackStatus) *v1alpha1.CodeReviews {
-	of := provenance.Candidate{Subjects: w.subjects(c), Active: &active.RevisionStatus}
+func (w *World) CodeReviews(
+	c *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus, back *v1alpha1.RolledBackStatus,
+) *v1alpha1.CodeReviews {
+	of := provenance.Candidate{Subjects: w.attestationSubjects(c), Active: &active.RevisionStatus}
 	if back != nil {
 		of.RolledBack = &back.RevisionStatus
 	}
@@ -48,10 +50,10 @@ func (w *World) CodeReviews(c *v1alpha1.CandidateStatus, active *v1alpha1.Active
 	return provenance.Reviews(w.Policies, of, w.Attestations)
 }
 
-// subjects returns everything of a candidate that can have an attestation.
+// attestationSubjects returns everything of a candidate that can have an attestation.
 //
 //guard:i6
-func (w *World) subjects(c *v1alpha1.CandidateStatus) (subjects []provenance.Subject) {
+func (w *World) attestationSubjects(c *v1alpha1.CandidateStatus) (subjects []provenance.Subject) {
 	for _, image := range speccheck.Images(w.Spec, c.Images) {
 		s := provenance.ImageSubject(image)
 		if !slices.ContainsFunc(subjects, func(other provenance.Subject) bool { return other.Name == s.Name }) {

@@ -38,7 +38,8 @@ func requiresManifests(p approval.Policy) bool {
 //
 //guard:i6
 func (w *World) manifestsSubject() provenance.Subject {
-	live, name := w.Manifests(), manifests.SubjectName(w.Release.Namespace, w.Release.Name)
+	live := w.Manifests()
+	name := manifests.SubjectName(w.Release.Namespace, w.Release.Name)
 	return provenance.Subject{
 		Name: v1alpha1.ManifestsSubject, Repository: v1alpha1.ManifestsSubject, Flag: "--manifests FILE -n " + w.Release.Namespace,
 		Required: func(a *v1alpha1.Attestations) bool { return a.Manifests },
@@ -72,14 +73,16 @@ func (w *World) FromGit(active *v1alpha1.ActiveStatus, policies ...approval.Poli
 	if !w.RequiresManifests() {
 		return g
 	}
-	subject, since := w.manifestsSubject(), ""
+	subject := w.manifestsSubject()
+	activeCommit := ""
 	if active != nil {
-		since = active.Commits[v1alpha1.ManifestsSubject]
+		activeCommit = active.Commits[v1alpha1.ManifestsSubject]
 	}
 	for _, found := range w.Attestations.Found {
 		signed := slices.ContainsFunc(policies, func(p approval.Policy) bool { return requiresManifests(p) && found.SignedFor(p) })
-		follows := since == "" || slices.ContainsFunc(found.Statement.Predicate.Changes, func(c v1alpha1.Change) bool { return c.Commit == since })
-		if !signed || !follows {
+		isActiveCommit := func(change v1alpha1.Change) bool { return change.Commit == activeCommit }
+		followsActive := activeCommit == "" || slices.ContainsFunc(found.Statement.Predicate.Changes, isActiveCommit)
+		if !signed || !followsActive {
 			continue
 		}
 		if about, difference := subject.Matches(found.Statement); about && difference == "" {

@@ -12,7 +12,7 @@ type Audit struct {
 	// HasBacklog is true until the operator has stored all of status.unrecorded. Failure is its last error.
 	HasBacklog bool
 	Failure    string
-	// StartFailed is true while the operator tries again to store the record of a start. Behind is then true, too.
+	// StartFailed is true while the operator tries again to store the record of a start. HasBacklog is then true, too.
 	StartFailed bool
 	// UnrecordedEpoch is the epoch of a promotion in progress whose record this process has not stored, or 0.
 	UnrecordedEpoch int64

@@ -56,10 +56,11 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		if before == c { // the revision covers all fields, so each difference has an author
 			continue
 		}
-		if before.Hash = w.Config.Secrets.Synced(before); before.Absent {
-			before.Hash = ""
+		change := ConfigChange{ConfigRef: ref, Absent: c.Absent}
+		if !before.Absent {
+			change.ActiveHash = w.Config.Secrets.Synced(before)
 		}
-		changed = append(changed, ConfigChange{ConfigRef: ref, ActiveHash: before.Hash, Absent: c.Absent})
+		changed = append(changed, change)
 	}
 	return append(changed, w.changedPorts(active)...)
 }
@@ -97,7 +98,10 @@ func (w *World) CopyOf(c v1alpha1.ConfigCopy) *Copy {
 //guard:i1
 func (w *World) CopyIsUsable(c v1alpha1.ConfigCopy) bool {
 	have := w.CopyOf(c)
-	return have != nil && !have.Foreign && !have.Unused && c.Hash != "" && have.Hash == c.Hash
+	if have == nil || have.Foreign || have.Unused {
+		return false
+	}
+	return c.Hash != "" && have.Hash == c.Hash
 }
 
 // CopiesAreUsable reports whether all copies of a revision are valid.

@@ -19,23 +19,33 @@ const (
 
 // Health is what Pods show about their workload. A count of ready Pods could not distinguish an eviction from a crash.
 type Health struct {
-	// Ready is true if one of them works.
+	// Ready is true if any Pod is ready.
 	Ready bool
-	// Failed is true if one is not ready by its own fault. FailedRepeatedly ignores a Pod that has crashed only once.
-	Failed, FailedRepeatedly bool
-	// Recovering is true if one has crashed a moment ago. Starting names one that has yet to become ready.
-	Recovering  bool
+	// Failed is true if a Pod is not ready by its own fault.
+	Failed bool
+	// FailedRepeatedly is like Failed, but ignores a Pod that has crashed exactly once.
+	FailedRepeatedly bool
+	// Recovering is true if a Pod has crashed a moment ago.
+	Recovering bool
+	// CrashLoops is true if a Pod is in a crash loop.
+	CrashLoops bool
+	// StartingPod names a Pod that has yet to become ready, or is empty.
 	StartingPod string
-	// CrashLoops is true if one is in a crash loop. Hangs is true if one did not become ready in time.
-	CrashLoops, StartTimedOut bool
-	// Trouble is what Kubernetes says about them, or empty. Initializes says which init container has not finished.
-	Trouble, InitMessage string
+	// StartTimedOut is true if a Pod did not become ready in time.
+	StartTimedOut bool
+	// Trouble is what Kubernetes says about the Pods, or empty.
+	Trouble string
+	// InitMessage says which init container has not finished, or is empty.
+	InitMessage string
 	// ValidUntil is when time alone changes the result, or zero.
 	ValidUntil time.Time
 }
 
 // HealthOf judges the Pods of a color or of a worker that have its newest template. Each Pod has startSeconds to become
 // ready. Crashes from which a Pod recovered before since do not count.
+//
+// For example, a Pod without a readiness probe crashes for the third time, and runs again at second 100. It is ready at once.
+// But it counts as Recovering and as a crash loop until second 130, and that time is ValidUntil.
 //
 //guard:i11
 func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h Health) {
@@ -49,16 +59,28 @@ func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h 
 		if pod.Terminating || pod.Ended || pod.RevisionHash != of.RevisionHash {
 			continue
 		}
-		recovers := pod.Crashes > 0 && pod.RestartTime.After(since) && !passed(pod.RestartTime.Add(recoveryTime))
 		if pod.InitContainer != "" {
 			h.InitMessage = "its init container " + pod.InitContainer + " has not finished"
 		}
+		h.Trouble = cmp.Or(h.Trouble, pod.Trouble)
+		h.Ready = h.Ready || pod.Ready
+
 		if !pod.StartTime.IsZero() {
-			h.StartingPod, h.StartTimedOut = cmp.Or(h.StartingPod, pod.Name), passed(w.DeadlineAfter(pod.StartTime, startSeconds)) || h.StartTimedOut
+			h.StartingPod = cmp.Or(h.StartingPod, pod.Name)
+			if passed(w.DeadlineAfter(pod.StartTime, startSeconds)) {
+				h.StartTimedOut = true
+			}
 		}
-		h.Ready, h.Recovering, h.Trouble = h.Ready || pod.Ready, h.Recovering || recovers, cmp.Or(h.Trouble, pod.Trouble)
-		h.Failed, h.FailedRepeatedly = h.Failed || pod.Failed, h.FailedRepeatedly || pod.Failed && pod.Crashes != 1
-		h.CrashLoops = h.CrashLoops || pod.Crashes >= crashLimit && (pod.Failed || recovers)
+		if pod.Failed {
+			h.Failed = true
+			h.FailedRepeatedly = h.FailedRepeatedly || pod.Crashes != 1
+		}
+
+		isRecovering := pod.Crashes > 0 && pod.RestartTime.After(since) && !passed(pod.RestartTime.Add(recoveryTime))
+		h.Recovering = h.Recovering || isRecovering
+		if pod.Crashes >= crashLimit && (pod.Failed || isRecovering) {
+			h.CrashLoops = true
+		}
 	}
 	if h.Trouble == "" && of.Trouble != "" {
 		h.Trouble = "Kubernetes cannot create its Pods: " + of.Trouble

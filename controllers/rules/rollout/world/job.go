@@ -54,7 +54,8 @@ type Job struct {
 //
 //guard:i20
 func (j *Job) IsRunOf(t Task, run v1alpha1.JobStatus) bool {
-	return j.Name == run.Name && j.Task == t && !j.Foreign && (run.UID == "" || run.UID == j.UID)
+	isSameObject := j.Name == run.Name && (run.UID == "" || run.UID == j.UID)
+	return isSameObject && j.Task == t && !j.Foreign
 }
 
 // JobNamed returns the Job with a name, or nil.

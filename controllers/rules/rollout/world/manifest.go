@@ -17,7 +17,7 @@ type Manifest struct {
 	Selector map[string]string
 	// Ports is nil unless the Service has others.
 	Ports v1alpha1.ServicePorts
-	// WantedPortsHash and Served are what the ports of the manifest and those of the Service add to the hash of a revision.
+	// WantedPortsHash and ServedPortsHash are what the ports of the manifest and those of the Service add to the hash of a revision.
 	WantedPortsHash, ServedPortsHash string
 	// OperatorEntry is the position of the operator's entry in metadata.managedFields, from 1, or 0.
 	OperatorEntry int
@@ -40,15 +40,17 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 }
 
 // changedPorts returns the Services that await ports. The same rules find their authors as for a ConfigMap. It also
-// returns those that somebody has created again with other ports. No record has their earlier hash, so their author is unknown.
+// returns those that somebody has created again with other ports. No receipt has their earlier hash, so their author is unknown.
 //
 //guard:i6
 func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
 	for i := range w.Services {
 		svc := &w.Services[i]
-		ref, promoted := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, active.PromotedPorts()[svc.Name]
+		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
+		promotedPorts := active.PromotedPorts()[svc.Name]
+		wasCreatedAgain := promotedPorts != "" && svc.Exists && !active.Routes(svc.Name)
 		switch {
-		case promoted != "" && svc.Exists && !active.Routes(svc.Name) && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && promoted != digest.Ports(svc.Ports):
+		case wasCreatedAgain && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && promotedPorts != digest.Ports(svc.Ports):
 			changed = append(changed, ConfigChange{ConfigRef: ref, Unrecorded: true})
 		case w.AwaitsPorts(svc):
 			changed = append(changed, ConfigChange{ConfigRef: ref, ActiveHash: servicespec.Hash(svc.Ports)})

@@ -33,7 +33,7 @@ func (id PartID) ObjectKind() string { return string(id.Kind.ObjectKind()) }
 // Part is the Deployment or CronJob that runs a part, or a foreign object with its name.
 type Part struct {
 	ID PartID
-	// Workload has the fields of a Deployment. Its RevisionHash, and that of its Pods, is v1alpha1.ContentLabel.
+	// Deployment has the fields that a color has too. Its RevisionHash, and that of its Pods, is v1alpha1.ContentLabel.
 	// Its TemplateHash comes from StoredHash. A CronJob has no Pods and no counts.
 	Deployment
 	// Labeled is false for an object that a deleted Release has left.

@@ -26,7 +26,10 @@ func (w *World) ApprovedPorts(ref v1alpha1.RoutedService) []corev1.ServicePort {
 
 // portsIn returns the ports that a revision lists for a Service, or nil.
 func portsIn(refs []v1alpha1.RoutedService, name string) []corev1.ServicePort {
-	return ptr.Deref(Find(refs, func(r *v1alpha1.RoutedService) bool { return r.Name == name }), v1alpha1.RoutedService{}).SwitchedPorts.WithDefaults()
+	if ref := Find(refs, func(r *v1alpha1.RoutedService) bool { return r.Name == name }); ref != nil {
+		return ref.SwitchedPorts.WithDefaults()
+	}
+	return nil
 }
 
 // PortsDiffer reports whether a Service has other ports than a revision lists for it. It ignores what the API
@@ -41,7 +44,8 @@ func PortsDiffer(refs []v1alpha1.RoutedService, svc *Service) bool {
 // SamePorts compares ports without nodePort, which the API server chooses.
 func SamePorts(a, b []corev1.ServicePort) bool {
 	return slices.EqualFunc(a, b, func(x, y corev1.ServicePort) bool {
-		return x.Name == y.Name && x.Port == y.Port && x.TargetPort == y.TargetPort && x.Protocol == y.Protocol && ptr.Deref(x.AppProtocol, "") == ptr.Deref(y.AppProtocol, "")
+		sameProtocols := x.Protocol == y.Protocol && ptr.Deref(x.AppProtocol, "") == ptr.Deref(y.AppProtocol, "")
+		return sameProtocols && x.Name == y.Name && x.Port == y.Port && x.TargetPort == y.TargetPort
 	})
 }
 
@@ -59,7 +63,9 @@ func PortsWith(refs []v1alpha1.RoutedService, svc *Service) []corev1.ServicePort
 	if !PortsDiffer(refs, svc) {
 		return svc.Ports
 	}
-	ports, old := portsIn(refs, svc.Name), slices.Clone(svc.Ports)
+	ports := portsIn(refs, svc.Name)
+	old := slices.Clone(svc.Ports)
+	// A port takes the node port of the old port with its number, or else of the old port with its name.
 	for _, same := range []func(a, b corev1.ServicePort) bool{
 		func(a, b corev1.ServicePort) bool { return a.Port == b.Port && a.Protocol == b.Protocol },
 		func(a, b corev1.ServicePort) bool { return a.Name == b.Name },

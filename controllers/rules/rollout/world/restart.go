@@ -21,13 +21,16 @@ const clockSkew = time.Minute
 //
 //guard:i2
 func (w *World) NewestRestart(fulfilled int64, worker bool, own, ofSource restart.Request) (newest restart.Request) {
-	for i, r := range []restart.Request{own, ofSource} {
+	consider := func(r restart.Request, peopleMayRequest bool) {
 		if r.Time <= max(fulfilled, newest.Time) || r.Time > w.Now.Add(clockSkew).UnixMicro() {
-			continue
+			return
 		}
-		if onSource := i == 1; (onSource || worker) && restart.IsFromPerson(w.People, r.User) || slices.Contains(approval.TrustedTo(w.Policies, v1alpha1.RestartPods), r.User) {
+		isFromPerson := peopleMayRequest && restart.IsFromPerson(w.People, r.User)
+		if isFromPerson || slices.Contains(approval.TrustedTo(w.Policies, v1alpha1.RestartPods), r.User) {
 			newest = r
 		}
 	}
+	consider(own, worker) // only trusted programs may restart the Deployment of a color
+	consider(ofSource, true)
 	return newest
 }

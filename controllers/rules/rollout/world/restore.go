@@ -52,8 +52,10 @@ func (w *World) RestoredColor() (color v1alpha1.Color) {
 		if svc.SelectsBothColors {
 			selected = older
 		}
-		if svc.Owner == w.Release.Name && (selected == v1alpha1.Blue || selected == v1alpha1.Green) && w.IsFromBackup(selected) && svc.Epoch > epoch {
-			color, epoch = selected, svc.Epoch
+		selectsColor := svc.Owner == w.Release.Name && (selected == v1alpha1.Blue || selected == v1alpha1.Green)
+		if selectsColor && w.IsFromBackup(selected) && svc.Epoch > epoch {
+			color = selected
+			epoch = svc.Epoch
 		}
 	}
 	return color
@@ -78,15 +80,18 @@ func (w *World) RestoredRevision() revision.Revision {
 	}
 	if stored := w.Restore.Stored; stored != nil {
 		r = stored.Revision
-		r.Owner, r.Number, r.Adopted = w.Owner(), 0, nil
+		r.Owner = w.Owner()
+		r.Number = 0
+		r.Adopted = nil
 	}
 	return r.WithTemplate(w.Deployment(w.Restore.Color).Template)
 }
 
 // RemoveOperatorMetadata removes the labels and annotations that the operator writes for one Deployment.
 func RemoveOperatorMetadata(template *corev1.PodTemplateSpec) {
-	for _, key := range []string{v1alpha1.RestartsAnnotation, v1alpha1.WrittenAnnotation, v1alpha1.ApprovedKeysAnnotation, v1alpha1.OriginAnnotation} {
-		delete(template.Annotations, key)
-	}
+	delete(template.Annotations, v1alpha1.RestartsAnnotation)
+	delete(template.Annotations, v1alpha1.WrittenAnnotation)
+	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation)
+	delete(template.Annotations, v1alpha1.OriginAnnotation)
 	delete(template.Labels, v1alpha1.ContentLabel)
 }

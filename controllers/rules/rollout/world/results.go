@@ -56,8 +56,11 @@ type CheckResult struct {
 
 // WithoutFailures returns the result without its failures.
 func (r CheckResult) WithoutFailures() CheckResult {
-	if r.Failures, r.Unreachable = 0, 0; r.State != v1alpha1.CheckPassed {
-		r.State, r.Message = v1alpha1.CheckRunning, "Kubernetes stopped Pod "+r.Pod+" during the check"
+	r.Failures = 0
+	r.Unreachable = 0
+	if r.State != v1alpha1.CheckPassed {
+		r.State = v1alpha1.CheckRunning
+		r.Message = "Kubernetes stopped Pod " + r.Pod + " during the check"
 	}
 	return r
 }

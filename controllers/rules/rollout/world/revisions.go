@@ -88,7 +88,8 @@ func (w *World) NewestRevision() revision.Revision {
 	for _, ref := range w.SpecServices() {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
 		ports := ref.ApprovedPorts(svc.Ports)
-		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: w.promotedHash(ref.Name, ports, svc.Manifest.WantedPortsHash)})
+		hash := w.promotedHash(ref.Name, ports, svc.Manifest.WantedPortsHash)
+		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: hash})
 	}
 	return revision.New(w.Owner(), w.Spec, w.SpecHash, objects)
 }
@@ -121,7 +122,8 @@ func (w *World) promotedHash(service string, ports []corev1.ServicePort, recorde
 func (w *World) ServedPorts(refs []v1alpha1.ServiceRef) (services []revision.Service) {
 	for _, ref := range refs {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
-		services = append(services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(svc.Ports), PortsHash: svc.Manifest.ServedPortsHash})
+		ports := digest.ApprovedPorts(svc.Ports)
+		services = append(services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: svc.Manifest.ServedPortsHash})
 	}
 	return services
 }
@@ -138,7 +140,8 @@ func (w *World) ContentOf(of *v1alpha1.RevisionStatus) *revision.Revision {
 		return nil
 	}
 	r := w.NewestRevision()
-	r.Number, r.Images = of.RevisionNumber, of.Images
+	r.Number = of.RevisionNumber
+	r.Images = of.Images
 	return &r
 }
 
@@ -166,12 +169,15 @@ func (w *World) InitialSpec() (spec resolved.Spec, sources []v1alpha1.Source, ra
 			continue
 		}
 		same := func(s v1alpha1.Source) bool { return s.ConfigRef == source.Ref().ConfigRef }
-		content, hash := source.InitialContent, source.InitialHash
+		content := source.InitialContent
+		hash := source.InitialHash
 		if first := was.Workload(content.Kind, source.Part); first != nil && first.Source == source.Name {
-			content, hash = first, was.Sources[slices.IndexFunc(was.Sources, same)].Hash
+			content = first
+			hash = was.Sources[slices.IndexFunc(was.Sources, same)].Hash
 		}
 		spec = spec.WithContent(content.Kind, source.Part, *content)
-		sources[slices.IndexFunc(sources, same)].Hash, ran = hash, true
+		sources[slices.IndexFunc(sources, same)].Hash = hash
+		ran = true
 	}
 	return spec, sources, ran
 }

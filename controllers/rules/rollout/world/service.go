@@ -50,7 +50,7 @@ type Service struct {
 	// HasUnlabeledSlices is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
 	// People can still write the others.
 	HasUnlabeledSlices bool
-	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only if the Service is New.
+	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service.
 	OtherWorkload string
 	// Headless is true when it has no cluster IP.
 	Headless bool
@@ -163,7 +163,8 @@ func (w *World) ServiceReaches(svc *Service, c v1alpha1.Color) bool {
 // MayWriteSelector reports whether the operator may write the selector of a Service. It always may if the
 // Release owns the Service: a rollback must not wait for an unsupported field.
 func (w *World) MayWriteSelector(svc *Service) bool {
-	return svc.Exists && (svc.Owner == w.Release.Name || svc.Owner == "" && svc.Unsupported == "")
+	canBeTakenOver := svc.Owner == "" && svc.Unsupported == ""
+	return svc.Exists && (svc.Owner == w.Release.Name || canBeTakenOver)
 }
 
 // MayRoute reports whether a switch may route a Service. While the Release owns it, nobody else can change
@@ -171,15 +172,27 @@ func (w *World) MayWriteSelector(svc *Service) bool {
 //
 //guard:i1
 func (w *World) MayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return svc.Owner == w.Release.Name || w.JoinsActiveRevision(active, svc) ||
-		active != nil && !slices.Contains(active.RemovedServices, svc.Name) && active.PortHashes[svc.Name] == digest.Ports(svc.Ports)
+	if svc.Owner == w.Release.Name || w.JoinsActiveRevision(active, svc) {
+		return true
+	}
+	if active == nil || slices.Contains(active.RemovedServices, svc.Name) {
+		return false
+	}
+	return active.PortHashes[svc.Name] == digest.Ports(svc.Ports)
 }
 
 // IsNewService reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
 // of the application. Until the operator routes it, such a Service can reach a candidate.
 func (w *World) IsNewService(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return active != nil && svc.Owner == "" && svc.Color == "" && w.MayWriteSelector(svc) && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && active.PromotedPorts()[svc.Name] == "" &&
-		(SelectorMatches(svc.Selector, w.Deployment(active.Color).Template.Labels) || w.MatchesCandidate(svc.Selector, w.Spec.BlueGreenTemplate().Labels))
+	if active == nil || !v1alpha1.HasService(w.Spec.Written.Services, svc.Name) {
+		return false
+	}
+	wasNeverRouted := svc.Owner == "" && svc.Color == "" && active.PromotedPorts()[svc.Name] == ""
+	if !wasNeverRouted || !w.MayWriteSelector(svc) {
+		return false
+	}
+	selectsActive := SelectorMatches(svc.Selector, w.Deployment(active.Color).Template.Labels)
+	return selectsActive || w.MatchesCandidate(svc.Selector, w.Spec.BlueGreenTemplate().Labels)
 }
 
 // JoinsActiveRevision reports whether the operator routes a new Service to the active color without an approval. Anybody can create a
@@ -249,7 +262,11 @@ func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Colo
 
 // MatchesCandidate reports whether a selector would match Pods with these labels and those of the operator.
 func (w *World) MatchesCandidate(selector, by map[string]string) bool {
-	own := labels.Merge(by, labels.Set{v1alpha1.ReleaseLabel: w.Release.Name, v1alpha1.RevisionLabel: w.RevisionHash, v1alpha1.RoutableLabel: "true"})
+	own := labels.Merge(by, labels.Set{
+		v1alpha1.ReleaseLabel:  w.Release.Name,
+		v1alpha1.RevisionLabel: w.RevisionHash,
+		v1alpha1.RoutableLabel: "true",
+	})
 	return slices.ContainsFunc([]v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green}, func(c v1alpha1.Color) bool {
 		return SelectorMatches(selector, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(c)}))
 	})

@@ -17,7 +17,7 @@ import (
 // Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no
 // ReplicaSet for a paused Deployment, so it runs nothing once the operator has deleted the old ones.
 type Source struct {
-	// Name and Hash are empty if the object is missing or unusable. World.Problems then says why.
+	// Name and Hash are empty if the object is missing or unusable. World.SpecProblems then says why.
 	Name, Hash string
 	// CronJob is true if the object is a CronJob. Paused then means that it is suspended.
 	CronJob    bool
@@ -33,10 +33,11 @@ type Source struct {
 	StatusIsCurrent bool
 	// RollingOut is true while it has Pods of another template.
 	RollingOut bool
-	// Replicas is the number in the spec of a Deployment. Shown is what the operator last told it to show in its status,
-	// and Shows is true if the status agrees.
-	Replicas            int32
-	MirroredPods        mirror.Pods
+	// Replicas is the number in the spec of a Deployment.
+	Replicas int32
+	// MirroredPods is what the operator last told the Deployment to show in its status.
+	MirroredPods mirror.Pods
+	// StatusMatchesMirror is true if its status shows the MirroredPods.
 	StatusMatchesMirror bool
 	// RunRequest is when somebody last asked for one run of a CronJob, in seconds since 1970, or 0.
 	RunRequest int64
@@ -71,8 +72,12 @@ func (w *World) SourceOfPart(name string) Source {
 
 // OldPodsRemain reports whether the Deployment that a worker comes from may still run Pods of its own.
 func (w *World) OldPodsRemain(part *v1alpha1.Workload) bool {
-	return part.Kind == v1alpha1.PartWorker && part.Source != "" && slices.ContainsFunc(w.PartSources, func(s PartSource) bool {
-		return !s.CronJob && s.Name == part.Source && (!s.PausedByRelease() || s.HasTerminatingReplicaSet || len(s.ReplicaSets) > 0)
+	if part.Kind != v1alpha1.PartWorker || part.Source == "" {
+		return false
+	}
+	return slices.ContainsFunc(w.PartSources, func(s PartSource) bool {
+		mayRunPods := !s.PausedByRelease() || s.HasTerminatingReplicaSet || len(s.ReplicaSets) > 0
+		return !s.CronJob && s.Name == part.Source && mayRunPods
 	})
 }
 
@@ -129,8 +134,16 @@ func (s Source) RunsItsTemplate() bool {
 
 // AwaitsAdoption reports whether the Source can still start Pods. Until then, it is not known which of them serve.
 func (w *World) AwaitsAdoption() bool {
-	st := &w.Release.Status
-	return w.Source.Name != "" && st.Active == nil && (!w.Source.PausedByRelease() || !w.Source.StatusIsCurrent && (st.Adopted == nil || st.Adopted.Name != w.Source.Name))
+	status := &w.Release.Status
+	if w.Source.Name == "" || status.Active != nil {
+		return false
+	}
+	if !w.Source.PausedByRelease() {
+		return true
+	}
+	// Kubernetes may not have seen the pause yet. That no longer matters after the operator has adopted the Deployment.
+	isAdopted := status.Adopted != nil && status.Adopted.Name == w.Source.Name
+	return !w.Source.StatusIsCurrent && !isAdopted
 }
 
 // IsUninstalled reports whether the Source and all Services are gone, as after the uninstall of a chart that does not

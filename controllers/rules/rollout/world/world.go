@@ -6,7 +6,7 @@
 //
 // The methods of a World only answer questions, and change nothing:
 //
-//	if !w.InUse(v1alpha1.Green) && w.Passed(deadline) {
+//	if !in.ColorIsInUse(v1alpha1.Green) && in.HasPassed(deadline) {
 package world
 
 import (
@@ -57,7 +57,7 @@ type World struct {
 	CheckTemplates map[string]*v1alpha1.CheckTemplate
 	// Votes on the Release, verified by their receipts.
 	Votes []approval.Vote
-	// BreakGlassRequests are the break-glass requests. They and the Reviews are verified by their receipts.
+	// BreakGlassRequests and BreakGlassReviews on the Release, verified by their receipts.
 	BreakGlassRequests []approval.BreakGlassRequest
 	BreakGlassReviews  []approval.BreakGlassReview
 	// Config describes the ConfigMaps and Secrets.
@@ -203,7 +203,10 @@ func (w *World) IsScaledToZero() bool { return w.Replicas() == 0 && !w.HasNoServ
 //
 //guard:i21
 func (w *World) StartsAfterApproval() bool {
-	return !w.HasNoServices() && (ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != "")
+	if w.HasNoServices() {
+		return false
+	}
+	return ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != ""
 }
 
 // AbortDelaySeconds is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
@@ -245,6 +248,7 @@ func (w *World) EvaluateVotes(c *v1alpha1.CandidateStatus) approval.Verdict {
 //guard:i1
 func (w *World) ApprovalSubject(c *v1alpha1.CandidateStatus) approval.Subject {
 	subject := approval.SubjectOf(&w.Release.Status, c)
-	subject.AuthorsKnown, subject.People = w.Authors.Known, w.People
+	subject.AuthorsKnown = w.Authors.Known
+	subject.People = w.People
 	return subject
 }

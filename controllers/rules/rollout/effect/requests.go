@@ -16,7 +16,7 @@ type SwitchRequest struct {
 	Reason  v1alpha1.SwitchReason
 	To      v1alpha1.RevisionStatus
 	Message string
-	// NewPods is true if the target has had no traffic since its Pods were replaced (see Decision.Enters).
+	// NewPods is true if the target has had no traffic since its Pods were replaced (see Decision.ColorToReread).
 	NewPods bool
 	// Request and AskedBy are as in the status.
 	Request v1alpha1.RollbackRequest
@@ -33,14 +33,18 @@ type Routes struct {
 
 // IdleColorUse tells stage serving how the candidate uses the idle color.
 type IdleColorUse struct {
-	// Idle is the color for the next candidate. Candidate is the color of the current one, or empty.
-	Idle, Candidate v1alpha1.Color
+	// Idle is the color for the next candidate.
+	Idle v1alpha1.Color
+	// Candidate is the color of the current candidate, or empty.
+	Candidate v1alpha1.Color
 	// MayChange is true if the operator may change that color for the candidate.
 	MayChange bool
 	// ReplacesPrevious is true if this decision replaces the Deployment of the previous revision.
 	ReplacesPrevious bool
-	// WaitsForApprovalToStart is true until a candidate that starts after its approval has started. Unapproved is true while the gate is closed for it.
-	WaitsForApprovalToStart, Unapproved bool
+	// WaitsForApprovalToStart is true until a candidate that starts after its approval has started.
+	WaitsForApprovalToStart bool
+	// Unapproved is true while the gate is closed for such a candidate.
+	Unapproved bool
 	// StartsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
 	StartsIrreversibleStep bool
 	// StoppedSince is when the revision in the idle color failed, or people stopped it. It is zero otherwise.

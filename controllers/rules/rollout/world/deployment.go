@@ -145,20 +145,28 @@ func (w *World) Deployment(c v1alpha1.Color) Deployment {
 // IsComplete reports whether at least n Pods are available, and all Pods have the newest template.
 //
 //guard:i1
-func (w Deployment) IsComplete(n int32) bool {
-	return w.NotNeeded || w.Exists && !w.Foreign && w.StatusIsCurrent && !w.WantsExtraPods &&
-		w.Replicas >= n && w.Total == w.Updated && w.Updated >= n && w.Available >= n
+func (d Deployment) IsComplete(n int32) bool {
+	if d.NotNeeded {
+		return true
+	}
+	countsAreReliable := d.Exists && !d.Foreign && d.StatusIsCurrent
+	hasOnlyNewestPods := !d.WantsExtraPods && d.Total == d.Updated
+	hasEnoughPods := d.Replicas >= n && d.Updated >= n && d.Available >= n
+	return countsAreReliable && hasOnlyNewestPods && hasEnoughPods
 }
 
 // IsTerminating reports whether a Deployment is being deleted, so that its name is still in use.
-func (w Deployment) IsTerminating() bool { return !w.Exists && w.ResourceVersion != "" }
+func (d Deployment) IsTerminating() bool { return !d.Exists && d.ResourceVersion != "" }
 
 // DeploymentIsUnchanged reports whether the Deployment of a revision is as it was approved.
 //
 //guard:i1
 func (w *World) DeploymentIsUnchanged(r v1alpha1.RevisionStatus) bool {
-	workload := w.Deployment(r.Color)
-	return workload.NotNeeded || workload.Exists && !workload.Foreign && workload.TemplateHash == r.TemplateHash
+	deployment := w.Deployment(r.Color)
+	if deployment.NotNeeded {
+		return true
+	}
+	return deployment.Exists && !deployment.Foreign && deployment.TemplateHash == r.TemplateHash
 }
 
 // IdleColor is the color for the next candidate. It is never a color that still serves traffic for
@@ -184,7 +192,7 @@ func (w *World) TroubleSuffix(c v1alpha1.Color) string {
 	return ""
 }
 
-// TroubleOrInitSuffix is like Cause, but also names an init container that has not finished.
+// TroubleOrInitSuffix is like TroubleSuffix, but also names an init container that has not finished.
 func (w *World) TroubleOrInitSuffix(c v1alpha1.Color) string {
 	if initializes := w.HealthOf(w.Deployment(c), 0, w.Now).InitMessage; initializes != "" && w.TroubleSuffix(c) == "" {
 		return ": " + initializes
@@ -193,8 +201,8 @@ func (w *World) TroubleOrInitSuffix(c v1alpha1.Color) string {
 }
 
 // WhyNotReady says why the Pods cannot take a rollback, after the word "it".
-func (w Deployment) WhyNotReady() string {
-	if pod := w.OutdatedPod(Pod.IsServing); pod != nil {
+func (d Deployment) WhyNotReady() string {
+	if pod := d.OutdatedPod(Pod.IsServing); pod != nil {
 		return "shares its color with Pod " + pod.Name + " of another revision"
 	}
 	return "has no ready Pod"
@@ -206,8 +214,8 @@ func (w Deployment) WhyNotReady() string {
 const FirstPodSuffix = "-first"
 
 // UnschedulablePods is the number of Pods that wait for a node or a volume.
-func (w Deployment) UnschedulablePods() (n int32) {
-	for _, pod := range w.Pods {
+func (d Deployment) UnschedulablePods() (n int32) {
+	for _, pod := range d.Pods {
 		if pod.Unschedulable {
 			n++
 		}
@@ -216,51 +224,52 @@ func (w Deployment) UnschedulablePods() (n int32) {
 }
 
 // PodsWithoutCapacity is the number of Pods that wait for quota, a node or a volume.
-func (w Deployment) PodsWithoutCapacity() int32 {
-	n := w.UnschedulablePods()
-	if w.OverQuota {
-		n += max(0, w.Replicas-w.Updated)
+func (d Deployment) PodsWithoutCapacity() int32 {
+	n := d.UnschedulablePods()
+	if d.OverQuota {
+		n += max(0, d.Replicas-d.Updated)
 	}
-	return min(n, w.Replicas)
+	return min(n, d.Replicas)
 }
 
 // PodsWithCapacity is the number of the other Pods.
-func (w Deployment) PodsWithCapacity() int32 { return w.Replicas - w.PodsWithoutCapacity() }
+func (d Deployment) PodsWithCapacity() int32 { return d.Replicas - d.PodsWithoutCapacity() }
 
 // RunningOutdatedPod returns a Pod that runs an earlier revision, or nil. A terminating Pod can run for hours, and it would
 // get the traffic of the color as soon as no other Pod is ready.
 //
 //guard:i1
-func (w Deployment) RunningOutdatedPod() *Pod {
-	return w.OutdatedPod(func(pod Pod) bool { return !pod.Ended })
+func (d Deployment) RunningOutdatedPod() *Pod {
+	return d.OutdatedPod(func(pod Pod) bool { return !pod.Ended })
 }
 
 // OutdatedPod is the first of some Pods that OutdatedPods returns, or nil.
-func (w Deployment) OutdatedPod(some func(Pod) bool) *Pod {
-	return Find(w.OutdatedPods(), func(pod *Pod) bool { return some(*pod) })
+func (d Deployment) OutdatedPod(some func(Pod) bool) *Pod {
+	return Find(d.OutdatedPods(), func(pod *Pod) bool { return some(*pod) })
 }
 
 // OutdatedPods are the Pods that do not run the revision and the images of the workload. A first Pod that
 // terminates runs them: the images of the workload are those that it started with.
 //
 //guard:i1
-func (w Deployment) OutdatedPods() (strangers []Pod) {
-	pinned := w.PinnedImages()
-	for _, pod := range w.Pods {
-		ours := pod.RevisionHash == w.RevisionHash || pod.Terminating && pod.RevisionHash == w.RevisionHash+FirstPodSuffix
-		if !ours || runsOther(pod, pinned) {
-			strangers = append(strangers, pod)
+func (d Deployment) OutdatedPods() (outdated []Pod) {
+	pinned := d.PinnedImages()
+	for _, pod := range d.Pods {
+		isEndingFirstPod := pod.Terminating && pod.RevisionHash == d.RevisionHash+FirstPodSuffix
+		hasRevision := pod.RevisionHash == d.RevisionHash || isEndingFirstPod
+		if !hasRevision || runsOtherImage(pod, pinned) {
+			outdated = append(outdated, pod)
 		}
 	}
-	return strangers
+	return outdated
 }
 
 // PinnedImage is the digest by which a template names the image of a container.
 type PinnedImage struct{ Container, Digest string }
 
 // PinnedImages returns the images that the template names by their digest, in the order of its containers.
-func (w Deployment) PinnedImages() (pinned []PinnedImage) {
-	for _, c := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
+func (d Deployment) PinnedImages() (pinned []PinnedImage) {
+	for _, c := range slices.Concat(d.Template.Spec.InitContainers, d.Template.Spec.Containers) {
 		if digest := speccheck.ParseImage(c.Image).Digest; digest != "" {
 			pinned = append(pinned, PinnedImage{Container: c.Name, Digest: digest})
 		}
@@ -268,9 +277,9 @@ func (w Deployment) PinnedImages() (pinned []PinnedImage) {
 	return pinned
 }
 
-// runsOther reports whether a Pod runs another image than the digests of its template.
+// runsOtherImage reports whether a Pod runs another image than the digests of its template.
 // A tag can stand for another image when the same template is made again.
-func runsOther(pod Pod, pinned []PinnedImage) bool {
+func runsOtherImage(pod Pod, pinned []PinnedImage) bool {
 	return slices.ContainsFunc(pinned, func(image PinnedImage) bool {
 		id := pod.Images[image.Container]
 		return id != "" && !strings.HasSuffix(id, image.Digest)

@@ -36,27 +36,27 @@ type Output struct {
 func NewOutput(in *world.World) Output { return Output{in: in} }
 
 // Do adds a write.
-func (s *Output) Do(a Action) { s.Actions = append(s.Actions, a) }
+func (o *Output) Do(a Action) { o.Actions = append(o.Actions, a) }
 
 // DoLater adds a write that comes after those for the active revision.
-func (s *Output) DoLater(a Action) { s.LaterActions = append(s.LaterActions, a) }
+func (o *Output) DoLater(a Action) { o.LaterActions = append(o.LaterActions, a) }
 
 // DoLast adds a write that comes after all others.
-func (s *Output) DoLast(a Action) { s.LastActions = append(s.LastActions, a) }
+func (o *Output) DoLast(a Action) { o.LastActions = append(o.LastActions, a) }
 
 // RecordEvent adds an event of type Normal.
-func (s *Output) RecordEvent(reason, message string) {
-	s.Events = append(s.Events, Event{Reason: reason, Message: approval.OneLine(message)})
+func (o *Output) RecordEvent(reason, message string) {
+	o.Events = append(o.Events, Event{Reason: reason, Message: approval.OneLine(message)})
 }
 
 // RecordWarningEvent adds an event of type Warning.
-func (s *Output) RecordWarningEvent(reason, message string) {
-	s.Events = append(s.Events, Event{Warning: true, Reason: reason, Message: approval.OneLine(message)})
+func (o *Output) RecordWarningEvent(reason, message string) {
+	o.Events = append(o.Events, Event{Warning: true, Reason: reason, Message: approval.OneLine(message)})
 }
 
 // WakeBy schedules another decision at t, if that is in the future.
-func (s *Output) WakeBy(t time.Time) {
-	if t.After(s.in.Now) {
-		s.WakeAt = approval.Earliest(s.WakeAt, t)
+func (o *Output) WakeBy(t time.Time) {
+	if t.After(o.in.Now) {
+		o.WakeAt = approval.Earliest(o.WakeAt, t)
 	}
 }
