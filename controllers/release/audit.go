@@ -66,9 +66,11 @@ func (r *Reconciler) readAudit(w *world.World) {
 		l.start = nil
 	}
 	if l.start != nil {
-		w.Audit.StartFailed, w.Audit.HasBacklog = true, true
+		w.Audit.StartFailed = true
+		w.Audit.HasBacklog = true
 	}
-	if w.Audit.Failure = l.failure; r.Audit != nil {
+	w.Audit.Failure = l.failure
+	if r.Audit != nil {
 		w.Audit.WhyFull = r.Audit.WhyFull()
 	}
 }
@@ -81,14 +83,14 @@ func (r *Reconciler) appendNow(ctx context.Context, rel *v1alpha1.Release, a eff
 		return a.Err
 	}
 	l := &r.memory.of(rel).ledger
-	err := r.store(ctx, l, a.Records)
+	err := r.storeRecords(ctx, l, a.Records)
 	if err == nil {
 		return nil
 	}
 	if last := a.Records[len(a.Records)-1]; last.Type == record.TypeStart {
-		l.retry(&last)
+		l.retryStart(&last)
 	}
-	if rel.DeletionTimestamp != nil && l.hopeless() && rel.Annotations[v1alpha1.LeaveAnnotation] == "" {
+	if rel.DeletionTimestamp != nil && l.hasGivenUp() && rel.Annotations[v1alpha1.LeaveAnnotation] == "" {
 		log.FromContext(ctx).Error(err, "The deletion of the Release continues without its audit record")
 		return nil
 	}
@@ -98,35 +100,37 @@ func (r *Reconciler) appendNow(ctx context.Context, rel *v1alpha1.Release, a eff
 	return errors.New(err.Error()) // it is no conflict, so the operator backs off
 }
 
-func (l *ledger) retry(start *record.Record) {
+func (l *ledger) retryStart(start *record.Record) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.start = start
 }
 
-func (l *ledger) hopeless() bool {
+func (l *ledger) hasGivenUp() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.failures >= deletionTries && l.lastFailure.Sub(l.firstFailure) >= deletionTime
 }
 
-// followUp stores status.unrecorded after the actions, and beside later reconciles. So no rollback waits for a record,
+// storeUnrecorded stores status.unrecorded after the actions, and beside later reconciles. So no rollback waits for a record,
 // even if the API server never answers. acted is the error of the actions.
 //
 //guard:i22
-func (r *Reconciler) followUp(ctx context.Context, rel *v1alpha1.Release, d *effect.Decision, acted error) {
+func (r *Reconciler) storeUnrecorded(ctx context.Context, rel *v1alpha1.Release, d *effect.Decision, acted error) {
 	l := &r.memory.of(rel).ledger
 	if act.IsOutdated(acted) && d.Promotes() { // without Services, only this makes the next decision cancel it
 		l.forget(evidence.SwitchID(rel, d.Status.Switch))
 	}
-	missing, retry := l.claim(&d.Status, r.Now())
-	if d.WakeBy(retry); len(missing) == 0 {
+	missing, retry := l.claimMissing(&d.Status, r.Now())
+	d.WakeBy(retry)
+	if len(missing) == 0 {
 		return
 	}
 	logger := log.FromContext(ctx)
 	work := func(ctx context.Context) {
-		defer l.release()
-		if err := r.store(ctx, l, missing); err != nil {
+		defer l.endClaim()
+		ctx = act.WithReason(log.IntoContext(ctx, logger), "status.unrecorded has an event that auditors do not have yet")
+		if err := r.storeRecords(ctx, l, missing); err != nil {
 			logger.Error(err, "Cannot store an audit record", "retryAfter", appendDelay.String())
 		}
 	}
@@ -138,8 +142,8 @@ func (r *Reconciler) followUp(ctx context.Context, rel *v1alpha1.Release, d *eff
 	d.WakeBy(r.Now())
 }
 
-// claim returns the records that the caller has to store now, or when to ask again.
-func (l *ledger) claim(st *v1alpha1.ReleaseStatus, now time.Time) (missing []record.Record, retry time.Time) {
+// claimMissing returns the records that the caller has to store now, or when to ask again.
+func (l *ledger) claimMissing(st *v1alpha1.ReleaseStatus, now time.Time) (missing []record.Record, retry time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	missing, _ = l.stored.Missing(st)
@@ -159,7 +163,7 @@ func (l *ledger) claim(st *v1alpha1.ReleaseStatus, now time.Time) (missing []rec
 	return missing, time.Time{}
 }
 
-func (l *ledger) release() {
+func (l *ledger) endClaim() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.busy = false
@@ -177,10 +181,10 @@ func (l *ledger) has(id string) bool {
 	return slices.Contains(l.stored, id)
 }
 
-// store appends records in order, and stops at the first error.
+// storeRecords appends records in order, and stops at the first error.
 //
 //guard:i22
-func (r *Reconciler) store(ctx context.Context, l *ledger, records []record.Record) error {
+func (r *Reconciler) storeRecords(ctx context.Context, l *ledger, records []record.Record) error {
 	if r.Audit == nil {
 		return errors.New("the operator has no store for audit records")
 	}
@@ -191,23 +195,28 @@ func (r *Reconciler) store(ctx context.Context, l *ledger, records []record.Reco
 		ctx, cancel := context.WithTimeout(ctx, appendTime)
 		err := r.Audit.Append(ctx, &next)
 		cancel()
-		if l.note(next.ID, err, r.Now()); err != nil {
+		act.LogWrite(ctx, "create", "AuditRecord of type "+string(next.Type), err)
+		l.noteResult(next.ID, err, r.Now())
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (l *ledger) note(id string, err error, now time.Time) {
+func (l *ledger) noteResult(id string, err error, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err == nil {
 		l.stored = append(evidence.Stored{id}, l.stored[:min(len(l.stored), storedLimit)]...)
-		l.failure, l.failures = "", 0
+		l.failure = ""
+		l.failures = 0
 		return
 	}
-	if l.failures++; l.failures == 1 {
-		l.firstFailure, l.failure = now, err.Error() // later errors would change the status each time
+	l.failures++
+	if l.failures == 1 {
+		l.firstFailure = now
+		l.failure = err.Error() // later errors would change the status each time
 	}
 	l.lastFailure = now
 }

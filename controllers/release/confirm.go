@@ -41,31 +41,35 @@ type Authorizer interface {
 //
 //guard:i1
 func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decision) (effect.Decision, error) {
-	reviews, passes := reviewed(w.Release.Status, d.Status), d.GateReason()
-	if d.ColorToReread == "" && !reviews && passes == "" {
+	acceptsReview := completesReview(w.Release.Status, d.Status)
+	passesGate := d.GateReason() != ""
+	if d.ColorToReread == "" && !acceptsReview && !passesGate {
 		return d, nil
 	}
+
+	// Ask RBAC, the API server and the self-test at the same time. Each answer replaces another part of the World.
 	var rbac sync.WaitGroup
 	var reviewsErr, votesErr, podsErr error
-	if reviews {
+	if acceptsReview {
 		rbac.Go(func() { reviewsErr = r.authorizeReviews(ctx, &w) })
 	}
-	if passes == v1alpha1.SwitchPromote {
+	if d.GateReason() == v1alpha1.SwitchPromote {
 		rbac.Go(func() { votesErr = r.authorizeVotes(ctx, &w) })
 	}
 	if d.ColorToReread != "" {
 		podsErr = observe.RereadPods(ctx, r.Live, &w)
 	}
-	if passes != "" {
+	if passesGate {
 		w.SelfTest = r.Gate.Try(ctx)
 	}
 	rbac.Wait()
 	if err := cmp.Or(votesErr, podsErr); err != nil {
 		return effect.Decision{}, err
 	}
+
 	confirmed := rollout.Decide(w)
 	confirmed.WakeBy(d.WakeAt)
-	if passes != "" && !w.SelfTest.Intact {
+	if passesGate && !w.SelfTest.Intact {
 		confirmed.WakeBy(w.Now.Add(gateRetryDelay))
 	}
 	if reviewsErr != nil {
@@ -75,8 +79,8 @@ func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decisi
 	return confirmed, nil
 }
 
-// reviewed reports whether a pending review of a break-glass is missing from the new status.
-func reviewed(before, after v1alpha1.ReleaseStatus) bool {
+// completesReview reports whether a pending review of a break-glass is missing from the new status.
+func completesReview(before, after v1alpha1.ReleaseStatus) bool {
 	return slices.ContainsFunc(before.Reviews, func(had v1alpha1.PendingReview) bool {
 		return !slices.ContainsFunc(after.Reviews, func(has v1alpha1.PendingReview) bool {
 			return has.ID == had.ID && has.DueTime.Equal(&had.DueTime)
@@ -90,7 +94,8 @@ func reviewed(before, after v1alpha1.ReleaseStatus) bool {
 func (r *Reconciler) authorizeVotes(ctx context.Context, w *world.World) (err error) {
 	for i := range w.Votes {
 		v := &w.Votes[i]
-		if v.Permitted, err = r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted); err != nil {
+		v.Permitted, err = r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted)
+		if err != nil {
 			return err
 		}
 	}
@@ -104,7 +109,8 @@ func (r *Reconciler) authorizeReviews(ctx context.Context, w *world.World) (firs
 	for i := range w.BreakGlassReviews {
 		v := &w.BreakGlassReviews[i]
 		still, err := r.stillPermitted(ctx, access.Person{User: v.User, Groups: v.Groups}, w.Release.Namespace, v.Permitted)
-		v.Permitted, first = still, cmp.Or(first, err)
+		v.Permitted = still
+		first = cmp.Or(first, err)
 	}
 	return first
 }

@@ -49,13 +49,14 @@ func (m *memory) of(rel *v1alpha1.Release) *learned {
 
 func (m *memory) forget(release types.NamespacedName) { m.releases.Delete(release) }
 
-// recall adds the memory to a World. watched is since when the checks run without a break. Time in which the
+// addToWorld adds the memory to a World. watched is since when the checks run without a break. Time in which the
 // operator could not read the Pods is a break, too.
 //
 //guard:i3
-func (m *memory) recall(w *world.World, watched time.Time) {
+func (m *memory) addToWorld(w *world.World, watched time.Time) {
 	l := m.of(&w.Release)
-	if w.PostponedSince = l.postponed; l.generation == w.Release.Generation {
+	w.PostponedSince = l.postponed
+	if l.generation == w.Release.Generation {
 		w.RefusedWrite = l.refused
 	}
 	if !l.unread.IsZero() && w.Now.Sub(l.unread) >= unreadFor {
@@ -64,7 +65,9 @@ func (m *memory) recall(w *world.World, watched time.Time) {
 	if l.readAgain.After(watched) {
 		watched = l.readAgain
 	}
-	w.TemplateWrites, w.PartWrites, w.WatchedSince = l.written, l.parts, watched.Truncate(time.Microsecond)
+	w.TemplateWrites = l.written
+	w.PartWrites = l.parts
+	w.WatchedSince = watched.Truncate(time.Microsecond)
 }
 
 // unreadSince records a failed read, and returns since when reads fail.
@@ -76,10 +79,10 @@ func (m *memory) unreadSince(rel *v1alpha1.Release, now time.Time) time.Time {
 	return l.unread
 }
 
-func (m *memory) read(rel *v1alpha1.Release) { m.of(rel).unread = time.Time{} }
+func (m *memory) noteSuccessfulRead(rel *v1alpha1.Release) { m.of(rel).unread = time.Time{} }
 
-// committed remembers whether the write of the status is done or postponed.
-func (m *memory) committed(w *world.World, postponed bool) {
+// noteCommit remembers whether the write of the status is done or postponed.
+func (m *memory) noteCommit(w *world.World, postponed bool) {
 	if l := m.of(&w.Release); !postponed {
 		l.postponed = time.Time{}
 	} else if l.postponed.IsZero() {
@@ -87,22 +90,24 @@ func (m *memory) committed(w *world.World, postponed bool) {
 	}
 }
 
-// outdated reports whether a World has a Deployment from before the operator scaled it.
+// cacheIsOutdated reports whether a World has a Deployment from before the operator scaled it.
 //
 //guard:i2
-func (m *memory) outdated(w *world.World) bool {
+func (m *memory) cacheIsOutdated(w *world.World) bool {
 	versions := m.of(&w.Release).outdated
 	return slices.Contains(versions, w.Blue.ResourceVersion) || slices.Contains(versions, w.Green.ResourceVersion)
 }
 
-// record remembers the result of all writes of a decision, and reports whether an earlier refusal is
+// noteActionResult remembers the result of all writes of a decision, and reports whether an earlier refusal is
 // over. Any other error says nothing about that.
-func (m *memory) record(rel *v1alpha1.Release, err error) (over bool) {
+func (m *memory) noteActionResult(rel *v1alpha1.Release, err error) (over bool) {
 	switch l := m.of(rel); {
 	case err == nil:
-		over, l.refused = l.refused != "", ""
+		over = l.refused != ""
+		l.refused = ""
 	case act.IsRefused(err):
-		l.refused, l.generation = err.Error(), rel.Generation
+		l.refused = err.Error()
+		l.generation = rel.Generation
 	}
 	return over
 }

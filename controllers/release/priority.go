@@ -34,13 +34,15 @@ const (
 //
 //guard:i14
 func priorityOf(rel *v1alpha1.Release, st *v1alpha1.ReleaseStatus) int {
-	sw, active := st.Switch, st.Active
+	sw := st.Switch
+	active := st.Active
 	// The annotation of a finished rollback stays, but it then names a revision that is no longer active.
 	from, _, _ := strings.Cut(strings.TrimPrefix(rel.Annotations[v1alpha1.RollbackAnnotation], v1alpha1.IrreversiblePrefix), "/")
+	rollbackIsRequested := active != nil && from != "" && from == active.Digest
+	trafficMovesBack := sw.InFlight() && (sw.Reason == v1alpha1.SwitchRollback || sw.Reason == v1alpha1.SwitchRepair)
+	activeIsFailing := active != nil && (active.UnreadyTime != nil || active.FailureTime != nil)
 	switch {
-	case active != nil && from != "" && from == active.Digest,
-		sw.InFlight() && (sw.Reason == v1alpha1.SwitchRollback || sw.Reason == v1alpha1.SwitchRepair),
-		active != nil && (active.UnreadyTime != nil || active.FailureTime != nil):
+	case rollbackIsRequested || trafficMovesBack || activeIsFailing:
 		return rollbackPriority
 	case sw.IsPatchingServices() && len(sw.To.AfterSwitch) > 0:
 		return uncheckedPriority
@@ -64,9 +66,9 @@ func keepPriority(r reconcile.Reconciler) reconcile.Func {
 	}
 }
 
-// prioritized returns a handler that adds the Releases of an object with a priority. before is nil for a new object
+// withPriority returns a handler that adds the Releases of an object with a priority. before is nil for a new object
 // and for a generic event, and after is nil for a deleted object.
-func prioritized(find handler.MapFunc, priority func(before, after client.Object) int) handler.EventHandler {
+func withPriority(find handler.MapFunc, priority func(before, after client.Object) int) handler.EventHandler {
 	add := func(ctx context.Context, q requestQueue, before, after client.Object) {
 		var requests []reconcile.Request
 		for _, o := range []client.Object{before, after} {
@@ -121,7 +123,8 @@ func podPriority(before, after client.Object) int {
 //guard:i14
 func checkPriority(runner checks.Runner) func(_, release client.Object) int {
 	return func(_, release client.Object) int {
-		if slices.ContainsFunc(runner.Results(client.ObjectKeyFromObject(release)), func(r checks.Result) bool { return r.State == v1alpha1.CheckFailed }) {
+		results := runner.Results(client.ObjectKeyFromObject(release))
+		if slices.ContainsFunc(results, func(r checks.Result) bool { return r.State == v1alpha1.CheckFailed }) {
 			return rollbackPriority
 		}
 		return progressPriority

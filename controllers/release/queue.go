@@ -49,7 +49,7 @@ func (q *fairQueue) GetWithPriority() (reconcile.Request, int, bool) {
 		if shutdown {
 			return r, priority, true
 		}
-		if priority, started := q.start(r, priority); started {
+		if priority, started := q.tryToStart(r, priority); started {
 			return r, priority, false
 		}
 		q.PriorityQueue.Done(r)
@@ -68,23 +68,26 @@ func (q *fairQueue) Done(r reconcile.Request) {
 	q.PriorityQueue.Done(r)
 }
 
-// room is how many more reconciles can start in a namespace. Each one is a busy worker more, and a free worker less.
+// freeWorkersFor is how many more reconciles can start in a namespace. Each one is a busy worker more, and a free worker less.
 //
 //guard:i18
-func (q *fairQueue) room(namespace string) int { return max(0, q.free-q.running[namespace]+1) / 2 }
+func (q *fairQueue) freeWorkersFor(namespace string) int {
+	return max(0, q.free-q.running[namespace]+1) / 2
+}
 
-// start gives a request a worker if there is room for it and for all that are ahead of it. Otherwise the request waits.
+// tryToStart gives a request a worker if there is room for it and for all that are ahead of it. Otherwise the request waits.
 // So a Release that changes all the time cannot keep its worker.
 //
 //guard:i18
-func (q *fairQueue) start(r reconcile.Request, priority int) (highest int, started bool) {
+func (q *fairQueue) tryToStart(r reconcile.Request, priority int) (highest int, started bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	defer q.requeue(r.Namespace)
 	line := q.waiting[r.Namespace]
 	place := slices.IndexFunc(line, func(w waiter) bool { return w.request == r })
 	if place >= 0 && line[place].priority < priority {
-		line, place = slices.Delete(line, place, place+1), -1
+		line = slices.Delete(line, place, place+1) // it gets a new place for its higher priority
+		place = -1
 	}
 	if place < 0 {
 		for place = len(line); place > 0 && line[place-1].priority < priority; {
@@ -92,13 +95,16 @@ func (q *fairQueue) start(r reconcile.Request, priority int) (highest int, start
 		}
 		line = slices.Insert(line, place, waiter{request: r, priority: priority})
 	}
-	highest, started, line[place].queued = line[place].priority, place < q.room(r.Namespace), false
+	line[place].queued = false
+	highest = line[place].priority
+	started = place < q.freeWorkersFor(r.Namespace)
 	if started {
 		line = slices.Delete(line, place, place+1)
 		q.running[r.Namespace]++
 		q.free--
 	}
-	if q.waiting[r.Namespace] = line; len(line) == 0 {
+	q.waiting[r.Namespace] = line
+	if len(line) == 0 {
 		delete(q.waiting, r.Namespace)
 	}
 	return highest, started
@@ -109,7 +115,7 @@ func (q *fairQueue) start(r reconcile.Request, priority int) (highest int, start
 //guard:i18
 func (q *fairQueue) requeue(namespace string) {
 	line := q.waiting[namespace]
-	for i := range min(len(line), q.room(namespace)) {
+	for i := range min(len(line), q.freeWorkersFor(namespace)) {
 		if w := &line[i]; !w.queued {
 			w.queued = true
 			q.AddWithOpts(priorityqueue.AddOpts{Priority: new(w.priority)}, w.request)

@@ -254,13 +254,13 @@ func TestPriorityOfEvents(t *testing.T) {
 		"a check passes":                     {check: v1alpha1.CheckPassed},
 	} {
 		q := priorityqueue.New[reconcile.Request]("")
-		h := prioritized(itself, releasePriority)
+		h := withPriority(releaseItself, releasePriority)
 		if _, isPod := tc.before.(*corev1.Pod); isPod {
-			h = prioritized(byLabel, podPriority)
+			h = withPriority(byLabel, podPriority)
 		}
 		switch {
 		case tc.check != "":
-			prioritized(itself, checkPriority(oneResult{state: tc.check})).Generic(t.Context(), event.GenericEvent{Object: plain}, q)
+			withPriority(releaseItself, checkPriority(oneResult{state: tc.check})).Generic(t.Context(), event.GenericEvent{Object: plain}, q)
 		case tc.before == nil:
 			h.Create(t.Context(), event.CreateEvent{Object: tc.after, IsInInitialList: true}, q)
 		case tc.after == nil:

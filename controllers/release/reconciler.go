@@ -115,27 +115,27 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		}
 		return reconcile.Result{}, fmt.Errorf("get Release %s: %w", req, err)
 	}
-	w, err := r.read(ctx, rel)
+	w, err := r.readWorld(ctx, rel)
 	if err != nil {
-		return r.unread(ctx, rel, err)
+		return r.handleReadFailure(ctx, rel, err)
 	}
-	if r.memory.outdated(&w) {
+	if r.memory.cacheIsOutdated(&w) {
 		return reconcile.Result{RequeueAfter: conflictDelay}, nil
 	}
 	decision, err := r.confirm(ctx, w, rollout.Decide(w))
 	if err != nil {
-		return r.unread(ctx, rel, err)
+		return r.handleReadFailure(ctx, rel, err)
 	}
-	r.memory.read(rel)
-	result, err := r.apply(ctx, rel, &w, decision)
+	r.memory.noteSuccessfulRead(rel)
+	result, err := r.carryOut(ctx, rel, &w, decision)
 	result.Priority = new(priorityOf(rel, &decision.Status))
 	return result, err
 }
 
-// read returns everything that a decision depends on.
+// readWorld returns everything that a decision depends on.
 //
 //guard:i1
-func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (world.World, error) {
+func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha1.Release) (world.World, error) {
 	// The gate comes first. A new leader may still have old keys, and its gate is not intact until it has the current ones.
 	var gate world.SelfTest
 	if r.Gate != nil {
@@ -150,48 +150,64 @@ func (r *Reconciler) read(ctx context.Context, rel *v1alpha1.Release) (world.Wor
 	if err != nil {
 		return w, err
 	}
-	w.SelfTest, w.URL, w.OperatorVersion = gate, rel.PageURL(r.WebURL), v1alpha1.Version
-	r.memory.recall(&w, watched)
+	w.SelfTest = gate
+	w.URL = rel.PageURL(r.WebURL)
+	w.OperatorVersion = v1alpha1.Version
+	r.memory.addToWorld(&w, watched)
 	r.readAudit(&w)
 	return w, nil
 }
 
-// apply commits a decision, acts on it, and reports it.
+// carryOut commits a decision, acts on it, and reports it.
 //
 //guard:i9
-func (r *Reconciler) apply(ctx context.Context, rel *v1alpha1.Release, w *world.World, decision effect.Decision) (reconcile.Result, error) {
+func (r *Reconciler) carryOut(
+	ctx context.Context, rel *v1alpha1.Release, w *world.World, decision effect.Decision,
+) (reconcile.Result, error) {
+	// Commit.
 	before := rel.Status
 	decision, postponed := rollout.Postpone(w, evidence.Track(w, decision, r.Verifier))
 	if err := r.commit(ctx, rel, decision); err != nil {
 		return r.retryAfter(err)
 	}
-	r.memory.committed(w, postponed)
+	r.memory.noteCommit(w, postponed)
+
+	// Act.
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
 	rel.Labels = w.Release.Labels // they can come from spec.workloadRef
 	learned := r.memory.of(rel)
-	actor := &act.Actor{Client: act.WithDebugLog(r.Client), Live: r.Live, Hasher: r.Hasher, Now: r.Now, Written: learned.written, PartsWritten: learned.parts}
-	actor.Append = func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, rel, a) }
+	actor := &act.Actor{
+		Client:       act.WithDebugLog(r.Client),
+		Live:         r.Live,
+		Hasher:       r.Hasher,
+		Now:          r.Now,
+		Append:       func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, rel, a) },
+		Written:      learned.written,
+		PartsWritten: learned.parts,
+	}
 	err := actor.Do(ctx, rel, decision.Actions)
-	r.followUp(ctx, rel, &decision, err)
+	r.storeUnrecorded(ctx, rel, &decision, err)
 	learned.outdated = actor.Outdated
-	notices := decision.Events
+
+	// Report.
+	events := decision.Events
 	if act.IsRefused(err) {
-		notices = append(slices.Clone(notices), effect.WriteRefusedEvent(err.Error()))
+		events = append(slices.Clone(events), effect.WriteRefusedEvent(err.Error()))
 	}
-	if r.Reporter != nil && (len(notices) > 0 || !postponed) {
-		r.Reporter.Report(rel, before, notices)
+	if r.Reporter != nil && (len(events) > 0 || !postponed) {
+		r.Reporter.Report(rel, before, events)
 	}
-	return r.schedule(ctx, rel, decision, err)
+	return r.scheduleNext(ctx, rel, decision, err)
 }
 
-// schedule returns when the operator decides again. err is the error of the actions.
+// scheduleNext returns when the operator decides again. err is the error of the actions.
 //
 //guard:i12
-func (r *Reconciler) schedule(ctx context.Context, rel *v1alpha1.Release, decision effect.Decision, err error) (reconcile.Result, error) {
-	over := r.memory.record(rel, err)
+func (r *Reconciler) scheduleNext(ctx context.Context, rel *v1alpha1.Release, decision effect.Decision, err error) (reconcile.Result, error) {
+	over := r.memory.noteActionResult(rel, err)
 	if act.IsRefused(err) {
 		log.FromContext(ctx).Error(err, "The API server refused a write")
-		next := r.wake(decision)
+		next := r.requeueAtWakeTime(decision)
 		if next.RequeueAfter == 0 || next.RequeueAfter > maxBackoff {
 			next.RequeueAfter = maxBackoff
 		}
@@ -203,7 +219,7 @@ func (r *Reconciler) schedule(ctx context.Context, rel *v1alpha1.Release, decisi
 	if over {
 		return reconcile.Result{RequeueAfter: time.Millisecond}, nil // the status still has the refusal
 	}
-	return r.wake(decision), nil
+	return r.requeueAtWakeTime(decision), nil
 }
 
 // commit writes the status before the operator changes anything else. The patch fails if the
@@ -231,13 +247,14 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d effect
 	d.Status.UID = cmp.Or(d.Status.UID, string(rel.UID))
 	patch = patch.Set(d.Status, "status")
 	written := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name}}
-	err := act.Moved(r.Client.Status().Patch(ctx, written, patch))
+	err := act.AsConflict(r.Client.Status().Patch(ctx, written, patch))
 	act.LogWrite(act.WithReason(ctx, whyStatusChanges(d)), "patch", "Release/"+rel.Name+"/status", err)
 	if err != nil {
 		return fmt.Errorf("write the status of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
 	// The spec and metadata stay as they were when the operator decided on the actions.
-	rel.Status, rel.ResourceVersion = written.Status, written.ResourceVersion
+	rel.Status = written.Status
+	rel.ResourceVersion = written.ResourceVersion
 	return nil
 }
 
@@ -251,16 +268,18 @@ func whyStatusChanges(d effect.Decision) string {
 }
 
 // verifyStatus returns a conflict if the API server has a newer status than rel. Actions that need no new status still
-// must not follow from an outdated one. With votes, it does so for any change of the Release.
+// must not follow from an outdated one. If the actions need votes, it does so for any change of the Release.
 //
 //guard:i7
-func (r *Reconciler) verifyStatus(ctx context.Context, rel *v1alpha1.Release, votes bool) error {
+func (r *Reconciler) verifyStatus(ctx context.Context, rel *v1alpha1.Release, needsVotes bool) error {
 	live := &v1alpha1.Release{}
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(rel), live); err != nil {
 		return fmt.Errorf("get Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
-	if live.UID != rel.UID || live.Status.Writes != rel.Status.Writes || votes && live.ResourceVersion != rel.ResourceVersion {
-		return act.Changed("the status")
+	statusChanged := live.UID != rel.UID || live.Status.Writes != rel.Status.Writes
+	votesMayHaveChanged := needsVotes && live.ResourceVersion != rel.ResourceVersion
+	if statusChanged || votesMayHaveChanged {
+		return act.ChangedError("the status")
 	}
 	return nil
 }
@@ -268,12 +287,13 @@ func (r *Reconciler) verifyStatus(ctx context.Context, rel *v1alpha1.Release, vo
 // unreadFor is how long reads may fail before the status says so.
 const unreadFor = 5 * time.Second
 
-// unread handles a failed read. If that lasts, it reports in the status that the rest of it can be outdated.
+// handleReadFailure handles a failed read. If that lasts, it reports in the status that the rest of it can be outdated.
 //
 //guard:i12
-func (r *Reconciler) unread(ctx context.Context, rel *v1alpha1.Release, err error) (reconcile.Result, error) {
+func (r *Reconciler) handleReadFailure(ctx context.Context, rel *v1alpha1.Release, err error) (reconcile.Result, error) {
 	if now := r.Now(); now.Sub(r.memory.unreadSince(rel, now)) >= unreadFor {
-		before, d := rel.Status, status.ReportReadFailure(rel, err.Error(), now)
+		before := rel.Status
+		d := status.ReportReadFailure(rel, err.Error(), now)
 		if r.commit(ctx, rel, d) == nil && r.Reporter != nil {
 			r.Reporter.Report(rel, before, d.Events)
 		}
@@ -295,8 +315,8 @@ func (r *Reconciler) retryAfter(err error) (reconcile.Result, error) {
 	return reconcile.Result{}, err
 }
 
-// wake schedules the next reconcile if time alone will change the decision.
-func (r *Reconciler) wake(d effect.Decision) reconcile.Result {
+// requeueAtWakeTime schedules the next reconcile if time alone will change the decision.
+func (r *Reconciler) requeueAtWakeTime(d effect.Decision) reconcile.Result {
 	if d.WakeAt.IsZero() {
 		return reconcile.Result{}
 	}

@@ -90,7 +90,7 @@ func TestReviewed(t *testing.T) {
 		"BrokeAgain": {waiting(first), waiting(again), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := reviewed(tc.before, tc.after); got != tc.want {
+			if got := completesReview(tc.before, tc.after); got != tc.want {
 				t.Errorf("got %v", got)
 			}
 		})

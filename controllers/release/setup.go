@@ -122,11 +122,12 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	policySpec := builder.WithPredicates(predicate.Funcs{UpdateFunc: policyChanged})
 	workers := max(1, o.Workers)
 	labeled := handler.EnqueueRequestsFromMapFunc(byLabel)
+	byEndpoints := handler.EnqueueRequestsFromMapFunc(r.byEndpoints)
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").
-		Watches(&v1alpha1.Release{}, prioritized(itself, releasePriority)).
+		Watches(&v1alpha1.Release{}, withPriority(releaseItself, releasePriority)).
 		Watches(&appsv1.Deployment{}, labeled, builder.WithPredicates(caches.Changed)).
-		Watches(&corev1.Pod{}, prioritized(byLabel, podPriority), builder.WithPredicates(caches.Changed)).
+		Watches(&corev1.Pod{}, withPriority(byLabel, podPriority), builder.WithPredicates(caches.Changed)).
 		Watches(&batchv1.Job{}, labeled).
 		Watches(&batchv1.CronJob{}, labeled, builder.WithPredicates(caches.Changed)).
 		Watches(&appsv1.ControllerRevision{}, labeled).
@@ -137,10 +138,10 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byAttestation)).
 		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy), policySpec).
-		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.all)).
+		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.allReleases)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
-		WatchesRawSource(source.Kind[client.Object](foreign, caches.BlankEndpointSlice(), handler.EnqueueRequestsFromMapFunc(r.byEndpoints))).
-		WatchesRawSource(source.Channel(changed, prioritized(itself, checkPriority(runner)))).
+		WatchesRawSource(source.Kind[client.Object](foreign, caches.BlankEndpointSlice(), byEndpoints)).
+		WatchesRawSource(source.Channel(changed, withPriority(releaseItself, checkPriority(runner)))).
 		WithOptions(controller.Options{
 			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
 			MaxConcurrentReconciles: workers,
@@ -154,7 +155,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 		b.WatchesRawSource(source.Kind(sourceCache, kind, labeled, caches.Changed))
 	}
 	if o.ReconcileAll != nil {
-		b.WatchesRawSource(source.Channel(o.ReconcileAll, handler.EnqueueRequestsFromMapFunc(r.all)))
+		b.WatchesRawSource(source.Channel(o.ReconcileAll, handler.EnqueueRequestsFromMapFunc(r.allReleases)))
 	}
 	return b.Complete(keepPriority(r))
 }
@@ -179,7 +180,7 @@ func serviceNames(o client.Object) []string {
 
 func configNames(o client.Object) []string { return caches.ConfigKeys(o.(*v1alpha1.Release)) }
 
-func itself(_ context.Context, release client.Object) []reconcile.Request {
+func releaseItself(_ context.Context, release client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(release)}}
 }
 
@@ -194,24 +195,25 @@ func byLabel(_ context.Context, o client.Object) []reconcile.Request {
 // byService finds the Release that owns a Service, and Releases that wait for the Service to
 // exist.
 func (r *Reconciler) byService(ctx context.Context, o client.Object) []reconcile.Request {
-	return append(byLabel(ctx, o), r.naming(ctx, client.ObjectKeyFromObject(o))...)
+	return append(byLabel(ctx, o), r.releasesNaming(ctx, client.ObjectKeyFromObject(o))...)
 }
 
 // byEndpoints finds the Releases that use the Service of an EndpointSlice.
 func (r *Reconciler) byEndpoints(ctx context.Context, o client.Object) []reconcile.Request {
-	return r.naming(ctx, types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetLabels()[discoveryv1.LabelServiceName]})
+	return r.releasesNaming(ctx, types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetLabels()[discoveryv1.LabelServiceName]})
 }
 
-// naming finds the Releases that use a Service as their active or preview Service.
-func (r *Reconciler) naming(ctx context.Context, service types.NamespacedName) []reconcile.Request {
-	return r.releases(ctx, client.InNamespace(service.Namespace), client.MatchingFields{serviceIndex: service.Name})
+// releasesNaming finds the Releases that use a Service as their active or preview Service.
+func (r *Reconciler) releasesNaming(ctx context.Context, service types.NamespacedName) []reconcile.Request {
+	return r.listReleases(ctx, client.InNamespace(service.Namespace), client.MatchingFields{serviceIndex: service.Name})
 }
 
 // byConfig finds the Releases whose template uses a ConfigMap or Secret. For a copy, it also
 // finds the Release that the copy belongs to.
 func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.MapFunc {
 	return func(ctx context.Context, o client.Object) []reconcile.Request {
-		users := r.releases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.ConfigKey(kind, o.GetName())})
+		usesObject := client.MatchingFields{configIndex: caches.ConfigKey(kind, o.GetName())}
+		users := r.listReleases(ctx, client.InNamespace(o.GetNamespace()), usesObject)
 		return append(byLabel(ctx, o), users...)
 	}
 }
@@ -230,14 +232,14 @@ func (r *Reconciler) byAttestation(ctx context.Context, o client.Object) []recon
 	}) {
 		return nil
 	}
-	return r.releases(ctx, client.InNamespace(o.GetNamespace()))
+	return r.listReleases(ctx, client.InNamespace(o.GetNamespace()))
 }
 
 // byBudget finds the Releases whose Pods a PodDisruptionBudget can cover.
 func (r *Reconciler) byBudget(ctx context.Context, o client.Object) (requests []reconcile.Request) {
 	for _, name := range caches.ConcernedReleases(o) {
 		if name == caches.AnyRelease {
-			return r.releases(ctx, client.InNamespace(o.GetNamespace()))
+			return r.listReleases(ctx, client.InNamespace(o.GetNamespace()))
 		}
 		requests = append(requests, reconcile.Request{NamespacedName: types.NamespacedName{Namespace: o.GetNamespace(), Name: name}})
 	}
@@ -252,7 +254,7 @@ func policyChanged(e event.UpdateEvent) bool {
 
 // byPolicy finds the Releases in the namespaces of an ApprovalPolicy.
 func (r *Reconciler) byPolicy(ctx context.Context, o client.Object) []reconcile.Request {
-	return slices.DeleteFunc(r.releases(ctx), func(release reconcile.Request) bool {
+	return slices.DeleteFunc(r.listReleases(ctx), func(release reconcile.Request) bool {
 		return !approval.Covers(o.(*v1alpha1.ApprovalPolicy), release.Namespace)
 	})
 }
@@ -286,13 +288,13 @@ func addListed(queue requestQueue, before, after *v1alpha1.ReleaseIndex) {
 	}
 }
 
-// all finds all Releases. It is for objects that many of them use and that rarely change.
-func (r *Reconciler) all(ctx context.Context, _ client.Object) []reconcile.Request {
-	return r.releases(ctx)
+// allReleases finds all Releases. It is for objects that many of them use and that rarely change.
+func (r *Reconciler) allReleases(ctx context.Context, _ client.Object) []reconcile.Request {
+	return r.listReleases(ctx)
 }
 
-// releases lists the names of Releases in the cache.
-func (r *Reconciler) releases(ctx context.Context, options ...client.ListOption) []reconcile.Request {
+// listReleases lists the names of Releases in the cache.
+func (r *Reconciler) listReleases(ctx context.Context, options ...client.ListOption) []reconcile.Request {
 	var list v1alpha1.ReleaseList
 	if err := r.Client.List(ctx, &list, append(options, client.UnsafeDisableDeepCopy)...); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Cannot list the Releases that use a changed object")

@@ -25,6 +25,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -81,10 +82,10 @@ type Actor struct {
 //guard:i14
 func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []effect.Action) (refused error) {
 	for _, action := range actions {
-		err := a.do(WithReason(ctx, action.Why()), rel, action)
+		err := a.doAction(WithReason(ctx, action.Why()), rel, action)
 		a.disownWritten(WithReason(ctx, effect.DisownFields{}.Why()), rel.Namespace)
 		switch {
-		case IsRefused(err) && independent(action):
+		case IsRefused(err) && isIndependent(action):
 			refused = cmp.Or(refused, err)
 		case err != nil:
 			return err
@@ -93,13 +94,13 @@ func (a *Actor) Do(ctx context.Context, rel *v1alpha1.Release, actions []effect.
 	return refused
 }
 
-// independent reports whether no later action of a decision relies on this one.
-func independent(action effect.Action) bool {
+// isIndependent reports whether no later action of a decision relies on this one.
+func isIndependent(action effect.Action) bool {
 	switch action := action.(type) {
 	case effect.Delete:
 		return action.Kind == effect.Pod
-	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart, effect.RotateSecret, effect.ApplyPart,
-		effect.ShowPods, effect.RunOnce:
+	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
+		effect.RotateSecret, effect.ApplyPart, effect.ShowPods, effect.RunOnce:
 		return true
 	}
 	return false
@@ -107,11 +108,14 @@ func independent(action effect.Action) bool {
 
 // IsRefused reports whether the API server will refuse a write until somebody fixes the cause.
 func IsRefused(err error) bool {
-	return (apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsRequestEntityTooLargeError(err)) &&
-		!apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
+		return false
+	}
+	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) ||
+		apierrors.IsRequestEntityTooLargeError(err)
 }
 
-func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Action) error {
+func (a *Actor) doAction(ctx context.Context, rel *v1alpha1.Release, action effect.Action) error {
 	switch action := action.(type) {
 	case effect.AddFinalizer:
 		return a.setFinalizer(ctx, rel, true)
@@ -122,7 +126,7 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 	case effect.NarrowSelector:
 		return a.narrowSelector(ctx, rel, action)
 	case effect.AlignSelector:
-		return a.patchService(ctx, rel.Namespace, action.Seen, change{selector: action.With})
+		return a.patchService(ctx, rel.Namespace, action.Seen, serviceChange{selector: action.With})
 	case effect.DisownFields:
 		return a.disownFields(ctx, rel.Namespace, action)
 	case effect.MarkService:
@@ -146,9 +150,9 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 	case effect.CreateJob:
 		return a.createJob(ctx, rel, action)
 	case effect.Scale:
-		return a.scale(ctx, rel, action)
+		return a.scaleDeployment(ctx, rel, action)
 	case effect.Restart:
-		return a.restart(ctx, rel, action)
+		return a.restartDeployment(ctx, rel, action)
 	case effect.RoutePreview:
 		return a.routePreview(ctx, rel, action)
 	case effect.Append:
@@ -158,7 +162,7 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 	case effect.ShiftTraffic:
 		return a.shiftTraffic(ctx, rel, action)
 	case effect.Fence:
-		return a.fence(ctx, rel, action)
+		return a.fenceServices(ctx, rel, action)
 	case effect.PauseSource:
 		return a.pauseSource(ctx, rel, action)
 	case effect.ShowPods:
@@ -172,9 +176,9 @@ func (a *Actor) do(ctx context.Context, rel *v1alpha1.Release, action effect.Act
 	case effect.OrphanService:
 		return a.orphanService(ctx, rel, action)
 	case effect.Orphan:
-		return a.orphan(ctx, rel, action)
+		return a.orphanObject(ctx, rel, action)
 	case effect.Delete:
-		return a.delete(ctx, rel, action)
+		return a.deleteObject(ctx, rel, action)
 	}
 	return fmt.Errorf("unknown action %T", action)
 }
@@ -205,7 +209,7 @@ func (a *Actor) verifyPolicies(ctx context.Context, namespace string, judged []a
 		return fmt.Errorf("read the ApprovalPolicies before the switch: %w", err)
 	}
 	live := approval.Applicable(policies.Items, namespace)
-	if len(live) != len(judged) || len(live) > 0 && !reflect.DeepEqual(live, judged) {
+	if !slices.EqualFunc(live, judged, func(a, b approval.Policy) bool { return reflect.DeepEqual(a, b) }) {
 		return ErrPoliciesChanged
 	}
 	return nil

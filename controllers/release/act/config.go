@@ -29,7 +29,7 @@ const direct = client.DisableReadYourWritesConsistency
 //
 //guard:i1
 func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.ConfigCopy) error {
-	source, hash, err := a.config(ctx, rel.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name})
+	source, hash, err := a.readConfig(ctx, rel.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name})
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,8 @@ func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha1.Release, c v1alpha
 	next := copyOf(rel, c, source)
 	if secret, is := next.(*corev1.Secret); is && c.Rotates {
 		secret.Immutable = nil
-		if secret.Annotations[v1alpha1.RotationAnnotation], err = a.Hasher.Sign(secret, configcopy.Seal{Approved: hash, Synced: hash}); err != nil {
+		secret.Annotations[v1alpha1.RotationAnnotation], err = a.Hasher.Sign(secret, configcopy.Seal{Approved: hash, Synced: hash})
+		if err != nil {
 			return fmt.Errorf("sign Secret %s/%s: %w", rel.Namespace, c.Copy, err)
 		}
 	}
@@ -51,16 +52,24 @@ func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha1.Release, c v1alpha
 
 // restoreOriginal creates a ConfigMap or Secret with the data of its copy. It is an ordinary object, which people can change.
 func (a *Actor) restoreOriginal(ctx context.Context, rel *v1alpha1.Release, r effect.RestoreOriginal) error {
-	copied, key := caches.BlankConfig(rel.Namespace, v1alpha1.ConfigRef{Kind: r.Kind, Name: r.Copy}), client.ObjectKey{Namespace: rel.Namespace, Name: r.Copy}
+	copied := caches.BlankConfig(rel.Namespace, v1alpha1.ConfigRef{Kind: r.Kind, Name: r.Copy})
+	key := client.ObjectKey{Namespace: rel.Namespace, Name: r.Copy}
 	if err := a.Live.Get(ctx, key, copied); err != nil {
 		return fmt.Errorf("get %s %s: %w", r.Kind, key, err)
 	}
-	meta := metav1.ObjectMeta{Namespace: rel.Namespace, Name: r.Name, Labels: inherit(rel, copied.GetLabels(), nil), OwnerReferences: ownerReferences(r.Owners)}
+	meta := metav1.ObjectMeta{
+		Namespace:       rel.Namespace,
+		Name:            r.Name,
+		Labels:          inheritedLabels(rel, copied.GetLabels(), nil),
+		OwnerReferences: ownerReferences(r.Owners),
+	}
 	switch o := copied.(type) {
 	case *corev1.Secret:
-		o.ObjectMeta, o.Immutable = meta, nil
+		o.ObjectMeta = meta
+		o.Immutable = nil
 	case *corev1.ConfigMap:
-		o.ObjectMeta, o.Immutable = meta, nil
+		o.ObjectMeta = meta
+		o.Immutable = nil
 	}
 	if err := a.Client.Create(ctx, copied, direct); client.IgnoreAlreadyExists(err) != nil {
 		return fmt.Errorf("create %s %s/%s: %w", r.Kind, rel.Namespace, r.Name, err)
@@ -75,7 +84,9 @@ func (a *Actor) restoreOriginal(ctx context.Context, rel *v1alpha1.Release, r ef
 //guard:i1
 func copyOf(rel *v1alpha1.Release, c v1alpha1.ConfigCopy, source client.Object) client.Object {
 	meta := metav1.ObjectMeta{
-		Namespace: rel.Namespace, Name: c.Copy, Labels: inherit(rel, source.GetLabels(), map[string]string{v1alpha1.ReleaseLabel: rel.Name}),
+		Namespace:   rel.Namespace,
+		Name:        c.Copy,
+		Labels:      inheritedLabels(rel, source.GetLabels(), map[string]string{v1alpha1.ReleaseLabel: rel.Name}),
 		Annotations: map[string]string{v1alpha1.ConfigSourceAnnotation: c.Name},
 	}
 	immutable := true
@@ -86,9 +97,9 @@ func copyOf(rel *v1alpha1.Release, c v1alpha1.ConfigCopy, source client.Object) 
 	return &corev1.ConfigMap{ObjectMeta: meta, Immutable: &immutable, Data: original.Data, BinaryData: original.BinaryData}
 }
 
-// config reads a ConfigMap or Secret from the API server, and hashes its data. A missing object
+// readConfig reads a ConfigMap or Secret from the API server, and hashes its data. A missing object
 // counts as empty.
-func (a *Actor) config(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (client.Object, string, error) {
+func (a *Actor) readConfig(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (client.Object, string, error) {
 	object := caches.BlankConfig(namespace, ref)
 	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(object), object); client.IgnoreNotFound(err) != nil {
 		return nil, "", fmt.Errorf("get %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
@@ -113,7 +124,7 @@ func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1a
 			continue
 		}
 		for _, name := range []string{c.Copy, c.Name} {
-			_, hash, err := a.config(ctx, namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: name})
+			_, hash, err := a.readConfig(ctx, namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: name})
 			if err != nil {
 				return err
 			}

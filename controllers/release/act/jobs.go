@@ -49,7 +49,7 @@ func (a *Actor) createJob(ctx context.Context, rel *v1alpha1.Release, c effect.C
 		asCheck(&job.Spec, c.Spec)
 	} else {
 		asStep(&job.Spec, c.Spec)
-		if job.OwnerReferences, err = a.owners(ctx, rel); err != nil { // a foreground deletion of the Release must not stop a step
+		if job.OwnerReferences, err = a.ownersOfRelease(ctx, rel); err != nil { // a foreground deletion of the Release must not stop a step
 			return err
 		}
 	}
@@ -61,7 +61,7 @@ func (a *Actor) createJob(ctx context.Context, rel *v1alpha1.Release, c effect.C
 
 //guard:i20
 func (a *Actor) startJob(ctx context.Context, rel *v1alpha1.Release, s effect.StartJob) error {
-	job := blank(rel, effect.Ref{Kind: effect.Job, Name: s.Name})
+	job := blankObject(rel, effect.Ref{Kind: effect.Job, Name: s.Name})
 	return a.patch(ctx, job, Patch{}.Test(s.UID, "metadata", "uid").Test(true, "spec", "suspend").Set(false, "spec", "suspend"))
 }
 
@@ -76,8 +76,9 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	configcopy.Rewrite(&template, c.Config)
 	speccheck.UsePinned(&template, c.Images)
 	label, task := c.Label()
-	ours, own := map[string]string{v1alpha1.ReleaseLabel: rel.Name, label: task}, map[string]string{v1alpha1.JobLabel: c.Name}
-	template.Labels = labels.Merge(template.Labels, labels.Merge(ours, own))
+	ours := map[string]string{v1alpha1.ReleaseLabel: rel.Name, label: task}
+	selector := map[string]string{v1alpha1.JobLabel: c.Name}
+	template.Labels = labels.Merge(template.Labels, labels.Merge(ours, selector))
 	if !metav1.HasAnnotation(template.ObjectMeta, istioConfig) {
 		metav1.SetMetaDataAnnotation(&template.ObjectMeta, istioConfig, istioWaits)
 	}
@@ -87,21 +88,23 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	environment := speccheck.JobEnvironment(rel, c.Stage, c.Services, c.Color, c.Digest, targets)
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
 		for i := range containers {
-			containers[i].Env = slices.Concat(environment, containers[i].Env)
-			if c.Step != "" { // the Pod then reports its last log lines, so the operator needs no right to read logs
-				containers[i].TerminationMessagePolicy = cmp.Or(containers[i].TerminationMessagePolicy, corev1.TerminationMessageFallbackToLogsOnError)
+			container := &containers[i]
+			container.Env = slices.Concat(environment, container.Env)
+			// The Pod of a step reports its last log lines, so the operator needs no right to read logs.
+			if c.Step != "" && container.TerminationMessagePolicy == "" {
+				container.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
 			}
 		}
 	}
 	listApprovedKeys(&template)
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: c.Name, Labels: inherit(rel, template.Labels, ours),
+			Namespace: rel.Namespace, Name: c.Name, Labels: inheritedLabels(rel, template.Labels, ours),
 			Annotations:     map[string]string{v1alpha1.DigestAnnotation: c.Digest, v1alpha1.TargetsAnnotation: targets},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
 		},
 		Spec: batchv1.JobSpec{
-			Suspend: new(true), ManualSelector: new(true), Selector: &metav1.LabelSelector{MatchLabels: own},
+			Suspend: new(true), ManualSelector: new(true), Selector: &metav1.LabelSelector{MatchLabels: selector},
 			Template: template, TTLSecondsAfterFinished: new(cmp.Or(c.Spec.TTLSecondsAfterFinished, jobTTL)),
 		},
 	}, nil
@@ -113,7 +116,8 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 //guard:i20
 func asStep(job *batchv1.JobSpec, step *v1alpha1.JobCheck) {
 	pod := &job.Template.Spec
-	job.BackoffLimit, pod.RestartPolicy = new(step.BackoffLimit), cmp.Or(pod.RestartPolicy, corev1.RestartPolicyNever)
+	job.BackoffLimit = new(step.BackoffLimit)
+	pod.RestartPolicy = cmp.Or(pod.RestartPolicy, corev1.RestartPolicyNever)
 	if step.TimeoutSeconds == 0 {
 		return
 	}
@@ -134,7 +138,8 @@ func asStep(job *batchv1.JobSpec, step *v1alpha1.JobCheck) {
 func asCheck(job *batchv1.JobSpec, check *v1alpha1.JobCheck) {
 	pod := &job.Template.Spec
 	pod.RestartPolicy = corev1.RestartPolicyNever
-	job.BackoffLimit, job.ActiveDeadlineSeconds = new(int32(0)), new(int64(cmp.Or(check.TimeoutSeconds, jobTimeout))+jobStart)
+	job.BackoffLimit = new(int32(0))
+	job.ActiveDeadlineSeconds = new(int64(cmp.Or(check.TimeoutSeconds, jobTimeout)) + jobStart)
 	rules := []batchv1.PodFailurePolicyRule{{
 		Action:          batchv1.PodFailurePolicyActionIgnore,
 		OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},

@@ -33,11 +33,11 @@ const managedByLabel = "app.kubernetes.io/managed-by"
 // maxInherited limits the labels from each source, because the admission policies limit those of an object.
 const maxInherited = 64
 
-// inherit returns the labels of a new object: those of the Release, then those of its original, then ours. Policies
+// inheritedLabels returns the labels of a new object: those of the Release, then those of its original, then ours. Policies
 // of the cluster often require labels, and tools select by them.
 //
 //guard:i2
-func inherit(rel *v1alpha1.Release, original, ours map[string]string) map[string]string {
+func inheritedLabels(rel *v1alpha1.Release, original, ours map[string]string) map[string]string {
 	labels := map[string]string{}
 	for _, from := range []map[string]string{rel.Labels, original} {
 		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(from)), belongsToATool)
@@ -53,26 +53,29 @@ func inherit(rel *v1alpha1.Release, original, ours map[string]string) map[string
 }
 
 func belongsToATool(key string) bool {
-	domain, _, has := strings.Cut(key, "/")
-	return slices.Contains(ownLabels, key) ||
-		has && slices.ContainsFunc(ownDomains, func(own string) bool { return strings.HasSuffix("."+domain, "."+own) })
+	if slices.Contains(ownLabels, key) {
+		return true
+	}
+	domain, _, hasDomain := strings.Cut(key, "/")
+	return hasDomain && slices.ContainsFunc(ownDomains, func(own string) bool { return strings.HasSuffix("."+domain, "."+own) })
 }
 
 // labelsOf returns the labels of a Service. The cache has only ours.
 func (a *Actor) labelsOf(ctx context.Context, namespace, service string) (map[string]string, error) {
-	svc, key := &corev1.Service{}, client.ObjectKey{Namespace: namespace, Name: service}
+	svc := &corev1.Service{}
+	key := client.ObjectKey{Namespace: namespace, Name: service}
 	if err := a.Live.Get(ctx, key, svc); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("get Service %s: %w", key, err)
 	}
 	return svc.Labels, nil
 }
 
-// owners returns the owners of a color's Deployment. The Release is its controller, so that tools find it. The
+// ownersOfRelease returns the owners of a color's Deployment. The Release is its controller, so that tools find it. The
 // namespace is a second owner, because Kubernetes keeps an object while one of its owners exists. So the active Pods
 // survive a foreground deletion of the Release, and the removal of its CustomResourceDefinition.
 //
 //guard:i17
-func (a *Actor) owners(ctx context.Context, rel *v1alpha1.Release) ([]metav1.OwnerReference, error) {
+func (a *Actor) ownersOfRelease(ctx context.Context, rel *v1alpha1.Release) ([]metav1.OwnerReference, error) {
 	namespace := &corev1.Namespace{}
 	if err := a.Client.Get(ctx, client.ObjectKey{Name: rel.Namespace}, namespace); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("get namespace %s: %w", rel.Namespace, err)
@@ -91,11 +94,11 @@ func (a *Actor) owners(ctx context.Context, rel *v1alpha1.Release) ([]metav1.Own
 //
 //guard:i1
 func (a *Actor) withMetadata(ctx context.Context, rel *v1alpha1.Release, p Patch) (Patch, error) {
-	labels := inherit(rel, nil, nil)
+	labels := inheritedLabels(rel, nil, nil)
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		p = p.Set(labels[key], "metadata", "labels", key)
 	}
-	owners, err := a.owners(ctx, rel)
+	owners, err := a.ownersOfRelease(ctx, rel)
 	if len(owners) > 0 {
 		p = p.Set(owners, "metadata", "ownerReferences")
 	}

@@ -35,25 +35,26 @@ var kinds = map[string]struct {
 	effect.Service:            {&corev1.Service{}, "v1", false},
 }
 
-// blank returns an object that has only its name.
-func blank(rel *v1alpha1.Release, ref effect.Ref) client.Object {
+// blankObject returns an object that has only its name.
+func blankObject(rel *v1alpha1.Release, ref effect.Ref) client.Object {
 	o := kinds[ref.Kind].empty.DeepCopyObject().(client.Object)
 	o.SetNamespace(rel.Namespace)
 	o.SetName(ref.Name)
 	return o
 }
 
-// delete deletes an object as the decision read it. A Ref without a UID and a ResourceVersion matches no object.
+// deleteObject deletes an object as the decision read it. A Ref without a UID and a ResourceVersion matches no object.
 //
 //guard:i2
-func (a *Actor) delete(ctx context.Context, rel *v1alpha1.Release, d effect.Delete) error {
-	same, propagation := client.Preconditions{}, metav1.DeletePropagationBackground
+func (a *Actor) deleteObject(ctx context.Context, rel *v1alpha1.Release, d effect.Delete) error {
+	same := client.Preconditions{}
 	if d.UID != "" {
 		same.UID = new(types.UID(d.UID))
 	}
 	if d.ResourceVersion != "" || d.UID == "" {
 		same.ResourceVersion = &d.ResourceVersion
 	}
+	propagation := metav1.DeletePropagationBackground
 	if d.Foreground {
 		propagation = metav1.DeletePropagationForeground
 	}
@@ -64,44 +65,53 @@ func (a *Actor) delete(ctx context.Context, rel *v1alpha1.Release, d effect.Dele
 	if kinds[d.Kind].direct {
 		options = append(options, direct)
 	}
-	if err := a.Client.Delete(ctx, blank(rel, d.Ref), options...); client.IgnoreNotFound(err) != nil {
+	if err := a.Client.Delete(ctx, blankObject(rel, d.Ref), options...); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete %s %s/%s: %w", d.Kind, rel.Namespace, d.Name, err)
 	}
 	return nil
 }
 
-// orphan replaces the owners of an object. Unless it stays guarded, it loses the labels by which the Release finds it.
+// orphanObject replaces the owners of an object. Unless it stays guarded, it loses the labels by which the Release finds it.
 //
 //guard:i17
-func (a *Actor) orphan(ctx context.Context, rel *v1alpha1.Release, o effect.Orphan) error {
+func (a *Actor) orphanObject(ctx context.Context, rel *v1alpha1.Release, o effect.Orphan) error {
 	p := Patch{}.Set(ownerReferences(o.Owners), "metadata", "ownerReferences")
 	if o.UID != "" {
 		p = p.Test(o.UID, "metadata", "uid")
 	}
 	if o.Kind == effect.ConfigMap || o.Kind == effect.Secret {
-		if !o.Guarded { // with an empty label, the copy belongs to no Release, but the admission policies still keep people from replacing it
+		if !o.Guarded {
+			// With an empty label, the copy belongs to no Release, but the admission policies still keep people from replacing it.
 			p = p.Test(o.ResourceVersion, "metadata", "resourceVersion").Set("", "metadata", "labels", v1alpha1.ReleaseLabel)
 		}
-		return client.IgnoreNotFound(a.patch(ctx, blank(rel, o.Ref), p, direct))
+		return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, o.Ref), p, direct))
 	}
 	if o.Guarded {
-		return client.IgnoreNotFound(a.patch(ctx, blank(rel, o.Ref), p))
+		return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, o.Ref), p))
 	}
-	p = p.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ReleaseLabel).Drop("metadata", "labels", v1alpha1.ColorLabel)
+	p = p.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).
+		Drop("metadata", "labels", v1alpha1.ReleaseLabel).
+		Drop("metadata", "labels", v1alpha1.ColorLabel)
 	if o.Part { // a late write of the operator tests the epoch
 		p = p.Set("orphaned", "metadata", "annotations", v1alpha1.EpochAnnotation)
 	}
 	if o.Kind == effect.CronJob { // only the operator may write a CronJob whose Jobs have its labels
 		for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.PartLabel} {
-			p = p.Drop("spec", "jobTemplate", "metadata", "labels", label).Drop("spec", "jobTemplate", "spec", "template", "metadata", "labels", label)
+			p = p.Drop("spec", "jobTemplate", "metadata", "labels", label).
+				Drop("spec", "jobTemplate", "spec", "template", "metadata", "labels", label)
 		}
 	}
-	return client.IgnoreNotFound(a.patch(ctx, blank(rel, o.Ref), p))
+	return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, o.Ref), p))
 }
 
 func ownerReferences(refs []effect.Ref) (owners []metav1.OwnerReference) {
 	for _, ref := range refs {
-		owners = append(owners, metav1.OwnerReference{APIVersion: kinds[ref.Kind].apiVersion, Kind: ref.Kind, Name: ref.Name, UID: types.UID(ref.UID)})
+		owners = append(owners, metav1.OwnerReference{
+			APIVersion: kinds[ref.Kind].apiVersion,
+			Kind:       ref.Kind,
+			Name:       ref.Name,
+			UID:        types.UID(ref.UID),
+		})
 	}
 	return owners
 }

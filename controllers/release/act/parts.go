@@ -23,7 +23,7 @@ const workerDeadline = 600
 
 // applyPart writes the Deployment or CronJob of a part, and records what admission made of it.
 func (a *Actor) applyPart(ctx context.Context, rel *v1alpha1.Release, p effect.ApplyPart) error {
-	owners, err := a.owners(ctx, rel)
+	owners, err := a.ownersOfRelease(ctx, rel)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func partAnnotations(p effect.ApplyPart) map[string]string {
 
 // newPart fills the blank object of a part.
 func newPart(object client.Object, rel *v1alpha1.Release, p effect.ApplyPart, owners []metav1.OwnerReference) client.Object {
-	object.SetLabels(inherit(rel, nil, partLabels(rel, p.Seen.Name)))
+	object.SetLabels(inheritedLabels(rel, nil, partLabels(rel, p.Seen.Name)))
 	object.SetAnnotations(partAnnotations(p))
 	object.SetOwnerReferences(owners)
 	switch object := object.(type) {
@@ -119,11 +119,13 @@ func (a *Actor) runOnce(ctx context.Context, rel *v1alpha1.Release, r effect.Run
 		return fmt.Errorf("get CronJob %s/%s: %w", c.Namespace, c.Name, err)
 	}
 	if string(c.UID) != r.Seen.UID || c.Generation != r.Seen.Generation {
-		return Changed("CronJob " + c.Name)
+		return ChangedError("CronJob " + c.Name)
 	}
 	job := &batchv1.Job{ObjectMeta: c.Spec.JobTemplate.ObjectMeta, Spec: c.Spec.JobTemplate.Spec}
-	job.Namespace, job.Name = rel.Namespace, r.Job
-	job.OwnerReferences = []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: effect.CronJob, Name: c.Name, UID: c.UID, Controller: new(true)}}
+	job.Namespace = rel.Namespace
+	job.Name = r.Job
+	owner := metav1.OwnerReference{APIVersion: "batch/v1", Kind: effect.CronJob, Name: c.Name, UID: c.UID, Controller: new(true)}
+	job.OwnerReferences = []metav1.OwnerReference{owner}
 	metav1.SetMetaDataAnnotation(&job.ObjectMeta, "cronjob.kubernetes.io/instantiate", "manual")
 	if err := a.Client.Create(ctx, job); client.IgnoreAlreadyExists(err) != nil {
 		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)

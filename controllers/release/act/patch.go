@@ -41,23 +41,23 @@ func (p Patch) Data(client.Object) ([]byte, error) { return json.Marshal(p) }
 // Test makes the patch fail unless a field has this value. Nil means that the field must not be
 // set.
 func (p Patch) Test(value any, path ...string) Patch {
-	return append(p, operation{"test", pointer(path), value})
+	return append(p, operation{"test", jsonPointer(path), value})
 }
 
 // Set adds or replaces a field. Its parent must exist.
 func (p Patch) Set(value any, path ...string) Patch {
-	return append(p, operation{"add", pointer(path), value})
+	return append(p, operation{"add", jsonPointer(path), value})
 }
 
 // Drop removes a field. It succeeds if the field does not exist, but the parent must.
 func (p Patch) Drop(path ...string) Patch {
-	return append(p.Set("", path...), operation{"remove", pointer(path), nil})
+	return append(p.Set("", path...), operation{"remove", jsonPointer(path), nil})
 }
 
 var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
-// pointer returns a path in the syntax of RFC 6901.
-func pointer(path []string) string {
+// jsonPointer returns a path in the syntax of RFC 6901.
+func jsonPointer(path []string) string {
 	var b strings.Builder
 	for _, field := range path {
 		b.WriteString("/" + pointerEscapes.Replace(field))
@@ -77,7 +77,7 @@ func (m merge) Data(client.Object) ([]byte, error) { return json.Marshal(m) }
 // patch applies a patch. Its error names the object.
 func (a *Actor) patch(ctx context.Context, o client.Object, p client.Patch, options ...client.PatchOption) error {
 	name := client.ObjectKeyFromObject(o)
-	if err := Moved(a.Client.Patch(ctx, o, p, options...)); err != nil {
+	if err := AsConflict(a.Client.Patch(ctx, o, p, options...)); err != nil {
 		return fmt.Errorf("patch %s %s: %w", reflect.TypeOf(o).Elem().Name(), name, err)
 	}
 	return nil
@@ -86,16 +86,16 @@ func (a *Actor) patch(ctx context.Context, o client.Object, p client.Patch, opti
 // failedTest is the API server's answer when a test fails. It does not say which one.
 var failedTest = apierrors.NewGenericServerResponse(http.StatusUnprocessableEntity, "", schema.GroupResource{}, "", "", 0, false).ErrStatus
 
-// Moved converts a failed test to a conflict, and returns other errors unchanged.
-func Moved(err error) error {
+// AsConflict converts a failed test to a conflict, and returns other errors unchanged.
+func AsConflict(err error) error {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) || status.Status().Reason != failedTest.Reason || status.Status().Message != failedTest.Message {
 		return err
 	}
-	return Changed("what was read")
+	return ChangedError("what was read")
 }
 
-// Changed returns a conflict for an object that has changed since the decision.
-func Changed(what string) error {
+// ChangedError returns a conflict for an object that has changed since the decision.
+func ChangedError(what string) error {
 	return apierrors.NewConflict(schema.GroupResource{}, what, errors.New("it changed since the decision"))
 }

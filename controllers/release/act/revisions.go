@@ -19,14 +19,14 @@ import (
 // storeRevision creates the ControllerRevision of a revision. If an object with this name exists, it stays as it is:
 // each reader verifies the data.
 func (a *Actor) storeRevision(ctx context.Context, rel *v1alpha1.Release, r effect.StoreRevision) error {
-	owners, err := a.owners(ctx, rel)
+	owners, err := a.ownersOfRelease(ctx, rel)
 	if err != nil {
 		return err
 	}
 	stored := &appsv1.ControllerRevision{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: rel.Namespace, Name: revision.ObjectName(rel.Name, r.Digest), OwnerReferences: owners,
-			Labels: inherit(rel, nil, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RevisionLabel: r.Label}),
+			Labels: inheritedLabels(rel, nil, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RevisionLabel: r.Label}),
 		},
 		Data: runtime.RawExtension{Raw: []byte(r.Content)}, Revision: r.Number,
 	}

@@ -21,7 +21,7 @@ func (a *Actor) rotateSecret(ctx context.Context, rel *v1alpha1.Release, r effec
 	if err != nil {
 		return err
 	}
-	original, hash, err := a.config(ctx, rel.Namespace, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: r.Name})
+	original, hash, err := a.readConfig(ctx, rel.Namespace, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: r.Name})
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (a *Actor) rotateSecret(ctx context.Context, rel *v1alpha1.Release, r effec
 //
 //guard:i1
 func (a *Actor) rotatingCopy(ctx context.Context, namespace string, c v1alpha1.ConfigCopy) (*corev1.Secret, configcopy.Seal, error) {
-	object, _, err := a.config(ctx, namespace, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: c.Copy})
+	object, _, err := a.readConfig(ctx, namespace, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: c.Copy})
 	if err != nil {
 		return nil, configcopy.Seal{}, err
 	}

@@ -20,7 +20,7 @@ import (
 
 // sourceNamed returns a Deployment or CronJob that has only its name.
 func sourceNamed(rel *v1alpha1.Release, name string, cronJob bool) client.Object {
-	return blank(rel, effect.Ref{Kind: string(world.Source{CronJob: cronJob}.Kind()), Name: name})
+	return blankObject(rel, effect.Ref{Kind: string(world.Source{CronJob: cronJob}.Kind()), Name: name})
 }
 
 // pauseSource reads the object first, because a JSON patch cannot add a label where there may be none.
@@ -31,8 +31,10 @@ func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha1.Release, p effect
 	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
 		return err
 	}
-	if owner := o.GetLabels()[v1alpha1.TemplateOfLabel]; o.GetGeneration() != p.Generation || owner != "" && owner != rel.Name {
-		return Changed("the workloadRef " + p.Name)
+	owner := o.GetLabels()[v1alpha1.TemplateOfLabel]
+	belongsToOtherRelease := owner != "" && owner != rel.Name
+	if o.GetGeneration() != p.Generation || belongsToOtherRelease {
+		return ChangedError("the workloadRef " + p.Name)
 	}
 	labeled := map[string]any{"resourceVersion": o.GetResourceVersion(), "labels": map[string]any{v1alpha1.TemplateOfLabel: rel.Name}}
 	cronJob, is := o.(*batchv1.CronJob)
@@ -49,8 +51,11 @@ func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha1.Release, p effect
 		return err
 	}
 	return a.patch(ctx, cronJob, merge{
-		"metadata": map[string]any{"resourceVersion": cronJob.ResourceVersion, "annotations": map[string]any{v1alpha1.ScheduledAnnotation: "true"}},
-		"spec":     map[string]any{"suspend": true},
+		"metadata": map[string]any{
+			"resourceVersion": cronJob.ResourceVersion,
+			"annotations":     map[string]any{v1alpha1.ScheduledAnnotation: "true"},
+		},
+		"spec": map[string]any{"suspend": true},
 	})
 }
 
@@ -62,7 +67,8 @@ func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha1.Release, o effec
 		p = p.Drop("metadata", "annotations", mirror.Annotation)
 	}
 	if o.Unchanged {
-		p, pause = p.Drop("metadata", "annotations", v1alpha1.SuspendedAtAnnotation), "suspend"
+		p = p.Drop("metadata", "annotations", v1alpha1.SuspendedAtAnnotation)
+		pause = "suspend" // only a CronJob is Unchanged
 	}
 	if o.Resume {
 		p = p.Test(o.Generation, "metadata", "generation").Drop("spec", pause)

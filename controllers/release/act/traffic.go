@@ -21,9 +21,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
-// change describes an update of a Service. An empty value removes a label or annotation. A nil
+// serviceChange describes an update of a Service. An empty value removes a label or annotation. A nil
 // selector stays the same, and so do nil ports.
-type change struct {
+type serviceChange struct {
 	labels, annotations, selector map[string]string
 	ports                         []corev1.ServicePort
 	urgent                        bool
@@ -33,22 +33,26 @@ func selectorOf(release, color string) map[string]string {
 	return map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.ColorLabel: color}
 }
 
-func epoch(n int64) map[string]string {
+func epochAnnotation(n int64) map[string]string {
 	return map[string]string{v1alpha1.EpochAnnotation: strconv.FormatInt(n, 10)}
 }
 
-// marks returns the labels and annotations of an active Service. It removes the label that lets people
+// ownershipChange returns the labels and annotations of an active Service. It removes the label that lets people
 // delete the Service: somebody may have written it while no Release owned the Service.
 // For the same reason, it replaces the records of such a Service.
 //
 //guard:i6
-func marks(release string, n int64, seen world.Seen) change {
-	c := change{
-		labels:      map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.RoleLabel: v1alpha1.RoleActive, v1alpha1.DeletableLabel: ""},
-		annotations: epoch(n),
+func ownershipChange(release string, n int64, seen world.Seen) serviceChange {
+	c := serviceChange{
+		labels: map[string]string{
+			v1alpha1.ReleaseLabel:   release,
+			v1alpha1.RoleLabel:      v1alpha1.RoleActive,
+			v1alpha1.DeletableLabel: "",
+		},
+		annotations: epochAnnotation(n),
 	}
 	if seen.ResourceVersion != "" {
-		maps.Copy(c.annotations, noRecords())
+		maps.Copy(c.annotations, withoutManifestAnnotations())
 		if own, _ := servicespec.Split(seen.Selector); own != nil {
 			c.annotations[v1alpha1.SelectorAnnotation] = servicespec.EncodeSelector(own)
 		} else if len(seen.Selector) == 0 { // the webhook may have moved it there
@@ -58,14 +62,18 @@ func marks(release string, n int64, seen world.Seen) change {
 	return c
 }
 
-// noRecords removes the annotations that record the manifest of a Service.
-func noRecords() map[string]string {
+// withoutManifestAnnotations removes the annotations that describe the manifest of a Service.
+func withoutManifestAnnotations() map[string]string {
 	return map[string]string{v1alpha1.SelectorAnnotation: "", v1alpha1.PortsAnnotation: "", v1alpha1.ConfigAuthorsAnnotation: ""}
 }
 
 // patchService patches a Service if it is still as the operator last read it.
-func (a *Actor) patchService(ctx context.Context, namespace string, seen world.Seen, c change) error {
-	return a.writeService(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: seen.Service}}, c.patch(seen), c.urgent)
+func (a *Actor) patchService(ctx context.Context, namespace string, seen world.Seen, c serviceChange) error {
+	return a.writeService(ctx, blankService(namespace, seen.Service), c.asPatch(seen), c.urgent)
+}
+
+func blankService(namespace, name string) *corev1.Service {
+	return &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 }
 
 // writeService patches a Service. The API server makes the operator the owner of each field that it changes, and a
@@ -94,20 +102,20 @@ func (a *Actor) disownWritten(ctx context.Context, namespace string) {
 	a.owned = nil
 }
 
-func (c change) patch(seen world.Seen) client.Patch {
+func (c serviceChange) asPatch(seen world.Seen) client.Patch {
 	if seen.ResourceVersion != "" {
-		return c.merged(seen)
+		return c.asMergePatch(seen)
 	}
-	return c.tested(seen)
+	return c.asJSONPatch(seen)
 }
 
-// tested patches a Service that the Release owns. It tests the epoch and the selector, because
+// asJSONPatch patches a Service that the Release owns. It tests the epoch and the selector, because
 // only the operator may change these. It tests the UID, because a new Service begins with epoch 0 again.
 //
 //guard:i10
-func (c change) tested(seen world.Seen) Patch {
+func (c serviceChange) asJSONPatch(seen world.Seen) Patch {
 	p := Patch{}.Test(seen.UID, "metadata", "uid")
-	p = p.Test(epoch(seen.SeenEpoch)[v1alpha1.EpochAnnotation], "metadata", "annotations", v1alpha1.EpochAnnotation)
+	p = p.Test(epochAnnotation(seen.SeenEpoch)[v1alpha1.EpochAnnotation], "metadata", "annotations", v1alpha1.EpochAnnotation)
 	p = p.Test(seen.Selector, "spec", "selector")
 	for field, values := range map[string]map[string]string{"labels": c.labels, "annotations": c.annotations} {
 		for key, value := range values {
@@ -127,11 +135,11 @@ func (c change) tested(seen world.Seen) Patch {
 	return p
 }
 
-// merged patches a Service that no Release owns yet. A JSON patch would fail if the Service has
+// asMergePatch patches a Service that no Release owns yet. A JSON patch would fail if the Service has
 // no labels or annotations, so this is a merge patch, which tests the resourceVersion.
 //
 //guard:i14
-func (c change) merged(seen world.Seen) client.Patch {
+func (c serviceChange) asMergePatch(seen world.Seen) client.Patch {
 	metadata := map[string]any{"resourceVersion": seen.ResourceVersion, "labels": orNull(c.labels), "annotations": orNull(c.annotations)}
 	if c.selector == nil {
 		return merge{"metadata": metadata}
@@ -156,7 +164,8 @@ func (c change) merged(seen world.Seen) client.Patch {
 func orNull(values map[string]string) map[string]any {
 	out := map[string]any{}
 	for key, value := range values {
-		if out[key] = value; value == "" {
+		out[key] = value
+		if value == "" {
 			out[key] = nil
 		}
 	}
@@ -164,17 +173,18 @@ func orNull(values map[string]string) map[string]any {
 }
 
 func (a *Actor) narrowSelector(ctx context.Context, rel *v1alpha1.Release, n effect.NarrowSelector) error {
-	c := change{selector: servicespec.Join(n.Selector, selectorOf(rel.Name, string(n.Color)))}
+	c := serviceChange{selector: servicespec.Join(n.Selector, selectorOf(rel.Name, string(n.Color)))}
 	c.selector[v1alpha1.RevisionLabel] = n.RevisionHash
 	if n.Epoch > 0 {
-		c.annotations = epoch(n.Epoch)
+		c.annotations = epochAnnotation(n.Epoch)
 	}
 	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, n.Seen, c))
 }
 
 func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c effect.TakeOwnership) error {
-	to := marks(rel.Name, c.Epoch, c.Seen)
-	if to.selector = c.Restore; c.Unroute {
+	to := ownershipChange(rel.Name, c.Epoch, c.Seen)
+	to.selector = c.Restore
+	if c.Unroute {
 		own, _ := servicespec.Split(c.Selector)
 		to.selector = servicespec.Join(own, selectorOf(rel.Name, v1alpha1.ColorNone))
 	}
@@ -185,20 +195,23 @@ func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c effe
 func (a *Actor) disownFields(ctx context.Context, namespace string, d effect.DisownFields) error {
 	op, path, value := servicespec.Disown(d.Entry)
 	p := Patch{{"test", path + "/manager", v1alpha1.FieldManager}, {op, path, value}}
-	return client.IgnoreNotFound(a.patch(ctx, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: d.Service}}, p, client.FieldOwner(servicespec.DisownManager)))
+	return client.IgnoreNotFound(a.patch(ctx, blankService(namespace, d.Service), p, client.FieldOwner(servicespec.DisownManager)))
 }
 
 //guard:i14
 func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effect.ShiftTraffic) error {
 	if s.Policies != nil {
-		if err := a.verifyGate(ctx, rel.Namespace, effect.VerifyGate{Policies: s.Policies, Config: s.Config, ValidUntil: s.ValidUntil}); err != nil {
+		approved := effect.VerifyGate{Policies: s.Policies, Config: s.Config, ValidUntil: s.ValidUntil}
+		if err := a.verifyGate(ctx, rel.Namespace, approved); err != nil {
 			return err
 		}
 	}
 	var failed []error
 	for _, svc := range s.Services {
-		to := marks(rel.Name, s.Epoch, svc)
-		to.selector, to.ports, to.urgent = selectorOf(rel.Name, string(s.To)), s.Ports[svc.Service], s.Urgent
+		to := ownershipChange(rel.Name, s.Epoch, svc)
+		to.ports = s.Ports[svc.Service]
+		to.urgent = s.Urgent
+		to.selector = selectorOf(rel.Name, string(s.To))
 		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
 			to.selector = world.SelectorOfBoth(rel.Name)
 		}
@@ -212,10 +225,10 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effec
 	return errors.Join(failed...)
 }
 
-// fence skips the webhook, because a rollback may follow it.
-func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f effect.Fence) error {
+// fenceServices skips the webhook, because a rollback may follow it.
+func (a *Actor) fenceServices(ctx context.Context, rel *v1alpha1.Release, f effect.Fence) error {
 	for _, svc := range f.Services {
-		if err := a.patchService(ctx, rel.Namespace, svc, change{annotations: epoch(f.Epoch), urgent: true}); err != nil {
+		if err := a.patchService(ctx, rel.Namespace, svc, serviceChange{annotations: epochAnnotation(f.Epoch), urgent: true}); err != nil {
 			return err
 		}
 	}
@@ -223,30 +236,37 @@ func (a *Actor) fence(ctx context.Context, rel *v1alpha1.Release, f effect.Fence
 }
 
 func (a *Actor) routePreview(ctx context.Context, rel *v1alpha1.Release, pv effect.RoutePreview) error {
-	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: pv.Preview}}
-	selector, ports := servicespec.Join(pv.Keys, selectorOf(rel.Name, string(pv.Color))), digest.ApprovedPorts(pv.Ports) // only one Service can have a node port
+	svc := blankService(rel.Namespace, pv.Preview)
+	selector := servicespec.Join(pv.Keys, selectorOf(rel.Name, string(pv.Color)))
+	ports := digest.ApprovedPorts(pv.Ports) // only one Service can have a node port
 	if pv.TakeOver != "" {
 		seen := world.Seen{Service: pv.Preview, Selector: pv.Selector, ResourceVersion: pv.TakeOver}
 		own, _ := servicespec.Split(pv.Selector)
-		to := marks(rel.Name, 0, seen)
-		to.labels[v1alpha1.RoleLabel], to.annotations[v1alpha1.SelectorAnnotation], to.selector = v1alpha1.RolePreview, servicespec.EncodeSelector(own), selector
+		to := ownershipChange(rel.Name, 0, seen)
+		to.labels[v1alpha1.RoleLabel] = v1alpha1.RolePreview
+		to.annotations[v1alpha1.SelectorAnnotation] = servicespec.EncodeSelector(own)
+		to.selector = selector
 		return a.patchService(ctx, rel.Namespace, seen, to)
 	}
 	if pv.Exists {
-		p := Patch{}.Test(v1alpha1.RolePreview, "metadata", "labels", v1alpha1.RoleLabel).Test(pv.Selector, "spec", "selector").Set(selector, "spec", "selector")
+		p := Patch{}.Test(v1alpha1.RolePreview, "metadata", "labels", v1alpha1.RoleLabel).
+			Test(pv.Selector, "spec", "selector").
+			Set(selector, "spec", "selector")
 		if pv.Ports != nil {
 			p = p.Set(ports, "spec", "ports")
 		}
 		return a.writeService(ctx, svc, p, false)
 	}
-	if svc.Spec = (corev1.ServiceSpec{Selector: selector, Ports: ports}); pv.Headless {
+	svc.Spec = corev1.ServiceSpec{Selector: selector, Ports: ports}
+	if pv.Headless {
 		svc.Spec.ClusterIP = corev1.ClusterIPNone
 	}
 	original, err := a.labelsOf(ctx, rel.Namespace, pv.Service)
 	if err != nil {
 		return err
 	}
-	svc.Labels = inherit(rel, original, map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: v1alpha1.RolePreview})
+	ours := map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.RoleLabel: v1alpha1.RolePreview}
+	svc.Labels = inheritedLabels(rel, original, ours)
 	if err := a.Client.Create(ctx, svc); err != nil {
 		return fmt.Errorf("create preview Service %s/%s: %w", rel.Namespace, pv.Preview, err)
 	}
@@ -259,13 +279,13 @@ func (a *Actor) markService(ctx context.Context, rel *v1alpha1.Release, m effect
 	if m.Deletable {
 		deletable = "true"
 	}
-	return a.patchService(ctx, rel.Namespace, m.Seen, change{labels: map[string]string{v1alpha1.DeletableLabel: deletable}})
+	return a.patchService(ctx, rel.Namespace, m.Seen, serviceChange{labels: map[string]string{v1alpha1.DeletableLabel: deletable}})
 }
 
 func (a *Actor) orphanService(ctx context.Context, rel *v1alpha1.Release, s effect.OrphanService) error {
-	to := change{
+	to := serviceChange{
 		labels:      map[string]string{v1alpha1.ReleaseLabel: "", v1alpha1.RoleLabel: "", v1alpha1.DeletableLabel: ""},
-		annotations: noRecords(), selector: s.Restore,
+		annotations: withoutManifestAnnotations(), selector: s.Restore,
 	}
 	to.annotations[v1alpha1.EpochAnnotation] = ""
 	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, s.Seen, to))

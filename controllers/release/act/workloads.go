@@ -29,28 +29,29 @@ import (
 // use the other color. Kubernetes deletes them when a rollout is complete, and a promotion waits for that too.
 const keptReplicaSets = 0
 
-// deployment returns the Deployment of a color.
+// buildDeployment returns the Deployment of a color.
 //
 //guard:i9
-func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deployment {
+func buildDeployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deployment {
 	labels := selectorOf(rel.Name, string(m.Color))
 	template := m.Template.DeepCopy()
 	template.Labels = servicespec.Join(template.Labels, labels)
-	template.Labels[v1alpha1.RevisionLabel], template.Labels[v1alpha1.RoutableLabel] = m.RevisionHash, "true"
+	template.Labels[v1alpha1.RevisionLabel] = m.RevisionHash
+	template.Labels[v1alpha1.RoutableLabel] = "true"
 	label := func(c v1alpha1.Color) string {
 		return v1alpha1.ShortName(rel.Name, rel.Name, "-"+string(c), v1alpha1.MaxName)
 	}
 	placement.Separate(template, label(m.Color), label(m.Color.Other()))
 	if m.Restarts > 0 {
-		annotate(template, v1alpha1.RestartsAnnotation, m.Restarts)
+		annotateWithNumber(template, v1alpha1.RestartsAnnotation, m.Restarts)
 	}
-	strategy := replacing("0%")
+	strategy := rollingUpdate("0%")
 	if m.EndOld {
-		strategy = replacing("100%")
+		strategy = rollingUpdate("100%")
 	}
 	d := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: world.DeploymentName(rel.Name, m.Color), Labels: inherit(rel, nil, labels),
+			Namespace: rel.Namespace, Name: world.DeploymentName(rel.Name, m.Color), Labels: inheritedLabels(rel, nil, labels),
 		},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: &m.Replicas, Selector: &metav1.LabelSelector{MatchLabels: labels}, Template: *template,
@@ -63,10 +64,11 @@ func deployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deploym
 	return d
 }
 
-// replacing returns the strategy that starts all new Pods at once. Until they are ready, the given part of
+// rollingUpdate returns the strategy that starts all new Pods at once. Until they are ready, the given part of
 // the old ones can be missing.
-func replacing(missing string) appsv1.DeploymentStrategy {
-	surge, unavailable := intstr.FromString("100%"), intstr.FromString(missing)
+func rollingUpdate(missing string) appsv1.DeploymentStrategy {
+	surge := intstr.FromString("100%")
+	unavailable := intstr.FromString(missing)
 	return appsv1.DeploymentStrategy{
 		Type:          appsv1.RollingUpdateDeploymentStrategyType,
 		RollingUpdate: &appsv1.RollingUpdateDeployment{MaxSurge: &surge, MaxUnavailable: &unavailable},
@@ -74,29 +76,29 @@ func replacing(missing string) appsv1.DeploymentStrategy {
 }
 
 func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment) error {
-	want := deployment(rel, m)
+	want := buildDeployment(rel, m)
 	metav1.SetMetaDataAnnotation(&want.Spec.Template.ObjectMeta, v1alpha1.OriginAnnotation, digest.Origin(string(rel.UID)))
-	annotate(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
+	annotateWithNumber(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	listApprovedKeys(&want.Spec.Template)
 	if m.Generation == 0 {
 		var err error
-		if want.OwnerReferences, err = a.owners(ctx, rel); err != nil {
+		if want.OwnerReferences, err = a.ownersOfRelease(ctx, rel); err != nil {
 			return err
 		}
 		sent := want.Spec.Template.DeepCopy()
 		if err := a.Client.Create(ctx, want); err != nil {
 			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
 		}
-		return a.wrote(m, sent, &want.Spec.Template)
+		return a.rememberTemplateWrite(m, sent, &want.Spec.Template)
 	}
-	return a.respec(ctx, rel, m, func(spec *appsv1.DeploymentSpec) {
+	return a.replaceSpec(ctx, rel, m, func(spec *appsv1.DeploymentSpec) {
 		want.Spec.Selector = spec.Selector
 		*spec = want.Spec
 	})
 }
 
-// wrote records what admission made of a template.
-func (a *Actor) wrote(m effect.ApplyDeployment, sent, stored *corev1.PodTemplateSpec) error {
+// rememberTemplateWrite records what admission made of a template.
+func (a *Actor) rememberTemplateWrite(m effect.ApplyDeployment, sent, stored *corev1.PodTemplateSpec) error {
 	before, err := digest.TemplateHash(*sent)
 	if err != nil {
 		return err
@@ -106,17 +108,22 @@ func (a *Actor) wrote(m effect.ApplyDeployment, sent, stored *corev1.PodTemplate
 		return err
 	}
 	a.Written[m.Color] = world.TemplateWrite{
-		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, stored.Spec), Digest: m.Digest, RevisionNumber: m.RevisionNumber, Time: a.Now(),
+		Sent:           before,
+		Stored:         after,
+		LostDigest:     speccheck.LostDigest(sent.Spec, stored.Spec),
+		Digest:         m.Digest,
+		RevisionNumber: m.RevisionNumber,
+		Time:           a.Now(),
 	}
 	return nil
 }
 
-// scale uses the scale subresource, because other admission controllers can change the template with each write of
+// scaleDeployment uses the scale subresource, because other admission controllers can change the template with each write of
 // the Deployment itself. The subresource has no generation, so the patch tests the resourceVersion.
 //
 //guard:i9
-func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s effect.Scale) error {
-	d := workload(rel, s.Color)
+func (a *Actor) scaleDeployment(ctx context.Context, rel *v1alpha1.Release, s effect.Scale) error {
+	d := blankDeployment(rel, s.Color)
 	if s.Resume {
 		return a.patch(ctx, d, unchangedSpec(rel, s.Generation).Set(s.Replicas, "spec", "replicas").Set(false, "spec", "paused"))
 	}
@@ -134,30 +141,30 @@ func (a *Actor) scale(ctx context.Context, rel *v1alpha1.Release, s effect.Scale
 	return nil
 }
 
-// restart changes an annotation of the template. The Deployment then replaces its Pods.
-func (a *Actor) restart(ctx context.Context, rel *v1alpha1.Release, r effect.Restart) error {
-	return a.respec(ctx, rel, effect.ApplyDeployment{Color: r.Color, Generation: r.Generation}, func(spec *appsv1.DeploymentSpec) {
-		spec.Strategy = replacing("0%")
+// restartDeployment changes an annotation of the template. The Deployment then replaces its Pods.
+func (a *Actor) restartDeployment(ctx context.Context, rel *v1alpha1.Release, r effect.Restart) error {
+	return a.replaceSpec(ctx, rel, effect.ApplyDeployment{Color: r.Color, Generation: r.Generation}, func(spec *appsv1.DeploymentSpec) {
+		spec.Strategy = rollingUpdate("0%")
 		if r.Number > 0 {
-			annotate(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
+			annotateWithNumber(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
 		}
 		if r.Requested > 0 {
-			annotate(&spec.Template, v1alpha1.WrittenAnnotation, max(r.Requested, a.Now().UnixMicro()))
+			annotateWithNumber(&spec.Template, v1alpha1.WrittenAnnotation, max(r.Requested, a.Now().UnixMicro()))
 		}
 	})
 }
 
-// respec changes the spec of a color's Deployment, and returns a conflict if the spec has
+// replaceSpec changes the spec of a color's Deployment, and returns a conflict if the spec has
 // changed since the decision.
 //
 //guard:i9
-func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment, change func(*appsv1.DeploymentSpec)) error {
-	d := workload(rel, m.Color)
+func (a *Actor) replaceSpec(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment, change func(*appsv1.DeploymentSpec)) error {
+	d := blankDeployment(rel, m.Color)
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {
 		return fmt.Errorf("get Deployment %s/%s: %w", d.Namespace, d.Name, err)
 	}
 	if d.Generation != m.Generation {
-		return Changed("Deployment " + d.Name)
+		return ChangedError("Deployment " + d.Name)
 	}
 	change(&d.Spec)
 	sent := d.Spec.DeepCopy()
@@ -175,7 +182,7 @@ func (a *Actor) respec(ctx context.Context, rel *v1alpha1.Release, m effect.Appl
 	if err := a.patch(ctx, d, patch); err != nil {
 		return err
 	}
-	return a.wrote(m, &sent.Template, &d.Spec.Template)
+	return a.rememberTemplateWrite(m, &sent.Template, &d.Spec.Template)
 }
 
 // unchangedSpec returns a patch that fails if the Deployment no longer belongs to the Release, or if
@@ -185,11 +192,11 @@ func unchangedSpec(rel *v1alpha1.Release, generation int64) Patch {
 	return Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).Test(generation, "metadata", "generation")
 }
 
-func workload(rel *v1alpha1.Release, c v1alpha1.Color) *appsv1.Deployment {
+func blankDeployment(rel *v1alpha1.Release, c v1alpha1.Color) *appsv1.Deployment {
 	return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: world.DeploymentName(rel.Name, c)}}
 }
 
-func annotate(template *corev1.PodTemplateSpec, key string, number int64) {
+func annotateWithNumber(template *corev1.PodTemplateSpec, key string, number int64) {
 	metav1.SetMetaDataAnnotation(&template.ObjectMeta, key, strconv.FormatInt(number, 10))
 }
 

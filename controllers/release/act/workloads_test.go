@@ -171,6 +171,8 @@ func TestFinalizer(t *testing.T) {
 
 type unknown struct{ effect.Action }
 
+func (unknown) Why() string { return "the Actor does not know this action" }
+
 // Each error names the object, and no later action runs.
 func TestErrors(t *testing.T) {
 	broken := errors.New("no answer")
