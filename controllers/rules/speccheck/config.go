@@ -15,23 +15,28 @@ import (
 // MaxCopies is the maximum number of copies in the status of a Release.
 const MaxCopies = 64
 
+// configProblems returns the mistakes in the references to ConfigMaps and Secrets, and in spec.config.live.
 func configProblems(spec resolved.Spec) (problems []string) {
 	copied, live := configcopy.Split(spec)
 	if len(copied) > MaxCopies {
 		problems = append(problems, fmt.Sprintf(
-			"spec.template and the templates of checks use %d ConfigMaps and Secrets, but the operator can copy only %d; combine some of them, or add some to spec.config.live",
+			"spec.template and the templates of checks use %d ConfigMaps and Secrets, but the operator can copy only %d; "+
+				"combine some of them, or add some to spec.config.live",
 			len(copied), MaxCopies))
 	}
-	named := slices.Clone(live)
-	for _, s := range copied {
-		named = append(named, s.ConfigRef)
+
+	used := slices.Clone(live)
+	for _, source := range copied {
+		used = append(used, source.ConfigRef)
 	}
-	for _, ref := range named {
+	for _, ref := range used {
 		if len(validation.IsDNS1123Subdomain(ref.Name)) > 0 {
 			problems = append(problems, fmt.Sprintf(
-				"spec.template or the template of a check uses %s %q, which is not a valid name; write lowercase letters, digits, - and .", ref.Kind, ref.Name))
+				"spec.template or the template of a check uses %s %q, which is not a valid name; write lowercase letters, digits, - and .",
+				ref.Kind, ref.Name))
 		}
 	}
+
 	if spec.Written.Config == nil || spec.HasUnread() { // an unread template may use the object
 		return problems
 	}

@@ -9,9 +9,9 @@ import (
 	"regexp/syntax"
 )
 
-// maxExpression is the maximum size of a regular expression, in characters and groups after all
+// maxExpressionSize is the maximum size of a regular expression, in characters and groups after all
 // repetitions. An expression of size 10,000 takes seconds for each answer.
-const maxExpression = 1000
+const maxExpressionSize = 1000
 
 // Expression compiles a regular expression from a spec, if it is small enough.
 //
@@ -21,19 +21,20 @@ func Expression(text string) (*regexp.Regexp, error) {
 	if err != nil {
 		return nil, err
 	}
-	if size := sizeOf(parsed); size > maxExpression {
-		return nil, fmt.Errorf("with its repetitions written out it has %d elements, but at most %d are allowed", size, maxExpression)
+	if size := expandedSize(parsed); size > maxExpressionSize {
+		return nil, fmt.Errorf("with its repetitions written out it has %d elements, but at most %d are allowed", size, maxExpressionSize)
 	}
 	return regexp.Compile(text)
 }
 
-func sizeOf(e *syntax.Regexp) int {
+// expandedSize counts the characters and operators of an expression, with each repetition written out.
+func expandedSize(e *syntax.Regexp) int {
 	size := 1
 	if e.Op == syntax.OpLiteral {
 		size = len(e.Rune)
 	}
 	for _, part := range e.Sub {
-		size += sizeOf(part)
+		size += expandedSize(part)
 	}
 	if e.Op == syntax.OpRepeat {
 		size *= max(e.Min, e.Max, 1)

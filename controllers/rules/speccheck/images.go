@@ -14,8 +14,8 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// UnpinnedImages returns a message for each image without a digest. Somebody could change its
-// tag after the approval. That includes the images of parts, steps and checks.
+// UnpinnedImages returns a message for each image without a digest, including the images of parts, steps and checks.
+// Somebody could point the tag of such an image to other code after the approval.
 //
 //guard:i1
 func UnpinnedImages(spec resolved.Spec) (problems []string) {
@@ -39,23 +39,23 @@ func UnresolvedTags(spec resolved.Spec) []string {
 
 //guard:i6
 func unpinnedImages(at string, pod corev1.PodSpec) (problems []string) {
-	problem := func(field, name, image string) {
+	requireDigest := func(field, name, image string) {
 		if ParseImage(image).Digest == "" {
 			problems = append(problems, fmt.Sprintf(
 				"%s.spec.%s[name=%s].image is %q; add the digest, as in NAME@sha256:<64 hex digits>", at, field, name, image))
 		}
 	}
 	for _, c := range pod.InitContainers {
-		problem("initContainers", c.Name, c.Image)
+		requireDigest("initContainers", c.Name, c.Image)
 	}
 	for _, c := range pod.Containers {
-		problem("containers", c.Name, c.Image)
+		requireDigest("containers", c.Name, c.Image)
 	}
 	for _, c := range pod.EphemeralContainers {
-		problem("ephemeralContainers", c.Name, c.Image)
+		requireDigest("ephemeralContainers", c.Name, c.Image)
 	}
 	for _, v := range TaggedVolumes(pod) {
-		problem("volumes", v.Name, v.Image.Reference)
+		requireDigest("volumes", v.Name, v.Image.Reference)
 	}
 	if len(pod.Containers) == 0 {
 		problems = append(problems, at+".spec.containers is empty; add a container")
@@ -65,7 +65,8 @@ func unpinnedImages(at string, pod corev1.PodSpec) (problems []string) {
 
 // Tagged returns the containers whose image has no digest.
 func Tagged(pod corev1.PodSpec) []corev1.Container {
-	return slices.DeleteFunc(slices.Concat(pod.InitContainers, pod.Containers), func(c corev1.Container) bool { return ParseImage(c.Image).HasDigest })
+	hasDigest := func(c corev1.Container) bool { return ParseImage(c.Image).HasDigest }
+	return slices.DeleteFunc(slices.Concat(pod.InitContainers, pod.Containers), hasDigest)
 }
 
 // TaggedVolumes returns the image volumes without a digest. The operator cannot add one, because
@@ -84,28 +85,29 @@ func TaggedVolumes(pod corev1.PodSpec) (tagged []corev1.Volume) {
 // Pin adds the digest to an image. imageID is the image that a Pod reports. An image that was
 // imported into the node stays the same, because no registry knows its digest.
 func Pin(image, imageID string) string {
-	runs := ParseImage(strings.TrimPrefix(imageID, "docker-pullable://"))
-	if runs.Digest == "" || strings.HasPrefix(runs.Name, "docker.io/library/import-") { // the name that kind load gives it
+	running := ParseImage(strings.TrimPrefix(imageID, "docker-pullable://"))
+	isImported := strings.HasPrefix(running.Name, "docker.io/library/import-") // the name that kind load gives an image
+	if running.Digest == "" || isImported {
 		return image
 	}
-	return image + "@" + runs.Digest
+	return image + "@" + running.Digest
 }
 
-// PinAll returns the images of some containers with the digests that a Pod reports by container. It is nil if one of
-// these containers has not started yet.
-func PinAll(tagged []corev1.Container, runs map[string]string) (images []string) {
+// PinAll returns the images of some containers with their digests. imageIDs has the images that a Pod reports, by
+// the name of the container. The result is nil if one of these containers has not started yet.
+func PinAll(tagged []corev1.Container, imageIDs map[string]string) (images []string) {
 	for _, c := range tagged {
-		if runs[c.Name] == "" {
+		if imageIDs[c.Name] == "" {
 			return nil
 		}
-		if image := Pin(c.Image, runs[c.Name]); !slices.Contains(images, image) {
+		if image := Pin(c.Image, imageIDs[c.Name]); !slices.Contains(images, image) {
 			images = append(images, image)
 		}
 	}
 	return images
 }
 
-// UsePinned adds the digests to the images of a template.
+// UsePinned adds the digests to the images of a template. For example, shop:v2 becomes shop:v2@sha256:… if pinned has that image.
 func UsePinned(template *corev1.PodTemplateSpec, pinned []string) {
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
 		for i := range containers {
@@ -117,15 +119,18 @@ func UsePinned(template *corev1.PodTemplateSpec, pinned []string) {
 	}
 }
 
-// LostDigest names the first container whose image has a digest in one Pod, but not the same digest in the other. It
-// is empty if there is none. The registry and the tag may differ, for example because of a mirror.
+// LostDigest compares the spec of a Pod before and after admission. It names the first container whose image has a digest in
+// sent, but not the same digest in stored, or is empty. The registry and the tag may differ, for example because of a mirror.
 //
 //guard:i1
 func LostDigest(sent, stored corev1.PodSpec) string {
-	kept := slices.Concat(stored.InitContainers, stored.Containers)
+	storedContainers := slices.Concat(stored.InitContainers, stored.Containers)
 	for _, c := range slices.Concat(sent.InitContainers, sent.Containers) {
 		digest := ParseImage(c.Image).Digest
-		if digest != "" && !slices.ContainsFunc(kept, func(k corev1.Container) bool { return k.Name == c.Name && ParseImage(k.Image).Digest == digest }) {
+		keepsDigest := func(other corev1.Container) bool {
+			return other.Name == c.Name && ParseImage(other.Image).Digest == digest
+		}
+		if digest != "" && !slices.ContainsFunc(storedContainers, keepsDigest) {
 			return c.Name
 		}
 	}
@@ -136,8 +141,9 @@ func LostDigest(sent, stored corev1.PodSpec) string {
 type Image struct {
 	// Name and Tag are as written. Tag can be empty.
 	Name, Tag string
-	// Digest is sha256:<64 hex digits>, or empty. HasDigest is also true for another algorithm.
-	Digest    string
+	// Digest is sha256:<64 hex digits>, or empty.
+	Digest string
+	// HasDigest is also true for a digest with another algorithm than SHA-256.
 	HasDigest bool
 }
 
@@ -146,16 +152,17 @@ type Image struct {
 //guard:i6
 func ParseImage(image string) (parsed Image) {
 	ref, err := reference.Parse(image)
-	named, is := ref.(reference.Named)
-	if err != nil || !is {
+	named, hasName := ref.(reference.Named)
+	if err != nil || !hasName {
 		return Image{}
 	}
 	parsed.Name = named.Name()
-	if tagged, is := ref.(reference.Tagged); is {
+	if tagged, hasTag := ref.(reference.Tagged); hasTag {
 		parsed.Tag = tagged.Tag()
 	}
-	digested, is := ref.(reference.Digested)
-	if parsed.HasDigest = is; is && digested.Digest().Algorithm() == "sha256" {
+	digested, hasDigest := ref.(reference.Digested)
+	parsed.HasDigest = hasDigest
+	if hasDigest && digested.Digest().Algorithm() == "sha256" {
 		parsed.Digest = digested.Digest().String()
 	}
 	return parsed

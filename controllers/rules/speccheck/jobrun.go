@@ -26,9 +26,16 @@ const (
 
 // JobRun is one run of a check for one revision.
 type JobRun struct {
-	Release, UID, Check, Digest string
-	// Attempt is that of the candidate. Number counts the runs in it.
-	Attempt, Number int32
+	// Release and UID identify the Release.
+	Release, UID string
+	// Check is the name of the check.
+	Check string
+	// Digest identifies the revision that the Job tests.
+	Digest string
+	// Attempt is the attempt of the candidate.
+	Attempt int32
+	// Number counts the runs within that attempt.
+	Number int32
 	// Epoch is that of the switch after which the Job runs, or 0 before the switch.
 	Epoch int64
 }
@@ -39,8 +46,9 @@ type JobRun struct {
 //guard:i8
 func (r JobRun) Name() string {
 	sum := sha256.New()
-	for _, part := range []string{kindJobName, r.Release, r.UID, r.Check, r.Digest, fmt.Sprint(r.Attempt), fmt.Sprint(r.Number), fmt.Sprint(r.Epoch)} {
-		_, _ = fmt.Fprintf(sum, "%d:%s,", len(part), part) // a hash never returns an error
+	fields := []string{kindJobName, r.Release, r.UID, r.Check, r.Digest, fmt.Sprint(r.Attempt), fmt.Sprint(r.Number), fmt.Sprint(r.Epoch)}
+	for _, field := range fields {
+		_, _ = fmt.Fprintf(sum, "%d:%s,", len(field), field) // a hash never returns an error
 	}
 	name := r.Release + "-" + r.Check
 	name = strings.TrimRight(name[:min(len(name), maxJobName-nameDigits-1)], "-.")
@@ -50,7 +58,7 @@ func (r JobRun) Name() string {
 // JobTarget is a Pod that a Job tests.
 type JobTarget struct{ Pod, IP string }
 
-// FormatTargets formats a list of Pods for the annotation of a Job.
+// FormatTargets formats a list of Pods for the annotation of a Job, such as "shop-a=10.0.0.1,shop-b=10.0.0.2".
 func FormatTargets(pods []JobTarget) string {
 	pods = pods[:min(len(pods), maxTargets)]
 	texts := make([]string, len(pods))
@@ -60,18 +68,18 @@ func FormatTargets(pods []JobTarget) string {
 	return strings.Join(texts, ",")
 }
 
-// addresses returns the IP addresses from this annotation.
-func addresses(targets string) string {
+// targetAddresses returns the IP addresses in the output of FormatTargets.
+func targetAddresses(targets string) string {
 	var ips []string
 	for text := range strings.SplitSeq(targets, ",") {
-		if _, ip, is := strings.Cut(text, "="); is {
+		if _, ip, found := strings.Cut(text, "="); found {
 			ips = append(ips, ip)
 		}
 	}
 	return strings.Join(ips, ",")
 }
 
-// TargetPods returns the names of the Pods from this annotation.
+// TargetPods returns the names of the Pods in the output of FormatTargets.
 func TargetPods(targets string) (pods []string) {
 	for text := range strings.SplitSeq(targets, ",") {
 		pod, _, _ := strings.Cut(text, "=")
@@ -80,17 +88,17 @@ func TargetPods(targets string) (pods []string) {
 	return pods
 }
 
-// TargetsExist reports whether all Pods in this annotation still exist. It returns false for an empty
+// TargetsExist reports whether all Pods in the output of FormatTargets still exist. It returns false for an empty
 // list, because such a Job tested nothing.
 //
 //guard:i8
 func TargetsExist(targets string, pods []JobTarget) bool {
-	now := make(map[string]bool, len(pods))
+	exists := make(map[string]bool, len(pods))
 	for _, t := range pods {
-		now[t.Pod+"="+t.IP] = true
+		exists[t.Pod+"="+t.IP] = true
 	}
 	for text := range strings.SplitSeq(targets, ",") {
-		if !now[text] {
+		if !exists[text] {
 			return false
 		}
 	}
@@ -102,10 +110,13 @@ func TargetsExist(targets string, pods []JobTarget) bool {
 func NoVerdict() []int32 { return []int32{126, 127, 128, 137, 143, 255} }
 
 // JobEnvironment returns the variables that every container of a Job gets. services are those of the tested revision.
-func JobEnvironment(rel *v1alpha1.Release, stage v1alpha1.CheckStage, services []v1alpha1.ServiceRef, color v1alpha1.Color, digest, targets string) []corev1.EnvVar {
+func JobEnvironment(
+	rel *v1alpha1.Release, stage v1alpha1.CheckStage, services []v1alpha1.ServiceRef, color v1alpha1.Color, digest, targets string,
+) []corev1.EnvVar {
 	var previews, hosts []string
 	for _, s := range services {
-		previews, hosts = append(previews, s.PreviewServiceName()+"."+rel.Namespace+".svc"), append(hosts, s.Name+"."+rel.Namespace+".svc")
+		previews = append(previews, s.PreviewServiceName()+"."+rel.Namespace+".svc")
+		hosts = append(hosts, s.Name+"."+rel.Namespace+".svc")
 	}
 	if stage != v1alpha1.StageAfterSwitch {
 		hosts = previews
@@ -115,7 +126,7 @@ func JobEnvironment(rel *v1alpha1.Release, stage v1alpha1.CheckStage, services [
 		{Name: v1alpha1.EnvNamespace, Value: rel.Namespace},
 		{Name: v1alpha1.EnvColor, Value: string(color)},
 		{Name: v1alpha1.EnvDigest, Value: digest},
-		{Name: v1alpha1.EnvAddresses, Value: addresses(targets)},
+		{Name: v1alpha1.EnvAddresses, Value: targetAddresses(targets)},
 		{Name: v1alpha1.EnvPreviews, Value: strings.Join(previews, ",")},
 		{Name: v1alpha1.EnvServices, Value: strings.Join(hosts, ",")},
 	}

@@ -46,7 +46,7 @@ func TestJobName(t *testing.T) {
 func TestJobTargets(t *testing.T) {
 	pods := []JobTarget{{Pod: "a", IP: "10.0.0.1"}, {Pod: "b", IP: "fd00::2"}}
 	text := FormatTargets(pods)
-	if got := addresses(text); got != "10.0.0.1,fd00::2" {
+	if got := targetAddresses(text); got != "10.0.0.1,fd00::2" {
 		t.Errorf("the addresses are %s", got)
 	}
 	for what, tc := range map[string]struct {

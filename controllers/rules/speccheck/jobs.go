@@ -18,15 +18,21 @@ import (
 
 // jobProblems returns the mistakes that a Job can have before and after the switch.
 func jobProblems(field string, c v1alpha1.Check) (problems []string) {
-	for _, f := range []struct {
-		name             string
-		value, otherwise int32
+	// The API server gives each check these defaults, so only another value is a mistake.
+	probeSettings := []struct {
+		name                string
+		value, defaultValue int32
 	}{
-		{"periodSeconds", c.PeriodSeconds, 5}, {"timeoutSeconds", c.TimeoutSeconds, 1},
-		{"successThreshold", c.SuccessThreshold, 1}, {"failureThreshold", c.FailureThreshold, 3},
-	} {
-		if f.value != 0 && f.value != f.otherwise {
-			problems = append(problems, fmt.Sprintf("%s.%s has no effect on a job, which runs once; remove it, or use job.timeoutSeconds or job.backoffLimit", field, f.name))
+		{"periodSeconds", c.PeriodSeconds, 5},
+		{"timeoutSeconds", c.TimeoutSeconds, 1},
+		{"successThreshold", c.SuccessThreshold, 1},
+		{"failureThreshold", c.FailureThreshold, 3},
+	}
+	for _, setting := range probeSettings {
+		if setting.value != 0 && setting.value != setting.defaultValue {
+			problems = append(problems, fmt.Sprintf(
+				"%s.%s has no effect on a job, which runs once; remove it, or use job.timeoutSeconds or job.backoffLimit",
+				field, setting.name))
 		}
 	}
 	return append(problems, jobPodProblems(field, c.Job)...)
@@ -50,7 +56,7 @@ func stepsProblems(spec resolved.Spec) (problems []string) {
 const neverReady = "countersign.dev/never-ready"
 
 // StepJob returns the Job of a step, with the Pod template of its workload if the step is a command. job is nil if the
-// caller has not read that workload. A problem continues the path of the step.
+// caller has not read that workload. The caller puts the path of the step before a problem, such as `.worker is "mail"; …`.
 //
 //guard:i20
 func StepJob(spec resolved.Spec, step *v1alpha1.Step) (job *v1alpha1.JobCheck, problem string) {
@@ -65,30 +71,58 @@ func StepJob(spec resolved.Spec, step *v1alpha1.Step) (job *v1alpha1.JobCheck, p
 	if workload == nil {
 		return nil, fmt.Sprintf(".worker is %q; write the name of an entry in spec.workers", step.Worker)
 	}
+
 	template := workload.Template.DeepCopy()
-	pod := &template.Spec
-	i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return cmp.Or(step.Container, c.Name) == c.Name })
-	switch {
-	case len(pod.Containers) == 0:
+	containers := template.Spec.Containers
+	if len(containers) == 0 {
 		return nil, ""
-	case i < 0:
-		return nil, fmt.Sprintf(".container is %q; write the name of a container, such as %s", step.Container, pod.Containers[0].Name)
 	}
-	c := pod.Containers[i]
-	if c.Args = step.Args; len(step.Command) > 0 {
-		c.Command = step.Command
+	i := slices.IndexFunc(containers, func(c corev1.Container) bool { return step.Container == "" || step.Container == c.Name })
+	if i < 0 {
+		return nil, fmt.Sprintf(".container is %q; write the name of a container, such as %s", step.Container, containers[0].Name)
 	}
-	c.Ports, c.Lifecycle, c.StartupProbe, c.ReadinessProbe, c.LivenessProbe = nil, nil, nil, nil, nil
-	for _, sidecar := range slices.Delete(pod.Containers, i, i+1) { // such as the proxy of a database, which ends with the command
-		sidecar.RestartPolicy, sidecar.Ports, sidecar.StartupProbe, sidecar.ReadinessProbe, sidecar.LivenessProbe = new(corev1.ContainerRestartPolicyAlways), nil, nil, nil, nil
-		pod.InitContainers = append(pod.InitContainers, sidecar)
-	}
-	pod.Containers, pod.RestartPolicy, pod.TopologySpreadConstraints = []corev1.Container{c}, corev1.RestartPolicyNever, nil
-	if pod.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: neverReady}}; pod.Affinity != nil {
-		pod.Affinity.PodAntiAffinity = nil // the Pods of the application may already use all nodes
-	}
+	convertToStepPod(&template.Spec, i, step)
 	job.Template.Raw, _ = json.Marshal(template) // it came from JSON
 	return job, ""
+}
+
+// convertToStepPod changes a Pod of the application, so that the container at an index runs the command of a step once.
+//
+// For example, a Pod has the containers app and db-proxy, and the step runs in app. Afterwards, app is the only container,
+// and has no ports and no probes. db-proxy is a sidecar, which Kubernetes stops when the command has ended.
+//
+//guard:i20
+func convertToStepPod(pod *corev1.PodSpec, index int, step *v1alpha1.Step) {
+	container := pod.Containers[index]
+	container.Args = step.Args
+	if len(step.Command) > 0 {
+		container.Command = step.Command
+	}
+	container.Lifecycle = nil
+	removePortsAndProbes(&container)
+
+	for _, sidecar := range slices.Delete(pod.Containers, index, index+1) {
+		sidecar.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
+		removePortsAndProbes(&sidecar)
+		pod.InitContainers = append(pod.InitContainers, sidecar)
+	}
+	pod.Containers = []corev1.Container{container}
+	pod.RestartPolicy = corev1.RestartPolicyNever
+	pod.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: neverReady}}
+
+	// The Pods of the application may already use all nodes.
+	pod.TopologySpreadConstraints = nil
+	if pod.Affinity != nil {
+		pod.Affinity.PodAntiAffinity = nil
+	}
+}
+
+//guard:i20
+func removePortsAndProbes(container *corev1.Container) {
+	container.Ports = nil
+	container.StartupProbe = nil
+	container.ReadinessProbe = nil
+	container.LivenessProbe = nil
 }
 
 // jobPodProblems returns the mistakes in the Pod template of a check or step.
@@ -102,12 +136,14 @@ func jobPodProblems(field string, job *v1alpha1.JobCheck) []string {
 
 //guard:i8
 func jobTemplateProblems(at string, t corev1.PodTemplateSpec) []string {
-	problems, pod := CommonProblems(at, t), t.Spec
+	problems := CommonProblems(at, t)
+	pod := t.Spec
 	if len(pod.Containers) == 0 {
 		problems = append(problems, at+".spec.containers is empty; add a container")
 	}
 	if pod.RestartPolicy != "" && pod.RestartPolicy != corev1.RestartPolicyNever && pod.RestartPolicy != corev1.RestartPolicyOnFailure {
-		problems = append(problems, fmt.Sprintf("%s.spec.restartPolicy is %s; write Never or OnFailure, or remove it", at, pod.RestartPolicy))
+		problems = append(problems, fmt.Sprintf(
+			"%s.spec.restartPolicy is %s; write Never or OnFailure, or remove it", at, pod.RestartPolicy))
 	}
 	if pod.ActiveDeadlineSeconds != nil {
 		problems = append(problems, at+".spec.activeDeadlineSeconds is not allowed; use job.timeoutSeconds")
@@ -121,7 +157,8 @@ func jobTemplateProblems(at string, t corev1.PodTemplateSpec) []string {
 		}
 		for _, e := range c.Env {
 			if strings.HasPrefix(e.Name, v1alpha1.EnvPrefix) {
-				problems = append(problems, fmt.Sprintf("%s.spec: container %q sets %s, which belongs to the operator; remove it", at, c.Name, e.Name))
+				problems = append(problems, fmt.Sprintf(
+					"%s.spec: container %q sets %s, which belongs to the operator; remove it", at, c.Name, e.Name))
 			}
 		}
 	}

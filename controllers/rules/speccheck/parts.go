@@ -23,19 +23,23 @@ const maxPartBytes = 64 << 10
 //
 //guard:i19
 func partsProblems(spec resolved.Spec) (problems []string) {
-	named := map[v1alpha1.ConfigRef]string{}
+	fieldOf := map[v1alpha1.ConfigRef]string{}
 	for _, ref := range spec.Written.References() {
-		if first, twice := named[ref.ConfigRef]; twice {
-			problems = append(problems, fmt.Sprintf("%s and %s both name %s %s; remove one of them", first, ref.Field(), ref.Kind, ref.Name))
+		if earlierField, isDuplicate := fieldOf[ref.ConfigRef]; isDuplicate {
+			problems = append(problems, fmt.Sprintf(
+				"%s and %s both name %s %s; remove one of them", earlierField, ref.Field(), ref.Kind, ref.Name))
 		}
-		named[ref.ConfigRef] = ref.Field()
+		fieldOf[ref.ConfigRef] = ref.Field()
 	}
+
 	for _, part := range spec.Parts() {
 		if part.Unread {
 			continue
 		}
-		if n := part.Template.Size() + part.CronJob.Size(); n > maxPartBytes {
-			problems = append(problems, fmt.Sprintf("%s has %d KiB, but only %d KiB are allowed; move large values into ConfigMaps", part.SpecPath(), n>>10, maxPartBytes>>10))
+		if size := part.Template.Size() + part.CronJob.Size(); size > maxPartBytes {
+			problems = append(problems, fmt.Sprintf(
+				"%s has %d KiB, but only %d KiB are allowed; move large values into ConfigMaps",
+				part.SpecPath(), size>>10, maxPartBytes>>10))
 		}
 		if part.Kind == v1alpha1.PartCronJob {
 			problems = append(problems, cronJobProblems(part)...)
@@ -48,19 +52,23 @@ func partsProblems(spec resolved.Spec) (problems []string) {
 
 //guard:i19
 func cronJobProblems(part resolved.Workload) []string {
-	job, pod := part.CronJob.JobTemplate, part.Pod()
-	problems := slices.Concat(podProblems(part.TemplatePath(), *pod),
-		reservedKeys(part.SpecPath()+".jobTemplate.metadata.labels", job.Labels), reservedKeys(part.SpecPath()+".jobTemplate.metadata.annotations", job.Annotations))
+	job := part.CronJob.JobTemplate
+	pod := part.Pod()
+	problems := slices.Concat(
+		podProblems(part.TemplatePath(), *pod),
+		reservedKeyProblems(part.SpecPath()+".jobTemplate.metadata.labels", job.Labels),
+		reservedKeyProblems(part.SpecPath()+".jobTemplate.metadata.annotations", job.Annotations),
+	)
 	if policy := pod.Spec.RestartPolicy; policy != corev1.RestartPolicyNever && policy != corev1.RestartPolicyOnFailure {
 		problems = append(problems, fmt.Sprintf("%s.spec.restartPolicy is %q; write Never or OnFailure", part.TemplatePath(), policy))
 	}
 	return problems
 }
 
-// reservedKeys returns a message for each label or annotation of the operator.
-func reservedKeys(at string, entries map[string]string) (problems []string) {
+// reservedKeyProblems returns a message for each label or annotation of the operator.
+func reservedKeyProblems(at string, entries map[string]string) (problems []string) {
 	for _, key := range slices.Sorted(maps.Keys(entries)) {
-		if strings.HasPrefix(key, reserved) {
+		if strings.HasPrefix(key, reservedPrefix) {
 			problems = append(problems, fmt.Sprintf("%s has %s, which belongs to the operator; remove it", at, key))
 		}
 	}
@@ -96,6 +104,7 @@ func EarlyStart(spec resolved.Spec) string {
 	if i < 0 || ptr.Deref(spec.Written.PreviewReplicas, 1) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Init container %s runs before people approve a candidate. If it changes data, set spec.previewReplicas: 0 in the Release, which needs image digests",
+	return fmt.Sprintf("Init container %s runs before people approve a candidate. "+
+		"If it changes data, set spec.previewReplicas: 0 in the Release, which needs image digests",
 		initContainers[i].Name)
 }

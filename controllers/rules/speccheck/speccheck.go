@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// reserved is the domain of the operator's own labels and annotations.
-const reserved = "countersign.dev/"
+// reservedPrefix is the domain of the operator's own labels and annotations.
+const reservedPrefix = "countersign.dev/"
 
 // Problems returns the mistakes in a spec. Each message names the field, and says how to fix it.
 func Problems(spec resolved.Spec) []string {
@@ -33,7 +33,8 @@ func Problems(spec resolved.Spec) []string {
 	problems = append(problems, partsProblems(spec)...)
 	if written.ProgressDeadlineSeconds > 0 && written.MinReadySeconds >= written.ProgressDeadlineSeconds {
 		problems = append(problems, fmt.Sprintf(
-			"spec.minReadySeconds is %d, but spec.progressDeadlineSeconds is only %d; decrease spec.minReadySeconds, or increase spec.progressDeadlineSeconds",
+			"spec.minReadySeconds is %d, but spec.progressDeadlineSeconds is only %d; "+
+				"decrease spec.minReadySeconds, or increase spec.progressDeadlineSeconds",
 			written.MinReadySeconds, written.ProgressDeadlineSeconds))
 	}
 	problems = append(problems, configProblems(spec)...)
@@ -44,21 +45,22 @@ func Problems(spec resolved.Spec) []string {
 // maxContainers limits the memory that the operator needs for the state of each container.
 const maxContainers = 64
 
-// CommonProblems lists faults that every Pod template can have. at is what messages call it.
+// CommonProblems returns the mistakes that every Pod template can have. at is the path of the template, for messages.
 //
 //guard:i18
 func CommonProblems(at string, t corev1.PodTemplateSpec) (problems []string) {
 	if n := len(t.Spec.InitContainers) + len(t.Spec.Containers); n > maxContainers {
-		problems = append(problems, fmt.Sprintf("%s.spec has %d containers, but only %d are allowed; move some to other Pods", at, n, maxContainers))
+		problems = append(problems, fmt.Sprintf(
+			"%s.spec has %d containers, but only %d are allowed; move some to other Pods", at, n, maxContainers))
 	}
-	return append(problems, reservedKeys(at+".metadata.labels", t.Labels)...)
+	return append(problems, reservedKeyProblems(at+".metadata.labels", t.Labels)...)
 }
 
-// podProblems lists faults that the templates of colors, workers and CronJobs can have.
+// podProblems returns the mistakes that the templates of colors, workers and CronJobs can have.
 //
 //guard:i1
 func podProblems(at string, t corev1.PodTemplateSpec) []string {
-	problems := append(CommonProblems(at, t), reservedKeys(at+".metadata.annotations", t.Annotations)...)
+	problems := append(CommonProblems(at, t), reservedKeyProblems(at+".metadata.annotations", t.Annotations)...)
 	if len(t.Spec.Containers) == 0 {
 		problems = append(problems, at+".spec.containers is empty; add a container")
 	}
@@ -72,9 +74,10 @@ func podProblems(at string, t corev1.PodTemplateSpec) []string {
 	return problems
 }
 
-// templateProblems lists the faults of a template whose Pods keep running.
+// templateProblems returns the mistakes in the template of a color or a worker, whose Pods keep running.
 func templateProblems(at string, t corev1.PodTemplateSpec) []string {
-	problems, pod := podProblems(at, t), t.Spec
+	problems := podProblems(at, t)
+	pod := t.Spec
 	if pod.RestartPolicy != "" && pod.RestartPolicy != corev1.RestartPolicyAlways {
 		problems = append(problems, fmt.Sprintf("%s.spec.restartPolicy is %s; write Always, or remove it", at, pod.RestartPolicy))
 	}
