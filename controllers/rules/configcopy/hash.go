@@ -97,7 +97,7 @@ func (h Hasher) Of(object any) (string, error) {
 //
 //guard:i8
 func (h Hasher) ForReceipt(dataHash string) string {
-	return hex.EncodeToString(h.mac(kindReceipt, dataHash))
+	return hex.EncodeToString(h.keyedHash(kindReceipt, dataHash))
 }
 
 // writeText writes the length before the text, so that two different sequences never give the same
@@ -115,23 +115,25 @@ func writeNumber(sum hash.Hash, n int) {
 
 // The name of an object has at most 253 characters.
 const (
-	maxName    = 253
-	copyDigits = 32
+	maxNameLength = 253
+	copyDigits    = 32
 )
 
 // IsCopyName reports whether a name has the format of a Release's copies.
 func IsCopyName(release, name string) bool {
-	name, ok := strings.CutSuffix(name, copySuffix)
-	rest, also := strings.CutPrefix(name, release+"-")
-	if i := strings.LastIndexByte(rest, '-'); ok && also && i >= 0 {
-		digits, err := hex.DecodeString(rest[i+1:])
-		return err == nil && 2*len(digits) == copyDigits
+	name, hasSuffix := strings.CutSuffix(name, copySuffix)
+	sourceAndHash, hasPrefix := strings.CutPrefix(name, release+"-")
+	lastDash := strings.LastIndexByte(sourceAndHash, '-')
+	if !hasSuffix || !hasPrefix || lastDash < 0 {
+		return false
 	}
-	return false
+	sum, err := hex.DecodeString(sourceAndHash[lastDash+1:])
+	return err == nil && 2*len(sum) == copyDigits
 }
 
-// copySuffix ends the name of every copy. The policy config-stays-as-approved lets nobody else use such a name.
-// A kubelet never reads an immutable object again while a Pod on the node uses an object with its name.
+// copySuffix ends the name of every copy. A kubelet never reads an immutable object again while a Pod on the node
+// uses an object with its name, so it would keep the data of an object that somebody created first. That is why the
+// policy config-stays-as-approved allows only the operator to use such a name.
 const copySuffix = ".countersign-copy"
 
 // CopyName returns the name of a copy. It depends on the data, so changed data gets a new copy.
@@ -143,6 +145,6 @@ func CopyName(owner Owner, source v1alpha1.ConfigRef, dataHash string) string {
 		writeText(sum, part)
 	}
 	name := owner.Name + "-" + source.Name
-	name = strings.TrimRight(name[:min(len(name), maxName-copyDigits-1-len(copySuffix))], "-.")
+	name = strings.TrimRight(name[:min(len(name), maxNameLength-copyDigits-1-len(copySuffix))], "-.")
 	return name + "-" + hex.EncodeToString(sum.Sum(nil))[:copyDigits] + copySuffix
 }

@@ -23,17 +23,16 @@ type reference struct {
 	field string
 }
 
-// visit calls f for each reference in the spec of a Pod. Both Split and Rewrite use it, so they
+// visitReferences calls f for each reference in the spec of a Pod. Both Split and Rewrite use it, so they
 // always find the same references. at is the path of the spec, for messages.
-func visit(pod *corev1.PodSpec, at string, f func(reference)) {
-	for _, list := range []struct {
-		name       string
-		containers []corev1.Container
-	}{{"initContainers", pod.InitContainers}, {"containers", pod.Containers}} {
-		for i := range list.containers {
-			c := &list.containers[i]
-			visitContainer(c, fmt.Sprintf("%s.%s[name=%s]", at, list.name, c.Name), f)
-		}
+func visitReferences(pod *corev1.PodSpec, at string, f func(reference)) {
+	for i := range pod.InitContainers {
+		c := &pod.InitContainers[i]
+		visitContainer(c, fmt.Sprintf("%s.initContainers[name=%s]", at, c.Name), f)
+	}
+	for i := range pod.Containers {
+		c := &pod.Containers[i]
+		visitContainer(c, fmt.Sprintf("%s.containers[name=%s]", at, c.Name), f)
 	}
 	for i := range pod.Volumes {
 		v := &pod.Volumes[i]

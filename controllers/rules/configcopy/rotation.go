@@ -22,7 +22,8 @@ type Secrets struct {
 // Secret describes an original or a copy.
 type Secret struct {
 	// Hash is the hash of its current data.
-	Hash   string
+	Hash string
+	// Values is nil if the keys are unknown.
 	Values Values
 	// Managed is true if an original has the marks of cert-manager or External Secrets.
 	Managed bool
@@ -30,17 +31,20 @@ type Secret struct {
 	Seal Seal
 }
 
-// Managed reports whether a Secret has the marks of a program that rotates it. They are the only sign before its first
-// recorded rotation. Anybody can write them, so they only propose: people approve which Secrets rotate.
+// Managed reports whether a Secret has a label or annotation of cert-manager or External Secrets. Until the webhook has
+// seen a rotation, nothing else shows that a program rotates the Secret. Anybody can write these marks, so the operator
+// only proposes that the copy rotates, and people approve that.
 func Managed(s *corev1.Secret) bool {
-	return s.Annotations["cert-manager.io/certificate-name"] != "" || s.Annotations["reconcile.external-secrets.io/data-hash"] != "" ||
+	return s.Annotations["cert-manager.io/certificate-name"] != "" ||
+		s.Annotations["reconcile.external-secrets.io/data-hash"] != "" ||
 		s.Labels["reconcile.external-secrets.io/managed"] != ""
 }
 
-// copyOf returns a copy if it has the approved data, with the rotations since.
+// findValidCopy returns the copy of a Secret. valid is true if the copy exists and has the approved data. A rotating
+// copy only has to have started with that data.
 //
 //guard:i1
-func (s Secrets) copyOf(c v1alpha1.ConfigCopy) (copied Secret, valid bool) {
+func (s Secrets) findValidCopy(c v1alpha1.ConfigCopy) (copied Secret, valid bool) {
 	copied, exists := s.Copies[c.Copy]
 	if c.Rotates {
 		return copied, exists && copied.Seal.Approved == c.Hash
@@ -48,11 +52,11 @@ func (s Secrets) copyOf(c v1alpha1.ConfigCopy) (copied Secret, valid bool) {
 	return copied, exists && c.Kind == v1alpha1.Secret && copied.Hash == c.Hash
 }
 
-// Difference compares a copy with its original. known is false if the keys of one are unknown.
+// Difference compares a copy with its original. known is false if the copy is not valid, or if the keys of either Secret are unknown.
 //
 //guard:i1
 func (s Secrets) Difference(c v1alpha1.ConfigCopy) (d Difference, known bool) {
-	copied, valid := s.copyOf(c)
+	copied, valid := s.findValidCopy(c)
 	original := s.Originals[c.Name]
 	if !valid || copied.Values == nil || original.Values == nil {
 		return d, false
@@ -74,32 +78,33 @@ func (s Secrets) Outdated(c v1alpha1.ConfigCopy) bool {
 
 // Synced returns the hash of the last data of the original that a copy has taken completely.
 func (s Secrets) Synced(c v1alpha1.ConfigCopy) string {
-	if copied, valid := s.copyOf(c); valid && c.Rotates {
+	if copied, valid := s.findValidCopy(c); valid && c.Rotates {
 		return copied.Seal.Synced
 	}
 	return c.Hash
 }
 
-// follows reports whether a rotating copy has the data of its original, or gets it by rotations alone.
+// followsOriginal reports whether a rotating copy has the data of its original, or gets it by rotations alone.
 //
 //guard:i1
-func (s Secrets) follows(c v1alpha1.ConfigCopy) bool {
-	if _, valid := s.copyOf(c); !valid { // the operator is about to create it
+func (s Secrets) followsOriginal(c v1alpha1.ConfigCopy) bool {
+	if _, valid := s.findValidCopy(c); !valid { // the operator is about to create it
 		return s.Originals[c.Name].Hash == c.Hash
 	}
 	d, known := s.Difference(c)
 	return known && !d.NeedsApproval()
 }
 
-// Keep replaces the copies that Resolve returned by those of earlier revisions, where only rotations have changed
-// the original since. So a rotation makes no new revision.
+// Keep prevents a rotation from causing a new revision. Resolve returns a new copy for each change of an original.
+// If only rotations have changed the original, Keep replaces the new copy by the rotating copy of an earlier revision.
 func (s Secrets) Keep(copies, earlier []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
 	copies = slices.Clone(copies)
 	for i, c := range copies {
-		same := func(e v1alpha1.ConfigCopy) bool {
-			return e.Rotates && e.Kind == c.Kind && e.Name == c.Name && s.follows(e)
+		isReusable := func(old v1alpha1.ConfigCopy) bool {
+			sameOriginal := old.Kind == c.Kind && old.Name == c.Name
+			return old.Rotates && sameOriginal && s.followsOriginal(old)
 		}
-		if k := slices.IndexFunc(earlier, same); k >= 0 {
+		if k := slices.IndexFunc(earlier, isReusable); k >= 0 {
 			copies[i] = earlier[k]
 		}
 	}
@@ -110,20 +115,25 @@ func (s Secrets) Keep(copies, earlier []v1alpha1.ConfigCopy) []v1alpha1.ConfigCo
 func (s Secrets) Propose(owner Owner, copies []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
 	copies = slices.Clone(copies)
 	for i, c := range copies {
-		if c.Kind != v1alpha1.Secret || c.Rotates || c.Absent || !s.rotates(s.Originals[c.Name]) {
+		if c.Kind != v1alpha1.Secret || c.Rotates || c.Absent || !s.shouldRotate(s.Originals[c.Name]) {
 			continue
 		}
-		// Somebody may restore data from which an earlier copy has moved on. The new copy needs another name then.
 		c.Rotates = true
-		for n := 0; n <= len(s.Copies) && (n == 0 || !s.follows(c)); n++ {
+		// A person may restore old data, for which a copy exists that has rotated to newer values. The new copy then
+		// needs another name, so this loop takes the first number whose copy would follow the original.
+		for n := 0; n <= len(s.Copies); n++ {
 			c.Copy = CopyName(owner, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}, c.Hash+" rotates "+strconv.Itoa(n))
+			if s.followsOriginal(c) {
+				break
+			}
 		}
 		copies[i] = c
 	}
 	return copies
 }
 
-func (s Secrets) rotates(original Secret) bool {
+// shouldRotate reports whether a trusted program has written a value of a Secret, or probably will.
+func (s Secrets) shouldRotate(original Secret) bool {
 	for _, v := range original.Values {
 		if slices.Contains(s.Rotators, v.Writer) {
 			return true
@@ -138,7 +148,7 @@ func (s Secrets) rotates(original Secret) bool {
 func (s Secrets) MarkRotations(changes []Change) []Change {
 	changes = slices.Clone(changes)
 	for i, c := range changes {
-		changes[i].Rotation = !c.OtherKeys && slices.Contains(s.Rotators, c.writer())
+		changes[i].Rotation = !c.OtherKeys && slices.Contains(s.Rotators, c.sentBy())
 	}
 	return changes
 }

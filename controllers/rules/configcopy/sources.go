@@ -30,7 +30,7 @@ type Key struct{ Name, Field string }
 // Sources returns the objects that a template uses, sorted by kind and name.
 func Sources(template corev1.PodTemplateSpec) []Source {
 	all := sourceSet{}
-	all.add("spec.template", template, false)
+	all.addTemplate("spec.template", template, false)
 	return all.sorted()
 }
 
@@ -40,7 +40,7 @@ func Sources(template corev1.PodTemplateSpec) []Source {
 func sourcesOfSpec(spec resolved.Spec) []Source {
 	all := sourceSet{}
 	for template := range spec.PodTemplates() {
-		all.add(template.Path, template.PodTemplateSpec, isTurnedOff(template.Workload))
+		all.addTemplate(template.Path, template.PodTemplateSpec, isTurnedOff(template.Workload))
 	}
 	return all.sorted()
 }
@@ -59,38 +59,39 @@ func isTurnedOff(workload *resolved.Workload) bool {
 // sourceSet collects sources. It is a map, because a template can have thousands of references.
 type sourceSet map[v1alpha1.ConfigRef]*Source
 
-func (g sourceSet) sorted() []Source {
-	sources := make([]Source, 0, len(g))
-	for _, s := range g {
-		sources = append(sources, *s)
+func (set sourceSet) sorted() []Source {
+	sources := make([]Source, 0, len(set))
+	for _, source := range set {
+		sources = append(sources, *source)
 	}
-	slices.SortFunc(sources, func(a, b Source) int { return compare(a.ConfigRef, b.ConfigRef) })
+	slices.SortFunc(sources, func(a, b Source) int { return compareRefs(a.ConfigRef, b.ConfigRef) })
 	return sources
 }
 
-// add adds the references of a template. at is the path of the template in the spec. A template without Pods requires nothing.
-func (g sourceSet) add(at string, template corev1.PodTemplateSpec, noPods bool) {
-	visit(&template.Spec, at+".spec", func(p reference) {
-		if *p.name == "" {
+// addTemplate adds the references of a template. at is the path of the template in the spec. If the template has no Pods,
+// all its references count as optional.
+func (set sourceSet) addTemplate(at string, template corev1.PodTemplateSpec, hasNoPods bool) {
+	visitReferences(&template.Spec, at+".spec", func(ref reference) {
+		if *ref.name == "" {
 			return
 		}
-		ref := v1alpha1.ConfigRef{Kind: p.kind, Name: *p.name}
-		s := g[ref]
-		if s == nil {
-			s = &Source{ConfigRef: ref}
-			g[ref] = s
+		object := v1alpha1.ConfigRef{Kind: ref.kind, Name: *ref.name}
+		source := set[object]
+		if source == nil {
+			source = &Source{ConfigRef: object}
+			set[object] = source
 		}
-		if p.optional || noPods {
+		if ref.optional || hasNoPods {
 			return
 		}
-		s.Required = cmp.Or(s.Required, p.field)
-		for _, key := range p.keys {
-			s.Keys = append(s.Keys, Key{key, p.field})
+		source.Required = cmp.Or(source.Required, ref.field)
+		for _, key := range ref.keys {
+			source.Keys = append(source.Keys, Key{Name: key, Field: ref.field})
 		}
 	})
 }
 
-func compare(a, b v1alpha1.ConfigRef) int {
+func compareRefs(a, b v1alpha1.ConfigRef) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 }
 
@@ -140,44 +141,54 @@ type Owner struct{ Namespace, Name, UID string }
 // missing contains a message for each problem. A source without an entry in found counts as
 // missing.
 func Resolve(owner Owner, sources []Source, found map[v1alpha1.ConfigRef]Found) (copies []v1alpha1.ConfigCopy, missing []string) {
-	for _, s := range sources {
-		f := found[s.ConfigRef]
-		if problem := s.problem(owner.Namespace, f); problem != "" {
+	for _, source := range sources {
+		original := found[source.ConfigRef]
+		if problem := source.findProblem(owner.Namespace, original); problem != "" {
 			missing = append(missing, problem)
 		}
 		copies = append(copies, v1alpha1.ConfigCopy{
-			Kind: s.Kind, Name: s.Name, Copy: CopyName(owner, s.ConfigRef, f.Hash), Hash: f.Hash, Absent: !f.Exists,
+			Kind:   source.Kind,
+			Name:   source.Name,
+			Copy:   CopyName(owner, source.ConfigRef, original.Hash),
+			Hash:   original.Hash,
+			Absent: !original.Exists,
 		})
 	}
 	return copies, missing
 }
 
-// madeByPod is for objects that exist only after a Pod has started, such as those of the Secrets Store CSI driver.
-const madeByPod = "If a starting Pod creates it, add it to spec.config.live. "
+// createdByPodAdvice is for objects that exist only after a Pod has started, such as those of the Secrets Store CSI driver.
+const createdByPodAdvice = "If a starting Pod creates it, add it to spec.config.live. "
 
+// findProblem says why the operator cannot copy a source, and what to do. It is empty if nothing is wrong.
+//
 //guard:i8
-func (s Source) problem(namespace string, f Found) string {
+func (s Source) findProblem(namespace string, original Found) string {
 	kind := strings.ToLower(string(s.Kind))
 	switch {
-	case f.Denied != "":
-		return fmt.Sprintf("The operator cannot read %s %s, which the template uses: %s. Allow it to, or add the object to spec.config.live",
-			s.Kind, s.Name, f.Denied)
-	case !f.Exists && s.Required != "":
-		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+madeByPod+"Otherwise set optional: true there, or create it: kubectl create %s %s -n %s",
-			s.Kind, s.Name, s.Required, createWord(kind), s.Name, namespace)
-	case f.Hash == "":
+	case original.Denied != "":
+		return fmt.Sprintf("The operator cannot read %s %s, which the template uses: %s. "+
+			"Allow it to, or add the object to spec.config.live",
+			s.Kind, s.Name, original.Denied)
+	case !original.Exists && s.Required != "":
+		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+createdByPodAdvice+
+			"Otherwise set optional: true there, or create it: kubectl create %s %s -n %s",
+			s.Kind, s.Name, s.Required, createSubcommand(kind), s.Name, namespace)
+	case original.Hash == "":
 		return fmt.Sprintf("The data of %s %s is unknown", s.Kind, s.Name)
 	}
 	for _, key := range s.Keys {
-		if !f.Keys[key.Name] {
-			return fmt.Sprintf("%s %s has no key %s, but %s needs it. "+madeByPod+"Otherwise set optional: true there, or add it: kubectl edit %s %s -n %s",
+		if !original.Keys[key.Name] {
+			return fmt.Sprintf("%s %s has no key %s, but %s needs it. "+createdByPodAdvice+
+				"Otherwise set optional: true there, or add it: kubectl edit %s %s -n %s",
 				s.Kind, s.Name, key.Name, key.Field, kind, s.Name, namespace)
 		}
 	}
 	return ""
 }
 
-func createWord(kind string) string {
+// createSubcommand returns the words after kubectl create.
+func createSubcommand(kind string) string {
 	if kind == "secret" {
 		return "secret generic"
 	}
@@ -186,10 +197,10 @@ func createWord(kind string) string {
 
 // Rewrite makes a template use the copies. It does not change references without a copy.
 func Rewrite(template *corev1.PodTemplateSpec, copies []v1alpha1.ConfigCopy) {
-	visit(&template.Spec, "", func(p reference) {
+	visitReferences(&template.Spec, "", func(ref reference) {
 		for _, c := range copies {
-			if c.Kind == p.kind && c.Name == *p.name {
-				*p.name = c.Copy
+			if c.Kind == ref.kind && c.Name == *ref.name {
+				*ref.name = c.Copy
 				return
 			}
 		}

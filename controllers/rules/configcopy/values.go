@@ -32,7 +32,7 @@ const (
 	maxValuesBytes = 16 << 10
 )
 
-// Values returns the Values of a Secret with its recorded changes, or nil if it has too many keys.
+// Values returns the Values of a Secret, or nil if it has too many keys. changes tells who last wrote each key.
 //
 //guard:i1
 func (h Hasher) Values(s *corev1.Secret, changes []Change) Values {
@@ -43,23 +43,25 @@ func (h Hasher) Values(s *corev1.Secret, changes []Change) Values {
 	if size > maxValuesBytes {
 		return nil
 	}
+
 	writers := map[string]string{}
 	for _, c := range changes {
 		if len(c.Keys) == 0 { // it may have changed any key
 			clear(writers)
 		}
 		for _, key := range c.Keys {
-			writers[key] = c.writer()
+			writers[key] = c.sentBy()
 		}
 	}
+
 	values := make(Values, len(s.Data))
 	for key, data := range s.Data {
-		values[key] = Value{Hash: [16]byte(h.mac(kindValue, s.Namespace, key, string(data))), Writer: writers[key]}
+		values[key] = Value{Hash: [16]byte(h.keyedHash(kindValue, s.Namespace, key, string(data))), Writer: writers[key]}
 	}
 	return values
 }
 
-func (h Hasher) mac(parts ...string) []byte {
+func (h Hasher) keyedHash(parts ...string) []byte {
 	sum := hmac.New(sha256.New, h.key)
 	for _, part := range parts {
 		writeText(sum, part)
@@ -89,18 +91,21 @@ type Difference struct {
 // NeedsApproval reports whether anything but a rotation has changed the Secret.
 func (d Difference) NeedsApproval() bool { return len(d.Changed)+len(d.Added)+len(d.Removed) > 0 }
 
-// Compare compares a Secret with a copy. It judges each key by its own last writer. A rotation then cannot
-// carry along what a person wrote into another key.
+// Compare compares a Secret with a copy. It judges each key by its own last writer.
+//
+// For example, a person changes the key password, and then a trusted program changes the key token. Although the program
+// was the last to write the Secret, only token is Rotated. password is Changed, and needs an approval.
 //
 //guard:i1
 func Compare(copied, original Values, rotators []string) (d Difference) {
 	for _, key := range slices.Sorted(maps.Keys(original)) {
-		now := original[key]
-		switch was, had := copied[key]; {
-		case !had:
+		value := original[key]
+		copiedValue, isCopied := copied[key]
+		switch {
+		case !isCopied:
 			d.Added = append(d.Added, key)
-		case was.Hash == now.Hash:
-		case slices.Contains(rotators, now.Writer):
+		case copiedValue.Hash == value.Hash: // unchanged
+		case slices.Contains(rotators, value.Writer):
 			d.Rotated = append(d.Rotated, key)
 		default:
 			d.Changed = append(d.Changed, key)
@@ -111,9 +116,12 @@ func Compare(copied, original Values, rotators []string) (d Difference) {
 			d.Removed = append(d.Removed, key)
 		}
 	}
-	// cert-manager can renew a certificate for the private key that it finds. It is useless with another key.
+
+	// A person may have replaced the private key, and cert-manager may have renewed the certificate for the new key.
+	// That certificate is useless with the old key in the copy, so it has to wait for the same approval.
 	if i := slices.Index(d.Rotated, corev1.TLSCertKey); i >= 0 && slices.Contains(d.Changed, corev1.TLSPrivateKeyKey) {
-		d.Rotated, d.Changed = slices.Delete(d.Rotated, i, i+1), append(d.Changed, corev1.TLSCertKey)
+		d.Rotated = slices.Delete(d.Rotated, i, i+1)
+		d.Changed = append(d.Changed, corev1.TLSCertKey)
 		slices.Sort(d.Changed)
 	}
 	return d
@@ -129,12 +137,14 @@ type Seal struct {
 
 // Sign returns the value of RotationAnnotation for a copy with its current data.
 func (h Hasher) Sign(copied *corev1.Secret, seal Seal) (string, error) {
-	sum, err := h.Secret(copied)
-	return seal.Approved + " " + seal.Synced + " " + hex.EncodeToString(h.mac(kindSeal, copied.Name, seal.Approved, seal.Synced, sum)), err
+	dataHash, err := h.Secret(copied)
+	signature := h.keyedHash(kindSeal, copied.Name, seal.Approved, seal.Synced, dataHash)
+	return seal.Approved + " " + seal.Synced + " " + hex.EncodeToString(signature), err
 }
 
-// SealOf returns the Seal of a copy. Unless the operator wrote exactly this data with this key, it has only the hash
-// of the current data. So a copy from a backup still rotates, and a changed one matches no revision.
+// SealOf reads the Seal in the annotation of a copy. The signature is valid only if the operator wrote exactly this data
+// with this key. Otherwise, both fields of the result are the hash of the current data. So a copy from a backup still
+// rotates, and a copy that somebody has changed matches no revision.
 //
 //guard:i1
 func (h Hasher) SealOf(copied *corev1.Secret) Seal {
@@ -145,8 +155,8 @@ func (h Hasher) SealOf(copied *corev1.Secret) Seal {
 	}
 	seal := Seal{Approved: words[0], Synced: words[1]}
 	if want, err := h.Sign(copied, seal); err != nil || !hmac.Equal([]byte(want), []byte(text)) {
-		sum, _ := h.Secret(copied)
-		return Seal{Approved: sum, Synced: sum}
+		dataHash, _ := h.Secret(copied)
+		return Seal{Approved: dataHash, Synced: dataHash}
 	}
 	return seal
 }
