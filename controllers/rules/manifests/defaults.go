@@ -19,7 +19,8 @@ import (
 
 // addSpecDefaults adds the defaults of the CRD. A test compares both.
 func addSpecDefaults(spec *v1alpha1.ReleaseSpec) {
-	spec.ObservationSeconds, spec.ProgressDeadlineSeconds = cmp.Or(spec.ObservationSeconds, 600), cmp.Or(spec.ProgressDeadlineSeconds, 600)
+	spec.ObservationSeconds = cmp.Or(spec.ObservationSeconds, 600)
+	spec.ProgressDeadlineSeconds = cmp.Or(spec.ProgressDeadlineSeconds, 600)
 	spec.ScaleDownDelaySeconds = cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600)))
 	spec.ReadinessGraceSeconds = cmp.Or(spec.ReadinessGraceSeconds, new(int32(15)))
 	for _, job := range jobsOf(spec) {
@@ -34,8 +35,10 @@ func addSpecDefaults(spec *v1alpha1.ReleaseSpec) {
 	for _, stage := range [][]v1alpha1.Check{spec.Checks.BeforeSwitch, spec.Checks.AfterSwitch} {
 		for i := range stage {
 			c := &stage[i]
-			c.PeriodSeconds, c.TimeoutSeconds = cmp.Or(c.PeriodSeconds, 5), cmp.Or(c.TimeoutSeconds, 1)
-			c.SuccessThreshold, c.FailureThreshold = cmp.Or(c.SuccessThreshold, 1), cmp.Or(c.FailureThreshold, 3)
+			c.PeriodSeconds = cmp.Or(c.PeriodSeconds, 5)
+			c.TimeoutSeconds = cmp.Or(c.TimeoutSeconds, 1)
+			c.SuccessThreshold = cmp.Or(c.SuccessThreshold, 1)
+			c.FailureThreshold = cmp.Or(c.FailureThreshold, 3)
 			if c.HTTP != nil {
 				c.HTTP.Path = cmp.Or(c.HTTP.Path, "/")
 			}
@@ -45,27 +48,28 @@ func addSpecDefaults(spec *v1alpha1.ReleaseSpec) {
 
 // removeDefaults unsets each field that has the value which the API server would give it. Unlike adding
 // defaults, this also works if a feature gate decides whether the API server sets a field.
-func removeDefaults(spec *objectSpec) { walk(reflect.ValueOf(spec).Elem()) }
+func removeDefaults(spec *objectSpec) { removeNestedDefaults(reflect.ValueOf(spec).Elem()) }
 
-// walk calls removeOwnDefaults for each struct in a value, the inner ones first.
-func walk(v reflect.Value) {
+// removeNestedDefaults removes the defaults of each struct in a value. It begins with the inner structs, so that an outer
+// struct can unset a field that has become empty. It also rounds quantities as the API server does.
+func removeNestedDefaults(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		walk(v.Elem())
+		removeNestedDefaults(v.Elem())
 	case reflect.Slice:
 		for i := range v.Len() {
-			walk(v.Index(i))
+			removeNestedDefaults(v.Index(i))
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if v.Type().Field(i).IsExported() {
-				walk(v.Field(i))
+				removeNestedDefaults(v.Field(i))
 			}
 		}
-		removeOwnDefaults(v.Addr().Interface())
+		removeWorkloadDefaults(v.Addr().Interface())
 		removeVolumeDefaults(v.Addr().Interface())
 	case reflect.Map:
-		if list, is := v.Interface().(corev1.ResourceList); is {
+		if list, isResourceList := v.Interface().(corev1.ResourceList); isResourceList {
 			for name, quantity := range list {
 				quantity.RoundUp(resource.Milli)
 				list[name] = quantity
@@ -74,66 +78,69 @@ func walk(v reflect.Value) {
 	}
 }
 
-// unset clears a field that has its default.
-func unset[T comparable](field *T, byDefault T) {
+// unsetIfDefault clears a field that has its default.
+func unsetIfDefault[T comparable](field *T, byDefault T) {
 	if *field == byDefault {
 		*field = *new(T)
 	}
 }
 
-// unsetPointer clears an optional field that has its default.
-func unsetPointer[T any](field **T, byDefault T) {
+// unsetPointerIfDefault clears an optional field that has its default.
+func unsetPointerIfDefault[T any](field **T, byDefault T) {
 	if *field != nil && reflect.DeepEqual(**field, byDefault) {
 		*field = nil
 	}
 }
 
 //guard:i6
-func removeOwnDefaults(value any) {
+func removeWorkloadDefaults(value any) {
 	switch o := value.(type) {
 	case *appsv1.DeploymentStrategy:
-		unset(&o.Type, appsv1.RollingUpdateDeploymentStrategyType)
-		unsetPointer(&o.RollingUpdate, appsv1.RollingUpdateDeployment{})
+		unsetIfDefault(&o.Type, appsv1.RollingUpdateDeploymentStrategyType)
+		unsetPointerIfDefault(&o.RollingUpdate, appsv1.RollingUpdateDeployment{})
 	case *appsv1.RollingUpdateDeployment:
-		unsetPointer(&o.MaxSurge, intstr.FromString("25%"))
-		unsetPointer(&o.MaxUnavailable, intstr.FromString("25%"))
+		unsetPointerIfDefault(&o.MaxSurge, intstr.FromString("25%"))
+		unsetPointerIfDefault(&o.MaxUnavailable, intstr.FromString("25%"))
 	case *batchv1.CronJobSpec:
 		o.Suspend = nil // it needs no approval
-		unset(&o.ConcurrencyPolicy, batchv1.AllowConcurrent)
-		unsetPointer(&o.SuccessfulJobsHistoryLimit, 3)
-		unsetPointer(&o.FailedJobsHistoryLimit, 1)
+		unsetIfDefault(&o.ConcurrencyPolicy, batchv1.AllowConcurrent)
+		unsetPointerIfDefault(&o.SuccessfulJobsHistoryLimit, 3)
+		unsetPointerIfDefault(&o.FailedJobsHistoryLimit, 1)
 	case *batchv1.PodFailurePolicyOnPodConditionsPattern:
-		unset(&o.Status, corev1.ConditionTrue)
+		unsetIfDefault(&o.Status, corev1.ConditionTrue)
 	case *corev1.PodSpec:
-		o.ServiceAccountName, o.DeprecatedServiceAccount = cmp.Or(o.ServiceAccountName, o.DeprecatedServiceAccount), ""
-		unset(&o.DNSPolicy, corev1.DNSClusterFirst)
-		unset(&o.RestartPolicy, corev1.RestartPolicyAlways)
-		unset(&o.SchedulerName, corev1.DefaultSchedulerName)
-		unsetPointer(&o.SecurityContext, corev1.PodSecurityContext{})
-		unsetPointer(&o.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
+		o.ServiceAccountName = cmp.Or(o.ServiceAccountName, o.DeprecatedServiceAccount)
+		o.DeprecatedServiceAccount = ""
+		unsetIfDefault(&o.DNSPolicy, corev1.DNSClusterFirst)
+		unsetIfDefault(&o.RestartPolicy, corev1.RestartPolicyAlways)
+		unsetIfDefault(&o.SchedulerName, corev1.DefaultSchedulerName)
+		unsetPointerIfDefault(&o.SecurityContext, corev1.PodSecurityContext{})
+		unsetPointerIfDefault(&o.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
 	case *corev1.PodSecurityContext:
-		o.Sysctls, o.SupplementalGroups = slices.Concat(o.Sysctls), slices.Concat(o.SupplementalGroups) // empty lists become nil
+		// Concat turns an empty list into nil.
+		o.Sysctls = slices.Concat(o.Sysctls)
+		o.SupplementalGroups = slices.Concat(o.SupplementalGroups)
 	case *corev1.Container:
-		unset(&o.ImagePullPolicy, pullPolicy(o.Image))
-		unset(&o.TerminationMessagePath, corev1.TerminationMessagePathDefault)
-		unset(&o.TerminationMessagePolicy, corev1.TerminationMessageReadFile)
+		unsetIfDefault(&o.ImagePullPolicy, defaultPullPolicy(o.Image))
+		unsetIfDefault(&o.TerminationMessagePath, corev1.TerminationMessagePathDefault)
+		unsetIfDefault(&o.TerminationMessagePolicy, corev1.TerminationMessageReadFile)
 	case *corev1.ContainerPort:
-		unset(&o.Protocol, corev1.ProtocolTCP)
+		unsetIfDefault(&o.Protocol, corev1.ProtocolTCP)
 	case *corev1.Probe:
-		unset(&o.TimeoutSeconds, 1)
-		unset(&o.PeriodSeconds, 10)
-		unset(&o.SuccessThreshold, 1)
-		unset(&o.FailureThreshold, 3)
+		unsetIfDefault(&o.TimeoutSeconds, 1)
+		unsetIfDefault(&o.PeriodSeconds, 10)
+		unsetIfDefault(&o.SuccessThreshold, 1)
+		unsetIfDefault(&o.FailureThreshold, 3)
 	case *corev1.HTTPGetAction:
-		unset(&o.Path, "/")
-		unset(&o.Scheme, corev1.URISchemeHTTP)
-		unsetPointer(&o.Protocol, corev1.HTTPProtocolHTTP1)
+		unsetIfDefault(&o.Path, "/")
+		unsetIfDefault(&o.Scheme, corev1.URISchemeHTTP)
+		unsetPointerIfDefault(&o.Protocol, corev1.HTTPProtocolHTTP1)
 	case *corev1.GRPCAction:
-		unsetPointer(&o.Service, "")
+		unsetPointerIfDefault(&o.Service, "")
 	case *corev1.ObjectFieldSelector:
-		unset(&o.APIVersion, "v1")
+		unsetIfDefault(&o.APIVersion, "v1")
 	case *corev1.FileKeySelector:
-		unsetPointer(&o.Optional, false)
+		unsetPointerIfDefault(&o.Optional, false)
 	}
 }
 
@@ -146,41 +153,43 @@ func removeVolumeDefaults(value any) {
 			o.EmptyDir = &corev1.EmptyDirVolumeSource{}
 		}
 	case *corev1.ConfigMapVolumeSource:
-		unsetPointer(&o.DefaultMode, mode)
+		unsetPointerIfDefault(&o.DefaultMode, mode)
 	case *corev1.SecretVolumeSource:
-		unsetPointer(&o.DefaultMode, mode)
+		unsetPointerIfDefault(&o.DefaultMode, mode)
 	case *corev1.DownwardAPIVolumeSource:
-		unsetPointer(&o.DefaultMode, mode)
+		unsetPointerIfDefault(&o.DefaultMode, mode)
 	case *corev1.ProjectedVolumeSource:
-		unsetPointer(&o.DefaultMode, mode)
+		unsetPointerIfDefault(&o.DefaultMode, mode)
 	case *corev1.ServiceAccountTokenProjection:
-		unsetPointer(&o.ExpirationSeconds, 3600)
+		unsetPointerIfDefault(&o.ExpirationSeconds, 3600)
 	case *corev1.HostPathVolumeSource:
-		unsetPointer(&o.Type, corev1.HostPathUnset)
+		unsetPointerIfDefault(&o.Type, corev1.HostPathUnset)
 	case *corev1.PersistentVolumeClaimSpec:
-		unsetPointer(&o.VolumeMode, corev1.PersistentVolumeFilesystem)
+		unsetPointerIfDefault(&o.VolumeMode, corev1.PersistentVolumeFilesystem)
 	case *corev1.ImageVolumeSource:
-		unset(&o.PullPolicy, pullPolicy(o.Reference))
+		unsetIfDefault(&o.PullPolicy, defaultPullPolicy(o.Reference))
 	case *corev1.ISCSIVolumeSource:
-		unset(&o.ISCSIInterface, "default")
+		unsetIfDefault(&o.ISCSIInterface, "default")
 	case *corev1.RBDVolumeSource:
-		unset(&o.RBDPool, "rbd")
-		unset(&o.RadosUser, "admin")
-		unset(&o.Keyring, "/etc/ceph/keyring")
+		unsetIfDefault(&o.RBDPool, "rbd")
+		unsetIfDefault(&o.RadosUser, "admin")
+		unsetIfDefault(&o.Keyring, "/etc/ceph/keyring")
 	case *corev1.AzureDiskVolumeSource:
-		unsetPointer(&o.CachingMode, corev1.AzureDataDiskCachingReadWrite)
-		unsetPointer(&o.Kind, corev1.AzureSharedBlobDisk)
-		unsetPointer(&o.FSType, "ext4")
-		unsetPointer(&o.ReadOnly, false)
+		unsetPointerIfDefault(&o.CachingMode, corev1.AzureDataDiskCachingReadWrite)
+		unsetPointerIfDefault(&o.Kind, corev1.AzureSharedBlobDisk)
+		unsetPointerIfDefault(&o.FSType, "ext4")
+		unsetPointerIfDefault(&o.ReadOnly, false)
 	case *corev1.ScaleIOVolumeSource:
-		unset(&o.StorageMode, "ThinProvisioned")
-		unset(&o.FSType, "xfs")
+		unsetIfDefault(&o.StorageMode, "ThinProvisioned")
+		unsetIfDefault(&o.FSType, "xfs")
 	}
 }
 
-// pullPolicy is the default of the API server for an image.
-func pullPolicy(image string) corev1.PullPolicy {
-	if parsed := speccheck.ParseImage(image); parsed.Tag == "latest" || parsed.Tag == "" && !parsed.HasDigest {
+// defaultPullPolicy is the default of the API server for an image.
+func defaultPullPolicy(image string) corev1.PullPolicy {
+	parsed := speccheck.ParseImage(image)
+	hasNoVersion := parsed.Tag == "" && !parsed.HasDigest
+	if parsed.Tag == "latest" || hasNoVersion {
 		return corev1.PullAlways
 	}
 	return corev1.PullIfNotPresent

@@ -61,7 +61,7 @@ type objectSpec struct {
 	*batchv1.CronJobSpec
 }
 
-func key(kind v1alpha1.ConfigKind, name string) string { return string(kind) + " " + name }
+func objectKey(kind v1alpha1.ConfigKind, name string) string { return string(kind) + " " + name }
 
 // Input is a Release with the objects that it uses.
 type Input struct {
@@ -74,19 +74,19 @@ type Input struct {
 	CheckTemplates map[string]*v1alpha1.CheckTemplate
 }
 
-// normal returns the normal form.
+// normalForm converts a Release and its objects to the form that is the same for manifests and for the cluster.
 //
 //guard:i6
-func normal(in Input) form {
+func normalForm(in Input) form {
 	f := form{Spec: normalSpec(in.Spec), Objects: map[string]object{}}
 	for _, workload := range in.Spec.Workloads {
 		if workload.Source != "" {
-			f.Objects[key(workload.Kind.ObjectKind(), workload.Source)] = normalSource(workload.Workload)
+			f.Objects[objectKey(workload.Kind.ObjectKind(), workload.Source)] = normalSource(workload.Workload)
 		}
 	}
 	for _, c := range in.Config {
 		if c.Kind == v1alpha1.ConfigMap && !c.Absent {
-			f.Objects[key(c.Kind, c.Name)] = object{Data: c.Hash}
+			f.Objects[objectKey(c.Kind, c.Name)] = object{Data: c.Hash}
 		}
 	}
 	for _, ref := range f.Spec.Services {
@@ -95,7 +95,7 @@ func normal(in Input) form {
 			slices.SortFunc(ports, func(a, b corev1.ServicePort) int {
 				return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 			})
-			f.Objects[key(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}}
+			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}}
 		}
 	}
 	return f
@@ -111,13 +111,14 @@ func normalSpec(from resolved.Spec) v1alpha1.ReleaseSpec {
 	hideChecksums(&spec.Template)
 
 	// Attestations list the main worker of a Release without Services like each other worker, with the workloadRef.
-	if len(from.Parts()) > len(spec.Workers)+len(spec.CronJobs) {
+	hasMainWorker := len(from.Parts()) > len(spec.Workers)+len(spec.CronJobs)
+	if hasMainWorker {
 		spec.Workers = slices.Insert(spec.Workers, 0, v1alpha1.Worker{Name: v1alpha1.MainWorker, WorkloadRef: spec.WorkloadRef})
 		spec.WorkloadRef = nil
 	}
 
 	addSpecDefaults(spec)
-	normalJobs(spec)
+	normalizeJobs(spec)
 	return digest.ApprovedSpec(*spec)
 }
 
@@ -146,8 +147,8 @@ func jobsOf(spec *v1alpha1.ReleaseSpec) (jobs []*v1alpha1.JobCheck) {
 	return jobs
 }
 
-// normalJobs gives the templates of Jobs one notation. An invalid template stays as it is.
-func normalJobs(spec *v1alpha1.ReleaseSpec) {
+// normalizeJobs gives the templates of Jobs one notation. An invalid template stays as it is.
+func normalizeJobs(spec *v1alpha1.ReleaseSpec) {
 	for _, job := range jobsOf(spec) {
 		if template, err := job.PodTemplate(); err == nil {
 			hideChecksums(&template)
@@ -156,13 +157,13 @@ func normalJobs(spec *v1alpha1.ReleaseSpec) {
 	}
 }
 
-var checksum = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
+var checksumFormat = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
 
 // hideChecksums removes the values of annotations such as checksum/secret, with which charts restart Pods. Somebody
 // could guess a Secret and compare its checksum.
 func hideChecksums(template *corev1.PodTemplateSpec) {
 	for name, value := range template.Annotations {
-		if strings.Contains(strings.ToLower(name), "checksum") && checksum.MatchString(value) {
+		if strings.Contains(strings.ToLower(name), "checksum") && checksumFormat.MatchString(value) {
 			template.Annotations[name] = "(checksum)"
 		}
 	}

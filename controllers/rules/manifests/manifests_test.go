@@ -80,14 +80,14 @@ func attest(t *testing.T, text string) Attested {
 // inCluster returns the input that the operator reads after somebody has applied the manifests.
 func inCluster(t *testing.T, text string) Input {
 	t.Helper()
-	r := rendered{namespace: "prod", objects: map[id]json.RawMessage{}}
+	r := rendered{namespace: "prod", objects: map[objectID]json.RawMessage{}}
 	for document := range strings.SplitSeq(text, "---") {
 		raw, err := yaml.YAMLToJSON([]byte(document))
-		if err != nil || r.add(raw) != nil {
+		if err != nil || r.addDocument(raw) != nil {
 			t.Fatalf("%v in %s", err, document)
 		}
 	}
-	in, err := r.input(r.releases[0])
+	in, err := r.readInput(r.releases[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -182,7 +182,7 @@ func TestTheFormHasNothingOfASecret(t *testing.T) {
 	}
 	in := inCluster(t, chart)
 	in.Config = append(in.Config, v1alpha1.ConfigCopy{Kind: v1alpha1.Secret, Name: "password", Hash: secretSum})
-	if raw, _ := json.Marshal(normal(in)); strings.Contains(string(raw), secretSum) {
+	if raw, _ := json.Marshal(normalForm(in)); strings.Contains(string(raw), secretSum) {
 		t.Errorf("the form has the hash: %s", raw)
 	}
 	want := []v1alpha1.ConfigRef{
@@ -245,7 +245,7 @@ func TestTheFormKnowsEachDefaultOfTheCRD(t *testing.T) {
 		if raw, _ := json.Marshal(value); json.Unmarshal(raw, &spec) != nil {
 			t.Fatalf("%s is no spec", raw)
 		}
-		return normal(Input{Spec: resolved.From(spec, resolved.Objects{})})
+		return normalForm(Input{Spec: resolved.From(spec, resolved.Objects{})})
 	}
 	defaults := 0
 	var visit func(schema apiextensionsv1.JSONSchemaProps, wrap func(any) any)
@@ -259,7 +259,7 @@ func TestTheFormKnowsEachDefaultOfTheCRD(t *testing.T) {
 				continue
 			}
 			defaults++
-			if d := difference(formOf(with(field.Default)), formOf(wrap(map[string]any{}))); d != "" {
+			if d := describeFirstDifference(formOf(with(field.Default)), formOf(wrap(map[string]any{}))); d != "" {
 				t.Errorf("add the default to addSpecDefaults: %s", d)
 			}
 		}

@@ -32,28 +32,30 @@ type Attested struct {
 	Form    json.RawMessage
 }
 
-// id identifies an object in rendered manifests.
-type id struct{ apiVersion, kind, namespace, name string }
+// objectID identifies an object in rendered manifests.
+type objectID struct{ apiVersion, kind, namespace, name string }
 
-// rendered has the JSON of all objects. As with kubectl apply, the last one with an id counts.
+// rendered has the JSON of all objects. If two objects have the same objectID, the last one counts, as with kubectl apply.
 type rendered struct {
 	// namespace is that of objects without one.
 	namespace string
-	objects   map[id]json.RawMessage
-	releases  []id
+	objects   map[objectID]json.RawMessage
+	releases  []objectID
 }
 
 // Read returns the normal form of each Release in a stream of YAML or JSON. It ignores the objects that
 // no Release uses. namespace is that of the objects without one.
 func Read(stream io.Reader, namespace string) (all []Attested, err error) {
-	r := rendered{namespace: namespace, objects: map[id]json.RawMessage{}}
+	r := rendered{namespace: namespace, objects: map[objectID]json.RawMessage{}}
 	decoder := yaml.NewYAMLOrJSONDecoder(stream, 4096)
 	for n := 1; ; n++ {
 		var document json.RawMessage
-		if err = decoder.Decode(&document); errors.Is(err, io.EOF) {
+		err := decoder.Decode(&document)
+		if errors.Is(err, io.EOF) {
 			break
-		} else if err == nil {
-			err = r.add(document)
+		}
+		if err == nil {
+			err = r.addDocument(document)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("document %d of the manifests is not valid: %w", n, err)
@@ -62,23 +64,37 @@ func Read(stream io.Reader, namespace string) (all []Attested, err error) {
 	if len(r.releases) == 0 {
 		return nil, errors.New("the manifests have no Release. Render it together with the objects that it uses")
 	}
+
 	for _, release := range r.releases {
-		in, err := r.input(release)
-		var form []byte
-		if err == nil {
-			form, err = digest.Canonical(normal(in))
-		}
+		attested, err := r.attestRelease(release)
 		if err != nil {
 			return nil, fmt.Errorf("cannot attest Release %s: %w", release.name, err)
 		}
-		sum := sha256.Sum256(form)
-		subject := attestation.Subject{Name: SubjectName(release.namespace, release.name), Digest: map[string]string{"sha256": hex.EncodeToString(sum[:])}}
-		all = append(all, Attested{subject, form})
+		all = append(all, attested)
 	}
 	return all, nil
 }
 
-func (r *rendered) add(document json.RawMessage) error {
+// attestRelease returns the normal form of one Release, with its hash.
+func (r *rendered) attestRelease(release objectID) (Attested, error) {
+	in, err := r.readInput(release)
+	if err != nil {
+		return Attested{}, err
+	}
+	canonical, err := digest.Canonical(normalForm(in))
+	if err != nil {
+		return Attested{}, err
+	}
+	sum := sha256.Sum256(canonical)
+	subject := attestation.Subject{
+		Name:   SubjectName(release.namespace, release.name),
+		Digest: map[string]string{"sha256": hex.EncodeToString(sum[:])},
+	}
+	return Attested{Subject: subject, Form: canonical}, nil
+}
+
+// addDocument adds an object. If the object is a List, it also adds the items.
+func (r *rendered) addDocument(document json.RawMessage) error {
 	if len(document) == 0 { // it has only comments
 		return nil
 	}
@@ -95,36 +111,39 @@ func (r *rendered) add(document json.RawMessage) error {
 		return err
 	}
 	for _, item := range head.Items {
-		if err := r.add(item); err != nil {
+		if err := r.addDocument(item); err != nil {
 			return err
 		}
 	}
-	at := id{head.APIVersion, head.Kind, cmp.Or(head.Metadata.Namespace, r.namespace), head.Metadata.Name}
-	if at.apiVersion == v1alpha1.GroupVersion.String() && at.kind == "Release" && r.objects[at] == nil {
-		r.releases = append(r.releases, at)
+
+	id := objectID{head.APIVersion, head.Kind, cmp.Or(head.Metadata.Namespace, r.namespace), head.Metadata.Name}
+	isRelease := id.apiVersion == v1alpha1.GroupVersion.String() && id.kind == "Release"
+	if isRelease && r.objects[id] == nil {
+		r.releases = append(r.releases, id)
 	}
-	r.objects[at] = document
+	r.objects[id] = document
 	return nil
 }
 
-// get decodes an object, and reports whether the manifests have it.
-func (r *rendered) get(at id, into any) (found bool, err error) {
-	raw, found := r.objects[at]
-	if found {
-		if err := kjson.Unmarshal(raw, into); err != nil {
-			return false, fmt.Errorf("%s %s is not valid: %w", at.kind, at.name, err)
-		}
+// decodeObject decodes an object, and reports whether the manifests have it.
+func (r *rendered) decodeObject(id objectID, into any) (found bool, err error) {
+	raw, found := r.objects[id]
+	if !found {
+		return false, nil
 	}
-	return found, nil
+	if err := kjson.Unmarshal(raw, into); err != nil {
+		return false, fmt.Errorf("%s %s is not valid: %w", id.kind, id.name, err)
+	}
+	return true, nil
 }
 
-// input collects a Release and its objects, as the operator reads them from the cluster.
-func (r *rendered) input(release id) (in Input, err error) {
+// readInput collects a Release and its objects, as the operator reads them from the cluster.
+func (r *rendered) readInput(release objectID) (in Input, err error) {
 	if release.namespace == "" {
 		return in, errors.New("it has no namespace. Add --namespace")
 	}
 	var rel v1alpha1.Release
-	if _, err := r.get(release, &rel); err != nil {
+	if _, err := r.decodeObject(release, &rel); err != nil {
 		return in, err
 	}
 	sources, err := r.readSources(rel.Spec, release.namespace)
@@ -132,24 +151,31 @@ func (r *rendered) input(release id) (in Input, err error) {
 		return in, err
 	}
 	in.Spec = resolved.From(rel.Spec, sources)
-	in.Ports = map[string][]corev1.ServicePort{}
+
 	copied, _ := configcopy.Split(in.Spec)
 	for _, source := range copied {
 		if source.Kind != v1alpha1.ConfigMap {
 			continue
 		}
-		var c corev1.ConfigMap
-		if found, err := r.get(id{"v1", "ConfigMap", release.namespace, source.Name}, &c); err != nil {
+		var configMap corev1.ConfigMap
+		found, err := r.decodeObject(objectID{"v1", "ConfigMap", release.namespace, source.Name}, &configMap)
+		if err != nil {
 			return in, err
-		} else if found {
-			in.Config = append(in.Config, v1alpha1.ConfigCopy{Kind: source.Kind, Name: source.Name, Hash: configcopy.Hasher{}.ConfigMap(&c)})
+		}
+		if found {
+			hash := configcopy.Hasher{}.ConfigMap(&configMap)
+			in.Config = append(in.Config, v1alpha1.ConfigCopy{Kind: source.Kind, Name: source.Name, Hash: hash})
 		}
 	}
+
+	in.Ports = map[string][]corev1.ServicePort{}
 	for _, ref := range rel.Spec.Services {
 		var svc corev1.Service
-		if found, err := r.get(id{"v1", "Service", release.namespace, ref.Name}, &svc); err != nil {
+		found, err := r.decodeObject(objectID{"v1", "Service", release.namespace, ref.Name}, &svc)
+		if err != nil {
 			return in, err
-		} else if found {
+		}
+		if found {
 			in.Ports[ref.Name] = svc.Spec.Ports
 		}
 	}
@@ -168,13 +194,14 @@ func (r *rendered) readSources(spec v1alpha1.ReleaseSpec, namespace string) (sou
 	}
 	var problems []error
 	for _, ref := range spec.References() {
-		at := id{"apps/v1", string(ref.Kind), namespace, ref.Name}
+		id := objectID{"apps/v1", string(ref.Kind), namespace, ref.Name}
 		var source any = &appsv1.Deployment{}
 		if ref.Kind == v1alpha1.CronJobKind {
-			at.apiVersion = "batch/v1"
+			id.apiVersion = "batch/v1"
 			source = &batchv1.CronJob{}
 		}
-		switch found, err := r.get(at, source); {
+		found, err := r.decodeObject(id, source)
+		switch {
 		case err != nil:
 			problems = append(problems, err)
 		case !found:
