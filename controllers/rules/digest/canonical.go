@@ -28,22 +28,22 @@ func Canonical(v any) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode as JSON: %w", err)
 	}
-	if err := lossless(raw); err != nil {
+	if err := checkLossless(raw); err != nil {
 		return nil, err
 	}
 	canonical, err := jcs.Transform(raw)
 	if err != nil {
 		return nil, fmt.Errorf("encode as canonical JSON: %w", err)
 	}
-	if err := lossless(canonical); err != nil {
+	if err := checkLossless(canonical); err != nil {
 		return nil, err
 	}
 	return canonical, nil
 }
 
-// lossless refuses JSON that several different values would have. Canonical calls it twice. The
-// first call sees long integers before they are rounded.
-func lossless(raw []byte) error {
+// checkLossless refuses a JSON text that could stand for several different values. Canonical also calls it before
+// jcs.Transform, because that function rounds long integers.
+func checkLossless(raw []byte) error {
 	for i := 0; i < len(raw); {
 		switch c := raw[i]; {
 		case c == '"':
@@ -52,12 +52,12 @@ func lossless(raw []byte) error {
 				return err
 			}
 			i = end
-		case c == '-' || '0' <= c && c <= '9':
+		case c == '-' || ('0' <= c && c <= '9'):
 			end := i + 1
 			for end < len(raw) && bytes.IndexByte([]byte("0123456789+-.eE"), raw[end]) >= 0 {
 				end++
 			}
-			if err := exact(string(raw[i:end])); err != nil {
+			if err := checkExactNumber(string(raw[i:end])); err != nil {
 				return err
 			}
 			i = end
@@ -68,8 +68,8 @@ func lossless(raw []byte) error {
 	return nil
 }
 
-// endOfString returns the index after a string. encoding/json replaces invalid UTF-8 with the
-// escape sequence of U+FFFD. It does not escape a real U+FFFD.
+// endOfString returns the index after a string, or an error if the string was not valid UTF-8. encoding/json
+// replaces invalid UTF-8 with the escape sequence of U+FFFD, but does not escape a real U+FFFD.
 func endOfString(raw []byte, start int) (int, error) {
 	for i := start + 1; i < len(raw); i++ {
 		switch raw[i] {
@@ -85,8 +85,8 @@ func endOfString(raw []byte, start int) (int, error) {
 	return len(raw), nil
 }
 
-// exact refuses integers that a JSON number cannot represent exactly.
-func exact(number string) error {
+// checkExactNumber refuses integers that a JSON number cannot represent exactly.
+func checkExactNumber(number string) error {
 	if bytes.ContainsAny([]byte(number), ".eE") {
 		return nil
 	}
@@ -97,15 +97,17 @@ func exact(number string) error {
 	return nil
 }
 
-// prune removes null members and empty lists, because they mean the same as an omitted field. It
+// removeEmptyMembers removes null members and empty lists, because they mean the same as an omitted field. It
 // keeps empty objects, because they have a meaning. For example, an empty namespaceSelector selects
 // all namespaces.
-func prune(v any) any {
+func removeEmptyMembers(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, member := range v {
-			member = prune(member)
-			if list, isList := member.([]any); member == nil || isList && len(list) == 0 {
+			member = removeEmptyMembers(member)
+			list, isList := member.([]any)
+			isEmptyList := isList && len(list) == 0
+			if member == nil || isEmptyList {
 				delete(v, key)
 			} else {
 				v[key] = member
@@ -113,7 +115,7 @@ func prune(v any) any {
 		}
 	case []any:
 		for i := range v {
-			v[i] = prune(v[i])
+			v[i] = removeEmptyMembers(v[i])
 		}
 	}
 	return v

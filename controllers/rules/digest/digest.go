@@ -38,7 +38,7 @@ func OfContent(content string) string {
 // SpecHash returns a hash of a spec, with 32 lower-case hex digits. It ignores the same fields as
 // the digest. It is for names of objects and for detecting changes. Approvals use the digest of a revision.
 func SpecHash(spec v1alpha1.ReleaseSpec) (string, error) {
-	sum, err := hash(struct {
+	sum, err := hashContent(struct {
 		Kind string               `json:"kind"`
 		Spec v1alpha1.ReleaseSpec `json:"spec"`
 	}{kindSpec, ApprovedSpec(spec)})
@@ -64,7 +64,7 @@ func OfCandidate(rel *v1alpha1.Release) string {
 }
 
 // Rejectable returns the digest that people can reject, or an empty string. Unlike OfCandidate, it ignores the
-// spec. Otherwise an author could keep vetoes out with a faulty spec, and restore the candidate later.
+// spec. Otherwise an author could apply a faulty spec to prevent all vetoes, and restore the spec of the candidate later.
 func Rejectable(rel *v1alpha1.Release) string {
 	if c := rel.Status.Candidate; c != nil {
 		return c.Digest
@@ -75,7 +75,7 @@ func Rejectable(rel *v1alpha1.Release) string {
 // TemplateHash returns a hash of a Pod template without the operator's own labels. It is "sha256:"
 // and 64 lower-case hex digits, and the same for both colors.
 func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
-	sum, err := hash(struct {
+	sum, err := hashContent(struct {
 		Kind     string                 `json:"kind"`
 		Template corev1.PodTemplateSpec `json:"template"`
 	}{kindTemplate, ApprovedTemplate(template)})
@@ -102,9 +102,9 @@ func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 	return spec
 }
 
-// ApprovedTemplate returns the part of a template that approvals cover, which is the same for both colors. It
-// removes the operator's labels, and its annotations only if they are numbers or hashes.
-// Otherwise somebody could use them to pass unapproved data to a Pod.
+// ApprovedTemplate returns the fields of a template that approvals cover, which are the same for both colors. It
+// removes the labels and annotations of the operator. An annotation that should be a number or a hash stays if it has
+// any other value, because somebody could use that value to pass unapproved data to a Pod.
 //
 //guard:i1
 func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
@@ -126,8 +126,8 @@ func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	return template
 }
 
-// hash returns the SHA-256 of the output of Content.
-func hash(v any) ([]byte, error) {
+// hashContent returns the SHA-256 of the output of Content.
+func hashContent(v any) ([]byte, error) {
 	canonical, err := Content(v)
 	if err != nil {
 		return nil, err
@@ -146,5 +146,5 @@ func Content(v any) ([]byte, error) {
 	if err := json.Unmarshal(canonical, &tree); err != nil {
 		return nil, fmt.Errorf("read JSON: %w", err)
 	}
-	return Canonical(prune(tree))
+	return Canonical(removeEmptyMembers(tree))
 }

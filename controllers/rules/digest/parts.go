@@ -12,8 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// ApprovedPorts returns the part of a Service's ports that approvals cover. The values that the API server
-// assigns are removed.
+// ApprovedPorts returns the ports of a Service as approvals cover them: without the nodePort, which the API server assigns.
 func ApprovedPorts(ports []corev1.ServicePort) []corev1.ServicePort {
 	ports = slices.Clone(ports)
 	for i := range ports {
@@ -22,9 +21,9 @@ func ApprovedPorts(ports []corev1.ServicePort) []corev1.ServicePort {
 	return ports
 }
 
-// Ports returns a short hash of the part of a Service's ports that approvals cover.
+// Ports returns a short hash of the ApprovedPorts of a Service.
 func Ports(ports []corev1.ServicePort) string {
-	sum, err := hash(ApprovedPorts(ports))
+	sum, err := hashContent(ApprovedPorts(ports))
 	if err != nil {
 		return "" // ports always have a canonical form
 	}
@@ -35,7 +34,7 @@ func Ports(ports []corev1.ServicePort) string {
 //
 //guard:i1
 func PartHash(content v1alpha1.Workload) (string, error) {
-	sum, err := hash(struct {
+	sum, err := hashContent(struct {
 		Kind string            `json:"kind"`
 		Part v1alpha1.Workload `json:"part"`
 	}{kindPart, content})
