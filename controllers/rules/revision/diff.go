@@ -24,35 +24,45 @@ type Section struct {
 // ConfigMaps has the data of ConfigMaps by its hash, which is all that a revision keeps of it.
 type ConfigMaps map[string]*corev1.ConfigMap
 
-// Diff says what revision b changes. a is nil for the first promotion. ConfigMaps that are not in data show only their hash.
+// Diff says what changes between two revisions. before is nil for the first promotion. ConfigMaps that are not in data
+// show only their hash. Diff compares the JSON of the two revisions, so a new field appears without any code here.
 //
-// It compares the JSON of the two revisions, so a new field appears without any code here. It shows all fields
-// of an adopted revision, because the approval makes that revision the rollback target. It also compares b with the adopted revision.
+// For example, a revision changes the image of the web Pods, and adds the worker mail. Then the sections "Pod template"
+// and "Worker mail (added)" have changes, and sections such as "Service shop" and "Parameters" have none.
+//
+// If before is nil, and the Release has adopted a running application, Diff compares after with the adopted revision. It also
+// shows all fields of the adopted revision, because the approval makes that revision the rollback target.
 //
 //guard:i1
-func Diff(a, b *Revision, data ConfigMaps) (all []Section) {
-	had, was := cmp.Or(a, b.Adopted).sections(data)
-	has, is := b.sections(data)
-	for _, name := range append(has, slices.DeleteFunc(had, func(name string) bool { return is[name] != nil })...) {
-		s := Section{name, jsondiff.Compare("", was[name], is[name])}
-		switch one := !slices.Contains([]string{podTemplate, imageDigests, checks, parameters}, name); {
-		case len(had) == 0: // the objects of a first revision may be running already
-		case one && was[name] == nil:
-			s.Name += " (added)"
-		case one && is[name] == nil:
-			s.Name += " (removed)"
+func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
+	oldNames, oldFields := cmp.Or(before, after.Adopted).splitIntoSections(data)
+	newNames, newFields := after.splitIntoSections(data)
+	hasEarlierRevision := len(oldNames) > 0
+	removedNames := slices.DeleteFunc(oldNames, func(name string) bool { return newFields[name] != nil })
+
+	for _, name := range slices.Concat(newNames, removedNames) {
+		section := Section{Name: name, Changes: jsondiff.Compare("", oldFields[name], newFields[name])}
+		describesObject := !slices.Contains([]string{sectionPodTemplate, sectionImageDigests, sectionChecks, sectionParameters}, name)
+		if hasEarlierRevision && describesObject { // the objects of a first revision may be running already
+			switch {
+			case oldFields[name] == nil:
+				section.Name += " (added)"
+			case newFields[name] == nil:
+				section.Name += " (removed)"
+			}
 		}
-		if len(had) > 0 || len(s.Changes) > 0 { // without an earlier revision, nothing is unchanged
-			all = append(all, s)
+		if hasEarlierRevision || len(section.Changes) > 0 { // without an earlier revision, nothing is unchanged
+			all = append(all, section)
 		}
 	}
-	if b.Adopted != nil {
-		for _, s := range Diff(cmp.Or(a, &Revision{}).Adopted, b.Adopted, data) {
-			all = append(all, Section{"Rollback target: " + s.Name, s.Changes})
+
+	if after.Adopted != nil {
+		for _, section := range Diff(cmp.Or(before, &Revision{}).Adopted, after.Adopted, data) {
+			all = append(all, Section{Name: "Rollback target: " + section.Name, Changes: section.Changes})
 		}
 	}
 	if len(Lines(all)) == 0 {
-		all = append(all, Section{"Number and hashes", jsondiff.Compare("", a, b)})
+		all = append(all, Section{Name: "Number and hashes", Changes: jsondiff.Compare("", before, after)})
 	}
 	return all
 }
@@ -70,70 +80,117 @@ func Lines(sections []Section) (lines []string) {
 	return lines
 }
 
-const podTemplate, imageDigests, checks, parameters = "Pod template", "Image digests", "Checks", "Parameters"
+// These sections have fixed names. Each other section has the kind and name of an object, such as Worker mail.
+const (
+	sectionPodTemplate  = "Pod template"
+	sectionImageDigests = "Image digests"
+	sectionChecks       = "Checks"
+	sectionParameters   = "Parameters"
+)
 
-// sections divides the JSON of a revision. It leaves out only the fields that identify the revision or one of its
-// objects, and the hashes of what it shows. These differ between any two revisions, and would bury the real changes.
-func (r *Revision) sections(data ConfigMaps) (names []string, all map[string]any) {
-	if all = map[string]any{}; r == nil {
-		return nil, all
+// splitIntoSections divides the JSON of a revision. It returns the names of the sections in their order, and the fields of each section.
+//
+// It leaves out only the fields that identify the revision or one of its objects, and the hashes of the content that it
+// shows. These fields differ between any two revisions, and would bury the real changes.
+func (r *Revision) splitIntoSections(data ConfigMaps) (names []string, fieldsByName map[string]any) {
+	fieldsByName = map[string]any{}
+	if r == nil {
+		return nil, fieldsByName
 	}
-	add := func(name string, fields map[string]any) { names, all[name] = append(names, name), fields }
-	for _, w := range r.Workloads {
-		switch w := r.written(&w); {
-		case w.Kind == v1alpha1.BlueGreen && w.Name == "":
-			add(podTemplate, inline(without(w, "kind", "name"), "template"))
-		default:
-			add(string(w.Kind)+" "+w.Name, inline(without(w, "kind", "name"), "cronJob"))
+	addSection := func(name string, fields map[string]any) {
+		names = append(names, name)
+		fieldsByName[name] = fields
+	}
+
+	for _, workload := range r.Workloads {
+		fields := fieldsExcept(r.undoRender(&workload), "kind", "name")
+		if workload.Kind == v1alpha1.BlueGreen && workload.Name == "" {
+			addSection(sectionPodTemplate, inlineField(fields, "template"))
+		} else {
+			addSection(string(workload.Kind)+" "+workload.Name, inlineField(fields, "cronJob"))
 		}
 	}
-	rest := without(r, "kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources", "adopted", "workloads", "images", "services", "config", "secretKeys")
-	if rest = inline(rest, "spec"); len(r.Images) > 0 {
-		digests := map[string]any{}
-		for _, image := range r.Images {
-			tag, digest, _ := strings.Cut(image, "@")
-			digests[tag] = digest
-		}
-		add(imageDigests, digests)
+	if len(r.Images) > 0 {
+		addSection(sectionImageDigests, r.digestsByTag())
 	}
-	var steps []string
 	for _, step := range r.Spec.Steps {
-		steps = append(steps, step.Name)
-		add("Step "+step.Name, inline(without(step, "name"), "job"))
+		addSection("Step "+step.Name, inlineField(fieldsExcept(step, "name"), "job"))
 	}
-	for _, s := range r.Services {
-		add("Service "+s.Name, without(s, "name", "portsHash"))
+	for _, service := range r.Services {
+		addSection("Service "+service.Name, fieldsExcept(service, "name", "portsHash"))
 	}
-	others := maps.Clone(r.SecretKeys)
 	if r.Spec.Checks != nil {
-		add(checks, without(r.Spec.Checks))
+		addSection(sectionChecks, fieldsExcept(r.Spec.Checks))
 	}
 	for _, c := range r.Config {
-		fields := without(c, "kind", "name", "copy")
-		if m := data[c.Hash]; m != nil {
-			fields["data"], fields["binaryData"] = m.Data, m.BinaryData
-		}
-		if c.Kind == v1alpha1.Secret {
-			fields["keys"] = r.SecretKeys[c.Name]
-			delete(others, c.Name)
-		}
-		add(string(c.Kind)+" "+c.Name, fields)
+		addSection(string(c.Kind)+" "+c.Name, r.configFields(c, data))
 	}
-	if rest["checks"], rest["steps"] = nil, steps; len(others) > 0 {
-		rest["secretKeys"] = others
-	}
-	add(parameters, rest)
-	return names, all
+	addSection(sectionParameters, r.remainingFields())
+	return names, fieldsByName
 }
 
-// written undoes Render, so that a workload has the tags and the names of ConfigMaps and Secrets that its authors wrote.
-// It replaces a name only in references, because another field can contain the same text.
-func (r *Revision) written(w *v1alpha1.Workload) *v1alpha1.Workload {
-	w, back := w.DeepCopy(), slices.Clone(r.Config)
-	for i, c := range r.Config {
-		back[i].Name, back[i].Copy = c.Copy, c.Name
+func (r *Revision) digestsByTag() map[string]any {
+	digests := map[string]any{}
+	for _, image := range r.Images {
+		tag, digest, _ := strings.Cut(image, "@")
+		digests[tag] = digest
 	}
-	configcopy.Rewrite(w.Pod(), back)
+	return digests
+}
+
+// configFields returns the fields of a copy, with the data of a ConfigMap or the keys of a Secret.
+func (r *Revision) configFields(c v1alpha1.ConfigCopy, data ConfigMaps) map[string]any {
+	fields := fieldsExcept(c, "kind", "name", "copy")
+	if configMap := data[c.Hash]; configMap != nil {
+		fields["data"] = configMap.Data
+		fields["binaryData"] = configMap.BinaryData
+	}
+	if c.Kind == v1alpha1.Secret {
+		fields["keys"] = r.SecretKeys[c.Name]
+	}
+	return fields
+}
+
+// remainingFields returns the fields that no other section shows.
+func (r *Revision) remainingFields() map[string]any {
+	fields := fieldsExcept(r,
+		"kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources",
+		"adopted", "workloads", "images", "services", "config", "secretKeys")
+	fields = inlineField(fields, "spec")
+	fields["checks"] = nil
+
+	// Each step has its own section, but the order of the steps matters too.
+	var stepNames []string
+	for _, step := range r.Spec.Steps {
+		stepNames = append(stepNames, step.Name)
+	}
+	fields["steps"] = stepNames
+
+	keysWithoutCopy := maps.Clone(r.SecretKeys)
+	for _, c := range r.Config {
+		if c.Kind == v1alpha1.Secret {
+			delete(keysWithoutCopy, c.Name)
+		}
+	}
+	if len(keysWithoutCopy) > 0 {
+		fields["secretKeys"] = keysWithoutCopy
+	}
+	return fields
+}
+
+// undoRender returns a copy of a workload with the tags and the names of ConfigMaps and Secrets that its authors wrote.
+// It replaces a name only in references, because another field can contain the same text.
+func (r *Revision) undoRender(w *v1alpha1.Workload) *v1alpha1.Workload {
+	w = w.DeepCopy()
+
+	// With the two names swapped, Rewrite replaces each copy by its original.
+	swapped := slices.Clone(r.Config)
+	for i, c := range r.Config {
+		swapped[i].Name = c.Copy
+		swapped[i].Copy = c.Name
+	}
+	configcopy.Rewrite(w.Pod(), swapped)
+
 	for _, containers := range [][]corev1.Container{w.Pod().Spec.InitContainers, w.Pod().Spec.Containers} {
 		for i, c := range containers {
 			if slices.Contains(r.Images, c.Image) {
@@ -144,15 +201,15 @@ func (r *Revision) written(w *v1alpha1.Workload) *v1alpha1.Workload {
 	return w
 }
 
-// without returns the JSON fields of a value, except for some.
-func without(value any, omit ...string) map[string]any {
+// fieldsExcept returns the JSON fields of a value, except for some.
+func fieldsExcept(value any, omit ...string) map[string]any {
 	fields, _ := jsondiff.Tree(value).(map[string]any)
 	maps.DeleteFunc(fields, func(key string, _ any) bool { return slices.Contains(omit, key) })
 	return fields
 }
 
-// inline replaces a field by the fields that it has, so that paths read as in a manifest.
-func inline(fields map[string]any, key string) map[string]any {
+// inlineField replaces a field by the fields that it has, so that paths read as in a manifest.
+func inlineField(fields map[string]any, key string) map[string]any {
 	inner, _ := fields[key].(map[string]any)
 	delete(fields, key)
 	maps.Copy(fields, inner)

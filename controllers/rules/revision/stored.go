@@ -19,16 +19,21 @@ import (
 // Stored is a revision with its canonical JSON, and the digest of that text.
 type Stored struct {
 	Revision
+	// Content is the canonical JSON.
+	Content string
 	// Digest is "sha256:" and 64 lower-case hex digits.
-	Content, Digest string
+	Digest string
 }
 
 // People can write ControllerRevisions, and an empty container of two bytes takes a kilobyte of memory. So a revision
 // has limits for its size and for the number of its JSON objects.
-const maxBytes, maxObjects = 512 << 10, 1 << 14
+const (
+	maxBytes   = 512 << 10
+	maxObjects = 1 << 14
+)
 
 //guard:i18
-func bounded(content []byte) error {
+func checkSize(content []byte) error {
 	if len(content) > maxBytes || bytes.Count(content, []byte("{")) > maxObjects {
 		return fmt.Errorf("it has more than %d KiB or %d JSON objects; move large values into ConfigMaps", maxBytes>>10, maxObjects)
 	}
@@ -43,7 +48,10 @@ func (r *Revision) Seal() (*Stored, error) {
 		return nil, fmt.Errorf("its Release is not known: %+v", r.Owner)
 	}
 	content, err := digest.Content(r)
-	if err = cmp.Or(err, bounded(content)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := checkSize(content); err != nil {
 		return nil, err
 	}
 	return &Stored{Revision: *r, Content: string(content), Digest: digest.OfContent(string(content))}, nil
@@ -54,7 +62,7 @@ func (r *Revision) Seal() (*Stored, error) {
 //
 //guard:i1
 func Decode(data []byte) (*Stored, error) {
-	if err := bounded(data); err != nil {
+	if err := checkSize(data); err != nil {
 		return nil, err
 	}
 	content, err := jcs.Transform(data)
@@ -62,8 +70,11 @@ func Decode(data []byte) (*Stored, error) {
 		return nil, err
 	}
 	s := &Stored{Content: string(content), Digest: digest.OfContent(string(content))}
-	if err := json.Unmarshal(content, &s.Revision); err != nil || s.Kind != kind {
-		return nil, cmp.Or(err, fmt.Errorf("its kind is %.64q, and not %s", s.Kind, kind))
+	if err := json.Unmarshal(content, &s.Revision); err != nil {
+		return nil, err
+	}
+	if s.Kind != kind {
+		return nil, fmt.Errorf("its kind is %.64q, and not %s", s.Kind, kind)
 	}
 	return s, nil
 }
@@ -79,14 +90,24 @@ func ObjectName(release, digest string) string {
 //guard:i1
 func (s *Stored) Status() v1alpha1.RevisionStatus {
 	spec := &s.Spec
-	st := v1alpha1.RevisionStatus{
-		Digest: s.Digest, RevisionHash: s.Hash(), RevisionNumber: s.Number, SpecHash: s.SpecHash, Sources: s.Sources, Config: s.Config, Images: s.Images,
-		Irreversible: spec.Irreversible, ObservationSeconds: spec.ObservationSeconds, OverlapSeconds: spec.OverlapSeconds,
-		ScaleDownDelaySeconds: *cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600))), ReadinessGraceSeconds: *cmp.Or(spec.ReadinessGraceSeconds, new(int32(15))),
-		MinReadySeconds: spec.MinReadySeconds, ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
+	status := v1alpha1.RevisionStatus{
+		Digest:                  s.Digest,
+		RevisionHash:            s.Hash(),
+		RevisionNumber:          s.Number,
+		SpecHash:                s.SpecHash,
+		Sources:                 s.Sources,
+		Config:                  s.Config,
+		Images:                  s.Images,
+		Irreversible:            spec.Irreversible,
+		ObservationSeconds:      spec.ObservationSeconds,
+		OverlapSeconds:          spec.OverlapSeconds,
+		ScaleDownDelaySeconds:   *cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600))),
+		ReadinessGraceSeconds:   *cmp.Or(spec.ReadinessGraceSeconds, new(int32(15))),
+		MinReadySeconds:         spec.MinReadySeconds,
+		ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
 	}
 	if spec.Checks != nil {
-		st.AfterSwitch = spec.Checks.AfterSwitch
+		status.AfterSwitch = spec.Checks.AfterSwitch
 	}
-	return *st.DeepCopy()
+	return *status.DeepCopy()
 }
