@@ -22,8 +22,9 @@ import (
 type Diff struct {
 	Name      string `json:"name"`
 	Namespace string `json:"namespace"`
-	// Active and Candidate are full digests.
-	Active    string `json:"serves,omitempty"`
+	// Active is the full digest of the active revision.
+	Active string `json:"serves,omitempty"`
+	// Candidate is the full digest of the candidate.
 	Candidate string `json:"candidate,omitempty"`
 	// Proposed is true if there is a candidate, even without a digest.
 	Proposed bool     `json:"proposed"`
@@ -48,54 +49,94 @@ type Part struct {
 // Change is a field that differs.
 type Change = jsondiff.Change
 
-func (p Part) empty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) == 0 }
+func (p Part) isEmpty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) == 0 }
 
-// DiffOf needs the Revisions and the ConfigMaps of a World.
+// DiffOf compares the candidate with the active revision. It needs the Revisions and the ConfigMaps of the World.
 //
 //guard:i1
 func DiffOf(w *World) Diff {
-	rel, c := &w.Release, w.status().Candidate
-	d := Diff{Name: rel.Name, Namespace: rel.Namespace, Active: w.active()}
-	if c == nil {
-		return d
+	diff := Diff{Name: w.Release.Name, Namespace: w.Release.Namespace, Active: w.activeDigest()}
+	candidate := w.status().Candidate
+	if candidate == nil {
+		return diff
 	}
-	d.Candidate, d.Proposed, d.Authors = c.Digest, true, c.Authors
-	changes, unseen := w.Compare(d.Active, c.Digest)
-	warnings, rest := Part{Name: "Warnings", Level: bad}, []Part{{Name: "Notes", Says: append(unprocessedSpec(rel), w.Unread...)}}
-	if c.Halted != nil {
-		warnings.Says = []string{fmt.Sprintf("The candidate is halted (%s), so nobody can approve it", c.Halted.Reason)}
-	}
-	if c.UnknownAuthor != nil {
-		rest = append([]Part{{Name: "Unknown author", Level: doubtful, Says: []string{"It is unknown who changed " + c.UnknownAuthor.String()}}}, rest...)
+	diff.Candidate = candidate.Digest
+	diff.Proposed = true
+	diff.Authors = candidate.Authors
+
+	changes, unseen := w.Compare(diff.Active, candidate.Digest)
+	diff.Unseen = unseen
+
+	// An empty part among the changes stays, because it says that this part of the revision is unchanged.
+	warnings := withoutEmptyParts([]Part{w.candidateWarnings(), afterApprovalPart(w.Ahead())})
+	notes := withoutEmptyParts(w.candidateNotes())
+	diff.Parts = slices.Concat(warnings, w.candidateProvenance(), changes, notes)
+	return diff
+}
+
+func withoutEmptyParts(parts []Part) []Part {
+	return slices.DeleteFunc(slices.Clone(parts), Part.isEmpty)
+}
+
+// candidateWarnings returns the part that comes first in a diff. The Release must have a candidate.
+//
+//guard:i1
+func (w *World) candidateWarnings() Part {
+	candidate := w.status().Candidate
+	var warnings []string
+	if candidate.Halted != nil {
+		warnings = append(warnings, fmt.Sprintf("The candidate is halted (%s), so nobody can approve it", candidate.Halted.Reason))
 	}
 	if w.SpecIsNewer() {
-		warnings.Says = append(warnings.Says, "Somebody has changed the spec, so nobody can approve this candidate at the moment. "+
-			"You see the candidate as it was before that change. If you rejected it, keep your rejection, because the author can undo the change")
+		warnings = append(warnings, "Somebody has changed the spec, so nobody can approve this candidate at the moment. "+
+			"You see the candidate as it was before that change. "+
+			"If you rejected it, keep your rejection, because the author can undo the change")
 	}
-	if r := w.Revision(c.Digest); r != nil {
-		if rest = append([]Part{{Name: "Secrets", Says: secretNotes(r)}, {Name: "Not covered by an approval", Says: w.uncovered(r)}}, rest...); r.Spec.Irreversible {
-			warnings.Says = append(warnings.Says, "The candidate is marked irreversible, so Countersign will not roll it back automatically")
-		}
+	if content := w.Revision(candidate.Digest); content != nil && content.Spec.Irreversible {
+		warnings = append(warnings, "The candidate is marked irreversible, so Countersign will not roll it back automatically")
 	}
-	// Only a part of the revision stays without content, which means that it is unchanged.
-	d.Unseen, d.Parts = unseen, slices.Concat(slices.DeleteFunc([]Part{warnings, ahead(w.Ahead())}, Part.empty), w.provenance(), changes, slices.DeleteFunc(rest, Part.empty))
-	return d
+	return Part{Name: "Warnings", Level: bad, Says: warnings}
+}
+
+// candidateNotes returns the parts that follow the changes in a diff. The Release must have a candidate.
+//
+//guard:i1
+func (w *World) candidateNotes() (parts []Part) {
+	candidate := w.status().Candidate
+	if content := w.Revision(candidate.Digest); content != nil {
+		parts = append(parts,
+			Part{Name: "Secrets", Says: secretNotes(content)},
+			Part{Name: "Not covered by an approval", Says: w.describeUncovered(content)},
+		)
+	}
+	if candidate.UnknownAuthor != nil {
+		note := "It is unknown who changed " + candidate.UnknownAuthor.String()
+		parts = append(parts, Part{Name: "Unknown author", Level: doubtful, Says: []string{note}})
+	}
+	return append(parts, Part{Name: "Notes", Says: append(unprocessedSpecNotes(&w.Release), w.Unread...)})
 }
 
 // Compare returns the changes from one digest to another. from can be empty. unseen says which content it cannot show.
 //
 //guard:i1
 func (w *World) Compare(from, to string) (parts []Part, unseen string) {
-	before, after, data := w.Revision(from), w.Revision(to), w.ConfigMaps
+	before := w.Revision(from)
+	after := w.Revision(to)
+	configMaps := w.ConfigMaps
+
+	// Find the content that is missing.
 	switch {
 	case to == "":
 		unseen = "The candidate has no digest yet, so there is no content to show"
 	case after == nil:
-		unseen = fmt.Sprintf("The content of the digest is in ControllerRevision %s, which is missing, has other content, or is not readable for you", revision.ObjectName(w.Release.Name, to))
+		unseen = fmt.Sprintf("The content of the digest is in ControllerRevision %s, "+
+			"which is missing, has other content, or is not readable for you", revision.ObjectName(w.Release.Name, to))
 	}
-	for _, c := range ChangedConfigMaps(before, after) {
-		if w.ConfigMaps[c.Hash] == nil { // without any data, so that the old values do not look removed
-			data, unseen = nil, fmt.Sprintf("The data of ConfigMap %s is in its copy %s, which is missing, has other data, or is not readable for you", c.Name, c.Copy)
+	for _, changed := range ChangedConfigMaps(before, after) {
+		if w.ConfigMaps[changed.Hash] == nil {
+			configMaps = nil // with only the old data, all its values would look removed
+			unseen = fmt.Sprintf("The data of ConfigMap %s is in its copy %s, "+
+				"which is missing, has other data, or is not readable for you", changed.Name, changed.Copy)
 		}
 	}
 	if unseen != "" && w.TooLarge {
@@ -107,15 +148,19 @@ func (w *World) Compare(from, to string) (parts []Part, unseen string) {
 	if after == nil {
 		return parts, unseen
 	}
+
+	// Without an earlier revision, say why the diff shows all fields.
 	if from != "" && before == nil {
-		parts = append(parts, Part{Name: "Earlier revision", Says: []string{"Its content is not available, so you see all fields and not only the changes"}})
+		note := "Its content is not available, so you see all fields and not only the changes"
+		parts = append(parts, Part{Name: "Earlier revision", Says: []string{note}})
 	} else if before == nil && after.Adopted != nil {
-		parts = append(parts, Part{Name: "Adoption", Level: doubtful, Says: []string{
-			"This Release adopts a running version, which becomes the rollback target if you approve. You see the changes from that version, and then all its fields",
-		}})
+		note := "This Release adopts a running version, which becomes the rollback target if you approve. " +
+			"You see the changes from that version, and then all its fields"
+		parts = append(parts, Part{Name: "Adoption", Level: doubtful, Says: []string{note}})
 	}
-	for _, s := range revision.Diff(before, after, data) {
-		parts = append(parts, Part{Name: s.Name, Changes: s.Changes})
+
+	for _, section := range revision.Diff(before, after, configMaps) {
+		parts = append(parts, Part{Name: section.Name, Changes: section.Changes})
 	}
 	return parts, unseen
 }
@@ -123,21 +168,25 @@ func (w *World) Compare(from, to string) (parts []Part, unseen string) {
 // TooLarge says why a web page does not show the changes.
 const TooLarge = "The changes are too large for this page. Review and approve them with kubectl countersign"
 
-// ChangedConfigMaps returns the ConfigMaps of one revision whose data the other does not have under the same name. Both can be nil.
-func ChangedConfigMaps(other, r *revision.Revision) (all []v1alpha1.ConfigCopy) {
-	if r == nil {
+// ChangedConfigMaps returns the ConfigMaps of rev, and of the revision that it adopted, whose data base does not have under
+// the same name. Both revisions can be nil.
+func ChangedConfigMaps(base, rev *revision.Revision) (changed []v1alpha1.ConfigCopy) {
+	if rev == nil {
 		return nil
 	}
-	for _, c := range r.Config {
-		if c.Kind == v1alpha1.ConfigMap && !c.Absent && (other == nil || !slices.Contains(other.Config, c)) {
-			all = append(all, c)
+	for _, config := range rev.Config {
+		if config.Kind != v1alpha1.ConfigMap || config.Absent {
+			continue
+		}
+		if base == nil || !slices.Contains(base.Config, config) {
+			changed = append(changed, config)
 		}
 	}
-	return append(all, ChangedConfigMaps(other, r.Adopted)...)
+	return append(changed, ChangedConfigMaps(base, rev.Adopted)...)
 }
 
-// uncovered names what a revision uses, but can change without a new digest.
-func (w *World) uncovered(r *revision.Revision) (says []string) {
+// describeUncovered names the things that a revision uses, and that can change without a new digest.
+func (w *World) describeUncovered(r *revision.Revision) (says []string) {
 	spec := r.ResolvedSpec()
 	for template := range spec.PodTemplates() {
 		if template.OfCheck {
@@ -154,19 +203,27 @@ func (w *World) uncovered(r *revision.Revision) (says []string) {
 		says = append(says, fmt.Sprintf("The data of %s %s, which can change at any time", ref.Kind, ref.Name))
 	}
 	for _, s := range r.Services {
-		if svc := w.Services[s.Name]; svc != nil && (cmp.Or(svc.Spec.Type, corev1.ServiceTypeClusterIP) != corev1.ServiceTypeClusterIP || len(svc.Spec.ExternalIPs) > 0) {
-			says = append(says, fmt.Sprintf("The type of Service %s, which is %s%s", s.Name, svc.Spec.Type, unlessEmpty(strings.Join(svc.Spec.ExternalIPs, ", "), ", and its external IPs %s")))
+		if svc := w.Services[s.Name]; svc != nil && isExternal(svc) {
+			externalIPs := formatUnlessEmpty(strings.Join(svc.Spec.ExternalIPs, ", "), ", and its external IPs %s")
+			says = append(says, fmt.Sprintf("The type of Service %s, which is %s%s", s.Name, svc.Spec.Type, externalIPs))
 		}
 	}
 	slices.Sort(says)
 	return slices.Compact(says)
 }
 
+// isExternal reports whether a Service has another type than ClusterIP, or has external IPs.
+func isExternal(svc *corev1.Service) bool {
+	serviceType := cmp.Or(svc.Spec.Type, corev1.ServiceTypeClusterIP)
+	return serviceType != corev1.ServiceTypeClusterIP || len(svc.Spec.ExternalIPs) > 0
+}
+
 // secretNotes says what the changes cannot show about Secrets.
 func secretNotes(r *revision.Revision) (notes []string) {
 	for _, c := range r.Config {
 		if c.Kind == v1alpha1.Secret && !c.Absent && r.SecretKeys[c.Name] == nil {
-			notes = append(notes, fmt.Sprintf("Secret %s is empty, or has too many keys for this list. A person who may read Secrets can see them: kubectl describe secret %s -n %s", c.Name, c.Copy, r.Namespace))
+			notes = append(notes, fmt.Sprintf("Secret %s is empty, or has too many keys for this list. "+
+				"A person who may read Secrets can see them: kubectl describe secret %s -n %s", c.Name, c.Copy, r.Namespace))
 		}
 	}
 	return append(notes, rotationNotes(r.Config)...)
@@ -176,7 +233,8 @@ func secretNotes(r *revision.Revision) (notes []string) {
 func rotationNotes(config []v1alpha1.ConfigCopy) (notes []string) {
 	for _, c := range config {
 		if c.Rotates {
-			notes = append(notes, fmt.Sprintf("Secret %s rotates: trusted programs change its values without an approval. Anybody who controls its source controls its values", c.Name))
+			notes = append(notes, fmt.Sprintf("Secret %s rotates: trusted programs change its values without an approval. "+
+				"Anybody who controls its source controls its values", c.Name))
 		}
 	}
 	return notes
@@ -188,19 +246,27 @@ const Verified = "Digest verified: the changes come from the stored revision, wh
 // Text prints the diff.
 func (d Diff) Text(style Style) string {
 	p := &page{Style: style}
-	p.line(cell{fmt.Sprintf("Release %s in namespace %s", d.Name, d.Namespace), strong})
-	rows := [][]cell{cells("active", cmp.Or(d.Active, "none")), cells("candidate", cmp.Or(d.Candidate, "none")), cells("authors", strings.Join(d.Authors, ", "))}
+	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s", d.Name, d.Namespace), strong})
+	rows := [][]cell{
+		newRow("active", cmp.Or(d.Active, "none")),
+		newRow("candidate", cmp.Or(d.Candidate, "none")),
+		newRow("authors", strings.Join(d.Authors, ", ")),
+	}
 	if !d.Proposed {
-		p.table(rows[:1])
-		p.line(text("There is no candidate to compare with the active revision."))
+		p.printTable(rows[:1])
+		p.printLine(plainCell("There is no candidate to compare with the active revision."))
 		return p.String()
 	}
-	p.table(rows)
-	p.parts(append(slices.Clip(d.Parts), Part{Name: "Unchanged", Says: nonEmpty(strings.Join(Unchanged(d.Parts), ", "))}))
-	if p.line(); d.Unseen == "" {
-		p.line(cell{Verified + ".", good})
+	p.printTable(rows)
+
+	unchanged := Part{Name: "Unchanged", Says: nonEmpty(strings.Join(Unchanged(d.Parts), ", "))}
+	p.printParts(append(slices.Clip(d.Parts), unchanged))
+
+	p.printLine()
+	if d.Unseen == "" {
+		p.printLine(cell{Verified + ".", good})
 	} else {
-		p.line(cell{"The plugin cannot show all the content of this candidate, so it does not approve it.", bad})
+		p.printLine(cell{"The plugin cannot show all the content of this candidate, so it does not approve it.", bad})
 	}
 	return p.String()
 }
@@ -208,7 +274,7 @@ func (d Diff) Text(style Style) string {
 // Unchanged returns the names of the parts without changes and notes.
 func Unchanged(parts []Part) (names []string) {
 	for _, part := range parts {
-		if part.empty() {
+		if part.isEmpty() {
 			names = append(names, part.Name)
 		}
 	}
@@ -227,6 +293,6 @@ type Parts []Part
 // Text prints the changes.
 func (all Parts) Text(style Style) string {
 	p := &page{Style: style}
-	p.parts(all)
+	p.printParts(all)
 	return p.String()
 }

@@ -128,7 +128,7 @@ func TestDiffSaysWhatItCannotShow(t *testing.T) {
 		"the stored candidate is missing": {func(w *World) { delete(w.Revisions, w.status().Candidate.Digest) }, "ControllerRevision shop.countersign-revision-", nil, []string{"Worker", "level"}},
 		"a copy has other data":           {func(w *World) { delete(w.ConfigMaps, w.status().Candidate.Config[0].Hash) }, "ConfigMap log is in its copy log-debug", []string{"Worker mail"}, []string{"level"}},
 		"there is no digest yet":          {func(w *World) { w.status().Candidate.Digest = "" }, "no digest yet", nil, []string{"Worker", "level"}},
-		"the stored active revision is missing": {func(w *World) { delete(w.Revisions, w.active()) }, "",
+		"the stored active revision is missing": {func(w *World) { delete(w.Revisions, w.activeDigest()) }, "",
 			[]string{"you see all fields", "Worker steady\n  + ", "+ data.level: debug"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -22,9 +22,10 @@ type Gate struct {
 	SelfTest map[string]string
 	// Processes are the Deployments of the operator and its webhook.
 	Processes []appsv1.Deployment
-	// PodSecurity is the level of the Pod Security Standards that Namespace enforces, or
-	// empty.
-	Namespace, PodSecurity string
+	// Namespace is the namespace that the user asked about.
+	Namespace string
+	// PodSecurity is the level of the Pod Security Standards that Namespace enforces, or empty.
+	PodSecurity string
 	// Policies are those that cover Namespace.
 	Policies []approval.Policy
 	// Unlabeled is true if Namespace lacks the label by which the admission policies select it.
@@ -37,8 +38,9 @@ type Gate struct {
 	Records RecordStore
 	// Person is the user of the plugin.
 	Person *Person
-	// Logins and People say who can vote. Logins is nil if the user cannot read them.
+	// Logins are the logins that can vote, or nil if the user cannot read them.
 	Logins identity.Logins
+	// People says which users are people. Only people can vote.
 	People identity.Rule
 	// Impersonators may impersonate users, as "Group admins" or "ServiceAccount teleport/agent". The plugin reads them
 	// only if Logins trust impersonation.
@@ -67,7 +69,8 @@ const (
 )
 
 // Stopped says what it means that no Pod of the operator is available.
-const Stopped = "The operator is not running. There are no promotions, rollbacks or repairs until you fix it. Active revisions keep serving. To roll back meanwhile: docs/recovery.md, Roll back without the operator"
+const Stopped = "The operator is not running. There are no promotions, rollbacks or repairs until you fix it. " +
+	"Active revisions keep serving. To roll back meanwhile: docs/recovery.md, Roll back without the operator"
 
 // OperatorName is the name of the operator's Deployment.
 const OperatorName = "countersign-operator"
@@ -75,8 +78,8 @@ const OperatorName = "countersign-operator"
 // Checkup is the report of kubectl countersign doctor.
 type Checkup struct {
 	Findings []Finding `json:"findings"`
-	// stopped is true if no Pod of the operator is available.
-	stopped bool
+	// operatorIsStopped is true if no Pod of the operator is available.
+	operatorIsStopped bool
 }
 
 // Finding is the state of one guard.
@@ -93,131 +96,154 @@ func (c Checkup) Intact() bool {
 
 // CheckupOf reports the result of the operator's self-test, and the risks that the self-test does not cover.
 func CheckupOf(g *Gate) (c Checkup) {
-	c.processes(g)
-	c.selfTest(g)
-	c.namespace(g)
-	c.podSecurity(g)
-	c.others(g.Others)
-	c.records(g.Records)
-	c.login(g)
-	c.impersonators(g)
+	c.checkProcesses(g)
+	c.checkSelfTest(g)
+	c.checkNamespaceLabel(g)
+	c.checkPodSecurity(g)
+	c.checkOtherWorkloads(g.Others)
+	c.checkRecordStore(g.Records)
+	c.checkLogin(g)
+	c.checkImpersonators(g)
 	return c
 }
 
-func (c *Checkup) find(guard, state, format string, args ...any) {
+func (c *Checkup) addFinding(guard, state, format string, args ...any) {
 	c.Findings = append(c.Findings, Finding{guard, state, fmt.Sprintf(format, args...)})
 }
 
-// unread reports a guard as unknown if the user is not allowed to read it.
-func (c *Checkup) unread(g *Gate, guard string) bool {
-	why, is := g.Unread[guard]
-	if is {
-		c.find(guard, StateUnknown, "%s", why)
+// reportIfUnread reports a guard as unknown if the user is not allowed to read it.
+func (c *Checkup) reportIfUnread(g *Gate, guard string) bool {
+	why, isUnread := g.Unread[guard]
+	if isUnread {
+		c.addFinding(guard, StateUnknown, "%s", why)
 	}
-	return is
+	return isUnread
 }
 
-func (c *Checkup) processes(g *Gate) {
-	if c.unread(g, GuardProcesses) {
+func (c *Checkup) checkProcesses(g *Gate) {
+	if c.reportIfUnread(g, GuardProcesses) {
 		return
 	}
 	if len(g.Processes) == 0 {
-		c.find(GuardProcesses, StateUnknown, "The namespace of the operator has no Deployments. If the operator runs in another namespace, set --system-namespace")
+		c.addFinding(GuardProcesses, StateUnknown, "The namespace of the operator has no Deployments. "+
+			"If the operator runs in another namespace, set --system-namespace")
 		return
 	}
 	broken := 0
 	for i := range g.Processes {
-		if d := &g.Processes[i]; d.Status.AvailableReplicas == 0 && d.Name != "countersign-web" { // the gate works without the pages
-			broken++
-			c.stopped = c.stopped || d.Name == OperatorName
-			c.find(GuardProcesses, StateBroken, "Deployment %s has no available Pods. Find the cause: kubectl describe deployment %s -n %s", d.Name, d.Name, d.Namespace)
+		deployment := &g.Processes[i]
+		if deployment.Status.AvailableReplicas != 0 || deployment.Name == "countersign-web" { // the gate works without the pages
+			continue
 		}
+		broken++
+		if deployment.Name == OperatorName {
+			c.operatorIsStopped = true
+		}
+		c.addFinding(GuardProcesses, StateBroken, "Deployment %s has no available Pods. "+
+			"Find the cause: kubectl describe deployment %s -n %s", deployment.Name, deployment.Name, deployment.Namespace)
 	}
 	if broken == 0 {
-		c.find(GuardProcesses, StateIntact, "%s available", Plural(len(g.Processes), "Deployment"))
+		c.addFinding(GuardProcesses, StateIntact, "%s available", Plural(len(g.Processes), "Deployment"))
 	}
 }
 
-// selfTest looks at the Releases first. Their authors can read them, and they also show a failure that
+// checkSelfTest looks at the Releases first. Their authors can read them, and they also show a failure that
 // keeps the operator from storing its result.
-func (c *Checkup) selfTest(g *Gate) {
+func (c *Checkup) checkSelfTest(g *Gate) {
 	states := map[string]string{v1alpha1.ReasonGateBroken: StateBroken, v1alpha1.ReasonGateNotVerified: StateUnknown}
 	for i := range g.Releases {
 		rel := &g.Releases[i]
-		if approved := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved); approved != nil && states[approved.Reason] != "" {
-			c.find(GuardSelfTest, states[approved.Reason], "Release %s: %s", rel.Name, approved.Message)
+		approved := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved)
+		if approved != nil && states[approved.Reason] != "" {
+			c.addFinding(GuardSelfTest, states[approved.Reason], "Release %s: %s", rel.Name, approved.Message)
 			return
 		}
 	}
+
+	if c.reportIfUnread(g, GuardSelfTest) {
+		return
+	}
 	states[v1alpha1.SelfTestPassed] = StateIntact
-	switch state := states[g.SelfTest[v1alpha1.SelfTestAnnotation]]; {
-	case c.unread(g, GuardSelfTest):
-	case c.stopped || state == "":
-		c.find(GuardSelfTest, StateUnknown, "The operator has no current result. See its events: kubectl get events -n %s", v1alpha1.ProbeNamespace)
-	default:
-		c.find(GuardSelfTest, state, "%s", g.SelfTest[v1alpha1.SelfTestMessageAnnotation])
+	state := states[g.SelfTest[v1alpha1.SelfTestAnnotation]]
+	if c.operatorIsStopped || state == "" {
+		c.addFinding(GuardSelfTest, StateUnknown, "The operator has no current result. "+
+			"See its events: kubectl get events -n %s", v1alpha1.ProbeNamespace)
+		return
 	}
+	c.addFinding(GuardSelfTest, state, "%s", g.SelfTest[v1alpha1.SelfTestMessageAnnotation])
 }
 
-// namespace reports Releases that the admission policies do not protect.
-func (c *Checkup) namespace(g *Gate) {
+// checkNamespaceLabel reports Releases that the admission policies do not protect.
+func (c *Checkup) checkNamespaceLabel(g *Gate) {
 	if g.Unlabeled && len(g.Releases) > 0 {
-		c.find(GuardNamespace, StateBroken, "Namespace %s has Releases, but the operator could not label it. Read its log, or run: kubectl label namespace %s %s=true",
-			g.Namespace, g.Namespace, v1alpha1.GovernedLabel)
+		c.addFinding(GuardNamespace, StateBroken, "Namespace %s has Releases, but the operator could not label it. "+
+			"Read its log, or run: kubectl label namespace %s %s=true", g.Namespace, g.Namespace, v1alpha1.GovernedLabel)
 	}
 }
 
-// podSecurity matters because the Pods of a candidate start before anybody approves them.
-func (c *Checkup) podSecurity(g *Gate) {
-	switch level, policy := approval.RequiresPodSecurity(g.Policies); {
-	case level != "":
-		c.find(GuardPodSecurity, StateIntact, "ApprovalPolicy %s requires level %s for the Pods of Releases", policy, level)
-	case c.unread(g, GuardPodSecurity):
-	case g.PodSecurity == "" || g.PodSecurity == "privileged":
-		c.find(GuardPodSecurity, StateOpen, "Namespace %s does not enforce a Pod Security level. Candidates can access files and devices of their nodes before anybody approves them, "+
-			"unless an ApprovalPolicy sets requirements.podSecurity. Enforce a level: kubectl label namespace %s pod-security.kubernetes.io/enforce=restricted", g.Namespace, g.Namespace)
-	default:
-		c.find(GuardPodSecurity, StateIntact, "namespace %s enforces level %s", g.Namespace, g.PodSecurity)
+// checkPodSecurity reports the Pod Security level. It matters because the Pods of a candidate start before anybody approves them.
+func (c *Checkup) checkPodSecurity(g *Gate) {
+	if level, policy := approval.RequiresPodSecurity(g.Policies); level != "" {
+		c.addFinding(GuardPodSecurity, StateIntact, "ApprovalPolicy %s requires level %s for the Pods of Releases", policy, level)
+		return
 	}
+	if c.reportIfUnread(g, GuardPodSecurity) {
+		return
+	}
+	if g.PodSecurity == "" || g.PodSecurity == "privileged" {
+		c.addFinding(GuardPodSecurity, StateOpen, "Namespace %s does not enforce a Pod Security level. "+
+			"Candidates can access files and devices of their nodes before anybody approves them, "+
+			"unless an ApprovalPolicy sets requirements.podSecurity. "+
+			"Enforce a level: kubectl label namespace %s pod-security.kubernetes.io/enforce=restricted", g.Namespace, g.Namespace)
+		return
+	}
+	c.addFinding(GuardPodSecurity, StateIntact, "namespace %s enforces level %s", g.Namespace, g.PodSecurity)
 }
 
-// login reports whether the user could vote, if a policy names them.
-func (c *Checkup) login(g *Gate) {
+// checkLogin reports whether the user could vote, if a policy names them.
+func (c *Checkup) checkLogin(g *Gate) {
 	switch {
 	case g.Logins == nil:
-		c.find(GuardLogin, StateUnknown, "You are not allowed to read which logins can vote. That requires ClusterRole policy-viewer")
+		c.addFinding(GuardLogin, StateUnknown, "You are not allowed to read which logins can vote. That requires ClusterRole policy-viewer")
 	case !g.People.IsPerson(g.Person.User):
-		c.find(GuardLogin, StateOpen, "%s cannot vote, because this cluster counts the name as a program. See docs/identity.md", g.Person.User)
+		c.addFinding(GuardLogin, StateOpen, "%s cannot vote, because this cluster counts the name as a program. "+
+			"See docs/identity.md", g.Person.User)
 	case g.Logins.ProvePersonalLogin(g.Person.Extra):
-		c.find(GuardLogin, StateIntact, "%s signed in personally and can vote, if a policy allows it", g.Person.User)
+		c.addFinding(GuardLogin, StateIntact, "%s signed in personally and can vote, if a policy allows it", g.Person.User)
 	default:
-		c.find(GuardLogin, StateOpen, "%s cannot vote with this login, because it lacks %s. See docs/identity.md", g.Person.User, g.Logins.DescribeAccepted())
+		c.addFinding(GuardLogin, StateOpen, "%s cannot vote with this login, because it lacks %s. See docs/identity.md",
+			g.Person.User, g.Logins.DescribeAccepted())
 	}
 }
 
-// impersonators lists who can vote in the name of others, if the platform team trusts an access proxy.
-func (c *Checkup) impersonators(g *Gate) {
-	if g.Logins.TrustImpersonation() && !c.unread(g, GuardProxies) {
-		c.find(GuardProxies, StateOpen, "This cluster trusts an access proxy, so everybody who may impersonate users can vote in their name. "+
-			"RBAC gives this right to: %s", strings.Join(g.Impersonators, ", "))
+// checkImpersonators lists who can vote in the name of others, if the platform team trusts an access proxy.
+func (c *Checkup) checkImpersonators(g *Gate) {
+	if !g.Logins.TrustImpersonation() {
+		return
 	}
+	if c.reportIfUnread(g, GuardProxies) {
+		return
+	}
+	c.addFinding(GuardProxies, StateOpen, "This cluster trusts an access proxy, "+
+		"so everybody who may impersonate users can vote in their name. "+
+		"RBAC gives this right to: %s", strings.Join(g.Impersonators, ", "))
 }
 
 // Text prints the report.
 func (c Checkup) Text(style Style) string {
 	p := &page{Style: style}
 	switch {
-	case c.stopped:
-		p.line(cell{Stopped, bad})
+	case c.operatorIsStopped:
+		p.printLine(cell{Stopped, bad})
 	case !c.Intact():
-		p.line(cell{"The approval gate is not intact. Promotions are blocked until you fix it. Automatic rollbacks still work.", bad})
+		p.printLine(cell{"The approval gate is not intact. Promotions are blocked until you fix it. Automatic rollbacks still work.", bad})
 	case slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateUnknown }):
-		p.line(cell{"The plugin found no problems, but could not check every part of the approval gate.", doubtful})
+		p.printLine(cell{"The plugin found no problems, but could not check every part of the approval gate.", doubtful})
 	default:
-		p.line(cell{"The approval gate is intact.", good})
+		p.printLine(cell{"The approval gate is intact.", good})
 	}
-	p.line()
+	p.printLine()
 	levels := map[string]Level{StateIntact: good, StateBroken: bad, StateUnknown: doubtful, StateOpen: doubtful}
-	list(p, "", c.Findings, func(f Finding) []cell { return cells(cell{f.State, levels[f.State]}, f.Guard, f.Says) })
+	printList(p, "", c.Findings, func(f Finding) []cell { return newRow(cell{f.State, levels[f.State]}, f.Guard, f.Says) })
 	return p.String()
 }

@@ -20,26 +20,34 @@ type History struct {
 	Notes     []string                `json:"notes,omitempty"`
 }
 
+// HistoryOf lists the switches that the status of the Release stores.
 func HistoryOf(w *World) History {
-	return History{Name: w.Release.Name, Namespace: w.Release.Namespace, Switches: w.status().History, Notes: slices.Concat(unprocessedSpec(&w.Release), w.Unread, w.undo())}
+	return History{
+		Name:      w.Release.Name,
+		Namespace: w.Release.Namespace,
+		Switches:  w.status().History,
+		Notes:     slices.Concat(unprocessedSpecNotes(&w.Release), w.Unread, w.undoNotes()),
+	}
 }
 
 // Text prints the report.
 func (h History) Text(style Style) string {
 	p := &page{Style: style}
 	if len(h.Switches) == 0 {
-		p.line(cell{fmt.Sprintf("No revision of Release %s in namespace %s was promoted yet.", h.Name, h.Namespace), strong})
+		p.printLine(cell{fmt.Sprintf("No revision of Release %s in namespace %s was promoted yet.", h.Name, h.Namespace), strong})
 	} else {
-		p.line(cell{fmt.Sprintf("Switches of Release %s in namespace %s, latest first", h.Name, h.Namespace), strong})
-		rows := [][]cell{cells("EPOCH", "TIME", "REASON", "COLOR", "IMAGE", "DIGEST", "DETAILS")}
+		p.printLine(cell{fmt.Sprintf("Switches of Release %s in namespace %s, latest first", h.Name, h.Namespace), strong})
+		rows := [][]cell{newRow("EPOCH", "TIME", "REASON", "COLOR", "IMAGE", "DIGEST", "DETAILS")}
 		for _, e := range h.Switches {
-			rows = append(rows, cells(e.Epoch, clock(e.Time.Time), e.Reason, e.Color, p.Image(e.Image), p.Digest(e.Digest), Details(e)))
+			at := formatTime(e.Time.Time)
+			rows = append(rows, newRow(e.Epoch, at, e.Reason, e.Color, p.Image(e.Image), p.Digest(e.Digest), Details(e)))
 		}
-		if p.table(rows); h.Switches[len(h.Switches)-1].Epoch > 1 {
-			p.line(text("  Auditors find earlier switches in the records: kubectl countersign audit export DIR"))
+		p.printTable(rows)
+		if oldest := h.Switches[len(h.Switches)-1]; oldest.Epoch > 1 {
+			p.printLine(plainCell("  Auditors find earlier switches in the records: kubectl countersign audit export DIR"))
 		}
 	}
-	p.notes(h.Notes)
+	p.printNotes(h.Notes)
 	return p.String()
 }
 
@@ -47,7 +55,7 @@ func (h History) Text(style Style) string {
 func Details(e v1alpha1.HistoryEntry) string {
 	switch {
 	case e.BreakGlass != nil:
-		review := cmp.Or(unlessEmpty(e.BreakGlass.ReviewedBy, "reviewed by %s"), "not reviewed yet")
+		review := cmp.Or(formatUnlessEmpty(e.BreakGlass.ReviewedBy, "reviewed by %s"), "not reviewed yet")
 		return fmt.Sprintf("break-glass by %s (%q: %q), %s", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
 	case e.Reason == v1alpha1.SwitchUndo:
 		return "rollback undone by " + e.AskedBy

@@ -22,17 +22,19 @@ type Others struct {
 	Unread string
 }
 
-// others never reports a broken guard, because other workloads stop no promotion.
-func (c *Checkup) others(o *Others) {
+// checkOtherWorkloads never reports a broken guard, because other workloads stop no promotion.
+func (c *Checkup) checkOtherWorkloads(o *Others) {
 	switch {
 	case o == nil:
 	case len(o.Names) > 0:
-		refused := unlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s refuses their replacements. See docs/application.md")
-		c.find(GuardOthers, StateOpen, "Namespace %s has Pods that no Release runs: %s. %s", o.Namespace, Few(o.Names, othersShown),
+		refused := formatUnlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s refuses their replacements. "+
+			"See docs/application.md")
+		c.addFinding(GuardOthers, StateOpen, "Namespace %s has Pods that no Release runs: %s. %s", o.Namespace, Few(o.Names, othersShown),
 			cmp.Or(o.Unread, refused, "They can change without approval. See docs/application.md"))
 	case o.Unread != "":
-		c.find(GuardOthers, StateUnknown, "%s", o.Unread)
+		c.addFinding(GuardOthers, StateUnknown, "%s", o.Unread)
 	default:
-		c.find(GuardOthers, StateIntact, "namespace %s has none, and %s refuses them", o.Namespace, cmp.Or(unlessEmpty(o.RefusedBy, "ApprovalPolicy %s"), "no policy"))
+		policy := cmp.Or(formatUnlessEmpty(o.RefusedBy, "ApprovalPolicy %s"), "no policy")
+		c.addFinding(GuardOthers, StateIntact, "namespace %s has none, and %s refuses them", o.Namespace, policy)
 	}
 }

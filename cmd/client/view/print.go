@@ -6,8 +6,8 @@ package view
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -16,35 +16,39 @@ import (
 // Text prints the report.
 func (r Report) Text(style Style) string {
 	p := &page{Style: style}
-	p.line(cell{fmt.Sprintf("Release %s in namespace %s:", r.Name, r.Namespace), strong}, cell{string(r.Phase), r.Level()})
-	p.lineIf(r.WaitingFor, "Waiting for %s.")
-	p.lineIf(r.URL, "In the browser: %s")
-	p.line()
-	p.colors(r.Colors)
-	p.lineIf(r.Observation, "  %s.")
-	p.parts(append([]Part{ahead(r.Ahead)}, r.Provenance...))
-	list(p, "Steps", r.Steps, func(s StepState) []cell {
-		return cells(cell{string(s.State), s.Level()}, s.Name, p.Digest(s.Digest), unlessEmpty(s.JobName, "Job %s"), s.Message)
+	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s:", r.Name, r.Namespace), strong}, cell{string(r.Phase), r.Level()})
+	p.printUnlessEmpty(r.WaitingFor, "Waiting for %s.")
+	p.printUnlessEmpty(r.URL, "In the browser: %s")
+	p.printLine()
+
+	p.printColors(r.Colors)
+	p.printUnlessEmpty(r.Observation, "  %s.")
+	p.printParts(append([]Part{afterApprovalPart(r.Ahead)}, r.Provenance...))
+	printList(p, "Steps", r.Steps, func(s StepState) []cell {
+		return newRow(cell{string(s.State), s.Level()}, s.Name, p.Digest(s.Digest), formatUnlessEmpty(s.JobName, "Job %s"), s.Message)
 	})
-	list(p, "Workers and CronJobs of the active revision", r.Parts, func(s PartState) []cell {
-		return cells(s.Kind, s.Name, s.Object, cell{s.State, s.Level()}, s.Message)
+	printList(p, "Workers and CronJobs of the active revision", r.Parts, func(s PartState) []cell {
+		return newRow(s.Kind, s.Name, s.Object, cell{s.State, s.Level()}, s.Message)
 	})
-	stages := map[v1alpha1.CheckStage]string{v1alpha1.StageBeforeSwitch: "before the switch", v1alpha1.StageAfterSwitch: "after the switch"}
-	list(p, "Checks", r.Checks, func(c v1alpha1.CheckStatus) []cell {
-		return cells(cell{string(c.State), CheckLevel(c)}, age(c.Time.Time, r.now)+" ago", c.Name, stages[c.Stage], p.Digest(c.Digest), c.Message)
-	})
-	p.lineIf(r.Observed, "  The checks after the switch ended at %s, with the observation. They do not run any more.")
-	p.votes(r.Votes, r.Approvals)
-	list(p, "Missing approvals", r.Missing, func(m Missing) []cell {
-		return cells(m.Rule, cell{fmt.Sprintf("%d more", m.Count), doubtful}, m.People())
+	p.printChecks(r.Checks, r.now)
+	p.printUnlessEmpty(r.Observed, "  The checks after the switch ended at %s, with the observation. They do not run any more.")
+
+	p.printVotes(r.Votes, r.Approvals)
+	printList(p, "Missing approvals", r.Missing, func(m Missing) []cell {
+		return newRow(m.Rule, cell{fmt.Sprintf("%d more", m.Count), doubtful}, m.People())
 	})
 	if r.You != nil {
-		p.parts([]Part{r.You.part()})
+		p.printParts([]Part{r.You.asPart()})
 	}
-	p.requirements("Policies", r.Policies)
-	p.parts([]Part{{Name: "Reason", Says: []string{r.Because}, Level: map[bool]Level{true: bad}[r.Wrong]}})
-	list(p, "Next steps", r.Next, func(c Command) []cell { return cells(c.Line, c.For) })
-	p.notes(r.Notes)
+	p.printPolicies("Policies", r.Policies)
+
+	reason := Part{Name: "Reason", Says: []string{r.Because}}
+	if r.Wrong {
+		reason.Level = bad
+	}
+	p.printParts([]Part{reason})
+	printList(p, "Next steps", r.Next, func(c Command) []cell { return newRow(c.Line, c.For) })
+	p.printNotes(r.Notes)
 	return p.String()
 }
 
@@ -61,60 +65,97 @@ func (s Summary) Level() Level {
 
 // CheckLevel is the weight of the result of a check.
 func CheckLevel(c v1alpha1.CheckStatus) Level {
-	return cmp.Or(map[v1alpha1.CheckState]Level{v1alpha1.CheckPassed: good, v1alpha1.CheckFailed: bad}[c.State], doubtful)
+	switch c.State {
+	case v1alpha1.CheckPassed:
+		return good
+	case v1alpha1.CheckFailed:
+		return bad
+	}
+	return doubtful
 }
 
-func (p *page) colors(colors []Color) {
-	if len(colors) == 0 {
-		p.line(text("  No revision is active, and there is no candidate yet."))
-	}
-	list(p, "", colors, func(c Color) []cell {
-		role, digest, pods := cell{c.Role, map[string]Level{RoleActive: good, RoleCandidate: doubtful}[c.Role]}, "-", "-"
-		if c.Role != RoleIdle && c.Color != v1alpha1.Adopted {
-			digest = p.Digest(c.Digest)
-		}
-		if c.Color == "" {
-			return cells(role, digest)
-		}
-		if c.Replicas != nil {
-			pods = fmt.Sprintf("%d/%d Pods ready", *c.Ready, *c.Replicas)
-		}
-		return cells(cell{"[" + string(c.Color) + "]", strong}, role, digest, pods, unlessEmpty(strings.Join(c.Services, ", "), "<-- Service %s"))
+func (p *page) printChecks(checks []v1alpha1.CheckStatus, now time.Time) {
+	stages := map[v1alpha1.CheckStage]string{v1alpha1.StageBeforeSwitch: "before the switch", v1alpha1.StageAfterSwitch: "after the switch"}
+	printList(p, "Checks", checks, func(c v1alpha1.CheckStatus) []cell {
+		state := cell{string(c.State), CheckLevel(c)}
+		return newRow(state, formatAge(c.Time.Time, now)+" ago", c.Name, stages[c.Stage], p.Digest(c.Digest), c.Message)
 	})
+}
+
+func (p *page) printColors(colors []Color) {
+	if len(colors) == 0 {
+		p.printLine(plainCell("  No revision is active, and there is no candidate yet."))
+	}
+	printList(p, "", colors, p.colorRow)
 	for _, c := range colors {
-		about := nonEmpty(unlessEmpty(c.RevisionNumber, "revision %d"), unlessEmpty(strings.Join(c.Authors, ", "), "by %s"), c.About)
-		p.lineIf(strings.Join(about, ", "), "  "+cmp.Or(string(c.Color), c.Role)+": %s")
+		number := formatUnlessEmpty(c.RevisionNumber, "revision %d")
+		authors := formatUnlessEmpty(strings.Join(c.Authors, ", "), "by %s")
+		about := strings.Join(nonEmpty(number, authors, c.About), ", ")
+		p.printUnlessEmpty(about, "  "+cmp.Or(string(c.Color), c.Role)+": %s")
 	}
 }
 
-func (p *page) votes(votes []Vote, approvals string) {
+func (p *page) colorRow(c Color) []cell {
+	levels := map[string]Level{RoleActive: good, RoleCandidate: doubtful}
+	role := cell{c.Role, levels[c.Role]}
+	digest := "-"
+	if c.Role != RoleIdle && c.Color != v1alpha1.Adopted {
+		digest = p.Digest(c.Digest)
+	}
+	if c.Color == "" {
+		return newRow(role, digest)
+	}
+
+	pods := "-"
+	if c.Replicas != nil {
+		pods = fmt.Sprintf("%d/%d Pods ready", *c.Ready, *c.Replicas)
+	}
+	services := formatUnlessEmpty(strings.Join(c.Services, ", "), "<-- Service %s")
+	return newRow(cell{"[" + string(c.Color) + "]", strong}, role, digest, pods, services)
+}
+
+func (p *page) printVotes(votes []Vote, approvals string) {
 	if len(votes) == 0 && approvals == "" {
 		return
 	}
-	p.section(cmp.Or(unlessEmpty(approvals, "Approvals: %s"), "Votes"))
+	p.printHeading(cmp.Or(formatUnlessEmpty(approvals, "Approvals: %s"), "Votes"))
 	var rows [][]cell
-	for _, v := range votes {
-		counts, at, rejects := cell{"does not count", doubtful}, "-", v.Decision == string(approval.Reject)
-		if v.Counted {
-			counts = cell{"counts", map[bool]Level{false: good, true: bad}[rejects]}
-		}
-		if v.Time != nil {
-			at = clock(v.Time.Time)
-		}
-		if rejects { // the explanation of an approval names its rule
-			v.Why += unlessEmpty(v.Rule, " (%s)")
-		}
-		if rows = append(rows, cells(counts, cmp.Or(v.User, "slot "+v.Slot), cmp.Or(unlessEmpty(v.Decision, "%ss"), "-"), at, v.Why)); v.Comment != "" {
-			rows = append(rows, cells("", "", "", "", text("comment: %q", v.Comment)))
+	for _, vote := range votes {
+		rows = append(rows, voteRow(vote))
+		if vote.Comment != "" {
+			rows = append(rows, newRow("", "", "", "", plainCell("comment: %q", vote.Comment)))
 		}
 	}
-	if p.table(rows); len(rows) == 0 {
-		p.line(text("  No votes yet."))
+	p.printTable(rows)
+	if len(rows) == 0 {
+		p.printLine(plainCell("  No votes yet."))
 	}
 }
 
-func (y *You) part() Part {
-	part := Part{Name: "You (" + y.User + ")", Says: nonEmpty(y.Why, unlessEmpty(y.Effect, "You can approve this candidate. %s"))}
+func voteRow(vote Vote) []cell {
+	isRejection := vote.Decision == string(approval.Reject)
+	counts := cell{"does not count", doubtful}
+	if vote.Counted {
+		counts = cell{"counts", good}
+		if isRejection {
+			counts.level = bad
+		}
+	}
+	at := "-"
+	if vote.Time != nil {
+		at = formatTime(vote.Time.Time)
+	}
+	why := vote.Why
+	if isRejection { // the explanation of an approval already names its rule
+		why += formatUnlessEmpty(vote.Rule, " (%s)")
+	}
+	voter := cmp.Or(vote.User, "slot "+vote.Slot)
+	verb := cmp.Or(formatUnlessEmpty(vote.Decision, "%ss"), "-") // approves or rejects
+	return newRow(counts, voter, verb, at, why)
+}
+
+func (y *You) asPart() Part {
+	part := Part{Name: "You (" + y.User + ")", Says: nonEmpty(y.Why, formatUnlessEmpty(y.Effect, "You can approve this candidate. %s"))}
 	if y.Own != nil && len(part.Says) == 0 {
 		part.Says = []string{"You have approved this candidate"}
 	}
@@ -124,14 +165,16 @@ func (y *You) part() Part {
 	return part
 }
 
-func (p *page) notes(notes []string) { p.parts([]Part{{Name: "Notes", Says: notes, Level: doubtful}}) }
+func (p *page) printNotes(notes []string) {
+	p.printParts([]Part{{Name: "Notes", Says: notes, Level: doubtful}})
+}
 
-// parts prints the parts that have content.
-func (p *page) parts(all []Part) {
-	for _, part := range slices.DeleteFunc(slices.Clone(all), Part.empty) {
-		p.section(part.Name)
+// printParts prints the parts that have content.
+func (p *page) printParts(all []Part) {
+	for _, part := range withoutEmptyParts(all) {
+		p.printHeading(part.Name)
 		for _, c := range part.Commits {
-			p.commit(c)
+			p.printCommit(c)
 		}
 		for _, c := range part.Changes {
 			level := doubtful
@@ -140,10 +183,10 @@ func (p *page) parts(all []Part) {
 			} else if c.After == "" {
 				level = bad
 			}
-			p.message(c.String(), level)
+			p.printMessage(c.String(), level)
 		}
 		for _, says := range part.Says {
-			p.message(says, part.Level)
+			p.printMessage(says, part.Level)
 		}
 	}
 }
@@ -152,22 +195,22 @@ func (p *page) parts(all []Part) {
 func (o Overview) Text(style Style) string {
 	p := &page{Style: style}
 	if len(o.Releases) == 0 {
-		p.line(text("No Releases found%s.", unlessEmpty(o.Namespace, " in namespace %s")))
+		p.printLine(plainCell("No Releases found%s.", formatUnlessEmpty(o.Namespace, " in namespace %s")))
 		if o.Namespace != "" {
-			p.line(text("Search all namespaces: kubectl get releases -A"))
+			p.printLine(plainCell("Search all namespaces: kubectl get releases -A"))
 		}
 		return p.String()
 	}
-	rows := [][]cell{cells("NAME", "PHASE", "APPROVALS", "WAITING FOR")}
+	rows := [][]cell{newRow("NAME", "PHASE", "APPROVALS", "WAITING FOR")}
 	for _, r := range o.Releases {
 		if o.Namespace == "" {
 			r.Name = r.Namespace + "/" + r.Name
 		}
 		if r.Phase == v1alpha1.PhaseAwaitingApproval {
-			r.WaitingFor += unlessEmpty(strings.Join(r.Candidate.Steps, ", "), ", then step %s")
+			r.WaitingFor += formatUnlessEmpty(strings.Join(r.Candidate.Steps, ", "), ", then step %s")
 		}
-		rows = append(rows, cells(cell{r.Name, strong}, cell{string(r.Phase), r.Level()}, r.Approvals, r.WaitingFor))
+		rows = append(rows, newRow(cell{r.Name, strong}, cell{string(r.Phase), r.Level()}, r.Approvals, r.WaitingFor))
 	}
-	p.table(rows)
+	p.printTable(rows)
 	return p.String()
 }

@@ -23,19 +23,19 @@ func (c Commit) ID() string { return fmt.Sprintf("%.12s", c.Commit) }
 
 // People names the authors and reviewers.
 func (c Commit) People() string {
-	by := cmp.Or(unlessEmpty(strings.Join(c.Authors, ", "), "by %s"), "no known author")
+	by := cmp.Or(formatUnlessEmpty(strings.Join(c.Authors, ", "), "by %s"), "no known author")
 	if c.ImageUpdate != nil {
 		return by + "; it only updates images"
 	}
-	return by + "; " + cmp.Or(unlessEmpty(strings.Join(c.Reviewers, ", "), "reviewed by %s"), "no known reviewer")
+	return by + "; " + cmp.Or(formatUnlessEmpty(strings.Join(c.Reviewers, ", "), "reviewed by %s"), "no known reviewer")
 }
 
-// link matches https addresses of visible ASCII characters. It refuses a username, which can look like a host.
-var link = regexp.MustCompile(`^https://([A-Za-z0-9.-]+(?::[0-9]+)?)(?:[/?#][!-~]*)?$`)
+// safeLink matches https addresses of visible ASCII characters. It refuses a username, which can look like a host.
+var safeLink = regexp.MustCompile(`^https://([A-Za-z0-9.-]+(?::[0-9]+)?)(?:[/?#][!-~]*)?$`)
 
 // LinkHost returns the host of an address. It is empty if the address must not become a link.
 func LinkHost(address string) string {
-	if found := link.FindStringSubmatch(address); found != nil {
+	if found := safeLink.FindStringSubmatch(address); found != nil {
 		return found[1]
 	}
 	return ""
@@ -56,8 +56,10 @@ func commitOf(change v1alpha1.Change) Commit {
 
 // provenanceParts shows the content of attestations. Problems come first.
 func provenanceParts(all []v1alpha1.Provenance) []Part {
-	missing, uncut, vendor := Part{Name: "Missing attestations", Level: bad}, Part{Name: "Unknown authors", Level: doubtful}, Part{Name: "Vendor images"}
-	var lists []Part
+	missing := Part{Name: "Missing attestations", Level: bad}
+	unknownAuthors := Part{Name: "Unknown authors", Level: doubtful}
+	vendor := Part{Name: "Vendor images"}
+	var commitLists []Part
 	for _, p := range all {
 		subject := approval.ShortSubject(p.Subject)
 		if p.Vendor {
@@ -68,13 +70,15 @@ func provenanceParts(all []v1alpha1.Provenance) []Part {
 			missing.Says = append(missing.Says, "There is no valid attestation of "+subject+": "+strings.TrimSuffix(p.Problem, "."))
 		}
 		if p.Uncut {
-			uncut.Says = append(uncut.Says, "The attestation of "+subject+" does not list the commit of an active revision. Authors can be missing, so one more approval is required")
+			note := "The attestation of " + subject + " does not list the commit of an active revision. " +
+				"Authors can be missing, so one more approval is required"
+			unknownAuthors.Says = append(unknownAuthors.Says, note)
 		}
 		if p.Problem == "" || len(p.Changes) > 0 {
-			lists = append(lists, commitsOf(p))
+			commitLists = append(commitLists, commitsOf(p))
 		}
 	}
-	return slices.DeleteFunc(slices.Concat([]Part{missing, uncut}, lists, []Part{vendor}), Part.empty)
+	return withoutEmptyParts(slices.Concat([]Part{missing, unknownAuthors}, commitLists, []Part{vendor}))
 }
 
 func commitsOf(p v1alpha1.Provenance) Part {
@@ -84,11 +88,12 @@ func commitsOf(p v1alpha1.Provenance) Part {
 	}
 	switch {
 	case p.Omitted > 0:
-		part.Says = []string{"The list omits " + Plural(int(p.Omitted), "earlier commit") + ", which an approval also covers. To see them, run in that repository: git log " + p.Commit}
+		part.Says = []string{"The list omits " + Plural(int(p.Omitted), "earlier commit") + ", which an approval also covers. " +
+			"To see them, run in that repository: git log " + p.Commit}
 	case len(p.Changes) == 0:
 		part.Says = []string{"There are no new commits"}
 	}
-	part.Says = append(part.Says, fmt.Sprintf("The pipeline built commit %.12s", p.Commit)+unlessEmpty(p.Repository, " of %s"))
+	part.Says = append(part.Says, fmt.Sprintf("The pipeline built commit %.12s", p.Commit)+formatUnlessEmpty(p.Repository, " of %s"))
 	return part
 }
 
@@ -102,42 +107,52 @@ type ProvenanceSummary struct {
 	Missing bool
 }
 
-// summarize shortens the provenance of a candidate.
-func summarize(all []v1alpha1.Provenance) (s ProvenanceSummary) {
-	latest := ""
+// summarizeProvenance shortens the provenance of a candidate.
+func summarizeProvenance(all []v1alpha1.Provenance) (s ProvenanceSummary) {
+	latestCommit := ""
 	for _, p := range all {
-		s.Missing, s.More = s.Missing || p.Problem != "", s.More || p.Omitted > 0
+		if p.Problem != "" {
+			s.Missing = true
+		}
+		if p.Omitted > 0 {
+			s.More = true
+		}
 		for _, c := range p.Changes {
-			if latest == "" {
-				latest, s.Latest = c.Commit, fmt.Sprintf("%.120s", c.Title)
+			if latestCommit == "" {
+				latestCommit = c.Commit
+				s.Latest = fmt.Sprintf("%.120s", c.Title)
 			}
-			s.More = s.More || c.Commit != latest
+			if c.Commit != latestCommit {
+				s.More = true
+			}
 		}
 	}
 	return s
 }
 
-func (w *World) provenance() []Part {
-	c := w.status().Candidate
-	if c == nil {
+func (w *World) candidateProvenance() []Part {
+	candidate := w.status().Candidate
+	if candidate == nil {
 		return nil
 	}
-	// The lists can omit some of these people, and an attestation can disappear.
+	parts := append(codeReviewParts(candidate.CodeReviews), provenanceParts(candidate.Provenance)...)
+
+	// The authors get their own part, because the lists of commits can omit some of them, and an attestation can disappear.
 	var accounts []string
-	for _, who := range c.Contributors {
-		if who.Account != attestation.UnknownAuthor {
-			accounts = append(accounts, cmp.Or(who.Account, "others that the status cannot hold"))
+	for _, contributor := range candidate.Contributors {
+		if contributor.Account != attestation.UnknownAuthor {
+			accounts = append(accounts, cmp.Or(contributor.Account, "others that the status cannot hold"))
 		}
 	}
-	parts := append(codeReviews(c.CodeReviews), provenanceParts(c.Provenance)...)
 	if len(accounts) > 0 {
-		parts = append(parts, Part{Name: "Authors of commits", Says: []string{"These people cannot approve: " + strings.Join(accounts, ", ")}})
+		note := "These people cannot approve: " + strings.Join(accounts, ", ")
+		parts = append(parts, Part{Name: "Authors of commits", Says: []string{note}})
 	}
 	return parts
 }
 
-// codeReviews shows which rules the code reviews meet, and the first change that needs votes.
-func codeReviews(r *v1alpha1.CodeReviews) []Part {
+// codeReviewParts shows which rules the code reviews meet, and the first change that needs votes.
+func codeReviewParts(r *v1alpha1.CodeReviews) []Part {
 	if r == nil {
 		return nil
 	}
@@ -146,7 +161,8 @@ func codeReviews(r *v1alpha1.CodeReviews) []Part {
 		part.Says = []string{"Each commit has the reviews for " + strings.Join(r.Rules, ", ")}
 	}
 	if r.Problem != "" {
-		part.Level, part.Says = doubtful, append(part.Says, "This is not a standard change, because "+strings.TrimSuffix(r.Problem, "."))
+		part.Level = doubtful
+		part.Says = append(part.Says, "This is not a standard change, because "+strings.TrimSuffix(r.Problem, "."))
 	}
 	if r.Change != nil {
 		part.Commits = []Commit{commitOf(*r.Change)}
@@ -157,8 +173,8 @@ func codeReviews(r *v1alpha1.CodeReviews) []Part {
 // commitsInStatus is the number of commits that the command status shows for each subject.
 const commitsInStatus = 3
 
-// latest keeps only the latest commits.
-func latest(rel *v1alpha1.Release, parts []Part) []Part {
+// keepLatestCommits shortens each list of commits in place, and says how to see the rest.
+func keepLatestCommits(rel *v1alpha1.Release, parts []Part) []Part {
 	for i, part := range parts {
 		if more := len(part.Commits) - commitsInStatus; more > 0 {
 			parts[i].Commits = part.Commits[:commitsInStatus]
@@ -168,12 +184,12 @@ func latest(rel *v1alpha1.Release, parts []Part) []Part {
 	return parts
 }
 
-// commit prints whole addresses, which terminals turn into links. A link with another text could hide its target.
-func (p *page) commit(c Commit) {
-	p.line(cell{"  " + c.ID(), doubtful}, text("%q", c.Title))
-	p.line(text("    %s", c.People()))
-	p.lineIf(c.URL, "    %s")
+// printCommit prints whole addresses, which terminals turn into links. A link with another text could hide its target.
+func (p *page) printCommit(c Commit) {
+	p.printLine(cell{"  " + c.ID(), doubtful}, plainCell("%q", c.Title))
+	p.printLine(plainCell("    %s", c.People()))
+	p.printUnlessEmpty(c.URL, "    %s")
 	for _, t := range c.Tickets {
-		p.line(text("    ticket %s", strings.TrimSpace(t.ID+" "+t.URL)))
+		p.printLine(plainCell("    ticket %s", strings.TrimSpace(t.ID+" "+t.URL)))
 	}
 }

@@ -22,12 +22,14 @@ func verifiedVotes(rel *v1alpha1.Release) (votes []approval.Vote) {
 			vote.At = v.Time.Time
 		}
 		decision, digest, err := approval.ParseVote(rel.Annotations[v1alpha1.VotePrefix+v.Slot])
-		vote.Decision, vote.Digest = decision, digest
+		vote.Decision = decision
+		vote.Digest = digest
 		if err != nil || !v.Counted {
 			vote.Invalid = v.Why
 		}
 		if signed, ok := unverifiedStatement(rel.Annotations[v1alpha1.ReceiptPrefix+v.Slot]); ok && signed.User == v.User {
-			vote.Groups, vote.Permitted = signed.Groups, signed.Permitted
+			vote.Groups = signed.Groups
+			vote.Permitted = signed.Permitted
 		}
 		votes = append(votes, vote)
 	}
@@ -40,8 +42,14 @@ func unverifiedStatement(text string) (signed receipt.Statement, ok bool) {
 	if err != nil {
 		return signed, false
 	}
-	var envelope struct{ Payload []byte } // DSSE and package json both use base64 for bytes
 	raw, err := base64.RawURLEncoding.DecodeString(annotation.Envelope)
-	ok = err == nil && json.Unmarshal(raw, &envelope) == nil && json.Unmarshal(envelope.Payload, &signed) == nil
-	return signed, ok
+	if err != nil {
+		return signed, false
+	}
+	var envelope struct{ Payload []byte } // DSSE and package json both use base64 for bytes
+	if err := json.Unmarshal(raw, &envelope); err != nil {
+		return signed, false
+	}
+	err = json.Unmarshal(envelope.Payload, &signed)
+	return signed, err == nil
 }

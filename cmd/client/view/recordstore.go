@@ -16,22 +16,26 @@ type RecordStore struct {
 	HasBucket   bool
 }
 
-// records adds nothing if the user cannot see any records.
-func (c *Checkup) records(s RecordStore) {
+// checkRecordStore adds nothing if the user cannot see any records.
+func (c *Checkup) checkRecordStore(s RecordStore) {
 	if s.Limit == 0 {
 		return
 	}
 	percent := 100 * s.Size / s.Limit
-	state, advice := StateIntact, "No bucket is configured, so the operator drops the oldest at the size limit"
+	state := StateIntact
+	advice := "No bucket is configured, so the operator drops the oldest at the size limit"
 	switch {
 	case s.HasBucket && percent >= 100:
-		state, advice = StateBroken, "Promotions wait until the bucket accepts them. The log of the operator has the error"
+		state = StateBroken
+		advice = "Promotions wait until the bucket accepts them. The log of the operator has the error"
 	case s.HasBucket && percent >= warnPercent:
-		state, advice = StateOpen, "The bucket does not accept them, and promotions will wait at the size limit. The log of the operator has the error"
+		state = StateOpen
+		advice = "The bucket does not accept them, and promotions will wait at the size limit. The log of the operator has the error"
 	case s.HasBucket:
 		advice = "A bucket is configured"
 	case percent >= warnPercent:
-		state, advice = StateOpen, advice+". Set up a bucket, or run: kubectl countersign audit export DIR"
+		state = StateOpen
+		advice += ". Set up a bucket, or run: kubectl countersign audit export DIR"
 	}
-	c.find(GuardRecords, state, "%d records use %d%% of their size limit of %d MiB. %s", s.Count, percent, s.Limit>>20, advice)
+	c.addFinding(GuardRecords, state, "%d records use %d%% of their size limit of %d MiB. %s", s.Count, percent, s.Limit>>20, advice)
 }

@@ -15,7 +15,7 @@ func TestDoctorWarnsLongBeforeTheBoundOfRecords(t *testing.T) {
 		{Size: 100, Limit: 100, HasBucket: true}: StateBroken,
 	} {
 		var c Checkup
-		if c.records(store); len(c.Findings) != 1 || c.Findings[0].State != want {
+		if c.checkRecordStore(store); len(c.Findings) != 1 || c.Findings[0].State != want {
 			t.Errorf("%+v: got %v, want %s", store, c.Findings, want)
 		}
 	}

@@ -76,16 +76,18 @@ type Candidate struct {
 	Digest string `json:"digest,omitempty"`
 	// Halted is the reason if the candidate is halted.
 	Halted string `json:"halted,omitempty"`
-	// From and To are the images of the first container, in the active revision and in the candidate.
-	From    string    `json:"-"`
+	// From is the image of the first container in the active revision.
+	From string `json:"-"`
+	// To is the image of the first container in the candidate. If that image is unknown, To has the revision number.
 	To      string    `json:"-"`
 	Authors []string  `json:"authors,omitempty"`
 	Since   time.Time `json:"-"`
 	Tested  bool      `json:"tested"`
 	// Unstarted is true if its Pods start only after the approval.
 	Unstarted bool `json:"unstarted,omitempty"`
-	// Steps have yet to run. Parts says which Deployments and CronJobs it adds, changes or removes.
-	Steps   []string          `json:"steps,omitempty"`
+	// Steps have yet to run.
+	Steps []string `json:"steps,omitempty"`
+	// Parts says which Deployments and CronJobs the candidate adds, changes or removes.
 	Parts   string            `json:"-"`
 	Commits ProvenanceSummary `json:"-"`
 }
@@ -93,12 +95,11 @@ type Candidate struct {
 // Color is a color and its revision.
 type Color struct {
 	// Color is empty for a Release without Services.
-	Color  v1alpha1.Color `json:"color,omitempty"`
-	Role   string         `json:"role"`
-	Digest string         `json:"digest,omitempty"`
-	// RevisionNumber is the revision number.
-	RevisionNumber int64    `json:"revisionNumber,omitempty"`
-	Authors        []string `json:"authors,omitempty"`
+	Color          v1alpha1.Color `json:"color,omitempty"`
+	Role           string         `json:"role"`
+	Digest         string         `json:"digest,omitempty"`
+	RevisionNumber int64          `json:"revisionNumber,omitempty"`
+	Authors        []string       `json:"authors,omitempty"`
 	// Ready and Replicas count Pods. They are nil if the plugin cannot read the Deployment.
 	Ready    *int32 `json:"ready,omitempty"`
 	Replicas *int32 `json:"replicas,omitempty"`
@@ -116,7 +117,7 @@ type Command struct {
 	For  string `json:"for"`
 }
 
-// Vote is the operator's record of a vote, with the voter's comment.
+// Vote is a vote as the status stores it, with the voter's comment.
 type Vote struct {
 	v1alpha1.VoteStatus
 	Comment string `json:"comment,omitempty"`
@@ -136,47 +137,70 @@ type Missing struct {
 
 // ReportOf describes the Release of a World.
 func ReportOf(w *World) Report {
-	rel, st := &w.Release, w.status()
+	rel := &w.Release
+	status := w.status()
 	r := Report{
-		Summary: SummaryOf(w), URL: st.URL, Colors: w.colors(), Checks: st.Checks, Observation: w.observation(), Ahead: w.Ahead(),
-		Steps: w.stepStates(), Parts: w.partStates(), Provenance: w.provenance(), now: w.Now,
-		Notes: slices.Concat(unprocessedSpec(rel), w.Unread, st.Warnings, w.pending(), w.undo()),
+		Summary:     SummaryOf(w),
+		URL:         status.URL,
+		Colors:      w.describeColors(),
+		Checks:      status.Checks,
+		Observation: w.describeObservation(),
+		Ahead:       w.Ahead(),
+		Steps:       w.stepStates(),
+		Parts:       w.partStates(),
+		Provenance:  w.candidateProvenance(),
+		Notes:       slices.Concat(unprocessedSpecNotes(rel), w.Unread, status.Warnings, w.rollbackNotes(), w.undoNotes()),
+		now:         w.Now,
 	}
 	r.Because, _ = mainReason(rel)
-	if a := st.Active; a != nil && a.CompletionTime != nil && len(a.AfterSwitch) > 0 {
-		r.Observed = clock(a.CompletionTime.Time)
+	if active := status.Active; active != nil && active.CompletionTime != nil && len(active.AfterSwitch) > 0 {
+		r.Observed = formatTime(active.CompletionTime.Time)
 	}
-	for _, review := range st.Reviews {
+	for _, review := range status.Reviews {
 		r.Notes = append(r.Notes, Review(review))
 	}
-	for _, v := range st.Votes {
-		r.Votes = append(r.Votes, Vote{v, rel.Annotations[v1alpha1.CommentPrefix+v.Slot]})
+	for _, vote := range status.Votes {
+		r.Votes = append(r.Votes, Vote{vote, rel.Annotations[v1alpha1.CommentPrefix+vote.Slot]})
 	}
+
 	if w.Person == nil {
-		r.Provenance = latest(rel, r.Provenance)
+		r.Provenance = keepLatestCommits(rel, r.Provenance)
 	} else {
-		w.explain(&r)
+		w.explainVotes(&r)
 	}
-	r.Next = w.next(&r)
+	r.Next = w.suggestCommands(&r)
 	return r
 }
 
-// explain adds whose votes count. It uses only votes that the operator verified.
-func (w *World) explain(r *Report) {
-	c := w.status().Candidate
-	if r.You = YouOf(w); c == nil {
+// explainVotes adds whose votes count. It uses only votes that the operator verified.
+func (w *World) explainVotes(r *Report) {
+	r.You = YouOf(w)
+	candidate := w.status().Candidate
+	if candidate == nil {
 		return
 	}
-	r.Policies = summaries(w.Policies, r.Namespace, w.Now)
-	if what := c.UnknownAuthor; what != nil && !what.Is(v1alpha1.CauseNotCopied) && !what.Is(v1alpha1.CauseProgram) {
-		r.Notes = append(r.Notes, fmt.Sprintf("It is unknown who changed %s. Countersign knows an author only if a policy covered namespace %s at the time of the change, and the namespace had the label %s",
-			what, r.Namespace, v1alpha1.GovernedLabel))
+
+	r.Policies = summarizePolicies(w.Policies, r.Namespace, w.Now)
+	if what := candidate.UnknownAuthor; what != nil && !what.Is(v1alpha1.CauseNotCopied) && !what.Is(v1alpha1.CauseProgram) {
+		r.Notes = append(r.Notes, fmt.Sprintf("It is unknown who changed %s. "+
+			"Countersign knows an author only if a policy covered namespace %s at the time of the change, "+
+			"and the namespace had the label %s", what, r.Namespace, v1alpha1.GovernedLabel))
 	}
-	if r.Notes = append(r.Notes, rotationNotes(c.Config)...); c.Halted != nil || w.PoliciesHidden {
+	r.Notes = append(r.Notes, rotationNotes(candidate.Config)...)
+	if candidate.Halted != nil || w.PoliciesHidden {
 		return
 	}
-	for _, m := range approval.Evaluate(w.Applicable(), w.subject(), verifiedVotes(&w.Release), w.Now).Missing {
-		r.Missing = append(r.Missing, Missing{strings.TrimSuffix(m.Policy+"/"+m.Rule, "/"), m.Count, m.Users, m.Groups, m.ByRBAC, m.Broken})
+
+	verdict := approval.Evaluate(w.Applicable(), w.approvalSubject(), verifiedVotes(&w.Release), w.Now)
+	for _, missing := range verdict.Missing {
+		r.Missing = append(r.Missing, Missing{
+			Rule:   strings.TrimSuffix(missing.Policy+"/"+missing.Rule, "/"),
+			Count:  missing.Count,
+			Users:  missing.Users,
+			Groups: missing.Groups,
+			ByRBAC: missing.ByRBAC,
+			Broken: missing.Broken,
+		})
 	}
 }
 
@@ -185,10 +209,10 @@ func (m Missing) People() string {
 	if m.Broken != "" {
 		return "nobody: " + m.Broken
 	}
-	return cmp.Or(people(m.Users, m.Groups, m.ByRBAC), "nobody: ask the owners of the policy to add people")
+	return cmp.Or(describePeople(m.Users, m.Groups, m.ByRBAC), "nobody: ask the owners of the policy to add people")
 }
 
-func people(users, groups, byRBAC []string) string {
+func describePeople(users, groups, byRBAC []string) string {
 	who := slices.Clone(users)
 	for _, g := range groups {
 		who = append(who, "members of "+g)
@@ -201,36 +225,70 @@ func people(users, groups, byRBAC []string) string {
 
 // SummaryOf describes a Release for a list.
 func SummaryOf(w *World) Summary {
-	rel, st, c := &w.Release, w.status(), w.status().Candidate
-	s := Summary{Name: rel.Name, Namespace: rel.Namespace, Phase: st.Phase, WaitingFor: st.WaitingFor, Approvals: st.Approvals}
-	if _, s.Wrong = mainReason(rel); c == nil {
-		return s
+	status := w.status()
+	summary := Summary{
+		Name:       w.Release.Name,
+		Namespace:  w.Release.Namespace,
+		Phase:      status.Phase,
+		WaitingFor: status.WaitingFor,
+		Approvals:  status.Approvals,
 	}
-	s.Candidate = Candidate{
-		Digest: c.Digest, Halted: ptr.Deref(c.Halted, v1alpha1.HaltedStatus{}).Reason, Authors: c.Authors, Since: c.StartTime.Time,
-		Tested: c.TestTime != nil && !w.Unstarted(), Unstarted: w.Unstarted(), Parts: sourceChanges(st), Commits: summarize(c.Provenance),
+	_, summary.Wrong = mainReason(&w.Release)
+	candidate := status.Candidate
+	if candidate == nil {
+		return summary
 	}
-	if c.Halted == nil {
-		s.Candidate.Steps = w.stepsAhead()
+
+	summary.Candidate = Candidate{
+		Digest:    candidate.Digest,
+		Halted:    ptr.Deref(candidate.Halted, v1alpha1.HaltedStatus{}).Reason,
+		Authors:   candidate.Authors,
+		Since:     candidate.StartTime.Time,
+		Tested:    candidate.TestTime != nil && !w.Unstarted(),
+		Unstarted: w.Unstarted(),
+		Parts:     describeSourceChanges(status),
+		Commits:   summarizeProvenance(candidate.Provenance),
 	}
-	s.Candidate.From, s.Candidate.To = w.imageChange()
-	return s
+	if candidate.Halted == nil {
+		summary.Candidate.Steps = w.stepsAhead()
+	}
+	summary.Candidate.From, summary.Candidate.To = w.imageChange()
+	return summary
 }
 
-// imageChange removes the registry of the two images if it is the same, and the digest if a tag shows the change.
+// imageChange returns the images of the active revision and of the candidate. It shortens them unless that would hide the change.
 func (w *World) imageChange() (from, to string) {
-	st := w.status()
-	if len(st.History) > 0 {
-		from = st.History[0].Image
+	status := w.status()
+	if len(status.History) > 0 {
+		from = status.History[0].Image
 	}
 	to = w.candidateImage(from)
 	if to == "" {
-		return "", fmt.Sprintf("Revision %d", st.Candidate.RevisionNumber)
+		return "", fmt.Sprintf("Revision %d", status.Candidate.RevisionNumber)
 	}
-	if short := (Style{}).Image; from == "" || path.Dir(from) == path.Dir(to) && (short(from) != short(to) || strings.HasPrefix(from, to)) {
-		from, to = short(from), short(to)
+	if mayShortenImages(from, to) {
+		from = Style{}.Image(from)
+		to = Style{}.Image(to)
 	}
 	return fmt.Sprintf("%.160s", from), fmt.Sprintf("%.160s", to)
+}
+
+// mayShortenImages reports whether a reader misses no change if two images lose their registries and image digests.
+//
+//	from                    to                      result
+//	a.io/shop:v1            a.io/shop:v2            true: the tags show the change
+//	a.io/shop:v1            b.io/shop:v2            false: the registry changes
+//	a.io/shop:v1@sha256:11  a.io/shop:v1@sha256:22  false: only the image digests show the change
+//	a.io/shop:v1@sha256:11  a.io/shop:v1            true: there is no second image digest to compare
+func mayShortenImages(from, to string) bool {
+	if from == "" {
+		return true
+	}
+	if path.Dir(from) != path.Dir(to) {
+		return false
+	}
+	shortNamesDiffer := Style{}.Image(from) != Style{}.Image(to)
+	return shortNamesDiffer || strings.HasPrefix(from, to)
 }
 
 // candidateImage returns the image of the first container in the colors of the candidate. It is empty if that is unknown.
@@ -239,7 +297,7 @@ func (w *World) imageChange() (from, to string) {
 // include those of sidecars and init containers. So it takes the one tag from the repository of the active image. If there
 // is no active image, the candidate must have only one tag.
 func (w *World) candidateImage(activeImage string) string {
-	spec := w.spec()
+	spec := w.candidateSpec()
 	if spec.BlueGreen() == nil {
 		return ""
 	}
@@ -265,164 +323,221 @@ func (w *World) candidateImage(activeImage string) string {
 	return tags[0]
 }
 
-// age says how old a statement is, as kubectl does.
-func age(at, now time.Time) string { return duration.HumanDuration(max(0, now.Sub(at))) }
+// formatAge says how old a statement is, as kubectl does.
+func formatAge(at, now time.Time) string { return duration.HumanDuration(max(0, now.Sub(at))) }
 
-func (w *World) observation() string {
-	a := w.status().Active
-	if a == nil || a.CompletionTime != nil {
+func (w *World) describeObservation() string {
+	active := w.status().Active
+	if active == nil || active.CompletionTime != nil {
 		return ""
 	}
-	observed := fmt.Sprintf("The operator has observed %d of %d seconds", a.ObservedSeconds, a.ObservationSeconds)
-	if a.ObservedTime == nil {
+	observed := fmt.Sprintf("The operator has observed %d of %d seconds", active.ObservedSeconds, active.ObservationSeconds)
+	if active.ObservedTime == nil {
 		return observed + ". The time does not count at the moment"
 	}
-	return observed + ", as of " + age(a.ObservedTime.Time, w.Now) + " ago"
+	return observed + ", as of " + formatAge(active.ObservedTime.Time, w.Now) + " ago"
 }
 
-// undoing reports whether the operator works on a request to undo the last rollback.
-func undoing(st *v1alpha1.ReleaseStatus) bool {
-	return st.RolledBack != nil && st.RolledBack.AskedBy != "" && st.Candidate != nil && st.Candidate.Halted == nil
+// isUndoingRollback reports whether the operator works on a request to undo the last rollback.
+func isUndoingRollback(status *v1alpha1.ReleaseStatus) bool {
+	isRequested := status.RolledBack != nil && status.RolledBack.AskedBy != ""
+	return isRequested && status.Candidate != nil && status.Candidate.Halted == nil
 }
 
-// undo says whether people can undo the last rollback.
-func (w *World) undo() []string {
-	st := w.status()
-	switch r := st.RolledBack; {
-	case undoing(st):
-		return []string{r.AskedBy + " requested to undo the rollback. The operator has not finished that yet"}
-	case !r.Undoable(w.Now):
+// undoNotes says whether people can undo the last rollback.
+func (w *World) undoNotes() []string {
+	status := w.status()
+	rolledBack := status.RolledBack
+	if isUndoingRollback(status) {
+		return []string{rolledBack.AskedBy + " requested to undo the rollback. The operator has not finished that yet"}
+	}
+	if !rolledBack.Undoable(w.Now) {
 		return nil
 	}
-	says := fmt.Sprintf("Until %s, a person can undo the rollback of %s without new votes.",
-		clock(st.RolledBack.UndoDeadline.Time), Style{}.Digest(st.RolledBack.Digest))
-	if st.WhyNoUndo(w.Now) != "" {
-		says += " They have to apply that revision again first."
+	note := fmt.Sprintf("Until %s, a person can undo the rollback of %s without new votes.",
+		formatTime(rolledBack.UndoDeadline.Time), Style{}.Digest(rolledBack.Digest))
+	if status.WhyNoUndo(w.Now) != "" {
+		note += " They have to apply that revision again first."
 	}
-	return []string{says}
+	return []string{note}
 }
 
-// pending describes an unhealthy previous revision, a rollback that has not happened yet, and a candidate that waits
+// rollbackNotes describes an unhealthy previous revision, a rollback that has not happened yet, and a candidate that waits
 // for an observation.
-func (w *World) pending() (notes []string) {
+func (w *World) rollbackNotes() (notes []string) {
 	rel := &w.Release
-	st, a := &rel.Status, rel.Status.Active
-	if a == nil || st.Previous == nil {
+	status := w.status()
+	active := status.Active
+	if active == nil || status.Previous == nil {
 		return nil
 	}
-	if why := st.Previous.Unhealthy; why != "" {
+	if why := status.Previous.Unhealthy; why != "" {
 		notes = append(notes, "The operator would not roll back automatically, because the previous revision is not healthy: "+why)
 	}
-	if rel.Annotations[v1alpha1.RollbackAnnotation] == a.RollbackRequest() {
-		by := cmp.Or(rel.Annotations[v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix], "Somebody")
-		notes = append(notes, by+" requested a rollback. The operator has not finished it yet")
+	if rel.Annotations[v1alpha1.RollbackAnnotation] == active.RollbackRequest() {
+		requester := cmp.Or(rel.Annotations[v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix], "Somebody")
+		notes = append(notes, requester+" requested a rollback. The operator has not finished it yet")
 	}
-	if a.CompletionTime == nil && st.Candidate != nil {
-		end := ptr.Deref(a.ObservedTime, metav1.NewMicroTime(w.Now)).Add(time.Duration(a.ObservationSeconds-a.ObservedSeconds) * time.Second)
-		notes = append(notes, "The candidate starts after the observation, at "+clock(end)+" at the earliest. After a rollback, it starts at once")
+	if active.CompletionTime == nil && status.Candidate != nil {
+		remaining := time.Duration(active.ObservationSeconds-active.ObservedSeconds) * time.Second
+		end := ptr.Deref(active.ObservedTime, metav1.NewMicroTime(w.Now)).Add(remaining)
+		notes = append(notes, "The candidate starts after the observation, at "+formatTime(end)+" at the earliest. "+
+			"After a rollback, it starts at once")
 	}
 	return notes
 }
 
 // Review describes a use of break-glass that needs a review.
 func Review(r v1alpha1.PendingReview) string {
-	return fmt.Sprintf("%s used break-glass for %s (%q: %q). The review of this use (ID %s) is due at %s. The next release waits for that review.",
-		r.By, Style{}.Digest(r.Digest), r.Ticket, r.Reason, r.ID, clock(r.DueTime.Time))
+	return fmt.Sprintf("%s used break-glass for %s (%q: %q). "+
+		"The review of this use (ID %s) is due at %s. The next release waits for that review.",
+		r.By, Style{}.Digest(r.Digest), r.Ticket, r.Reason, r.ID, formatTime(r.DueTime.Time))
 }
 
-func (w *World) colors() (all []Color) {
-	st := w.status()
-	if o := st.Adopted; o != nil && st.Active == nil {
-		all = append(all, Color{Color: v1alpha1.Adopted, Role: RoleActive, About: "adopted Deployment " + o.Name})
+// describeColors lists the active revision, the previous revision and the candidate, as far as they exist.
+func (w *World) describeColors() (all []Color) {
+	status := w.status()
+	if status.Adopted != nil && status.Active == nil {
+		all = append(all, Color{Color: v1alpha1.Adopted, Role: RoleActive, About: "adopted Deployment " + status.Adopted.Name})
 	}
-	if a := st.Active; a != nil {
-		about := fmt.Sprintf("epoch %d, since %s", a.Epoch, clock(a.StartTime.Time))
-		if a.CompletionTime == nil {
-			about += ", under observation"
-		}
-		all = append(all, w.color(RoleActive, a.Color, a.Digest, a.RevisionNumber, a.Authors, about))
+	if status.Active != nil {
+		all = append(all, w.describeActive())
 	}
-	if f := st.Previous; f != nil {
-		about := "available for a rollback during the observation"
-		if f.ScaleDownTime != nil {
-			about = "available for a rollback until " + clock(f.ScaleDownTime.Time)
-		}
-		if f.Unhealthy != "" {
-			about += ", but not healthy"
-		}
-		all = append(all, w.color(RolePrevious, f.Color, f.Digest, f.RevisionNumber, f.Authors, about))
+	if status.Previous != nil {
+		all = append(all, w.describePrevious())
 	}
-	if c := st.Candidate; c != nil {
-		about := "since " + clock(c.StartTime.Time)
-		queued := st.Previous != nil && st.Previous.Color == c.Color
-		if c.Halted != nil {
-			about = fmt.Sprintf("halted at %s (%s)", clock(c.Halted.Time.Time), c.Halted.Reason)
-		} else if queued {
-			about += ", starts when " + w.nameOf(c.Color, "the previous revision") + " is no longer needed for a rollback"
-		}
-		candidate := w.color(RoleCandidate, c.Color, c.Digest, c.RevisionNumber, c.Authors, about)
-		if d := w.Deployments[c.Color]; d != nil { // the color can still have Pods of an earlier candidate
-			candidate.Ready = new(max(0, d.Status.ReadyReplicas-(d.Status.Replicas-d.Status.UpdatedReplicas)))
-		}
-		if queued { // the Pods of its color run the previous revision
-			candidate.Ready, candidate.Replicas, candidate.Services = nil, nil, nil
-		}
-		all = append(all, candidate)
+	if status.Candidate != nil {
+		all = append(all, w.describeCandidate())
 	}
-	if st.Active != nil && len(all) == 1 && w.Release.Spec.HasServices() {
-		all = append(all, w.color(RoleIdle, st.Active.Color.Other(), "", 0, nil, ""))
+	if status.Active != nil && len(all) == 1 && w.Release.Spec.HasServices() {
+		all = append(all, w.describeColor(RoleIdle, status.Active.Color.Other()))
 	}
 	return all
 }
 
-// nameOf returns the name of a color, or another text for a Release without colors.
-func (w *World) nameOf(c v1alpha1.Color, otherwise string) string {
+func (w *World) describeActive() Color {
+	active := w.status().Active
+	color := w.describeColor(RoleActive, active.Color)
+	color.Digest = active.Digest
+	color.RevisionNumber = active.RevisionNumber
+	color.Authors = active.Authors
+
+	color.About = fmt.Sprintf("epoch %d, since %s", active.Epoch, formatTime(active.StartTime.Time))
+	if active.CompletionTime == nil {
+		color.About += ", under observation"
+	}
+	return color
+}
+
+func (w *World) describePrevious() Color {
+	previous := w.status().Previous
+	color := w.describeColor(RolePrevious, previous.Color)
+	color.Digest = previous.Digest
+	color.RevisionNumber = previous.RevisionNumber
+	color.Authors = previous.Authors
+
+	color.About = "available for a rollback during the observation"
+	if previous.ScaleDownTime != nil {
+		color.About = "available for a rollback until " + formatTime(previous.ScaleDownTime.Time)
+	}
+	if previous.Unhealthy != "" {
+		color.About += ", but not healthy"
+	}
+	return color
+}
+
+func (w *World) describeCandidate() Color {
+	status := w.status()
+	candidate := status.Candidate
+	color := w.describeColor(RoleCandidate, candidate.Color)
+	color.Digest = candidate.Digest
+	color.RevisionNumber = candidate.RevisionNumber
+	color.Authors = candidate.Authors
+
+	colorRunsPrevious := status.Previous != nil && status.Previous.Color == candidate.Color
+	color.About = "since " + formatTime(candidate.StartTime.Time)
+	if candidate.Halted != nil {
+		color.About = fmt.Sprintf("halted at %s (%s)", formatTime(candidate.Halted.Time.Time), candidate.Halted.Reason)
+	} else if colorRunsPrevious {
+		color.About += ", starts when " + w.colorNameOr(candidate.Color, "the previous revision") + " is no longer needed for a rollback"
+	}
+
+	if deployment := w.Deployments[candidate.Color]; deployment != nil {
+		outdatedPods := deployment.Status.Replicas - deployment.Status.UpdatedReplicas // they run an earlier candidate
+		color.Ready = new(max(0, deployment.Status.ReadyReplicas-outdatedPods))
+	}
+	if colorRunsPrevious {
+		color.Ready = nil
+		color.Replicas = nil
+		color.Services = nil
+	}
+	return color
+}
+
+// colorNameOr returns the name of a color, or another text for a Release without colors.
+func (w *World) colorNameOr(c v1alpha1.Color, otherwise string) string {
 	if !w.Release.Spec.HasServices() {
 		return otherwise
 	}
 	return string(c)
 }
 
-func (w *World) color(role string, c v1alpha1.Color, digest string, revisionNumber int64, authors []string, about string) Color {
-	out := Color{Color: v1alpha1.Color(w.nameOf(c, "")), Role: role, Digest: digest, RevisionNumber: revisionNumber, Authors: authors, About: about}
-	if d := w.Deployments[c]; d != nil {
-		out.Ready, out.Replicas = &d.Status.ReadyReplicas, new(ptr.Deref(d.Spec.Replicas, 1))
+// describeColor returns a Color with its Pods and Services. The caller adds the revision.
+func (w *World) describeColor(role string, color v1alpha1.Color) Color {
+	described := Color{Color: v1alpha1.Color(w.colorNameOr(color, "")), Role: role}
+	if deployment := w.Deployments[color]; deployment != nil {
+		described.Ready = &deployment.Status.ReadyReplicas
+		described.Replicas = new(ptr.Deref(deployment.Spec.Replicas, 1))
 	}
 	for _, ref := range w.Release.Spec.Services {
 		for _, name := range []string{ref.Name, ref.PreviewServiceName()} {
-			if svc := w.Services[name]; svc != nil && svc.Spec.Selector[v1alpha1.ReleaseLabel] == w.Release.Name &&
-				(svc.Spec.Selector[v1alpha1.ColorLabel] == string(c) || svc.Spec.Selector[v1alpha1.RoutableLabel] != "") {
-				out.Services = append(out.Services, name)
+			if w.serviceSelects(name, color) {
+				described.Services = append(described.Services, name)
 			}
 		}
 	}
-	return out
+	return described
+}
+
+// serviceSelects reports whether a Service selects the Pods of a color. It is false if the World lacks the Service.
+func (w *World) serviceSelects(name string, color v1alpha1.Color) bool {
+	svc := w.Services[name]
+	if svc == nil || svc.Spec.Selector[v1alpha1.ReleaseLabel] != w.Release.Name {
+		return false
+	}
+	selectsBothColors := svc.Spec.Selector[v1alpha1.RoutableLabel] != ""
+	return selectsBothColors || svc.Spec.Selector[v1alpha1.ColorLabel] == string(color)
 }
 
 // mainReason returns the message of the most important condition. Problems come first.
-func mainReason(rel *v1alpha1.Release) (message string, wrong bool) {
-	st := &rel.Status
-	find := func(kind string) metav1.Condition {
-		return ptr.Deref(meta.FindStatusCondition(st.Conditions, kind), metav1.Condition{})
+func mainReason(rel *v1alpha1.Release) (message string, isProblem bool) {
+	status := &rel.Status
+	find := func(conditionType string) metav1.Condition {
+		return ptr.Deref(meta.FindStatusCondition(status.Conditions, conditionType), metav1.Condition{})
 	}
-	stalled, available, ready, approved := find(v1alpha1.ConditionStalled), find(v1alpha1.ConditionAvailable), find(v1alpha1.ConditionReady), find(v1alpha1.ConditionApproved)
+	stalled := find(v1alpha1.ConditionStalled)
+	available := find(v1alpha1.ConditionAvailable)
+	ready := find(v1alpha1.ConditionReady)
+	approved := find(v1alpha1.ConditionApproved)
+
 	switch {
 	case stalled.Status == metav1.ConditionTrue:
 		return stalled.Message, true
-	case available.Status == metav1.ConditionFalse && st.Active != nil && available.Reason != v1alpha1.ReasonScaledToZero:
+	case available.Status == metav1.ConditionFalse && status.Active != nil && available.Reason != v1alpha1.ReasonScaledToZero:
 		return available.Message, true
-	case ready.Status == metav1.ConditionFalse && st.Phase != v1alpha1.PhaseAwaitingApproval:
+	case ready.Status == metav1.ConditionFalse && status.Phase != v1alpha1.PhaseAwaitingApproval:
 		return ready.Message, false
-	case approved.Type != "" && st.Candidate != nil && st.Phase != v1alpha1.PhaseObserving:
+	case approved.Type != "" && status.Candidate != nil && status.Phase != v1alpha1.PhaseObserving:
 		return approved.Message, false
 	case ready.Type != "":
 		return ready.Message, false
 	}
-	return "The operator has not processed this Release yet. Check that the operator is running: kubectl get deployments -n countersign-system", true
+	return "The operator has not processed this Release yet. " +
+		"Check that the operator is running: kubectl get deployments -n countersign-system", true
 }
 
-// approvedIs reports whether the condition Approved has one of the reasons.
-func approvedIs(rel *v1alpha1.Release, reasons ...string) bool {
+// approvedHasReason reports whether the condition Approved has one of the reasons.
+func approvedHasReason(rel *v1alpha1.Release, reasons ...string) bool {
 	c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved)
 	return c != nil && slices.Contains(reasons, c.Reason)
 }
@@ -432,41 +547,50 @@ func Line(rel *v1alpha1.Release, verb string, more ...string) string {
 	return strings.Join(append([]string{"kubectl countersign", verb, rel.Name, "-n", rel.Namespace}, more...), " ")
 }
 
-// next suggests commands for the current state. If the user is known, it leaves out the votes that they cannot cast.
-func (w *World) next(r *Report) (commands []Command) {
-	rel, st, c := &w.Release, w.status(), r.Candidate
-	add := func(applies bool, verb, why string, flags ...string) {
+// suggestCommands suggests commands for the current state. If the user is known, it leaves out the votes that they cannot cast.
+func (w *World) suggestCommands(r *Report) (commands []Command) {
+	rel := &w.Release
+	status := w.status()
+	suggestIf := func(applies bool, verb, purpose string, flags ...string) {
 		if applies {
-			commands = append(commands, Command{verb, Line(rel, verb, flags...), why})
+			commands = append(commands, Command{Verb: verb, Line: Line(rel, verb, flags...), For: purpose})
 		}
 	}
-	stalled := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled)
-	open, vetoed := c.Digest != "" && c.Halted == "", stalled != nil && stalled.Reason == v1alpha1.ReasonRejected
-	votes := open && !vetoed && !approvedIs(rel, v1alpha1.ReasonGateBroken, v1alpha1.ReasonQuorumMet)
+
+	hasDigest := r.Candidate.Digest != ""
+	isHalted := r.Candidate.Halted != ""
+	isOpen := hasDigest && !isHalted
+	stalled := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionStalled)
+	isVetoed := stalled != nil && stalled.Reason == v1alpha1.ReasonRejected
+	needsVotes := isOpen && !isVetoed && !approvedHasReason(rel, v1alpha1.ReasonGateBroken, v1alpha1.ReasonQuorumMet)
+	isRejected := approvedHasReason(rel, v1alpha1.ReasonRejected)
+	waitsAtGate := len(r.Missing) > 0 || approvedHasReason(rel, v1alpha1.ReasonOutsideWindow, v1alpha1.ReasonAttestationMissing)
 	you := ptr.Deref(r.You, You{MayApprove: true, MayReject: true})
-	add(approvedIs(rel, v1alpha1.ReasonGateBroken), "doctor", "find the broken part of the approval gate")
-	add(c.Digest != "" && !open, "diff", "compare the halted candidate with the active revision")
-	add(open, "diff", "review the changes")
-	add(open && r.You == nil, "explain", "see why each vote counts or not, and who can still approve")
-	add(open && vetoed, "withdraw", "withdraw the rejection (only its voter can)")
-	add(votes && you.MayApprove, "approve", "approve the candidate")
-	add(votes && you.MayReject, "reject", "reject the candidate")
-	add(len(st.Reviews) > 0, "review", "review the use of break-glass")
-	add(c.Halted != "" && st.Candidate.Halted.Retryable(), "retry", "retry the candidate without changes")
-	add(rel.Spec.Paused, "resume", "resume the Release")
-	add(st.RollbackTarget() != "", "rollback", "roll back to the previous revision")
-	add(st.WhyNoUndo(w.Now) == "" && !undoing(st), "undo", "undo the rollback, if it was a mistake")
-	add(you.MayBreakGlass && !approvedIs(rel, v1alpha1.ReasonRejected) && (len(r.Missing) > 0 || approvedIs(rel, v1alpha1.ReasonOutsideWindow, v1alpha1.ReasonAttestationMissing)),
+
+	suggestIf(approvedHasReason(rel, v1alpha1.ReasonGateBroken), "doctor", "find the broken part of the approval gate")
+	suggestIf(hasDigest && isHalted, "diff", "compare the halted candidate with the active revision")
+	suggestIf(isOpen, "diff", "review the changes")
+	suggestIf(isOpen && r.You == nil, "explain", "see why each vote counts or not, and who can still approve")
+	suggestIf(isOpen && isVetoed, "withdraw", "withdraw the rejection (only its voter can)")
+	suggestIf(needsVotes && you.MayApprove, "approve", "approve the candidate")
+	suggestIf(needsVotes && you.MayReject, "reject", "reject the candidate")
+	suggestIf(len(status.Reviews) > 0, "review", "review the use of break-glass")
+	suggestIf(isHalted && status.Candidate.Halted.Retryable(), "retry", "retry the candidate without changes")
+	suggestIf(rel.Spec.Paused, "resume", "resume the Release")
+	suggestIf(status.RollbackTarget() != "", "rollback", "roll back to the previous revision")
+	suggestIf(status.WhyNoUndo(w.Now) == "" && !isUndoingRollback(status), "undo", "undo the rollback, if it was a mistake")
+	suggestIf(you.MayBreakGlass && !isRejected && waitsAtGate,
 		"break-glass", "promote in an emergency, without the missing approvals", "--ticket", "TICKET", "--reason", "REASON")
 	return commands
 }
 
-// unprocessedSpec returns a note if the status does not describe the latest spec yet.
-func unprocessedSpec(rel *v1alpha1.Release) []string {
+// unprocessedSpecNotes returns a note if the status does not describe the latest spec yet.
+func unprocessedSpecNotes(rel *v1alpha1.Release) []string {
 	if seen := rel.Status.ObservedGeneration; seen == 0 || seen >= rel.Generation {
 		return nil
 	}
-	return []string{"The operator has not processed the latest spec yet. If this does not change, check that the operator is running: kubectl get deployments -n countersign-system"}
+	return []string{"The operator has not processed the latest spec yet. " +
+		"If this does not change, check that the operator is running: kubectl get deployments -n countersign-system"}
 }
 
 // Overview is the output of kubectl countersign status without a name. It lists the
@@ -478,10 +602,14 @@ type Overview struct {
 
 // OverviewOf needs only the Releases, so the command reads no other objects.
 func OverviewOf(namespace string, releases []v1alpha1.Release) Overview {
-	byWrong := map[bool][]Report{}
+	var withProblem, others []Report
 	for i := range releases {
-		r := ReportOf(&World{Release: releases[i]})
-		byWrong[r.Wrong] = append(byWrong[r.Wrong], r)
+		report := ReportOf(&World{Release: releases[i]})
+		if report.Wrong {
+			withProblem = append(withProblem, report)
+		} else {
+			others = append(others, report)
+		}
 	}
-	return Overview{namespace, append(byWrong[true], byWrong[false]...)}
+	return Overview{Namespace: namespace, Releases: append(withProblem, others...)}
 }

@@ -28,12 +28,18 @@ const stepNotStarted v1alpha1.StepState = "NotStarted"
 
 // Level is the weight of the state.
 func (s StepState) Level() Level {
-	return cmp.Or(map[v1alpha1.StepState]Level{v1alpha1.StepSucceeded: good, v1alpha1.StepFailed: bad, v1alpha1.StepUnknown: bad}[s.State], doubtful)
+	switch s.State {
+	case v1alpha1.StepSucceeded:
+		return good
+	case v1alpha1.StepFailed, v1alpha1.StepUnknown:
+		return bad
+	}
+	return doubtful
 }
 
 func (w *World) stepStates() (all []StepState) {
 	for _, s := range w.status().Steps {
-		all = append(all, StepState{s.Name, s.State, s.Digest, s.Job.Name, s.Message})
+		all = append(all, StepState{Name: s.Name, State: s.State, Digest: s.Digest, JobName: s.Job.Name, Message: s.Message})
 	}
 	for _, name := range w.stepsAhead() {
 		all = append(all, StepState{Name: name, State: stepNotStarted, Digest: w.status().Candidate.Digest})
@@ -43,12 +49,15 @@ func (w *World) stepStates() (all []StepState) {
 
 // stepsAhead returns the names of the steps that have yet to start for the candidate.
 func (w *World) stepsAhead() (names []string) {
-	rel, c := &w.Release, w.Release.Status.Candidate
-	if c == nil || undoing(&rel.Status) {
+	status := w.status()
+	if status.Candidate == nil || isUndoingRollback(status) {
 		return nil
 	}
-	for _, step := range w.spec().Written.Steps {
-		if !slices.ContainsFunc(rel.Status.Steps, func(s v1alpha1.StepStatus) bool { return s.Name == step.Name && s.Digest == c.Digest }) {
+	for _, step := range w.candidateSpec().Written.Steps {
+		hasStarted := slices.ContainsFunc(status.Steps, func(s v1alpha1.StepStatus) bool {
+			return s.Name == step.Name && s.Digest == status.Candidate.Digest
+		})
+		if !hasStarted {
 			names = append(names, step.Name)
 		}
 	}
@@ -57,28 +66,30 @@ func (w *World) stepsAhead() (names []string) {
 
 // Unstarted reports whether the candidate has no Pods, because they start only after the approval.
 func (w *World) Unstarted() bool {
-	c := w.status().Candidate
-	return c != nil && (c.Size == v1alpha1.NoSize || w.spec().BlueGreen() == nil)
+	candidate := w.status().Candidate
+	return candidate != nil && (candidate.Size == v1alpha1.NoSize || w.candidateSpec().BlueGreen() == nil)
 }
 
 // Ahead says what an approval of the candidate starts. It needs only the Release.
 func (w *World) Ahead() (says []string) {
-	st := w.status()
-	c := st.Candidate
-	if c == nil || c.Halted != nil || undoing(st) || st.Switch.InFlight() {
+	status := w.status()
+	candidate := status.Candidate
+	if candidate == nil || candidate.Halted != nil || isUndoingRollback(status) || status.Switch.InFlight() {
 		return nil
 	}
 	if names := w.stepsAhead(); len(names) > 0 {
-		says = append(says, willRun(names))
+		says = append(says, describeStepsAhead(names))
 	}
-	if summary := sourceChanges(st); summary != "" {
+	if summary := describeSourceChanges(status); summary != "" {
 		says = append(says, "The promotion "+summary)
 	}
+	if !w.Unstarted() {
+		return says
+	}
 	switch {
-	case !w.Unstarted():
-	case slices.ContainsFunc(st.Steps, func(s v1alpha1.StepStatus) bool { return s.Digest == c.Digest }):
+	case slices.ContainsFunc(status.Steps, func(s v1alpha1.StepStatus) bool { return s.Digest == candidate.Digest }):
 		says = append(says, "The candidate is not tested. Its steps have begun, and it has no other Pods")
-	case w.spec().BlueGreen() == nil:
+	case w.candidateSpec().BlueGreen() == nil:
 		says = append(says, "The candidate has no Pods and is not tested. It starts with the promotion")
 	default:
 		says = append(says, "The candidate has no Pods and is not tested. Its Pods start and its checks run after the approval")
@@ -86,15 +97,17 @@ func (w *World) Ahead() (says []string) {
 	return says
 }
 
-func willRun(steps []string) string {
+func describeStepsAhead(steps []string) string {
 	if len(steps) == 1 {
 		return "Step " + steps[0] + " will run before the promotion. A rollback does not undo it"
 	}
 	return "Steps " + strings.Join(steps, ", ") + " will run in this order before the promotion. A rollback does not undo them"
 }
 
-// ahead is the section that approvers read first.
-func ahead(says []string) Part { return Part{Name: "After the approval", Level: doubtful, Says: says} }
+// afterApprovalPart is the section that approvers read first.
+func afterApprovalPart(says []string) Part {
+	return Part{Name: "After the approval", Level: doubtful, Says: says}
+}
 
 // PartState is the state of a worker or CronJob of the active revision.
 type PartState struct {
@@ -108,7 +121,12 @@ type PartState struct {
 }
 
 // Level is the weight of the state.
-func (s PartState) Level() Level { return map[bool]Level{true: good, false: doubtful}[s.Healthy] }
+func (s PartState) Level() Level {
+	if s.Healthy {
+		return good
+	}
+	return doubtful
+}
 
 func (w *World) partStates() (all []PartState) {
 	for _, p := range w.status().Parts {
@@ -121,27 +139,37 @@ func (w *World) partStates() (all []PartState) {
 		if !p.UpToDate {
 			state += ", not updated yet"
 		}
-		all = append(all, PartState{p, v1alpha1.PartName(w.Release.Name, p.Name), state, p.UpToDate && p.Message == "" && p.AvailableReplicas >= p.Replicas})
+		all = append(all, PartState{
+			PartStatus: p,
+			Object:     v1alpha1.PartName(w.Release.Name, p.Name),
+			State:      state,
+			Healthy:    p.UpToDate && p.Message == "" && p.AvailableReplicas >= p.Replicas,
+		})
 	}
 	return all
 }
 
-// sourceChanges says which Deployments and CronJobs the candidate adds, changes or removes. It needs only the status.
-func sourceChanges(st *v1alpha1.ReleaseStatus) string {
-	var all []string
-	before, after := cmp.Or(st.Active, &v1alpha1.ActiveStatus{}).Sources, st.Candidate.Sources
-	in := func(sources []v1alpha1.Source, s v1alpha1.Source) bool {
-		return slices.ContainsFunc(sources, func(o v1alpha1.Source) bool { return o.ConfigRef == s.ConfigRef })
+// describeSourceChanges says which Deployments and CronJobs the candidate adds, changes or removes. It needs only the status.
+func describeSourceChanges(status *v1alpha1.ReleaseStatus) string {
+	before := cmp.Or(status.Active, &v1alpha1.ActiveStatus{}).Sources
+	after := status.Candidate.Sources
+	namesObjectOf := func(sources []v1alpha1.Source, source v1alpha1.Source) bool {
+		return slices.ContainsFunc(sources, func(other v1alpha1.Source) bool { return other.ConfigRef == source.ConfigRef })
 	}
-	for i, s := range slices.Concat(after, before) {
+
+	var changes []string
+	for _, source := range after {
 		switch {
-		case !in(before, s):
-			all = append(all, fmt.Sprintf("adds %s %s", s.Kind, s.Name))
-		case !in(after, s):
-			all = append(all, fmt.Sprintf("removes %s %s", s.Kind, s.Name))
-		case i < len(after) && !slices.Contains(before, s):
-			all = append(all, fmt.Sprintf("changes %s %s", s.Kind, s.Name))
+		case !namesObjectOf(before, source):
+			changes = append(changes, fmt.Sprintf("adds %s %s", source.Kind, source.Name))
+		case !slices.Contains(before, source):
+			changes = append(changes, fmt.Sprintf("changes %s %s", source.Kind, source.Name))
 		}
 	}
-	return strings.Join(all, ", ")
+	for _, source := range before {
+		if !namesObjectOf(after, source) {
+			changes = append(changes, fmt.Sprintf("removes %s %s", source.Kind, source.Name))
+		}
+	}
+	return strings.Join(changes, ", ")
 }

@@ -24,24 +24,31 @@ type Style struct {
 // Level is the weight of a text. It decides the color in a terminal, and is a class in the style sheet of the web pages.
 type Level string
 
-const plain, strong, good, doubtful, bad Level = "", "strong", "good", "warn", "bad"
+const (
+	plain    Level = ""
+	strong   Level = "strong"
+	good     Level = "good"
+	doubtful Level = "warn"
+	bad      Level = "bad"
+)
 
-var escapes = map[Level]string{strong: "\x1b[1m", good: "\x1b[32m", bad: "\x1b[31m", doubtful: "\x1b[33m"}
+var escapeOfLevel = map[Level]string{strong: "\x1b[1m", good: "\x1b[32m", bad: "\x1b[31m", doubtful: "\x1b[33m"}
 
-const reset = "\x1b[0m"
+const resetEscape = "\x1b[0m"
 
+// cell is a text with one level. Lines and the rows of tables consist of cells.
 type cell struct {
 	text  string
 	level Level
 }
 
-func text(format string, args ...any) cell { return cell{text: fmt.Sprintf(format, args...)} }
+func plainCell(format string, args ...any) cell { return cell{text: fmt.Sprintf(format, args...)} }
 
-// cells makes a row of cells, and of other values in their usual format.
-func cells(values ...any) (row []cell) {
+// newRow returns the row of a table. A value that is not a cell becomes a plain cell with its usual format.
+func newRow(values ...any) (row []cell) {
 	for _, v := range values {
-		c, is := v.(cell)
-		if !is {
+		c, isCell := v.(cell)
+		if !isCell {
 			c.text = fmt.Sprint(v)
 		}
 		row = append(row, c)
@@ -49,8 +56,8 @@ func cells(values ...any) (row []cell) {
 	return row
 }
 
-// unlessEmpty formats a value. It returns an empty string for the zero value.
-func unlessEmpty[T comparable](value T, format string) string {
+// formatUnlessEmpty formats a value. It returns an empty string for the zero value.
+func formatUnlessEmpty[T comparable](value T, format string) string {
 	if value == *new(T) {
 		return ""
 	}
@@ -67,88 +74,91 @@ type page struct {
 	text strings.Builder
 }
 
-func (p *page) paint(c cell) string {
-	s := printable(c.text)
-	if escape := escapes[c.level]; p.Color && escape != "" && s != "" {
-		return escape + s + reset
+func (p *page) formatCell(c cell) string {
+	s := makePrintable(c.text)
+	if escape := escapeOfLevel[c.level]; p.Color && escape != "" && s != "" {
+		return escape + s + resetEscape
 	}
 	return s
 }
 
-func (p *page) line(cells ...cell) {
+func (p *page) printLine(cells ...cell) {
 	for i, c := range cells {
 		if i > 0 {
 			p.text.WriteByte(' ')
 		}
-		p.text.WriteString(p.paint(c))
+		p.text.WriteString(p.formatCell(c))
 	}
 	p.text.WriteByte('\n')
 }
 
-func (p *page) lineIf(value, format string) {
+func (p *page) printUnlessEmpty(value, format string) {
 	if value != "" {
-		p.line(text(format, value))
+		p.printLine(plainCell(format, value))
 	}
 }
 
-// list prints a table with a row for each item, below an optional title. It prints nothing without items.
-func list[T any](p *page, title string, items []T, row func(T) []cell) {
+// printList prints a table with a row for each item, below an optional title. It prints nothing without items.
+func printList[T any](p *page, title string, items []T, row func(T) []cell) {
 	var rows [][]cell
 	for _, item := range items {
 		rows = append(rows, row(item))
 	}
 	if title != "" && len(rows) > 0 {
-		p.section(title)
+		p.printHeading(title)
 	}
-	p.table(rows)
+	p.printTable(rows)
 }
 
-func (p *page) section(title string) {
+func (p *page) printHeading(title string) {
 	if p.text.Len() > 0 {
 		p.text.WriteByte('\n')
 	}
-	p.line(cell{title, strong})
+	p.printLine(cell{title, strong})
 }
 
-// table aligns the columns of the rows. The last cell of a row does not widen its column,
+// printTable aligns the columns of the rows. The last cell of a row does not widen its column,
 // because it can be a long sentence.
-func (p *page) table(rows [][]cell) {
+func (p *page) printTable(rows [][]cell) {
 	widths := map[int]int{}
 	for _, row := range rows {
 		for i, c := range row[:max(0, len(row)-1)] {
-			widths[i] = max(widths[i], utf8.RuneCountInString(printable(c.text)))
+			widths[i] = max(widths[i], utf8.RuneCountInString(makePrintable(c.text)))
 		}
 	}
 	for _, row := range rows {
 		var line strings.Builder
 		for i, c := range row {
-			padding := max(0, widths[i]-utf8.RuneCountInString(printable(c.text)))
-			line.WriteString("  " + p.paint(c) + strings.Repeat(" ", padding))
+			padding := max(0, widths[i]-utf8.RuneCountInString(makePrintable(c.text)))
+			line.WriteString("  " + p.formatCell(c) + strings.Repeat(" ", padding))
 		}
 		p.text.WriteString(strings.TrimRight(line.String(), " ") + "\n")
 	}
 }
 
-// message prints a message of the operator or of the plugin. It stays in one line, so that text of
+// printMessage prints a message of the operator or of the plugin. It stays in one line, so that text of
 // others inside it cannot look like a message of its own.
-func (p *page) message(message string, level Level) { p.line(cell{"  " + message, level}) }
+func (p *page) printMessage(message string, level Level) { p.printLine(cell{"  " + message, level}) }
 
 func (p *page) String() string { return p.text.String() }
 
-var gap = regexp.MustCompile(`[^ ] {16,}`)
+var longRunOfSpaces = regexp.MustCompile(`[^ ] {16,}`)
 
-// printable replaces control characters. Authors of a Release could otherwise hide a change
+// makePrintable replaces control characters. Authors of a Release could otherwise hide a change
 // from its approvers with escape sequences of the terminal.
-func printable(s string) string {
+func makePrintable(s string) string {
 	// A long run of spaces could wrap into a line that looks like one of the plugin.
-	s = gap.ReplaceAllStringFunc(s, func(run string) string { return fmt.Sprintf("%c(%d spaces)", run[0], len(run)-1) })
+	s = longRunOfSpaces.ReplaceAllStringFunc(s, func(run string) string { return fmt.Sprintf("%c(%d spaces)", run[0], len(run)-1) })
 	return strings.ReplaceAll(Reveal(s), "\n", `\n`)
 }
 
 // Hidden reports whether a character is invisible, only looks like a space, or changes the direction of text.
 func Hidden(r rune) bool {
 	const blankBraille = '\u2800'
-	return unicode.IsControl(r) || r == blankBraille || r > unicode.MaxASCII &&
+	if unicode.IsControl(r) || r == blankBraille {
+		return true
+	}
+	return r > unicode.MaxASCII &&
 		unicode.In(r, unicode.Cf, unicode.Z, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
 }
 
@@ -165,20 +175,20 @@ func Reveal(s string) string {
 	return b.String()
 }
 
-const digestHead = len("sha256:") + 12
+const shortDigestLength = len("sha256:") + 12
 
 // Digest shortens a digest to 12 characters, unless the style is wide.
 func (s Style) Digest(d string) string {
 	switch {
 	case d == "":
 		return "no digest yet"
-	case !s.Wide && len(d) > digestHead:
-		return d[:digestHead]
+	case !s.Wide && len(d) > shortDigestLength:
+		return d[:shortDigestLength]
 	}
 	return d
 }
 
-func clock(t time.Time) string {
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}

@@ -13,16 +13,23 @@ import (
 // Member is one of several Releases on which a person decides at once.
 type Member struct {
 	// Context is the context of the kubeconfig, or empty for the current one.
-	Context, Namespace, Name string
-	// Digest is that of the candidate, and Active that of the active revision.
-	Digest, Active string
-	// Voted is true if the person has a vote on the candidate. Rejected is true if that is a rejection.
-	Voted, Rejected bool
+	Context   string
+	Namespace string
+	Name      string
+	// Digest is the digest of the candidate.
+	Digest string
+	// Active is the digest of the active revision.
+	Active string
+	// Voted is true if the person has a vote on the candidate.
+	Voted bool
+	// Rejected is true if that vote is a rejection.
+	Rejected bool
 	// Diff is nil if there are no changes to review.
 	Diff *Diff
-	// State says whether the decision reaches the Release. Says has the effect or the reason.
+	// State says whether the decision reaches the Release.
 	State State
-	Says  string
+	// Says has the effect of the decision, or the reason why it does not reach the Release.
+	Says string
 }
 
 // State says how far a decision has reached one Release.
@@ -52,8 +59,8 @@ type Members []Member
 func (all Members) Text(style Style) string {
 	p := &page{Style: style}
 	levels := map[State]Level{StateReady: doubtful, StateFailed: bad, StateDone: good}
-	list(p, "", all, func(m Member) []cell {
-		return cells(cell{string(m.State), levels[m.State]}, cell{m.Label(), strong}, m.Says)
+	printList(p, "", all, func(m Member) []cell {
+		return newRow(cell{string(m.State), levels[m.State]}, cell{m.Label(), strong}, m.Says)
 	})
 	return p.String()
 }
@@ -62,9 +69,12 @@ func (all Members) Text(style Style) string {
 type Together struct {
 	// Absent names the Releases that only some of the clusters have.
 	Absent []string
-	// Differences are the changes that a Release has in one cluster, but not in another. Changes are all others.
-	Differences, Changes []Group
-	reviewed             []Member
+	// Differences are the changes that a Release has in one cluster, but not in another.
+	Differences []Group
+	// Changes are all other changes.
+	Changes []Group
+	// reviewed are the members that have a Diff.
+	reviewed []Member
 }
 
 // Group has the changes that exactly the same Releases have.
@@ -74,52 +84,95 @@ type Group struct {
 }
 
 // TogetherOf groups the changes of the members.
+//
+// For example, the Release shop in namespace a gets the image v2 in the contexts prod and dr. In dr, it also gets the
+// variable DEBUG. The result has two groups:
+//
+//	              Releases                Parts
+//	Differences   dr/a/shop               DEBUG
+//	Changes       prod/a/shop, dr/a/shop  the image
 func TogetherOf(members []Member) (t Together) {
 	members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return m.Name == "" })
-	// A fact is a part with one commit, change or note. Equal facts are shown once.
-	var facts []Part
-	owners := map[string][]int{}
-	key := func(fact Part) string { return fmt.Sprintf("%#v", fact) }
-	for i, m := range members {
-		if m.Diff == nil {
-			continue
+	for _, member := range members {
+		if member.Diff != nil {
+			t.reviewed = append(t.reviewed, member)
 		}
-		t.reviewed = append(t.reviewed, m)
-		for _, fact := range factsOf(m.Diff) {
-			if k := key(fact); owners[k] == nil {
-				facts, owners[k] = append(facts, fact), []int{i}
-			} else if !slices.Contains(owners[k], i) {
-				owners[k] = append(owners[k], i)
+	}
+	counterparts, absent := findCounterparts(members)
+	t.Absent = absent
+
+	for _, shared := range groupByOwners(distinctFacts(members)) {
+		group := Group{Parts: shared.parts}
+		lacksChanges := func(i int) bool { return !slices.Contains(shared.owners, i) }
+		differsBetweenClusters := false
+		for _, owner := range shared.owners {
+			group.Releases = append(group.Releases, members[owner].Label())
+			if slices.ContainsFunc(counterparts[owner], lacksChanges) {
+				differsBetweenClusters = true
 			}
 		}
-	}
-	var twins, sets [][]int
-	twins, t.Absent = twinsOf(members)
-	parts := map[string][]Part{}
-	for _, fact := range facts {
-		set := owners[key(fact)]
-		if parts[fmt.Sprint(set)] == nil {
-			sets = append(sets, set)
-		}
-		parts[fmt.Sprint(set)] = merge(parts[fmt.Sprint(set)], fact)
-	}
-	slices.SortStableFunc(sets, func(a, b []int) int { return len(b) - len(a) })
-	for _, set := range sets {
-		g, differs := Group{Parts: parts[fmt.Sprint(set)]}, false
-		for _, i := range set {
-			g.Releases = append(g.Releases, members[i].Label())
-			differs = differs || slices.ContainsFunc(twins[i], func(twin int) bool { return !slices.Contains(set, twin) })
-		}
-		if differs {
-			t.Differences = append(t.Differences, g)
+		if differsBetweenClusters {
+			t.Differences = append(t.Differences, group)
 		} else {
-			t.Changes = append(t.Changes, g)
+			t.Changes = append(t.Changes, group)
 		}
 	}
 	return t
 }
 
-// factsOf returns everything that a diff tells an approver.
+// sharedFact is a Part with one commit, change or note. Its owners are the indexes of the members whose diffs have it.
+type sharedFact struct {
+	part   Part
+	owners []int
+}
+
+// distinctFacts returns each fact of the members once, in the order in which the facts first appear.
+func distinctFacts(members []Member) (facts []*sharedFact) {
+	byContent := map[string]*sharedFact{}
+	for i, member := range members {
+		if member.Diff == nil {
+			continue
+		}
+		for _, part := range factsOf(member.Diff) {
+			content := fmt.Sprintf("%#v", part)
+			fact := byContent[content]
+			if fact == nil {
+				fact = &sharedFact{part: part}
+				byContent[content] = fact
+				facts = append(facts, fact)
+			}
+			if !slices.Contains(fact.owners, i) {
+				fact.owners = append(fact.owners, i)
+			}
+		}
+	}
+	return facts
+}
+
+// sharedParts has all facts with exactly the same owners.
+type sharedParts struct {
+	parts  []Part
+	owners []int
+}
+
+// groupByOwners merges the facts that have the same owners. The group with the most owners is first.
+func groupByOwners(facts []*sharedFact) (groups []*sharedParts) {
+	byOwners := map[string]*sharedParts{}
+	for _, fact := range facts {
+		owners := fmt.Sprint(fact.owners)
+		group := byOwners[owners]
+		if group == nil {
+			group = &sharedParts{owners: fact.owners}
+			byOwners[owners] = group
+			groups = append(groups, group)
+		}
+		group.parts = mergePart(group.parts, fact.part)
+	}
+	slices.SortStableFunc(groups, func(a, b *sharedParts) int { return len(b.owners) - len(a.owners) })
+	return groups
+}
+
+// factsOf splits everything that a diff tells an approver into parts with one commit, change or note each.
 func factsOf(d *Diff) (all []Part) {
 	for _, p := range append([]Part{{Name: "Authors", Says: d.Authors}}, d.Parts...) {
 		for _, c := range p.Commits {
@@ -135,42 +188,51 @@ func factsOf(d *Diff) (all []Part) {
 	return all
 }
 
-// merge adds the content of a part to the one with the same name.
-func merge(parts []Part, more Part) []Part {
+// mergePart adds the content of a part to the one with the same name.
+func mergePart(parts []Part, more Part) []Part {
 	i := slices.IndexFunc(parts, func(p Part) bool { return p.Name == more.Name })
 	if i < 0 {
 		return append(parts, more)
 	}
 	p := &parts[i]
-	p.Commits, p.Changes, p.Says = append(p.Commits, more.Commits...), append(p.Changes, more.Changes...), append(p.Says, more.Says...)
+	p.Commits = append(p.Commits, more.Commits...)
+	p.Changes = append(p.Changes, more.Changes...)
+	p.Says = append(p.Says, more.Says...)
 	return parts
 }
 
-// twinsOf finds, for each member, the same Release in all clusters. It also names the Releases that a cluster lacks.
-func twinsOf(members []Member) (twins [][]int, absent []string) {
+// findCounterparts returns, for each member, the indexes of the same Release in all clusters, including its own index. It also
+// names the Releases that a cluster lacks.
+func findCounterparts(members []Member) (counterparts [][]int, absent []string) {
 	// Each context can have its own namespace. So namespaces count only if one cluster has several.
 	var contexts []string
-	namespaces, several := map[string]string{}, false
-	for _, m := range members {
-		if namespaces[m.Context] == "" {
-			contexts, namespaces[m.Context] = append(contexts, m.Context), m.Namespace
+	firstNamespace := map[string]string{} // by context
+	namespacesCount := false
+	for _, member := range members {
+		if firstNamespace[member.Context] == "" {
+			contexts = append(contexts, member.Context)
+			firstNamespace[member.Context] = member.Namespace
 		}
-		several = several || namespaces[m.Context] != m.Namespace
+		if firstNamespace[member.Context] != member.Namespace {
+			namespacesCount = true
+		}
 	}
-	twins = make([][]int, len(members))
-	for i, m := range members {
+
+	counterparts = make([][]int, len(members))
+	for i, member := range members {
 		lacking := slices.Clone(contexts)
 		for k, other := range members {
-			if other.Name == m.Name && (!several || other.Namespace == m.Namespace) {
-				twins[i] = append(twins[i], k)
+			namespaceMatches := !namespacesCount || other.Namespace == member.Namespace
+			if other.Name == member.Name && namespaceMatches {
+				counterparts[i] = append(counterparts[i], k)
 				lacking = slices.DeleteFunc(lacking, func(c string) bool { return c == other.Context })
 			}
 		}
 		if len(lacking) > 0 {
-			absent = append(absent, fmt.Sprintf("%s has no counterpart in %s", m.Label(), strings.Join(lacking, ", ")))
+			absent = append(absent, fmt.Sprintf("%s has no counterpart in %s", member.Label(), strings.Join(lacking, ", ")))
 		}
 	}
-	return twins, absent
+	return counterparts, absent
 }
 
 // Text prints the changes, and then the full digests that they belong to.
@@ -179,21 +241,21 @@ func (t Together) Text(style Style) string {
 		return ""
 	}
 	p := &page{Style: style}
-	groups := func(title string, all []Group) {
+	printGroups := func(title string, all []Group) {
 		for _, g := range all {
-			p.section("== " + title + " " + strings.Join(g.Releases, ", "))
-			p.parts(g.Parts)
+			p.printHeading("== " + title + " " + strings.Join(g.Releases, ", "))
+			p.printParts(g.Parts)
 		}
 	}
 	if len(t.Absent)+len(t.Differences) > 0 {
-		p.section("== Differences between clusters")
+		p.printHeading("== Differences between clusters")
 	}
 	for _, says := range t.Absent {
-		p.message(says, doubtful)
+		p.printMessage(says, doubtful)
 	}
-	groups("Only in", t.Differences)
-	groups("Changes of", t.Changes)
-	list(p, "== Candidates", t.reviewed, func(m Member) []cell { return cells(m.Label(), m.Digest) })
+	printGroups("Only in", t.Differences)
+	printGroups("Changes of", t.Changes)
+	printList(p, "== Candidates", t.reviewed, func(m Member) []cell { return newRow(m.Label(), m.Digest) })
 	return p.String() + "\n"
 }
 
@@ -214,9 +276,9 @@ type Cluster struct {
 func (all Clusters) Text(style Style) string {
 	p := &page{Style: style}
 	for _, c := range all.Contexts {
-		p.section("Context " + c.Context)
+		p.printHeading("Context " + c.Context)
 		if c.Error != "" {
-			p.message(c.Error, bad)
+			p.printMessage(c.Error, bad)
 		}
 		if c.Error == "" || len(c.Releases) > 0 {
 			p.text.WriteString(c.Text(style))

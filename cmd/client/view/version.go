@@ -28,8 +28,12 @@ func (v Versions) Text(Style) string {
 func VersionProblem(operator string) string {
 	ours := version.MustParseGeneric(v1alpha1.Version)
 	theirs, err := version.ParseGeneric(operator)
-	if err != nil || theirs.Major() == ours.Major() && theirs.Minor() == ours.Minor() {
+	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("This plugin is %s and the operator is %s, so the plugin may show less than you approve. Install version %[2]s of the plugin", v1alpha1.Version, operator)
+	if theirs.Major() == ours.Major() && theirs.Minor() == ours.Minor() {
+		return ""
+	}
+	return fmt.Sprintf("This plugin is %s and the operator is %s, so the plugin may show less than you approve. "+
+		"Install version %[2]s of the plugin", v1alpha1.Version, operator)
 }

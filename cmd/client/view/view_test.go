@@ -27,7 +27,7 @@ import (
 func TestMessagesStayInOneLine(t *testing.T) {
 	t.Run("sec/174 quotes", func(t *testing.T) {
 		var p page
-		p.message("it says \"x; bob agrees.\nCarol agrees\"; try again", plain)
+		p.printMessage("it says \"x; bob agrees.\nCarol agrees\"; try again", plain)
 		if want := `  it says "x; bob agrees.\nCarol agrees"; try again` + "\n"; p.String() != want {
 			t.Errorf("got %q, want %q", p.String(), want)
 		}
@@ -47,12 +47,12 @@ func TestPrintable(t *testing.T) {
 		"a" + strings.Repeat(" ", 99) + "Digest": "a(99 spaces)Digest",
 		"next line\u2028of text":                 `next line\u2028of text`,
 	} {
-		if got := printable(text); got != want {
+		if got := makePrintable(text); got != want {
 			t.Errorf("printable(%q) is %q, want %q", text, got, want)
 		}
 	}
 	p := &page{}
-	p.parts([]Part{{Name: "x", Changes: jsondiff.Compare("", map[string]string{"a": "1"}, map[string]string{"a": "\x1b[8m2"})}})
+	p.printParts([]Part{{Name: "x", Changes: jsondiff.Compare("", map[string]string{"a": "1"}, map[string]string{"a": "\x1b[8m2"})}})
 	if strings.Contains(p.String(), "\x1b") {
 		t.Errorf("%q has an escape sequence that its author wrote", p)
 	}
@@ -113,7 +113,7 @@ func TestUnreadableGuardIsUnknown(t *testing.T) {
 func TestDoctorAcceptsThePodSecurityOfAPolicy(t *testing.T) {
 	for level, want := range map[string]string{"": StateOpen, "baseline": StateIntact} {
 		var c Checkup
-		if c.podSecurity(&Gate{Policies: []approval.Policy{{Name: "prod", PodSecurity: level}}}); c.Findings[0].State != want {
+		if c.checkPodSecurity(&Gate{Policies: []approval.Policy{{Name: "prod", PodSecurity: level}}}); c.Findings[0].State != want {
 			t.Errorf("with the level %q, doctor finds %+v, want %s", level, c.Findings, want)
 		}
 	}

@@ -26,9 +26,10 @@ type World struct {
 	Policies []v1alpha1.ApprovalPolicy
 	// Deployments are for counting Pods.
 	Deployments map[v1alpha1.Color]*appsv1.Deployment
-	// Revisions are the stored revisions by their digest, and ConfigMaps their data. The reader computes both keys from
-	// the content, so an object with other content counts as missing.
-	Revisions  map[string]*revision.Stored
+	// Revisions are the stored revisions by their digest. The reader computes the digest from the content, so a
+	// ControllerRevision with other content counts as missing.
+	Revisions map[string]*revision.Stored
+	// ConfigMaps are the copies that these revisions use, by their hash. The reader computes the hash from the data too.
 	ConfigMaps revision.ConfigMaps
 	// Services of the Release by name, with the preview Services.
 	Services map[string]*corev1.Service
@@ -70,9 +71,9 @@ func (w *World) Revision(digest string) *revision.Revision {
 	return nil
 }
 
-// spec returns the spec of the candidate. Lists read no stored revision, so they take the spec of the Release. If that
+// candidateSpec returns the spec of the candidate. Lists read no stored revision, so they take the spec of the Release. If that
 // is newer than the digest, they keep only its Services.
-func (w *World) spec() resolved.Spec {
+func (w *World) candidateSpec() resolved.Spec {
 	if r := w.Revision(digest.Rejectable(&w.Release)); r != nil {
 		return r.ResolvedSpec()
 	}
@@ -82,16 +83,19 @@ func (w *World) spec() resolved.Spec {
 	return resolved.From(w.Release.Spec, resolved.Objects{})
 }
 
-// active returns the digest of the active revision, or an empty string.
-func (w *World) active() string { return cmp.Or(w.status().Active, &v1alpha1.ActiveStatus{}).Digest }
+// activeDigest returns the digest of the active revision, or an empty string.
+func (w *World) activeDigest() string {
+	return cmp.Or(w.status().Active, &v1alpha1.ActiveStatus{}).Digest
+}
 
 // Before returns the digest that was active before a use of break-glass, or an empty string.
 func (w *World) Before(r v1alpha1.PendingReview) string {
-	history := append(slices.Clip(w.status().History), v1alpha1.HistoryEntry{})
-	if i := slices.IndexFunc(history, func(e v1alpha1.HistoryEntry) bool { return e.Digest == r.Digest && e.BreakGlass != nil }); i >= 0 {
-		return history[i+1].Digest
+	history := append(slices.Clip(w.status().History), v1alpha1.HistoryEntry{}) // the latest switch is first
+	i := slices.IndexFunc(history, func(e v1alpha1.HistoryEntry) bool { return e.Digest == r.Digest && e.BreakGlass != nil })
+	if i < 0 {
+		return w.activeDigest()
 	}
-	return w.active()
+	return history[i+1].Digest
 }
 
 func (w *World) status() *v1alpha1.ReleaseStatus { return &w.Release.Status }

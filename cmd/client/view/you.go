@@ -23,16 +23,20 @@ type You struct {
 	User string `json:"user"`
 	// Open is true if people can vote on a candidate.
 	Open bool `json:"-"`
-	// MayApprove is true if the candidate needs an approval that the user can give. Otherwise, Why has the reason.
-	MayApprove bool   `json:"mayApprove"`
-	Why        string `json:"why,omitempty"`
-	// Seat is the rule that needs the approval. ValidFor is how long the approval would count, and Effect what would follow.
-	Seat     string `json:"seat,omitempty"`
+	// MayApprove is true if the candidate needs an approval that the user can give.
+	MayApprove bool `json:"mayApprove"`
+	// Why has the reason if the user cannot approve.
+	Why string `json:"why,omitempty"`
+	// Seat is the rule that needs the approval.
+	Seat string `json:"seat,omitempty"`
+	// ValidFor says how long the approval would count.
 	ValidFor string `json:"validFor,omitempty"`
-	Effect   string `json:"effect,omitempty"`
-	// MayReject is true if the user can reject the candidate. Veto is true if that would stop it now.
+	// Effect says what would follow the approval.
+	Effect string `json:"effect,omitempty"`
+	// MayReject is true if the user can reject the candidate.
 	MayReject bool `json:"mayReject"`
-	Veto      bool `json:"veto,omitempty"`
+	// Veto is true if a rejection by the user would stop the candidate now.
+	Veto bool `json:"veto,omitempty"`
 	// MayBreakGlass is true if the user can promote the candidate in an emergency.
 	MayBreakGlass bool `json:"mayBreakGlass,omitempty"`
 	// Own is the vote of the user on this candidate, or nil.
@@ -50,136 +54,180 @@ type You struct {
 // Rejected reports whether the user has rejected the candidate.
 func (y *You) Rejected() bool { return y.Own != nil && y.Own.Decision == string(approval.Reject) }
 
-// YouOf evaluates the votes again, with one of the user added. The World needs its Person and its policies.
+// YouOf says what the user can do with the candidate. The World needs its Person and its policies.
 func YouOf(w *World) *You {
-	rel, c, who, policies := &w.Release, w.status().Candidate, w.Person, w.Applicable()
-	y := &You{User: who.User, Reviews: w.reviewable(policies), Unsure: w.PoliciesHidden}
-	for _, v := range CandidateVotes(rel) {
-		if v.User == who.User {
-			y.Own = &v
+	policies := w.Applicable()
+	you := &You{User: w.Person.User, Reviews: w.confirmableReviews(policies), Unsure: w.PoliciesHidden}
+	for _, vote := range CandidateVotes(&w.Release) {
+		if vote.User == w.Person.User {
+			you.Own = &vote
 		}
 	}
-	switch {
-	case c == nil:
-	case c.Halted != nil:
-		y.Why = "The candidate is halted, so nobody can vote on it"
-	case c.Digest == "":
-		y.Why = "You can vote when the candidate has started"
+
+	switch candidate := w.status().Candidate; {
+	case candidate == nil:
+	case candidate.Halted != nil:
+		you.Why = "The candidate is halted, so nobody can vote on it"
+	case candidate.Digest == "":
+		you.Why = "You can vote when the candidate has started"
 	default:
-		if y.Open, y.Why = true, who.LoginProblem(w.Logins, w.People); y.Why == "" {
-			w.weigh(y, policies)
+		you.Open = true
+		you.Why = w.Person.LoginProblem(w.Logins, w.People)
+		if you.Why == "" {
+			w.predictVote(you, policies)
 		}
 	}
-	return y
+	return you
 }
 
-// weigh finds out what a vote on an open candidate would do.
-func (w *World) weigh(y *You, policies []approval.Policy) {
-	rel, c, who, subject := &w.Release, w.status().Candidate, w.Person, w.subject()
-	eligible, why := approval.Eligibility(policies, subject, who.User, who.Groups, who.Permitted...)
-	if !eligible && who.Unrestricted && approval.LacksRole(policies, subject, who.User, who.Groups) {
-		why = approval.ExplainWildcardRole(who.User, rel.Namespace)
+// predictVote finds out what a vote of the user on an open candidate would do. It evaluates the votes three times: as they
+// are, with an approval of the user, and with a rejection of the user.
+//
+// For example, a rule requires 2 approvals, and alice has approved. An approval of bob would raise the filled seats from
+// 1 to 2, so bob may approve. If carol has approved too, 2 seats are filled with and without bob, so his approval is not needed.
+func (w *World) predictVote(you *You, policies []approval.Policy) {
+	rel := &w.Release
+	candidate := w.status().Candidate
+	person := w.Person
+	subject := w.approvalSubject()
+
+	// Ask the policies for the rights of the user.
+	eligible, whyIneligible := approval.Eligibility(policies, subject, person.User, person.Groups, person.Permitted...)
+	if !eligible && person.Unrestricted && approval.LacksRole(policies, subject, person.User, person.Groups) {
+		whyIneligible = approval.ExplainWildcardRole(person.User, rel.Namespace)
 	}
-	mayReject, _ := approval.MayReject(policies, subject, who.User, who.Groups, who.Permitted...)
-	mayBreakGlass, _ := approval.MayBreakGlass(policies, subject, who.User, who.Groups)
-	now := approval.Evaluate(policies, subject, verifiedVotes(rel), w.Now)
-	approved, vote := w.withOwnVote(policies, approval.Approve)
-	_, rejection := w.withOwnVote(policies, approval.Reject)
-	y.MayReject, y.Veto, y.MayBreakGlass = (mayReject || y.Unsure) && !who.ReadOnly && !y.Rejected(), rejection.Counted, mayBreakGlass && !who.ReadOnly
-	if y.Ineligible = !eligible && !y.Unsure; now.ExpiresBeforeWindow() {
-		y.Expires = now.ValidUntil
+	mayReject, _ := approval.MayReject(policies, subject, person.User, person.Groups, person.Permitted...)
+	mayBreakGlass, _ := approval.MayBreakGlass(policies, subject, person.User, person.Groups)
+	you.Ineligible = !eligible && !you.Unsure
+	you.MayReject = (mayReject || you.Unsure) && !person.ReadOnly && !you.Rejected()
+	you.MayBreakGlass = mayBreakGlass && !person.ReadOnly
+
+	// Evaluate the votes.
+	current := approval.Evaluate(policies, subject, verifiedVotes(rel), w.Now)
+	withApproval, ownApproval := w.evaluateWithOwnVote(policies, approval.Approve)
+	_, ownRejection := w.evaluateWithOwnVote(policies, approval.Reject)
+	you.Veto = ownRejection.Counted
+	if current.ExpiresBeforeWindow() {
+		you.Expires = current.ValidUntil
 	}
+
+	// Find the first reason against an approval, or else the seat that the approval would fill.
 	switch {
-	case y.Rejected():
-		y.Why = "You rejected this candidate. Withdraw your vote before you approve it"
-	case slices.Contains(c.Authors, who.User):
-		y.Why = "You changed this release, so you cannot approve it"
+	case you.Rejected():
+		you.Why = "You rejected this candidate. Withdraw your vote before you approve it"
+	case slices.Contains(candidate.Authors, person.User):
+		you.Why = "You changed this release, so you cannot approve it"
 	case digest.OfCandidate(rel) == "":
-		y.Why = "The author has changed the release again, so nobody can approve this candidate at the moment"
-	case y.Ineligible:
-		y.Why = "You cannot approve it: " + why.String()
-	case who.ReadOnly:
-		y.Why = fmt.Sprintf("You may not write Releases in namespace %s. Ask an administrator to run: "+
-			"kubectl create rolebinding approvers -n %[1]s --clusterrole=release-approver --user=%s", rel.Namespace, who.User)
-	case len(now.Vetoes) > 0:
-		y.Why = strings.Join(now.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
-	case y.Own != nil && (y.Own.Counted || y.Own.Why == ""):
-	case y.Unsure && c.VetoTime != nil:
-		y.Why = "Somebody rejected this candidate, so no approval can promote it"
-	case y.Unsure && !approvedIs(rel, v1alpha1.ReasonQuorumMet, v1alpha1.ReasonOutsideWindow):
-		y.Seat, y.ValidFor, y.Effect = "a missing approval", "the time that the policy allows", "Your approval counts if a policy names you"
-	case approved.Filled <= now.Filled:
-		y.Why = "Your approval is not needed, because others have filled the seats that you can fill"
+		you.Why = "The author has changed the release again, so nobody can approve this candidate at the moment"
+	case you.Ineligible:
+		you.Why = "You cannot approve it: " + whyIneligible.String()
+	case person.ReadOnly:
+		you.Why = fmt.Sprintf("You may not write Releases in namespace %s. Ask an administrator to run: "+
+			"kubectl create rolebinding approvers -n %[1]s --clusterrole=release-approver --user=%s", rel.Namespace, person.User)
+	case len(current.Vetoes) > 0:
+		you.Why = strings.Join(current.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
+	case you.Own != nil && (you.Own.Counted || you.Own.Why == ""):
+		// The user has approved. That approval counts, or the operator has not seen it yet.
+	case you.Unsure && candidate.VetoTime != nil:
+		you.Why = "Somebody rejected this candidate, so no approval can promote it"
+	case you.Unsure && !approvedHasReason(rel, v1alpha1.ReasonQuorumMet, v1alpha1.ReasonOutsideWindow):
+		you.Seat = "a missing approval"
+		you.ValidFor = "the time that the policy allows"
+		you.Effect = "Your approval counts if a policy names you"
+	case withApproval.Filled <= current.Filled:
+		you.Why = "Your approval is not needed, because others have filled the seats that you can fill"
 	default:
 		validFor := shortestValidity(policies)
-		y.Seat, y.ValidFor, y.Effect = cmp.Or(vote.Rule, "an additional approver"), hours(validFor), w.effect(policies, approved, validFor)
+		you.Seat = cmp.Or(ownApproval.Rule, "an additional approver")
+		you.ValidFor = formatDuration(validFor)
+		you.Effect = w.describeEffect(policies, withApproval, validFor)
 	}
-	y.MayApprove = y.Seat != ""
+	you.MayApprove = you.Seat != ""
 }
 
-// subject returns the candidate as the operator recorded it.
-func (w *World) subject() approval.Subject {
+// approvalSubject returns the candidate as the status stores it.
+func (w *World) approvalSubject() approval.Subject {
 	subject := approval.SubjectOf(w.status(), w.status().Candidate)
-	subject.People, subject.AuthorsKnown = w.People, !approvedIs(&w.Release, v1alpha1.ReasonAuthorsUnknown)
+	subject.People = w.People
+	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha1.ReasonAuthorsUnknown)
 	return subject
 }
 
-// effect describes the verdict that an approval would cause.
-func (w *World) effect(policies []approval.Policy, v approval.Verdict, validFor time.Duration) string {
-	closed, opens := approval.WhyWindowsClosed(policies, w.Now)
-	next, verb := "The traffic", "switch"
+// describeEffect says what would follow an approval of the user. The verdict already counts that approval.
+func (w *World) describeEffect(policies []approval.Policy, verdict approval.Verdict, validFor time.Duration) string {
+	next := "The traffic"
+	verb := "switch"
 	switch steps := w.stepsAhead(); {
 	case len(steps) > 0:
-		next, verb = "Step "+steps[0], "start"
+		next = "Step " + steps[0]
+		verb = "start"
 	case w.Unstarted():
-		next, verb = "The candidate", "start"
+		next = "The candidate"
+		verb = "start"
 	}
-	last := "Yours is the last approval. " + next + map[string]string{"switch": " switches", "start": " starts"}[verb]
-	switch freeze := approval.ChangeFreeze(policies); {
+	thirdPerson := map[string]string{"switch": "switches", "start": "starts"}
+	lastApproval := "Yours is the last approval. " + next + " " + thirdPerson[verb]
+
+	closed, opens := approval.WhyWindowsClosed(policies, w.Now)
+	freeze := approval.ChangeFreeze(policies)
+	switch {
 	case freeze.Reason != "":
 		return next + " will not " + verb + " yet, because " + freeze.Reason
 	case closed.Reason != "" && opens.After(w.Now.Add(validFor)):
-		return "Your approval would expire before the next change window. Approve after " + clock(opens.Add(-validFor))
-	case !v.QuorumMet:
-		return "After yours, the release needs " + Plural(v.Total-v.Filled, "more approval")
-	case v.Reason == v1alpha1.ReasonAttestationMissing:
-		return last + " as soon as the missing attestation arrives"
+		return "Your approval would expire before the next change window. Approve after " + formatTime(opens.Add(-validFor))
+	case !verdict.QuorumMet:
+		return "After yours, the release needs " + Plural(verdict.Total-verdict.Filled, "more approval")
+	case verdict.Reason == v1alpha1.ReasonAttestationMissing:
+		return lastApproval + " as soon as the missing attestation arrives"
 	case len(w.status().Reviews) > 0:
-		return last + " after the review of an earlier break-glass"
+		return lastApproval + " after the review of an earlier break-glass"
 	case closed.Reason != "":
-		return last + " in the next change window"
+		return lastApproval + " in the next change window"
 	case w.Release.Spec.Paused:
-		return last + " unless a pause, a change freeze or a closed window delays it"
+		return lastApproval + " unless a pause, a change freeze or a closed window delays it"
 	}
 	return "Yours is the last approval. " + next + " can " + verb + " as soon as you approve"
 }
 
-// reviewable returns the pending reviews that the user can confirm. Without the policies, only admission knows the rules.
-func (w *World) reviewable(policies []approval.Policy) []v1alpha1.PendingReview {
-	who := w.Person
-	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(r v1alpha1.PendingReview) bool {
-		may, _ := approval.MayReview(policies, approval.Subject{Authors: r.Authors, People: w.People}, r.By, who.User, who.Groups, who.Permitted...)
+// confirmableReviews returns the pending reviews that the user can confirm. If the user may not read the policies, it
+// leaves out only their own uses of break-glass and their own changes. Admission then applies the other rules.
+func (w *World) confirmableReviews(policies []approval.Policy) []v1alpha1.PendingReview {
+	person := w.Person
+	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(review v1alpha1.PendingReview) bool {
+		subject := approval.Subject{Authors: review.Authors, People: w.People}
+		mayReview, _ := approval.MayReview(policies, subject, review.By, person.User, person.Groups, person.Permitted...)
 		if w.PoliciesHidden {
-			may = r.By != who.User && !slices.Contains(r.Authors, who.User)
+			mayReview = review.By != person.User && !slices.Contains(review.Authors, person.User)
 		}
-		return !may || who.ReadOnly || who.LoginProblem(w.Logins, w.People) != ""
+		return !mayReview || person.ReadOnly || person.LoginProblem(w.Logins, w.People) != ""
 	})
 }
 
 // CandidateVotes returns the votes on the current candidate. It begins with the annotations, so that people can
 // see and withdraw a vote while the operator is stopped. A vote has no Why until the operator has seen it.
 func CandidateVotes(rel *v1alpha1.Release) (all []Vote) {
-	c := rel.Status.Candidate
+	candidate := rel.Status.Candidate
+	if candidate == nil {
+		return nil
+	}
 	for _, key := range slices.Sorted(maps.Keys(rel.Annotations)) {
 		slot, isVote := strings.CutPrefix(key, v1alpha1.VotePrefix)
-		decision, voted, err := approval.ParseVote(rel.Annotations[key])
-		if !isVote || err != nil || c == nil || !approval.SubjectOf(&rel.Status, c).Concerns(approval.Vote{Decision: decision, Digest: voted}) {
+		decision, votedDigest, err := approval.ParseVote(rel.Annotations[key])
+		if !isVote || err != nil {
 			continue
 		}
+		if !approval.SubjectOf(&rel.Status, candidate).Concerns(approval.Vote{Decision: decision, Digest: votedDigest}) {
+			continue
+		}
+
+		// The status can still describe an earlier vote in the same slot.
 		vote := v1alpha1.VoteStatus{Slot: slot, Decision: string(decision)}
-		for _, v := range rel.Status.Votes {
-			if v.Slot == slot && v.Decision == vote.Decision && (v.Counted || !v.Time.Before(&c.StartTime)) {
-				vote = v
+		for _, seen := range rel.Status.Votes {
+			if seen.Slot != slot || seen.Decision != vote.Decision {
+				continue
+			}
+			if seen.Counted || !seen.Time.Before(&candidate.StartTime) {
+				vote = seen
 			}
 		}
 		vote.User, _ = receipt.Owner(rel.Annotations[v1alpha1.ReceiptPrefix+slot])
@@ -188,13 +236,20 @@ func CandidateVotes(rel *v1alpha1.Release) (all []Vote) {
 	return all
 }
 
-// withOwnVote evaluates the votes as if the user voted now, and also returns that vote.
-func (w *World) withOwnVote(policies []approval.Policy, decision approval.Decision) (approval.Verdict, approval.ExplainedVote) {
-	who := w.Person
-	votes := slices.DeleteFunc(verifiedVotes(&w.Release), func(v approval.Vote) bool { return v.User == who.User })
-	verdict := approval.Evaluate(policies, w.subject(), append(votes, approval.Vote{
-		Decision: decision, Digest: w.subject().Digest, User: who.User, Groups: who.Groups, Permitted: who.Permitted, At: w.Now,
-	}), w.Now)
+// evaluateWithOwnVote evaluates the votes as if the user voted now, and also returns that vote.
+func (w *World) evaluateWithOwnVote(policies []approval.Policy, decision approval.Decision) (approval.Verdict, approval.ExplainedVote) {
+	person := w.Person
+	subject := w.approvalSubject()
+	own := approval.Vote{
+		Decision:  decision,
+		Digest:    subject.Digest,
+		User:      person.User,
+		Groups:    person.Groups,
+		Permitted: person.Permitted,
+		At:        w.Now,
+	}
+	others := slices.DeleteFunc(verifiedVotes(&w.Release), func(v approval.Vote) bool { return v.User == person.User })
+	verdict := approval.Evaluate(policies, subject, append(others, own), w.Now)
 	return verdict, verdict.Votes[0] // votes are sorted by slot, and only this one has none
 }
 
@@ -213,7 +268,8 @@ func (p *Person) LoginProblem(accepted identity.Logins, rule identity.Rule) stri
 	case !rule.IsPerson(p.User):
 		return "Only people can vote, and " + p.User + " is not a person"
 	case accepted != nil && !accepted.ProvePersonalLogin(p.Extra):
-		return "You cannot vote, because your login does not prove that you signed in personally. It lacks " + accepted.DescribeAccepted() + ". Ask the platform team (docs/identity.md)"
+		return "You cannot vote, because your login does not prove that you signed in personally. " +
+			"It lacks " + accepted.DescribeAccepted() + ". Ask the platform team (docs/identity.md)"
 	}
 	return ""
 }
