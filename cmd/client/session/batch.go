@@ -55,21 +55,31 @@ type Item struct {
 	// Release has only what the write needs, because authors decide how large a Release is.
 	Release *v1alpha1.Release
 	session *Session
-	// done says what the write did.
-	done string
+	// doneMessage says what the write did.
+	doneMessage string
 	// write sends the vote or the request. It is set if the state is ready.
 	write func(context.Context) error
 }
 
-func (it *Item) ready(says, done string, write func(context.Context) error) {
-	it.State, it.Says, it.done, it.write = view.StateReady, says, done, write
+// markReady stores the write for the Release. The person reads effect before the write, and doneMessage after it.
+func (it *Item) markReady(effect, doneMessage string, write func(context.Context) error) {
+	it.State = view.StateReady
+	it.Says = effect
+	it.doneMessage = doneMessage
+	it.write = write
 }
 
-func (it *Item) skip(says string) { it.State, it.Says, it.Err = view.StateSkipped, says, nil }
+func (it *Item) markSkipped(reason string) {
+	it.State = view.StateSkipped
+	it.Says = reason
+	it.Err = nil
+}
 
 // Fail leaves the Release out of the decision, and says why.
 func (it *Item) Fail(err error) {
-	it.State, it.Says, it.Err = view.StateFailed, OneLine(err, it.Context), err
+	it.State = view.StateFailed
+	it.Says = OneLine(err, it.Context)
+	it.Err = err
 }
 
 var (
@@ -99,149 +109,204 @@ func (b *Batch) AddFailure(kubeContext string, err error) {
 
 // AddVote reads a Release, and prepares the vote on its current candidate, or the withdrawal.
 func (b *Batch) AddVote(ctx context.Context, s *Session, kubeContext, name string) *Item {
-	it := b.read(ctx, s, kubeContext, name)
+	it := b.readItem(ctx, s, kubeContext, name)
 	b.Items = append(b.Items, it)
 	return it
 }
 
-func (b *Batch) read(ctx context.Context, s *Session, kubeContext, name string) *Item {
+func (b *Batch) readItem(ctx context.Context, s *Session, kubeContext, name string) *Item {
 	it := &Item{Member: view.Member{Context: kubeContext, Namespace: s.Namespace, Name: name}, session: s}
-	if err := b.prepare(ctx, it); err != nil {
+	if err := b.prepareItem(ctx, it); err != nil {
 		it.Fail(err)
 	}
 	return it
 }
 
-func (b *Batch) prepare(ctx context.Context, it *Item) error {
-	s := it.session
-	w, err := s.World(ctx, it.Name)
+// prepareItem reads the Release, and marks the item as ready or skipped. It writes nothing.
+func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
+	w, err := it.session.World(ctx, it.Name)
 	if err != nil {
 		return err
 	}
-	rel, st := &w.Release, &w.Release.Status
-	if st.Active != nil {
-		it.Active, it.Approvers = st.Active.Digest, st.Active.Approvers
+	rel := &w.Release
+	status := &rel.Status
+	if status.Active != nil {
+		it.Active = status.Active.Digest
+		it.Approvers = status.Active.Approvers
 	}
 	it.Release = &v1alpha1.Release{
 		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name, Annotations: rel.Annotations},
-		Status:     v1alpha1.ReleaseStatus{Votes: st.Votes, Writes: st.Writes},
+		Status:     v1alpha1.ReleaseStatus{Votes: status.Votes, Writes: status.Writes},
 	}
-	switch {
-	case st.Candidate != nil:
-		it.Digest = st.Candidate.Digest
-	case b.Verb != VerbWithdraw && st.ObservedGeneration < rel.Generation:
-		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s", view.Line(rel, "status", "--watch"))
-	case b.Verb == VerbReject && st.RollbackTarget() != "":
-		it.skip("Its newest revision is already promoted. To roll it back: " + view.Line(rel, "rollback"))
-		return nil
-	default:
-		it.skip("It has no candidate that waits for votes")
-		return nil
+	if status.Candidate == nil {
+		return b.skipWithoutCandidate(it, rel)
 	}
-	if err := s.People(ctx, w); err != nil {
+	it.Digest = status.Candidate.Digest
+
+	if err := it.session.People(ctx, w); err != nil {
 		return err
 	}
 	you := view.YouOf(w)
-	it.Voted, it.Rejected = you.Own != nil, you.Rejected()
-	switch own := you.Own; {
-	case b.Verb != VerbWithdraw:
-		return b.prepareVote(ctx, it, w, you)
-	case own == nil:
-		it.skip("You have no vote on its candidate")
+	it.Voted = you.Own != nil
+	it.Rejected = you.Rejected()
+
+	if b.Verb == VerbWithdraw {
+		it.prepareWithdrawal(you.Own)
+		return nil
+	}
+	return b.prepareVote(ctx, it, w, you)
+}
+
+// skipWithoutCandidate skips a Release that has no candidate. It refuses a vote if the latest spec can still become one.
+func (b *Batch) skipWithoutCandidate(it *Item, rel *v1alpha1.Release) error {
+	switch {
+	case b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation:
+		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s", view.Line(rel, "status", "--watch"))
+	case b.Verb == VerbReject && rel.Status.RollbackTarget() != "":
+		it.markSkipped("Its newest revision is already promoted. To roll it back: " + view.Line(rel, "rollback"))
 	default:
-		says := "Withdraws your approval of "
-		if it.Rejected {
-			says = "Withdraws your rejection, which can allow the promotion of "
-		}
-		it.ready(says+it.Digest, "Your vote is withdrawn", func(ctx context.Context) error { return s.Withdraw(ctx, it.Release, own.Slot) })
+		it.markSkipped("It has no candidate that waits for votes")
 	}
 	return nil
 }
 
-// closed says why nobody can vote on the candidate now, or is nil.
-func closed(rel *v1alpha1.Release, rejects bool) error {
-	switch c := rel.Status.Candidate; {
-	case c.Halted != nil:
-		return fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\nSee the next steps: %s", rel.Name, c.Halted.Reason, view.Line(rel, "status"))
-	case !rejects && digest.OfCandidate(rel) != c.Digest:
-		return fmt.Errorf("the spec of Release %s is newer than the digest of its candidate\nWait for the new digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
-	case c.Digest == "":
-		return fmt.Errorf("the candidate of Release %s has no digest yet\nWait for the digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
+func (it *Item) prepareWithdrawal(own *view.Vote) {
+	if own == nil {
+		it.markSkipped("You have no vote on its candidate")
+		return
+	}
+	effect := "Withdraws your approval of "
+	if it.Rejected {
+		effect = "Withdraws your rejection, which can allow the promotion of "
+	}
+	it.markReady(effect+it.Digest, "Your vote is withdrawn", func(ctx context.Context) error {
+		return it.session.Withdraw(ctx, it.Release, own.Slot)
+	})
+}
+
+// checkOpenForVotes returns an error if nobody can vote on the candidate now.
+func checkOpenForVotes(rel *v1alpha1.Release, isRejection bool) error {
+	switch candidate := rel.Status.Candidate; {
+	case candidate.Halted != nil:
+		return fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\n"+
+			"See the next steps: %s", rel.Name, candidate.Halted.Reason, view.Line(rel, "status"))
+	case !isRejection && digest.OfCandidate(rel) != candidate.Digest:
+		return fmt.Errorf("the spec of Release %s is newer than the digest of its candidate\n"+
+			"Wait for the new digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
+	case candidate.Digest == "":
+		return fmt.Errorf("the candidate of Release %s has no digest yet\n"+
+			"Wait for the digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
 	}
 	return nil
 }
 
+// prepareVote reads the changes of the candidate, and prepares an approval, a rejection or a use of break-glass.
+// Only a rejection is possible without the changes.
 func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *view.You) error {
-	rel, value, did, rejects := &w.Release, it.Digest, "approved", b.Verb == VerbReject
-	if err := closed(rel, rejects); err != nil {
+	rel := &w.Release
+	isRejection := b.Verb == VerbReject
+	if err := checkOpenForVotes(rel, isRejection); err != nil {
 		return err
 	}
-	if err := it.session.Contents(ctx, w); err != nil && !rejects {
+	if err := it.session.Contents(ctx, w); err != nil && !isRejection {
 		return err
 	}
-	if it.Diff = new(view.DiffOf(w)); b.Shorten != nil {
+	it.Diff = new(view.DiffOf(w))
+	if b.Shorten != nil {
 		b.Shorten(it.Diff)
 	}
+
+	value := it.Digest
+	pastTense := "approved"
 	// The list repeats what an approval starts, because a long diff can bury it.
-	says := strings.TrimSuffix(strings.Join(append(w.Ahead(), you.Effect+you.Why), ". "), ". ")
-	candidate, slot := "candidate "+view.Style{}.Digest(it.Digest), SlotOf(rel, you.User, receipt.Vote)
+	effect := strings.TrimSuffix(strings.Join(append(w.Ahead(), you.Effect+you.Why), ". "), ". ")
 	switch {
-	case rejects && you.Veto:
-		value, did, says = v1alpha1.RejectPrefix+value, "rejected", "You have a veto, so your rejection stops the candidate"
-	case rejects:
-		value, did, says = v1alpha1.RejectPrefix+value, "rejected", "You have no veto, so others can still approve"
+	case isRejection:
+		value = v1alpha1.RejectPrefix + it.Digest
+		pastTense = "rejected"
+		effect = "You have no veto, so others can still approve"
+		if you.Veto {
+			effect = "You have a veto, so your rejection stops the candidate"
+		}
 	case it.Diff.Unseen != "":
 		return fmt.Errorf("you cannot approve what you cannot see\n%s", it.Diff.Unseen)
 	case b.Verb == VerbBreakGlass:
-		request := map[string]any{v1alpha1.BreakGlassPrefix + SlotOf(rel, you.User, receipt.BreakGlass): value + ";" + b.Comment}
-		it.ready(strings.Join(append(w.Ahead(), "Another person has to review this use of break-glass"), ". "), you.User+" uses break-glass for "+candidate,
-			func(ctx context.Context) error { return it.session.Annotate(ctx, it.Release, request) })
+		b.prepareBreakGlass(it, w, you.User)
 		return nil
 	case it.Rejected: // an old page, or one answer for many Releases, must not end a veto
 		return fmt.Errorf("you have rejected this candidate\nFirst withdraw your vote: %s", view.Line(rel, "withdraw"))
 	}
+
+	// The Release can already have the same vote.
 	if own := you.Own; own != nil && rel.Annotations[v1alpha1.VotePrefix+own.Slot] == value {
-		// Until the operator has seen the vote, the status describes an earlier one.
-		switch again := own.Why != "" && expired(rel, own.Slot, value); {
-		case !again && (b.Comment == "" || b.Comment == own.Comment):
-			it.skip("It already has your vote")
+		operatorHasSeenVote := own.Why != "" // until then, the status describes an earlier vote
+		mustVoteAgain := operatorHasSeenVote && needsNewReceipt(rel, own.Slot, value)
+		hasNewComment := b.Comment != "" && b.Comment != own.Comment
+		switch {
+		case !mustVoteAgain && !hasNewComment:
+			it.markSkipped("It already has your vote")
 			return nil
-		case again && !rejects && you.Ineligible:
+		case mustVoteAgain && !isRejection && you.Ineligible:
 			return errors.New(you.Why) // a dry run of the same value changes nothing, so admission would accept it
 		}
 	}
-	it.ready(says, fmt.Sprintf("%s %s %s (slot %s)", you.User, did, candidate, slot),
-		func(ctx context.Context) error { return it.session.vote(ctx, it.Release, slot, value, b.Comment) })
+
+	slot := SlotOf(rel, you.User, receipt.Vote)
+	doneMessage := fmt.Sprintf("%s %s candidate %s (slot %s)", you.User, pastTense, view.Style{}.Digest(it.Digest), slot)
+	it.markReady(effect, doneMessage, func(ctx context.Context) error {
+		return it.session.writeVote(ctx, it.Release, slot, value, b.Comment)
+	})
 	return nil
+}
+
+func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
+	slot := SlotOf(&w.Release, user, receipt.BreakGlass)
+	request := map[string]any{v1alpha1.BreakGlassPrefix + slot: it.Digest + ";" + b.Comment}
+	effect := strings.Join(append(w.Ahead(), "Another person has to review this use of break-glass"), ". ")
+	doneMessage := user + " uses break-glass for candidate " + view.Style{}.Digest(it.Digest)
+	it.markReady(effect, doneMessage, func(ctx context.Context) error {
+		return it.session.Annotate(ctx, it.Release, request)
+	})
 }
 
 // AddRollback prepares the rollback of a Release. The request names the active revision, so it cannot end a later one.
 func (b *Batch) AddRollback(s *Session, kubeContext string, rel *v1alpha1.Release, irreversible bool) {
-	it, active, short := &Item{Member: view.Member{Context: kubeContext, Namespace: rel.Namespace, Name: rel.Name}}, rel.Status.Active, view.Style{}.Digest
+	it := &Item{Member: view.Member{Context: kubeContext, Namespace: rel.Namespace, Name: rel.Name}}
 	b.Items = append(b.Items, it)
-	switch request, target, err := RollbackOf(rel, irreversible, s.Now()); {
+
+	request, target, err := RollbackOf(rel, irreversible, s.Now())
+	switch {
 	case errors.Is(err, ErrRolledBack):
-		it.skip("It was already rolled back")
+		it.markSkipped("It was already rolled back")
 	case err != nil:
 		it.Fail(err)
 	default:
-		says := fmt.Sprintf("From %s, active since %s UTC, to %s", short(active.Digest), active.StartTime.UTC().Format(time.DateTime), short(target))
-		it.ready(says, says, func(ctx context.Context) error { return s.Request(ctx, rel, v1alpha1.RollbackAnnotation, request) })
+		active := rel.Status.Active
+		since := active.StartTime.UTC().Format(time.DateTime)
+		effect := fmt.Sprintf("From %s, active since %s UTC, to %s", view.Style{}.Digest(active.Digest), since, view.Style{}.Digest(target))
+		it.markReady(effect, effect, func(ctx context.Context) error {
+			return s.Request(ctx, rel, v1alpha1.RollbackAnnotation, request)
+		})
 	}
 }
 
 // Expect leaves out the Release unless it is still as the person saw it.
+//
+// For example, bob reads the changes from the active revision A to the candidate B, and then approves. If B is active
+// meanwhile, the item is skipped. If the candidate is now C, or a rollback has ended A, the item fails.
 func (b *Batch) Expect(it *Item, seen view.Member) {
-	promoted, promotes := seen.Digest != "" && seen.Digest == it.Active, b.Verb == VerbApprove || b.Verb == VerbBreakGlass
+	isPromoted := seen.Digest != "" && seen.Digest == it.Active
+	verbPromotes := b.Verb == VerbApprove || b.Verb == VerbBreakGlass
 	switch {
-	case promoted && promotes:
-		it.skip("The candidate that you saw is already promoted")
-	case promoted:
+	case isPromoted && verbPromotes:
+		it.markSkipped("The candidate that you saw is already promoted")
+	case isPromoted:
 		it.Fail(errors.New("the candidate was promoted while you were reading\nTo revert that, roll it back"))
 	case it.State == view.StateFailed && (it.Digest == "" || it.Digest == seen.Digest):
+		// The item keeps its own error, because no other candidate is known.
 	case seen.Digest != it.Digest:
 		it.Fail(errors.New("the candidate changed while you were reading\nReview it again"))
-	case promotes && seen.Active != it.Active: // the changes are relative to the active revision
+	case verbPromotes && seen.Active != it.Active: // the changes are relative to the active revision
 		it.Fail(errors.New("the active revision changed while you were reading\nReview the changes again"))
 	case b.Verb == VerbWithdraw && it.Rejected && !seen.Rejected:
 		it.Fail(errors.New("you have rejected this candidate meanwhile"))
@@ -252,7 +317,7 @@ func (b *Batch) Expect(it *Item, seen view.Member) {
 func (b *Batch) Reread(ctx context.Context) {
 	for i, seen := range b.Items {
 		if seen.State == view.StateReady {
-			b.Items[i] = b.read(ctx, seen.session, seen.Context, seen.Name)
+			b.Items[i] = b.readItem(ctx, seen.session, seen.Context, seen.Name)
 			b.Expect(b.Items[i], seen.Member)
 		}
 	}
@@ -264,7 +329,7 @@ func (b *Batch) DryRun(ctx context.Context) {
 		if it.State != view.StateReady {
 			continue
 		}
-		if err := it.write(context.WithValue(ctx, dryRun{}, true)); err != nil {
+		if err := it.write(context.WithValue(ctx, dryRunKey{}, true)); err != nil {
 			it.Fail(err)
 		}
 	}
@@ -276,13 +341,14 @@ func (b *Batch) Blocked() bool {
 }
 
 // Send writes the decision. Votes end at the first failure, unless the batch is partial.
-// Rollbacks leave at the same time, so that a slow cluster delays no other.
+// It sends all rollbacks at the same time, so that a slow cluster delays no other cluster.
 func (b *Batch) Send(ctx context.Context) {
 	var rollbacks sync.WaitGroup
 	defer rollbacks.Wait()
 	for _, it := range b.Items {
 		send := func() {
-			it.State, it.Says = view.StateDone, it.done
+			it.State = view.StateDone
+			it.Says = it.doneMessage
 			if err := it.write(ctx); err != nil {
 				it.Fail(err)
 			}

@@ -15,18 +15,19 @@ import (
 // Impersonators returns the subjects that RBAC allows to impersonate users, sorted, such as "Group admins" or
 // "ServiceAccount teleport/agent". Users belong to no namespace, so only a ClusterRoleBinding can give this right.
 func (s *Session) Impersonators(ctx context.Context) ([]string, error) {
-	roles, bindings := &rbacv1.ClusterRoleList{}, &rbacv1.ClusterRoleBindingList{}
+	roles := &rbacv1.ClusterRoleList{}
+	bindings := &rbacv1.ClusterRoleBindingList{}
 	if err := errors.Join(s.Client.List(ctx, roles), s.Client.List(ctx, bindings)); err != nil {
 		return nil, err
 	}
-	allows := map[string]bool{}
+	roleImpersonates := map[string]bool{}
 	for i := range roles.Items {
-		allows[roles.Items[i].Name] = slices.ContainsFunc(roles.Items[i].Rules, impersonatesUsers)
+		roleImpersonates[roles.Items[i].Name] = slices.ContainsFunc(roles.Items[i].Rules, impersonatesUsers)
 	}
 	var subjects []string
 	for i := range bindings.Items {
 		for _, subject := range bindings.Items[i].Subjects {
-			if allows[bindings.Items[i].RoleRef.Name] {
+			if roleImpersonates[bindings.Items[i].RoleRef.Name] {
 				subjects = append(subjects, subject.Kind+" "+path.Join(subject.Namespace, subject.Name))
 			}
 		}
@@ -35,11 +36,12 @@ func (s *Session) Impersonators(ctx context.Context) ([]string, error) {
 	return slices.Compact(subjects), nil
 }
 
-// impersonatesUsers also knows constrained impersonation, which has the verb impersonate:user-info in another API group.
+// impersonatesUsers reports whether a rule allows classic or constrained impersonation of users.
 func impersonatesUsers(rule rbacv1.PolicyRule) bool {
 	has := func(list []string, wanted string) bool {
 		return slices.Contains(list, wanted) || slices.Contains(list, "*")
 	}
-	return has(rule.Resources, "users") && (has(rule.APIGroups, "") && has(rule.Verbs, "impersonate") ||
-		has(rule.APIGroups, "authentication.k8s.io") && has(rule.Verbs, "impersonate:user-info"))
+	classic := has(rule.APIGroups, "") && has(rule.Verbs, "impersonate")
+	constrained := has(rule.APIGroups, "authentication.k8s.io") && has(rule.Verbs, "impersonate:user-info")
+	return has(rule.Resources, "users") && (classic || constrained)
 }

@@ -15,18 +15,22 @@ import (
 )
 
 // Tenants can create many large Pods, so Others reads a limited number, in small pages.
-const podsAtOnce, podPages = 10, 30
+const (
+	podsAtOnce = 10
+	podPages   = 30
+)
 
 // Others lists the other workloads of the namespace. w needs only its policies. The result is nil if
 // none of them covers the namespace.
 func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, error) {
 	o := &view.Others{Namespace: s.Namespace}
-	hidden := func(resource string) (*view.Others, error) {
-		o.Unread = fmt.Sprintf("You are not allowed to list %s, so the other workloads of namespace %s are unknown. That requires ClusterRole auditor", resource, s.Namespace)
+	notAllowedToList := func(resource string) (*view.Others, error) {
+		o.Unread = fmt.Sprintf("You are not allowed to list %s, so the other workloads of namespace %s are unknown. "+
+			"That requires ClusterRole auditor", resource, s.Namespace)
 		return o, nil
 	}
 	if w.PoliciesHidden {
-		return hidden("ApprovalPolicies")
+		return notAllowedToList("ApprovalPolicies")
 	}
 	rules := otherworkloads.RulesOf(w.Policies, s.Namespace)
 	if !rules.Apply {
@@ -36,8 +40,9 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 		o.RefusedBy = rules.Refusals[0].Policy
 	}
 	if err := s.Client.List(ctx, &corev1.PodList{}, client.InNamespace(s.Namespace), client.Limit(1)); apierrors.IsForbidden(err) {
-		return hidden("Pods")
+		return notAllowedToList("Pods")
 	}
+
 	releases, err := s.Names(ctx)
 	if err != nil {
 		return nil, err
@@ -49,9 +54,10 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 			return nil, s.Explain(err, "list", "pods")
 		}
 		o.Names = rules.List(releases, pods.Items, o.Names...)
-		if options.Continue = pods.Continue; pods.Continue == "" {
+		if pods.Continue == "" {
 			return o, nil
 		}
+		options.Continue = pods.Continue
 	}
 	o.Unread = fmt.Sprintf("This report covers only the first %d Pods without a Release in namespace %s", podsAtOnce*podPages, s.Namespace)
 	return o, nil

@@ -21,7 +21,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
-	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/fields"
@@ -35,7 +34,7 @@ func (s *Session) Release(ctx context.Context, name string) (*v1alpha1.Release, 
 	rel := &v1alpha1.Release{}
 	err := s.Client.Get(ctx, s.Key(name), rel)
 	if apierrors.IsNotFound(err) && !Uninstalled(err) {
-		return nil, s.missing(ctx, name)
+		return nil, s.releaseNotFoundError(ctx, name)
 	}
 	if s.SawOperator != nil {
 		s.SawOperator(rel.Status.OperatorVersion)
@@ -56,22 +55,30 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 		return nil, err
 	}
 	w := &view.World{
-		Release: *rel, Deployments: map[v1alpha1.Color]*appsv1.Deployment{}, Services: map[string]*corev1.Service{},
-		Revisions: map[string]*revision.Stored{}, ConfigMaps: revision.ConfigMaps{}, Now: s.Now(),
+		Release:     *rel,
+		Deployments: map[v1alpha1.Color]*appsv1.Deployment{},
+		Services:    map[string]*corev1.Service{},
+		Revisions:   map[string]*revision.Stored{},
+		ConfigMaps:  revision.ConfigMaps{},
+		Now:         s.Now(),
 	}
-	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		d := &appsv1.Deployment{}
-		if ok, err := s.optional(ctx, w, world.DeploymentName(name, c), d, "deployments"); err != nil {
+	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		deployment := &appsv1.Deployment{}
+		found, err := s.getOptional(ctx, w, world.DeploymentName(name, color), deployment, "deployments")
+		if err != nil {
 			return nil, err
-		} else if ok && rel.Spec.HasServices() {
-			w.Deployments[c] = d
+		}
+		if found && rel.Spec.HasServices() {
+			w.Deployments[color] = deployment
 		}
 	}
 	for service := range serviceNames(rel) {
 		svc := &corev1.Service{}
-		if ok, err := s.optional(ctx, w, service, svc, "services"); err != nil {
+		found, err := s.getOptional(ctx, w, service, svc, "services")
+		if err != nil {
 			return nil, err
-		} else if ok {
+		}
+		if found {
 			w.Services[service] = svc
 		}
 	}
@@ -81,25 +88,28 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 // serviceNames returns the Services of the spec and of the active revision. They differ
 // if the candidate adds or removes a Service.
 func serviceNames(rel *v1alpha1.Release) map[string]bool {
-	names, refs := map[string]bool{}, rel.Spec.Services
-	if a := rel.Status.Active; a != nil {
-		refs = slices.Concat(refs, a.ServiceRefs())
+	refs := rel.Spec.Services
+	if active := rel.Status.Active; active != nil {
+		refs = slices.Concat(refs, active.ServiceRefs())
 	}
+	names := map[string]bool{}
 	for _, ref := range refs {
-		names[ref.Name], names[ref.PreviewServiceName()] = true, true
+		names[ref.Name] = true
+		names[ref.PreviewServiceName()] = true
 	}
 	return names
 }
 
-// optional reads an object. It adds a note if the user is not allowed to read it, so that
-// the report has all other details.
-func (s *Session) optional(ctx context.Context, w *view.World, name string, into client.Object, resource string) (bool, error) {
+// getOptional reads an object, and reports whether it could. If the user is not allowed to read the object, it adds a note
+// instead of failing, so that the report has all other details.
+func (s *Session) getOptional(ctx context.Context, w *view.World, name string, into client.Object, resource string) (bool, error) {
 	err := s.Client.Get(ctx, s.Key(name), into)
 	switch {
 	case apierrors.IsNotFound(err):
 		return false, nil
 	case apierrors.IsForbidden(err):
-		w.NotRead(fmt.Sprintf("You are not allowed to get %s in namespace %s, so some details are missing. Ask an administrator for ClusterRole view there", resource, s.Namespace))
+		w.NotRead(fmt.Sprintf("You are not allowed to get %s in namespace %s, so some details are missing. "+
+			"Ask an administrator for ClusterRole view there", resource, s.Namespace))
 		return false, nil
 	}
 	return err == nil, s.Explain(err, "get", resource)
@@ -109,7 +119,9 @@ func (s *Session) optional(ctx context.Context, w *view.World, name string, into
 func (s *Session) Policies(ctx context.Context, w *view.World) error {
 	var policies v1alpha1.ApprovalPolicyList
 	err := s.Client.List(ctx, &policies)
-	if w.Policies, w.PoliciesHidden = policies.Items, apierrors.IsForbidden(err); w.PoliciesHidden {
+	w.Policies = policies.Items
+	w.PoliciesHidden = apierrors.IsForbidden(err)
+	if w.PoliciesHidden {
 		w.NotRead("You are not allowed to list ApprovalPolicies, so you cannot see whose approvals count. " +
 			"Ask an administrator for a ClusterRoleBinding to ClusterRole policy-viewer")
 		return nil
@@ -123,7 +135,8 @@ func (s *Session) People(ctx context.Context, w *view.World) (err error) {
 		return err
 	}
 	if w.Person == nil {
-		if w.Person, err = s.WhoAmI(ctx); err != nil {
+		w.Person, err = s.WhoAmI(ctx)
+		if err != nil {
 			return err
 		}
 		w.Logins, w.People = s.Voters(ctx)
@@ -131,21 +144,23 @@ func (s *Session) People(ctx context.Context, w *view.World) (err error) {
 	return s.Rights(ctx, w)
 }
 
-// storeWait is how long the stored revision of a candidate can follow its digest.
+// The status can have the digest of a candidate before its ControllerRevision exists. storeWait is how long Contents waits for it.
 const storeWait = 2 * time.Second
 
 // Contents reads what the candidate changes.
 func (s *Session) Contents(ctx context.Context, w *view.World) error {
-	st, candidate := &w.Release.Status, digest.Rejectable(&w.Release)
+	candidate := digest.Rejectable(&w.Release)
 	err := wait.PollUntilContextTimeout(ctx, storeWait/10, storeWait, true, func(context.Context) (bool, error) {
-		forbidden := len(w.Unread)
-		found, err := s.revision(ctx, w, candidate)
-		return found || len(w.Unread) > forbidden, err
+		notesBefore := len(w.Unread)
+		found, err := s.readRevision(ctx, w, candidate)
+		isForbidden := len(w.Unread) > notesBefore
+		return found || isForbidden, err
 	})
 	if err != nil && !wait.Interrupted(err) {
 		return err
 	}
-	return s.Changes(ctx, w, cmp.Or(st.Active, &v1alpha1.ActiveStatus{}).Digest, candidate)
+	active := cmp.Or(w.Release.Status.Active, &v1alpha1.ActiveStatus{}).Digest
+	return s.Changes(ctx, w, active, candidate)
 }
 
 // Changes reads the stored revisions of two digests, and the ConfigMaps in which they differ.
@@ -153,48 +168,60 @@ func (s *Session) Contents(ctx context.Context, w *view.World) error {
 //guard:i1
 func (s *Session) Changes(ctx context.Context, w *view.World, from, to string) error {
 	for _, digest := range []string{to, from} {
-		if _, err := s.revision(ctx, w, digest); err != nil || w.Revision(to) == nil {
+		if _, err := s.readRevision(ctx, w, digest); err != nil {
 			return err
 		}
+		if w.Revision(to) == nil {
+			return nil // there are no changes to show
+		}
 	}
-	before, after := w.Revision(from), w.Revision(to)
+
+	before := w.Revision(from)
+	after := w.Revision(to)
 	if before != nil {
-		before = &revision.Revision{Config: before.Config} // without what it adopted
+		before = &revision.Revision{Config: before.Config} // without the revision that it adopted
 	}
-	for _, c := range append(view.ChangedConfigMaps(before, after), view.ChangedConfigMaps(after, before)...) {
-		if w.ConfigMaps[c.Hash] != nil || w.TooLarge {
+	for _, changed := range append(view.ChangedConfigMaps(before, after), view.ChangedConfigMaps(after, before)...) {
+		if w.ConfigMaps[changed.Hash] != nil || w.TooLarge {
 			continue
 		}
-		m := &corev1.ConfigMap{}
-		if ok, err := s.optional(ctx, w, c.Copy, m, "configmaps"); err != nil {
+		configMap := &corev1.ConfigMap{}
+		found, err := s.getOptional(ctx, w, changed.Copy, configMap, "configmaps")
+		if err != nil {
 			return err
-		} else if ok && s.fits(w, m) {
-			w.ConfigMaps[configcopy.NewHasher(nil).ConfigMap(m)] = m
+		}
+		if found && s.fitsSizeLimit(w, configMap) {
+			w.ConfigMaps[configcopy.NewHasher(nil).ConfigMap(configMap)] = configMap
 		}
 	}
 	return nil
 }
 
-// revision reads the stored revision of a digest, unless the World has it. It reports whether its object exists.
+// readRevision reads the stored revision of a digest, unless the World has it. It reports whether its object exists.
 //
 //guard:i1
-func (s *Session) revision(ctx context.Context, w *view.World, digest string) (bool, error) {
+func (s *Session) readRevision(ctx context.Context, w *view.World, digest string) (bool, error) {
 	if digest == "" || w.Revisions[digest] != nil || w.TooLarge {
 		return true, nil
 	}
 	object := &appsv1.ControllerRevision{}
-	found, err := s.optional(ctx, w, revision.ObjectName(w.Release.Name, digest), object, "controllerrevisions")
-	if stored, invalid := revision.Decode(object.Data.Raw); invalid == nil && s.fits(w, stored) {
+	found, err := s.getOptional(ctx, w, revision.ObjectName(w.Release.Name, digest), object, "controllerrevisions")
+	stored, decodeErr := revision.Decode(object.Data.Raw)
+	if decodeErr == nil && s.fitsSizeLimit(w, stored) {
 		w.Revisions[stored.Digest] = stored
 	}
 	return found, err
 }
 
-// fits reports whether the revisions and ConfigMaps stay within ConfigBytes with one more of them.
+// fitsSizeLimit reports whether the revisions and ConfigMaps stay within ConfigBytes with one more of them.
+// If they do not, it sets TooLarge in the World, and nothing fits from then on.
 //
 //guard:i18
-func (s *Session) fits(w *view.World, more any) bool {
-	w.TooLarge = w.TooLarge || s.ConfigBytes > 0 && footprint.Of(w.Revisions)+footprint.Of(w.ConfigMaps)+footprint.Of(more) > s.ConfigBytes
+func (s *Session) fitsSizeLimit(w *view.World, more any) bool {
+	if !w.TooLarge && s.ConfigBytes > 0 {
+		size := footprint.Of(w.Revisions) + footprint.Of(w.ConfigMaps) + footprint.Of(more)
+		w.TooLarge = size > s.ConfigBytes
+	}
 	return !w.TooLarge
 }
 
@@ -216,9 +243,10 @@ func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.S
 					return
 				}
 			}
-			if options.Continue = list.Continue; list.Continue == "" {
+			if list.Continue == "" {
 				return
 			}
+			options.Continue = list.Continue
 		}
 	}
 }
@@ -243,7 +271,7 @@ func (s *Session) Count(ctx context.Context) (int, error) {
 
 // MayList reports whether the user may list Releases.
 func (s *Session) MayList(ctx context.Context) (bool, error) {
-	return s.may(ctx, authorizationv1.ResourceAttributes{Namespace: s.Namespace, Verb: "list", Group: v1alpha1.GroupVersion.Group, Resource: "releases"})
+	return s.isAllowedOnReleases(ctx, "list")
 }
 
 // votesPolicy is the admission policy for votes.
@@ -266,6 +294,7 @@ func (s *Session) Voters(ctx context.Context) (identity.Logins, identity.Rule) {
 
 // OperatorStopped reports whether the operator has no available Pod. It is false if the user cannot read its Deployment.
 func (s *Session) OperatorStopped(ctx context.Context, system string) bool {
-	d := &appsv1.Deployment{}
-	return s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: view.OperatorName}, d) == nil && d.Status.AvailableReplicas == 0
+	deployment := &appsv1.Deployment{}
+	err := s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: view.OperatorName}, deployment)
+	return err == nil && deployment.Status.AvailableReplicas == 0
 }

@@ -68,34 +68,42 @@ var Scheme = sync.OnceValue(func() *runtime.Scheme {
 	return scheme
 })
 
-// mapper lists the resources that the plugin uses. Discovery would need extra requests on
+// newRESTMapper lists the resources that the plugin uses. Discovery would need extra requests on
 // each run.
-func mapper() meta.RESTMapper {
-	m := meta.NewDefaultRESTMapper(nil)
-	for scope, kinds := range map[meta.RESTScope][]schema.GroupVersionKind{
-		meta.RESTScopeNamespace: {
-			v1alpha1.GroupVersion.WithKind("Release"), appsv1.SchemeGroupVersion.WithKind("Deployment"),
-			corev1.SchemeGroupVersion.WithKind("Pod"), batchv1.SchemeGroupVersion.WithKind("CronJob"),
-			corev1.SchemeGroupVersion.WithKind("Service"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
-			appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
-		},
-		meta.RESTScopeRoot: {
-			v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), corev1.SchemeGroupVersion.WithKind("Namespace"),
-			v1alpha1.GroupVersion.WithKind("AuditRecord"),
-			rbacv1.SchemeGroupVersion.WithKind("ClusterRole"), rbacv1.SchemeGroupVersion.WithKind("ClusterRoleBinding"),
-			admissionregistrationv1.SchemeGroupVersion.WithKind("ValidatingAdmissionPolicy"),
-			authenticationv1.SchemeGroupVersion.WithKind("SelfSubjectReview"),
-			authorizationv1.SchemeGroupVersion.WithKind("SelfSubjectAccessReview"),
-		},
-	} {
-		for _, kind := range kinds {
-			m.Add(kind, scope)
-		}
+func newRESTMapper() meta.RESTMapper {
+	group := v1alpha1.GroupVersion
+	namespaced := []schema.GroupVersionKind{
+		group.WithKind("Release"),
+		appsv1.SchemeGroupVersion.WithKind("Deployment"),
+		corev1.SchemeGroupVersion.WithKind("Pod"),
+		batchv1.SchemeGroupVersion.WithKind("CronJob"),
+		corev1.SchemeGroupVersion.WithKind("Service"),
+		corev1.SchemeGroupVersion.WithKind("ConfigMap"),
+		appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
+	}
+	clusterScoped := []schema.GroupVersionKind{
+		group.WithKind("ApprovalPolicy"),
+		corev1.SchemeGroupVersion.WithKind("Namespace"),
+		group.WithKind("AuditRecord"),
+		rbacv1.SchemeGroupVersion.WithKind("ClusterRole"),
+		rbacv1.SchemeGroupVersion.WithKind("ClusterRoleBinding"),
+		admissionregistrationv1.SchemeGroupVersion.WithKind("ValidatingAdmissionPolicy"),
+		authenticationv1.SchemeGroupVersion.WithKind("SelfSubjectReview"),
+		authorizationv1.SchemeGroupVersion.WithKind("SelfSubjectAccessReview"),
+	}
+
+	mapper := meta.NewDefaultRESTMapper(nil)
+	for _, kind := range namespaced {
+		mapper.Add(kind, meta.RESTScopeNamespace)
+	}
+	for _, kind := range clusterScoped {
+		mapper.Add(kind, meta.RESTScopeRoot)
 	}
 	// Add would guess the plural "releaseindexs".
-	group := v1alpha1.GroupVersion
-	m.AddSpecific(group.WithKind("ReleaseIndex"), group.WithResource("releaseindexes"), group.WithResource("releaseindex"), meta.RESTScopeNamespace)
-	return m
+	plural := group.WithResource("releaseindexes")
+	singular := group.WithResource("releaseindex")
+	mapper.AddSpecific(group.WithKind("ReleaseIndex"), plural, singular, meta.RESTScopeNamespace)
+	return mapper
 }
 
 // FromFlags connects with the flags and the kubeconfig of kubectl. Warnings of the API
@@ -117,7 +125,8 @@ func FromFlags(flags *genericclioptions.ConfigFlags, streams genericiooptions.IO
 		if kubeContext != "" && config.Timeout == 0 {
 			config.Timeout = contextTimeout
 		}
-		config.WarningHandlerWithContext = warnings{rest.NewWarningWriter(streams.ErrOut, rest.WarningWriterOptions{Deduplicate: true})}
+		writer := rest.NewWarningWriter(streams.ErrOut, rest.WarningWriterOptions{Deduplicate: true})
+		config.WarningHandlerWithContext = warningFilter{writer}
 		return New(config, namespace)
 	}
 }
@@ -125,12 +134,12 @@ func FromFlags(flags *genericclioptions.ConfigFlags, streams genericiooptions.IO
 // contextTimeout limits each request to one of several clusters, so that a silent cluster cannot stop a rollback in the others.
 const contextTimeout = 15 * time.Second
 
-// warnings leaves out the warnings of dry runs, because they say that the vote is recorded.
-type warnings struct{ rest.WarningHandler }
+// warningFilter leaves out the warnings of dry runs, because they say that the vote is stored.
+type warningFilter struct{ rest.WarningHandler }
 
 // HandleWarningHeaderWithContext prints the warning of a real request.
-func (w warnings) HandleWarningHeaderWithContext(ctx context.Context, code int, agent, text string) {
-	if ctx.Value(dryRun{}) == nil {
+func (w warningFilter) HandleWarningHeaderWithContext(ctx context.Context, code int, agent, text string) {
+	if ctx.Value(dryRunKey{}) == nil {
 		w.HandleWarningHeader(code, agent, text)
 	}
 }
@@ -139,12 +148,12 @@ func (w warnings) HandleWarningHeaderWithContext(ctx context.Context, code int, 
 func New(config *rest.Config, namespace string) (*Session, error) {
 	config = rest.CopyConfig(config)
 	config.QPS = -1 // a person waits for each request, and the API server has its own limits
-	c, err := client.NewWithWatch(config, client.Options{Scheme: Scheme(), Mapper: mapper()})
+	c, err := client.NewWithWatch(config, client.Options{Scheme: Scheme(), Mapper: newRESTMapper()})
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", config.Host, err)
 	}
 	s := &Session{Client: c, Server: config.Host, Namespace: namespace, Now: time.Now}
-	s.WhoAmI = s.identify
+	s.WhoAmI = s.identifyUser
 	return s, nil
 }
 
@@ -154,8 +163,8 @@ func (s Session) In(namespace string) *Session {
 	return &s
 }
 
-// identify returns the user that the API server authenticated.
-func (s *Session) identify(ctx context.Context) (*view.Person, error) {
+// identifyUser returns the user that the API server authenticated.
+func (s *Session) identifyUser(ctx context.Context) (*view.Person, error) {
 	var self authenticationv1.SelfSubjectReview
 	if err := s.Client.Create(ctx, &self); err != nil {
 		return nil, s.Explain(err, "create", "selfsubjectreviews")
@@ -163,33 +172,47 @@ func (s *Session) identify(ctx context.Context) (*view.Person, error) {
 	return &view.Person{User: self.Status.UserInfo.Username, Groups: self.Status.UserInfo.Groups, Extra: self.Status.UserInfo.Extra}, nil
 }
 
-func (s *Session) may(ctx context.Context, what authorizationv1.ResourceAttributes) (bool, error) {
+func (s *Session) isAllowed(ctx context.Context, what authorizationv1.ResourceAttributes) (bool, error) {
 	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &what}}
 	err := s.Explain(s.Client.Create(ctx, review), "create", "selfsubjectaccessreviews")
 	return review.Status.Allowed, err
 }
 
+// isAllowedOnReleases reports whether RBAC allows the user a verb on the Releases in the namespace of the session.
+func (s *Session) isAllowedOnReleases(ctx context.Context, verb string) (bool, error) {
+	return s.isAllowed(ctx, authorizationv1.ResourceAttributes{
+		Namespace: s.Namespace,
+		Verb:      verb,
+		Group:     v1alpha1.GroupVersion.Group,
+		Resource:  "releases",
+	})
+}
+
 // Rights adds the approval rules that RBAC allows the user. The webhook checks the same
 // permissions when the user votes.
 func (s *Session) Rights(ctx context.Context, w *view.World) error {
-	who, rules := w.Person, approval.RulesByRBAC(w.Applicable())
-	ask := access.Question(s.may)
+	person := w.Person
+	rules := approval.RulesByRBAC(w.Applicable())
+	ask := access.Question(s.isAllowed)
 	for _, id := range rules {
 		permits, err := ask.Permits(ctx, s.Namespace, id)
 		if err != nil {
 			return err
 		}
 		if permits {
-			who.Permitted = append(who.Permitted, id)
+			person.Permitted = append(person.Permitted, id)
 		}
 	}
+
 	var err error
-	if len(rules) > 0 && len(who.Permitted) == 0 {
-		if who.Unrestricted, err = ask.Unrestricted(ctx, s.Namespace); err != nil {
+	if len(rules) > 0 && len(person.Permitted) == 0 {
+		person.Unrestricted, err = ask.Unrestricted(ctx, s.Namespace)
+		if err != nil {
 			return err
 		}
 	}
-	writes, err := s.may(ctx, authorizationv1.ResourceAttributes{Namespace: s.Namespace, Verb: "patch", Group: v1alpha1.GroupVersion.Group, Resource: "releases"})
-	who.ReadOnly = !writes
+
+	mayPatch, err := s.isAllowedOnReleases(ctx, "patch")
+	person.ReadOnly = !mayPatch
 	return err
 }

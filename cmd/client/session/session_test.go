@@ -18,7 +18,7 @@ func TestMapper(t *testing.T) {
 		v1alpha1.GroupVersion.WithKind("Release"), v1alpha1.GroupVersion.WithKind("ApprovalPolicy"), appsv1.SchemeGroupVersion.WithKind("ControllerRevision"), corev1.SchemeGroupVersion.WithKind("ConfigMap"),
 		v1alpha1.GroupVersion.WithKind("ReleaseIndex"),
 	} {
-		if _, err := mapper().RESTMapping(kind.GroupKind(), kind.Version); err != nil {
+		if _, err := newRESTMapper().RESTMapping(kind.GroupKind(), kind.Version); err != nil {
 			t.Error(err)
 		}
 	}

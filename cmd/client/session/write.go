@@ -13,6 +13,7 @@ import (
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -26,16 +27,16 @@ import (
 // GitOps tools that revert manual changes treat them like those of kubectl.
 const fieldManager = "kubectl-countersign"
 
-// vote writes a vote and its comment. value is a digest, with RejectPrefix for a rejection.
-func (s *Session) vote(ctx context.Context, rel *v1alpha1.Release, slot, value, comment string) error {
+// writeVote writes a vote and its comment. value is a digest, with RejectPrefix for a rejection.
+func (s *Session) writeVote(ctx context.Context, rel *v1alpha1.Release, slot, value, comment string) error {
 	annotations := map[string]any{v1alpha1.VotePrefix + slot: value}
-	if _, old := rel.Annotations[v1alpha1.CommentPrefix+slot]; old {
+	if _, hasComment := rel.Annotations[v1alpha1.CommentPrefix+slot]; hasComment {
 		annotations[v1alpha1.CommentPrefix+slot] = nil // it was about an earlier vote
 	}
 	if comment != "" {
 		annotations[v1alpha1.CommentPrefix+slot] = comment
 	}
-	if expired(rel, slot, value) {
+	if needsNewReceipt(rel, slot, value) {
 		// The API server ignores a change to the same value, so nobody would sign the new vote.
 		if err := s.Withdraw(ctx, rel, slot); err != nil {
 			return err
@@ -49,12 +50,16 @@ func (s *Session) Withdraw(ctx context.Context, rel *v1alpha1.Release, slot stri
 	return s.Annotate(ctx, rel, map[string]any{v1alpha1.VotePrefix + slot: nil})
 }
 
-// expired reports whether the slot has the same vote, and the operator does not count it. It is false for
+// needsNewReceipt reports whether the slot has the same vote, and the operator does not count it. It is false for
 // a rejection with a valid receipt, because removing a veto for a moment could allow a promotion.
-func expired(rel *v1alpha1.Release, slot, value string) bool {
-	rejects := strings.HasPrefix(value, v1alpha1.RejectPrefix)
-	return rel.Annotations[v1alpha1.VotePrefix+slot] == value && slices.ContainsFunc(rel.Status.Votes, func(v v1alpha1.VoteStatus) bool {
-		return v.Slot == slot && !v.Counted && (!rejects || v.User == "")
+func needsNewReceipt(rel *v1alpha1.Release, slot, value string) bool {
+	if rel.Annotations[v1alpha1.VotePrefix+slot] != value {
+		return false
+	}
+	isRejection := strings.HasPrefix(value, v1alpha1.RejectPrefix)
+	return slices.ContainsFunc(rel.Status.Votes, func(vote v1alpha1.VoteStatus) bool {
+		isVerifiedRejection := isRejection && vote.User != ""
+		return vote.Slot == slot && !vote.Counted && !isVerifiedRejection
 	})
 }
 
@@ -63,22 +68,38 @@ var ErrRolledBack = errors.New("already rolled back")
 
 // RollbackOf returns the request for the only rollback that needs no approval, and the digest of its target.
 func RollbackOf(rel *v1alpha1.Release, irreversible bool, now time.Time) (request, target string, err error) {
-	const older = "Older revisions must pass the gate again: apply one, and get it approved or use break-glass"
-	switch st := &rel.Status; {
-	case st.Active == nil:
-		err = fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\nSee its state: %s", rel.Name, view.Line(rel, "status"))
-	case st.RollbackTarget() != "" && strings.HasPrefix(st.Active.RollbackRequest(), v1alpha1.IrreversiblePrefix) && !irreversible:
-		err = fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\nRoll back anyway: %s", view.Line(rel, "rollback", "--irreversible"))
-	case st.RollbackTarget() != "":
-		return st.Active.RollbackRequest(), st.RollbackTarget(), nil
-	case st.RolledBack.Undoable(now):
-		err = fmt.Errorf("Release %s was %w\n%s\nIf that rollback was a mistake, undo it: %s", rel.Name, ErrRolledBack, older, view.Line(rel, "undo"))
-	case st.RolledBack != nil || len(st.History) > 0 && st.History[0].Reason == v1alpha1.SwitchRollback:
-		err = fmt.Errorf("Release %s was %w\n%s", rel.Name, ErrRolledBack, older)
-	default:
-		err = fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", rel.Name, older)
+	status := &rel.Status
+	if status.Active == nil {
+		return "", "", fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\n"+
+			"See its state: %s", rel.Name, view.Line(rel, "status"))
 	}
-	return "", "", err
+
+	target = status.RollbackTarget()
+	if target == "" {
+		return "", "", noRollbackTargetError(rel, now)
+	}
+
+	request = status.Active.RollbackRequest()
+	if strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) && !irreversible {
+		return "", "", fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\n"+
+			"Roll back anyway: %s", view.Line(rel, "rollback", "--irreversible"))
+	}
+	return request, target, nil
+}
+
+// noRollbackTargetError says why a Release with an active revision has no revision to roll back to.
+func noRollbackTargetError(rel *v1alpha1.Release, now time.Time) error {
+	const advice = "Older revisions must pass the gate again: apply one, and get it approved or use break-glass"
+	status := &rel.Status
+	lastSwitchWasRollback := len(status.History) > 0 && status.History[0].Reason == v1alpha1.SwitchRollback
+	switch {
+	case status.RolledBack.Undoable(now):
+		return fmt.Errorf("Release %s was %w\n%s\n"+
+			"If that rollback was a mistake, undo it: %s", rel.Name, ErrRolledBack, advice, view.Line(rel, "undo"))
+	case status.RolledBack != nil || lastSwitchWasRollback:
+		return fmt.Errorf("Release %s was %w\n%s", rel.Name, ErrRolledBack, advice)
+	}
+	return fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", rel.Name, advice)
 }
 
 // SlotOf returns the slot that the user had before, or a free one with the user's name.
@@ -103,7 +124,8 @@ func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha1.Release, 
 		return nil, "", err
 	}
 	slot, owns := receipt.Vote.SlotOf(rel, person.User)
-	if _, votes := rel.Annotations[v1alpha1.VotePrefix+slot]; !owns || !votes {
+	_, hasVote := rel.Annotations[v1alpha1.VotePrefix+slot]
+	if !owns || !hasVote {
 		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, view.Line(rel, "explain"))
 	}
 	return rel, slot, nil
@@ -123,8 +145,8 @@ func (s *Session) Request(ctx context.Context, rel *v1alpha1.Release, key, value
 	return s.Annotate(ctx, rel, annotations)
 }
 
-// dryRun marks a context whose patches change nothing.
-type dryRun struct{}
+// dryRunKey marks a context whose patches change nothing.
+type dryRunKey struct{}
 
 // Patch sends a merge patch to the Release.
 func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[string]any) error {
@@ -132,10 +154,9 @@ func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[st
 	if err != nil {
 		return fmt.Errorf("write the patch: %w", err)
 	}
-	target := &v1alpha1.Release{}
-	target.Namespace, target.Name = rel.Namespace, rel.Name
+	target := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name}}
 	options := []client.PatchOption{client.FieldOwner(fieldManager)}
-	if ctx.Value(dryRun{}) != nil {
+	if ctx.Value(dryRunKey{}) != nil {
 		options = append(options, client.DryRunAll)
 	}
 	err = s.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, raw), options...)
@@ -145,19 +166,23 @@ func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[st
 // RunOnce asks the operator to run the approved Job of a CronJob, and returns the name of that Job. part can be empty if the
 // Release has one CronJob. The request is an annotation of the team's own CronJob, so it needs the right to patch that.
 func (s *Session) RunOnce(ctx context.Context, rel *v1alpha1.Release, part string) (job string, err error) {
-	all := rel.Spec.CronJobs
-	i := slices.IndexFunc(all, func(c v1alpha1.CronJob) bool { return c.Name == part || part == "" && len(all) == 1 })
+	cronJobs := rel.Spec.CronJobs
+	takesOnlyCronJob := part == "" && len(cronJobs) == 1
+	i := slices.IndexFunc(cronJobs, func(c v1alpha1.CronJob) bool { return c.Name == part || takesOnlyCronJob })
 	if i < 0 {
-		return "", fmt.Errorf("--cronjob must name an entry in spec.cronJobs of Release %s\nTo see them: kubectl get release %[1]s -n %s -o jsonpath='{.spec.cronJobs[*].name}'", rel.Name, rel.Namespace)
+		return "", fmt.Errorf("--cronjob must name an entry in spec.cronJobs of Release %s\n"+
+			"To see them: kubectl get release %[1]s -n %s -o jsonpath='{.spec.cronJobs[*].name}'", rel.Name, rel.Namespace)
 	}
-	if !slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return p.Name == all[i].Name && p.UpToDate }) {
-		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s", all[i].Name, view.Line(rel, "status"))
+	entry := cronJobs[i]
+	if !slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return p.Name == entry.Name && p.UpToDate }) {
+		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s", entry.Name, view.Line(rel, "status"))
 	}
-	now, source := s.Now().Unix(), &batchv1.CronJob{}
-	source.Namespace, source.Name = rel.Namespace, all[i].WorkloadRef.Name
+
+	now := s.Now().Unix()
+	source := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: entry.WorkloadRef.Name}}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"%d"}}}`, v1alpha1.RunAnnotation, now)
 	err = s.Client.Patch(ctx, source, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(fieldManager))
-	return v1alpha1.RunName(rel.Name, all[i].Name, now), s.Explain(err, "patch", "cronjobs")
+	return v1alpha1.RunName(rel.Name, entry.Name, now), s.Explain(err, "patch", "cronjobs")
 }
 
 // Review confirms that the user has reviewed the use of break-glass with an ID.
