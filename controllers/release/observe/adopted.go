@@ -24,11 +24,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// arrived resolves the revision that the sources ran when the Release arrived. It keeps the copies that the operator has
-// made for that revision, so neither a later change nor the deletion of an original reaches it.
+// A new Release can adopt an application that already runs. Until the first promotion, readInitialRevision resolves the
+// revision that the objects in the workloadRefs ran at that time. It keeps the copies that the operator has made for that
+// revision, so the revision stays the same if somebody changes or deletes an original.
 //
 //guard:i1
-func (o *Observer) arrived(ctx context.Context, w *world.World) error {
+func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) error {
 	if w.Release.Status.Active != nil || len(w.SpecProblems) > 0 {
 		return nil
 	}
@@ -37,74 +38,93 @@ func (o *Observer) arrived(ctx context.Context, w *world.World) error {
 		return nil
 	}
 
-	was, objects := cmp.Or(w.StoredRevision(w.Release.Status.Arrived), &revision.Stored{}), revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Written.Services)}
-	for _, c := range was.Config {
-		m, err := o.metadata(ctx, w.Release.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
+	// Start with the copies that an earlier decision has stored, and that still exist.
+	stored := cmp.Or(w.StoredRevision(w.Release.Status.Arrived), &revision.Stored{})
+	objects := revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Written.Services)}
+	for _, c := range stored.Config {
+		metadata, err := o.getMetadata(ctx, w.Release.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
 		if err != nil {
 			return err
 		}
-		if m != nil {
+		if metadata != nil {
 			objects.Config = append(objects.Config, c)
 		}
 	}
-	a := &world.InitialRevision{Revision: revision.New(w.Owner(), spec, w.SpecHash, objects)}
-	// An apply of this revision has the steps and checks of the Release, and so their ConfigMaps and Secrets.
+	initial := &world.InitialRevision{Revision: revision.New(w.Owner(), spec, w.SpecHash, objects)}
+
+	// If people apply this revision again, it has the steps and checks of the Release, and so their ConfigMaps and Secrets.
 	spec.Written.Steps = w.Spec.Written.Steps
 	spec.Checks = w.Spec.Checks
-	var err error
-	if a.Missing, a.CopiesOfDeletedOriginals, err = o.resolve(ctx, w, spec, &a.Revision); err != nil {
+	missing, withoutOriginal, err := o.resolveCopies(ctx, w, spec, &initial.Revision)
+	if err != nil {
 		return err
 	}
-	a.CopiesOfDeletedOriginals = slices.DeleteFunc(a.CopiesOfDeletedOriginals, func(c v1alpha1.ConfigCopy) bool {
-		return slices.ContainsFunc(w.Config.Wanted, func(wanted v1alpha1.ConfigCopy) bool { return wanted.Kind == c.Kind && wanted.Name == c.Name })
+	initial.Missing = missing
+	initial.CopiesOfDeletedOriginals = slices.DeleteFunc(withoutOriginal, func(c v1alpha1.ConfigCopy) bool {
+		return slices.ContainsFunc(w.Config.Wanted, isCopyOf(c.Kind, c.Name))
 	})
-	if w.InitialRevision = a; len(was.Images) > 0 && slices.Contains(was.Sources, sources[0]) {
-		a.Images = was.Images
+
+	if len(stored.Images) > 0 && slices.Contains(stored.Sources, sources[0]) {
+		initial.Images = stored.Images
 	}
-	return o.arrivedImages(ctx, w)
+	w.InitialRevision = initial
+	return o.pinInitialImages(ctx, w)
 }
 
-// arrivedImages reads which images the old Pods run for their tags. A part that has not run yet has the content of the
-// candidate, and so gets the images of the candidate.
+// pinInitialImages gives the initial revision the image digests that the adopted Pods run for their tags. A part that has
+// not run yet has the content of the candidate, and so gets the images of the candidate.
 //
 //guard:i21
-func (o *Observer) arrivedImages(ctx context.Context, w *world.World) error {
-	old, r := &w.AdoptedDeployment, &w.InitialRevision.Revision
-	if tagged := speccheck.Tagged(old.Template.Spec); len(tagged) > 0 && len(r.Images) == 0 {
-		pods, err := o.somePods(ctx, w, labels.SelectorFromSet(labels.Merge(old.Template.Labels, labels.Set{servicespec.HashLabel: old.PodTemplateHash})))
+func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
+	adopted := &w.AdoptedDeployment
+	initial := &w.InitialRevision.Revision
+
+	tagged := speccheck.Tagged(adopted.Template.Spec)
+	if len(tagged) > 0 && len(initial.Images) == 0 {
+		podLabels := labels.Merge(adopted.Template.Labels, labels.Set{servicespec.HashLabel: adopted.PodTemplateHash})
+		pods, err := o.listFirstPods(ctx, w, labels.SelectorFromSet(podLabels))
 		for i := range pods {
-			if pod := &pods[i]; IsReady(pod) && r.Images == nil {
-				r.Images = speccheck.PinAll(tagged, caches.Images(pod))
+			pod := &pods[i]
+			if IsReady(pod) && initial.Images == nil {
+				initial.Images = speccheck.PinAll(tagged, caches.Images(pod))
 			}
 		}
-		if r.Images == nil {
+		if initial.Images == nil {
 			return err
 		}
 	}
-	for _, part := range r.Parts() {
-		for _, c := range speccheck.Tagged(r.Render(&part).Pod().Spec) {
-			pinned := cmp.Or(w.Release.Status.Candidate, &v1alpha1.CandidateStatus{}).Images
-			if i := slices.IndexFunc(pinned, func(image string) bool { return strings.HasPrefix(image, c.Image+"@") }); i >= 0 {
-				r.Images = append(slices.Clip(r.Images), pinned[i])
+
+	candidateImages := cmp.Or(w.Release.Status.Candidate, &v1alpha1.CandidateStatus{}).Images
+	for _, part := range initial.Parts() {
+		for _, container := range speccheck.Tagged(initial.Render(&part).Pod().Spec) {
+			pinsTag := func(image string) bool { return strings.HasPrefix(image, container.Image+"@") }
+			if i := slices.IndexFunc(candidateImages, pinsTag); i >= 0 {
+				initial.Images = append(slices.Clip(initial.Images), candidateImages[i])
 			}
 		}
 	}
 	return nil
 }
 
-// strangers finds a workload that would lose its traffic if a Service selected only the old Pods, or only the active
-// color. It looks only until the operator owns that Service.
-func (o *Observer) strangers(ctx context.Context, w *world.World) (err error) {
-	old, active := &w.AdoptedDeployment, w.Release.Status.Active
+// When the operator takes over a Service, it narrows the selector to the adopted Pods or to the active color.
+// findOtherWorkloadsBehindServices finds a workload that would then lose its traffic. It looks only until the operator
+// owns the Service.
+func (o *Observer) findOtherWorkloadsBehindServices(ctx context.Context, w *world.World) (err error) {
+	adopted := &w.AdoptedDeployment
+	active := w.Release.Status.Active
 	for i := range w.Services {
-		switch svc := &w.Services[i]; {
+		svc := &w.Services[i]
+		switch {
 		case w.IsNewService(active, svc):
-			svc.OtherWorkload, err = o.stranger(ctx, w, svc, w.Deployment(active.Color).Template.Spec, v1alpha1.ReleaseLabel+"!="+w.Release.Name)
+			activePod := w.Deployment(active.Color).Template.Spec
+			outsideRelease := v1alpha1.ReleaseLabel + "!=" + w.Release.Name
+			svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, activePod, outsideRelease)
 			if svc.OtherWorkload == "" && err == nil {
-				svc.OtherWorkload, err = o.stranger(ctx, w, svc, w.Deployment(active.Color).Template.Spec, v1alpha1.PartLabel)
+				svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, activePod, v1alpha1.PartLabel)
 			}
-		case w.InitialRevision != nil && old.OtherWorkload == "" && svc.Owner == "" && world.SelectorMatches(svc.Selector, old.Template.Labels):
-			old.OtherWorkload, err = o.stranger(ctx, w, svc, old.Template.Spec, fmt.Sprintf("%s!=%s,!%s", servicespec.HashLabel, old.PodTemplateHash, v1alpha1.ReleaseLabel))
+		case adopted.OtherWorkload == "" && awaitsAdoption(w, svc):
+			notAdopted := fmt.Sprintf("%s!=%s,!%s", servicespec.HashLabel, adopted.PodTemplateHash, v1alpha1.ReleaseLabel)
+			adopted.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, adopted.Template.Spec, notAdopted)
 		}
 		if err != nil {
 			return err
@@ -113,37 +133,56 @@ func (o *Observer) strangers(ctx context.Context, w *world.World) (err error) {
 	return nil
 }
 
-// stranger names a workload among the Pods that both a Service and another selector match. serves is the Pod that the Service keeps.
-func (o *Observer) stranger(ctx context.Context, w *world.World, svc *world.Service, serves corev1.PodSpec, among string) (string, error) {
-	others, err := labels.Parse(fmt.Sprintf("%s,%s", labels.Set(svc.Selector), among))
+// awaitsAdoption reports whether a Service selects the adopted Pods, and no Release owns it yet.
+func awaitsAdoption(w *world.World, svc *world.Service) bool {
+	return w.InitialRevision != nil && svc.Owner == "" && world.SelectorMatches(svc.Selector, w.AdoptedDeployment.Template.Labels)
+}
+
+// findOtherWorkload names a workload that gets traffic from a Service, or returns an empty string. It looks among the Pods that
+// also match extraSelector. keptPod is the spec of the Pods that the Service will still select.
+func (o *Observer) findOtherWorkload(
+	ctx context.Context, w *world.World, svc *world.Service, keptPod corev1.PodSpec, extraSelector string,
+) (string, error) {
+	selector, err := labels.Parse(fmt.Sprintf("%s,%s", labels.Set(svc.Selector), extraSelector))
 	if err != nil {
 		return "", nil // the API server has validated these labels
 	}
-	pods, err := o.somePods(ctx, w, others)
+	pods, err := o.listFirstPods(ctx, w, selector)
+	if err != nil {
+		return "", err
+	}
 	for i := range pods {
 		pod := &pods[i]
 		owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{Kind: "Pod", Name: pod.Name})
-		ofSource := slices.ContainsFunc(w.Source.ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
-		if !ofSource && owner.Kind != "Job" && IsReady(pod) && pod.DeletionTimestamp == nil && (declares(pod.Spec, svc.Ports) || !declares(serves, svc.Ports)) {
+		isOfSource := slices.ContainsFunc(w.Source.ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
+		isServing := IsReady(pod) && pod.DeletionTimestamp == nil
+		if isOfSource || owner.Kind == "Job" || !isServing {
+			continue
+		}
+		// If not even the kept Pods declare the port, a missing port says nothing about this Pod.
+		if declaresTargetPort(pod.Spec, svc.Ports) || !declaresTargetPort(keptPod, svc.Ports) {
 			return otherworkloads.Name(pod), nil
 		}
 	}
-	return "", err
+	return "", nil
 }
 
-// declares reports whether a Pod declares a target port of a Service. Charts often give a worker the labels of their web
-// Pods, but not their port. Such a worker loses no traffic that it could answer.
-func declares(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
-	return slices.ContainsFunc(ports, func(p corev1.ServicePort) bool {
-		return checklist.Declares(pod, checklist.PortOf(v1alpha1.Check{TCP: &v1alpha1.TCPCheck{Port: p.TargetPort}}, pod))
+// declaresTargetPort reports whether a Pod declares a target port of a Service. Charts often give a worker the labels of
+// their web Pods, but not their port. Such a worker loses no traffic that it could answer.
+func declaresTargetPort(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
+	return slices.ContainsFunc(ports, func(port corev1.ServicePort) bool {
+		return checklist.Declares(pod, checklist.PortOf(v1alpha1.Check{TCP: &v1alpha1.TCPCheck{Port: port.TargetPort}}, pod))
 	})
 }
 
-// somePods reads the first Pods that a selector matches from the API server, because the cache has only those of Releases.
-func (o *Observer) somePods(ctx context.Context, w *world.World, selector labels.Selector) ([]corev1.Pod, error) {
+// listFirstPods reads the first Pods that a selector matches. It asks the API server, because the cache has only the Pods
+// of Releases.
+func (o *Observer) listFirstPods(ctx context.Context, w *world.World, selector labels.Selector) ([]corev1.Pod, error) {
+	namespace := w.Release.Namespace
+	matching := client.MatchingLabelsSelector{Selector: selector}
 	var pods corev1.PodList
-	if err := o.Live.List(ctx, &pods, client.InNamespace(w.Release.Namespace), client.MatchingLabelsSelector{Selector: selector}, client.Limit(podsAtOnce)); err != nil {
-		return nil, fmt.Errorf("list the Pods %s in namespace %s: %w", selector, w.Release.Namespace, err)
+	if err := o.Live.List(ctx, &pods, client.InNamespace(namespace), matching, client.Limit(podsAtOnce)); err != nil {
+		return nil, fmt.Errorf("list the Pods %s in namespace %s: %w", selector, namespace, err)
 	}
 	return pods.Items, nil
 }

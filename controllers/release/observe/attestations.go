@@ -33,56 +33,72 @@ import (
 
 // Anybody can write attestations, and a rollback must not wait for them. So everything about them has a limit.
 const (
-	// maxConfigMaps is how many of the newest ConfigMaps of a namespace count, and maxValues how many values of each.
-	maxConfigMaps, maxValues = 1000, 16
-	// maxOfRelease is how many of the newest attestations of a Release's manifests count.
-	maxOfRelease = 16
-	// readFor is how long one decision begins new reads. The next decision continues.
-	readFor = 500 * time.Millisecond
-	// cacheBytes is the size of each cache.
+	// maxConfigMaps is how many of the newest ConfigMaps of a namespace count.
+	maxConfigMaps = 1000
+	// maxValues is how many values such a ConfigMap can have.
+	maxValues = 16
+	// maxManifestAttestations is how many of the newest attestations of a Release's manifests count.
+	maxManifestAttestations = 16
+	// attestationReadTime is how long one decision begins new reads. The next decision continues.
+	attestationReadTime = 500 * time.Millisecond
+	// cacheBytes is the size of each lruCache.
 	cacheBytes = 24 << 20
 )
 
-// verified is what the operator remembers about one version of a ConfigMap.
-type verified struct {
+// releasePrefix begins the subject of an attestation that is about the manifests of a Release, and not about an image.
+const releasePrefix = "release:"
+
+// statementHash identifies a statement. Anybody can store the same statement in several ConfigMaps.
+type statementHash = [sha256.Size]byte
+
+// verifiedConfigMap is what the operator remembers about one version of a ConfigMap.
+type verifiedConfigMap struct {
+	// values are the valid attestations.
 	values []signedValue
-	// ignored says why the first invalid value is invalid.
-	ignored string
+	// whyIgnored says why the first invalid value is invalid.
+	whyIgnored string
 }
 
 // signedValue is an attestation without its changes.
 type signedValue struct {
-	// hash identifies the statement, of which anybody can make copies.
-	hash [sha256.Size]byte
+	hash statementHash
 	// subjects are digests and names of images, or the names of Releases.
 	subjects []string
-	// keys have signed it, with these signatures.
-	keys, signatures []string
+	// keys are the public keys that have signed the statement.
+	keys []string
+	// signatures has the signature of each of these keys.
+	signatures []string
 }
 
-// attestations reads the attestations about the spec. It reads and verifies only what the Memory lacks.
+// readAttestations reads the attestations about the spec. It reads and verifies only what the Memory lacks.
 //
 //guard:i6
-func (o *Observer) attestations(ctx context.Context, w *world.World) error {
-	st := &w.Release.Status
-	if !approval.RequiresAttestations(w.Policies) || w.IsDeleting() || st.Active != nil && st.Active.RevisionHash == w.RevisionHash {
+func (o *Observer) readAttestations(ctx context.Context, w *world.World) error {
+	active := w.Release.Status.Active
+	specIsActive := active != nil && active.RevisionHash == w.RevisionHash
+	if !approval.RequiresAttestations(w.Policies) || w.IsDeleting() || specIsActive {
 		return nil
 	}
+
 	var list metav1.PartialObjectMetadataList
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("ConfigMapList"))
-	if err := o.Client.List(ctx, &list, client.InNamespace(w.Release.Namespace), client.MatchingLabels{v1alpha1.AttestationLabel: "true"}); err != nil {
+	err := o.Client.List(ctx, &list, client.InNamespace(w.Release.Namespace), client.MatchingLabels{v1alpha1.AttestationLabel: "true"})
+	if err != nil {
 		return fmt.Errorf("list attestations: %w", err)
 	}
-	slices.SortFunc(list.Items, func(a, b metav1.PartialObjectMetadata) int {
+	slices.SortFunc(list.Items, func(a, b metav1.PartialObjectMetadata) int { // the newest first
 		return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
 	})
 	if older := len(list.Items) - maxConfigMaps; older > 0 {
 		list.Items = list.Items[:maxConfigMaps]
-		w.Attestations.Ignored = []string{fmt.Sprintf("the oldest %d ConfigMaps with attestations, because it reads only %d; delete some", older, maxConfigMaps)}
+		w.Attestations.Ignored = []string{
+			fmt.Sprintf("the oldest %d ConfigMaps with attestations, because it reads only %d; delete some", older, maxConfigMaps),
+		}
 	}
-	r := o.attestationReader(w)
+
+	reader := o.newAttestationReader(w)
 	for i := range list.Items {
-		r.add(ctx, &list.Items[i])
+		reader.addConfigMap(ctx, &list.Items[i])
 	}
 	return nil
 }
@@ -90,29 +106,39 @@ func (o *Observer) attestations(ctx context.Context, w *world.World) error {
 // attestationReader fills the Attestations of one World.
 type attestationReader struct {
 	*provenance.Attestations
-	live     client.Reader
-	memory   *Memory
-	until    time.Time
-	keys     []string
+	live   client.Reader
+	memory *Memory
+	// deadline is the time after which the reader asks the API server for no more ConfigMaps.
+	deadline time.Time
+	// keys are the public keys of all policies.
+	keys []string
+	// keysHash identifies these keys. If they change, the reader verifies each ConfigMap again.
 	keysHash [sha256.Size]byte
-	// images are the digests and tags of the spec. release is the subject of its manifests, and ofRelease counts their attestations.
-	images    []string
-	release   string
-	ofRelease int
-	// index has the position of each statement in Found.
-	index map[[sha256.Size]byte]int
+	// images are the image digests and tags of the spec.
+	images []string
+	// releaseSubject is the subject of the attestations about the manifests of the Release.
+	releaseSubject string
+	// manifestCount is how many of those attestations Found has.
+	manifestCount int
+	// positions has the index of each statement in Found.
+	positions map[statementHash]int
 }
 
-func (o *Observer) attestationReader(w *world.World) *attestationReader {
+func (o *Observer) newAttestationReader(w *world.World) *attestationReader {
 	r := &attestationReader{
-		Attestations: &w.Attestations, live: o.Live, memory: cmp.Or(o.Memory, &Memory{}), until: time.Now().Add(readFor),
-		keys: approval.AttestationKeys(w.Policies), release: releasePrefix + w.Release.Namespace + "/" + w.Release.Name,
-		index: map[[sha256.Size]byte]int{},
+		Attestations:   &w.Attestations,
+		live:           o.Live,
+		memory:         cmp.Or(o.Memory, &Memory{}),
+		deadline:       time.Now().Add(attestationReadTime),
+		keys:           approval.AttestationKeys(w.Policies),
+		releaseSubject: releasePrefix + w.Release.Namespace + "/" + w.Release.Name,
+		positions:      map[statementHash]int{},
 	}
 	r.keysHash = sha256.Sum256([]byte(strings.Join(r.keys, "\x00")))
+
 	var pinned []string
-	if c := w.Release.Status.Candidate; c != nil {
-		pinned = c.Images
+	if candidate := w.Release.Status.Candidate; candidate != nil {
+		pinned = candidate.Images
 	}
 	for _, image := range speccheck.Images(w.Spec, pinned) {
 		r.images = append(r.images, speccheck.ParseImage(image).Digest)
@@ -121,146 +147,179 @@ func (o *Observer) attestationReader(w *world.World) *attestationReader {
 	return r
 }
 
-const releasePrefix = "release:"
-
-// add adds the attestations of one ConfigMap. A failed read stops no decision, because that could be a rollback.
+// addConfigMap adds the attestations of one ConfigMap. A failed read only counts as Unread, because the decision could be
+// a rollback.
 //
 //guard:i6
-func (r *attestationReader) add(ctx context.Context, m *metav1.PartialObjectMetadata) {
-	key := fmt.Sprintf("%s/%s/%s/%x", m.Namespace, m.Name, m.ResourceVersion, r.keysHash)
-	v, known := r.memory.verified.get(key)
-	if known && r.use(m.Name, v, r.memory.statements.get) {
-		return
+func (r *attestationReader) addConfigMap(ctx context.Context, metadata *metav1.PartialObjectMetadata) {
+	name := metadata.Name
+	memoryKey := fmt.Sprintf("%s/%s/%s/%x", metadata.Namespace, name, metadata.ResourceVersion, r.keysHash)
+	verified, known := r.memory.verified.get(memoryKey)
+	if known {
+		isComplete := r.addValues(name, verified, r.memory.statements.get)
+		if isComplete {
+			return
+		}
 	}
-	if time.Now().After(r.until) {
+
+	// The Memory lacks this version of the ConfigMap, or one of its statements.
+	if time.Now().After(r.deadline) {
 		r.Unread++
 		return
 	}
-	c := &corev1.ConfigMap{}
-	var statements map[[sha256.Size]byte]*attestation.Statement
-	switch err := r.live.Get(ctx, client.ObjectKeyFromObject(m), c); {
+	configMap := &corev1.ConfigMap{}
+	var statements map[statementHash]*attestation.Statement
+	err := r.live.Get(ctx, client.ObjectKeyFromObject(metadata), configMap)
+	switch {
 	case apierrors.IsNotFound(err):
 		return
 	case apierrors.IsRequestEntityTooLargeError(err):
-		v = verified{ignored: "ConfigMap " + m.Name + ", because it is too large"}
+		verified = verifiedConfigMap{whyIgnored: "ConfigMap " + name + ", because it is too large"}
 	case err != nil:
-		log.FromContext(ctx).Error(err, "Cannot read an attestation", "configMap", m.Name)
+		log.FromContext(ctx).Error(err, "Cannot read an attestation", "configMap", name)
 		r.Unread++
 		return
 	default:
-		v, statements = verify(c, r.keys)
+		verified, statements = verifyConfigMap(configMap, r.keys)
 	}
-	if v.ignored != "" && !known {
-		log.FromContext(ctx).Info("Ignored an attestation", "reason", v.ignored)
+	if verified.whyIgnored != "" && !known {
+		log.FromContext(ctx).Info("Ignored an attestation", "reason", verified.whyIgnored)
 	}
-	r.memory.verified.put(key, v)
-	r.use(m.Name, v, func(hash [sha256.Size]byte) (*attestation.Statement, bool) {
+
+	r.memory.verified.put(memoryKey, verified)
+	r.addValues(name, verified, func(hash statementHash) (*attestation.Statement, bool) {
 		r.memory.statements.put(hash, statements[hash])
 		return statements[hash], true
 	})
 }
 
-// use adds the values that are about the Release. It returns false if it lacks one of their statements.
+// addValues adds the values of a ConfigMap that are about the Release or its images. It returns false if getStatement lacks
+// one of their statements.
 //
 //guard:i6
-func (r *attestationReader) use(name string, v verified, statement func([sha256.Size]byte) (*attestation.Statement, bool)) bool {
-	for _, value := range v.values {
-		if i, twice := r.index[value.hash]; twice {
-			for k, key := range value.keys {
-				if found := &r.Found[i]; !slices.Contains(found.Keys, key) {
-					found.Keys, found.Signatures = append(slices.Clip(found.Keys), key), append(slices.Clip(found.Signatures), value.signatures[k])
-				}
-			}
+func (r *attestationReader) addValues(
+	configMap string, verified verifiedConfigMap, getStatement func(statementHash) (*attestation.Statement, bool),
+) (isComplete bool) {
+	for _, value := range verified.values {
+		if i, isDuplicate := r.positions[value.hash]; isDuplicate {
+			addSignatures(&r.Found[i], value)
 			continue
 		}
-		ofImage := slices.ContainsFunc(value.subjects, func(s string) bool { return slices.Contains(r.images, s) })
-		if !ofImage && (r.ofRelease >= maxOfRelease || !slices.Contains(value.subjects, r.release)) {
+		isAboutImage := slices.ContainsFunc(value.subjects, func(subject string) bool { return slices.Contains(r.images, subject) })
+		countsForManifests := r.manifestCount < maxManifestAttestations && slices.Contains(value.subjects, r.releaseSubject)
+		if !isAboutImage && !countsForManifests {
 			continue
 		}
-		s, has := statement(value.hash)
+		statement, has := getStatement(value.hash)
 		if !has {
 			return false
 		}
-		if !ofImage {
-			r.ofRelease++
+		if !isAboutImage {
+			r.manifestCount++
 		}
-		r.index[value.hash] = len(r.Found)
-		r.Found = append(r.Found, provenance.Found{ConfigMap: name, Statement: s, Keys: value.keys, Signatures: value.signatures})
+		r.positions[value.hash] = len(r.Found)
+		r.Found = append(r.Found, provenance.Found{
+			ConfigMap:  configMap,
+			Statement:  statement,
+			Keys:       value.keys,
+			Signatures: value.signatures,
+		})
 	}
-	if v.ignored != "" {
-		r.Ignored = append(r.Ignored, v.ignored)
+	if verified.whyIgnored != "" {
+		r.Ignored = append(r.Ignored, verified.whyIgnored)
 	}
 	return true
 }
 
-// verify opens the values of a ConfigMap with the keys of all policies.
+// addSignatures adds the signatures that only a duplicate of a statement has. It does not append in place, because the
+// Memory shares these slices.
 //
 //guard:i6
-func verify(c *corev1.ConfigMap, pems []string) (v verified, statements map[[sha256.Size]byte]*attestation.Statement) {
-	envelopes := attestation.Envelopes(c)
+func addSignatures(found *provenance.Found, duplicate signedValue) {
+	for i, key := range duplicate.keys {
+		if !slices.Contains(found.Keys, key) {
+			found.Keys = append(slices.Clip(found.Keys), key)
+			found.Signatures = append(slices.Clip(found.Signatures), duplicate.signatures[i])
+		}
+	}
+}
+
+// verifyConfigMap opens the values of a ConfigMap with the keys of all policies.
+//
+//guard:i6
+func verifyConfigMap(configMap *corev1.ConfigMap, pems []string) (verifiedConfigMap, map[statementHash]*attestation.Statement) {
+	envelopes := attestation.Envelopes(configMap)
 	if len(envelopes) == 0 || len(envelopes) > maxValues {
-		return verified{ignored: fmt.Sprintf("ConfigMap %s, because it needs between 1 and %d values", c.Name, maxValues)}, nil
+		why := fmt.Sprintf("ConfigMap %s, because it needs between 1 and %d values", configMap.Name, maxValues)
+		return verifiedConfigMap{whyIgnored: why}, nil
 	}
 	keys := make([]crypto.PublicKey, len(pems))
 	for i, pem := range pems {
 		keys[i], _ = attestation.ParsePublicKey(pem) // an invalid key verifies nothing
 	}
-	statements = map[[sha256.Size]byte]*attestation.Statement{}
+
+	var verified verifiedConfigMap
+	statements := map[statementHash]*attestation.Statement{}
 	for _, name := range slices.Sorted(maps.Keys(envelopes)) {
-		s, signatures, err := attestation.Open(envelopes[name], keys)
+		statement, signatures, err := attestation.Open(envelopes[name], keys)
 		if err != nil {
-			v.ignored = cmp.Or(v.ignored, fmt.Sprintf("%.64s in ConfigMap %s, because %v", name, c.Name, err))
+			verified.whyIgnored = cmp.Or(verified.whyIgnored, fmt.Sprintf("%.64s in ConfigMap %s, because %v", name, configMap.Name, err))
 			continue
 		}
-		value := signedValue{hash: sha256.Sum256(s.Payload)}
+		value := signedValue{hash: sha256.Sum256(statement.Payload)}
 		for _, i := range slices.Sorted(maps.Keys(signatures)) {
-			value.keys, value.signatures = append(value.keys, pems[i]), append(value.signatures, signatures[i])
+			value.keys = append(value.keys, pems[i])
+			value.signatures = append(value.signatures, signatures[i])
 		}
-		for _, subject := range s.Subject {
-			if value.subjects = append(value.subjects, subject.Name); !strings.HasPrefix(subject.Name, releasePrefix) {
+		for _, subject := range statement.Subject {
+			value.subjects = append(value.subjects, subject.Name)
+			if !strings.HasPrefix(subject.Name, releasePrefix) {
 				value.subjects = append(value.subjects, "sha256:"+subject.Digest["sha256"])
 			}
 		}
-		v.values, statements[value.hash] = append(v.values, value), s
+		verified.values = append(verified.values, value)
+		statements[value.hash] = statement
 	}
-	return v, statements
+	return verified, statements
 }
 
-// recent remembers the values that were used last, up to cacheBytes. The zero value is ready to use.
-type recent[K comparable, V any] struct {
+// lruCache remembers the values that were used last, up to cacheBytes. The zero value is ready to use.
+type lruCache[K comparable, V any] struct {
 	mu    sync.Mutex
 	cache *lru.Cache
 	bytes int
 }
 
-type sized[V any] struct {
+type sizedValue[V any] struct {
 	value V
 	bytes int
 }
 
-func (r *recent[K, V]) get(key K) (value V, has bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.cache == nil {
+func (c *lruCache[K, V]) get(key K) (value V, has bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.cache == nil {
 		return value, false
 	}
-	found, _ := r.cache.Get(key)
-	entry, has := found.(sized[V])
+	found, _ := c.cache.Get(key)
+	entry, has := found.(sizedValue[V])
 	return entry.value, has
 }
 
 //guard:i18
-func (r *recent[K, V]) put(key K, value V) {
+func (c *lruCache[K, V]) put(key K, value V) {
 	const overhead = 512 // for the key and the list
-	entry := sized[V]{value, footprint.Of(value) + overhead}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.cache == nil {
-		r.cache = lru.NewWithEvictionFunc(0, func(_ lru.Key, old any) { r.bytes -= old.(sized[V]).bytes })
+	entry := sizedValue[V]{value, footprint.Of(value) + overhead}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.cache == nil {
+		c.cache = lru.NewWithEvictionFunc(0, func(_ lru.Key, old any) { c.bytes -= old.(sizedValue[V]).bytes })
 	}
-	r.cache.Remove(key)
-	r.cache.Add(key, entry)
-	for r.bytes += entry.bytes; r.bytes > cacheBytes; {
-		r.cache.RemoveOldest()
+	c.cache.Remove(key)
+	c.cache.Add(key, entry)
+	c.bytes += entry.bytes
+	for c.bytes > cacheBytes {
+		c.cache.RemoveOldest()
 	}
 }

@@ -17,8 +17,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// budgets finds a PodDisruptionBudget that does not protect the active Pods while both colors run.
-func (o *Observer) budgets(ctx context.Context, w *world.World) error {
+// findSharedBudget finds a PodDisruptionBudget that does not protect the active Pods while both colors run. Of several, it
+// takes the first by name.
+func (o *Observer) findSharedBudget(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	for _, concerning := range []caches.Concerning{caches.Concerning(rel.Name), caches.AnyRelease} {
 		var list policyv1.PodDisruptionBudgetList
@@ -26,32 +27,37 @@ func (o *Observer) budgets(ctx context.Context, w *world.World) error {
 			return fmt.Errorf("list PodDisruptionBudgets in namespace %s: %w", rel.Namespace, err)
 		}
 		for i := range list.Items {
-			if b := &list.Items[i]; countsBoth(b, w) && (w.SharedBudget == "" || b.Name < w.SharedBudget) {
-				w.SharedBudget = b.Name
+			budget := &list.Items[i]
+			isFirst := w.SharedBudget == "" || budget.Name < w.SharedBudget
+			if countsBothColors(budget, w) && isFirst {
+				w.SharedBudget = budget.Name
 			}
 		}
 	}
 	return nil
 }
 
-// countsBoth reports whether idle Pods can satisfy a budget in place of active ones. With a number in
+// countsBothColors reports whether idle Pods can satisfy a budget in place of active ones. With a number in
 // maxUnavailable, they cannot.
-func countsBoth(b *policyv1.PodDisruptionBudget, w *world.World) bool {
-	most := b.Spec.MaxUnavailable
-	if b.DeletionTimestamp != nil || most != nil && most.Type == intstr.Int || most == nil && b.Spec.MinAvailable == nil {
+func countsBothColors(budget *policyv1.PodDisruptionBudget, w *world.World) bool {
+	maxUnavailable := budget.Spec.MaxUnavailable
+	hasAbsoluteMax := maxUnavailable != nil && maxUnavailable.Type == intstr.Int
+	hasNoLimit := maxUnavailable == nil && budget.Spec.MinAvailable == nil
+	if budget.DeletionTimestamp != nil || hasAbsoluteMax || hasNoLimit {
 		return false
 	}
-	for color, workload := range map[v1alpha1.Color]*world.Deployment{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
-		if own := workload.Template.Labels; covers(b, own) && covers(b, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(color.Other())})) {
+	for color, deployment := range deploymentsByColor(w) {
+		podLabels := deployment.Template.Labels
+		otherColor := labels.Set{v1alpha1.ColorLabel: string(color.Other())}
+		if budgetSelects(budget, podLabels) && budgetSelects(budget, labels.Merge(podLabels, otherColor)) {
 			return true
 		}
 	}
 	return false
 }
 
-// covers reports whether a budget selects Pods with these labels. An invalid selector selects
-// none.
-func covers(b *policyv1.PodDisruptionBudget, of map[string]string) bool {
-	selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
-	return err == nil && len(of) > 0 && selector.Matches(labels.Set(of))
+// budgetSelects reports whether a budget selects Pods with these labels. An invalid selector selects no Pods.
+func budgetSelects(budget *policyv1.PodDisruptionBudget, podLabels map[string]string) bool {
+	selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
+	return err == nil && len(podLabels) > 0 && selector.Matches(labels.Set(podLabels))
 }

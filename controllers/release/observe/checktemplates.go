@@ -19,15 +19,16 @@ import (
 func (o *Observer) readCheckTemplates(ctx context.Context, w *world.World) (missing []string, err error) {
 	w.CheckTemplates = map[string]*v1alpha1.CheckTemplate{}
 	for _, name := range w.Release.Spec.Checks.Templates() {
-		t := &v1alpha1.CheckTemplate{}
-		switch err := o.Client.Get(ctx, client.ObjectKey{Name: name}, t); {
+		template := &v1alpha1.CheckTemplate{}
+		err := o.Client.Get(ctx, client.ObjectKey{Name: name}, template)
+		switch {
 		case apierrors.IsNotFound(err):
 			missing = append(missing, fmt.Sprintf("CheckTemplate %s does not exist, but spec.checks uses it. "+
 				"Ask the platform team to create it, or use one of: kubectl get checktemplates", name))
 		case err != nil:
 			return nil, fmt.Errorf("get CheckTemplate %s: %w", name, err)
 		default:
-			w.CheckTemplates[name] = t
+			w.CheckTemplates[name] = template
 		}
 	}
 	return missing, nil

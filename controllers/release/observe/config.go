@@ -26,141 +26,182 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// config reads the ConfigMaps and Secrets of the template, and their copies. The cache has only
-// their metadata. So the operator reads the data of each version once from the API server, and
-// remembers only its hash.
-func (o *Observer) config(ctx context.Context, w *world.World) error {
-	r := w.NewestRevision()
-	missing, _, err := o.resolve(ctx, w, w.Spec, &r)
-	w.RevisionHash, w.Config.Wanted, w.Config.Missing = r.Hash(), r.Config, missing
+// readConfigAndHashRevision reads the ConfigMaps and Secrets that the spec uses, and so completes the newest revision. The
+// cache has only their metadata. So the operator reads the data of each version once from the API server, and remembers
+// only its hash.
+func (o *Observer) readConfigAndHashRevision(ctx context.Context, w *world.World) error {
+	newest := w.NewestRevision()
+	missing, _, err := o.resolveCopies(ctx, w, w.Spec, &newest)
+	w.RevisionHash = newest.Hash()
+	w.Config.Wanted = newest.Config
+	w.Config.Missing = missing
 	_, w.Config.Live = configcopy.Split(w.Spec)
 	return err
 }
 
-// stepsLeftBehind reads the spec as the previous revision, if only its steps differ from that revision. This happens after
-// helm rollback if the Release is not in the chart. A rollback runs no steps, so they must not make it a candidate.
+// If the Release is not in the chart, helm rollback restores the other objects, but leaves the steps in the Release. A
+// rollback runs no steps, so they must not turn the previous revision into a candidate. ignoreStepsLeftByRollback reads the
+// spec with the steps of the previous revision, if nothing else differs from that revision.
+//
+// For example, v1 has no steps, and the active revision v2 added the step migrate. After helm rollback, the Deployment is
+// that of v1, and the Release is still that of v2. The World then gets no steps, and the SpecHash and RevisionHash of v1.
 //
 //guard:i1
-func (o *Observer) stepsLeftBehind(ctx context.Context, w *world.World) error {
-	st := &w.Release.Status
-	if st.Active == nil {
+func (o *Observer) ignoreStepsLeftByRollback(ctx context.Context, w *world.World) error {
+	status := &w.Release.Status
+	if status.Active == nil {
 		return nil
 	}
-	from, to := &st.Active.RevisionStatus, w.StoredRevision(st.RollbackTarget())
-	if st.RolledBack != nil {
-		from, to = &st.RolledBack.RevisionStatus, w.StoredRevision(st.Active.Digest)
+	// The rollback leaves the revision from, and restores the revision to. It may already have happened.
+	from := &status.Active.RevisionStatus
+	to := w.StoredRevision(status.RollbackTarget())
+	if status.RolledBack != nil {
+		from = &status.RolledBack.RevisionStatus
+		to = w.StoredRevision(status.Active.Digest)
 	}
-	if to == nil || from.SpecHash != w.SpecHash || to.SpecHash == w.SpecHash || from.RevisionHash == w.RevisionHash {
+	if to == nil {
 		return nil
 	}
-	back := *w
-	back.Spec.Written.Steps = to.Spec.Steps
-	back.SpecHash, _ = digest.SpecHash(back.Spec.Written)
-	if back.SpecHash != to.SpecHash {
+	releaseIsUnchanged := from.SpecHash == w.SpecHash && to.SpecHash != w.SpecHash
+	otherObjectsChanged := from.RevisionHash != w.RevisionHash
+	if !releaseIsUnchanged || !otherObjectsChanged {
 		return nil
 	}
-	err := o.config(ctx, &back)
-	if back.RevisionHash == to.Hash() {
-		*w = back
+
+	withOldSteps := *w
+	withOldSteps.Spec.Written.Steps = to.Spec.Steps
+	withOldSteps.SpecHash, _ = digest.SpecHash(withOldSteps.Spec.Written)
+	if withOldSteps.SpecHash != to.SpecHash {
+		return nil
+	}
+	err := o.readConfigAndHashRevision(ctx, &withOldSteps)
+	if withOldSteps.RevisionHash == to.Hash() {
+		*w = withOldSteps
 	}
 	return err
 }
 
-// resolve gives a revision the copies of the ConfigMaps and Secrets that its spec uses. It keeps the copies that the revision
-// already has, and returns those of them whose original is gone. It adds the recorded changes of each object to the World.
-func (o *Observer) resolve(ctx context.Context, w *world.World, spec resolved.Spec, r *revision.Revision) (missing []string, gone []v1alpha1.ConfigCopy, err error) {
-	all, _ := configcopy.Split(spec)
-	found, kept := map[v1alpha1.ConfigRef]configcopy.Found{}, []v1alpha1.ConfigCopy(nil)
-	var sources []configcopy.Source
-	for _, source := range all {
-		if found[source.ConfigRef], err = o.found(ctx, w, source); err != nil {
+// resolveCopies gives a revision the copies of the ConfigMaps and Secrets that its spec uses, and keeps the copies that the
+// revision already has. missing says which originals the operator cannot copy. withoutOriginal are the kept copies whose
+// original somebody has deleted. It also adds the signed changes of each original to the World.
+func (o *Observer) resolveCopies(
+	ctx context.Context, w *world.World, spec resolved.Spec, rev *revision.Revision,
+) (missing []string, withoutOriginal []v1alpha1.ConfigCopy, err error) {
+	sources, _ := configcopy.Split(spec)
+	originals := map[v1alpha1.ConfigRef]configcopy.Found{}
+	var withoutCopy []configcopy.Source
+	var kept []v1alpha1.ConfigCopy
+	for _, source := range sources {
+		original, err := o.readOriginal(ctx, w, source)
+		if err != nil {
 			return nil, nil, err
 		}
-		i := slices.IndexFunc(r.Config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == source.Kind && c.Name == source.Name })
+		originals[source.ConfigRef] = original
+
+		i := slices.IndexFunc(rev.Config, isCopyOf(source.Kind, source.Name))
 		if i < 0 {
-			sources = append(sources, source)
-		} else if kept = append(kept, r.Config[i]); !found[source.ConfigRef].Exists && !r.Config[i].Absent {
-			gone = append(gone, r.Config[i])
+			withoutCopy = append(withoutCopy, source)
+			continue
+		}
+		kept = append(kept, rev.Config[i])
+		if !original.Exists && !rev.Config[i].Absent {
+			withoutOriginal = append(withoutOriginal, rev.Config[i])
 		}
 	}
-	owner := configcopy.Owner{Namespace: r.Namespace, Name: r.Name, UID: r.UID}
-	r.Config, missing = configcopy.Resolve(owner, sources, found)
-	keepNames(w, r.Config)
-	r.Config = append(withRotations(w, owner, *r), kept...)
-	slices.SortFunc(r.Config, func(a, b v1alpha1.ConfigCopy) int {
+
+	owner := configcopy.Owner{Namespace: rev.Namespace, Name: rev.Name, UID: rev.UID}
+	rev.Config, missing = configcopy.Resolve(owner, withoutCopy, originals)
+	keepCopyNames(w, rev.Config)
+	rev.Config = append(withRotations(w, owner, *rev), kept...)
+	slices.SortFunc(rev.Config, func(a, b v1alpha1.ConfigCopy) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 	})
-	markRotations(w, r.Config)
-	return missing, gone, nil
+	markRotations(w, rev.Config)
+	return missing, withoutOriginal, nil
 }
 
-// withHashes replaces what receipts contain by the hashes of the data that the known revisions use.
-func (o *Observer) withHashes(changes []configcopy.Change, w *world.World, ref v1alpha1.ConfigRef) []configcopy.Change {
+// isCopyOf returns a test for the copies of the original with this kind and name.
+//
+//guard:i1
+func isCopyOf(kind v1alpha1.ConfigKind, name string) func(v1alpha1.ConfigCopy) bool {
+	return func(c v1alpha1.ConfigCopy) bool { return c.Kind == kind && c.Name == name }
+}
+
+// A receipt does not contain the hash of the data itself, but one that Hasher.ForReceipt derives from it. withDataHashes
+// returns the changes of an original with the hash of the data, wherever a known revision uses that data.
+func (o *Observer) withDataHashes(changes []configcopy.Change, w *world.World, ref v1alpha1.ConfigRef) []configcopy.Change {
 	changes = slices.Clone(changes)
-	for _, revision := range w.KnownRevisions(&w.Release.Status) {
-		k := slices.IndexFunc(revision.Config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == ref.Kind && c.Name == ref.Name })
+	for _, known := range w.KnownRevisions(&w.Release.Status) {
+		k := slices.IndexFunc(known.Config, isCopyOf(ref.Kind, ref.Name))
 		if k < 0 || len(changes) == 0 {
 			continue
 		}
-		hash := w.Config.Secrets.Synced(revision.Config[k])
-		recorded := o.Hasher.ForReceipt(hash)
+		dataHash := w.Config.Secrets.Synced(known.Config[k])
+		receiptHash := o.Hasher.ForReceipt(dataHash)
 		for i := range changes {
-			if changes[i].Hash == recorded {
-				changes[i].Hash = hash
+			if changes[i].Hash == receiptHash {
+				changes[i].Hash = dataHash
 			}
 		}
 	}
 	return changes
 }
 
-// found reads one ConfigMap or Secret, and adds its recorded changes to the World. A missing object counts as empty.
-func (o *Observer) found(ctx context.Context, w *world.World, source configcopy.Source) (configcopy.Found, error) {
-	namespace, ref := w.Release.Namespace, source.ConfigRef
+// readOriginal reads one ConfigMap or Secret, and adds its signed changes to the World. A missing object counts as empty.
+func (o *Observer) readOriginal(ctx context.Context, w *world.World, source configcopy.Source) (configcopy.Found, error) {
+	namespace := w.Release.Namespace
+	ref := source.ConfigRef
 	if problems := content.IsPathSegmentName(ref.Name); len(problems) > 0 {
 		return configcopy.Found{Denied: "its name " + problems[0]}, nil // it would name another object
 	}
-	m, err := o.metadata(ctx, namespace, ref)
+
 	var contents Contents
-	if m != nil {
-		contents, err = o.contents(ctx, m, ref, source.Keys)
+	metadata, err := o.getMetadata(ctx, namespace, ref)
+	if metadata != nil {
+		contents, err = o.readContents(ctx, metadata, ref, source.Keys)
 	}
-	if m == nil && err == nil || apierrors.IsNotFound(err) {
-		m = nil
-		contents, err = o.hash(caches.BlankConfig(namespace, ref), nil)
+	hasNoMetadata := metadata == nil && err == nil
+	isMissing := hasNoMetadata || apierrors.IsNotFound(err)
+	if isMissing {
+		contents, err = o.describeData(caches.BlankConfig(namespace, ref), nil)
 	}
 	switch {
-	case unreadable(err):
+	case isPermanentError(err):
 		return configcopy.Found{Denied: err.Error()}, nil
 	case err != nil:
 		return configcopy.Found{}, err
 	}
-	w.Config.Changes[ref] = o.withHashes(contents.changes, w, ref)
-	if m != nil && ref.Kind == v1alpha1.Secret {
+
+	w.Config.Changes[ref] = o.withDataHashes(contents.changes, w, ref)
+	if !isMissing && ref.Kind == v1alpha1.Secret {
 		w.Config.Secrets.Originals[ref.Name] = contents.secret
 	}
-	return configcopy.Found{Exists: m != nil, Hash: contents.hash, Keys: contents.keys}, nil
+	return configcopy.Found{Exists: !isMissing, Hash: contents.hash, Keys: contents.keys}, nil
 }
 
-// unreadable reports whether a retry cannot fix an error. Such an error becomes part of the
+// isPermanentError reports whether a retry cannot fix an error. Such an error becomes part of the
 // World, because it must prevent promotions, but not rollbacks.
 //
 //guard:i14
-func unreadable(err error) bool {
+func isPermanentError(err error) bool {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {
 		return errors.Is(err, configcopy.ErrNoKey{})
 	}
 	code := status.Status().Code
-	return code >= http.StatusBadRequest && code < http.StatusInternalServerError &&
-		!apierrors.IsTooManyRequests(err) && !apierrors.IsTimeout(err) && !apierrors.IsUnauthorized(err) && !apierrors.IsConflict(err)
+	isClientError := code >= http.StatusBadRequest && code < http.StatusInternalServerError
+	isTemporary := apierrors.IsTooManyRequests(err) || apierrors.IsTimeout(err) ||
+		apierrors.IsUnauthorized(err) || apierrors.IsConflict(err)
+	return isClientError && !isTemporary
 }
 
-// copies reads the copies that belong to the Release, and all objects with the name of a copy
+// readCopies reads the copies that belong to the Release, and all objects with the name of a copy
 // that it needs.
 //
 //guard:i14
-func (o *Observer) copies(ctx context.Context, w *world.World) error {
-	rel, needed := &w.Release, w.NeededCopies(&w.Release.Status)
+func (o *Observer) readCopies(ctx context.Context, w *world.World) error {
+	rel := &w.Release
+	needed := w.NeededCopies(&rel.Status)
 	for _, kind := range []v1alpha1.ConfigKind{v1alpha1.ConfigMap, v1alpha1.Secret} {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(kind) + "List"))
@@ -179,57 +220,65 @@ func (o *Observer) copies(ctx context.Context, w *world.World) error {
 			delete(needed, ref)
 		}
 	}
+
+	// The lists lack a copy if the cache is late, or if a foreign object has its name.
 	for _, ref := range sortedRefs(needed) {
-		m, err := o.metadata(ctx, rel.Namespace, ref)
+		metadata, err := o.getMetadata(ctx, rel.Namespace, ref)
 		if err != nil {
 			return err
 		}
-		if m == nil {
+		if metadata == nil {
 			continue
 		}
-		if err := o.addCopy(ctx, w, m, ref, true); err != nil {
+		if err := o.addCopy(ctx, w, metadata, ref, true); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (o *Observer) addCopy(ctx context.Context, w *world.World, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, needed bool) error {
-	c := world.Copy{
-		ConfigRef: ref, UID: string(m.UID), ResourceVersion: m.ResourceVersion,
-		Foreign: m.Labels[v1alpha1.ReleaseLabel] != w.Release.Name, Unused: m.Labels[v1alpha1.UnusedLabel] != "",
+// addCopy adds a copy to the World. It reads the data only if the copy belongs to the Release, and a revision needs it.
+func (o *Observer) addCopy(
+	ctx context.Context, w *world.World, metadata *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, isNeeded bool,
+) error {
+	found := world.Copy{
+		ConfigRef:       ref,
+		UID:             string(metadata.UID),
+		ResourceVersion: metadata.ResourceVersion,
+		Foreign:         metadata.Labels[v1alpha1.ReleaseLabel] != w.Release.Name,
+		Unused:          metadata.Labels[v1alpha1.UnusedLabel] != "",
 	}
-	if needed && !c.Foreign {
-		contents, err := o.contents(ctx, m, ref, nil)
+	if isNeeded && !found.Foreign {
+		contents, err := o.readContents(ctx, metadata, ref, nil)
 		switch {
 		case apierrors.IsNotFound(err):
 			return nil
-		case unreadable(err):
-			c.Unread = true
+		case isPermanentError(err):
+			found.Unread = true
 		case err != nil:
 			return err
 		}
-		c.Hash = cmp.Or(contents.secret.Seal.Approved, contents.hash)
+		found.Hash = cmp.Or(contents.secret.Seal.Approved, contents.hash)
 		if ref.Kind == v1alpha1.Secret {
 			w.Config.Secrets.Copies[ref.Name] = contents.secret
 		}
 	}
-	w.Config.Copies = append(w.Config.Copies, c)
+	w.Config.Copies = append(w.Config.Copies, found)
 	return nil
 }
 
-// metadata returns the metadata of an object, or nil if it does not exist. It asks the API
-// server before it reports that, because the cache can be late and does not contain all objects.
+// getMetadata returns the metadata of an object, or nil if it does not exist. It asks the API
+// server before it returns nil, because the cache can be late and does not contain all objects.
 //
 //guard:i14
-func (o *Observer) metadata(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (*metav1.PartialObjectMetadata, error) {
+func (o *Observer) getMetadata(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (*metav1.PartialObjectMetadata, error) {
 	key := client.ObjectKey{Namespace: namespace, Name: ref.Name}
 	for _, reader := range []client.Reader{o.Client, o.Live} {
-		m := &metav1.PartialObjectMetadata{}
-		m.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(ref.Kind)))
-		err := reader.Get(ctx, key, m)
+		metadata := &metav1.PartialObjectMetadata{}
+		metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(ref.Kind)))
+		err := reader.Get(ctx, key, metadata)
 		if err == nil {
-			return m, nil
+			return metadata, nil
 		}
 		if !apierrors.IsNotFound(err) {
 			return nil, fmt.Errorf("get the metadata of %s %s: %w", ref.Kind, key, err)
@@ -238,17 +287,19 @@ func (o *Observer) metadata(ctx context.Context, namespace string, ref v1alpha1.
 	return nil, nil
 }
 
-// contents returns the hash and keys of an object, from its version in the metadata or a later
-// one.
-func (o *Observer) contents(ctx context.Context, m *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, error) {
-	if known, ok := o.Memory.get(m, ref, keys); ok && known.scope == o.scope {
+// readContents describes the data of a ConfigMap or Secret, at the version in the metadata or a later one. It asks the API
+// server only if the Memory lacks the answer.
+func (o *Observer) readContents(
+	ctx context.Context, metadata *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, keys []configcopy.Key,
+) (Contents, error) {
+	if known, ok := o.Memory.get(metadata, ref, keys); ok && known.scope == o.scope {
 		return known, nil
 	}
-	object := caches.BlankConfig(m.Namespace, ref)
+	object := caches.BlankConfig(metadata.Namespace, ref)
 	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(object), object); err != nil {
-		return Contents{}, fmt.Errorf("get %s %s/%s: %w", ref.Kind, m.Namespace, ref.Name, err)
+		return Contents{}, fmt.Errorf("get %s %s/%s: %w", ref.Kind, metadata.Namespace, ref.Name, err)
 	}
-	contents, err := o.hash(object, keys)
+	contents, err := o.describeData(object, keys)
 	if err != nil {
 		return Contents{}, err
 	}
@@ -256,19 +307,25 @@ func (o *Observer) contents(ctx context.Context, m *metav1.PartialObjectMetadata
 	return contents, nil
 }
 
-func (o *Observer) hash(object client.Object, keys []configcopy.Key) (Contents, error) {
-	sum, err := o.Hasher.Of(object)
+// describeData hashes the data of a ConfigMap or Secret, looks for keys in it, and verifies who changed it.
+func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (Contents, error) {
+	hash, err := o.Hasher.Of(object)
 	if err != nil {
 		return Contents{}, fmt.Errorf("hash the data of %s/%s: %w", object.GetNamespace(), object.GetName(), err)
 	}
-	contents := Contents{hash: sum, scope: o.scope}
+	contents := Contents{hash: hash, scope: o.scope}
 	switch object := object.(type) {
 	case *corev1.ConfigMap:
-		contents.keys, contents.changes = has(keys, object.Data, object.BinaryData), o.Verifier.ConfigChanges(o.scope, v1alpha1.ConfigMap, object, o.Hasher.ForReceipt(sum))
+		contents.keys = findKeys(keys, object.Data, object.BinaryData)
+		contents.changes = o.Verifier.ConfigChanges(o.scope, v1alpha1.ConfigMap, object, o.Hasher.ForReceipt(hash))
 	case *corev1.Secret:
-		contents.keys, contents.changes = has(keys, object.StringData, object.Data), o.Verifier.ConfigChanges(o.scope, v1alpha1.Secret, object, o.Hasher.ForReceipt(sum))
+		contents.keys = findKeys(keys, object.StringData, object.Data)
+		contents.changes = o.Verifier.ConfigChanges(o.scope, v1alpha1.Secret, object, o.Hasher.ForReceipt(hash))
 		contents.secret = configcopy.Secret{
-			Hash: sum, Values: o.Hasher.Values(object, contents.changes), Managed: configcopy.Managed(object), Seal: o.Hasher.SealOf(object),
+			Hash:    hash,
+			Values:  o.Hasher.Values(object, contents.changes),
+			Managed: configcopy.Managed(object),
+			Seal:    o.Hasher.SealOf(object),
 		}
 		for i := range contents.changes {
 			contents.changes[i].Keys = nil // Values has all that matters of them, in less memory

@@ -20,18 +20,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// jobs reads the Jobs of checks and steps. If the status names a Job that is not in the cache, it asks the
+// readJobs reads the Jobs of checks and steps. If the status names a Job that is not in the cache, it asks the
 // API server. The cache can be late, and has only Jobs with the Release's label.
 //
 //guard:i8
-func (o *Observer) jobs(ctx context.Context, w *world.World, pods []corev1.Pod) error {
+func (o *Observer) readJobs(ctx context.Context, w *world.World, pods []corev1.Pod) error {
 	rel := &w.Release
 	var jobs batchv1.JobList
-	if err := o.Client.List(ctx, &jobs, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}); err != nil {
+	err := o.Client.List(ctx, &jobs, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name})
+	if err != nil {
 		return fmt.Errorf("list Jobs of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
-	for _, name := range unfinished(&rel.Status) {
-		if slices.ContainsFunc(jobs.Items, func(j batchv1.Job) bool { return j.Name == name }) {
+
+	for _, name := range unfinishedJobNames(&rel.Status) {
+		if slices.ContainsFunc(jobs.Items, func(job batchv1.Job) bool { return job.Name == name }) {
 			continue
 		}
 		var job batchv1.Job
@@ -44,6 +46,7 @@ func (o *Observer) jobs(ctx context.Context, w *world.World, pods []corev1.Pod) 
 		}
 		jobs.Items = append(jobs.Items, job)
 	}
+
 	for i := range jobs.Items {
 		w.Jobs = append(w.Jobs, jobOf(rel, &jobs.Items[i], pods))
 	}
@@ -51,16 +54,16 @@ func (o *Observer) jobs(ctx context.Context, w *world.World, pods []corev1.Pod) 
 	return nil
 }
 
-// unfinished returns the names of the Jobs of checks and steps that have no result yet.
+// unfinishedJobNames returns the names of the Jobs of checks and steps that have no result yet.
 //
 //guard:i20
-func unfinished(st *v1alpha1.ReleaseStatus) (names []string) {
-	for _, c := range st.Checks {
-		if c.Job != nil && c.State != v1alpha1.CheckPassed && c.State != v1alpha1.CheckFailed {
-			names = append(names, c.Job.Name)
+func unfinishedJobNames(status *v1alpha1.ReleaseStatus) (names []string) {
+	for _, check := range status.Checks {
+		if check.Job != nil && check.State != v1alpha1.CheckPassed && check.State != v1alpha1.CheckFailed {
+			names = append(names, check.Job.Name)
 		}
 	}
-	for _, step := range st.Steps {
+	for _, step := range status.Steps {
 		if step.CompletionTime == nil {
 			names = append(names, step.Job.Name)
 		}
@@ -68,52 +71,76 @@ func unfinished(st *v1alpha1.ReleaseStatus) (names []string) {
 	return names
 }
 
+// jobOf describes a Job. pods are all Pods of the Release.
+//
 //guard:i8
-func jobOf(rel *v1alpha1.Release, j *batchv1.Job, pods []corev1.Pod) world.Job {
+func jobOf(rel *v1alpha1.Release, object *batchv1.Job, pods []corev1.Pod) world.Job {
 	job := world.Job{
-		Name: j.Name, UID: string(j.UID), ResourceVersion: j.ResourceVersion, Terminating: j.DeletionTimestamp != nil, CreationTime: j.CreationTimestamp.Time,
-		Task:    world.Task{Check: j.Labels[v1alpha1.CheckLabel], Step: j.Labels[v1alpha1.StepLabel], Digest: j.Annotations[v1alpha1.DigestAnnotation]},
-		Targets: j.Annotations[v1alpha1.TargetsAnnotation], Suspended: ptr.Deref(j.Spec.Suspend, false),
+		Name:            object.Name,
+		UID:             string(object.UID),
+		ResourceVersion: object.ResourceVersion,
+		Terminating:     object.DeletionTimestamp != nil,
+		CreationTime:    object.CreationTimestamp.Time,
+		Task: world.Task{
+			Check:  object.Labels[v1alpha1.CheckLabel],
+			Step:   object.Labels[v1alpha1.StepLabel],
+			Digest: object.Annotations[v1alpha1.DigestAnnotation],
+		},
+		Targets:   object.Annotations[v1alpha1.TargetsAnnotation],
+		Suspended: ptr.Deref(object.Spec.Suspend, false),
 	}
-	job.Foreign = j.Labels[v1alpha1.ReleaseLabel] != rel.Name || job.Step == "" && !metav1.IsControlledBy(j, rel) // a step outlives its owner
-	for _, c := range j.Status.Conditions {
+	lacksOwner := job.Step == "" && !metav1.IsControlledBy(object, rel) // a step outlives its owner
+	job.Foreign = object.Labels[v1alpha1.ReleaseLabel] != rel.Name || lacksOwner
+
+	status := &object.Status
+	for _, c := range status.Conditions {
 		if c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) {
-			job.Done, job.Succeeded, job.Reason = true, c.Type == batchv1.JobComplete, c.Reason
+			job.Done = true
+			job.Succeeded = c.Type == batchv1.JobComplete
+			job.Reason = c.Reason
 			job.TestFailed = c.Reason == batchv1.JobReasonPodFailurePolicy
 		}
 	}
-	var own []*corev1.Pod
+
+	var ownPods []*corev1.Pod
 	for i := range pods {
-		if metav1.IsControlledBy(&pods[i], j) {
-			own = append(own, &pods[i])
+		if metav1.IsControlledBy(&pods[i], object) {
+			ownPods = append(ownPods, &pods[i])
 		}
 	}
 	// Kubernetes writes the start time together with the number of the Pods that it has created.
-	job.CannotCreatePod = len(own) == 0 && j.Status.StartTime != nil && j.Status.Active+j.Status.Failed+j.Status.Succeeded == 0
-	slices.SortStableFunc(own, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
-	for _, pod := range own { // the last try explains a failure
-		readTest(&job, pod)
+	job.CannotCreatePod = len(ownPods) == 0 && status.StartTime != nil && status.Active+status.Failed+status.Succeeded == 0
+	slices.SortStableFunc(ownPods, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	for _, pod := range ownPods { // the last try explains a failure
+		addTestState(&job, pod)
 	}
 	return job
 }
 
-// readTest adds what a Pod says about its Job. Kubernetes never finishes a Job whose sidecar keeps running, so the
+// addTestState adds what a Pod says about its Job. Kubernetes never finishes a Job whose sidecar keeps running, so the
 // containers of the test decide then.
 //
 //guard:i8
-func readTest(job *world.Job, pod *corev1.Pod) {
-	switch state, since := caches.TestStateOf(pod); state {
+func addTestState(job *world.Job, pod *corev1.Pod) {
+	state, since := caches.TestStateOf(pod)
+	switch state {
 	case caches.TestWaits:
 	case caches.TestInterrupted:
 		job.Interrupted = true
 	case caches.TestStarted:
-		job.Started, job.RunningSince = true, since
+		job.Started = true
+		job.RunningSince = since
 	case caches.TestPassed, caches.TestFailed:
-		if job.Started = true; !job.Done {
-			job.Done, job.SidecarStillRuns, job.Succeeded, job.TestFailed = true, true, state == caches.TestPassed, state == caches.TestFailed
+		job.Started = true
+		if !job.Done {
+			job.Done = true
+			job.SidecarStillRuns = true
+			job.Succeeded = state == caches.TestPassed
+			job.TestFailed = state == caches.TestFailed
 		}
 	}
 	if !job.Succeeded {
-		job.Trouble, job.Logs = cmp.Or(caches.Trouble(pod), job.Trouble), cmp.Or(caches.Logs(pod), job.Logs)
+		job.Trouble = cmp.Or(caches.Trouble(pod), job.Trouble)
+		job.Logs = cmp.Or(caches.Logs(pod), job.Logs)
 	}
 }

@@ -17,28 +17,36 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// manifest reads what people wrote for a Service, and who changed its ports.
-func (o *Observer) manifest(w *world.World, svc *corev1.Service) world.Manifest {
-	m := world.Manifest{Selector: servicespec.Selector(svc), Ports: servicespec.WaitingPorts(svc), OperatorEntry: servicespec.OperatorEntry(svc)}
-	if m.WantedPortsHash, m.ServedPortsHash = servicespec.RevisionHashes(svc); m.Ports != nil {
-		hash := servicespec.Hash(m.Ports.WithDefaults())
-		w.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}] = o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, hash)
+// readManifest returns what people wrote for a Service. If ports wait for a promotion, it adds to the World who changed them.
+func (o *Observer) readManifest(w *world.World, svc *corev1.Service) world.Manifest {
+	manifest := world.Manifest{
+		Selector:      servicespec.Selector(svc),
+		Ports:         servicespec.WaitingPorts(svc),
+		OperatorEntry: servicespec.OperatorEntry(svc),
 	}
-	return m
+	manifest.WantedPortsHash, manifest.ServedPortsHash = servicespec.RevisionHashes(svc)
+	if manifest.Ports != nil {
+		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
+		hash := servicespec.Hash(manifest.Ports.WithDefaults())
+		w.Config.Changes[ref] = o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, hash)
+	}
+	return manifest
 }
 
-// otherServices finds the Services that select the Pods of the template, although the Release does not switch them.
-func (o *Observer) otherServices(ctx context.Context, w *world.World) error {
-	labels := w.Spec.BlueGreenTemplate().Labels
-	for _, key := range slices.Sorted(maps.Keys(labels)) {
+// findOtherServices finds the Services that select the Pods of the template, although the Release does not switch them.
+func (o *Observer) findOtherServices(ctx context.Context, w *world.World) error {
+	namespace := w.Release.Namespace
+	podLabels := w.Spec.BlueGreenTemplate().Labels
+	for _, key := range slices.Sorted(maps.Keys(podLabels)) {
 		var list corev1.ServiceList
-		if err := o.Client.List(ctx, &list, client.InNamespace(w.Release.Namespace), caches.Selecting(key, labels[key]), client.UnsafeDisableDeepCopy); err != nil {
-			return fmt.Errorf("list the Services of namespace %s: %w", w.Release.Namespace, err)
+		err := o.Client.List(ctx, &list, client.InNamespace(namespace), caches.Selecting(key, podLabels[key]), client.UnsafeDisableDeepCopy)
+		if err != nil {
+			return fmt.Errorf("list the Services of namespace %s: %w", namespace, err)
 		}
 		for i := range list.Items {
 			svc := &list.Items[i]
-			known := func(s world.Service) bool { return s.Name == svc.Name || s.Preview.Name == svc.Name }
-			if world.SelectorMatches(svc.Spec.Selector, labels) && !slices.ContainsFunc(w.Services, known) {
+			hasName := func(known world.Service) bool { return known.Name == svc.Name || known.Preview.Name == svc.Name }
+			if world.SelectorMatches(svc.Spec.Selector, podLabels) && !slices.ContainsFunc(w.Services, hasName) {
 				w.OtherServices = append(w.OtherServices, svc.Name)
 			}
 		}

@@ -5,7 +5,6 @@ package observe
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"maps"
 	"slices"
 	"strconv"
@@ -31,9 +30,9 @@ type Contents struct {
 	// keys are the keys that templates use, and whether the object has them. Other keys are not
 	// remembered, because there can be thousands.
 	keys map[string]bool
-	// changes are the recorded changes of the data.
+	// changes are the changes of the data that the webhook has signed.
 	changes []configcopy.Change
-	// scope is that of the receipts when the operator verified them.
+	// scope is the scope with which the operator verified the receipts of these changes.
 	scope string
 	// secret describes a Secret key by key.
 	secret configcopy.Secret
@@ -43,13 +42,14 @@ type Contents struct {
 // unchanged objects again. The zero value is ready to use. A nil Memory remembers nothing.
 type Memory struct {
 	mu    sync.Mutex
-	known map[objectKey]entry
+	known map[objectKey]memoryEntry
 
 	// revisions has the data of ControllerRevisions, by their UIDs.
-	revisions recent[types.UID, *revision.Stored]
-	// verified has each version of a ConfigMap with attestations. statements has only those that a Release has needed.
-	verified   recent[string, verified]
-	statements recent[[sha256.Size]byte, *attestation.Statement]
+	revisions lruCache[types.UID, *revision.Stored]
+	// verified has each version of a ConfigMap with attestations.
+	verified lruCache[string, verifiedConfigMap]
+	// statements has only those statements of the attestations that a Release has needed.
+	statements lruCache[statementHash, *attestation.Statement]
 }
 
 type objectKey struct {
@@ -57,49 +57,51 @@ type objectKey struct {
 	ref       v1alpha1.ConfigRef
 }
 
-type entry struct {
+type memoryEntry struct {
 	version  string
 	contents Contents
 }
 
-// versionOf changes whenever the hashed part of an object does. Writes of a status leave the generation as it is.
+// versionOf changes whenever the hashed fields of an object do. Writes of a status leave the generation as it is.
 //
 //guard:i1
-func versionOf(o client.Object) string {
-	switch o.(type) {
+func versionOf(object client.Object) string {
+	switch object.(type) {
 	case *v1alpha1.Release, *appsv1.Deployment:
-		return string(o.GetUID()) + "/" + strconv.FormatInt(o.GetGeneration(), 10)
+		return string(object.GetUID()) + "/" + strconv.FormatInt(object.GetGeneration(), 10)
 	}
-	return o.GetResourceVersion()
+	return object.GetResourceVersion()
 }
 
+// get returns the Contents of this version of an object. It returns false unless they say for each key whether it exists.
+//
 //guard:i1
-func (m *Memory) get(o client.Object, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, bool) {
+func (m *Memory) get(object client.Object, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, bool) {
 	if m == nil {
 		return Contents{}, false
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	e, has := m.known[objectKey{o.GetNamespace(), ref}]
-	if !has || e.version != versionOf(o) {
+	entry, has := m.known[objectKey{object.GetNamespace(), ref}]
+	if !has || entry.version != versionOf(object) {
 		return Contents{}, false
 	}
 	for _, key := range keys {
-		if _, known := e.contents.keys[key.Name]; !known {
+		if _, known := entry.contents.keys[key.Name]; !known {
 			return Contents{}, false
 		}
 	}
-	return e.contents, true
+	return entry.contents, true
 }
 
-func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents) {
+func (m *Memory) put(object client.Object, ref v1alpha1.ConfigRef, contents Contents) {
 	if m == nil {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.known == nil {
-		m.known = map[objectKey]entry{}
+		m.known = map[objectKey]memoryEntry{}
 	}
 	for other := range m.known {
 		if len(m.known) < memoryLimit {
@@ -107,11 +109,25 @@ func (m *Memory) put(o client.Object, ref v1alpha1.ConfigRef, contents Contents)
 		}
 		delete(m.known, other)
 	}
-	at := objectKey{o.GetNamespace(), ref}
-	if e := m.known[at]; e.version == versionOf(o) {
-		maps.Copy(contents.keys, e.contents.keys)
+
+	key := objectKey{object.GetNamespace(), ref}
+	if old := m.known[key]; old.version == versionOf(object) {
+		maps.Copy(contents.keys, old.contents.keys) // another template can use other keys of this object
 	}
-	m.known[at] = entry{versionOf(o), contents}
+	m.known[key] = memoryEntry{versionOf(object), contents}
+}
+
+// hashOnce returns the hash of this version of an object. It calls compute only for a new version.
+func (m *Memory) hashOnce(kind v1alpha1.ConfigKind, object client.Object, compute func() (string, error)) (string, error) {
+	ref := v1alpha1.ConfigRef{Kind: kind, Name: object.GetName()}
+	if known, has := m.get(object, ref, nil); has {
+		return known.hash, nil
+	}
+	hash, err := compute()
+	if err == nil {
+		m.put(object, ref, Contents{hash: hash})
+	}
+	return hash, err
 }
 
 func sortedRefs(set sets.Set[v1alpha1.ConfigRef]) []v1alpha1.ConfigRef {
@@ -120,25 +136,13 @@ func sortedRefs(set sets.Set[v1alpha1.ConfigRef]) []v1alpha1.ConfigRef {
 	})
 }
 
-// has reports which of the keys the data of an object contains.
-func has[T, B any](keys []configcopy.Key, data map[string]T, binary map[string]B) map[string]bool {
+// findKeys reports which of the keys the data of an object contains.
+func findKeys[T, B any](keys []configcopy.Key, text map[string]T, binary map[string]B) map[string]bool {
 	found := make(map[string]bool, len(keys))
 	for _, key := range keys {
-		_, text := data[key.Name]
-		_, bytes := binary[key.Name]
-		found[key.Name] = text || bytes
+		_, inText := text[key.Name]
+		_, inBinary := binary[key.Name]
+		found[key.Name] = inText || inBinary
 	}
 	return found
-}
-
-// hash returns the hash of this version of an object. It calls compute only for a new version.
-func (m *Memory) hash(kind v1alpha1.ConfigKind, o client.Object, compute func() (string, error)) (sum string, err error) {
-	ref := v1alpha1.ConfigRef{Kind: kind, Name: o.GetName()}
-	if known, has := m.get(o, ref, nil); has {
-		return known.hash, nil
-	}
-	if sum, err = compute(); err == nil {
-		m.put(o, ref, Contents{hash: sum})
-	}
-	return sum, err
 }

@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// namespace reads what the ReleaseIndex says about the namespace of the Release.
+// readReleaseIndex reads what the ReleaseIndex says about the namespace of the Release.
 //
 //guard:i1
-func (o *Observer) namespace(ctx context.Context, w *world.World) error {
+func (o *Observer) readReleaseIndex(ctx context.Context, w *world.World) error {
 	o.index = &v1alpha1.ReleaseIndex{}
 	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: v1alpha1.IndexName}
 	if err := o.Client.Get(ctx, key, o.index, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
@@ -25,6 +25,7 @@ func (o *Observer) namespace(ctx context.Context, w *world.World) error {
 	o.scope = receipt.Scope(o.Cluster, string(o.index.UID))
 	w.Namespace = world.NamespaceInspection{Passed: o.index.Inspected, BlockingObject: o.index.Planted, UntrustedNames: o.index.Spent}
 	w.IndexFull = o.index.Full()
-	w.NotInIndex, w.RevisionOfDeletedRelease = !o.index.Releases[w.Release.Name], o.index.Left[w.Release.Name]
+	w.NotInIndex = !o.index.Releases[w.Release.Name]
+	w.RevisionOfDeletedRelease = o.index.Left[w.Release.Name]
 	return nil
 }

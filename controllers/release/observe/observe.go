@@ -3,7 +3,7 @@
 
 // Package observe reads everything that a decision about a Release depends on, and returns it as a World:
 //
-//	w, err := observer.Read(ctx, release, results, time.Now())
+//	w, err := observer.Read(ctx, release, checkResults, time.Now())
 //	decision := rollout.Decide(w)
 //
 // It reads mostly from the cache. A cache can be late, so the package asks the API server where an outdated
@@ -39,7 +39,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// Observer reads a World.
+// Observer reads a World. It keeps state during a Read, so two goroutines cannot share it.
 type Observer struct {
 	// Client reads from the cache.
 	Client client.Reader
@@ -63,8 +63,9 @@ type Observer struct {
 	// Written are the colors whose Deployment this process has written for the Release. Client has these writes.
 	Written map[v1alpha1.Color]world.TemplateWrite
 
-	// index is the ReleaseIndex of the current Read, and scope is what receipts in its namespace must name.
+	// index is the ReleaseIndex of the current Read.
 	index *v1alpha1.ReleaseIndex
+	// scope names the cluster and that ReleaseIndex. The receipt of a change to an object counts only if it has this scope.
 	scope string
 }
 
@@ -72,38 +73,81 @@ type Observer struct {
 // means that a read failed and is worth a retry.
 func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (world.World, error) {
 	w := world.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, CheckResults: results}
-	if err := o.namespace(ctx, &w); err != nil {
-		return w, err
-	}
 	w.Release.Status = ownStatus(rel)
-	if err := o.resolveSpec(ctx, &w); err != nil {
-		return w, err
-	}
 
-	var policies v1alpha1.ApprovalPolicyList
-	if err := o.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
-		return w, fmt.Errorf("list ApprovalPolicies: %w", err)
+	// Each read adds to the World, and can use what the reads before it have added.
+	reads := []func(context.Context, *world.World) error{
+		// 1. The spec, the policies and the votes. The ReleaseIndex is first, because it gives the scope for the receipts on
+		// other objects. The list of authors is signed for the SpecHash of the written spec, so verifyReceipts has to run after
+		// resolveSpec has set that hash, and before 3 can replace it.
+		o.readReleaseIndex,
+		o.resolveSpec,
+		o.readPolicies,
+		o.verifyReceipts,
+
+		// 2. The running objects. The stored revisions name parts that the spec no longer has, so they come before the workloads.
+		// The Services are last, because the Pods tell which color an endpoint belongs to.
+		o.readStoredRevisions,
+		o.readWorkloads,
+		o.readServices,
+
+		// 3. The revision of the spec. Its hash covers the ports of the Services above. The rotating copies are first, because
+		// they tell whether a changed Secret is a new revision. ignoreStepsLeftByRollback can replace the RevisionHash and the
+		// wanted copies, so every other read that uses them comes later.
+		o.readRotatingCopies,
+		o.readConfigAndHashRevision,
+		o.ignoreStepsLeftByRollback,
+
+		// 4. The revision that ran before the Release existed. The search for other workloads has to know whether there is one.
+		o.readInitialRevision,
+		o.findOtherWorkloadsBehindServices,
+
+		// 5. The remaining ConfigMaps and Secrets. Only after 3 and 4 is it known which Secrets are still unread, and which
+		// copies the revisions need.
+		o.readEarlierSecrets,
+		o.readCopies,
+
+		// 6. The rest. These reads use the results above, but not those of each other. So they can run in any order.
+		o.readAttestations,
+		o.readFormerSources,
+		o.findSharedBudget,
+		o.readBackupIfRestored,
 	}
-	w.Policies = approval.Applicable(policies.Items, rel.Namespace)
-	w.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
-	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
-	w.BreakGlassReviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
-	w.Authors = world.Authors(receipt.KnownAuthors(rel, w.SpecHash, o.Cluster, o.Verifier))
-	w.OtherWorkloads = otherworkloads.RulesOf(policies.Items, rel.Namespace)
-	// Each read needs what the earlier ones have found.
-	for _, read := range []func(context.Context, *world.World) error{
-		o.revisions, o.workloads, o.services, o.rotatingCopies, o.config, o.stepsLeftBehind, o.arrived, o.strangers, o.earlierSecrets, o.copies, o.attestations, o.formerSources, o.budgets, o.restore,
-	} {
+	for _, read := range reads {
 		if err := read(ctx, &w); err != nil {
 			return w, err
 		}
 	}
-	keepSize(&w)
-	o.autoscaler(ctx, rel, &w)
+
+	// These two cannot fail. They need the colors and the hash of the revision.
+	keepReplicasIfUnknown(&w)
+	o.findIneffectiveAutoscaler(ctx, &w)
 	return w, nil
 }
 
-// resolveSpec reads the objects that the spec names, and sets the Spec, the SpecHash and the Problems of the World.
+// readPolicies reads what the ApprovalPolicies require in the namespace of the Release.
+func (o *Observer) readPolicies(ctx context.Context, w *world.World) error {
+	var policies v1alpha1.ApprovalPolicyList
+	if err := o.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		return fmt.Errorf("list ApprovalPolicies: %w", err)
+	}
+	w.Policies = approval.Applicable(policies.Items, w.Release.Namespace)
+	w.OtherWorkloads = otherworkloads.RulesOf(policies.Items, w.Release.Namespace)
+	return nil
+}
+
+// verifyReceipts reads the annotations of the Release that the webhook has signed. An invalid receipt is part of the
+// result, and no error.
+func (o *Observer) verifyReceipts(_ context.Context, w *world.World) error {
+	rel := &w.Release
+	w.Votes = receipt.Votes(rel, o.Cluster, o.Verifier)
+	w.BreakGlassRequests = receipt.BreakGlassRequests(rel, o.Cluster, o.Verifier)
+	w.BreakGlassReviews = receipt.Reviews(rel, o.Cluster, o.Verifier)
+	w.Authors = world.Authors(receipt.KnownAuthors(rel, w.SpecHash, o.Cluster, o.Verifier))
+	return nil
+}
+
+// resolveSpec reads the objects that the spec names, and sets the Spec, the SpecHash and the SpecProblems of the World.
 //
 //guard:i1
 func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
@@ -112,7 +156,7 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	if err != nil {
 		return err
 	}
-	w.SpecHash, err = o.Memory.hash("Release", &w.Release, func() (string, error) { return digest.SpecHash(written) })
+	w.SpecHash, err = o.Memory.hashOnce("Release", &w.Release, func() (string, error) { return digest.SpecHash(written) })
 	if err != nil {
 		problems = append(problems, err.Error())
 	}

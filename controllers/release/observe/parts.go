@@ -23,71 +23,85 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// parts reads the Deployments and CronJobs of the parts. These are the parts of the spec, and those that are active or can become active in this decision.
-func (o *Observer) parts(ctx context.Context, w *world.World, pods []corev1.Pod) error {
-	ids, err := o.labeledParts(ctx, &w.Release)
+// readParts reads the Deployments and CronJobs of the parts, and which copies they still use. pods are all Pods of the Release.
+func (o *Observer) readParts(ctx context.Context, w *world.World, pods []corev1.Pod) error {
+	labeled, err := o.listLabeledParts(ctx, &w.Release)
 	if err != nil {
 		return err
 	}
-	for _, part := range w.Spec.Parts() {
-		ids = append(ids, world.IDOf(part.Workload))
-	}
-	var needed []v1alpha1.Workload
-	for _, r := range w.Release.Status.PromotedRevisions() {
-		if stored := w.StoredRevision(r.Digest); stored != nil && (r.Digest != w.Release.Status.RollbackTarget() || w.Release.Status.Switch.IsPatchingServices()) {
-			needed = append(needed, stored.Parts()...)
-		}
-	}
-	for _, p := range needed {
-		ids = append(ids, world.IDOf(p))
-	}
+	ids := slices.Concat(labeled, neededParts(w))
 	slices.SortFunc(ids, func(a, b world.PartID) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
 	for _, id := range slices.Compact(ids) {
-		if err := o.part(ctx, w, id, pods); err != nil {
+		if err := o.readPart(ctx, w, id, pods); err != nil {
 			return err
 		}
 	}
+
 	for i := range pods {
-		if p := &pods[i]; p.Labels[v1alpha1.PartLabel] != "" && p.Status.Phase != corev1.PodSucceeded && p.Status.Phase != corev1.PodFailed {
-			useCopies(w, p, p.Spec)
+		pod := &pods[i]
+		if pod.Labels[v1alpha1.PartLabel] != "" && !hasEnded(pod) {
+			addPartCopies(w, pod, pod.Spec)
 		}
 	}
-	return o.partJobs(ctx, w)
+	return o.readPartJobs(ctx, w)
 }
 
-// labeledParts finds the parts that have an object, whether or not a revision still has them.
-func (o *Observer) labeledParts(ctx context.Context, rel *v1alpha1.Release) (ids []world.PartID, err error) {
+// neededParts returns the parts of the spec, and those that are active or can become active in this decision.
+func neededParts(w *world.World) (ids []world.PartID) {
+	for _, part := range w.Spec.Parts() {
+		ids = append(ids, world.IDOf(part.Workload))
+	}
+	status := &w.Release.Status
+	for _, promoted := range status.PromotedRevisions() {
+		stored := w.StoredRevision(promoted.Digest)
+		if stored == nil {
+			continue
+		}
+		if promoted.Digest == status.RollbackTarget() && !status.Switch.IsPatchingServices() {
+			continue // the previous revision becomes active only after a switch
+		}
+		for _, part := range stored.Parts() {
+			ids = append(ids, world.IDOf(part))
+		}
+	}
+	return ids
+}
+
+// listLabeledParts finds the parts that have an object, whether or not a revision still has them.
+func (o *Observer) listLabeledParts(ctx context.Context, rel *v1alpha1.Release) (ids []world.PartID, err error) {
 	var deployments appsv1.DeploymentList
 	var cronJobs batchv1.CronJobList
-	if err := cmp.Or(o.listOwn(ctx, rel, &deployments), o.listOwn(ctx, rel, &cronJobs)); err != nil {
+	if err := cmp.Or(o.listLabeled(ctx, rel, &deployments), o.listLabeled(ctx, rel, &cronJobs)); err != nil {
 		return nil, err
 	}
-	add := func(kind v1alpha1.PartKind, m *metav1.ObjectMeta) {
-		if name := m.Labels[v1alpha1.PartLabel]; name != "" && m.Name == v1alpha1.PartName(rel.Name, name) {
+	addIfPart := func(kind v1alpha1.PartKind, metadata *metav1.ObjectMeta) {
+		if name := metadata.Labels[v1alpha1.PartLabel]; name != "" && metadata.Name == v1alpha1.PartName(rel.Name, name) {
 			ids = append(ids, world.PartID{Kind: kind, Name: name})
 		}
 	}
 	for i := range deployments.Items {
-		add(v1alpha1.PartWorker, &deployments.Items[i].ObjectMeta)
+		addIfPart(v1alpha1.PartWorker, &deployments.Items[i].ObjectMeta)
 	}
 	for i := range cronJobs.Items {
-		add(v1alpha1.PartCronJob, &cronJobs.Items[i].ObjectMeta)
+		addIfPart(v1alpha1.PartCronJob, &cronJobs.Items[i].ObjectMeta)
 	}
 	return ids, nil
 }
 
-// listOwn lists objects with the label of a Release. They share their memory with the cache.
-func (o *Observer) listOwn(ctx context.Context, rel *v1alpha1.Release, list client.ObjectList) error {
-	if err := o.Client.List(ctx, list, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}, client.UnsafeDisableDeepCopy); err != nil {
+// listLabeled lists objects with the label of a Release. They share their memory with the cache.
+func (o *Observer) listLabeled(ctx context.Context, rel *v1alpha1.Release, list client.ObjectList) error {
+	ofRelease := client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}
+	if err := o.Client.List(ctx, list, client.InNamespace(rel.Namespace), ofRelease, client.UnsafeDisableDeepCopy); err != nil {
 		return fmt.Errorf("read %T of Release %s/%s: %w", list, rel.Namespace, rel.Name, err)
 	}
 	return nil
 }
 
-// getAny reads an object, also if it lacks the label by which the cache would have it. Of a very large one, it
-// reads only the metadata.
-func (o *Observer) getAny(ctx context.Context, key client.ObjectKey, object client.Object) (exists bool, err error) {
-	if err = o.Client.Get(ctx, key, object); apierrors.IsNotFound(err) {
+// getCachedOrLive reads an object. The cache has only objects with a label, so it asks the API server about the others. Of a
+// very large object, it reads only the metadata.
+func (o *Observer) getCachedOrLive(ctx context.Context, key client.ObjectKey, object client.Object) (exists bool, err error) {
+	err = o.Client.Get(ctx, key, object)
+	if apierrors.IsNotFound(err) {
 		err = o.Live.Get(ctx, key, object)
 	}
 	if client.IgnoreNotFound(err) != nil && !apierrors.IsRequestEntityTooLargeError(err) {
@@ -96,81 +110,109 @@ func (o *Observer) getAny(ctx context.Context, key client.ObjectKey, object clie
 	return !apierrors.IsNotFound(err), nil
 }
 
-// part reads the object of one part. An object that a deleted Release has left is not foreign, so that the next
-// Release with this name can take it over.
+// readPart adds the object of one part to the World, if it exists.
 //
 //guard:i19
-func (o *Observer) part(ctx context.Context, w *world.World, id world.PartID, pods []corev1.Pod) error {
-	release, object := w.Release.Name, caches.BlankPart(&w.Release, id)
-	if exists, err := o.getAny(ctx, client.ObjectKeyFromObject(object), object); !exists {
+func (o *Observer) readPart(ctx context.Context, w *world.World, id world.PartID, pods []corev1.Pod) error {
+	object := caches.BlankPart(&w.Release, id)
+	exists, err := o.getCachedOrLive(ctx, client.ObjectKeyFromObject(object), object)
+	if !exists {
 		return err
 	}
-	owner, notes := object.GetLabels()[v1alpha1.ReleaseLabel], object.GetAnnotations()
-	p := world.Part{ID: id, Epoch: notes[v1alpha1.EpochAnnotation], Hash: notes[v1alpha1.PartHashAnnotation]}
-	p.Foreign = object.GetLabels()[v1alpha1.PartLabel] != id.Name || owner != "" && owner != release || footprint.Of(object) > 2*maxTemplate
-	if d, is := object.(*appsv1.Deployment); is { // nobody can change a selector
-		selector := d.Spec.Selector
-		p.Foreign = p.Foreign || selector == nil || len(selector.MatchExpressions) > 0 ||
-			!maps.Equal(selector.MatchLabels, map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.PartLabel: id.Name})
-	}
-	if p.Name, p.UID = object.GetName(), string(object.GetUID()); p.Foreign {
-		w.Parts = append(w.Parts, p)
+
+	annotations := object.GetAnnotations()
+	part := world.Part{ID: id, Epoch: annotations[v1alpha1.EpochAnnotation], Hash: annotations[v1alpha1.PartHashAnnotation]}
+	part.Name = object.GetName()
+	part.UID = string(object.GetUID())
+	part.Foreign = isForeignPart(object, w.Release.Name, id.Name)
+	if part.Foreign {
+		w.Parts = append(w.Parts, part)
 		return nil
 	}
+
 	switch object := object.(type) {
 	case *appsv1.Deployment:
-		fill(&p.Deployment, object)
-		p.RevisionHash, p.Pods = object.Spec.Template.Labels[v1alpha1.ContentLabel], podsOfWorker(pods, id.Name)
+		fillDeployment(&part.Deployment, object)
+		part.RevisionHash = object.Spec.Template.Labels[v1alpha1.ContentLabel]
+		part.Pods = podsOfWorker(pods, id.Name)
 	case *batchv1.CronJob:
-		p.Exists, p.ResourceVersion, p.Generation = object.DeletionTimestamp == nil, object.ResourceVersion, object.Generation
-		p.Template, p.HasJob = object.Spec.JobTemplate.Spec.Template, len(object.Status.Active) > 0
-		p.Suspended = object.Spec.Suspend != nil && *object.Spec.Suspend
+		part.Exists = object.DeletionTimestamp == nil
+		part.ResourceVersion = object.ResourceVersion
+		part.Generation = object.Generation
+		part.Template = object.Spec.JobTemplate.Spec.Template
+		part.HasJob = len(object.Status.Active) > 0
+		part.Suspended = object.Spec.Suspend != nil && *object.Spec.Suspend
 	}
-	p.Labeled, p.Content = owner == release, resolved.ContentOf(object)
-	p.TemplateHash, _ = o.Memory.hash(v1alpha1.ConfigKind("Part"+id.Kind), object, func() (string, error) { return world.StoredHash(object), nil })
-	useCopies(w, object, p.Template.Spec)
-	w.Parts = append(w.Parts, p)
+	part.Labeled = object.GetLabels()[v1alpha1.ReleaseLabel] == w.Release.Name
+	part.Content = resolved.ContentOf(object)
+	part.TemplateHash, _ = o.Memory.hashOnce(v1alpha1.ConfigKind("Part"+id.Kind), object, func() (string, error) {
+		return world.StoredHash(object), nil
+	})
+	addPartCopies(w, object, part.Template.Spec)
+	w.Parts = append(w.Parts, part)
 	return nil
 }
 
-// podsOfWorker returns the Pods of a worker. Those of a CronJob with the same name have no ContentLabel.
-func podsOfWorker(pods []corev1.Pod, name string) (out []world.Pod) {
-	for i := range pods {
-		if p := &pods[i]; p.Labels[v1alpha1.PartLabel] == name && p.Labels[v1alpha1.ContentLabel] != "" && metav1.GetControllerOf(p) != nil {
-			pod := podOf(p)
-			pod.RevisionHash = p.Labels[v1alpha1.ContentLabel]
-
-			out = append(out, pod)
-		}
+// isForeignPart reports whether an object has the name of a part, but the Release cannot use it. An object that a deleted
+// Release has left is not foreign, so that the next Release with this name can take it over.
+//
+//guard:i19
+func isForeignPart(object client.Object, release, part string) bool {
+	owner := object.GetLabels()[v1alpha1.ReleaseLabel]
+	belongsToOtherRelease := owner != "" && owner != release
+	if object.GetLabels()[v1alpha1.PartLabel] != part || belongsToOtherRelease || footprint.Of(object) > 2*maxTemplateBytes {
+		return true
 	}
-	slices.SortFunc(out, func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
-	return out
+	deployment, isDeployment := object.(*appsv1.Deployment)
+	if !isDeployment {
+		return false
+	}
+	// Nobody can change the selector of a Deployment, so it has to be right already.
+	selector := deployment.Spec.Selector
+	wanted := map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.PartLabel: part}
+	return selector == nil || len(selector.MatchExpressions) > 0 || !maps.Equal(selector.MatchLabels, wanted)
 }
 
-func useCopies(w *world.World, user metav1.Object, pod corev1.PodSpec) {
-	for _, ref := range caches.Copies(user, pod) {
+// podsOfWorker returns the Pods of a worker. Those of a CronJob with the same name have no ContentLabel.
+func podsOfWorker(pods []corev1.Pod, name string) (ofWorker []world.Pod) {
+	for i := range pods {
+		object := &pods[i]
+		contentHash := object.Labels[v1alpha1.ContentLabel]
+		if object.Labels[v1alpha1.PartLabel] == name && contentHash != "" && metav1.GetControllerOf(object) != nil {
+			pod := podOf(object)
+			pod.RevisionHash = contentHash
+			ofWorker = append(ofWorker, pod)
+		}
+	}
+	slices.SortFunc(ofWorker, func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	return ofWorker
+}
+
+// addPartCopies adds the copies that a Pod, a Job or the object of a part uses to the World. pod is its Pod spec.
+func addPartCopies(w *world.World, object metav1.Object, pod corev1.PodSpec) {
+	for _, ref := range caches.Copies(object, pod) {
 		if !slices.Contains(w.PartCopies, ref) {
 			w.PartCopies = append(w.PartCopies, ref)
 		}
 	}
 }
 
-// partJobs reads the unfinished Jobs of the CronJobs. They can start more Pods, with the copies of an earlier revision.
+// readPartJobs reads the unfinished Jobs of the CronJobs. They can start more Pods, with the copies of an earlier revision.
 //
 //guard:i19
-func (o *Observer) partJobs(ctx context.Context, w *world.World) error {
+func (o *Observer) readPartJobs(ctx context.Context, w *world.World) error {
 	var jobs batchv1.JobList
-	if err := o.listOwn(ctx, &w.Release, &jobs); err != nil {
+	if err := o.listLabeled(ctx, &w.Release, &jobs); err != nil {
 		return err
 	}
 	for i := range jobs.Items {
-		j := &jobs.Items[i]
-		id := world.PartID{Kind: v1alpha1.PartCronJob, Name: j.Labels[v1alpha1.PartLabel]}
-		if id.Name == "" || jobOf(&w.Release, j, nil).Done {
+		job := &jobs.Items[i]
+		id := world.PartID{Kind: v1alpha1.PartCronJob, Name: job.Labels[v1alpha1.PartLabel]}
+		if id.Name == "" || jobOf(&w.Release, job, nil).Done {
 			continue
 		}
-		useCopies(w, j, j.Spec.Template.Spec)
-		if k := slices.IndexFunc(w.Parts, func(p world.Part) bool { return p.ID == id }); k >= 0 {
+		addPartCopies(w, job, job.Spec.Template.Spec)
+		if k := slices.IndexFunc(w.Parts, func(part world.Part) bool { return part.ID == id }); k >= 0 {
 			w.Parts[k].HasJob = true
 		}
 	}

@@ -25,8 +25,8 @@ import (
 func (o *Observer) readPartSource(
 	ctx context.Context, w *world.World, ref v1alpha1.Reference, objects *resolved.Objects,
 ) (problem string, err error) {
-	object := blank(ref.Kind)
-	source, changes, problem, err := o.reference(ctx, &w.Release, ref, object)
+	object := emptySource(ref.Kind)
+	source, changes, problem, err := o.readSource(ctx, &w.Release, ref, object)
 	if err != nil {
 		return "", err
 	}
@@ -35,7 +35,7 @@ func (o *Observer) readPartSource(
 		w.Config.Changes[ref.ConfigRef] = changes
 		switch object := object.(type) {
 		case *appsv1.Deployment:
-			err = o.oldPods(ctx, object, &source)
+			err = o.readWorkerReplicaSets(ctx, object, &source)
 		case *batchv1.CronJob:
 			if object.Status.LastScheduleTime != nil {
 				source.InitialContent = new(resolved.ContentOf(object))
@@ -48,28 +48,32 @@ func (o *Observer) readPartSource(
 	return problem, err
 }
 
-// oldPods reads the ReplicaSets of the Deployment of a worker. A paused Deployment gets no new ones, so one empty
-// answer is enough for each generation.
-func (o *Observer) oldPods(ctx context.Context, d *appsv1.Deployment, source *world.Source) error {
-	empty, quiet := v1alpha1.ConfigRef{Kind: "EmptySource", Name: d.Name}, source.PausedByRelease() && source.StatusIsCurrent && mirror.OwnPods(d) == 0
-	if _, known := o.Memory.get(d, empty, nil); known && quiet {
+// readWorkerReplicaSets reads the ReplicaSets of the Deployment in the workloadRef of a worker. A paused Deployment gets no
+// new ReplicaSets. So if the API server has none, the Memory keeps that answer for this generation of the Deployment.
+func (o *Observer) readWorkerReplicaSets(ctx context.Context, deployment *appsv1.Deployment, source *world.Source) error {
+	memoryKey := v1alpha1.ConfigRef{Kind: "EmptySource", Name: deployment.Name}
+	isPausedWithoutPods := source.PausedByRelease() && source.StatusIsCurrent && mirror.OwnPods(deployment) == 0
+	_, hadNoReplicaSets := o.Memory.get(deployment, memoryKey, nil)
+	if hadNoReplicaSets && isPausedWithoutPods {
 		return nil
 	}
-	serving, err := o.replicaSets(ctx, d, source, nil)
-	if serving != nil && bounded(serving.Spec.Template) == nil {
-		ran := resolved.ContentOf(d)
-		ran.Template = serving.Spec.Template
-		source.InitialContent = &ran
-		source.InitialHash, _ = digest.SourceHash(ran) // without a canonical form, the revision gets no digest either
+
+	serving, err := o.readReplicaSets(ctx, deployment, source, nil)
+	if serving != nil && checkSize(serving.Spec.Template) == nil {
+		content := resolved.ContentOf(deployment)
+		content.Template = serving.Spec.Template
+		source.InitialContent = &content
+		source.InitialHash, _ = digest.SourceHash(content) // without a canonical form, the revision gets no digest either
 	}
-	if err == nil && quiet && !source.HasTerminatingReplicaSet && len(source.ReplicaSets) == 0 {
-		o.Memory.put(d, empty, Contents{})
+	hasNoReplicaSets := !source.HasTerminatingReplicaSet && len(source.ReplicaSets) == 0
+	if err == nil && isPausedWithoutPods && hasNoReplicaSets {
+		o.Memory.put(deployment, memoryKey, Contents{})
 	}
 	return err
 }
 
-// blank returns an empty Deployment or CronJob.
-func blank(kind v1alpha1.ConfigKind) client.Object {
+// emptySource returns an empty Deployment or CronJob.
+func emptySource(kind v1alpha1.ConfigKind) client.Object {
 	if kind == v1alpha1.CronJobKind {
 		return &batchv1.CronJob{}
 	}

@@ -9,13 +9,15 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// restartRequest returns the newest request for a color, from its own or the referenced Deployment. Each write of
-// the color's template replaces its Pods, and so fulfills all earlier requests.
+// People can run kubectl rollout restart on shop-blue or on their own Deployment shop. pendingRestart returns
+// the newer of these requests. It ignores a request from before the operator last wrote the template of
+// shop-blue, because that write has already replaced the Pods.
 //
 //guard:i2
-func restartRequest(w *world.World, color *world.Deployment) restart.Request {
-	if !color.Exists {
+func pendingRestart(w *world.World, deployment *world.Deployment) restart.Request {
+	if !deployment.Exists {
 		return restart.Request{}
 	}
-	return w.NewestRestart(v1alpha1.ParseNumber(color.Template.Annotations[v1alpha1.WrittenAnnotation]), false, color.RestartRequest, w.Source.RestartRequest)
+	lastWrite := v1alpha1.ParseNumber(deployment.Template.Annotations[v1alpha1.WrittenAnnotation])
+	return w.NewestRestart(lastWrite, false, deployment.RestartRequest, w.Source.RestartRequest)
 }

@@ -22,23 +22,26 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// ownStatus returns the status of a Release. Of a status from a backup, it keeps only the history and the pending
-// reviews. All its hashes are for another UID and another key.
+// ownStatus returns the status of a Release. Of a status from a backup, it keeps only the counters, the history and the
+// pending reviews. All hashes in such a status are for another UID and another key.
 //
 //guard:i1
 func ownStatus(rel *v1alpha1.Release) v1alpha1.ReleaseStatus {
-	st := rel.Status
-	if st.UID == "" || st.UID == string(rel.UID) {
-		return st
+	status := rel.Status
+	if status.UID == "" || status.UID == string(rel.UID) {
+		return status
 	}
-	return v1alpha1.ReleaseStatus{Writes: st.Writes, Epoch: st.Epoch, History: st.History, Reviews: st.Reviews}
+	return v1alpha1.ReleaseStatus{Writes: status.Writes, Epoch: status.Epoch, History: status.History, Reviews: status.Reviews}
 }
 
-// restore reads the revision from a backup, if the Services of a Release without an active revision select one.
+// After a restore from a backup, the Release has no active revision, but its Services still select a color.
+// readBackupIfRestored reads the revision that runs in that color.
 //
 //guard:i1
-func (o *Observer) restore(ctx context.Context, w *world.World) error {
-	if st := &w.Release.Status; st.Active != nil || st.Switch != nil || w.HasNoServices() && w.RevisionOfDeletedRelease.Digest != "" {
+func (o *Observer) readBackupIfRestored(ctx context.Context, w *world.World) error {
+	status := &w.Release.Status
+	hasNameConflict := w.HasNoServices() && w.RevisionOfDeletedRelease.Digest != ""
+	if status.Active != nil || status.Switch != nil || hasNameConflict {
 		return nil
 	}
 	if err := o.awaitBackup(ctx, w); err != nil {
@@ -48,12 +51,13 @@ func (o *Observer) restore(ctx context.Context, w *world.World) error {
 	if color == "" {
 		return nil
 	}
+
 	confirmation := receipt.Confirmation(&w.Release, o.Cluster, o.Verifier)
 	w.Restore = &world.Restore{Color: color, Confirmed: confirmation.Digest, ConfirmedBy: confirmation.User}
-	if err := o.restoredRevision(ctx, w); err != nil {
+	if err := o.readRestoredRevision(ctx, w); err != nil {
 		return err
 	}
-	return o.restoredCopies(ctx, w)
+	return o.readRestoredCopies(ctx, w)
 }
 
 // awaitBackup returns an error if the cache has only the Service or only the Deployment of a backup so far. The
@@ -64,17 +68,22 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	for i := range w.Services {
 		svc := &w.Services[i]
+		selectsOwnColor := svc.Owner == rel.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green)
+
 		var missing client.Object
 		key := client.ObjectKey{Namespace: rel.Namespace, Name: svc.Name}
 		switch {
 		case !svc.Exists && (w.IsFromBackup(v1alpha1.Blue) || w.IsFromBackup(v1alpha1.Green)):
 			missing = &corev1.Service{}
-		case svc.Owner == rel.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green) && w.Deployment(svc.Color).ResourceVersion == "":
-			missing, key.Name = &appsv1.Deployment{}, world.DeploymentName(rel.Name, svc.Color)
+		case selectsOwnColor && w.Deployment(svc.Color).ResourceVersion == "":
+			missing = &appsv1.Deployment{}
+			key.Name = world.DeploymentName(rel.Name, svc.Color)
 		default:
 			continue
 		}
-		if err := o.Live.Get(ctx, key, missing); client.IgnoreNotFound(err) != nil && !apierrors.IsRequestEntityTooLargeError(err) {
+
+		err := o.Live.Get(ctx, key, missing)
+		if client.IgnoreNotFound(err) != nil && !apierrors.IsRequestEntityTooLargeError(err) {
 			return fmt.Errorf("get %s of a backup: %w", key, err)
 		}
 		if missing.GetLabels()[v1alpha1.ReleaseLabel] == rel.Name {
@@ -84,75 +93,94 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 	return nil
 }
 
-// restoredRevision reads the stored revision whose label the restored Pods have. Retries have the same label, and the
-// last one was promoted.
+// readRestoredRevision reads the stored revision whose label the restored Pods have. Retries of a revision have the same
+// label. It takes the last retry, because that one was promoted.
 //
 //guard:i1
-func (o *Observer) restoredRevision(ctx context.Context, w *world.World) error {
-	all, err := o.revisionObjects(ctx, &w.Release)
-	all = slices.DeleteFunc(all, func(r appsv1.ControllerRevision) bool {
-		return r.Labels[v1alpha1.RevisionLabel] != w.Deployment(w.Restore.Color).RevisionHash
+func (o *Observer) readRestoredRevision(ctx context.Context, w *world.World) error {
+	all, err := o.listControllerRevisions(ctx, &w.Release)
+	retries := slices.DeleteFunc(all, func(object appsv1.ControllerRevision) bool {
+		return object.Labels[v1alpha1.RevisionLabel] != w.Deployment(w.Restore.Color).RevisionHash
 	})
-	if len(all) == 0 {
+	if len(retries) == 0 {
 		return err
 	}
-	last := slices.MaxFunc(all, func(a, b appsv1.ControllerRevision) int {
+	last := slices.MaxFunc(retries, func(a, b appsv1.ControllerRevision) int {
 		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(a.Name, b.Name))
 	})
-	read, err := o.decode(ctx, &last)
-	if s := read.Stored; s != nil && read.Name == revision.ObjectName(w.Release.Name, s.Digest) && s.Workload(v1alpha1.BlueGreen, "") != nil {
-		w.Restore.Stored = s
+
+	decoded, err := o.decodeRevision(ctx, &last)
+	stored := decoded.Stored
+	matchesItsName := stored != nil && decoded.Name == revision.ObjectName(w.Release.Name, stored.Digest)
+	if matchesItsName && stored.Workload(v1alpha1.BlueGreen, "") != nil {
+		w.Restore.Stored = stored
 	}
 	return err
 }
 
-// restoredCopies reads the copies that the restored revision uses. The hash of a Secret depends on the key of the
+// readRestoredCopies reads the copies that the restored revision uses. The hash of a Secret depends on the key of the
 // cluster, so the operator computes each hash again.
 //
 //guard:i1
-func (o *Observer) restoredCopies(ctx context.Context, w *world.World) error {
-	rel, r := &w.Release, w.RestoredRevision()
-	config := slices.Clone(r.Config)
-	for _, workload := range r.Workloads { // without a stored revision, only the templates name the copies
-		for _, s := range configcopy.Sources(*workload.Pod()) {
-			if configcopy.IsCopyName(rel.Name, s.Name) && !slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool { return c.Kind == s.Kind && c.Copy == s.Name }) {
-				config = append(config, v1alpha1.ConfigCopy{Kind: s.Kind, Copy: s.Name})
-			}
-		}
-	}
-	for _, c := range config[:min(len(config), speccheck.MaxCopies)] {
+func (o *Observer) readRestoredCopies(ctx context.Context, w *world.World) error {
+	rel := &w.Release
+	copies := copiesUsedBy(w.RestoredRevision(), rel.Name)
+	for _, c := range copies[:min(len(copies), speccheck.MaxCopies)] {
 		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}
-		object, hash := caches.BlankConfig(rel.Namespace, ref), ""
+		object := caches.BlankConfig(rel.Namespace, ref)
+		var hash string
 		err := client.IgnoreNotFound(o.Live.Get(ctx, client.ObjectKeyFromObject(object), object))
 		if err == nil {
 			hash, err = o.Hasher.Of(object)
 		}
-		switch secret, is := object.(*corev1.Secret); {
-		case err != nil:
+		if err != nil {
 			return fmt.Errorf("read %s %s/%s: %w", ref.Kind, rel.Namespace, ref.Name, err)
+		}
+
+		secret, isSecret := object.(*corev1.Secret)
+		switch {
 		case object.GetLabels()[v1alpha1.ReleaseLabel] != rel.Name:
 			w.Restore.Missing = ref
-		case is && o.Hasher.SealOf(secret).Approved != "":
-			c.Hash, c.Rotates = o.Hasher.SealOf(secret).Approved, true
+		case isSecret && o.Hasher.SealOf(secret).Approved != "":
+			c.Hash = o.Hasher.SealOf(secret).Approved
+			c.Rotates = true
 		default:
 			c.Hash = hash
 		}
-		if c.Name = cmp.Or(c.Name, object.GetAnnotations()[v1alpha1.ConfigSourceAnnotation]); c.Hash != "" {
+		c.Name = cmp.Or(c.Name, object.GetAnnotations()[v1alpha1.ConfigSourceAnnotation])
+		if c.Hash != "" {
 			w.Restore.Config = append(w.Restore.Config, c)
 		}
 	}
 	return nil
 }
 
-// keepNames gives each wanted copy the name of a recorded one with the same data. The names differ after a
-// restore, because they depend on the UID of the Release.
-func keepNames(w *world.World, wanted []v1alpha1.ConfigCopy) {
+// copiesUsedBy returns the copies of a restored revision. If the backup lacks the stored revision, only the Pod templates
+// name the copies. Such a copy has no Name and no Hash yet.
+//
+//guard:i1
+func copiesUsedBy(restored revision.Revision, release string) []v1alpha1.ConfigCopy {
+	copies := slices.Clone(restored.Config)
+	for _, workload := range restored.Workloads {
+		for _, used := range configcopy.Sources(*workload.Pod()) {
+			isSame := func(c v1alpha1.ConfigCopy) bool { return c.Kind == used.Kind && c.Copy == used.Name }
+			if configcopy.IsCopyName(release, used.Name) && !slices.ContainsFunc(copies, isSame) {
+				copies = append(copies, v1alpha1.ConfigCopy{Kind: used.Kind, Copy: used.Name})
+			}
+		}
+	}
+	return copies
+}
+
+// The name of a copy depends on the UID of the Release, so the same data would get another name after a restore.
+// keepCopyNames gives each wanted copy the name that a known revision has for the same data.
+func keepCopyNames(w *world.World, wanted []v1alpha1.ConfigCopy) {
 	for _, known := range w.KnownRevisions(&w.Release.Status) {
 		for i, c := range wanted {
-			same := func(was v1alpha1.ConfigCopy) bool {
-				return was.Kind == c.Kind && was.Name == c.Name && was.Hash == c.Hash && !was.Rotates
+			hasSameData := func(old v1alpha1.ConfigCopy) bool {
+				return old.Kind == c.Kind && old.Name == c.Name && old.Hash == c.Hash && !old.Rotates
 			}
-			if k := slices.IndexFunc(known.Config, same); k >= 0 {
+			if k := slices.IndexFunc(known.Config, hasSameData); k >= 0 {
 				wanted[i].Copy = known.Config[k].Copy
 			}
 		}

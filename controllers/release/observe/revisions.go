@@ -17,63 +17,72 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// revisions lists the ControllerRevisions of the Release, and reads those whose digest the status has.
+// readStoredRevisions lists the ControllerRevisions of the Release, and reads those whose digest the status has.
 //
 //guard:i13
-func (o *Observer) revisions(ctx context.Context, w *world.World) error {
+func (o *Observer) readStoredRevisions(ctx context.Context, w *world.World) error {
 	rel := &w.Release
-	all, err := o.revisionObjects(ctx, rel)
+	listed, err := o.listControllerRevisions(ctx, rel)
 	if err != nil {
 		return err
 	}
-	for _, r := range all {
-		restored := r.Labels[v1alpha1.RestoredLabel] != "" && !metav1.IsControlledBy(&r, rel) // its own ones inherit the labels of the Release
-		w.Revisions = append(w.Revisions, world.RevisionObject{Name: r.Name, UID: string(r.UID), Restored: restored})
+	for _, object := range listed {
+		// The label alone is not enough, because the ControllerRevisions that a restored Release creates inherit its labels.
+		restored := object.Labels[v1alpha1.RestoredLabel] != "" && !metav1.IsControlledBy(&object, rel)
+		w.Revisions = append(w.Revisions, world.RevisionObject{Name: object.Name, UID: string(object.UID), Restored: restored})
 	}
+
 	for _, digest := range rel.Status.Digests() {
-		r := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: revision.ObjectName(rel.Name, digest)}}
-		if i := slices.IndexFunc(all, func(have appsv1.ControllerRevision) bool { return have.Name == r.Name }); i >= 0 {
-			r = &all[i]
+		name := revision.ObjectName(rel.Name, digest)
+		object := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: name}}
+		if i := slices.IndexFunc(listed, func(other appsv1.ControllerRevision) bool { return other.Name == name }); i >= 0 {
+			object = &listed[i]
 		}
-		read, err := o.decode(ctx, r)
+		decoded, err := o.decodeRevision(ctx, object)
 		if err != nil {
 			return err
 		}
-		if read.Invalid = read.Stored == nil || read.Stored.Digest != digest; read.Invalid {
-			read.Stored = nil
+		decoded.Invalid = decoded.Stored == nil || decoded.Stored.Digest != digest
+		if decoded.Invalid {
+			decoded.Stored = nil
 		}
-		if w.Revisions = slices.DeleteFunc(w.Revisions, func(have world.RevisionObject) bool { return have.Name == r.Name }); read.Name != "" {
-			w.Revisions = append(w.Revisions, read)
+
+		// Replace the entry from the list.
+		w.Revisions = slices.DeleteFunc(w.Revisions, func(other world.RevisionObject) bool { return other.Name == name })
+		if decoded.Name != "" {
+			w.Revisions = append(w.Revisions, decoded)
 		}
 	}
 	slices.SortFunc(w.Revisions, func(a, b world.RevisionObject) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
 }
 
-// revisionObjects lists the ControllerRevisions with the names of stored revisions. They share their memory with the cache.
-func (o *Observer) revisionObjects(ctx context.Context, rel *v1alpha1.Release) ([]appsv1.ControllerRevision, error) {
+// listControllerRevisions lists the ControllerRevisions with the names of stored revisions. They share their memory with the cache.
+func (o *Observer) listControllerRevisions(ctx context.Context, rel *v1alpha1.Release) ([]appsv1.ControllerRevision, error) {
 	var list appsv1.ControllerRevisionList
-	err := o.listOwn(ctx, rel, &list)
-	return slices.DeleteFunc(list.Items, func(r appsv1.ControllerRevision) bool {
-		return !strings.HasPrefix(r.Name, revision.ObjectName(rel.Name, "")) || r.DeletionTimestamp != nil
-	}), err
+	err := o.listLabeled(ctx, rel, &list)
+	objects := slices.DeleteFunc(list.Items, func(object appsv1.ControllerRevision) bool {
+		return !strings.HasPrefix(object.Name, revision.ObjectName(rel.Name, "")) || object.DeletionTimestamp != nil
+	})
+	return objects, err
 }
 
-// decode reads a ControllerRevision once, because its data never changes. r needs only its name. The result has no name
-// if the object does not exist.
+// decodeRevision reads a ControllerRevision once, because its data never changes. object needs only its namespace and name.
+// The result has no name if the object does not exist.
 //
 //guard:i18
-func (o *Observer) decode(ctx context.Context, r *appsv1.ControllerRevision) (read world.RevisionObject, err error) {
+func (o *Observer) decodeRevision(ctx context.Context, object *appsv1.ControllerRevision) (world.RevisionObject, error) {
 	memory := cmp.Or(o.Memory, &Memory{})
-	stored, known := memory.revisions.get(r.UID)
-	if !known || r.UID == "" {
-		key := client.ObjectKeyFromObject(r)
-		r = &appsv1.ControllerRevision{}
-		if exists, err := o.getAny(ctx, key, r); !exists {
-			return read, err
+	stored, known := memory.revisions.get(object.UID)
+	if !known || object.UID == "" {
+		key := client.ObjectKeyFromObject(object)
+		object = &appsv1.ControllerRevision{}
+		exists, err := o.getCachedOrLive(ctx, key, object)
+		if !exists {
+			return world.RevisionObject{}, err
 		}
-		stored, _ = revision.Decode(r.Data.Raw) // invalid data has no revision
-		memory.revisions.put(r.UID, stored)
+		stored, _ = revision.Decode(object.Data.Raw) // invalid data has no revision
+		memory.revisions.put(object.UID, stored)
 	}
-	return world.RevisionObject{Name: r.Name, UID: string(r.UID), Stored: stored}, nil
+	return world.RevisionObject{Name: object.Name, UID: string(object.UID), Stored: stored}, nil
 }

@@ -19,86 +19,93 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// rotatingCopies reads the copies that rotate. They show whether a changed Secret still belongs to a known revision.
+// readRotatingCopies reads the copies that rotate. They show whether a changed Secret still belongs to a known revision.
 //
 //guard:i14
-func (o *Observer) rotatingCopies(ctx context.Context, w *world.World) error {
+func (o *Observer) readRotatingCopies(ctx context.Context, w *world.World) error {
 	w.Config.Secrets = configcopy.Secrets{
 		Rotators:  approval.TrustedTo(w.Policies, v1alpha1.RotateSecrets),
-		Originals: map[string]configcopy.Secret{}, Copies: map[string]configcopy.Secret{},
+		Originals: map[string]configcopy.Secret{},
+		Copies:    map[string]configcopy.Secret{},
 	}
 	for _, c := range w.RotatingCopies() {
 		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}
-		m, err := o.metadata(ctx, w.Release.Namespace, ref)
-		if m != nil {
-			err = o.addSecret(ctx, w.Config.Secrets.Copies, m)
+		metadata, err := o.getMetadata(ctx, w.Release.Namespace, ref)
+		if metadata != nil {
+			err = o.addSecret(ctx, w.Config.Secrets.Copies, metadata)
 		}
-		if err != nil && !unreadable(err) {
+		if err != nil && !isPermanentError(err) {
 			return err
 		}
 	}
 	return nil
 }
 
-// earlierSecrets reads the Secrets that the spec no longer uses, but that still rotate or that the active revision uses.
+// readEarlierSecrets reads the Secrets that the spec no longer uses, but that still rotate or that the active revision uses.
 // It asks only the cache whether they exist, because people often delete them.
 //
 //guard:i14
-func (o *Observer) earlierSecrets(ctx context.Context, w *world.World) error {
+func (o *Observer) readEarlierSecrets(ctx context.Context, w *world.World) error {
 	copies := w.RotatingCopies()
-	if a := w.Release.Status.Active; a != nil {
-		copies = append(copies, a.Config...)
+	if active := w.Release.Status.Active; active != nil {
+		copies = append(copies, active.Config...)
 	}
 	for _, c := range copies {
-		if _, read := w.Config.Secrets.Originals[c.Name]; read || c.Kind != v1alpha1.Secret {
+		_, isAlreadyRead := w.Config.Secrets.Originals[c.Name]
+		if isAlreadyRead || c.Kind != v1alpha1.Secret {
 			continue
 		}
-		m := &metav1.PartialObjectMetadata{}
-		m.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(c.Kind)))
-		err := o.Client.Get(ctx, client.ObjectKey{Namespace: w.Release.Namespace, Name: c.Name}, m)
+		metadata := &metav1.PartialObjectMetadata{}
+		metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(c.Kind)))
+		err := o.Client.Get(ctx, client.ObjectKey{Namespace: w.Release.Namespace, Name: c.Name}, metadata)
 		if err == nil {
-			err = o.addSecret(ctx, w.Config.Secrets.Originals, m)
+			err = o.addSecret(ctx, w.Config.Secrets.Originals, metadata)
 		}
-		if err != nil && !apierrors.IsNotFound(err) && !unreadable(err) {
+		if err != nil && !apierrors.IsNotFound(err) && !isPermanentError(err) {
 			return fmt.Errorf("read Secret %s of an earlier revision: %w", c.Name, err)
 		}
 	}
 	return nil
 }
 
-func (o *Observer) addSecret(ctx context.Context, to map[string]configcopy.Secret, m *metav1.PartialObjectMetadata) error {
-	contents, err := o.contents(ctx, m, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: m.Name}, nil)
+func (o *Observer) addSecret(ctx context.Context, secrets map[string]configcopy.Secret, metadata *metav1.PartialObjectMetadata) error {
+	contents, err := o.readContents(ctx, metadata, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: metadata.Name}, nil)
 	if err == nil {
-		to[m.Name] = contents.secret
+		secrets[metadata.Name] = contents.secret
 	}
 	return err
 }
 
-// withRotations returns the copies of a known revision if only rotations separate it from the spec. Otherwise the spec is a
-// new revision. It shares the rotating copies that are still current, and proposes which other Secrets rotate.
+// withRotations returns the copies of a known revision if only rotations separate it from rev. Otherwise rev is a new
+// revision. The result then shares the rotating copies that are still current, and proposes which other Secrets rotate.
 //
 //guard:i1
-func withRotations(w *world.World, owner configcopy.Owner, r revision.Revision) []v1alpha1.ConfigCopy {
-	secrets, rotating, copies := w.Config.Secrets, w.RotatingCopies(), r.Config
+func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision) []v1alpha1.ConfigCopy {
+	secrets := w.Config.Secrets
+	rotating := w.RotatingCopies()
+	wanted := rev.Config
 	if len(secrets.Rotators)+len(rotating) == 0 {
-		return copies
+		return wanted
 	}
 	for _, known := range w.KnownRevisions(&w.Release.Status) {
-		if r.Config = secrets.Keep(copies, known.Config); slices.Equal(r.Config, known.Config) && r.Hash() == known.Hash {
-			return r.Config
+		rev.Config = secrets.Keep(wanted, known.Config)
+		if slices.Equal(rev.Config, known.Config) && rev.Hash() == known.Hash {
+			return rev.Config
 		}
 	}
-	return secrets.Propose(owner, secrets.Keep(copies, rotating))
+	return secrets.Propose(owner, secrets.Keep(wanted, rotating))
 }
 
-// markRotations says which recorded changes need no author. The first rotation of a Secret that people approved with
-// fixed values does need one: somebody may have pointed the program at it.
+// markRotations marks the changes in the World that are rotations, and so need no author. If people approved a Secret with
+// fixed values, its first rotation does need an author: somebody may have pointed the trusted program at that Secret.
 //
 //guard:i6
 func markRotations(w *world.World, wanted []v1alpha1.ConfigCopy) {
+	active := w.Release.Status.Active
 	for _, c := range wanted {
-		fixed := func(was v1alpha1.ConfigCopy) bool { return was.Kind == c.Kind && was.Name == c.Name && !was.Rotates }
-		if a := w.Release.Status.Active; c.Rotates && (a == nil || !slices.ContainsFunc(a.Config, fixed)) {
+		isFixedCopy := func(old v1alpha1.ConfigCopy) bool { return old.Kind == c.Kind && old.Name == c.Name && !old.Rotates }
+		hadFixedValues := active != nil && slices.ContainsFunc(active.Config, isFixedCopy)
+		if c.Rotates && !hadFixedValues {
 			ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}
 			w.Config.Changes[ref] = w.Config.Secrets.MarkRotations(w.Config.Changes[ref])
 		}

@@ -25,31 +25,36 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func (o *Observer) workloads(ctx context.Context, w *world.World) error {
+// readWorkloads reads everything that runs Pods of the Release: the colors, the parts, and the Jobs of checks and steps.
+func (o *Observer) readWorkloads(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	pods, err := listPods(ctx, o.Client, rel)
 	if err != nil {
 		return err
 	}
-	for color, workload := range map[v1alpha1.Color]*world.Deployment{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green} {
-		if w.HasNoServices() {
-			break
+	if !w.HasNoServices() {
+		for color, deployment := range deploymentsByColor(w) {
+			deployment.Pods = podsOf(pods.Items, color)
+			if err := o.readColor(ctx, rel, color, deployment); err != nil {
+				return err
+			}
+			deployment.RestartRequest = pendingRestart(w, deployment)
+			deployment.Ready = min(deployment.Ready, countReadyPods(deployment.Pods))
 		}
-		workload.Pods = podsOf(pods.Items, color)
-		if err := o.workload(ctx, rel, color, workload); err != nil {
-			return err
-		}
-		workload.RestartRequest = restartRequest(w, workload)
-		workload.Ready = min(workload.Ready, readyPods(workload.Pods))
 	}
-	if err := o.parts(ctx, w, pods.Items); err != nil {
+	if err := o.readParts(ctx, w, pods.Items); err != nil {
 		return err
 	}
-	return o.jobs(ctx, w, pods.Items)
+	return o.readJobs(ctx, w, pods.Items)
 }
 
-func listPods(ctx context.Context, reader client.Reader, rel *v1alpha1.Release, options ...client.ListOption) (pods corev1.PodList, err error) {
+func deploymentsByColor(w *world.World) map[v1alpha1.Color]*world.Deployment {
+	return map[v1alpha1.Color]*world.Deployment{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green}
+}
+
+func listPods(ctx context.Context, reader client.Reader, rel *v1alpha1.Release, options ...client.ListOption) (corev1.PodList, error) {
 	options = append(options, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name})
+	var pods corev1.PodList
 	if err := reader.List(ctx, &pods, options...); err != nil {
 		return pods, fmt.Errorf("list Pods of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
@@ -65,143 +70,179 @@ const podsAtOnce = 50
 //guard:i18
 func RereadPods(ctx context.Context, live client.Reader, w *world.World) error {
 	var blue, green []world.Pod
-	next := ""
+	nextPage := ""
 	for {
-		pods, err := listPods(ctx, live, &w.Release, client.Limit(podsAtOnce), client.Continue(next))
+		pods, err := listPods(ctx, live, &w.Release, client.Limit(podsAtOnce), client.Continue(nextPage))
 		if err != nil {
 			return err
 		}
-		blue, green = append(blue, podsOf(pods.Items, v1alpha1.Blue)...), append(green, podsOf(pods.Items, v1alpha1.Green)...)
-		if next = pods.Continue; next == "" {
-			w.Blue.Pods, w.Green.Pods = blue, green
+		blue = append(blue, podsOf(pods.Items, v1alpha1.Blue)...)
+		green = append(green, podsOf(pods.Items, v1alpha1.Green)...)
+		nextPage = pods.Continue
+		if nextPage == "" {
+			w.Blue.Pods = blue
+			w.Green.Pods = green
 			return nil
 		}
 	}
 }
 
-func (o *Observer) workload(ctx context.Context, rel *v1alpha1.Release, color v1alpha1.Color, w *world.Deployment) error {
-	w.Name = world.DeploymentName(rel.Name, color)
-	d := &appsv1.Deployment{}
-	key := types.NamespacedName{Namespace: rel.Namespace, Name: w.Name}
-	err := o.Client.Get(ctx, key, d)
+// readColor reads the Deployment of a color into deployment, which already has its Pods.
+func (o *Observer) readColor(ctx context.Context, rel *v1alpha1.Release, color v1alpha1.Color, deployment *world.Deployment) error {
+	deployment.Name = world.DeploymentName(rel.Name, color)
+	key := types.NamespacedName{Namespace: rel.Namespace, Name: deployment.Name}
+	object := &appsv1.Deployment{}
+	err := o.Client.Get(ctx, key, object)
+
+	shouldExist := deploymentShouldExist(&rel.Status, color)
 	// The cache has only Deployments with the Release's label. Another Deployment can have this name, for
 	// example one that was orphaned with its Pods.
-	hidden := apierrors.IsNotFound(err) && (expected(&rel.Status, color) || len(w.Pods) > 0)
+	mayLackLabel := apierrors.IsNotFound(err) && (shouldExist || len(deployment.Pods) > 0)
 	// The cached Deployment can be from an earlier Release with this name. If somebody deleted that
 	// Release, its Deployment was orphaned and still serves traffic. Only its current labels show
 	// whether this Release may replace it.
-	_, own := o.Written[color]
-	orphaned := err == nil && !own && rel.Status.Active == nil && !expected(&rel.Status, color)
-	if hidden || orphaned {
-		d, err = o.deployment(ctx, key, w)
-	} else if err == nil {
-		fill(w, d)
+	_, isOwnWrite := o.Written[color]
+	mayBeOrphaned := err == nil && !isOwnWrite && rel.Status.Active == nil && !shouldExist
+	switch {
+	case mayLackLabel || mayBeOrphaned:
+		object, err = o.readLiveDeployment(ctx, key, deployment)
+	case err == nil:
+		fillDeployment(deployment, object)
 		// An empty hash matches no approved revision.
-		w.TemplateHash, _ = o.Memory.hash("Deployment", d, func() (string, error) { return digest.TemplateHash(w.Template) })
+		deployment.TemplateHash, _ = o.Memory.hashOnce("Deployment", object, func() (string, error) {
+			return digest.TemplateHash(deployment.Template)
+		})
 	}
+
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("get Deployment %s/%s: %w", rel.Namespace, w.Name, err)
+		return fmt.Errorf("get Deployment %s/%s: %w", rel.Namespace, deployment.Name, err)
 	}
-	w.Foreign = d.Labels[v1alpha1.ReleaseLabel] != rel.Name || d.Labels[v1alpha1.ColorLabel] != string(color)
+	deployment.Foreign = object.Labels[v1alpha1.ReleaseLabel] != rel.Name || object.Labels[v1alpha1.ColorLabel] != string(color)
 	return nil
 }
 
-// maxTemplate is how many bytes of memory the template of a Deployment that people wrote can take. To hash a template,
+// maxTemplateBytes is how many bytes of memory the template of a Deployment that people wrote can take. To hash a template,
 // the operator needs 20 times as much.
-const maxTemplate = 512 << 10
+const maxTemplateBytes = 512 << 10
 
-// deployment reads a Deployment from the API server into w. People can write it, so it can be very large. A
+// readLiveDeployment reads a Deployment from the API server into deployment. People can write it, so it can be very large. A
 // large template gets no hash, and so matches no revision.
 //
 //guard:i18
-func (o *Observer) deployment(ctx context.Context, key client.ObjectKey, w *world.Deployment) (*appsv1.Deployment, error) {
-	d := &appsv1.Deployment{}
-	if err := o.Live.Get(ctx, key, d); err != nil && !apierrors.IsRequestEntityTooLargeError(err) {
+func (o *Observer) readLiveDeployment(ctx context.Context, key client.ObjectKey, deployment *world.Deployment) (*appsv1.Deployment, error) {
+	object := &appsv1.Deployment{}
+	if err := o.Live.Get(ctx, key, object); err != nil && !apierrors.IsRequestEntityTooLargeError(err) {
 		return nil, err
 	}
-	hash, err := boundedHash(d.Spec.Template)
+	hash, err := boundedHash(object.Spec.Template)
 	if err != nil {
-		d.Spec.Template = corev1.PodTemplateSpec{}
+		object.Spec.Template = corev1.PodTemplateSpec{}
 	}
-	fill(w, d)
-	w.TemplateHash = hash
-	return d, nil
+	fillDeployment(deployment, object)
+	deployment.TemplateHash = hash
+	return object, nil
 }
 
-// fill copies the fields that all Deployments have.
-func fill(w *world.Deployment, d *appsv1.Deployment) {
-	w.UID = string(d.UID)
-	w.Name, w.Exists, w.ResourceVersion = d.Name, d.DeletionTimestamp == nil, d.ResourceVersion
-	w.Generation, w.Paused, w.OwnedByServices = d.Generation, d.Spec.Paused, caches.IsOwnedByServices(d)
-	w.RevisionHash = d.Spec.Template.Labels[v1alpha1.RevisionLabel]
-	w.Template = d.Spec.Template
-	w.Restarts = v1alpha1.ParseNumber(d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation])
-	w.RestartRequest = restart.Parse(d.Annotations)
-	w.Replicas = ptr.Deref(d.Spec.Replicas, 0)
-	w.StatusIsCurrent = d.Status.ObservedGeneration >= d.Generation
-	w.Total, w.Updated = d.Status.Replicas, d.Status.UpdatedReplicas
-	w.Ready, w.Available = d.Status.ReadyReplicas, d.Status.AvailableReplicas
-	w.WantsExtraPods = d.Status.AvailableReplicas+d.Status.UnavailableReplicas > w.Replicas // the sum is what all ReplicaSets want
-	for _, c := range d.Status.Conditions {
+// fillDeployment copies the fields that the Deployments of colors and of workers have in common.
+func fillDeployment(deployment *world.Deployment, object *appsv1.Deployment) {
+	deployment.Name = object.Name
+	deployment.UID = string(object.UID)
+	deployment.Exists = object.DeletionTimestamp == nil
+	deployment.ResourceVersion = object.ResourceVersion
+	deployment.Generation = object.Generation
+	deployment.OwnedByServices = caches.IsOwnedByServices(object)
+	deployment.RestartRequest = restart.Parse(object.Annotations)
+
+	spec := &object.Spec
+	deployment.Paused = spec.Paused
+	deployment.Replicas = ptr.Deref(spec.Replicas, 0)
+	deployment.Template = spec.Template
+	deployment.RevisionHash = spec.Template.Labels[v1alpha1.RevisionLabel]
+	deployment.Restarts = v1alpha1.ParseNumber(spec.Template.Annotations[v1alpha1.RestartsAnnotation])
+
+	status := &object.Status
+	deployment.StatusIsCurrent = status.ObservedGeneration >= object.Generation
+	deployment.Total = status.Replicas
+	deployment.Updated = status.UpdatedReplicas
+	deployment.Ready = status.ReadyReplicas
+	deployment.Available = status.AvailableReplicas
+	wantedByReplicaSets := status.AvailableReplicas + status.UnavailableReplicas
+	deployment.WantsExtraPods = wantedByReplicaSets > deployment.Replicas
+	for _, c := range status.Conditions {
 		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
-			w.Trouble, w.OverQuota = c.Message, strings.Contains(c.Message, "exceeded quota")
-			if _, why, named := strings.Cut(c.Message, " is forbidden: "); named { // without the name of the Pod, which changes
-				w.Trouble = why
+			deployment.Trouble = c.Message
+			deployment.OverQuota = strings.Contains(c.Message, "exceeded quota")
+			if _, why, namesPod := strings.Cut(c.Message, " is forbidden: "); namesPod { // without the name of the Pod, which changes
+				deployment.Trouble = why
 			}
 		}
 	}
 }
 
-// expected reports whether the Deployment of a color should exist.
-func expected(st *v1alpha1.ReleaseStatus, color v1alpha1.Color) bool {
-	return st.Active != nil && st.Active.Color == color || st.Candidate != nil && st.Candidate.Color == color
+// deploymentShouldExist reports whether the status has a revision in a color.
+func deploymentShouldExist(status *v1alpha1.ReleaseStatus, color v1alpha1.Color) bool {
+	runsActive := status.Active != nil && status.Active.Color == color
+	runsCandidate := status.Candidate != nil && status.Candidate.Color == color
+	return runsActive || runsCandidate
 }
 
 func podsOf(pods []corev1.Pod, color v1alpha1.Color) []world.Pod {
-	var out []world.Pod
+	var ofColor []world.Pod
 	for i := range pods {
-		if p := &pods[i]; p.Labels[v1alpha1.ColorLabel] == string(color) {
-			out = append(out, podOf(p))
+		if pod := &pods[i]; pod.Labels[v1alpha1.ColorLabel] == string(color) {
+			ofColor = append(ofColor, podOf(pod))
 		}
 	}
-	slices.SortFunc(out, func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
-	return out
+	slices.SortFunc(ofColor, func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	return ofColor
 }
 
-func podOf(p *corev1.Pod) world.Pod {
+func podOf(object *corev1.Pod) world.Pod {
 	pod := world.Pod{
-		Name: p.Name, UID: string(p.UID), IP: p.Status.PodIP, RevisionHash: p.Labels[v1alpha1.RevisionLabel],
-		Ready: IsReady(p), Terminating: p.DeletionTimestamp != nil, Images: caches.Images(p),
-		Ended: p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed,
+		Name:         object.Name,
+		UID:          string(object.UID),
+		IP:           object.Status.PodIP,
+		RevisionHash: object.Labels[v1alpha1.RevisionLabel],
+		Ready:        IsReady(object),
+		Terminating:  object.DeletionTimestamp != nil,
+		Images:       caches.Images(object),
+		Ended:        hasEnded(object),
 	}
-	pod.Crashes, pod.RestartTime = caches.Crashes(p)
+	pod.Crashes, pod.RestartTime = caches.Crashes(object)
 	if pod.Terminating {
-		pod.DeletionTime = p.DeletionTimestamp.Time
-		if grace := p.DeletionGracePeriodSeconds; grace != nil { // the timestamp includes this time
+		pod.DeletionTime = object.DeletionTimestamp.Time
+		if grace := object.DeletionGracePeriodSeconds; grace != nil { // the timestamp includes this time
 			pod.DeletionTime = pod.DeletionTime.Add(-time.Duration(*grace) * time.Second)
 		}
 	}
-	if metav1.GetControllerOf(p) == nil {
+	if metav1.GetControllerOf(object) == nil {
 		pod.RevisionHash = "" // somebody created it with the labels of a revision
 	}
 	if !pod.Ready && !pod.Terminating {
-		pod.Unschedulable, pod.InitContainer = caches.Unplaced(p), caches.InitContainer(p)
-		failed, started := caches.Unready(p)
-		if pod.Trouble, pod.Failed = caches.Trouble(p), failed; started != nil {
+		pod.Unschedulable = caches.Unplaced(object)
+		pod.InitContainer = caches.InitContainer(object)
+		pod.Trouble = caches.Trouble(object)
+		failed, started := caches.Unready(object)
+		pod.Failed = failed
+		if started != nil {
 			pod.StartTime = started.Time
 		}
 	}
 	return pod
 }
 
-// readyPods counts the ready Pods. The status of the Deployment lists them as well, but two controllers
-// work on every Deployment of the cluster to write it. That would delay rollbacks.
+func hasEnded(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
+// countReadyPods counts the ready Pods. The status of a Deployment has this number too, but it can be late: two controllers
+// have to write it, and they work on every Deployment of the cluster. That would delay rollbacks.
 //
 //guard:i3
-func readyPods(pods []world.Pod) (n int32) {
+func countReadyPods(pods []world.Pod) (n int32) {
 	for _, pod := range pods {
 		if pod.IsServing() {
 			n++
@@ -211,8 +252,8 @@ func readyPods(pods []world.Pod) (n int32) {
 }
 
 // IsReady reports whether a Pod has the condition Ready.
-func IsReady(p *corev1.Pod) bool {
-	return slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+func IsReady(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
 	})
 }
