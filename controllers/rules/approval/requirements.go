@@ -36,7 +36,9 @@ func RequiredTemplates(policies []Policy) (names []string) {
 // only the name of a template that is not in the map, because a missing template stops the candidate anyway.
 //
 //guard:i6
-func LacksTemplates(policies []Policy, spec v1alpha1.ReleaseSpec, templates map[string]*v1alpha1.CheckTemplate) (policy string, problems []string) {
+func LacksTemplates(
+	policies []Policy, spec v1alpha1.ReleaseSpec, templates map[string]*v1alpha1.CheckTemplate,
+) (policy string, problems []string) {
 	if !spec.HasServices() { // it has no Pods to test
 		return "", nil
 	}
@@ -56,47 +58,75 @@ func LacksTemplates(policies []Policy, spec v1alpha1.ReleaseSpec, templates map[
 //guard:i6
 func LacksObservation(policies []Policy, spec v1alpha1.ReleaseSpec) (policy string, problems []string) {
 	for i := range policies {
-		if least := policies[i].MinObservationSeconds; spec.ObservationSeconds < least {
-			return policies[i].Name, []string{fmt.Sprintf("spec.observationSeconds is %d; write at least %d", spec.ObservationSeconds, least)}
+		if minimum := policies[i].MinObservationSeconds; spec.ObservationSeconds < minimum {
+			problem := fmt.Sprintf("spec.observationSeconds is %d; write at least %d", spec.ObservationSeconds, minimum)
+			return policies[i].Name, []string{problem}
 		}
 	}
 	return "", nil
 }
 
+// templateProblems says how a spec omits or weakens a required CheckTemplate. template is nil if it does not exist.
+//
+// For example, a template for Prometheus has periodSeconds 30, and the default failureThreshold 3. The spec must use it in
+// spec.checks.afterSwitch, must not change the threshold, and needs an observation of at least 3 * 30 = 90 seconds.
+//
 //guard:i6
-func templateProblems(spec v1alpha1.ReleaseSpec, name string, t *v1alpha1.CheckTemplate) []string {
+func templateProblems(spec v1alpha1.ReleaseSpec, name string, template *v1alpha1.CheckTemplate) []string {
 	checks := cmp.Or(spec.Checks, &v1alpha1.Checks{})
-	field, stage, after := "spec.checks.beforeSwitch", checks.BeforeSwitch, false
+	isAfterSwitch := template != nil && runsAfterSwitch(template)
+	var field string
+	var checksInField []v1alpha1.Check
 	switch {
-	case t == nil:
-		field, stage = "spec.checks", slices.Concat(checks.BeforeSwitch, checks.AfterSwitch)
-	case t.Spec.Stage == v1alpha1.StageAfterSwitch || t.Spec.Stage == "" && t.Spec.Prometheus != nil:
-		field, stage, after = "spec.checks.afterSwitch", checks.AfterSwitch, true
+	case template == nil:
+		field = "spec.checks"
+		checksInField = slices.Concat(checks.BeforeSwitch, checks.AfterSwitch)
+	case isAfterSwitch:
+		field = "spec.checks.afterSwitch"
+		checksInField = checks.AfterSwitch
+	default:
+		field = "spec.checks.beforeSwitch"
+		checksInField = checks.BeforeSwitch
 	}
-	i := slices.IndexFunc(stage, func(c v1alpha1.Check) bool { return c.TemplateRef != nil && c.TemplateRef.Name == name })
+
+	i := slices.IndexFunc(checksInField, func(c v1alpha1.Check) bool { return c.TemplateRef != nil && c.TemplateRef.Name == name })
 	switch {
 	case i < 0:
 		return []string{fmt.Sprintf("%s does not use CheckTemplate %s; add a check with templateRef: {name: %[2]s}", field, name)}
-	case t == nil:
+	case template == nil:
 		return nil
 	}
+
 	// These are the defaults of the CRD schema.
-	want := t.Spec.Fill(v1alpha1.Check{PeriodSeconds: 5, TimeoutSeconds: 1, SuccessThreshold: 1, FailureThreshold: 3})
-	has := t.Spec.Fill(stage[i])
-	if !after { // a later start only gives the Pods time to warm up
+	want := template.Spec.Fill(v1alpha1.Check{PeriodSeconds: 5, TimeoutSeconds: 1, SuccessThreshold: 1, FailureThreshold: 3})
+	has := template.Spec.Fill(checksInField[i])
+	if !isAfterSwitch { // a later start only gives the Pods time to warm up
 		want.InitialDelaySeconds = has.InitialDelaySeconds
 	}
 	problems := otherSettings(fmt.Sprintf("%s[name=%s]", field, has.Name), name, has, want)
+
 	// The observation waits for a Job. Other checks need the time to fail.
-	if needs := want.InitialDelaySeconds + want.FailureThreshold*want.PeriodSeconds; after && want.Job == nil && spec.ObservationSeconds < needs {
-		problems = append(problems, fmt.Sprintf("spec.observationSeconds is %d, which is too short for CheckTemplate %s; write at least %d", spec.ObservationSeconds, name, needs))
+	secondsToFail := want.InitialDelaySeconds + want.FailureThreshold*want.PeriodSeconds
+	if isAfterSwitch && want.Job == nil && spec.ObservationSeconds < secondsToFail {
+		problems = append(problems, fmt.Sprintf("spec.observationSeconds is %d, which is too short for CheckTemplate %s; write at least %d",
+			spec.ObservationSeconds, name, secondsToFail))
 	}
 	return problems
 }
 
+// runsAfterSwitch reports whether a required template belongs in spec.checks.afterSwitch. That is the default for Prometheus.
+//
+//guard:i6
+func runsAfterSwitch(template *v1alpha1.CheckTemplate) bool {
+	if template.Spec.Stage == "" {
+		return template.Spec.Prometheus != nil
+	}
+	return template.Spec.Stage == v1alpha1.StageAfterSwitch
+}
+
 // otherSettings lists the times and thresholds in which a check differs from a required template.
 func otherSettings(field, template string, has, want v1alpha1.Check) (problems []string) {
-	for _, f := range []struct {
+	settings := []struct {
 		name      string
 		has, want int32
 	}{
@@ -105,9 +135,11 @@ func otherSettings(field, template string, has, want v1alpha1.Check) (problems [
 		{"timeoutSeconds", has.TimeoutSeconds, want.TimeoutSeconds},
 		{"successThreshold", has.SuccessThreshold, want.SuccessThreshold},
 		{"failureThreshold", has.FailureThreshold, want.FailureThreshold},
-	} {
-		if f.has != 0 && f.has != f.want {
-			problems = append(problems, fmt.Sprintf("%s.%s is %d, but CheckTemplate %s decides that; remove it", field, f.name, f.has, template))
+	}
+	for _, setting := range settings {
+		if setting.has != 0 && setting.has != setting.want {
+			problems = append(problems, fmt.Sprintf("%s.%s is %d, but CheckTemplate %s decides that; remove it",
+				field, setting.name, setting.has, template))
 		}
 	}
 	return problems
