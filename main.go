@@ -223,7 +223,7 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certific
 	verifier := receipt.NewVerifier()
 	holder := &keys.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
 
-	err := webhook.Register(p.mgr, webhook.Webhook{
+	webhooks := &webhook.Webhook{
 		Reader:       p.mgr.GetClient(),
 		Live:         p.direct,
 		DryRun:       p.direct,
@@ -237,8 +237,8 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certific
 		ConfigKey:    func(ctx context.Context) ([]byte, error) { return keys.ConfigKey(ctx, p.direct, p.options.namespace) },
 		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},
 		OperatorUser: p.options.operatorUser(),
-	})
-	if err != nil {
+	}
+	if err := webhooks.SetupWithManager(p.mgr); err != nil {
 		return err
 	}
 	ctrlmetrics.Registry.MustRegister(webhook.Collectors()...)

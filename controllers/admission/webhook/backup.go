@@ -33,47 +33,59 @@ func (w *Webhook) mayRestore(ctx context.Context, r *request) (bool, error) {
 	if w.Access == nil {
 		return false, nil
 	}
-	return w.Access.May(ctx, r.person(), authorizationv1.ResourceAttributes{Verb: "restore", Group: v1alpha1.GroupVersion.Group, Resource: "releases"})
+	restoreReleases := authorizationv1.ResourceAttributes{Verb: "restore", Group: v1alpha1.GroupVersion.Group, Resource: "releases"}
+	return w.Access.May(ctx, r.rbacUser(), restoreReleases)
 }
 
-// administrator reports whether the user is a person, or has a client certificate such as kubernetes-admin. After a
+// isAdministrator reports whether the user is a person, or has a client certificate such as kubernetes-admin. After a
 // disaster, that can be the only login.
 //
 //guard:i1
-func (r *request) administrator() bool {
-	certificate := slices.ContainsFunc(r.req.UserInfo.Extra[identity.CredentialID], func(id string) bool { return strings.HasPrefix(id, "X509") })
-	return r.identified() && r.people.IsPerson(r.user) || certificate && !identity.OfKubernetes(r.user) && !r.people.NamesProgram(r.user)
+func (r *request) isAdministrator() bool {
+	if r.provesSender() && r.people.IsPerson(r.user) {
+		return true
+	}
+	isCertificate := func(credentialID string) bool { return strings.HasPrefix(credentialID, "X509") }
+	hasCertificate := slices.ContainsFunc(r.req.UserInfo.Extra[identity.CredentialID], isCertificate)
+	return hasCertificate && !identity.OfKubernetes(r.user) && !r.people.NamesProgram(r.user)
 }
 
 // checkRestorer refuses a program that the policies do not name. RBAC is not enough: a GitOps controller has
-// cluster-admin, and applies whatever developers commit. Velero restores the ApprovalPolicies after the Services, so
-// each such program can create objects while no policy covers the namespace. It cannot confirm them.
+// cluster-admin, and applies whatever developers commit. isTrusted is true if the policies name the user.
+//
+// Velero restores the ApprovalPolicies after the Services. So while no policy covers the namespace, any program with the
+// verb restore can create objects. But such a program cannot confirm the restore.
 //
 //guard:i1
-func (w *Webhook) checkRestorer(ctx context.Context, r *request) (named bool, err error) {
-	policies, err := w.policies(ctx, r)
+func (w *Webhook) checkRestorer(ctx context.Context, r *request) (isTrusted bool, err error) {
+	policies, err := w.policiesFor(ctx, r)
 	if err != nil {
 		return false, err
 	}
-	named = slices.Contains(approval.TrustedTo(policies, v1alpha1.RestoreBackups), r.user)
-	if named || r.administrator() || r.creating() && len(policies) == 0 {
-		return named, nil
+	isTrusted = slices.Contains(approval.TrustedTo(policies, v1alpha1.RestoreBackups), r.user)
+	createsBeforePolicies := r.isCreate() && len(policies) == 0
+	if isTrusted || r.isAdministrator() || createsBeforePolicies {
+		return isTrusted, nil
 	}
 	return false, refuse("Restorer", "Only cluster administrators and trusted programs can restore a Release.\n"+
-		"To trust %s, add it with RestoreBackups to spec.trustedPrograms of each ApprovalPolicy of namespace %s (docs/recovery.md).", r.user, r.new.Namespace)
+		"To trust %s, add it with RestoreBackups to spec.trustedPrograms of each ApprovalPolicy of namespace %s (docs/recovery.md).",
+		r.user, r.new.Namespace)
 }
 
 // handleBackup reviews an object of a Release that a user with the verb restore creates from a backup. The admission
 // policies leave these requests to the webhook, because they cannot read ApprovalPolicies and Releases.
 func (w *Webhook) handleBackup(ctx context.Context, req admission.Request) admission.Response {
-	response, reason := admission.Allowed(""), ""
+	response := admission.Allowed("")
+	reason := ""
 	if err := w.checkBackup(ctx, req); err != nil {
-		response, reason = deny(err, http.StatusInternalServerError, "Error")
+		response, reason = responseForError(err, http.StatusInternalServerError, "Error")
 	}
-	count("backup", req, response, reason)
+	countDecision("backup", req, response, reason)
 	return response
 }
 
+// checkBackup refuses an object from a backup if its Pods belong to another Release, or if its Release is already running.
+//
 //guard:i1
 func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error {
 	type labeled struct {
@@ -95,29 +107,38 @@ func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error 
 	if err := json.Unmarshal(req.Object.Raw, &object); err != nil {
 		return fmt.Errorf("decode the %s: %w", req.Kind.Kind, err)
 	}
+
+	// The user needs the same trust as for restoring the Release of the object.
 	r := &request{req: req, user: req.UserInfo.Username, logins: w.Logins, people: w.People, new: &v1alpha1.Release{}}
-	r.new.Namespace, r.new.Name = req.Namespace, object.Metadata.Labels[v1alpha1.ReleaseLabel]
+	r.new.Namespace = req.Namespace
+	r.new.Name = object.Metadata.Labels[v1alpha1.ReleaseLabel]
 	if _, err := w.checkRestorer(ctx, r); err != nil {
 		return err
 	}
+
 	for _, template := range []labeled{object.Spec.Template, object.Spec.JobTemplate.Spec.Template} {
 		if other, has := template.Metadata.Labels[v1alpha1.ReleaseLabel]; has && other != r.new.Name {
-			return refuse("Active", "You cannot restore an object of Release %s whose Pods belong to Release %s.\nRestore it as the backup has it.", r.new.Name, other)
+			return refuse("Active", "You cannot restore an object of Release %s whose Pods belong to Release %s.\n"+
+				"Restore it as the backup has it.", r.new.Name, other)
 		}
 	}
+
 	var found v1alpha1.ReleaseList
-	if err := w.Live.List(ctx, &found, client.InNamespace(r.new.Namespace), client.MatchingFields{"metadata.name": r.new.Name}); err != nil {
+	byName := client.MatchingFields{"metadata.name": r.new.Name}
+	if err := w.Live.List(ctx, &found, client.InNamespace(r.new.Namespace), byName); err != nil {
 		return fmt.Errorf("read Release %s/%s: %w", r.new.Namespace, r.new.Name, err)
 	}
-	if slices.ContainsFunc(found.Items, func(rel v1alpha1.Release) bool { return rel.Status.Active != nil || rel.Status.Switch != nil }) {
-		return refuse("Active", "You cannot restore objects of Release %s, which has an active revision.\nRestore the backup into another namespace.", r.new.Name)
+	isRunning := func(rel v1alpha1.Release) bool { return rel.Status.Active != nil || rel.Status.Switch != nil }
+	if slices.ContainsFunc(found.Items, isRunning) {
+		return refuse("Active", "You cannot restore objects of Release %s, which has an active revision.\n"+
+			"Restore the backup into another namespace.", r.new.Name)
 	}
 	return nil
 }
 
 // restoresRelease reports whether a user with the verb restore creates the Release from a backup.
 func (w *Webhook) restoresRelease(ctx context.Context, r *request) (bool, error) {
-	if _, restored := r.new.Labels[v1alpha1.RestoredLabel]; !restored || !r.creating() {
+	if _, restored := r.new.Labels[v1alpha1.RestoredLabel]; !restored || !r.isCreate() {
 		return false, nil
 	}
 	return w.mayRestore(ctx, r)
@@ -127,7 +148,7 @@ func (w *Webhook) restoresRelease(ctx context.Context, r *request) (bool, error)
 //
 //guard:i6
 func (w *Webhook) restoreRelease(ctx context.Context, r *request) error {
-	named, err := w.checkRestorer(ctx, r)
+	isTrusted, err := w.checkRestorer(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -135,10 +156,10 @@ func (w *Webhook) restoreRelease(ctx context.Context, r *request) error {
 	specHash, err := digest.SpecHash(r.new.Spec)
 	authors := receipt.AuthorsInBackup(r.new, specHash)
 	if err != nil || len(authors) == 0 {
-		return w.recordAuthors(ctx, r)
+		return w.updateAuthors(ctx, r)
 	}
-	if !named { // the user may have edited the manifest
-		authors = append(authors, author(r.req.UserInfo, r.logins)...)
+	if !isTrusted { // the user may have edited the manifest
+		authors = append(authors, authorsOf(r.req.UserInfo, r.logins)...)
 	}
 	return w.signAuthors(ctx, r, specHash, authors)
 }
@@ -152,49 +173,70 @@ var confirmers = []string{"kubectl-annotate", "kubectl-countersign"}
 //guard:i1
 func (w *Webhook) confirmRestore(ctx context.Context, r *request) error {
 	value, has := r.new.Annotations[v1alpha1.RestoreAnnotation]
-	if was, _ := r.before(v1alpha1.RestoreAnnotation); !has {
+	if !has {
 		delete(r.annotations, v1alpha1.RestoreReceiptAnnotation)
 		return nil
-	} else if value == was {
-		r.restore(v1alpha1.RestoreReceiptAnnotation)
+	}
+	if oldValue, _ := r.oldAnnotation(v1alpha1.RestoreAnnotation); value == oldValue {
+		r.restoreAnnotation(v1alpha1.RestoreReceiptAnnotation)
 		return nil
 	}
 	if err := w.checkConfirmation(ctx, r, value); err != nil {
 		return err
 	}
+
 	specHash, err := digest.SpecHash(r.old.Spec)
-	if authors := receipt.AuthorsInBackup(r.old, specHash); err == nil && len(authors) > 0 && !w.knownAuthors(r).Known {
+	authors := receipt.AuthorsInBackup(r.old, specHash)
+	if err == nil && len(authors) > 0 && !w.knownAuthors(r).Known {
 		if err := w.signAuthors(ctx, r, specHash, authors); err != nil {
 			return err
 		}
 	}
-	return w.sign(ctx, r, kind{Kind: receipt.Restore}, receipt.Statement{Slot: receipt.RestoreSlot, Digest: value})
+	return w.addReceipt(ctx, r, statementKind{Kind: receipt.Restore}, receipt.Statement{Slot: receipt.RestoreSlot, Digest: value})
 }
 
 //guard:i1
 func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value string) error {
-	if r.creating() || r.specChanged {
-		return refuse("WithChange", "You cannot confirm a restore together with a spec.\nRemove the annotation %s from the manifest.", v1alpha1.RestoreAnnotation)
+	if r.isCreate() || r.specChanged {
+		return refuse("WithChange", "You cannot confirm a restore together with a spec.\n"+
+			"Remove the annotation %s from the manifest.", v1alpha1.RestoreAnnotation)
 	}
-	switch may, err := w.mayRestore(ctx, r); {
-	case err != nil:
-		return err
-	case !may:
-		return refuse("Restorer", "Only cluster administrators and trusted programs can confirm a restore.\nAsk the platform team. You are signed in as %s.", r.user)
-	}
-	named, err := w.checkRestorer(ctx, r)
+
+	allowed, err := w.mayRestore(ctx, r)
 	if err != nil {
 		return err
 	}
-	var options metav1.UpdateOptions
+	if !allowed {
+		return refuse("Restorer", "Only cluster administrators and trusted programs can confirm a restore.\n"+
+			"Ask the platform team. You are signed in as %s.", r.user)
+	}
+	isTrusted, err := w.checkRestorer(ctx, r)
+	if err != nil {
+		return err
+	}
+
 	command := fmt.Sprintf("kubectl countersign restore %s -n %s", r.new.Name, r.new.Namespace)
 	switch pending := r.old.Status.Restore; {
 	case pending == nil:
-		return refuse("Request", "Release %s waits for no restore.\nOnly a Release without an active revision can be restored. Details: %s", r.new.Name, r.describe())
+		return refuse("Request", "Release %s waits for no restore.\n"+
+			"Only a Release without an active revision can be restored. Details: %s", r.new.Name, r.kubectlDescribe())
 	case value != pending.Digest:
-		return refuse("Digest", "You named %s, which is not the restored revision.\nCheck the revision first: %s", short(value), command)
-	case !named && (json.Unmarshal(r.req.Options.Raw, &options) != nil || !slices.Contains(confirmers, options.FieldManager)):
-		return refuse("Restorer", "A manifest cannot confirm a restore.\nRemove the annotation %s from it, and run: %s", v1alpha1.RestoreAnnotation, command)
+		return refuse("Digest", "You named %s, which is not the restored revision.\n"+
+			"Check the revision first: %s", shortDigest(value), command)
+	case !isTrusted && !isSentByHand(r.req):
+		return refuse("Restorer", "A manifest cannot confirm a restore.\n"+
+			"Remove the annotation %s from it, and run: %s", v1alpha1.RestoreAnnotation, command)
 	}
 	return nil
+}
+
+// isSentByHand reports whether a request comes from kubectl annotate or from the plugin.
+//
+//guard:i1
+func isSentByHand(req admission.Request) bool {
+	var options metav1.UpdateOptions
+	if err := json.Unmarshal(req.Options.Raw, &options); err != nil {
+		return false
+	}
+	return slices.Contains(confirmers, options.FieldManager)
 }

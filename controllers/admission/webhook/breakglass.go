@@ -22,22 +22,25 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 		return err
 	}
 	if len(r.old.Status.Reviews) >= approval.ReviewLimit {
-		return refuse("ReviewPending", "You cannot use break-glass for Release %s, because %d earlier uses wait for a review.\nAsk an approver to review them. Details: %s",
-			r.new.Name, approval.ReviewLimit, r.describe())
+		return refuse("ReviewPending", "You cannot use break-glass for Release %s, because %d earlier uses wait for a review.\n"+
+			"Ask an approver to review them. Details: %s",
+			r.new.Name, approval.ReviewLimit, r.kubectlDescribe())
 	}
-	policies, err := w.policies(ctx, r)
+
+	policies, err := w.policiesFor(ctx, r)
 	if err != nil {
 		return err
 	}
-	subject, doubt := w.subject(r)
+	subject, doubt := w.approvalSubject(r)
 	s.Groups = r.namedGroups(policies)
 	if ok, why := approval.MayBreakGlass(policies, subject, r.user, s.Groups); !ok {
-		refused := explained("You cannot use break-glass for Release "+r.new.Name, withDoubt(why, doubt))
+		refused := withExplanation("You cannot use break-glass for Release "+r.new.Name, withDoubt(why, doubt))
 		if slices.Contains(subject.Authors, r.user) {
-			refused = r.authored("use break-glass for it")
+			refused = r.explainAuthorship("use break-glass for it")
 		}
-		return refuse("Ineligible", "%s\nDetails: %s", refused, r.describe())
+		return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
 	}
+
 	votes := receipt.Votes(r.old, w.Cluster, w.Verifier)
 	if verdict := approval.Evaluate(policies, subject, votes, w.Now()); !verdict.BreakGlassHelps() {
 		r.warn("Your break-glass request is saved, but it does not promote the candidate now: %s", verdict.Message)
@@ -54,22 +57,26 @@ func (w *Webhook) admitReview(ctx context.Context, r *request, s *receipt.Statem
 	case len(r.old.Status.Reviews) == 0:
 		return refuse("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.new.Name)
 	case i < 0:
-		return refuse("NoReview", "You cannot review this break-glass, because no use with this ID waits for a review.\nSee the IDs in status.reviews: %s", r.describe())
+		return refuse("NoReview", "You cannot review this break-glass, because no use with this ID waits for a review.\n"+
+			"See the IDs in status.reviews: %s", r.kubectlDescribe())
 	}
 	pending := r.old.Status.Reviews[i]
-	policies, err := w.policies(ctx, r)
+
+	policies, err := w.policiesFor(ctx, r)
 	if err != nil {
 		return err
 	}
-	if s.Permitted, s.Groups, err = w.permitted(ctx, r, policies); err != nil {
+	s.Permitted, s.Groups, err = w.permittedRules(ctx, r, policies)
+	if err != nil {
 		return err
 	}
 	subject := approval.Subject{Authors: pending.Authors, People: w.People}
-	if c := r.old.Status.Candidate; c != nil && c.Digest == pending.Digest {
-		subject.Contributors = c.Contributors
+	if candidate := r.old.Status.Candidate; candidate != nil && candidate.Digest == pending.Digest {
+		subject.Contributors = candidate.Contributors
 	}
 	if ok, why := approval.MayReview(policies, subject, pending.By, r.user, s.Groups, s.Permitted...); !ok {
-		return refuse("Ineligible", "%s\nDetails: %s", explained(fmt.Sprintf("You cannot review break-glass %q", pending.Ticket), why), r.describe())
+		refused := withExplanation(fmt.Sprintf("You cannot review break-glass %q", pending.Ticket), why)
+		return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
 	}
 	return nil
 }

@@ -228,7 +228,7 @@ func TestReviewByRBAC(t *testing.T) {
 			set(review+"bob", "use0")(now)
 			w := webhook(t, p)
 			w.Access = tc.access
-			response, reason := w.handle(t.Context(), updating(t, person(tc.user, "b", "a"), was, now))
+			response, reason := w.reviewRelease(t.Context(), updating(t, person(tc.user, "b", "a"), was, now))
 			if reason != tc.refused {
 				t.Fatalf("%s: got %q (%+v), want %q", tc.reason, reason, response.Result, tc.refused)
 			}

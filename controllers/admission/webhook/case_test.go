@@ -63,7 +63,7 @@ func (tc write) run(t *testing.T) {
 
 func (tc write) judge(t *testing.T, w *Webhook, req admission.Request) {
 	t.Helper()
-	response, reason := w.handle(t.Context(), req)
+	response, reason := w.reviewRelease(t.Context(), req)
 	if response.Allowed != (tc.refused == "") || reason != tc.refused {
 		t.Fatalf("%s: got allowed %v for %q (%+v), want %q", tc.reason, response.Allowed, reason, response.Result, tc.refused)
 	}
@@ -130,7 +130,7 @@ func approvesNothing(t *testing.T, message string) {
 func readable(t *testing.T, message string) {
 	t.Helper()
 	lines := strings.Split(message, "\n")
-	if n := utf8.RuneCountInString(lines[0]); n > firstLine {
+	if n := utf8.RuneCountInString(lines[0]); n > maxFirstLine {
 		t.Errorf("the first line has %d characters: %q", n, lines[0])
 	}
 	if strings.Contains(strings.Join(lines[:len(lines)-1], "\n"), "kubectl ") {

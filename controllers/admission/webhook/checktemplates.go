@@ -19,18 +19,19 @@ import (
 func (w *Webhook) checkRequiredTemplates(ctx context.Context, r *request, policies []approval.Policy) error {
 	templates := map[string]*v1alpha1.CheckTemplate{}
 	for _, name := range approval.RequiredTemplates(policies) {
-		t := &v1alpha1.CheckTemplate{}
-		switch err := w.Reader.Get(ctx, client.ObjectKey{Name: name}, t); {
+		template := &v1alpha1.CheckTemplate{}
+		err := w.Reader.Get(ctx, client.ObjectKey{Name: name}, template)
+		switch {
 		case apierrors.IsNotFound(err):
 			r.warn("A policy requires CheckTemplate %s, which does not exist: ask the platform team to create it", name)
 		case err != nil:
 			return fmt.Errorf("get CheckTemplate %s: %w", name, err)
 		default:
-			templates[name] = t
+			templates[name] = template
 		}
 	}
 	if policy, problems := approval.LacksTemplates(policies, r.new.Spec, templates); len(problems) > 0 {
-		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, items(problems))
+		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
 	}
 	return nil
 }

@@ -16,76 +16,89 @@ import (
 // command is an order that people give with an annotation, such as a rollback. The value of the
 // annotation names the revision that it applies to.
 type command struct {
+	// key is the key of the annotation.
 	key string
-	// subject returns the value that is valid now. If there is none, whyNot says why and what to
+	// validValue returns the value that is valid now. If no value is valid, whyNot says why and what to
 	// do instead.
-	subject func(*v1alpha1.Release) (value, whyNot string)
-	// also reports whether another value is valid, too. form describes these values. Both are
-	// optional.
-	also func(rel *v1alpha1.Release, value string) bool
-	form string
+	validValue func(*v1alpha1.Release) (value, whyNot string)
+	// isAlsoValid reports whether another value is valid, too. Optional.
+	isAlsoValid func(rel *v1alpha1.Release, value string) bool
+	// formHint explains the valid values to a user who has sent another value. Optional.
+	formHint string
 }
 
-// personalCommands says what the commands do that only people can give. Policy requests-name-their-sender also
-// requires the right to delete the Release for the second one.
-var personalCommands = map[string]string{v1alpha1.UndoAnnotation: "undo a rollback", v1alpha1.LeaveAnnotation: "end the protection of an application"}
+// personalCommands are the commands that only people can give, each with the words that complete "You cannot ...". To end the
+// protection, the admission policy requests-name-their-sender also requires the right to delete the Release.
+var personalCommands = map[string]string{
+	v1alpha1.UndoAnnotation:  "undo a rollback",
+	v1alpha1.LeaveAnnotation: "end the protection of an application",
+}
 
-const oneStep = "Only a rollback by one step needs no approval. Older revisions must pass the gate again, or need break-glass."
+const oneStepHint = "Only a rollback by one step needs no approval. Older revisions must pass the gate again, or need break-glass."
 
-func (w *Webhook) commands() []command {
+func (w *Webhook) knownCommands() []command {
 	return []command{
-		{key: v1alpha1.RollbackAnnotation, subject: rollbackFrom, form: "\n" + oneStep},
-		{key: v1alpha1.AbortAnnotation, subject: abortable},
-		{key: v1alpha1.RetryAnnotation, subject: retryable},
-		{key: v1alpha1.RestartAnnotation, subject: restartable, also: numbersRestart,
-			form: "\nThe value is the active digest, a slash, and a number that is larger than the last one, by at most 9999999999."},
-		{key: v1alpha1.LeaveAnnotation, subject: func(*v1alpha1.Release) (string, string) { return "true", "" }},
-		{key: v1alpha1.UndoAnnotation, subject: w.undoable}, // the last, because it removes the request for a rollback
+		{key: v1alpha1.RollbackAnnotation, validValue: rollbackRequest, formHint: "\n" + oneStepHint},
+		{key: v1alpha1.AbortAnnotation, validValue: abortTarget},
+		{key: v1alpha1.RetryAnnotation, validValue: retryTarget},
+		{
+			key:         v1alpha1.RestartAnnotation,
+			validValue:  nextRestartRequest,
+			isAlsoValid: hasNewRestartNumber,
+			formHint:    "\nThe value is the active digest, a slash, and a number that is larger than the last one, by at most 9999999999.",
+		},
+		{key: v1alpha1.LeaveAnnotation, validValue: func(*v1alpha1.Release) (string, string) { return "true", "" }},
+		{key: v1alpha1.UndoAnnotation, validValue: w.undoTarget}, // the last, because it removes the request for a rollback
 	}
 }
 
-// recordCommands records who gives a command. It refuses a command for another revision than the
+// admitCommands stores who gives a command, in a second annotation. It refuses a command for another revision than the
 // current one, because a late command must not affect a newer revision. Everybody who can write the
 // Release can give commands, except for the personalCommands.
 //
 // Removing the annotation cancels the command, but does not undo its effects. If a program removes
-// the annotation of another user, recordCommands restores it. A GitOps sync removes everything that
-// is not in Git, and this is no decision.
+// the annotation of another user, admitCommands restores it. A GitOps sync removes everything that
+// is not in Git, although nobody has decided to cancel the command.
 //
 //guard:i6
-func (w *Webhook) recordCommands(ctx context.Context, r *request) error {
-	for _, cmd := range w.commands() {
-		by := cmd.key + v1alpha1.RequesterSuffix
-		was, had := r.before(cmd.key)
-		now, has := r.new.Annotations[cmd.key]
+func (w *Webhook) admitCommands(ctx context.Context, r *request) error {
+	for _, cmd := range w.knownCommands() {
+		requesterKey := cmd.key + v1alpha1.RequesterSuffix
+		oldValue, had := r.oldAnnotation(cmd.key)
+		newValue, has := r.new.Annotations[cmd.key]
+		isUnchanged := had && has && oldValue == newValue
+		isRemoved := had && !has
+
 		switch {
-		case had && has && was == now:
-			r.keep(by)
-		case !has && had && !r.people.IsPerson(r.user) && r.old.Annotations[by] != r.user:
-			r.restore(cmd.key)
-			r.restore(by)
-			r.warn("Annotation %s was kept, because %s did not set it: to remove it, run %s", cmd.key, r.user, r.annotate(cmd.key+"-"))
+		case isUnchanged:
+			r.protectAnnotation(requesterKey)
+		case isRemoved && !r.people.IsPerson(r.user) && r.old.Annotations[requesterKey] != r.user:
+			r.restoreAnnotation(cmd.key)
+			r.restoreAnnotation(requesterKey)
+			r.warn("Annotation %s was kept, because %s did not set it: to remove it, run %s",
+				cmd.key, r.user, r.kubectlAnnotate(cmd.key+"-"))
 		case !has:
-			delete(r.annotations, by)
+			delete(r.annotations, requesterKey)
 		default:
-			if err := w.checkCommand(ctx, r, cmd, now); err != nil {
+			if err := w.checkCommand(ctx, r, cmd, newValue); err != nil {
 				return err
 			}
-			if r.identified() {
-				r.annotations[by] = r.user
+			if r.provesSender() {
+				r.annotations[requesterKey] = r.user
 			} else {
-				delete(r.annotations, by) // it could be another person's name
+				delete(r.annotations, requesterKey) // it could be another person's name
 			}
-			r.accept(cmd.key)
-			w.warnIdle(ctx, r)
+			r.applySideEffects(cmd.key)
+			w.warnIfOperatorIsDown(ctx, r)
 		}
 	}
 	return nil
 }
 
-// accept adds the side effects of a valid command.
-func (r *request) accept(key string) {
-	switch previous := r.old.Status.Previous; {
+// applySideEffects adds the side effects of a valid command.
+func (r *request) applySideEffects(key string) {
+	previous := r.old.Status.Previous
+	switch {
 	case key == v1alpha1.UndoAnnotation: // the old request would roll the revision back again
 		delete(r.annotations, v1alpha1.RollbackAnnotation)
 		delete(r.annotations, v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix)
@@ -97,123 +110,139 @@ func (r *request) accept(key string) {
 // maxLeaseAge is the longest time for which a running operator does not renew its Lease.
 const maxLeaseAge = 30 * time.Second
 
-// warnIdle warns people that nothing follows from their command yet, because no operator runs.
-func (w *Webhook) warnIdle(ctx context.Context, r *request) {
+// warnIfOperatorIsDown warns people that nothing follows from their command yet, because no operator runs.
+func (w *Webhook) warnIfOperatorIsDown(ctx context.Context, r *request) {
+	if w.Lease.Name == "" {
+		return
+	}
 	lease := &coordinationv1.Lease{}
-	if w.Lease.Name == "" || w.Live.Get(ctx, w.Lease, lease) != nil || lease.Spec.RenewTime == nil {
+	if err := w.Live.Get(ctx, w.Lease, lease); err != nil || lease.Spec.RenewTime == nil {
 		return
 	}
 	if w.Now().Sub(lease.Spec.RenewTime.Time) > maxLeaseAge {
-		r.warn("The operator is not running, so nothing happens until the platform team starts it. To roll back meanwhile: docs/recovery.md, Roll back without the operator")
+		r.warn("The operator is not running, so nothing happens until the platform team starts it. " +
+			"To roll back meanwhile: docs/recovery.md, Roll back without the operator")
 	}
 }
 
 //guard:i6
 func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, value string) error {
-	if r.creating() {
+	if r.isCreate() {
 		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", cmd.key)
 	}
-	if do, personal := personalCommands[cmd.key]; personal {
-		if err := r.checkPerson(do); err != nil {
+	if verb, isPersonal := personalCommands[cmd.key]; isPersonal {
+		if err := r.checkPerson(verb); err != nil {
 			return err
 		}
 	}
-	subject, whyNot := cmd.subject(r.old)
-	undo := fmt.Sprintf("kubectl countersign undo %s -n %s", r.new.Name, r.new.Namespace)
-	switch {
-	case whyNot != "" && (cmd.key == v1alpha1.RollbackAnnotation || cmd.key == v1alpha1.RetryAnnotation) && r.old.Status.RolledBack.Undoable(w.Now()):
-		return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, undo)
-	case whyNot != "":
-		return refuse("Request", "%s\nDetails: %s", whyNot, r.describe())
-	case cmd.key == v1alpha1.UndoAnnotation && value != subject: // a lookup would restore a revision that the user has not named
-		return refuse("Request", "You named %s, which the last rollback did not replace.\nSee its digest in status.rolledBack: %s", short(value), r.describe())
-	case value != subject && (cmd.also == nil || !cmd.also(r.old, value)):
-		return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\nCheck the Release. If you still want this, run: %s",
-			r.new.Name, cmd.key, cmd.form, r.assign(cmd.key, r.lookUp(subject)))
-	case cmd.key == v1alpha1.UndoAnnotation:
+
+	validValue, whyNot := cmd.validValue(r.old)
+	if whyNot != "" {
+		mayMeanUndo := cmd.key == v1alpha1.RollbackAnnotation || cmd.key == v1alpha1.RetryAnnotation
+		if mayMeanUndo && r.old.Status.RolledBack.Undoable(w.Now()) {
+			undo := fmt.Sprintf("kubectl countersign undo %s -n %s", r.new.Name, r.new.Namespace)
+			return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, undo)
+		}
+		return refuse("Request", "%s\nDetails: %s", whyNot, r.kubectlDescribe())
+	}
+
+	if cmd.key == v1alpha1.UndoAnnotation {
+		if value != validValue { // the advice has no lookup, which would restore a revision that the user has not named
+			return refuse("Request", "You named %s, which the last rollback did not replace.\n"+
+				"See its digest in status.rolledBack: %s", shortDigest(value), r.kubectlDescribe())
+		}
 		return w.checkUndo(ctx, r)
 	}
-	return nil
+
+	if value == validValue || (cmd.isAlsoValid != nil && cmd.isAlsoValid(r.old, value)) {
+		return nil
+	}
+	return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\n"+
+		"Check the Release. If you still want this, run: %s",
+		r.new.Name, cmd.key, cmd.formHint, r.kubectlSetAnnotation(cmd.key, r.withDigestLookups(validValue)))
 }
 
 // checkUndo refuses an author who would overrule a person, or serve a revision without approvals.
 //
 //guard:i6
 func (w *Webhook) checkUndo(ctx context.Context, r *request) error {
-	policies, err := w.policies(ctx, r)
+	policies, err := w.policiesFor(ctx, r)
 	if err != nil {
 		return err
 	}
 	if why := approval.WhyNoUndo(policies, r.old.Status.RolledBack, r.old.Status.Candidate, r.user); why.Reason != "" {
-		return refuse("Ineligible", "%s", explained("You cannot undo the rollback of Release "+r.new.Name, why))
+		return refuse("Ineligible", "%s", withExplanation("You cannot undo the rollback of Release "+r.new.Name, why))
 	}
 	return nil
 }
 
-// rollbackFrom returns the request for a rollback to the previous revision, if there is one.
-func rollbackFrom(rel *v1alpha1.Release) (request, whyNot string) {
-	switch st := &rel.Status; {
-	case st.Active == nil:
+// rollbackRequest returns the request for a rollback to the previous revision, if there is one.
+func rollbackRequest(rel *v1alpha1.Release) (request, whyNot string) {
+	switch status := &rel.Status; {
+	case status.Active == nil:
 		return "", "You cannot roll back Release " + rel.Name + " yet, because it has no active revision."
-	case st.RollbackTarget() != "":
-		return st.Active.RollbackRequest(), ""
-	case st.RolledBack != nil:
-		return "", "You cannot roll back Release " + rel.Name + ", because it was already rolled back.\n" + oneStep
+	case status.RollbackTarget() != "":
+		return status.Active.RollbackRequest(), ""
+	case status.RolledBack != nil:
+		return "", "You cannot roll back Release " + rel.Name + ", because it was already rolled back.\n" + oneStepHint
 	}
-	return "", "You cannot roll back Release " + rel.Name + ", because it has no earlier revision to restore.\n" + oneStep
+	return "", "You cannot roll back Release " + rel.Name + ", because it has no earlier revision to restore.\n" + oneStepHint
 }
 
-// undoable returns the revision that the last rollback replaced, if people can undo that rollback now.
+// undoTarget returns the revision that the last rollback replaced, if people can undo that rollback now.
 //
 //guard:i6
-func (w *Webhook) undoable(rel *v1alpha1.Release) (digest, whyNot string) {
+func (w *Webhook) undoTarget(rel *v1alpha1.Release) (digest, whyNot string) {
 	if why := rel.Status.WhyNoUndo(w.Now()); why != "" {
 		return "", "You cannot undo a rollback of Release " + rel.Name + ".\n" + why
 	}
 	return rel.Status.RolledBack.Digest, ""
 }
 
-// abortable returns the candidate, unless it has already stopped.
+// abortTarget returns the candidate, unless it has already stopped.
 //
 //guard:i6
-func abortable(rel *v1alpha1.Release) (name, whyNot string) {
-	switch c := rel.Status.Candidate; {
-	case c == nil:
-		return "", "You cannot abort Release " + rel.Name + ", because it has no candidate.\nTo roll back the active revision, use " + v1alpha1.RollbackAnnotation + "."
-	case c.Halted != nil:
-		return "", "You cannot abort Release " + rel.Name + ", because its candidate has already stopped:\n- " + c.Halted.Message
+func abortTarget(rel *v1alpha1.Release) (name, whyNot string) {
+	switch candidate := rel.Status.Candidate; {
+	case candidate == nil:
+		return "", "You cannot abort Release " + rel.Name + ", because it has no candidate.\n" +
+			"To roll back the active revision, use " + v1alpha1.RollbackAnnotation + "."
+	case candidate.Halted != nil:
+		return "", "You cannot abort Release " + rel.Name + ", because its candidate has already stopped:\n- " + candidate.Halted.Message
 	default:
-		return c.Name(), ""
+		return candidate.Name(), ""
 	}
 }
 
-// retryable returns the candidate if it failed before it received traffic.
+// retryTarget returns the candidate if it failed before it received traffic.
 //
 //guard:i6
-func retryable(rel *v1alpha1.Release) (name, whyNot string) {
-	switch c := rel.Status.Candidate; {
-	case c == nil:
+func retryTarget(rel *v1alpha1.Release) (name, whyNot string) {
+	switch candidate := rel.Status.Candidate; {
+	case candidate == nil:
 		return "", "You cannot retry Release " + rel.Name + ", because it has no candidate.\nApply the spec that you want."
-	case c.Halted == nil:
-		return "", "You cannot retry Release " + rel.Name + ", because its candidate has not failed.\nIf people rejected it, ask them to withdraw."
-	case !c.Halted.Retryable():
-		return "", "You cannot retry Release " + rel.Name + ". Change its spec instead (" + c.Halted.Reason + "):\n- " + c.Halted.Message
+	case candidate.Halted == nil:
+		return "", "You cannot retry Release " + rel.Name + ", because its candidate has not failed.\n" +
+			"If people rejected it, ask them to withdraw."
+	case !candidate.Halted.Retryable():
+		return "", "You cannot retry Release " + rel.Name + ". Change its spec instead (" + candidate.Halted.Reason + "):\n- " +
+			candidate.Halted.Message
 	default:
-		return c.Name(), ""
+		return candidate.Name(), ""
 	}
 }
 
-// restartable returns the active revision with the next number.
-func restartable(rel *v1alpha1.Release) (request, whyNot string) {
+// nextRestartRequest returns the active revision with the next number.
+func nextRestartRequest(rel *v1alpha1.Release) (request, whyNot string) {
 	if rel.Status.Active == nil {
 		return "", "You cannot restart Release " + rel.Name + " yet, because it has no active revision."
 	}
 	return rel.Status.Active.RestartRequest(), ""
 }
 
-// numbersRestart reports whether the value has a larger number than the last restart.
+// hasNewRestartNumber reports whether the value has a larger number than the last restart.
 //
 //guard:i6
-func numbersRestart(rel *v1alpha1.Release, value string) bool {
+func hasNewRestartNumber(rel *v1alpha1.Release, value string) bool {
 	return rel.Status.Active.RestartNumber(value) > 0
 }

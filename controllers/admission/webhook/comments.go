@@ -17,33 +17,60 @@ import (
 //
 //guard:i6
 func (w *Webhook) keepComments(_ context.Context, r *request) error {
-	for _, slot := range r.changed(v1alpha1.CommentPrefix) {
-		key := v1alpha1.CommentPrefix + slot
-		text, has := r.annotations[v1alpha1.ReceiptPrefix+slot]
-		owner := ownerOf(text, has)
-		comment := r.new.Annotations[key]
-		if r.dropped(key) {
-			if !w.swept(r, receipt.Vote, slot) && (owner != r.user || r.checkPerson("vote") != nil) {
-				r.restore(key)
-				r.warn("The comment on vote %q was kept, because only %s can remove it, with their own credentials", slot, cmp.Or(owner, unknownOwner))
-			}
+	for _, slot := range r.changedSlots(v1alpha1.CommentPrefix) {
+		receiptText, hasReceipt := r.annotations[v1alpha1.ReceiptPrefix+slot]
+		voter := ownerOf(receiptText, hasReceipt)
+		if r.removesAnnotation(v1alpha1.CommentPrefix + slot) {
+			w.keepCommentOfOthers(r, slot, voter)
 			continue
 		}
-		switch {
-		case r.creating():
-			return refuse("AtCreation", "You cannot create a Release with comments.\nRemove the annotations %s* from the manifest.", v1alpha1.CommentPrefix)
-		case owner == "":
-			return refuse("Comment", "You can comment only on your own vote, and there is no vote %q.\nVote first: %s", slot, r.suggest(w.votes(), r.slotFor(receipt.Vote)))
-		case owner != r.user:
-			return refuse("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
-				slot, owner, r.assign(v1alpha1.CommentPrefix+r.slotFor(receipt.Vote), "TEXT"))
-		case r.checkPerson("vote") != nil:
-			return r.checkPerson("vote")
-		case len(comment) > receipt.MaxComment:
-			return refuse("Comment", "Your comment is too long: it has %d bytes, and the limit is %d.", len(comment), receipt.MaxComment)
-		case approval.OneLine(comment) != comment:
-			return refuse("Comment", "Your comment has control characters or line breaks.\nWrite it in one line.")
+		if err := w.checkComment(r, slot, voter); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// keepCommentOfOthers restores a comment that the request removes. Only the voter can remove it, and the operator when the
+// vote is obsolete.
+//
+//guard:i6
+func (w *Webhook) keepCommentOfOthers(r *request, slot, voter string) {
+	if w.operatorRemovesObsolete(r, receipt.Vote, slot) {
+		return
+	}
+	if voter != r.user || r.checkPerson("vote") != nil {
+		r.restoreAnnotation(v1alpha1.CommentPrefix + slot)
+		r.warn("The comment on vote %q was kept, because only %s can remove it, with their own credentials",
+			slot, cmp.Or(voter, unknownOwner))
+	}
+}
+
+// checkComment refuses a new or changed comment, unless the voter writes it as one short line.
+//
+//guard:i6
+func (w *Webhook) checkComment(r *request, slot, voter string) error {
+	switch {
+	case r.isCreate():
+		return refuse("AtCreation", "You cannot create a Release with comments.\n"+
+			"Remove the annotations %s* from the manifest.", v1alpha1.CommentPrefix)
+	case voter == "":
+		return refuse("Comment", "You can comment only on your own vote, and there is no vote %q.\n"+
+			"Vote first: %s", slot, r.kubectlStatement(w.voteKind(), r.slotFor(receipt.Vote)))
+	case voter != r.user:
+		return refuse("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
+			slot, voter, r.kubectlSetAnnotation(v1alpha1.CommentPrefix+r.slotFor(receipt.Vote), "TEXT"))
+	}
+	if err := r.checkPerson("vote"); err != nil {
+		return err
+	}
+
+	comment := r.new.Annotations[v1alpha1.CommentPrefix+slot]
+	switch {
+	case len(comment) > receipt.MaxComment:
+		return refuse("Comment", "Your comment is too long: it has %d bytes, and the limit is %d.", len(comment), receipt.MaxComment)
+	case approval.OneLine(comment) != comment:
+		return refuse("Comment", "Your comment has control characters or line breaks.\nWrite it in one line.")
 	}
 	return nil
 }

@@ -22,8 +22,8 @@ import (
 // ConfigPath is the URL path of the webhook for ConfigMaps and Secrets.
 const ConfigPath = "/mutate-v1-config"
 
-// ConfigWebhook records who changes ConfigMaps and Secrets, in the namespaces with the label
-// countersign.dev/governed. Without a record, a change needs one more approver. So the
+// ConfigWebhook signs who changes ConfigMaps and Secrets, in the namespaces with the label
+// countersign.dev/governed. Without a receipt, a change needs one more approver. So the
 // webhook never refuses a request, and the API server does not wait for it if it does not answer.
 type ConfigWebhook struct {
 	Signer  *receipt.Signer
@@ -37,79 +37,93 @@ type ConfigWebhook struct {
 	OperatorUser string
 }
 
-// Handle reviews one request. If it cannot record a change, it removes the earlier record. That record
+// Handle reviews one request. If it cannot sign a change, it removes the earlier receipt. That receipt
 // would name its author again as soon as somebody restores the data.
 func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
-	var was, now client.Object = &corev1.ConfigMap{}, &corev1.ConfigMap{}
-	if req.Kind.Kind == string(v1alpha1.Secret) {
-		was, now = &corev1.Secret{}, &corev1.Secret{}
-	}
-	if err := decode(req, req.Kind.Kind, was, now); err != nil {
+	stored := blankConfig(req.Kind.Kind)
+	sent := blankConfig(req.Kind.Kind)
+	if err := decodeObjects(req, req.Kind.Kind, stored, sent); err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	text, err := w.receipt(ctx, req, now, was)
-	patch, err := withAuthors(now, editable(now.GetAnnotations()), text, err)
+	receiptText, err := w.receiptFor(ctx, req, sent, stored)
+	patch, err := patchWithReceipt(sent, editableCopy(sent.GetAnnotations()), receiptText, err)
 	return allowConfig(ctx, req, admission.Patched("", patch...), err)
 }
 
-// withAuthors adds the signed changes to annotations, and returns the patch that gives an object these annotations.
-// After an error, it removes the signed changes instead.
-func withAuthors(o client.Object, annotations map[string]string, text string, err error) ([]jsonpatch.Operation, error) {
-	annotations[v1alpha1.ConfigAuthorsAnnotation] = text
-	err = errors.Join(err, validation.ValidateAnnotationsSize(annotations))
-	//guard:i6
-	if err != nil || text == "" {
-		delete(annotations, v1alpha1.ConfigAuthorsAnnotation)
+// blankConfig returns an empty Secret or ConfigMap.
+func blankConfig(kind string) client.Object {
+	if kind == string(v1alpha1.Secret) {
+		return &corev1.Secret{}
 	}
-	return patchAnnotations(o.GetAnnotations(), annotations), err
+	return &corev1.ConfigMap{}
 }
 
-// allowConfig counts a response. err says why the change has no record.
+// patchWithReceipt adds a receipt to annotations, and returns the patch that gives an object these annotations. If signing has
+// failed with signErr, or if the annotations get too large, it removes the receipt instead, and also returns the error.
+func patchWithReceipt(
+	object client.Object, annotations map[string]string, receiptText string, signErr error,
+) ([]jsonpatch.Operation, error) {
+	annotations[v1alpha1.ConfigAuthorsAnnotation] = receiptText
+	err := errors.Join(signErr, validation.ValidateAnnotationsSize(annotations))
+	//guard:i6
+	if err != nil || receiptText == "" {
+		delete(annotations, v1alpha1.ConfigAuthorsAnnotation)
+	}
+	return patchAnnotations(object.GetAnnotations(), annotations), err
+}
+
+// allowConfig counts a response, and returns it. If the webhook could not sign the change, err says why.
 func allowConfig(ctx context.Context, req admission.Request, response admission.Response, err error) admission.Response {
 	reason := ""
 	if err != nil {
 		reason = "Error"
-		log.FromContext(ctx).Info("Did not record who changed an object", "namespace", req.Namespace, "name", req.Name, "user", req.UserInfo.Username, "error", err.Error())
+		log.FromContext(ctx).Info("Did not record who changed an object",
+			"namespace", req.Namespace, "name", req.Name, "user", req.UserInfo.Username, "error", err.Error())
 	}
-	count(ofConfig, req, response, reason)
+	countDecision(configHandler, req, response, reason)
 	return response
 }
 
-// receipt returns the receipt that the object gets. It stays the same if the data does not change,
+// receiptFor returns the receipt that the object gets. It stays the same if the data does not change,
 // whatever the request contains.
 //
 //guard:i6
-func (w *ConfigWebhook) receipt(ctx context.Context, req admission.Request, now, was client.Object) (string, error) {
+func (w *ConfigWebhook) receiptFor(ctx context.Context, req admission.Request, sent, stored client.Object) (string, error) {
 	operatorCreates := req.UserInfo.Username == w.OperatorUser && len(req.OldObject.Raw) == 0
-	if operatorCreates && req.Namespace != v1alpha1.ProbeNamespace && now.GetLabels()[v1alpha1.ReleaseLabel] == "" {
+	if operatorCreates && req.Namespace != v1alpha1.ProbeNamespace && sent.GetLabels()[v1alpha1.ReleaseLabel] == "" {
 		return "", nil // the operator restores a pruned object, and is not the author of its data
 	}
+
 	key, err := w.Key(ctx)
 	if err != nil {
 		return "", err
 	}
-	hasher, kind := configcopy.NewHasher(key), v1alpha1.ConfigKind(req.Kind.Kind)
-	hash, err := hasher.Of(now)
+	hasher := configcopy.NewHasher(key)
+	newHash, err := hasher.Of(sent)
 	if err != nil {
 		return "", err
 	}
-	had, kept := "", was.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
-	var before *corev1.Secret
+	var oldHash string
+	var oldSecret *corev1.Secret
 	if len(req.OldObject.Raw) > 0 {
-		if had, err = hasher.Of(was); err != nil {
+		oldHash, err = hasher.Of(stored)
+		if err != nil {
 			return "", err
 		}
-		before, _ = was.(*corev1.Secret)
+		oldSecret, _ = stored.(*corev1.Secret)
 	}
-	if had == hash || dryRun(req) {
-		return kept, nil
+
+	oldReceipt := stored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+	if oldHash == newHash || isDryRun(req) {
+		return oldReceipt, nil
 	}
-	if had != "" {
-		had = hasher.ForReceipt(had)
+
+	if oldHash != "" {
+		oldHash = hasher.ForReceipt(oldHash)
 	}
-	change := configcopy.Change{Hash: hasher.ForReceipt(hash)}
-	if secret, is := now.(*corev1.Secret); is {
-		change.Keys, change.OtherKeys = hasher.ChangedKeys(before, secret)
+	change := configcopy.Change{Hash: hasher.ForReceipt(newHash)}
+	if secret, ok := sent.(*corev1.Secret); ok {
+		change.Keys, change.OtherKeys = hasher.ChangedKeys(oldSecret, secret)
 	}
-	return w.sign(ctx, req, kind, kept, had, change)
+	return w.signChange(ctx, req, v1alpha1.ConfigKind(req.Kind.Kind), oldReceipt, oldHash, change)
 }

@@ -34,12 +34,13 @@ import (
 // DeploymentPath is the URL path of the webhook for Deployments and CronJobs.
 const DeploymentPath = "/mutate-apps-v1-deployment"
 
-// maxHashed is how many bytes of memory a template can take that the webhook hashes. The operator uses no larger one.
-const maxHashed = 512 << 10
+// maxHashedBytes is the size of the largest template that the webhook hashes, in bytes of memory. The operator uses no larger template.
+const maxHashedBytes = 512 << 10
 
-// DeploymentWebhook records who changes a Deployment or CronJob in a governed namespace, and keeps those in a workloadRef
-// paused or suspended. It keeps their status as package mirror says. It records the authors of all of them, because Helm creates them before their Release. It never
-// refuses a request.
+// DeploymentWebhook signs who changes a Deployment or CronJob in a governed namespace. It does so for all of these objects,
+// because Helm creates them before their Release. It never refuses a request.
+//
+// It also keeps the objects in workloadRefs paused or suspended, and gives such a Deployment the status from package mirror.
 type DeploymentWebhook struct {
 	// Live finds the Release that names a new object.
 	Live client.Reader
@@ -52,56 +53,85 @@ type DeploymentWebhook struct {
 	Now          func() time.Time
 }
 
-// Handle reviews one request. If it cannot record a change, it removes the earlier record, as ConfigWebhook does.
+// Handle reviews one request. If it cannot sign a change, it removes the earlier receipt, as ConfigWebhook does.
 //
 //guard:i6
 func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
 	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
-	now, was, creates := blankSource(ref.Kind), blankSource(ref.Kind), len(req.OldObject.Raw) == 0
-	err := decode(req, string(ref.Kind), was, now)
-	byOperator := req.UserInfo.Username == w.OperatorUser
+	stored := blankSource(ref.Kind)
+	sent := blankSource(ref.Kind)
+	err := decodeObjects(req, string(ref.Kind), stored, sent)
 	if err != nil || req.Namespace == v1alpha1.ProbeNamespace {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	if d, is := now.(*appsv1.Deployment); is && req.SubResource == "status" {
-		status := mirror.Status(d, was.(*appsv1.Deployment).Status, w.Now())
+	if deployment, ok := sent.(*appsv1.Deployment); ok && req.SubResource == "status" {
+		status := mirror.Status(deployment, stored.(*appsv1.Deployment).Status, w.Now())
 		return admission.Patched("", jsonpatch.NewOperation("add", "/status", status))
 	}
+	byOperator := req.UserInfo.Username == w.OperatorUser
 	if byOperator && ref.Kind == v1alpha1.Deployment {
 		return allowConfig(ctx, req, admission.Allowed(""), nil)
 	}
-	annotations := editable(now.GetAnnotations())
-	release := was.GetLabels()[v1alpha1.TemplateOfLabel]
-	var lookup error
+
+	// Find the Release that has the object in a workloadRef. Only the operator can change the label that names this Release.
+	annotations := editableCopy(sent.GetAnnotations())
+	release := stored.GetLabels()[v1alpha1.TemplateOfLabel]
+	isCreate := len(req.OldObject.Raw) == 0
+	var lookupErr error
 	if byOperator {
-		release = now.GetLabels()[v1alpha1.TemplateOfLabel]
-	} else if creates {
+		release = sent.GetLabels()[v1alpha1.TemplateOfLabel]
+	} else if isCreate {
 		delete(annotations, v1alpha1.RestartRequestAnnotation) // a backup has the request of another user
-		release, lookup = releaseOf(ctx, w.Live, req.Namespace, ref)
+		release, lookupErr = releaseOf(ctx, w.Live, req.Namespace, ref)
 	}
-	operations := hold(now, release)
-	if cronJob, is := now.(*batchv1.CronJob); is {
-		operations = append(operations, recordSchedule(annotations, cronJob, was, release)...)
+
+	// Keep the object from starting Pods, and sign who changes it.
+	pausePatch := pauseAndLabel(sent, release)
+	if cronJob, ok := sent.(*batchv1.CronJob); ok {
+		pausePatch = append(pausePatch, annotateSchedule(annotations, cronJob, stored, release)...)
 	}
-	text, changed, err := w.receipt(ctx, req, ref.Kind, now, was)
-	patch, err := withAuthors(now, annotations, text, err)
-	response := admission.Patched("", append(patch, operations...)...)
-	if state, _, held := pause(was); release != "" && held && (changed || ref.Kind == v1alpha1.Deployment && len(operations) > 0) {
-		next := "Progress: kubectl get release"
-		if !changed { // kubectl rollout restart refuses a paused Deployment, and tells people to resume it
-			next = "To restart its Pods: kubectl countersign restart"
-		}
-		response = response.WithWarnings(fmt.Sprintf("%s %s stays %s, because Release %s runs its template after approval. %s %s -n %s", ref.Kind, req.Name, state, release, next, release, req.Namespace))
+	receiptText, contentChanged, err := w.receiptFor(ctx, req, ref.Kind, sent, stored)
+	annotationsPatch, err := patchWithReceipt(sent, annotations, receiptText, err)
+	response := admission.Patched("", append(annotationsPatch, pausePatch...)...)
+	if release == "" {
+		return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
 	}
-	if release != "" && changed {
-		warnings, err := w.warnOfSource(ctx, client.ObjectKey{Namespace: req.Namespace, Name: release}, was, now)
-		response, lookup = response.WithWarnings(warnings...), errors.Join(lookup, err)
+
+	// Tell the user why the request does not have its usual effect.
+	releaseKey := client.ObjectKey{Namespace: req.Namespace, Name: release}
+	field := pauseFieldOf(stored)
+	triesToResume := ref.Kind == v1alpha1.Deployment && len(pausePatch) > 0
+	if field.isSet && (contentChanged || triesToResume) {
+		response = response.WithWarnings(staysPausedWarning(ref, field.adjective, releaseKey, contentChanged))
 	}
-	if release != "" && annotations[v1alpha1.ScheduledAnnotation] != "" && patchesNothing(req, now, was) {
-		response = response.WithWarnings(fmt.Sprintf("This patch changes nothing, because CronJob %s is always suspended, and Release %s runs a copy. To suspend that copy: kubectl annotate cronjob %[1]s -n %[3]s %s-",
-			req.Name, release, req.Namespace, v1alpha1.ScheduledAnnotation))
+	if contentChanged {
+		warnings, err := w.warnOfSource(ctx, releaseKey, stored, sent)
+		response = response.WithWarnings(warnings...)
+		lookupErr = errors.Join(lookupErr, err)
 	}
-	return allowConfig(ctx, req, response, errors.Join(err, lookup))
+	if annotations[v1alpha1.ScheduledAnnotation] != "" && patchesNothing(req, sent, stored) {
+		response = response.WithWarnings(alwaysSuspendedWarning(req.Name, releaseKey))
+	}
+	return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
+}
+
+// staysPausedWarning is for a user who changes or resumes the object in a workloadRef.
+//
+//guard:i6
+func staysPausedWarning(ref v1alpha1.ConfigRef, adjective string, release client.ObjectKey, contentChanged bool) string {
+	advice := "Progress: kubectl get release"
+	if !contentChanged { // kubectl rollout restart refuses a paused Deployment, and tells people to resume it
+		advice = "To restart its Pods: kubectl countersign restart"
+	}
+	return fmt.Sprintf("%s %s stays %s, because Release %s runs its template after approval. %s %s -n %s",
+		ref.Kind, ref.Name, adjective, release.Name, advice, release.Name, release.Namespace)
+}
+
+// alwaysSuspendedWarning is for a user who tries to suspend the CronJob in a workloadRef with kubectl patch.
+func alwaysSuspendedWarning(cronJob string, release client.ObjectKey) string {
+	return fmt.Sprintf("This patch changes nothing, because CronJob %s is always suspended, and Release %s runs a copy. "+
+		"To suspend that copy: kubectl annotate cronjob %[1]s -n %[3]s %s-",
+		cronJob, release.Name, release.Namespace, v1alpha1.ScheduledAnnotation)
 }
 
 // blankSource returns an empty Deployment or CronJob.
@@ -112,84 +142,131 @@ func blankSource(kind v1alpha1.ConfigKind) client.Object {
 	return &appsv1.Deployment{}
 }
 
-// receipt returns the receipt that the object gets, and whether the request changes its content.
+// receiptFor returns the receipt that the object gets, and whether the request changes its content.
 //
 //guard:i6
-func (w *DeploymentWebhook) receipt(ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, now, was client.Object) (text string, changed bool, err error) {
-	after, before := resolved.ContentOf(now), resolved.ContentOf(was)
-	if footprint.Of(after) > maxHashed || footprint.Of(before) > maxHashed {
+func (w *DeploymentWebhook) receiptFor(
+	ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, sent, stored client.Object,
+) (receiptText string, contentChanged bool, err error) {
+	newContent := resolved.ContentOf(sent)
+	oldContent := resolved.ContentOf(stored)
+	if footprint.Of(newContent) > maxHashedBytes || footprint.Of(oldContent) > maxHashedBytes {
 		return "", false, errors.New("the template is too large")
 	}
-	hash, err := digest.SourceHash(after)
-	had, kept := "", was.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+
+	newHash, err := digest.SourceHash(newContent)
+	var oldHash string
 	if len(req.OldObject.Raw) > 0 && err == nil {
-		had, err = digest.SourceHash(before)
+		oldHash, err = digest.SourceHash(oldContent)
 	}
-	if err != nil || had == hash || dryRun(req) {
-		return kept, had != hash, err
+	contentChanged = oldHash != newHash
+	oldReceipt := stored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+	if err != nil || !contentChanged || isDryRun(req) {
+		return oldReceipt, contentChanged, err
 	}
-	recorder := ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader}
-	text, err = recorder.sign(ctx, req, kind, kept, had, configcopy.Change{Hash: hash})
-	return text, true, err
+
+	config := ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader}
+	receiptText, err = config.signChange(ctx, req, kind, oldReceipt, oldHash, configcopy.Change{Hash: newHash})
+	return receiptText, true, err
 }
 
-// pause says what people call the state in which an object starts nothing, which field has it, and whether it is set.
-func pause(o client.Object) (state, path string, held bool) {
-	if cronJob, is := o.(*batchv1.CronJob); is {
-		return "suspended", "/spec/suspend", ptr.Deref(cronJob.Spec.Suspend, false)
-	}
-	return "paused", "/spec/paused", o.(*appsv1.Deployment).Spec.Paused
+// pauseField is the field that keeps a Deployment or CronJob from starting Pods.
+type pauseField struct {
+	// adjective describes an object in which the field is set.
+	adjective string
+	// path is the path of the field in a JSON patch.
+	path  string
+	isSet bool
 }
 
-// hold returns the patch that pauses and labels the object of a Release. Without a Release, it removes the label.
+func pauseFieldOf(object client.Object) pauseField {
+	if cronJob, ok := object.(*batchv1.CronJob); ok {
+		return pauseField{adjective: "suspended", path: "/spec/suspend", isSet: ptr.Deref(cronJob.Spec.Suspend, false)}
+	}
+	return pauseField{adjective: "paused", path: "/spec/paused", isSet: object.(*appsv1.Deployment).Spec.Paused}
+}
+
+// pauseAndLabel returns the patch that pauses and labels the object of a Release. Without a Release, it removes the label.
 //
 //guard:i1
-func hold(o client.Object, release string) (operations []jsonpatch.Operation) {
-	if o.GetLabels()[v1alpha1.TemplateOfLabel] != release {
-		labels := editable(o.GetLabels())
-		if labels[v1alpha1.TemplateOfLabel] = release; release == "" {
+func pauseAndLabel(object client.Object, release string) (operations []jsonpatch.Operation) {
+	if object.GetLabels()[v1alpha1.TemplateOfLabel] != release {
+		labels := editableCopy(object.GetLabels())
+		labels[v1alpha1.TemplateOfLabel] = release
+		if release == "" {
 			delete(labels, v1alpha1.TemplateOfLabel)
 		}
 		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/labels", labels))
 	}
-	if _, path, held := pause(o); release != "" && !held {
-		operations = append(operations, jsonpatch.NewOperation("add", path, true))
+	if field := pauseFieldOf(object); release != "" && !field.isSet {
+		operations = append(operations, jsonpatch.NewOperation("add", field.path, true))
 	}
 	return operations
 }
 
-// recordSchedule records whether the manifest of a CronJob wants it to run, because hold overwrites that field.
+// The webhook overwrites spec.suspend of the CronJob in a workloadRef, so that field no longer says whether the manifest
+// wants the CronJob to run. annotateSchedule keeps this wish in the ScheduledAnnotation. For example:
 //
-// A manifest that begins to suspend the CronJob changes no value, so only the metadata shows it. Server-side apply owns
-// the field then: the returned patch takes the field from each manager whose value hold overwrites.
+//  1. A chart applies suspend: false. The stored CronJob gets suspend: true and the annotation. The returned patch takes
+//     the field from the chart's field manager, whose value the webhook has overwritten.
+//  2. Somebody adds a label. That request has suspend: true only because it is the stored value, so the annotation stays.
+//  3. The chart applies suspend: true. No value changes, but the metadata shows that a manifest has set the field. So the
+//     annotation is removed.
 //
 //guard:i19
-func recordSchedule(annotations map[string]string, now *batchv1.CronJob, was client.Object, release string) (operations []jsonpatch.Operation) {
-	for i, entry := range now.ManagedFields {
-		var fields struct {
-			Spec map[string]json.RawMessage `json:"f:spec"`
-		}
-		if entry.Operation == metav1.ManagedFieldsOperationApply && entry.FieldsV1 != nil &&
-			json.NewDecoder(entry.FieldsV1.GetRawReader()).Decode(&fields) == nil && fields.Spec["f:suspend"] != nil {
-			operations = append(operations, jsonpatch.NewOperation("remove", fmt.Sprintf("/metadata/managedFields/%d/fieldsV1/f:spec/f:suspend", i), nil))
+func annotateSchedule(annotations map[string]string, sent *batchv1.CronJob, stored client.Object, release string) []jsonpatch.Operation {
+	var disownPatch []jsonpatch.Operation
+	for i, entry := range sent.ManagedFields {
+		if appliesSuspend(entry) {
+			path := fmt.Sprintf("/metadata/managedFields/%d/fieldsV1/f:spec/f:suspend", i)
+			disownPatch = append(disownPatch, jsonpatch.NewOperation("remove", path, nil))
 		}
 	}
-	var applied struct{ Spec struct{ Suspend bool } }
-	if manifest := now.Annotations[corev1.LastAppliedConfigAnnotation]; manifest != was.GetAnnotations()[corev1.LastAppliedConfigAnnotation] {
-		_ = json.Unmarshal([]byte(manifest), &applied) // only kubectl apply and Argo CD write it
-	}
-	switch suspended := ptr.Deref(now.Spec.Suspend, false); {
-	case !suspended && release != "":
+
+	isSuspended := ptr.Deref(sent.Spec.Suspend, false)
+	if !isSuspended && release != "" {
 		annotations[v1alpha1.ScheduledAnnotation] = "true"
-		return operations
-	case !suspended || applied.Spec.Suspend || len(operations) > 0:
+		return disownPatch
+	}
+	serverSideApplySetsField := len(disownPatch) > 0
+	if !isSuspended || serverSideApplySetsField || clientSideApplySuspends(sent, stored) {
 		delete(annotations, v1alpha1.ScheduledAnnotation)
 	}
 	return nil
 }
 
+// appliesSuspend reports whether a field manager has set spec.suspend with server-side apply.
+//
+//guard:i19
+func appliesSuspend(entry metav1.ManagedFieldsEntry) bool {
+	if entry.Operation != metav1.ManagedFieldsOperationApply || entry.FieldsV1 == nil {
+		return false
+	}
+	var fields struct {
+		Spec map[string]json.RawMessage `json:"f:spec"`
+	}
+	err := json.NewDecoder(entry.FieldsV1.GetRawReader()).Decode(&fields)
+	return err == nil && fields.Spec["f:suspend"] != nil
+}
+
+// clientSideApplySuspends reports whether the request applies a changed manifest that has suspend: true.
+//
+//guard:i19
+func clientSideApplySuspends(sent *batchv1.CronJob, stored client.Object) bool {
+	manifest := sent.Annotations[corev1.LastAppliedConfigAnnotation]
+	if manifest == stored.GetAnnotations()[corev1.LastAppliedConfigAnnotation] {
+		return false
+	}
+	var applied struct{ Spec struct{ Suspend bool } }
+	_ = json.Unmarshal([]byte(manifest), &applied) // only kubectl apply and Argo CD write it
+	return applied.Spec.Suspend
+}
+
 // patchesNothing reports whether kubectl patch leaves an object as it is. Admission does not see the patch itself.
-func patchesNothing(req admission.Request, now, was client.Object) bool {
+func patchesNothing(req admission.Request, sent, stored client.Object) bool {
 	var options metav1.UpdateOptions
-	return json.Unmarshal(req.Options.Raw, &options) == nil && options.FieldManager == "kubectl-patch" && equality.Semantic.DeepEqual(now, was)
+	if err := json.Unmarshal(req.Options.Raw, &options); err != nil {
+		return false
+	}
+	return options.FieldManager == "kubectl-patch" && equality.Semantic.DeepEqual(sent, stored)
 }

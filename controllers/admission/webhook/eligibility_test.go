@@ -86,11 +86,11 @@ func TestGroupsWithoutPermission(t *testing.T) {
 	now := was.DeepCopy()
 	set(vote+"bob", candidate)(now)
 	for _, groups := range [][]string{{"oidc:hr", "oidc:qa"}, {strings.Repeat("g", maxGroupsLength), "oidc:qa"}} {
-		response, _ := w.handle(t.Context(), updating(t, person(qa, groups...), was, now))
+		response, _ := w.reviewRelease(t.Context(), updating(t, person(qa, groups...), was, now))
 		if got := receiptOf(t, patched(t, encoded(t, now), response), "bob"); len(got.Groups) != 1 || got.Groups[0] != "oidc:qa" {
 			t.Errorf("the receipt says %+v", got)
 		}
-		if warns := strings.Contains(strings.Join(response.Warnings, ""), "too many groups"); warns == recordable(groups) {
+		if warns := strings.Contains(strings.Join(response.Warnings, ""), "too many groups"); warns == groupsFitInReceipt(groups) {
 			t.Errorf("it warns %q", response.Warnings)
 		}
 	}
@@ -109,7 +109,7 @@ func TestPoliciesCannotBeRead(t *testing.T) {
 	was := stored(t)
 	now := was.DeepCopy()
 	set(vote+"bob", candidate)(now)
-	if response, reason := w.handle(t.Context(), updating(t, person(qa, "oidc:qa"), was, now)); response.Allowed || reason != "Error" {
+	if response, reason := w.reviewRelease(t.Context(), updating(t, person(qa, "oidc:qa"), was, now)); response.Allowed || reason != "Error" {
 		t.Errorf("got %+v, %s", response, reason)
 	}
 }

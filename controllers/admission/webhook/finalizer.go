@@ -19,7 +19,7 @@ func (w *Webhook) ensureFinalizer(r *request) []jsonpatch.Operation {
 	if r.user == w.OperatorUser || slices.Contains(r.new.Finalizers, v1alpha1.Finalizer) {
 		return nil
 	}
-	if !r.creating() {
+	if !r.isCreate() {
 		if !slices.Contains(r.old.Finalizers, v1alpha1.Finalizer) {
 			return nil
 		}

@@ -17,7 +17,8 @@ const (
 	smallRequest = 128 << 10
 	// maxSmallRequests and maxLargeRequests are how many requests the webhook reviews at the same time. More would
 	// not be faster. The memory limit in config/manager/webhook.yaml depends on them.
-	maxSmallRequests, maxLargeRequests = 8, 2
+	maxSmallRequests = 8
+	maxLargeRequests = 2
 	// minHoldTime is how long a large request can take to arrive while others wait.
 	minHoldTime = 50 * time.Millisecond
 	// timeout is the timeoutSeconds in config/webhook. The API server ignores later answers.
@@ -30,6 +31,7 @@ const (
 // The limiter admits a small request when it is complete. That would take too much memory for a large one, so it is
 // admitted after the first smallRequest bytes. The limiter interrupts it if it arrives slowly while others wait.
 type limiter struct {
+	// small and large hold one element for each request of that size that runs.
 	small, large chan struct{}
 	// yield interrupts a slow sender, so that a waiting request is admitted.
 	yield chan struct{}
@@ -37,7 +39,7 @@ type limiter struct {
 
 //guard:i18
 func newLimiter(small, large int) limiter {
-	return limiter{make(chan struct{}, small), make(chan struct{}, large), make(chan struct{})}
+	return limiter{small: make(chan struct{}, small), large: make(chan struct{}, large), yield: make(chan struct{})}
 }
 
 // limit wraps a handler.
@@ -50,39 +52,45 @@ func (l limiter) limit(next http.Handler) http.Handler {
 		deadline, _ := ctx.Deadline()
 		sender := http.NewResponseController(w)
 		_ = sender.SetReadDeadline(deadline)
+
+		// The first bytes show whether the request is small or large.
 		start, err := io.ReadAll(io.LimitReader(r.Body, smallRequest+1))
 		if err != nil {
 			http.Error(w, "the request is incomplete", http.StatusBadRequest)
 			return
 		}
-		large := len(start) > smallRequest
+		isLarge := len(start) > smallRequest
+
 		running := l.small
-		if large {
+		if isLarge {
 			running = l.large
 		}
-		if !l.admit(ctx, running) {
+		if !l.waitForTurn(ctx, running) {
 			http.Error(w, "too many reviews at once", http.StatusServiceUnavailable)
 			return
 		}
 		defer func() { <-running }()
+
+		// The handler reads the remaining bytes. If they arrive slowly while another large request waits, that read fails.
 		arriving, arrived := context.WithCancel(ctx)
 		defer arrived()
-		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(start), &rest{r.Body, arrived}))
-		if large {
-			defer time.AfterFunc(minHoldTime, func() {
+		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(start), &remainingBody{r.Body, arrived}))
+		if isLarge {
+			interruptTimer := time.AfterFunc(minHoldTime, func() {
 				select {
 				case l.yield <- struct{}{}:
 					_ = sender.SetReadDeadline(time.Now())
 				case <-arriving.Done():
 				}
-			}).Stop()
+			})
+			defer interruptTimer.Stop()
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-// admit waits until fewer requests of this size run than the limit, and reports whether that happened in time.
-func (l limiter) admit(ctx context.Context, running chan<- struct{}) bool {
+// waitForTurn waits until fewer requests of this size run than the limit, and reports whether that happened in time.
+func (l limiter) waitForTurn(ctx context.Context, running chan<- struct{}) bool {
 	var yield <-chan struct{}
 	if running == l.large {
 		yield = l.yield
@@ -98,13 +106,13 @@ func (l limiter) admit(ctx context.Context, running chan<- struct{}) bool {
 	}
 }
 
-// rest is the part of a request after its first bytes. It reports when it is complete.
-type rest struct {
+// remainingBody is the part of a request after its first bytes. It reports when it is complete.
+type remainingBody struct {
 	io.Reader
 	arrived func()
 }
 
-func (r *rest) Read(p []byte) (int, error) {
+func (r *remainingBody) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	if err != nil {
 		r.arrived()

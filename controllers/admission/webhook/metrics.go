@@ -13,24 +13,27 @@ import (
 
 var decisions = prometheus.NewCounterVec(prometheus.CounterOpts{
 	Name: "countersign_admission_decisions_total",
-	Help: "Writes to Releases, ApprovalPolicies, ConfigMaps and Secrets that the webhook reviewed, with the reason for each refusal. The reason Error means that the webhook itself failed: look at the log of countersign-webhook. For other reasons, the refusal told the user what to do instead.",
+	Help: "Writes to Releases, ApprovalPolicies, ConfigMaps and Secrets that the webhook reviewed, " +
+		"with the reason for each refusal. " +
+		"The reason Error means that the webhook itself failed: look at the log of countersign-webhook. " +
+		"For other reasons, the refusal told the user what to do instead.",
 }, []string{"handler", "operation", "allowed", "reason"})
 
 // Values of the label handler.
 const (
-	ofReleases = "release"
-	ofPolicies = "policy"
-	ofConfig   = "config"
+	releaseHandler = "release"
+	policyHandler  = "policy"
+	configHandler  = "config"
 )
 
 // Collectors returns the metrics of the webhook.
 func Collectors() []prometheus.Collector { return []prometheus.Collector{decisions} }
 
-// count counts a decision. Anybody who can connect to the webhook can send any operation. So it
-// replaces unknown ones, because each value of a label takes memory.
+// countDecision counts a decision. Anybody who can connect to the webhook can send any operation. Each value
+// of a label takes memory, so unknown operations count as "other".
 //
 //guard:metrics
-func count(handler string, req admission.Request, response admission.Response, reason string) {
+func countDecision(handler string, req admission.Request, response admission.Response, reason string) {
 	operation := "other"
 	switch req.Operation {
 	case admissionv1.Create, admissionv1.Update, admissionv1.Delete, admissionv1.Connect:

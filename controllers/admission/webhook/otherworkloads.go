@@ -24,8 +24,8 @@ import (
 // OtherWorkloadsPath is the URL path of the webhook for workloads that belong to no Release.
 const OtherWorkloadsPath = "/validate-other-workloads"
 
-// maxJudged is the size of the largest workload that gets a warning, in bytes. Decoding multiplies it.
-const maxJudged = 128 << 10
+// maxWorkloadBytes is the size of the largest workload that gets a warning, in bytes. Decoded, it takes many times as much memory.
+const maxWorkloadBytes = 128 << 10
 
 // anyWorkload has the fields of a Pod, and of each kind that creates Pods.
 type anyWorkload struct {
@@ -37,7 +37,7 @@ type anyWorkload struct {
 	} `json:"spec"`
 }
 
-func (w *anyWorkload) pod() *corev1.PodSpec {
+func (w *anyWorkload) podSpec() *corev1.PodSpec {
 	switch {
 	case w.Spec.JobTemplate != nil:
 		return &w.Spec.JobTemplate.Spec.Template.Spec
@@ -49,70 +49,104 @@ func (w *anyWorkload) pod() *corev1.PodSpec {
 
 // isHook reports whether Helm or Argo CD runs the workload in each sync. People start the tests of a chart themselves.
 func (w *anyWorkload) isHook() bool {
-	helm := w.Metadata.Annotations["helm.sh/hook"]
-	return helm != "" && !strings.HasPrefix(helm, "test") || w.Metadata.Annotations["argocd.argoproj.io/hook"] != ""
+	helmHook := w.Metadata.Annotations["helm.sh/hook"]
+	isHelmHook := helmHook != "" && !strings.HasPrefix(helmHook, "test")
+	isArgoHook := w.Metadata.Annotations["argocd.argoproj.io/hook"] != ""
+	return isHelmHook || isArgoHook
 }
 
 // replacesPods reports whether a request changes the Pods of a StatefulSet or DaemonSet. Kubernetes ends such a Pod before
 // it creates the new one.
-func replacesPods(req admission.Request, now *anyWorkload) bool {
-	var was anyWorkload
-	return (req.Kind.Kind == "StatefulSet" || req.Kind.Kind == "DaemonSet") && len(req.OldObject.Raw) <= maxJudged &&
-		json.Unmarshal(req.OldObject.Raw, &was) == nil && !equality.Semantic.DeepEqual(was.Spec.Template, now.Spec.Template)
+func replacesPods(req admission.Request, sent *anyWorkload) bool {
+	endsPodsFirst := req.Kind.Kind == "StatefulSet" || req.Kind.Kind == "DaemonSet"
+	if !endsPodsFirst || len(req.OldObject.Raw) > maxWorkloadBytes {
+		return false
+	}
+	var stored anyWorkload
+	if err := json.Unmarshal(req.OldObject.Raw, &stored); err != nil {
+		return false
+	}
+	return !equality.Semantic.DeepEqual(stored.Spec.Template, sent.Spec.Template)
 }
 
 // releaseOfRun returns the Release whose CronJob somebody runs by hand, or an empty string.
 func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWorkload) (release string) {
 	if owner := metav1.GetControllerOfNoCopy(&job.Metadata); owner != nil && owner.Kind == "CronJob" {
-		release, _ = releaseOf(ctx, w.Live, namespace, v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: owner.Name}) // it is only for a warning
+		cronJob := v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: owner.Name}
+		release, _ = releaseOf(ctx, w.Live, namespace, cronJob) // it is only for a warning
 	}
 	return release
 }
 
-// warnOfOthers warns about a workload that belongs to no Release. It cannot refuse a Deployment or CronJob, because Helm
+// handleOtherWorkload warns about a workload that belongs to no Release. It cannot refuse a Deployment or CronJob, because Helm
 // creates these before their Release. It refuses only a change that would end running Pods without a replacement.
-func (w *Webhook) warnOfOthers(ctx context.Context, req admission.Request) admission.Response {
+func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request) admission.Response {
 	allowed := admission.Allowed("")
-	var o anyWorkload
-	if len(req.Object.Raw) > maxJudged || json.Unmarshal(req.Object.Raw, &o) != nil {
+	if len(req.Object.Raw) > maxWorkloadBytes {
 		return allowed
 	}
-	adoptable := req.Kind.Kind == "Deployment" || req.Kind.Kind == "CronJob"
-	if adoptable && o.Metadata.Labels[v1alpha1.TemplateOfLabel] != "" {
+	var workload anyWorkload
+	if err := json.Unmarshal(req.Object.Raw, &workload); err != nil {
 		return allowed
 	}
+	if canBeInWorkloadRef(req.Kind.Kind) && workload.Metadata.Labels[v1alpha1.TemplateOfLabel] != "" {
+		return allowed
+	}
+
 	var policies v1alpha1.ApprovalPolicyList
 	if err := w.Reader.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		log.FromContext(ctx).Error(err, "Cannot list ApprovalPolicies")
 		return allowed
 	}
-	verdict := otherworkloads.RulesOf(policies.Items, req.Namespace).Judge(o.pod())
+	verdict := otherworkloads.RulesOf(policies.Items, req.Namespace).Judge(workload.podSpec())
 	if verdict.Allowed {
 		return allowed
 	}
-	what := strings.TrimSpace(req.Kind.Kind + " " + req.Name)
+
+	release := w.releaseOfRun(ctx, req.Namespace, &workload)
+	if verdict.Refused() && replacesPods(req, &workload) {
+		return admission.Denied(fmt.Sprintf("You cannot change the Pods of %s: "+
+			"Kubernetes would end the running ones, and the ApprovalPolicies refuse the new ones.\n"+
+			"First ask the platform team for an exception in spec.otherWorkloads that allows the new Pods.", kindAndName(req)))
+	}
+	return allowed.WithWarnings(otherWorkloadWarning(req, &workload, verdict, release))
+}
+
+// otherWorkloadWarning says what happens to a workload that the policies do not allow, and what to do instead. release is
+// the result of releaseOfRun.
+func otherWorkloadWarning(req admission.Request, workload *anyWorkload, verdict otherworkloads.Verdict, release string) string {
+	name := kindAndName(req)
 	result := "it runs without approval"
 	if verdict.RefusedBy != "" {
 		result = "it cannot run (ApprovalPolicy " + verdict.RefusedBy + ")"
 	}
 	const ask = "ask the platform team for an exception"
-	switch release := w.releaseOfRun(ctx, req.Namespace, &o); {
-	case verdict.Refused() && replacesPods(req, &o):
-		return admission.Denied(fmt.Sprintf("You cannot change the Pods of %s: Kubernetes would end the running ones, and the ApprovalPolicies refuse the new ones.\n"+
-			"First ask the platform team for an exception in spec.otherWorkloads that allows the new Pods.", what))
+
+	switch {
 	case release != "":
-		return allowed.WithWarnings(fmt.Sprintf("%s comes from a CronJob whose template may not be approved yet, so %s. To run the approved Job: kubectl countersign run %s -n %s", what, result, release, req.Namespace))
+		return fmt.Sprintf("%s comes from a CronJob whose template may not be approved yet, so %s. "+
+			"To run the approved Job: kubectl countersign run %s -n %s", name, result, release, req.Namespace)
 	case verdict.Insecure != "":
-		return allowed.WithWarnings(fmt.Sprintf("%s has an exception, but starts no Pod, because it does not meet the Pod Security level of the ApprovalPolicies: %.400s", what, verdict.Insecure))
+		return fmt.Sprintf("%s has an exception, but starts no Pod, "+
+			"because it does not meet the Pod Security level of the ApprovalPolicies: %.400s", name, verdict.Insecure)
 	case verdict.Exception != "":
-		return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release, so %s. Exception %s lacks %.100q in %s",
-			what, result, verdict.Exception, verdict.Value, verdict.Field))
-	case adoptable:
-		return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in a workloadRef of a Release, or %s", what, result, ask))
-	case o.isHook():
-		return allowed.WithWarnings(fmt.Sprintf("%s is a hook that belongs to no Release, so %s. A hook does not wait for the promotion: make it a step of a Release, or %s", what, result, ask))
+		return fmt.Sprintf("%s belongs to no Release, so %s. Exception %s lacks %.100q in %s",
+			name, result, verdict.Exception, verdict.Value, verdict.Field)
+	case canBeInWorkloadRef(req.Kind.Kind):
+		return fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in a workloadRef of a Release, or %s", name, result, ask)
+	case workload.isHook():
+		return fmt.Sprintf("%s is a hook that belongs to no Release, so %s. "+
+			"A hook does not wait for the promotion: make it a step of a Release, or %s", name, result, ask)
 	case req.Kind.Kind == "Job":
-		return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release, so %s. Make it a step of a Release, or %s", what, result, ask))
+		return fmt.Sprintf("%s belongs to no Release, so %s. Make it a step of a Release, or %s", name, result, ask)
 	}
-	return allowed.WithWarnings(fmt.Sprintf("%s belongs to no Release, so %s. A Release can run only Deployments and CronJobs: use one of these, or %s", what, result, ask))
+	return fmt.Sprintf("%s belongs to no Release, so %s. "+
+		"A Release can run only Deployments and CronJobs: use one of these, or %s", name, result, ask)
+}
+
+func canBeInWorkloadRef(kind string) bool { return kind == "Deployment" || kind == "CronJob" }
+
+// kindAndName names the object of a request in a message. An object with generateName has no name yet.
+func kindAndName(req admission.Request) string {
+	return strings.TrimSpace(req.Kind.Kind + " " + req.Name)
 }

@@ -44,69 +44,94 @@ type PolicyWebhook struct {
 
 // Handle reviews one request.
 func (w *PolicyWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
-	response, reason := w.handle(ctx, req)
-	count(ofPolicies, req, response, reason)
+	response, reason := w.reviewPolicy(ctx, req)
+	countDecision(policyHandler, req, response, reason)
 	return response
 }
 
 //guard:i1
-func (w *PolicyWebhook) handle(ctx context.Context, req admission.Request) (admission.Response, string) {
-	var was, now v1alpha1.ApprovalPolicy
-	if err := decode(req, "ApprovalPolicy", &was, &now); err != nil {
+func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request) (admission.Response, string) {
+	var stored, sent v1alpha1.ApprovalPolicy
+	if err := decodeObjects(req, "ApprovalPolicy", &stored, &sent); err != nil {
 		return admission.Errored(http.StatusBadRequest, err), "Malformed"
 	}
+
 	var others v1alpha1.ApprovalPolicyList
 	if err := w.Reader.List(ctx, &others); err != nil {
 		return admission.Errored(http.StatusInternalServerError, fmt.Errorf("list ApprovalPolicies: %w", err)), "Error"
 	}
 	if req.Operation == admissionv1.Create && len(others.Items) >= MaxPolicies {
-		return admission.Denied(fmt.Sprintf("You cannot create another ApprovalPolicy, because the cluster has %d, which is the limit.\nAdd the namespaces to an existing policy, or delete a policy that nobody needs.\nTo stop all releases, set spec.changeFreeze of an existing policy.", len(others.Items))), "TooMany"
+		return admission.Denied(fmt.Sprintf("You cannot create another ApprovalPolicy, because the cluster has %d, which is the limit.\n"+
+			"Add the namespaces to an existing policy, or delete a policy that nobody needs.\n"+
+			"To stop all releases, set spec.changeFreeze of an existing policy.", len(others.Items))), "TooMany"
 	}
-	var had []string
+
+	var oldProblems []string
 	if len(req.OldObject.Raw) > 0 {
-		had = approval.Problems(approval.FromSpec(was.Name, was.Spec), w.Now())
+		oldProblems = approval.Problems(approval.FromSpec(stored.Name, stored.Spec), w.Now())
 	}
-	policy := approval.FromSpec(now.Name, now.Spec)
+	policy := approval.FromSpec(sent.Name, sent.Spec)
 	var invalid, warnings []string
 	for _, problem := range approval.Problems(policy, w.Now()) {
 		// In an incident, people must be able to add a change freeze to a policy that already has
 		// mistakes.
-		if slices.Contains(had, problem) {
+		if slices.Contains(oldProblems, problem) {
 			warnings = append(warnings, "This policy blocks all promotions: "+problem)
 		} else {
 			invalid = append(invalid, problem)
 		}
 	}
 	if len(invalid) > 0 {
-		log.FromContext(ctx).Info("Refused a policy", "policy", now.Name, "user", req.UserInfo.Username)
-		return admission.Denied(fmt.Sprintf("ApprovalPolicy %s would block all promotions:%s", now.Name, items(invalid))), "Unsatisfiable"
+		log.FromContext(ctx).Info("Refused a policy", "policy", sent.Name, "user", req.UserInfo.Username)
+		message := fmt.Sprintf("ApprovalPolicy %s would block all promotions:%s", sent.Name, bulletList(invalid))
+		return admission.Denied(message), "Unsatisfiable"
 	}
-	warnings = append(warnings, approval.Unsatisfiable([]approval.Policy{policy}, approval.Subject{})...)
-	if policy.Attestations != nil && len(policy.Rules) > 0 && len(policy.Persons) == 0 {
-		warnings = append(warnings, "With attestations, only the users in spec.people of a policy can approve; list each approver with their Git accounts, as in github:alice#583231")
+
+	warnings = append(warnings, policyWarnings(policy)...)
+	return w.signChange(ctx, req, &stored, &sent).WithWarnings(warnings...), ""
+}
+
+// policyWarnings names the effects of a valid policy that its owners may not expect.
+//
+//guard:i1
+func policyWarnings(policy approval.Policy) []string {
+	warnings := approval.Unsatisfiable([]approval.Policy{policy}, approval.Subject{})
+	hasRules := len(policy.Rules) > 0
+	if policy.Attestations != nil && hasRules && len(policy.Persons) == 0 {
+		warnings = append(warnings, "With attestations, only the users in spec.people of a policy can approve; "+
+			"list each approver with their Git accounts, as in github:alice#583231")
 	}
-	if len(policy.Rules) == 0 && !policy.WithoutApproval && (policy.BreakGlass != nil || len(policy.Programs) > 0) {
-		warnings = append(warnings, "This policy has no rules, so its breakGlass and trustedPrograms can only restrict other policies. A group or program counts only if this policy lists it too")
+	hasBreakGlassOrPrograms := policy.BreakGlass != nil || len(policy.Programs) > 0
+	if !hasRules && !policy.WithoutApproval && hasBreakGlassOrPrograms {
+		warnings = append(warnings, "This policy has no rules, so its breakGlass and trustedPrograms can only restrict other policies. "+
+			"A group or program counts only if this policy lists it too")
 	}
 	if freeze := approval.ChangeFreeze([]approval.Policy{policy}); freeze.Reason != "" {
 		warnings = append(warnings, freeze.String())
 	}
-	return w.sign(ctx, req, &was, &now).WithWarnings(warnings...), ""
+	return warnings
 }
 
-// sign adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It never refuses a write.
+// signChange adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It never refuses a write.
 //
 //guard:i22
-func (w *PolicyWebhook) sign(ctx context.Context, req admission.Request, was, now *v1alpha1.ApprovalPolicy) admission.Response {
-	text := was.Annotations[v1alpha1.ConfigAuthorsAnnotation]
+func (w *PolicyWebhook) signChange(ctx context.Context, req admission.Request, stored, sent *v1alpha1.ApprovalPolicy) admission.Response {
+	receiptText := stored.Annotations[v1alpha1.ConfigAuthorsAnnotation]
+	isCreate := stored.Generation == 0
+	specChanged := isCreate || record.PolicyHash(&stored.Spec) != record.PolicyHash(&sent.Spec)
 	var err error
-	if (was.Generation == 0 || record.PolicyHash(&was.Spec) != record.PolicyHash(&now.Spec)) && !dryRun(req) {
-		now.UID, now.Generation = was.UID, was.Generation+1 // the API server sets these after admission
-		text, err = w.Signer.AddConfigAuthors(ctx, text, req.UserInfo.Username, receipt.ConfigAuthors{
-			Cluster: w.Cluster, Kind: receipt.PolicyKind, Name: now.Name, PreviousHash: record.PolicyVersion(was),
-			Change: configcopy.Change{Hash: record.PolicyVersion(now), Authors: author(req.UserInfo, w.Logins)},
+	if specChanged && !isDryRun(req) {
+		// The API server sets these two fields after admission.
+		sent.UID = stored.UID
+		sent.Generation = stored.Generation + 1
+		receiptText, err = w.Signer.AddConfigAuthors(ctx, receiptText, req.UserInfo.Username, receipt.ConfigAuthors{
+			Cluster:      w.Cluster,
+			Kind:         receipt.PolicyKind,
+			Name:         sent.Name,
+			PreviousHash: record.PolicyVersion(stored),
+			Change:       configcopy.Change{Hash: record.PolicyVersion(sent), Authors: authorsOf(req.UserInfo, w.Logins)},
 		})
 	}
-	patch, _ := withAuthors(now, editable(now.Annotations), text, err)
+	patch, _ := patchWithReceipt(sent, editableCopy(sent.Annotations), receiptText, err)
 	return admission.Patched("", patch...)
 }

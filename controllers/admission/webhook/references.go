@@ -21,8 +21,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// referenceLabel returns the label of the Release whose part names an object, such as cronjobs.countersign.dev/shop-invoices.
-// A field selector cannot look into a list. The result is empty if the name is too long for a label.
+// The webhook has to find the Release whose part names an object, but a field selector cannot look into a list. So the Release
+// has a label for each such object, such as cronjobs.countersign.dev/shop-invoices. referenceLabel returns the key of that
+// label. The result is empty if the name is too long for a label.
 func referenceLabel(ref v1alpha1.ConfigRef) string {
 	key := v1alpha1.Reference{ConfigRef: ref}.Resource() + ".countersign.dev/" + ref.Name
 	if len(validation.IsQualifiedName(key)) > 0 {
@@ -31,9 +32,9 @@ func referenceLabel(ref v1alpha1.ConfigRef) string {
 	return key
 }
 
-// labelReferences returns the patch that gives a Release these labels, and removes the outdated ones.
+// labelReferences returns the patch that gives a Release the referenceLabel of each part, and removes the outdated ones.
 func labelReferences(r *request) []jsonpatch.Operation {
-	labels := editable(r.new.Labels)
+	labels := editableCopy(r.new.Labels)
 	maps.DeleteFunc(labels, func(key, _ string) bool {
 		return strings.HasPrefix(key, "deployments.countersign.dev/") || strings.HasPrefix(key, "cronjobs.countersign.dev/")
 	})
@@ -78,9 +79,9 @@ func (r *request) newReferences() []v1alpha1.Reference {
 	if r.old == nil {
 		return refs
 	}
-	before := r.old.Spec.References()
+	oldRefs := r.old.Spec.References()
 	return slices.DeleteFunc(refs, func(ref v1alpha1.Reference) bool {
-		return slices.ContainsFunc(before, func(was v1alpha1.Reference) bool { return was.ConfigRef == ref.ConfigRef })
+		return slices.ContainsFunc(oldRefs, func(old v1alpha1.Reference) bool { return old.ConfigRef == ref.ConfigRef })
 	})
 }
 
@@ -90,28 +91,34 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 	if !r.revisionChanged || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, templateWait)
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
 	defer cancel()
+
 	for _, ref := range r.newReferences() {
-		if ref.Part == "" && r.new.Spec.HasServices() {
+		isBlueGreen := ref.Part == "" && r.new.Spec.HasServices()
+		if isBlueGreen {
 			continue
 		}
 		if err := w.checkReference(ctx, r, ref); err != nil {
 			return err
 		}
 	}
-	before := inlineSpec(r.old)
+
+	oldSpec := inlineSpec(r.old)
 	for _, part := range inlineSpec(r.new).Parts() {
-		if before.Workload(part.Kind, part.Name) != nil {
+		if oldSpec.Workload(part.Kind, part.Name) != nil {
 			continue
 		}
-		kind, name := part.Kind.ObjectKind(), v1alpha1.PartName(r.new.Name, part.Name)
-		o := blankSource(kind)
-		if w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: name}, o) != nil {
+		// The operator would create an object with this kind and name.
+		kind := part.Kind.ObjectKind()
+		name := v1alpha1.PartName(r.new.Name, part.Name)
+		object := blankSource(kind)
+		if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: name}, object); err != nil {
 			continue
 		}
-		if owner := o.GetLabels()[v1alpha1.ReleaseLabel]; owner != "" && owner != r.new.Name {
-			return refuse("Named", "You cannot add %s to Release %s, because its %s %s belongs to Release %s.\nGive it another name.", part.Name, r.new.Name, kind, name, owner)
+		if owner := object.GetLabels()[v1alpha1.ReleaseLabel]; owner != "" && owner != r.new.Name {
+			return refuse("Named", "You cannot add %s to Release %s, because its %s %s belongs to Release %s.\n"+
+				"Give it another name.", part.Name, r.new.Name, kind, name, owner)
 		}
 	}
 	return nil
@@ -119,17 +126,28 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 
 // checkReference refuses an object of another Release. It warns about a missing one, and about runs that a CronJob will miss.
 func (w *Webhook) checkReference(ctx context.Context, r *request, ref v1alpha1.Reference) error {
-	o := blankSource(ref.Kind)
-	missing := apierrors.IsNotFound(w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, o))
-	naming, _ := releaseOf(ctx, w.Live, r.new.Namespace, ref.ConfigRef)
-	if owner := cmp.Or(o.GetLabels()[v1alpha1.ReleaseLabel], naming); owner != "" && (owner != r.new.Name || o.GetLabels()[v1alpha1.ReleaseLabel] != "") {
-		return refuse("Named", "You cannot use %s %s in %s, because it belongs to Release %s.\nName another one, or remove it from that Release first.", ref.Kind, ref.Name, ref.Field(), owner)
+	object := blankSource(ref.Kind)
+	getErr := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, object)
+
+	// The operator may have created the object for a Release, or another Release may have it in a workloadRef.
+	createdFor := object.GetLabels()[v1alpha1.ReleaseLabel]
+	namedBy, _ := releaseOf(ctx, w.Live, r.new.Namespace, ref.ConfigRef)
+	isNamedByOther := namedBy != "" && namedBy != r.new.Name
+	if createdFor != "" || isNamedByOther {
+		return refuse("Named", "You cannot use %s %s in %s, because it belongs to Release %s.\n"+
+			"Name another one, or remove it from that Release first.",
+			ref.Kind, ref.Name, ref.Field(), cmp.Or(createdFor, namedBy))
 	}
-	if missing {
+
+	if apierrors.IsNotFound(getErr) {
 		r.warn("%s %s in %s does not exist. Release %s waits for it", ref.Kind, ref.Name, ref.Field(), r.new.Name)
 	}
-	if c, is := o.(*batchv1.CronJob); is && c.Status.LastScheduleTime != nil && r.old != nil && r.old.Status.Active != nil && !ptr.Deref(c.Spec.Suspend, false) {
-		r.warn("The operator suspends CronJob %s now. It misses its runs until its first promotion", ref.Name)
+	if cronJob, ok := object.(*batchv1.CronJob); ok {
+		startsJobs := cronJob.Status.LastScheduleTime != nil && !ptr.Deref(cronJob.Spec.Suspend, false)
+		hasActiveRevision := r.old != nil && r.old.Status.Active != nil
+		if startsJobs && hasActiveRevision {
+			r.warn("The operator suspends CronJob %s now. It misses its runs until its first promotion", ref.Name)
+		}
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ type Permitter interface {
 }
 
 // checkRequirements refuses a spec that the policies do not allow, regardless of approvals. It warns
-// about requirements that nobody can satisfy. They do not apply to the self-test: the owner of a policy
+// about requirements that nobody can satisfy. The requirements do not apply to the self-test: the owner of a policy
 // must not be able to stop the promotions of others.
 //
 //guard:i6
@@ -35,17 +35,19 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 	if !r.revisionChanged || r.isSelfTest(w.OperatorUser) {
 		return nil
 	}
-	policies, err := w.policies(ctx, r)
+	policies, err := w.policiesFor(ctx, r)
 	if err != nil {
 		return err
 	}
+
 	if policy := approval.RequiresImageDigests(policies); policy != "" {
 		if problems := speccheck.UnpinnedImages(inlineSpec(r.new)); len(problems) > 0 {
-			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s", r.new.Name, policy, items(problems))
+			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s",
+				r.new.Name, policy, bulletList(problems))
 		}
 	}
 	if policy, problems := approval.LacksObservation(policies, r.new.Spec); len(problems) > 0 {
-		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, items(problems))
+		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
 	}
 	if err := w.checkRequiredTemplates(ctx, r, policies); err != nil {
 		return err
@@ -55,11 +57,19 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 		return err
 	}
 	r.warnings = append(r.warnings, templateWarnings(r.new, inlineSpec(r.old), w.specWithNewSources(ctx, r), policies)...)
+	return w.warnIfNobodyCanApprove(r, policies)
+}
+
+// warnIfNobodyCanApprove warns if the policies lack rules or approvers for the new revision, and during a change freeze.
+//
+//guard:i6
+func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy) error {
 	if approval.NeedsNoApproval(policies) {
 		return nil
 	}
 	if !approval.AcceptsVotes(policies) {
-		r.warn("Nobody can approve Release %s, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one", r.new.Name, r.new.Namespace)
+		r.warn("Nobody can approve Release %s, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one",
+			r.new.Name, r.new.Namespace)
 		return nil
 	}
 	authors, err := receipt.ParseAuthors(r.annotations[v1alpha1.AuthorsAnnotation])
@@ -84,27 +94,27 @@ func checkPodSecurity(r *request, policies []approval.Policy) error {
 		return nil
 	}
 	if problems := speccheck.InsecurePods(inlineSpec(r.new), level); len(problems) > 0 {
-		return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, items(problems))
+		return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, bulletList(problems))
 	}
 	return nil
 }
 
 const (
-	// maxGroups and maxGroupsLength limit the groups that a receipt can record, in number and in
+	// maxGroups and maxGroupsLength limit the groups that a receipt can contain, in number and in
 	// bytes.
 	maxGroups       = 128
 	maxGroupsLength = 8192
 )
 
-// recordable reports whether a receipt can record all groups of a voter.
+// groupsFitInReceipt reports whether a receipt can contain all groups of a voter.
 //
 //guard:i6
-func recordable(groups []string) bool {
+func groupsFitInReceipt(groups []string) bool {
 	return len(groups) <= maxGroups && len(strings.Join(groups, "")) <= maxGroupsLength
 }
 
-// person returns the user who sent the request, with everything that RBAC needs.
-func (r *request) person() access.Person {
+// rbacUser returns the user who sent the request, with everything that RBAC needs.
+func (r *request) rbacUser() access.Person {
 	user := r.req.UserInfo
 	who := access.Person{User: user.Username, Groups: user.Groups, Extra: map[string]authorizationv1.ExtraValue{}}
 	for key, value := range user.Extra {
@@ -113,22 +123,24 @@ func (r *request) person() access.Person {
 	return who
 }
 
-// permitted returns the rules that RBAC allows the user to approve under. It also returns the groups
-// for the receipt. With such a rule, these are all groups, so that the operator can ask RBAC again.
+// permittedRules returns the rules that RBAC allows the user to approve under. It also returns the groups
+// for the receipt. If RBAC allows a rule, the receipt gets all groups of the user, so that the operator can ask
+// RBAC again. Otherwise it gets only the groups that the policies name.
 //
 //guard:i6
-func (w *Webhook) permitted(ctx context.Context, r *request, policies []approval.Policy) (rules, groups []string, err error) {
-	asked := approval.RulesByRBAC(policies)
+func (w *Webhook) permittedRules(ctx context.Context, r *request, policies []approval.Policy) (rules, groups []string, err error) {
+	rbacRules := approval.RulesByRBAC(policies)
 	user := r.req.UserInfo
-	if len(asked) == 0 || w.Access == nil {
+	if len(rbacRules) == 0 || w.Access == nil {
 		return nil, r.namedGroups(policies), nil
 	}
-	if !recordable(user.Groups) {
-		r.warn("You are in too many groups to store them with your vote, so you cannot approve under these RBAC rules: %s", strings.Join(asked, ", "))
+	if !groupsFitInReceipt(user.Groups) {
+		r.warn("You are in too many groups to store them with your vote, so you cannot approve under these RBAC rules: %s",
+			strings.Join(rbacRules, ", "))
 		return nil, r.namedGroups(policies), nil
 	}
-	for _, rule := range asked {
-		permits, err := w.Access.Permits(ctx, r.person(), r.new.Namespace, rule)
+	for _, rule := range rbacRules {
+		permits, err := w.Access.Permits(ctx, r.rbacUser(), r.new.Namespace, rule)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -120,7 +120,7 @@ func TestRulesByRBAC(t *testing.T) {
 			set(vote+"bob", candidate)(now)
 			w := webhook(t, policies...)
 			w.Access = tc.access
-			response, reason := w.handle(t.Context(), updating(t, person(qa, tc.groups...), was, now))
+			response, reason := w.reviewRelease(t.Context(), updating(t, person(qa, tc.groups...), was, now))
 			if reason != tc.refused {
 				t.Fatalf("%s: got %q (%+v), want %q", tc.reason, reason, response.Result, tc.refused)
 			}

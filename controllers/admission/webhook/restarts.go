@@ -26,8 +26,9 @@ import (
 const RestartPath = "/mutate-apps-v1-restart"
 
 // RestartWebhook turns a change that only restarts Pods into a request to the operator, and leaves the template as it was.
-// It does that for trusted programs and, in the Deployment of a workloadRef or of a worker, for people. It refuses nothing:
-// workloads-run-as-approved refuses other changes of a color, and other changes of the referenced Deployment make a candidate.
+// It does that for trusted programs and, in the Deployment of a workloadRef or of a worker, for people. It refuses nothing.
+// The admission policy workloads-run-as-approved refuses other changes of a color. Other changes of the Deployment in a
+// workloadRef make a candidate.
 type RestartWebhook struct {
 	// Reader lists the ApprovalPolicies.
 	Reader client.Reader
@@ -39,37 +40,52 @@ type RestartWebhook struct {
 //
 //guard:i1
 func (w *RestartWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
-	var now, was appsv1.Deployment
-	var raw struct { // it has the fields of newer versions of Kubernetes too
+	var sent, stored appsv1.Deployment
+	var storedJSON struct { // it has the fields of newer versions of Kubernetes too
 		Spec struct {
 			Template json.RawMessage `json:"template"`
 		} `json:"spec"`
 	}
-	if err := errors.Join(json.Unmarshal(req.Object.Raw, &now), json.Unmarshal(req.OldObject.Raw, &was), json.Unmarshal(req.OldObject.Raw, &raw)); err != nil {
+	err := errors.Join(
+		json.Unmarshal(req.Object.Raw, &sent),
+		json.Unmarshal(req.OldObject.Raw, &stored),
+		json.Unmarshal(req.OldObject.Raw, &storedJSON),
+	)
+	if err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	marks := restart.Marks(&was.Spec.Template, &now.Spec.Template)
-	if may, err := w.mayRestart(ctx, req, &was); marks == "" || !may {
+
+	marks := restart.Marks(&stored.Spec.Template, &sent.Spec.Template)
+	onlyRestarts := marks != ""
+	allowed, err := w.mayRestart(ctx, req, &stored)
+	if !onlyRestarts || !allowed {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	next := restart.Parse(was.Annotations)
-	if next.Marks != marks {
-		next = restart.Request{User: req.UserInfo.Username, Time: w.Now().UnixMicro(), Marks: marks}
+
+	// If a tool repeats the same change, the earlier request stays, so that the Pods restart only once.
+	restartRequest := restart.Parse(stored.Annotations)
+	if restartRequest.Marks != marks {
+		restartRequest = restart.Request{User: req.UserInfo.Username, Time: w.Now().UnixMicro(), Marks: marks}
 	}
-	annotations := editable(now.Annotations)
-	annotations[v1alpha1.RestartRequestAnnotation] = next.String()
-	operations := append(patchAnnotations(now.Annotations, annotations), jsonpatch.NewOperation("replace", "/spec/template", raw.Spec.Template))
+	annotations := editableCopy(sent.Annotations)
+	annotations[v1alpha1.RestartRequestAnnotation] = restartRequest.String()
+
+	operations := patchAnnotations(sent.Annotations, annotations)
+	operations = append(operations, jsonpatch.NewOperation("replace", "/spec/template", storedJSON.Spec.Template))
 	warning := fmt.Sprintf("The template of Deployment %s stays as it was. Countersign restarts the approved Pods instead", req.Name)
 	return allowConfig(ctx, req, admission.Patched("", operations...).WithWarnings(warning), nil)
 }
 
 //guard:i2
-func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, d *appsv1.Deployment) (bool, error) {
-	user, referenced := req.UserInfo.Username, d.Labels[v1alpha1.TemplateOfLabel] != ""
-	if !referenced && d.Labels[v1alpha1.ReleaseLabel] == "" || !receipt.IsSafeUser(user) {
+func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, deployment *appsv1.Deployment) (bool, error) {
+	user := req.UserInfo.Username
+	isInWorkloadRef := deployment.Labels[v1alpha1.TemplateOfLabel] != ""
+	belongsToRelease := isInWorkloadRef || deployment.Labels[v1alpha1.ReleaseLabel] != ""
+	if !belongsToRelease || !receipt.IsSafeUser(user) {
 		return false, nil
 	}
-	if (referenced || d.Labels[v1alpha1.PartLabel] != "") && restart.IsFromPerson(w.People, user) {
+	isWorker := deployment.Labels[v1alpha1.PartLabel] != ""
+	if (isInWorkloadRef || isWorker) && restart.IsFromPerson(w.People, user) {
 		return true, nil
 	}
 	policies, err := policiesOf(ctx, w.Reader, req.Namespace)

@@ -22,21 +22,22 @@ func (w *Webhook) checkRights(ctx context.Context, r *request) error {
 	if r.user == w.OperatorUser {
 		return nil
 	}
-	if err := w.checkVoter(ctx, r); err != nil {
+	if err := w.checkOnlyVotesOrMayUpdate(ctx, r); err != nil {
 		return err
 	}
-	return w.checkNamed(ctx, r)
+	return w.checkNewlyNamedObjects(ctx, r)
 }
 
-// checkNamed refuses a spec that newly names an object which the user may not update. The operator
+// checkNewlyNamedObjects refuses a spec that newly names an object which the user may not update. The operator
 // takes ownership of the Services in a spec before anybody approves it, and then their owner can no
 // longer change them.
 //
 //guard:i18
-func (w *Webhook) checkNamed(ctx context.Context, r *request) error {
+func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error {
 	for _, name := range r.newServices() {
 		if r.new.Namespace == metav1.NamespaceDefault && name == "kubernetes" {
-			return refuse("Named", "You cannot use Service kubernetes in a Release, because Pods use it to reach the API server.\nName another Service.")
+			return refuse("Named", "You cannot use Service kubernetes in a Release, because Pods use it to reach the API server.\n"+
+				"Name another Service.")
 		}
 		if err := w.checkUpdate(ctx, r, "", "services", name); err != nil {
 			return err
@@ -61,7 +62,8 @@ func (r *request) newServices() (names []string) {
 	known := map[string]bool{}
 	if r.old != nil {
 		for _, ref := range r.old.Spec.Services {
-			known[ref.Name], known[ref.PreviewServiceName()] = true, true
+			known[ref.Name] = true
+			known[ref.PreviewServiceName()] = true
 		}
 	}
 	for _, ref := range r.new.Spec.Services {
@@ -76,56 +78,66 @@ func (r *request) newServices() (names []string) {
 
 //guard:i18
 func (w *Webhook) checkUpdate(ctx context.Context, r *request, group, resource, name string) error {
-	may, err := w.may(ctx, r, authorizationv1.ResourceAttributes{Group: group, Resource: resource, Name: name})
-	if err != nil || may {
+	allowed, err := w.mayUpdate(ctx, r, authorizationv1.ResourceAttributes{Group: group, Resource: resource, Name: name})
+	if err != nil || allowed {
 		return err
 	}
-	return refuse("Named", "You cannot use %s/%s in Release %s, because you may not update it.\nUse one of your own, or ask the platform team for the verb update on it in namespace %s.",
+	return refuse("Named", "You cannot use %s/%s in Release %s, because you may not update it.\n"+
+		"Use one of your own, or ask the platform team for the verb update on it in namespace %s.",
 		resource, name, r.new.Name, r.new.Namespace)
 }
 
-// may reports whether RBAC allows the user to update an object. It remembers that the user may update
-// all objects of a resource, which is usual.
-func (w *Webhook) may(ctx context.Context, r *request, what authorizationv1.ResourceAttributes) (bool, error) {
+// mayUpdate reports whether RBAC allows the user to update an object. Most users may update all objects of a resource,
+// so it asks that first, and remembers each answer until the request ends.
+func (w *Webhook) mayUpdate(ctx context.Context, r *request, what authorizationv1.ResourceAttributes) (bool, error) {
 	if w.Access == nil {
 		return false, nil
 	}
-	what.Namespace, what.Verb = r.new.Namespace, "update"
-	name := what.Name
-	for _, what.Name = range []string{"", name} {
-		may, known := r.updates[what]
+	what.Namespace = r.new.Namespace
+	what.Verb = "update"
+	allObjects := what
+	allObjects.Name = ""
+
+	for _, question := range []authorizationv1.ResourceAttributes{allObjects, what} {
+		allowed, known := r.updatePermissions[question]
 		if !known {
 			var err error
-			if may, err = w.Access.May(ctx, r.person(), what); err != nil {
+			allowed, err = w.Access.May(ctx, r.rbacUser(), question)
+			if err != nil {
 				return false, err
 			}
-			r.updates[what] = may
+			r.updatePermissions[question] = allowed
 		}
-		if may {
+		if allowed {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-// checkVoter refuses other changes than votes and spec.paused by people who have only the verb
+// checkOnlyVotesOrMayUpdate refuses other changes than votes and spec.paused by people who have only the verb
 // patch. That includes metadata.managedFields: with server-side apply, the next sync of another
 // manager would delete the fields that it no longer sends.
 //
 //guard:i6
-func (w *Webhook) checkVoter(ctx context.Context, r *request) error {
+func (w *Webhook) checkOnlyVotesOrMayUpdate(ctx context.Context, r *request) error {
 	if r.old == nil {
 		return nil
 	}
-	changes, err := changesManagers(r.old.ManagedFields, r.new.ManagedFields)
-	if err != nil || !changes && !r.revisionChanged {
+	managersChanged, err := changesManagers(r.old.ManagedFields, r.new.ManagedFields)
+	if err != nil {
 		return err
 	}
-	may, err := w.may(ctx, r, authorizationv1.ResourceAttributes{Group: v1alpha1.GroupVersion.Group, Resource: "releases", Name: r.new.Name})
-	if err != nil || may {
+	if !managersChanged && !r.revisionChanged {
+		return nil
+	}
+	release := authorizationv1.ResourceAttributes{Group: v1alpha1.GroupVersion.Group, Resource: "releases", Name: r.new.Name}
+	allowed, err := w.mayUpdate(ctx, r, release)
+	if err != nil || allowed {
 		return err
 	}
-	return refuse("Role", "You may only vote on Release %s and pause it, not change it.\nTo change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=release-author --user=%s",
+	return refuse("Role", "You may only vote on Release %s and pause it, not change it.\n"+
+		"To change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=release-author --user=%s",
 		r.new.Name, r.new.Namespace, r.user)
 }
 
@@ -138,29 +150,30 @@ const ancientManager = "ancient-changes"
 // write.
 //
 //guard:i6
-func changesManagers(was, now []metav1.ManagedFieldsEntry) (bool, error) {
-	had, err := managed(was)
+func changesManagers(stored, sent []metav1.ManagedFieldsEntry) (bool, error) {
+	oldFields, err := fieldsByManager(stored)
 	if err != nil {
 		return false, err
 	}
-	has, err := managed(now)
+	newFields, err := fieldsByManager(sent)
 	if err != nil {
 		return false, err
 	}
-	moved := &fieldpath.Set{}
-	for manager, fields := range has {
+	movedByAPIServer := &fieldpath.Set{}
+	for manager, fields := range newFields {
 		if manager.name == ancientManager {
-			moved = moved.Union(fields)
+			movedByAPIServer = movedByAPIServer.Union(fields)
 		}
 	}
-	return gains(had, has, &fieldpath.Set{}) || gains(has, had, moved), nil
+	anyGains := gainsProtectedFields(oldFields, newFields, &fieldpath.Set{})
+	return anyGains || gainsProtectedFields(newFields, oldFields, movedByAPIServer), nil // a loss is a gain in the other direction
 }
 
-// gains reports whether a manager has more of these fields in after than in before. It ignores the
-// excepted ones.
+// gainsProtectedFields reports whether a manager has a field in after that it lacks in before, and that people who may
+// only vote cannot write. It ignores the fields in except.
 //
 //guard:i6
-func gains(before, after map[fieldManager]*fieldpath.Set, except *fieldpath.Set) (more bool) {
+func gainsProtectedFields(before, after map[fieldManager]*fieldpath.Set, except *fieldpath.Set) (more bool) {
 	for manager, fields := range after {
 		if manager.name == ancientManager {
 			continue
@@ -168,7 +181,7 @@ func gains(before, after map[fieldManager]*fieldpath.Set, except *fieldpath.Set)
 		if known := before[manager]; known != nil {
 			fields = fields.Difference(known)
 		}
-		fields.Difference(except).Iterate(func(path fieldpath.Path) { more = more || !writtenByVoters(path) })
+		fields.Difference(except).Iterate(func(path fieldpath.Path) { more = more || !votersMayWrite(path) })
 	}
 	return more
 }
@@ -177,31 +190,31 @@ func gains(before, after map[fieldManager]*fieldpath.Set, except *fieldpath.Set)
 // upgrade changes the schema, and the next request may be a vote.
 var statusFields = fieldpath.NewSet(fieldpath.MakePathOrDie("status"))
 
-func managed(entries []metav1.ManagedFieldsEntry) (map[fieldManager]*fieldpath.Set, error) {
-	by := map[fieldManager]*fieldpath.Set{}
-	for _, e := range entries {
+func fieldsByManager(entries []metav1.ManagedFieldsEntry) (map[fieldManager]*fieldpath.Set, error) {
+	byManager := map[fieldManager]*fieldpath.Set{}
+	for _, entry := range entries {
 		fields := &fieldpath.Set{}
-		if e.FieldsV1 != nil {
-			if err := fields.FromJSON(e.FieldsV1.GetRawReader()); err != nil {
-				return nil, fmt.Errorf("decode the fields of manager %s: %w", e.Manager, err)
+		if entry.FieldsV1 != nil {
+			if err := fields.FromJSON(entry.FieldsV1.GetRawReader()); err != nil {
+				return nil, fmt.Errorf("decode the fields of manager %s: %w", entry.Manager, err)
 			}
 		}
 		fields = fields.RecursiveDifference(statusFields)
-		manager := fieldManager{e.Manager, string(e.Operation), e.Subresource}
-		if before := by[manager]; before != nil {
-			fields = fields.Union(before)
+		manager := fieldManager{entry.Manager, string(entry.Operation), entry.Subresource}
+		if earlier := byManager[manager]; earlier != nil {
+			fields = fields.Union(earlier)
 		}
-		by[manager] = fields
+		byManager[manager] = fields
 	}
-	return by, nil
+	return byManager, nil
 }
 
-// writtenByVoters reports whether a field is spec.paused or an annotation of Countersign.
+// votersMayWrite reports whether a field is spec.paused or an annotation of Countersign.
 //
 //guard:i6
-func writtenByVoters(path fieldpath.Path) bool {
+func votersMayWrite(path fieldpath.Path) bool {
 	where := path.String() // such as .metadata.annotations.example.com/name
-	if key, is := strings.CutPrefix(where, ".metadata.annotations."); is {
+	if key, ok := strings.CutPrefix(where, ".metadata.annotations."); ok {
 		domain, _, _ := strings.Cut(key, "/")
 		return strings.HasSuffix(domain, v1alpha1.GroupVersion.Group)
 	}

@@ -104,7 +104,7 @@ func TestVotersOnly(t *testing.T) {
 			if tc.by.Username == "" {
 				tc.by = person(qa, "oidc:qa")
 			}
-			if response, reason := w.handle(t.Context(), updating(t, tc.by, was, now)); reason != tc.refused {
+			if response, reason := w.reviewRelease(t.Context(), updating(t, tc.by, was, now)); reason != tc.refused {
 				t.Errorf("%s: got %q (%+v), want %q", tc.reason, reason, response.Result, tc.refused)
 			}
 		})

@@ -23,8 +23,9 @@ import (
 // namespace with its label, and then a ConfigMap.
 const indexWait = time.Second
 
-// awaitsIndex allows only one request to wait, so that the others keep their turn.
-var awaitsIndex sync.Mutex
+// indexWaitLock allows only one request at a time to wait for a ReleaseIndex. The webhook reviews few requests at once, so
+// more waiting requests would block those of other namespaces.
+var indexWaitLock sync.Mutex
 
 // IndexMetadata returns a ReleaseIndex for reading only its metadata.
 func IndexMetadata() *metav1.PartialObjectMetadata {
@@ -33,26 +34,37 @@ func IndexMetadata() *metav1.PartialObjectMetadata {
 	return index
 }
 
-// sign adds the user of a request to the earlier records of who changed its object.
+// signChange adds a change by the user of a request to the earlier receipt of its object, and returns the new receipt.
+// oldHash is the hash of the content before the change.
 //
 //guard:i6
-func (w *ConfigWebhook) sign(ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, earlier, was string, change configcopy.Change) (string, error) {
-	in, err := scope(ctx, w.Reader, w.Cluster, req.Namespace)
+func (w *ConfigWebhook) signChange(
+	ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, oldReceipt, oldHash string, change configcopy.Change,
+) (string, error) {
+	namespaceScope, err := receiptScope(ctx, w.Reader, w.Cluster, req.Namespace)
 	if err != nil {
 		return "", err
 	}
-	change.Authors = author(req.UserInfo, w.Logins)
-	return w.Signer.AddConfigAuthors(ctx, earlier, req.UserInfo.Username, receipt.ConfigAuthors{Cluster: in, Namespace: req.Namespace, Kind: kind, Name: req.Name, PreviousHash: was, Change: change})
+	change.Authors = authorsOf(req.UserInfo, w.Logins)
+	return w.Signer.AddConfigAuthors(ctx, oldReceipt, req.UserInfo.Username, receipt.ConfigAuthors{
+		Cluster:      namespaceScope,
+		Namespace:    req.Namespace,
+		Kind:         kind,
+		Name:         req.Name,
+		PreviousHash: oldHash,
+		Change:       change,
+	})
 }
 
-// scope returns the receipt.Scope of a namespace. It fails if the namespace is not governed.
+// receiptScope returns the receipt.Scope of a namespace. It fails if the namespace is not governed.
 //
 //guard:i6
-func scope(ctx context.Context, cache client.Reader, cluster, namespace string) (string, error) {
-	index, key := IndexMetadata(), client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}
+func receiptScope(ctx context.Context, cache client.Reader, cluster, namespace string) (string, error) {
+	index := IndexMetadata()
+	key := client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}
 	err := cache.Get(ctx, key, index)
-	if apierrors.IsNotFound(err) && awaitsIndex.TryLock() {
-		defer awaitsIndex.Unlock()
+	if apierrors.IsNotFound(err) && indexWaitLock.TryLock() {
+		defer indexWaitLock.Unlock()
 		_ = wait.PollUntilContextTimeout(ctx, 10*time.Millisecond, indexWait, false, func(context.Context) (bool, error) {
 			err = cache.Get(ctx, key, index)
 			return !apierrors.IsNotFound(err), nil

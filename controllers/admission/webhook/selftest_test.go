@@ -33,7 +33,7 @@ func TestProbeIsNotChecked(t *testing.T) {
 			now.Spec.Template.Labels = map[string]string{"x": "y"}
 			req := updating(t, tc.by, was, now)
 			req.DryRun = &tc.dryRun
-			response, reason := w.handle(t.Context(), req)
+			response, reason := w.reviewRelease(t.Context(), req)
 			if got := response.Allowed && len(response.Patches) == 0; got != tc.passed || (reason == "Probe") != tc.passed {
 				t.Errorf("allowed %t with %d patches, %q", response.Allowed, len(response.Patches), reason)
 			}
@@ -58,7 +58,7 @@ func TestOperatorSendsOnlyTheSelfTest(t *testing.T) {
 			rel.Namespace = tc.namespace
 			req := creating(t, authenticationv1.UserInfo{Username: operator}, rel)
 			req.DryRun = &tc.dryRun
-			response, reason := webhook(t, strict).handle(t.Context(), req)
+			response, reason := webhook(t, strict).reviewRelease(t.Context(), req)
 			if response.Allowed != tc.allowed || !tc.allowed && reason != "Operator" {
 				t.Errorf("allowed %t, %q: %+v", response.Allowed, reason, response.Result)
 			}

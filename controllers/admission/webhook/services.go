@@ -26,7 +26,7 @@ import (
 const ServicePath = "/mutate-v1-service"
 
 // ServiceWebhook lets people apply the manifest of a Service that the operator routes. It restores what the operator
-// wrote, and records who asks for other ports. It refuses nothing: the policies only-releases-route-traffic
+// wrote, and signs who asks for other ports. It refuses nothing: the policies only-releases-route-traffic
 // and no-foreign-endpoints check the result.
 type ServiceWebhook struct {
 	*ConfigWebhook
@@ -36,73 +36,94 @@ type ServiceWebhook struct {
 
 // Handle reviews one request.
 func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
-	var was, sent corev1.Service
-	var options metav1.UpdateOptions
-	err := decode(req, "Service", &was, &sent)
+	var stored, sent corev1.Service
+	err := decodeObjects(req, "Service", &stored, &sent)
 	if req.UserInfo.Username == w.OperatorUser {
 		if entry := servicespec.OperatorEntry(&sent); entry > 0 { // a server-side apply of the manifest would have a conflict
 			return admission.Patched("", jsonpatch.NewOperation(servicespec.Disown(entry)))
 		}
 		return admission.Allowed("")
 	}
-	owned := was.Labels[v1alpha1.ReleaseLabel] != ""
-	if err != nil || !owned && len(was.Spec.Selector) > 0 { // never take the Pods from a Service
+
+	release := stored.Labels[v1alpha1.ReleaseLabel]
+	selectsOtherWorkload := release == "" && len(stored.Spec.Selector) > 0 // never take the Pods from such a Service
+	if err != nil || selectsOtherWorkload {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
-	if !owned {
-		response, err := w.holdBack(ctx, req.Namespace, &sent)
+	if release == "" {
+		response, err := w.withholdSelector(ctx, req.Namespace, &sent)
 		return allowConfig(ctx, req, response, err)
 	}
+
+	var options metav1.UpdateOptions
 	_ = json.Unmarshal(req.Options.Raw, &options) // a request needs no field manager
-	now := servicespec.Admit(&was, &sent, options.FieldManager)
-	err = w.signPorts(ctx, req, now)
-	var patch []jsonpatch.Operation
-	set := func(path string, differs bool, value any) {
-		if differs {
-			patch = append(patch, jsonpatch.NewOperation("add", path, value))
-		}
-	}
-	set("/metadata/labels", !maps.Equal(now.Labels, sent.Labels), now.Labels)
-	set("/metadata/annotations", !maps.Equal(now.Annotations, sent.Annotations), now.Annotations)
-	set("/spec/selector", !maps.Equal(now.Spec.Selector, sent.Spec.Selector), now.Spec.Selector)
-	set("/spec/ports", !reflect.DeepEqual(now.Spec.Ports, sent.Spec.Ports), now.Spec.Ports)
-	response := admission.Patched("", patch...)
-	if now.OldPortsHash != now.NewPortsHash && servicespec.WaitingPorts(now.Service) != nil {
-		response = response.WithWarnings("Service " + req.Name + " gets its new ports with the next promotion of Release " + was.Labels[v1alpha1.ReleaseLabel])
+	admitted := servicespec.Admit(&stored, &sent, options.FieldManager)
+	err = w.signPorts(ctx, req, admitted)
+
+	response := admission.Patched("", patchService(&sent, admitted.Service)...)
+	if admitted.OldPortsHash != admitted.NewPortsHash && servicespec.WaitingPorts(admitted.Service) != nil {
+		response = response.WithWarnings("Service " + req.Name + " gets its new ports with the next promotion of Release " + release)
 	}
 	return allowConfig(ctx, req, response, err)
 }
 
-// holdBack moves the selector of a Service into an annotation, if somebody has deleted a promoted Service with this
-// name. Its labels could match any Pod. The operator then routes the Service to the active color.
+// patchService returns the operations that change the labels, annotations, selector and ports of a Service from have to want.
+func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation) {
+	if !maps.Equal(want.Labels, have.Labels) {
+		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/labels", want.Labels))
+	}
+	if !maps.Equal(want.Annotations, have.Annotations) {
+		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/annotations", want.Annotations))
+	}
+	if !maps.Equal(want.Spec.Selector, have.Spec.Selector) {
+		operations = append(operations, jsonpatch.NewOperation("add", "/spec/selector", want.Spec.Selector))
+	}
+	if !reflect.DeepEqual(want.Spec.Ports, have.Spec.Ports) {
+		operations = append(operations, jsonpatch.NewOperation("add", "/spec/ports", want.Spec.Ports))
+	}
+	return operations
+}
+
+// Somebody can delete a promoted Service, and create it again with a selector that could match any Pod. So
+// withholdSelector moves that selector into an annotation. The operator then routes the Service to the active color.
 //
 //guard:i1
-func (w ServiceWebhook) holdBack(ctx context.Context, namespace string, svc *corev1.Service) (admission.Response, error) {
-	var indexes v1alpha1.ReleaseIndexList
+func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (admission.Response, error) {
 	if len(svc.Spec.Selector) == 0 || svc.Labels[v1alpha1.ReleaseLabel] != "" { // only a backup may have the label
 		return admission.Allowed(""), nil
 	}
-	if err := w.Live.List(ctx, &indexes, client.InNamespace(namespace)); err != nil || len(indexes.Items) == 0 || indexes.Items[0].Promoted[svc.Name] == "" {
+	var indexes v1alpha1.ReleaseIndexList
+	if err := w.Live.List(ctx, &indexes, client.InNamespace(namespace)); err != nil || len(indexes.Items) == 0 {
 		return admission.Allowed(""), err
 	}
-	own, _ := servicespec.Split(svc.Spec.Selector)
-	metav1.SetMetaDataAnnotation(&svc.ObjectMeta, v1alpha1.SelectorAnnotation, servicespec.EncodeSelector(own))
-	response := admission.Patched("", jsonpatch.NewOperation("add", "/metadata/annotations", svc.Annotations), jsonpatch.NewOperation("remove", "/spec/selector", nil))
-	return response.WithWarnings("Service " + svc.Name + " selects no Pods until Release " + indexes.Items[0].Promoted[svc.Name] + " routes it to its active revision"), nil
+	release := indexes.Items[0].Promoted[svc.Name]
+	if release == "" {
+		return admission.Allowed(""), nil
+	}
+
+	ownSelector, _ := servicespec.Split(svc.Spec.Selector)
+	metav1.SetMetaDataAnnotation(&svc.ObjectMeta, v1alpha1.SelectorAnnotation, servicespec.EncodeSelector(ownSelector))
+	response := admission.Patched("",
+		jsonpatch.NewOperation("add", "/metadata/annotations", svc.Annotations),
+		jsonpatch.NewOperation("remove", "/spec/selector", nil),
+	)
+	warning := "Service " + svc.Name + " selects no Pods until Release " + release + " routes it to its active revision"
+	return response.WithWarnings(warning), nil
 }
 
-// signPorts records who changed the ports. If it cannot, it removes the earlier records, so that the author is unknown.
+// signPorts signs who changed the ports. If it cannot, it removes the earlier receipt, so that the author is unknown.
 //
 //guard:i6
-func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, now servicespec.Admitted) error {
-	if now.OldPortsHash == now.NewPortsHash || dryRun(req) {
+func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, admitted servicespec.Admitted) error {
+	if admitted.OldPortsHash == admitted.NewPortsHash || isDryRun(req) {
 		return nil
 	}
-	earlier := now.Annotations[v1alpha1.ConfigAuthorsAnnotation]
-	delete(now.Annotations, v1alpha1.ConfigAuthorsAnnotation)
-	text, err := w.sign(ctx, req, servicespec.Kind, earlier, now.OldPortsHash, configcopy.Change{Hash: now.NewPortsHash})
+	oldReceipt := admitted.Annotations[v1alpha1.ConfigAuthorsAnnotation]
+	delete(admitted.Annotations, v1alpha1.ConfigAuthorsAnnotation)
+	change := configcopy.Change{Hash: admitted.NewPortsHash}
+	receiptText, err := w.signChange(ctx, req, servicespec.Kind, oldReceipt, admitted.OldPortsHash, change)
 	if err == nil {
-		now.Annotations[v1alpha1.ConfigAuthorsAnnotation] = text
+		admitted.Annotations[v1alpha1.ConfigAuthorsAnnotation] = receiptText
 	}
 	return err
 }
@@ -111,16 +132,21 @@ func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, no
 // GitOps tools delete that Deployment next, and nothing would serve until people approve. Without an answer from the
 // API server, it allows the Release.
 func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
-	if !r.creating() || r.new.Spec.WorkloadRef != nil || !r.new.Spec.HasServices() || w.Live == nil {
+	if !r.isCreate() || r.new.Spec.WorkloadRef != nil || !r.new.Spec.HasServices() || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, templateWait)
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
 	defer cancel()
-	d := &appsv1.Deployment{}
-	if w.Live.Get(ctx, client.ObjectKeyFromObject(r.new), d) != nil || d.Status.ReadyReplicas == 0 || d.DeletionTimestamp != nil {
+
+	deployment := &appsv1.Deployment{}
+	if err := w.Live.Get(ctx, client.ObjectKeyFromObject(r.new), deployment); err != nil {
 		return nil
 	}
-	if selector, err := metav1.LabelSelectorAsSelector(d.Spec.Selector); err != nil || !selector.Matches(labels.Set(r.new.Spec.Template.Labels)) {
+	if deployment.Status.ReadyReplicas == 0 || deployment.DeletionTimestamp != nil {
+		return nil
+	}
+	selector, err := metav1.LabelSelectorAsSelector(deployment.Spec.Selector)
+	if err != nil || !selector.Matches(labels.Set(r.new.Spec.Template.Labels)) {
 		return nil
 	}
 	return refuse("Spec", "Release %s would replace Deployment %[1]s, and nothing would serve until people approve it.\n"+

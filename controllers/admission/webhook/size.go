@@ -23,10 +23,12 @@ const (
 	// maxBytes and maxFields limit the size of a Release without its status. etcd stores 1.5 MiB,
 	// so there is always room for the status. The number of fields has a limit because an empty
 	// field has two bytes of JSON, but takes 800 bytes of memory.
-	maxBytes, maxFields = 256 << 10, 8192
+	maxBytes  = 256 << 10
+	maxFields = 8192
 	// votesBytes and votesFields are room for votes and requests, which nothing else can use. So
 	// people can always vote and roll back.
-	votesBytes, votesFields = 64 << 10, 2048
+	votesBytes  = 64 << 10
+	votesFields = 2048
 	// MaxReleases is how many Releases a namespace can have. The operator keeps all Releases in
 	// memory, which all tenants share.
 	MaxReleases = 1000
@@ -45,62 +47,70 @@ type outline struct {
 	Status json.RawMessage `json:"status"`
 }
 
-// size returns the size of the Release without its status. A request can have any status, because
+// sizeWithoutStatus returns the size of the Release without its status. A request can have any status, because
 // the API server ignores it. So only as much as the stored status is subtracted.
-func (o outline) size(stored json.RawMessage) (size, fields int) {
-	comma := []byte(",")
-	return len(o.raw) - min(len(o.Status), len(stored)),
-		bytes.Count(o.raw, comma) - min(bytes.Count(o.Status, comma), bytes.Count(stored, comma))
+func (o outline) sizeWithoutStatus(storedStatus json.RawMessage) (size, fields int) {
+	countFields := func(text []byte) int { return bytes.Count(text, []byte(",")) }
+	size = len(o.raw) - min(len(o.Status), len(storedStatus))
+	fields = countFields(o.raw) - min(countFields(o.Status), countFields(storedStatus))
+	return size, fields
 }
 
-// votes are the annotations of votes and requests. The webhook limits their number and length.
-var votes = []string{
+// votePrefixes are the annotations of votes and requests. The webhook limits their number and length.
+var votePrefixes = []string{
 	v1alpha1.VotePrefix, v1alpha1.ReceiptPrefix, v1alpha1.CommentPrefix,
 	v1alpha1.BreakGlassPrefix, v1alpha1.BreakGlassReceiptPrefix, v1alpha1.ReviewPrefix, v1alpha1.ReviewReceiptPrefix,
 	v1alpha1.RollbackAnnotation, v1alpha1.AbortAnnotation, v1alpha1.RetryAnnotation, v1alpha1.RestartAnnotation,
 }
 
 // changesOnlyVotes reports whether a request changes only votes and requests.
-func changesOnlyVotes(was, now outline) bool {
-	others := func(annotations map[string]string) map[string]string {
+func changesOnlyVotes(stored, sent outline) bool {
+	isVote := func(key, _ string) bool {
+		return slices.ContainsFunc(votePrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+	}
+	withoutVotes := func(annotations map[string]string) map[string]string {
 		annotations = maps.Clone(annotations)
-		maps.DeleteFunc(annotations, func(key, _ string) bool {
-			return slices.ContainsFunc(votes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
-		})
+		maps.DeleteFunc(annotations, isVote)
 		return annotations
 	}
-	a, b := was.Metadata, now.Metadata
-	return bytes.Equal(was.Spec, now.Spec) && bytes.Equal(a.Labels, b.Labels) && bytes.Equal(a.Finalizers, b.Finalizers) &&
-		bytes.Equal(a.OwnerReferences, b.OwnerReferences) && maps.Equal(others(a.Annotations), others(b.Annotations))
+	restIsUnchanged := bytes.Equal(stored.Spec, sent.Spec) &&
+		bytes.Equal(stored.Metadata.Labels, sent.Metadata.Labels) &&
+		bytes.Equal(stored.Metadata.Finalizers, sent.Metadata.Finalizers) &&
+		bytes.Equal(stored.Metadata.OwnerReferences, sent.Metadata.OwnerReferences)
+	return restIsUnchanged && maps.Equal(withoutVotes(stored.Metadata.Annotations), withoutVotes(sent.Metadata.Annotations))
 }
 
 // checkSize refuses a Release that is too large before it is decoded. A Release that was too large
 // before can become smaller.
 //
 //guard:i18
-func checkSize(req admission.Request, was, now outline) error {
-	size, fields := now.size(was.Status)
-	had, hadFields := was.size(was.Status)
-	if changesOnlyVotes(was, now) {
-		size, fields = size-votesBytes, fields-votesFields
+func checkSize(req admission.Request, stored, sent outline) error {
+	size, fields := sent.sizeWithoutStatus(stored.Status)
+	oldSize, oldFields := stored.sizeWithoutStatus(stored.Status)
+	if changesOnlyVotes(stored, sent) {
+		size -= votesBytes
+		fields -= votesFields
 	}
-	if size > maxBytes && size > had {
-		return refuse("TooLarge", "Release %s is too large: it has %d KiB without its status, and the limit is %d KiB.\nMove large values into ConfigMaps, and remove annotations that nobody needs.",
+	if size > maxBytes && size > oldSize {
+		return refuse("TooLarge", "Release %s is too large: it has %d KiB without its status, and the limit is %d KiB.\n"+
+			"Move large values into ConfigMaps, and remove annotations that nobody needs.",
 			req.Name, size>>10, maxBytes>>10)
 	}
-	if fields > maxFields && fields > hadFields {
-		return refuse("TooLarge", "Release %s is too large: it has %d fields without its status, and the limit is %d.\nMove long lists into ConfigMaps.",
+	if fields > maxFields && fields > oldFields {
+		return refuse("TooLarge", "Release %s is too large: it has %d fields without its status, and the limit is %d.\n"+
+			"Move long lists into ConfigMaps.",
 			req.Name, fields, maxFields)
 	}
 	return nil
 }
 
-// checkNumber refuses to create a Release in a full namespace. Simultaneous requests can exceed the
+// checkReleaseCount refuses to create a Release in a full namespace. Simultaneous requests can exceed the
 // limit by a few.
 //
 //guard:i18
-func (w *Webhook) checkNumber(ctx context.Context, r *request) error {
-	if r.old != nil || r.user == w.OperatorUser { // it only creates those of the self-test, which promotions wait for
+func (w *Webhook) checkReleaseCount(ctx context.Context, r *request) error {
+	// The operator creates Releases only for the self-test, which promotions wait for.
+	if r.old != nil || r.user == w.OperatorUser {
 		return nil
 	}
 	var first metav1.PartialObjectMetadataList
@@ -109,7 +119,8 @@ func (w *Webhook) checkNumber(ctx context.Context, r *request) error {
 		return fmt.Errorf("count the Releases of namespace %s: %w", r.new.Namespace, err)
 	}
 	if number := len(first.Items) + int(ptr.Deref(first.RemainingItemCount, 0)); number >= MaxReleases {
-		return refuse("TooMany", "You cannot create another Release, because namespace %s has %d, which is the limit.\nDelete the Releases that nobody needs, or use another namespace.", r.new.Namespace, number)
+		return refuse("TooMany", "You cannot create another Release, because namespace %s has %d, which is the limit.\n"+
+			"Delete the Releases that nobody needs, or use another namespace.", r.new.Namespace, number)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func TestSize(t *testing.T) {
 		"Grows":        {reason: "sec/77: a Release that is too large cannot become larger", by: person(dev), was: stored(t, note(2*maxBytes)), change: note(2*maxBytes + 1), refused: "TooLarge"},
 		"NotByReceipt": {reason: "sec/77: other annotations with a similar name count", by: person(dev), change: set("x."+vote+"a", strings.Repeat("x", maxBytes)), refused: "TooLarge"},
 	})
-	if response, reason := webhook(t, prod()).handle(t.Context(), creating(t, person(dev), stored(t, note(maxBytes)))); response.Allowed || reason != "TooLarge" {
+	if response, reason := webhook(t, prod()).reviewRelease(t.Context(), creating(t, person(dev), stored(t, note(maxBytes)))); response.Allowed || reason != "TooLarge" {
 		t.Errorf("sec/77: a new Release that is too large is allowed: %s", strconv.Quote(reason))
 	}
 }
@@ -72,18 +72,18 @@ func TestFullNamespaceGetsNoReleases(t *testing.T) {
 			return nil
 		},
 	})
-	response, reason := w.handle(t.Context(), creating(t, person(dev), manifest()))
+	response, reason := w.reviewRelease(t.Context(), creating(t, person(dev), manifest()))
 	if reason != "TooMany" || !strings.Contains(response.Result.Message, "namespace shop has 1000, which is the limit") {
 		t.Errorf("sec/107: a Release beyond the limit is allowed: %q, %+v", reason, response.Result)
 	}
 	was := stored(t)
 	now := was.DeepCopy()
 	image("shop:2")(now)
-	if response, reason := w.handle(t.Context(), updating(t, person(dev), was, now)); !response.Allowed {
+	if response, reason := w.reviewRelease(t.Context(), updating(t, person(dev), was, now)); !response.Allowed {
 		t.Errorf("a change is refused: %q, %+v", reason, response.Result)
 	}
 	full--
-	if response, reason := w.handle(t.Context(), creating(t, person(dev), manifest())); !response.Allowed {
+	if response, reason := w.reviewRelease(t.Context(), creating(t, person(dev), manifest())); !response.Allowed {
 		t.Errorf("the last Release within the limit is refused: %q, %+v", reason, response.Result)
 	}
 }

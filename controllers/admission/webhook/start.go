@@ -13,20 +13,23 @@ func withoutPreviews(rel *v1alpha1.Release) bool {
 	return rel != nil && rel.Spec.PreviewReplicas != nil && *rel.Spec.PreviewReplicas == 0
 }
 
-// checkTagsResolve refuses tags together with previewReplicas 0. That field is no part of the revision.
+// checkTagsResolve refuses tags together with previewReplicas 0. Approvals do not cover that field, so a request
+// can set it without a change of the revision.
 func checkTagsResolve(r *request) error {
 	if !r.revisionChanged && withoutPreviews(r.old) {
 		return nil
 	}
 	if problems := speccheck.UnresolvedTags(inlineSpec(r.new)); len(problems) > 0 {
-		return refuse("Image", "You cannot use image tags in Release %s, because previewReplicas is 0, so no Pod can resolve them:%s", r.new.Name, items(problems))
+		return refuse("Image", "You cannot use image tags in Release %s, because previewReplicas is 0, so no Pod can resolve them:%s",
+			r.new.Name, bulletList(problems))
 	}
 	return nil
 }
 
 // warnOfPreviews warns if a policy overrides spec.previewReplicas.
 func warnOfPreviews(r *request, policies []approval.Policy) {
-	if policy := approval.RequiresApprovalBeforeStart(policies); policy != "" && r.new.Spec.PreviewReplicas != nil && !withoutPreviews(r.new) {
+	asksForPreviews := r.new.Spec.PreviewReplicas != nil && !withoutPreviews(r.new)
+	if policy := approval.RequiresApprovalBeforeStart(policies); policy != "" && asksForPreviews {
 		r.warn("spec.previewReplicas has no effect, because policy %s starts no Pod before the approval: remove it", policy)
 	}
 }

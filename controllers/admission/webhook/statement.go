@@ -15,8 +15,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 )
 
-// kind is a kind of statement, with the parts that only the webhook needs.
-type kind struct {
+// statementKind is a kind of statement, with the parts that only the webhook needs.
+type statementKind struct {
 	receipt.Kind
 	// verb completes the sentence "You cannot ...".
 	verb string
@@ -26,16 +26,18 @@ type kind struct {
 	admit func(context.Context, *request, *receipt.Statement) error
 }
 
-// placeholder stands for the digest in a command that makes a statement. People paste such commands,
+// digestPlaceholder stands for the digest in a command that makes a statement. People paste such commands,
 // so a real digest or a lookup would approve a revision that they have never seen.
-const placeholder = "DIGEST"
+const digestPlaceholder = "DIGEST"
 
-func (w *Webhook) votes() kind { return kind{receipt.Vote, "vote", placeholder, w.admitVote} }
+func (w *Webhook) voteKind() statementKind {
+	return statementKind{receipt.Vote, "vote", digestPlaceholder, w.admitVote}
+}
 
-func (w *Webhook) kinds() []kind {
-	return []kind{
-		w.votes(),
-		{receipt.BreakGlass, "use break-glass", `"` + placeholder + `;TICKET;REASON"`, w.admitBreakGlass},
+func (w *Webhook) statementKinds() []statementKind {
+	return []statementKind{
+		w.voteKind(),
+		{receipt.BreakGlass, "use break-glass", `"` + digestPlaceholder + `;TICKET;REASON"`, w.admitBreakGlass},
 		{receipt.BreakGlassReview, "review a break-glass", "ID", w.admitReview},
 	}
 }
@@ -44,31 +46,35 @@ func (w *Webhook) kinds() []kind {
 //
 //guard:i6
 func (w *Webhook) signStatement(ctx context.Context, r *request) error {
-	var stated kind
+	var changedKind statementKind
 	var slots []string
-	for _, k := range w.kinds() {
-		if r.creating() && len(r.changed(k.Prefix))+len(r.changed(k.ReceiptPrefix)) > 0 {
-			return refuse("AtCreation", "You cannot create a Release with %ss.\nRemove the annotations %s* and %s* from the manifest.", k.Noun, k.Prefix, k.ReceiptPrefix)
+	for _, k := range w.statementKinds() {
+		if r.isCreate() && len(r.changedSlots(k.Prefix))+len(r.changedSlots(k.ReceiptPrefix)) > 0 {
+			return refuse("AtCreation", "You cannot create a Release with %ss.\n"+
+				"Remove the annotations %s* and %s* from the manifest.", k.Noun, k.Prefix, k.ReceiptPrefix)
 		}
 		own := w.keepStatements(r, k)
 		if err := w.keepReceipts(r, k, own); err != nil {
 			return err
 		}
 		if len(own) > 0 {
-			stated, slots = k, append(slots, own...)
+			changedKind = k
+			slots = append(slots, own...)
 		}
 	}
+
 	switch {
 	case len(slots) == 0:
-		r.warnUncounted()
+		r.warnOfUncountedVote()
 		return nil
 	case len(slots) > 1:
-		return refuse("OneVote", "You can send only one vote, break-glass or review in a request, not %d (%s).\nRun a separate kubectl annotate for each.",
+		return refuse("OneVote", "You can send only one vote, break-glass or review in a request, not %d (%s).\n"+
+			"Run a separate kubectl annotate for each.",
 			len(slots), strings.Join(slots, ", "))
-	case r.dropped(stated.Prefix + slots[0]):
-		return w.withdraw(ctx, r, stated, slots[0])
+	case r.removesAnnotation(changedKind.Prefix + slots[0]):
+		return w.withdrawStatement(ctx, r, changedKind, slots[0])
 	}
-	return w.state(ctx, r, stated, slots[0])
+	return w.makeStatement(ctx, r, changedKind, slots[0])
 }
 
 // keepStatements restores the statements that the user cannot remove. It returns the slots in which
@@ -78,23 +84,28 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 // sync would withdraw votes, because they are not in Git. Anybody can remove a statement without a
 // receipt, because it never counts.
 //
+// For example, alice and bob have voted, and a request by alice removes both votes. keepStatements restores the vote of
+// bob, and returns the slot of alice. If the request also changes the spec, it restores both votes, and returns no slot.
+//
 //guard:i6
-func (w *Webhook) keepStatements(r *request, k kind) (own []string) {
-	for _, slot := range r.changed(k.Prefix) {
+func (w *Webhook) keepStatements(r *request, k statementKind) (own []string) {
+	for _, slot := range r.changedSlots(k.Prefix) {
 		key := k.Prefix + slot
-		switch owner := r.owner(k.Kind, slot); {
-		case !r.dropped(key) || owner == r.user && !r.specChanged:
+		owner := r.slotOwner(k.Kind, slot)
+		mayWithdraw := owner == r.user && !r.specChanged
+		switch {
+		case !r.removesAnnotation(key) || mayWithdraw:
 			own = append(own, slot)
-		case owner != "" && !w.swept(r, k.Kind, slot):
-			r.restore(key)
-			r.warn("The %s %q was kept, because %s", k.Noun, slot, r.whoWithdraws(key, owner))
+		case owner != "" && !w.operatorRemovesObsolete(r, k.Kind, slot):
+			r.restoreAnnotation(key)
+			r.warn("The %s %q was kept, because %s", k.Noun, slot, r.explainWhoCanWithdraw(key, owner))
 		}
 	}
 	return own
 }
 
-func (r *request) whoWithdraws(key, owner string) string {
-	command := r.annotate(key + "-")
+func (r *request) explainWhoCanWithdraw(key, owner string) string {
+	command := r.kubectlAnnotate(key + "-")
 	switch owner {
 	case unknownOwner:
 		return "its receipt names no user, so nobody can withdraw it, and it does not count"
@@ -108,100 +119,121 @@ func (r *request) whoWithdraws(key, owner string) string {
 // changes. The webhook itself writes the receipts of the slots in own.
 //
 //guard:i6
-func (w *Webhook) keepReceipts(r *request, k kind, own []string) error {
-	for _, slot := range r.changed(k.ReceiptPrefix) {
+func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error {
+	for _, slot := range r.changedSlots(k.ReceiptPrefix) {
 		key := k.ReceiptPrefix + slot
 		switch {
-		case slices.Contains(own, slot) || w.swept(r, k.Kind, slot):
-		case r.dropped(key):
-			r.restore(key)
+		case slices.Contains(own, slot) || w.operatorRemovesObsolete(r, k.Kind, slot):
+		case r.removesAnnotation(key):
+			r.restoreAnnotation(key)
 			r.warn("Receipt %s was kept, because only Countersign may change it", key)
 		default:
-			return refuse("Receipt", "You cannot write %s: only Countersign may.\nTo %s, run: %s", key, k.verb, r.suggest(k, r.slotFor(k.Kind)))
+			return refuse("Receipt", "You cannot write %s: only Countersign may.\n"+
+				"To %s, run: %s", key, k.verb, r.kubectlStatement(k, r.slotFor(k.Kind)))
 		}
 	}
 	return nil
 }
 
-// swept reports whether the operator removes a statement that no longer has an effect, with its receipt.
+// operatorRemovesObsolete reports whether the operator removes a statement that no longer has an effect, with its receipt.
 //
 //guard:i6
-func (w *Webhook) swept(r *request, k receipt.Kind, slot string) bool {
-	text, _ := r.before(k.ReceiptPrefix + slot)
-	_, stays := r.new.Annotations[k.Prefix+slot]
-	return r.user == w.OperatorUser && r.dropped(k.ReceiptPrefix+slot) && !stays && approval.IsObsoleteReceipt(text, k.Subjects(&r.old.Status)...)
+func (w *Webhook) operatorRemovesObsolete(r *request, k receipt.Kind, slot string) bool {
+	if r.user != w.OperatorUser {
+		return false
+	}
+	_, statementStays := r.new.Annotations[k.Prefix+slot]
+	if statementStays || !r.removesAnnotation(k.ReceiptPrefix+slot) {
+		return false
+	}
+	receiptText, _ := r.oldAnnotation(k.ReceiptPrefix + slot)
+	return approval.IsObsoleteReceipt(receiptText, k.Subjects(&r.old.Status)...)
 }
 
 //guard:i6
-func (w *Webhook) withdraw(ctx context.Context, r *request, k kind, slot string) error {
+func (w *Webhook) withdrawStatement(ctx context.Context, r *request, k statementKind, slot string) error {
 	if err := r.checkPerson(k.verb); err != nil {
 		return err
 	}
 	if k.SignsWithdrawal {
-		return w.sign(ctx, r, k, receipt.Statement{Slot: slot, Decision: receipt.Withdrawn})
+		return w.addReceipt(ctx, r, k, receipt.Statement{Slot: slot, Decision: receipt.Withdrawn})
 	}
 	delete(r.annotations, k.ReceiptPrefix+slot)
 	return nil
 }
 
-// state signs a new or changed statement.
+// makeStatement signs a new or changed statement.
 //
 //guard:i6
-func (w *Webhook) state(ctx context.Context, r *request, k kind, slot string) error {
+func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind, slot string) error {
 	if r.specChanged {
-		return refuse("WithChange", "You cannot %s and change the spec in one request.\nApply the change first, then wait for the new candidate: %s", k.verb, r.wide())
+		return refuse("WithChange", "You cannot %s and change the spec in one request.\n"+
+			"Apply the change first, then wait for the new candidate: %s", k.verb, r.kubectlGetWide())
 	}
 	if err := r.checkPerson(k.verb); err != nil {
 		return err
 	}
-	s, malformed := k.Parse(r.new.Annotations[k.Prefix+slot])
-	if s.Slot = slot; s.Decision == receipt.Reject {
+
+	s, parseErr := k.Parse(r.new.Annotations[k.Prefix+slot])
+	s.Slot = slot
+	if s.Decision == receipt.Reject {
 		k.usage = v1alpha1.RejectPrefix + k.usage
 	}
 	if err := r.checkSlot(k, s); err != nil {
 		return err
 	}
-	if why, is := errors.AsType[approval.Explanation](malformed); is {
-		next := "Review the candidate, and use the digest that you see there: " + r.diff()
+	if why, isMalformed := errors.AsType[approval.Explanation](parseErr); isMalformed {
+		advice := "Review the candidate, and use the digest that you see there: " + r.kubectlDiff()
 		if k.Prefix == receipt.BreakGlass.Prefix { // its value has more parts than the digest
-			next = "Run: " + r.suggest(k, slot)
+			advice = "Run: " + r.kubectlStatement(k, slot)
 		}
-		return refuse("Malformed", "%s\n%s", explained("Your "+k.Noun+" is not valid", why), next)
+		return refuse("Malformed", "%s\n%s", withExplanation("Your "+k.Noun+" is not valid", why), advice)
 	}
+
 	if err := k.admit(ctx, r, &s); err != nil {
 		return err
 	}
-	return w.sign(ctx, r, k, s)
+	return w.addReceipt(ctx, r, k, s)
 }
 
 // checkSlot refuses a statement in another user's slot, a second one by the same user, and more than
 // a Release can have.
 //
 //guard:i6
-func (r *request) checkSlot(k kind, s receipt.Statement) error {
-	if owner := r.owner(k.Kind, s.Slot); owner != "" && owner != r.user {
-		return refuse("Slot", "The %s %q belongs to %s.\nUse your own name: %s", k.Noun, s.Slot, owner, r.suggest(k, r.slotFor(k.Kind)))
+func (r *request) checkSlot(k statementKind, s receipt.Statement) error {
+	if owner := r.slotOwner(k.Kind, s.Slot); owner != "" && owner != r.user {
+		return refuse("Slot", "The %s %q belongs to %s.\n"+
+			"Use your own name: %s", k.Noun, s.Slot, owner, r.kubectlStatement(k, r.slotFor(k.Kind)))
 	}
 	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
 	for _, other := range others {
 		otherSubject := k.SlotPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
-		if r.owner(k.Kind, other) == r.user && !otherSubject {
-			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\nTo change it, run: %s", k.Noun, other, r.suggest(k, other))
+		if r.slotOwner(k.Kind, other) == r.user && !otherSubject {
+			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\n"+
+				"To change it, run: %s", k.Noun, other, r.kubectlStatement(k, other))
 		}
 	}
 	if len(others) >= k.MaxSlots {
-		return refuse("TooManySlots", "You cannot %s: Release %s has %d %ss, which is the limit.\nAsk one of their owners to withdraw. Details: %s",
-			k.verb, r.new.Name, k.MaxSlots, k.Noun, r.describe())
+		return refuse("TooManySlots", "You cannot %s: Release %s has %d %ss, which is the limit.\n"+
+			"Ask one of their owners to withdraw. Details: %s",
+			k.verb, r.new.Name, k.MaxSlots, k.Noun, r.kubectlDescribe())
 	}
 	return nil
 }
 
-// sign binds a statement to the Release, the user and the request, and adds its receipt to the annotations.
+// addReceipt binds a statement to the Release, the user and the request, and adds its receipt to the annotations.
 //
 //guard:i6
-func (w *Webhook) sign(ctx context.Context, r *request, k kind, s receipt.Statement) error {
-	s.Cluster, s.Namespace, s.Name, s.UID = w.Cluster, r.old.Namespace, r.old.Name, string(r.old.UID)
-	s.User, s.At, s.Nonce, s.DryRun = r.user, w.Now(), string(r.req.UID), dryRun(r.req)
+func (w *Webhook) addReceipt(ctx context.Context, r *request, k statementKind, s receipt.Statement) error {
+	s.Cluster = w.Cluster
+	s.Namespace = r.old.Namespace
+	s.Name = r.old.Name
+	s.UID = string(r.old.UID)
+	s.User = r.user
+	s.At = w.Now()
+	s.Nonce = string(r.req.UID)
+	s.DryRun = isDryRun(r.req)
+
 	envelope, err := w.Signer.Sign(ctx, k.Kind, s)
 	if err != nil {
 		return fmt.Errorf("slot %s: %w", s.Slot, err)
@@ -213,10 +245,10 @@ func (w *Webhook) sign(ctx context.Context, r *request, k kind, s receipt.Statem
 // unknownOwner stands for the owner of a slot with an unreadable receipt. It is not a valid username.
 const unknownOwner = "an unknown user"
 
-// owner returns the user whose statement is in a slot before the request. A slot without a receipt has
+// slotOwner returns the user whose statement is in a slot before the request. A slot without a receipt has
 // no owner. If the receipt is unreadable, no user can take the slot. The admission policies apply the same rule.
-func (r *request) owner(k receipt.Kind, slot string) string {
-	return ownerOf(r.before(k.ReceiptPrefix + slot))
+func (r *request) slotOwner(k receipt.Kind, slot string) string {
+	return ownerOf(r.oldAnnotation(k.ReceiptPrefix + slot))
 }
 
 func ownerOf(receiptText string, has bool) string {
@@ -234,12 +266,12 @@ func (r *request) slotFor(k receipt.Kind) string {
 	if slot, owns := k.SlotOf(r.old, r.user); owns {
 		return slot
 	}
-	return approval.SuggestSlot(r.user, func(slot string) bool { return r.owner(k, slot) != "" })
+	return approval.SuggestSlot(r.user, func(slot string) bool { return r.slotOwner(k, slot) != "" })
 }
 
-// suggest returns the command that makes a statement, without the digest.
-func (r *request) suggest(k kind, slot string) string {
-	return r.annotate(k.Prefix + slot + "=" + k.usage)
+// kubectlStatement returns the command that makes a statement, without the digest.
+func (r *request) kubectlStatement(k statementKind, slot string) string {
+	return r.kubectlAnnotate(k.Prefix + slot + "=" + k.usage)
 }
 
 // checkDigest refuses a statement on another digest than the candidate's. It does not name the right
@@ -249,9 +281,11 @@ func (r *request) suggest(k kind, slot string) string {
 func (r *request) checkDigest(verb, named, current string) error {
 	switch {
 	case current == "":
-		return refuse("NoCandidate", "You cannot %s Release %s yet, because its current spec has no digest.\nWait until it has one: %s", verb, r.new.Name, r.wide())
+		return refuse("NoCandidate", "You cannot %s Release %s yet, because its current spec has no digest.\n"+
+			"Wait until it has one: %s", verb, r.new.Name, r.kubectlGetWide())
 	case named != current:
-		return refuse("Digest", "You named %s, which is not the current candidate.\nReview the current candidate first: %s", short(named), r.diff())
+		return refuse("Digest", "You named %s, which is not the current candidate.\n"+
+			"Review the current candidate first: %s", shortDigest(named), r.kubectlDiff())
 	}
 	return nil
 }

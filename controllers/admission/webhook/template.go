@@ -22,16 +22,22 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// The limits keep a flood of Releases from causing a second flood.
+// These limits keep a flood of Releases from causing a flood of requests to the API server.
 const (
-	templateBytes = 32 << 10
-	templateWait  = time.Second
+	// maxDryRunBytes is the size of the largest template that gets a dry run.
+	maxDryRunBytes = 32 << 10
+	// apiServerTimeout is how long a step of the review waits for the API server.
+	apiServerTimeout = time.Second
 )
 
 // defaultReplicas sets spec.replicas, because the scale subresource needs it. The schema cannot do that: with a
 // workloadRef, the Deployment sizes a Release that has no replicas of its own.
 func defaultReplicas(r *request) []jsonpatch.Operation {
-	if spec := r.new.Spec; spec.Replicas != nil || spec.WorkloadRef != nil || r.old != nil && r.old.Spec.Replicas == nil && !r.revisionChanged {
+	if r.new.Spec.Replicas != nil || r.new.Spec.WorkloadRef != nil {
+		return nil
+	}
+	wasUnset := r.old != nil && r.old.Spec.Replicas == nil
+	if wasUnset && !r.revisionChanged {
 		return nil
 	}
 	return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/spec/replicas", 1)}
@@ -44,68 +50,100 @@ func (w *Webhook) checkTemplate(ctx context.Context, r *request) error {
 	if w.DryRun == nil || r.user == w.OperatorUser || !r.revisionChanged {
 		return nil
 	}
-	var before []trial
+	var oldObjects []dryRunObject
 	if r.old != nil {
-		before = trials(&r.old.Spec)
+		oldObjects = dryRunObjectsOf(&r.old.Spec)
 	}
-	ctx, cancel := context.WithTimeout(ctx, templateWait)
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
 	defer cancel()
+
 	var problems []string
-	for _, t := range trials(&r.new.Spec) {
-		if slices.ContainsFunc(before, func(was trial) bool { return reflect.DeepEqual(was, t) }) {
-			continue
-		}
-		answer, _ := errors.AsType[*apierrors.StatusError](w.DryRun.Create(ctx, t.object, client.DryRunAll))
-		if answer == nil || answer.ErrStatus.Details == nil {
-			continue
-		}
-		for _, cause := range answer.ErrStatus.Details.Causes {
-			if rest, is := strings.CutPrefix(cause.Field, t.from); is && cause.Field != "spec.replicas" {
-				problems = append(problems, t.field+rest+": "+cause.Message)
-			}
+	for _, object := range dryRunObjectsOf(&r.new.Spec) {
+		isUnchanged := slices.ContainsFunc(oldObjects, func(old dryRunObject) bool { return reflect.DeepEqual(old, object) })
+		if !isUnchanged {
+			problems = append(problems, w.problemsInDryRun(ctx, object)...)
 		}
 	}
 	if len(problems) == 0 {
 		return nil
 	}
-	return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, items(problems[:min(len(problems), 8)]))
+	return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems[:min(len(problems), 8)]))
 }
 
-// trial is an object for a dry run. It is always invalid, so the API server asks no quota and no validating webhook about it.
-type trial struct {
+// problemsInDryRun returns what the API server finds wrong with the tested fields, with their paths in the Release.
+func (w *Webhook) problemsInDryRun(ctx context.Context, tested dryRunObject) (problems []string) {
+	err := w.DryRun.Create(ctx, tested.object, client.DryRunAll)
+	answer, _ := errors.AsType[*apierrors.StatusError](err)
+	if answer == nil || answer.ErrStatus.Details == nil {
+		return nil
+	}
+	for _, cause := range answer.ErrStatus.Details.Causes {
+		subpath, isTestedField := strings.CutPrefix(cause.Field, tested.pathInObject)
+		if isTestedField && cause.Field != "spec.replicas" { // the replicas are invalid on purpose
+			problems = append(problems, tested.pathInRelease+subpath+": "+cause.Message)
+		}
+	}
+	return problems
+}
+
+// dryRunObject is an object for a dry run. It is always invalid, so the API server asks no quota and no validating webhook about it.
+type dryRunObject struct {
 	object client.Object
-	// from is the path of the tested fields in the object, and field is their path in the Release.
-	from, field string
+	// pathInObject is the path of the tested fields in the object.
+	pathInObject string
+	// pathInRelease is the path of the same fields in the Release.
+	pathInRelease string
 }
 
-// trials returns a trial for the Pod template and for each step of a spec, except large ones.
-func trials(spec *v1alpha1.ReleaseSpec) (all []trial) {
-	testable := func(t *corev1.PodTemplateSpec) bool { return len(t.Spec.Containers) > 0 && t.Size() <= templateBytes }
-	if template := *spec.Template.DeepCopy(); testable(&template) {
-		anyImages(&template.Spec)
-		marker := map[string]string{v1alpha1.ReleaseLabel: "template"}
-		template.Labels = labels.Merge(template.Labels, marker)
-		all = append(all, trial{&appsv1.Deployment{
-			ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "template"},
-			Spec:       appsv1.DeploymentSpec{Replicas: new(int32(-1)), Selector: &metav1.LabelSelector{MatchLabels: marker}, Template: template},
-		}, "spec.", "spec."})
+// dryRunObjectsOf returns an object for the Pod template and for each step of a spec, except for large templates.
+func dryRunObjectsOf(spec *v1alpha1.ReleaseSpec) (all []dryRunObject) {
+	isTestable := func(t *corev1.PodTemplateSpec) bool { return len(t.Spec.Containers) > 0 && t.Size() <= maxDryRunBytes }
+	if template := *spec.Template.DeepCopy(); isTestable(&template) {
+		useOneImageName(&template.Spec)
+		all = append(all, dryRunObject{object: invalidDeployment(template), pathInObject: "spec.", pathInRelease: "spec."})
 	}
 	for i := range spec.Steps {
 		template, _ := spec.Steps[i].Job.PodTemplate() // checkSpec reports the error
 		template.Spec.RestartPolicy = corev1.RestartPolicyNever
-		anyImages(&template.Spec)
-		if testable(&template) {
-			all = append(all, trial{&batchv1.CronJob{
-				ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "Invalid"},
-				Spec:       batchv1.CronJobSpec{Schedule: "@daily", JobTemplate: batchv1.JobTemplateSpec{Spec: batchv1.JobSpec{Template: template}}},
-			}, "spec.jobTemplate.spec.", "spec.steps[name=" + spec.Steps[i].Name + "].job."})
+		useOneImageName(&template.Spec)
+		if isTestable(&template) {
+			all = append(all, dryRunObject{
+				object:        invalidCronJob(template),
+				pathInObject:  "spec.jobTemplate.spec.",
+				pathInRelease: "spec.steps[name=" + spec.Steps[i].Name + "].job.",
+			})
 		}
 	}
 	return all
 }
 
-// anyImages gives all images one name. The API server only tests that a template has them, so most updates need no dry run.
-func anyImages(pod *corev1.PodSpec) {
+// invalidDeployment returns a Deployment with a template and with negative replicas.
+func invalidDeployment(template corev1.PodTemplateSpec) *appsv1.Deployment {
+	selector := map[string]string{v1alpha1.ReleaseLabel: "template"}
+	template.Labels = labels.Merge(template.Labels, selector)
+	return &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "template"},
+		Spec: appsv1.DeploymentSpec{
+			Replicas: new(int32(-1)),
+			Selector: &metav1.LabelSelector{MatchLabels: selector},
+			Template: template,
+		},
+	}
+}
+
+// invalidCronJob returns a CronJob with a template and with a capital letter in its name.
+func invalidCronJob(template corev1.PodTemplateSpec) *batchv1.CronJob {
+	return &batchv1.CronJob{
+		ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.ProbeNamespace, Name: "Invalid"},
+		Spec: batchv1.CronJobSpec{
+			Schedule:    "@daily",
+			JobTemplate: batchv1.JobTemplateSpec{Spec: batchv1.JobSpec{Template: template}},
+		},
+	}
+}
+
+// useOneImageName gives all images one name. The API server only tests that a template has them, so most updates need no dry run.
+func useOneImageName(pod *corev1.PodSpec) {
 	for _, containers := range [][]corev1.Container{pod.InitContainers, pod.Containers} {
 		for i := range containers {
 			if containers[i].Image != "" {

@@ -12,9 +12,9 @@ import (
 )
 
 func TestANewImageAloneNeedsNoDryRun(t *testing.T) {
-	with := func(image string) []trial {
+	with := func(image string) []dryRunObject {
 		spec := &v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}}}}
-		all := trials(spec)
+		all := dryRunObjectsOf(spec)
 		if spec.Template.Spec.Containers[0].Image != image {
 			t.Errorf("the Release has changed to %+v", spec)
 		}

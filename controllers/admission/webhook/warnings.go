@@ -35,7 +35,7 @@ func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.S
 	if w.Live == nil {
 		return inlineSpec(r.new)
 	}
-	ctx, cancel := context.WithTimeout(ctx, templateWait)
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
 	defer cancel()
 	var objects resolved.Objects
 	for _, ref := range r.newReferences() {
@@ -48,7 +48,7 @@ func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.S
 }
 
 // warnOfSource returns the warnings about a change of the Deployment or CronJob in a workloadRef.
-func (w *DeploymentWebhook) warnOfSource(ctx context.Context, release client.ObjectKey, was, now client.Object) ([]string, error) {
+func (w *DeploymentWebhook) warnOfSource(ctx context.Context, release client.ObjectKey, stored, sent client.Object) ([]string, error) {
 	policies, err := policiesOf(ctx, w.Reader, release.Namespace)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (w *DeploymentWebhook) warnOfSource(ctx context.Context, release client.Obj
 		spec.Checks = nil
 		return spec
 	}
-	return templateWarnings(rel, resolveWith(was), resolveWith(now), policies), nil
+	return templateWarnings(rel, resolveWith(stored), resolveWith(sent), policies), nil
 }
 
 // templateWarnings returns the warnings about the Pod templates of a spec. before is the spec before the request.

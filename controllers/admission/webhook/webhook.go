@@ -8,7 +8,7 @@
 //	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
 //
 // the webhook checks whether this user can approve the candidate. If so, it adds a signed receipt to the
-// Release. If not, it refuses the request and says what to do instead. Start with Webhook.handle, which lists
+// Release. If not, it refuses the request and says what to do instead. Start with Webhook.stepsFor, which lists
 // the steps for a write to a Release.
 //
 // The webhook stores nothing, and does not decide on promotions. The operator verifies the receipts and counts
@@ -51,7 +51,7 @@ const Path = "/mutate-countersign-dev-v1alpha1-release"
 type Webhook struct {
 	// Reader reads the ApprovalPolicies and CheckTemplates.
 	Reader client.Reader
-	// Live counts Releases, without a cache.
+	// Live reads from the API server, without a cache.
 	Live client.Reader
 	// DryRun creates Deployments and CronJobs in the namespace of the self-test, as a dry run. Optional.
 	DryRun client.Writer
@@ -67,7 +67,7 @@ type Webhook struct {
 	Cluster string
 	// Now returns the time.
 	Now func() time.Time
-	// Lease is that of the running operator. Without a name, the webhook does not look at it.
+	// Lease names the Lease of the operator, which shows whether the operator runs. Optional.
 	Lease client.ObjectKey
 	// OperatorUser is the username of the operator, which can neither change the spec nor vote.
 	OperatorUser string
@@ -75,12 +75,12 @@ type Webhook struct {
 	WebURL string
 	// ConfigKey returns the key for hashes of Secrets.
 	ConfigKey func(context.Context) ([]byte, error)
-	// Access asks what RBAC allows a user. If it is nil, RBAC allows nothing.
+	// Access asks what RBAC allows a user. If it is nil, RBAC allows nothing. SetupWithManager sets a default.
 	Access Permitter
 }
 
-// Register adds all webhooks to the manager's webhook server.
-func Register(mgr manager.Manager, w Webhook) error {
+// SetupWithManager adds all webhooks of this package to the manager's webhook server.
+func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	if w.Access == nil {
 		authorizer, err := access.ForManager(mgr)
 		if err != nil {
@@ -88,24 +88,48 @@ func Register(mgr manager.Manager, w Webhook) error {
 		}
 		w.Access = authorizer
 	}
-	config := &ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader, Key: w.ConfigKey, OperatorUser: w.OperatorUser}
-	mgr.GetWebhookServer().Register(ConfigPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: config}))
-	mgr.GetWebhookServer().Register(RestartPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}}))
-	mgr.GetWebhookServer().Register(BackupPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.handleBackup)}))
-	mgr.GetWebhookServer().Register(ServicePath, newLimiter(4, 1).limit(&admission.Webhook{Handler: ServiceWebhook{config, w.Live}}))
-	deployments := &DeploymentWebhook{Live: w.Live, Reader: w.Reader, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, OperatorUser: w.OperatorUser, Now: w.Now}
-	mgr.GetWebhookServer().Register(DeploymentPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: deployments}))
-	mgr.GetWebhookServer().Register(OtherWorkloadsPath, newLimiter(2, 1).limit(&admission.Webhook{Handler: admission.HandlerFunc(w.warnOfOthers)}))
-	releases := newLimiter(maxSmallRequests, maxLargeRequests)
-	mgr.GetWebhookServer().Register(Path, releases.limit(&admission.Webhook{Handler: &w}))
-	mgr.GetWebhookServer().Register(PolicyPath, releases.limit(&admission.Webhook{Handler: &PolicyWebhook{Reader: w.Reader, Now: w.Now, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster}}))
+
+	config := &ConfigWebhook{
+		Signer:       w.Signer,
+		Logins:       w.Logins,
+		Cluster:      w.Cluster,
+		Reader:       w.Reader,
+		Key:          w.ConfigKey,
+		OperatorUser: w.OperatorUser,
+	}
+	deployments := &DeploymentWebhook{
+		Live:         w.Live,
+		Reader:       w.Reader,
+		Signer:       w.Signer,
+		Logins:       w.Logins,
+		Cluster:      w.Cluster,
+		OperatorUser: w.OperatorUser,
+		Now:          w.Now,
+	}
+	restarts := &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}
+	services := ServiceWebhook{ConfigWebhook: config, Live: w.Live}
+	policies := &PolicyWebhook{Reader: w.Reader, Now: w.Now, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster}
+
+	register := func(path string, limits limiter, handler admission.Handler) {
+		mgr.GetWebhookServer().Register(path, limits.limit(&admission.Webhook{Handler: handler}))
+	}
+	register(ConfigPath, newLimiter(2, 1), config)
+	register(RestartPath, newLimiter(2, 1), restarts)
+	register(BackupPath, newLimiter(2, 1), admission.HandlerFunc(w.handleBackup))
+	register(ServicePath, newLimiter(4, 1), services)
+	register(DeploymentPath, newLimiter(2, 1), deployments)
+	register(OtherWorkloadsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleOtherWorkload))
+
+	shared := newLimiter(maxSmallRequests, maxLargeRequests)
+	register(Path, shared, w)
+	register(PolicyPath, shared, policies)
 	return nil
 }
 
 // Handle reviews one request.
 func (w *Webhook) Handle(ctx context.Context, req admission.Request) admission.Response {
-	response, reason := w.handle(ctx, req)
-	count(ofReleases, req, response, reason)
+	response, reason := w.reviewRelease(ctx, req)
+	countDecision(releaseHandler, req, response, reason)
 	if !response.Allowed {
 		logRefusal(ctx, req, reason)
 	}
@@ -114,42 +138,83 @@ func (w *Webhook) Handle(ctx context.Context, req admission.Request) admission.R
 
 // logRefusal logs a refusal with the previous status of the Release.
 func logRefusal(ctx context.Context, req admission.Request, reason string) {
-	var was struct {
+	var stored struct {
 		Status v1alpha1.ReleaseStatus `json:"status"`
 	}
-	_ = json.Unmarshal(req.OldObject.Raw, &was) // a request that creates the Release has none
-	rel := v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: req.Namespace, Name: req.Name}, Status: was.Status}
+	_ = json.Unmarshal(req.OldObject.Raw, &stored) // a request that creates the Release has no old object
+	rel := v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: req.Namespace, Name: req.Name}, Status: stored.Status}
 	log.FromContext(ctx).WithValues(rel.LogValues()...).Info("Refused a write", "user", req.UserInfo.Username, "reason", reason)
 }
 
-func (w *Webhook) handle(ctx context.Context, req admission.Request) (admission.Response, string) {
-	if req.Operation != admissionv1.Create && req.Operation != admissionv1.Update || req.SubResource != "" {
+// reviewRelease returns the response to a request, and a reason for the log and the metrics.
+func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (admission.Response, string) {
+	isWrite := req.Operation == admissionv1.Create || req.Operation == admissionv1.Update
+	if !isWrite || req.SubResource != "" {
 		return admission.Allowed(""), ""
 	}
+
 	r, err := newRequest(req)
 	if err != nil {
-		return deny(err, http.StatusBadRequest, "Malformed")
+		return responseForError(err, http.StatusBadRequest, "Malformed")
 	}
-	r.logins, r.people = w.Logins, w.People
+	r.logins = w.Logins
+	r.people = w.People
 	if r.isSelfTest(v1alpha1.ProbeUser) { // only the admission policies may refuse its requests
 		return admission.Allowed(""), "Probe"
 	}
-	steps := []func(context.Context, *request) error{
-		w.checkSpec, w.checkRights, w.checkNumber, w.signStatement, w.keepComments, w.recordCommands, w.recordAuthors, w.confirmRestore,
-		w.checkRequirements, w.checkTemplate, w.checkParts, w.checkReplacement, w.addLink,
-	}
-	if restores, err := w.restoresRelease(ctx, r); err != nil {
+
+	steps, err := w.stepsFor(ctx, r)
+	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err), "Error"
-	} else if restores { // the operator checks the requirements before a candidate starts
-		steps = []func(context.Context, *request) error{w.checkSpec, w.checkRights, w.checkNumber, w.restoreRelease}
 	}
 	for _, step := range steps {
 		if err := step(ctx, r); err != nil {
-			return deny(err, http.StatusInternalServerError, "Error")
+			return responseForError(err, http.StatusInternalServerError, "Error")
 		}
 	}
-	operations := slices.Concat(patchAnnotations(r.new.Annotations, r.annotations), w.ensureFinalizer(r), defaultReplicas(r), labelReferences(r))
+
+	operations := slices.Concat(
+		patchAnnotations(r.new.Annotations, r.annotations),
+		w.ensureFinalizer(r),
+		defaultReplicas(r),
+		labelReferences(r),
+	)
 	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
+}
+
+// A reviewStep can refuse a request, add warnings to it, and change request.annotations.
+type reviewStep func(context.Context, *request) error
+
+// stepsFor lists the steps that review a write to a Release, in their order.
+func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error) {
+	isFromBackup, err := w.restoresRelease(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if isFromBackup { // the operator checks the requirements before a candidate starts
+		return []reviewStep{w.checkSpec, w.checkRights, w.checkReleaseCount, w.restoreRelease}, nil
+	}
+	return []reviewStep{
+		// May this user write this spec?
+		w.checkSpec,
+		w.checkRights,
+		w.checkReleaseCount,
+
+		// Sign or protect the annotations of Countersign.
+		w.signStatement,
+		w.keepComments,
+		w.admitCommands,
+		w.updateAuthors,
+		w.confirmRestore,
+
+		// Can the new revision run?
+		w.checkRequirements,
+		w.checkTemplate,
+		w.checkParts,
+		w.checkReplacement,
+
+		w.addLink,
+	}, nil
 }
 
 // argoLink is the annotation that Argo CD shows as a link beside an object.
@@ -167,11 +232,11 @@ func (w *Webhook) addLink(_ context.Context, r *request) error {
 //
 //guard:i6
 func (r *request) isSelfTest(user string) bool {
-	return r.user == user && r.new.Namespace == v1alpha1.ProbeNamespace && dryRun(r.req)
+	return r.user == user && r.new.Namespace == v1alpha1.ProbeNamespace && isDryRun(r.req)
 }
 
-// policies returns the policies that apply to the Release.
-func (w *Webhook) policies(ctx context.Context, r *request) ([]approval.Policy, error) {
+// policiesFor returns the policies that apply to the Release.
+func (w *Webhook) policiesFor(ctx context.Context, r *request) ([]approval.Policy, error) {
 	return policiesOf(ctx, w.Reader, r.new.Namespace)
 }
 
@@ -197,11 +262,11 @@ func refuse(reason, format string, args ...any) error {
 	return &refusal{reason: reason, message: fmt.Sprintf(format, args...)}
 }
 
-// deny answers a request that has failed, and returns the reason for the log and the metrics. A refusal has a reason of
+// responseForError answers a request that has failed, and returns the reason for the log and the metrics. A refusal has a reason of
 // its own, so code and reason apply only to other errors.
-func deny(err error, code int32, reason string) (admission.Response, string) {
-	if no, is := errors.AsType[*refusal](err); is {
-		return admission.Denied(no.message), no.reason
+func responseForError(err error, code int32, reason string) (admission.Response, string) {
+	if refused, ok := errors.AsType[*refusal](err); ok {
+		return admission.Denied(refused.message), refused.reason
 	}
 	return admission.Errored(code, err), reason
 }
