@@ -492,6 +492,10 @@ func TestDoctorWithoutOperator(t *testing.T) {
 	}
 }
 
+func TestDoctorAcceptsANameWithItsKind(t *testing.T) {
+	sit(t, scene(t, "waiting")).wants(t, nil, "doctor release/shop", true, "self-test")
+}
+
 // No Release waits for the gate, so only the stored result shows the failure.
 func TestDoctorReportsAFailedSelfTest(t *testing.T) {
 	s := sit(t, scene(t, "waiting"))

@@ -94,6 +94,16 @@ func lacks(t *testing.T, text string, parts ...string) {
 	}
 }
 
+func TestOverviewKnowsThatAnUndoHasExpired(t *testing.T) {
+	deadline := metav1.NewTime(time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC))
+	releases := []v1alpha1.Release{{Status: v1alpha1.ReleaseStatus{RolledBack: &v1alpha1.RolledBackStatus{UndoDeadline: &deadline}}}}
+	for now, wantNotes := range map[time.Time]int{deadline.Add(-time.Minute): 1, deadline.Add(time.Minute): 0} {
+		if notes := OverviewOf("prod", releases, now).Releases[0].Notes; len(notes) != wantNotes {
+			t.Errorf("at %s, got the notes %q, want %d", now, notes, wantNotes)
+		}
+	}
+}
+
 func TestDiffShowsEachPartAndStep(t *testing.T) {
 	diff := DiffOf(application(nil))
 	text := diff.Text(Style{})
@@ -199,7 +209,7 @@ func TestStatusShowsPartsAndSteps(t *testing.T) {
 		"NotStarted  migrate", "shop-mail-active", "1/2 Pods available, not updated yet  a Pod crashes", "suspended")
 	lacks(t, text, "blue", "green", "[]")
 	contains(t, ReportOf(w).Text(Style{}), "Steps migrate, seed will run")
-	contains(t, OverviewOf("prod", []v1alpha1.Release{w.Release}).Text(Style{}), "1 approval from bob or carol, then step migrate, seed")
+	contains(t, OverviewOf("prod", []v1alpha1.Release{w.Release}, w.Now).Text(Style{}), "1 approval from bob or carol, then step migrate, seed")
 
 	st.Steps = []v1alpha1.StepStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha1.StepRunning, Job: v1alpha1.JobStatus{Name: "shop-migrate-1"}}}
 	text = ReportOf(w).Text(Style{})

@@ -601,10 +601,10 @@ type Overview struct {
 }
 
 // OverviewOf needs only the Releases, so the command reads no other objects.
-func OverviewOf(namespace string, releases []v1alpha1.Release) Overview {
+func OverviewOf(namespace string, releases []v1alpha1.Release, now time.Time) Overview {
 	var withProblem, others []Report
 	for i := range releases {
-		report := ReportOf(&World{Release: releases[i]})
+		report := ReportOf(&World{Release: releases[i], Now: now})
 		if report.Wrong {
 			withProblem = append(withProblem, report)
 		} else {

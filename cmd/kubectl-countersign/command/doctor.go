@@ -162,7 +162,7 @@ func readRecordStore(ctx context.Context, s *session.Session) (store view.Record
 // readReleases returns the named Release or, without a name, all Releases of the namespace.
 func readReleases(ctx context.Context, s *session.Session, args []string) ([]v1alpha1.Release, error) {
 	if len(args) == 1 {
-		rel, err := s.Release(ctx, args[0])
+		rel, err := s.Release(ctx, releaseNameOf(args[0]))
 		if err != nil {
 			return nil, err
 		}

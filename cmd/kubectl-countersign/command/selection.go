@@ -179,7 +179,7 @@ func (p *plugin) printOverview(cmd *cobra.Command, o *selection, args []string, 
 	for _, c := range clusters {
 		cluster := view.Cluster{Context: c.context}
 		if c.session != nil {
-			cluster.Overview = view.OverviewOf(c.session.Namespace, c.releases)
+			cluster.Overview = view.OverviewOf(c.session.Namespace, c.releases, c.session.Now())
 		}
 		if c.err != nil && c.context == "" {
 			return c.err

@@ -150,23 +150,30 @@ func TestHelmWaitsForTheOperator(t *testing.T) {
 	}
 }
 
-// TestApplicationEndsWithItsLastService deletes the Release first, as Argo CD and kubectl can.
-func TestApplicationEndsWithItsLastService(t *testing.T) {
-	together(t)
-	s := openShop(t)
-	s.install(t, slices.DeleteFunc(manifests(t, "manager"), func(o *unstructured.Unstructured) bool { return o.GetName() != "deletion-warning.countersign.dev" }))
-	s.promote(t, "v1")
+// awaitDeletionWarning deletes the Release as a dry run, until the API server warns with this text.
+func (s *shop) awaitDeletionWarning(t *testing.T, text string) {
+	t.Helper()
+	isOther := func(o *unstructured.Unstructured) bool { return o.GetName() != "deletion-warning.countersign.dev" }
+	s.install(t, slices.DeleteFunc(manifests(t, "manager"), isOther))
 	var heard strings.Builder
 	admin := s.people["admin"]
 	admin.hear(t, rest.NewWarningWriter(&heard, rest.WarningWriterOptions{}))
 	eventually(t, "the deletion warns", func() string {
 		err := admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{DryRun: dryRun})
-		if strings.Contains(heard.String(), "Deployment shop-blue keeps running as long as one of these Services exists: shop") {
+		if strings.Contains(heard.String(), text) {
 			return ""
 		}
 		return fmt.Sprint("it says ", heard.String(), err)
 	})
-	if err := deleteForGood(t, admin.resource("releases", s.namespace), shopName); err != nil {
+}
+
+// TestApplicationEndsWithItsLastService deletes the Release first, as Argo CD and kubectl can.
+func TestApplicationEndsWithItsLastService(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitDeletionWarning(t, "Deployment shop-blue keeps running as long as one of these Services exists: shop")
+	if err := deleteForGood(t, s.people["admin"].resource("releases", s.namespace), shopName); err != nil {
 		t.Fatal(err)
 	}
 	s.awaitNothing(t, "releases")

@@ -104,6 +104,7 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 	})
 	s.awaitParts(t, "v1")
 	s.awaitStable(t)
+	s.awaitDeletionWarning(t, "The workers and CronJobs shop-*-active keep running")
 	auditPod := s.oneOf(t, "pods", ","+v1alpha1.PartLabel+"=audit")
 
 	// An autoscaler sizes a worker, and somebody deletes the CronJob.
