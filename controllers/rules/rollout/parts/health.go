@@ -14,71 +14,100 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-func (s *State) observing() bool { return s.active.CompletionTime == nil }
+func (s *State) isObserving() bool { return s.active.CompletionTime == nil }
 
-// judge says what is wrong with a part, and whether the active revision is the cause.
+// judgeHealth says what is wrong with a part, and whether the active revision is the cause.
+//
+// For example, a promotion gives worker mail a new image, and its new Pods crash during the observation. That fails the
+// revision. But the observation only waits if the promotion has not changed mail, or if its Pods crashed before the promotion too.
 //
 //guard:i11
-func (s *State) judge(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
-	id, written := world.IDOf(*p), st.Written != ""
-	h := s.in.HealthOf(have.Deployment, s.active.ProgressDeadlineSeconds, time.Time{})
-	s.out.WakeBy(h.ValidUntil)
-	changing := !written && p.Kind == v1alpha1.PartWorker && s.render(s.content, p).Template.Labels[v1alpha1.ContentLabel] != have.RevisionHash
-	st.FailedBefore = s.recorded(id).FailedBefore
-	if changing {
-		st.FailedBefore = h.CrashLoops || h.FailedRepeatedly && !h.Ready
+func (s *State) judgeHealth(part *v1alpha1.Workload, object world.Part, status *v1alpha1.PartStatus) {
+	id := world.IDOf(*part)
+	isWritten := status.Written != "" // the object has the content of the active revision
+	health := s.in.HealthOf(object.Deployment, s.active.ProgressDeadlineSeconds, time.Time{})
+	s.out.WakeBy(health.ValidUntil)
+
+	// Until the operator has written the new template, the Pods show whether the worker failed before.
+	status.FailedBefore = s.lastStatus(id).FailedBefore
+	if !isWritten && s.getsNewPods(part, object) {
+		allPodsKeepFailing := health.FailedRepeatedly && !health.Ready
+		status.FailedBefore = health.CrashLoops || allPodsKeepFailing
 	}
+
+	// Tell people what is wrong.
+	lacksPods := status.AvailableReplicas < status.Replicas
 	switch {
-	case st.Message != "":
-	case !written:
-		st.Message = "the operator writes its " + id.ObjectKind()
-	case h.CrashLoops:
-		st.Message = cmp.Or(h.Trouble, "its Pods keep crashing")
-	case h.IsUnsteady() || st.AvailableReplicas < st.Replicas:
-		st.Message = cmp.Or(h.Trouble, h.InitMessage)
+	case status.Message != "":
+		// An earlier cause is more exact.
+	case !isWritten:
+		status.Message = "the operator writes its " + id.ObjectKind()
+	case health.CrashLoops:
+		status.Message = cmp.Or(health.Trouble, "its Pods keep crashing")
+	case health.IsUnsteady() || lacksPods:
+		status.Message = cmp.Or(health.Trouble, health.InitMessage)
 	}
-	if h.CrashLoops || st.Replicas > 0 && !slices.ContainsFunc(have.Pods, world.Pod.IsServing) {
-		s.WorkerOutage = cmp.Or(s.WorkerOutage, "Worker "+p.Name+" has no working Pod"+because(st.Message))
+	hasNoReadyPod := status.Replicas > 0 && !slices.ContainsFunc(object.Pods, world.Pod.IsServing)
+	if health.CrashLoops || hasNoReadyPod {
+		s.WorkerOutage = cmp.Or(s.WorkerOutage, "Worker "+part.Name+" has no working Pod"+causeSuffix(status.Message))
 	}
-	if st.UpToDate && st.AvailableReplicas >= st.Replicas && !h.IsUnsteady() && (h.Ready || st.Replicas == 0) {
+
+	// The observation waits for a part that is not available.
+	podsWork := !health.IsUnsteady() && (health.Ready || status.Replicas == 0)
+	if status.UpToDate && !lacksPods && podsWork {
 		return
 	}
-	s.WaitingFor = cmp.Or(s.WaitingFor, id.String()+" to become available"+because(st.Message))
-	if !s.observing() || st.FailedBefore || !s.changed(p) || s.awaitsOldPods(p) {
+	s.WaitingFor = cmp.Or(s.WaitingFor, id.String()+" to become available"+causeSuffix(status.Message))
+
+	// The part can fail the revision only if a rollback could help.
+	if !s.isObserving() || status.FailedBefore || !s.rollbackWouldChange(part) || s.awaitsOldPods(part) {
 		return
 	}
-	if !written {
-		h = world.Health{} // those are the Pods of other content
+	isDown := object.Replicas > 0 && !health.Ready && !waitsForRoom(object)
+	if !isWritten { // the Pods run other content, so their health says nothing
+		health = world.Health{}
+		isDown = true
 	}
-	s.watchDeadlines(id, h, !written || have.Replicas > 0 && !h.Ready && !waitsForRoom(have), st)
+	s.watchDeadlines(id, health, isDown, status)
+}
+
+// getsNewPods reports whether a part is a worker whose Deployment has another Pod template than the active revision.
+//
+//guard:i11
+func (s *State) getsNewPods(part *v1alpha1.Workload, object world.Part) bool {
+	return part.Kind == v1alpha1.PartWorker &&
+		s.renderPart(s.activeContent, part).Template.Labels[v1alpha1.ContentLabel] != object.RevisionHash
 }
 
 // watchDeadlines fails the revision for a part that keeps failing, or that is down for too long.
 //
 //guard:i11
-func (s *State) watchDeadlines(id world.PartID, h world.Health, down bool, st *v1alpha1.PartStatus) {
-	s.MayStillFail = s.MayStillFail || down || h.IsUnsteady()
+func (s *State) watchDeadlines(id world.PartID, health world.Health, isDown bool, status *v1alpha1.PartStatus) {
+	s.MayStillFail = s.MayStillFail || isDown || health.IsUnsteady()
 	fail := func(what string) {
-		s.Failure = cmp.Or(s.Failure, fmt.Sprintf("The %s %s%s", id, what, because(st.Message)))
+		s.Failure = cmp.Or(s.Failure, fmt.Sprintf("The %s %s%s", id, what, causeSuffix(status.Message)))
 	}
 	switch {
-	case h.CrashLoops:
+	case health.CrashLoops:
 		fail("is in a crash loop")
-	case h.StartTimedOut:
+	case health.StartTimedOut:
 		fail(fmt.Sprintf("has a Pod that did not become ready within %d seconds", s.active.ProgressDeadlineSeconds))
 	}
-	if !down && !h.FailedRepeatedly {
+	if !isDown && !health.FailedRepeatedly {
 		return
 	}
-	if st.UnreadyTime = s.recorded(id).UnreadyTime; st.UnreadyTime == nil || st.UnreadyTime.Before(&s.active.StartTime) {
-		st.UnreadyTime = s.in.TimestampPtr()
+
+	status.UnreadyTime = s.lastStatus(id).UnreadyTime
+	if status.UnreadyTime == nil || status.UnreadyTime.Before(&s.active.StartTime) {
+		status.UnreadyTime = s.in.TimestampPtr()
 	}
 	limit := s.active.ProgressDeadlineSeconds
-	if h.FailedRepeatedly {
+	if health.FailedRepeatedly {
 		limit = s.active.ReadinessGraceSeconds
 	}
-	deadline := s.in.DeadlineAfter(st.UnreadyTime.Time, limit)
-	if s.out.WakeBy(deadline); s.in.HasPassed(deadline) {
+	deadline := s.in.DeadlineAfter(status.UnreadyTime.Time, limit)
+	s.out.WakeBy(deadline)
+	if s.in.HasPassed(deadline) {
 		fail(fmt.Sprintf("was not ready for %d seconds", limit))
 	}
 }
@@ -87,26 +116,27 @@ func (s *State) watchDeadlines(id world.PartID, h world.Health, down bool, st *v
 // not the cause of that.
 //
 //guard:i11
-func waitsForRoom(have world.Part) bool {
+func waitsForRoom(worker world.Part) bool {
 	isNew := func(pod world.Pod) bool {
-		return !pod.Terminating && !pod.Ended && pod.RevisionHash == have.RevisionHash
+		return !pod.Terminating && !pod.Ended && pod.RevisionHash == worker.RevisionHash
 	}
-	if slices.ContainsFunc(have.Pods, isNew) {
-		return !slices.ContainsFunc(have.Pods, func(pod world.Pod) bool { return isNew(pod) && !pod.Unschedulable })
+	if slices.ContainsFunc(worker.Pods, isNew) {
+		newPodHasRoom := slices.ContainsFunc(worker.Pods, func(pod world.Pod) bool { return isNew(pod) && !pod.Unschedulable })
+		return !newPodHasRoom
 	}
-	return have.OverQuota || slices.ContainsFunc(have.Pods, func(pod world.Pod) bool { return pod.Terminating })
+	return worker.OverQuota || slices.ContainsFunc(worker.Pods, func(pod world.Pod) bool { return pod.Terminating })
 }
 
-// changed reports whether a rollback would change a part. Otherwise it could not help.
+// rollbackWouldChange reports whether a rollback would change a part. Otherwise the rollback could not help.
 //
 //guard:i11
-func (s *State) changed(p *v1alpha1.Workload) bool {
-	was := s.previous.Workload(p.Kind, p.Name)
-	return was == nil || hash(s.render(s.previous, was)) != hash(s.render(s.content, p))
+func (s *State) rollbackWouldChange(part *v1alpha1.Workload) bool {
+	previous := s.previousContent.Workload(part.Kind, part.Name)
+	return previous == nil || hashOf(s.renderPart(s.previousContent, previous)) != hashOf(s.renderPart(s.activeContent, part))
 }
 
-// because returns a cause after a colon, or nothing.
-func because(cause string) string {
+// causeSuffix returns a cause after a colon, or nothing.
+func causeSuffix(cause string) string {
 	if cause == "" {
 		return ""
 	}

@@ -43,6 +43,9 @@ import (
 // recheckDelay is when the operator looks at a part after a write. A write that changes nothing causes no event.
 const recheckDelay = time.Second
 
+// epochBeforePromotion is the epoch that the operator writes to a CronJob until the first promotion.
+const epochBeforePromotion = "0"
+
 // State is the state of the workers and CronJobs, with the writes that they need.
 type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
@@ -60,9 +63,12 @@ type State struct {
 	// WorkerOutage says which worker does no work, or is empty.
 	WorkerOutage string
 
+	// active is status.active. Before the first promotion, keepInitialCronJobs sets a placeholder.
 	active *v1alpha1.ActiveStatus
-	// content is what the active revision runs, and previous is what a rollback would run. Each can be nil.
-	content, previous *revision.Revision
+	// activeContent is what the active revision runs, or nil.
+	activeContent *revision.Revision
+	// previousContent is what a rollback would run, or nil.
+	previousContent *revision.Revision
 }
 
 // Output returns the writes, events and faults of the parts.
@@ -74,217 +80,289 @@ func (s *State) Output() effect.Output { return s.out }
 func Watch(in *world.World, active *v1alpha1.ActiveStatus, previous *v1alpha1.PreviousStatus) State {
 	s := State{in: in, out: effect.NewOutput(in), active: active}
 	if active == nil {
-		s.keepSchedules()
+		s.keepInitialCronJobs()
 		return s
 	}
 	if previous != nil {
-		s.previous = in.ContentOf(&previous.RevisionStatus)
+		s.previousContent = in.ContentOf(&previous.RevisionStatus)
 	}
-	switch s.content = in.ContentOf(&active.RevisionStatus); {
+	s.activeContent = in.ContentOf(&active.RevisionStatus)
+	switch {
 	case in.IsUninstalled():
-		s.converge(nil, in.Parts)
-	case s.content != nil:
-		s.converge(s.content.Parts(), in.Parts)
+		s.syncParts(nil, in.Parts)
+	case s.activeContent != nil:
+		s.syncParts(s.activeContent.Parts(), in.Parts)
 	default:
-		s.reportLost()
+		s.reportLostRevision()
 	}
 	return s
 }
 
-// converge makes some objects run the wanted parts, and removes those that run others.
+// syncParts makes Deployments and CronJobs run the wanted parts, and removes those of the objects that run other parts.
 //
 //guard:i19
-func (s *State) converge(wanted []v1alpha1.Workload, objects []world.Part) {
+func (s *State) syncParts(wanted []v1alpha1.Workload, objects []world.Part) {
 	for i := range wanted {
-		s.Status = append(s.Status, s.follow(&wanted[i]))
+		s.Status = append(s.Status, s.syncPart(&wanted[i]))
 	}
-	for _, have := range objects {
-		if have.Exists && have.Labeled && !slices.ContainsFunc(wanted, func(p v1alpha1.Workload) bool { return world.IDOf(p) == have.ID }) {
-			s.remove(have)
+	for _, object := range objects {
+		isWanted := slices.ContainsFunc(wanted, func(part v1alpha1.Workload) bool { return world.IDOf(part) == object.ID })
+		if object.Exists && object.Labeled && !isWanted {
+			s.removePart(object)
 		}
 	}
 }
 
-// keepSchedules runs the CronJobs as they ran when the Release arrived, because the operator has suspended their sources. It
-// starts nothing that a policy would refuse without the Release. It leaves alone what a backup or an earlier Release has left.
+// keepInitialCronJobs runs the CronJobs as they ran before the Release existed, because the operator has suspended their
+// sources. It leaves alone the objects from a backup or from an earlier Release.
 //
 //guard:i19
-func (s *State) keepSchedules() {
-	arrived := s.in.StoredRevision(s.in.Release.Status.Arrived)
-	if s.in.InitialRevision == nil && s.in.Release.Status.Arrived == "" && len(s.in.SpecProblems) == 0 {
-		arrived = &revision.Stored{} // no source has run, so the CronJobs of earlier sources end
+func (s *State) keepInitialCronJobs() {
+	initialDigest := s.in.Release.Status.Arrived
+	initial := s.in.StoredRevision(initialDigest)
+	if s.in.InitialRevision == nil && initialDigest == "" && len(s.in.SpecProblems) == 0 {
+		initial = &revision.Stored{} // no source has run, so the CronJobs of earlier sources end
 	}
-	if arrived == nil || !s.in.Namespace.Passed || s.in.NotInIndex {
+	if initial == nil || !s.in.Namespace.Passed || s.in.NotInIndex {
 		return
 	}
-	s.active, s.content = &v1alpha1.ActiveStatus{CompletionTime: s.in.TimestampPtr()}, &arrived.Revision
-	wanted := slices.DeleteFunc(arrived.Parts(), func(p v1alpha1.Workload) bool {
-		source, have := s.in.SourceOfPart(p.Name), s.in.Part(world.IDOf(p))
-		ran := p.Kind == v1alpha1.PartCronJob && p.Source == source.Name && source.CronJob && source.InitialContent != nil // the spec can have changed its sources
-		return !ran || !source.PausedByRelease() || have.UID != "" && have.Epoch != "0" || s.in.OtherWorkloads.Judge(&p.Pod().Spec).Refused()
-	})
-	s.converge(wanted, slices.DeleteFunc(slices.Clone(s.in.Parts), func(have world.Part) bool { return have.Epoch != "0" }))
+	s.active = &v1alpha1.ActiveStatus{CompletionTime: s.in.TimestampPtr()} // it has the epoch 0, and no observation
+	s.activeContent = &initial.Revision
+
+	wanted := slices.DeleteFunc(initial.Parts(), func(part v1alpha1.Workload) bool { return !s.mayRunBeforePromotion(part) })
+	objects := slices.DeleteFunc(slices.Clone(s.in.Parts), func(object world.Part) bool { return object.Epoch != epochBeforePromotion })
+	s.syncParts(wanted, objects)
 }
 
-// reportLost leaves the parts as they are, because the content of the active revision is unknown.
+// mayRunBeforePromotion reports whether the operator runs a part of the initial revision in place of its source. The
+// operator starts nothing that a policy would refuse without the Release.
 //
 //guard:i19
-func (s *State) reportLost() {
-	for _, have := range s.in.Parts {
-		if have.Exists && have.Labeled {
+func (s *State) mayRunBeforePromotion(part v1alpha1.Workload) bool {
+	source := s.in.SourceOfPart(part.Name)
+	// The spec can have changed its sources since the operator stored the revision.
+	hasSameSource := part.Kind == v1alpha1.PartCronJob && source.CronJob && part.Source == source.Name
+	sourceHasRun := source.InitialContent != nil
+	if !hasSameSource || !sourceHasRun || !source.PausedByRelease() {
+		return false
+	}
+	object := s.in.Part(world.IDOf(part))
+	isFromEarlierRelease := object.UID != "" && object.Epoch != epochBeforePromotion
+	return !isFromEarlierRelease && !s.in.OtherWorkloads.Judge(&part.Pod().Spec).Refused()
+}
+
+// reportLostRevision leaves the parts as they are, because the content of the active revision is unknown.
+//
+//guard:i19
+func (s *State) reportLostRevision() {
+	for _, object := range s.in.Parts {
+		if object.Exists && object.Labeled {
 			s.Status = append(s.Status, v1alpha1.PartStatus{
-				Kind: have.ID.Kind, Name: have.ID.Name, Replicas: have.Replicas, AvailableReplicas: have.Available, Suspended: have.Suspended, Message: "its active content is unknown",
+				Kind:              object.ID.Kind,
+				Name:              object.ID.Name,
+				Replicas:          object.Replicas,
+				AvailableReplicas: object.Available,
+				Suspended:         object.Suspended,
+				Message:           "its active content is unknown",
 			})
-			s.WaitingFor = have.ID.String() + " to get the active revision"
+			s.WaitingFor = object.ID.String() + " to get the active revision"
 		}
 	}
-	s.out.Alarm(v1alpha1.ReasonDrifted, "Somebody deleted or changed ControllerRevision %s, so the operator cannot deploy the active revision", revision.ObjectName(s.in.Release.Name, s.active.Digest)).
+	s.out.Alarm(v1alpha1.ReasonDrifted,
+		"Somebody deleted or changed ControllerRevision %s, so the operator cannot deploy the active revision",
+		revision.ObjectName(s.in.Release.Name, s.active.Digest)).
 		Advise("Apply the manifests of the active revision again, or promote a new revision")
 }
 
-// recorded returns what the status says about a part.
-func (s *State) recorded(id world.PartID) v1alpha1.PartStatus {
-	return ptr.Deref(world.Find(s.in.Release.Status.Parts, func(st *v1alpha1.PartStatus) bool { return st.Kind == id.Kind && st.Name == id.Name }), v1alpha1.PartStatus{})
+// lastStatus returns what the status said about a part before this decision.
+func (s *State) lastStatus(id world.PartID) v1alpha1.PartStatus {
+	hasID := func(status *v1alpha1.PartStatus) bool { return status.Kind == id.Kind && status.Name == id.Name }
+	return ptr.Deref(world.Find(s.in.Release.Status.Parts, hasID), v1alpha1.PartStatus{})
 }
 
-// follow takes the next step for one part of the active revision.
+// syncPart updates the object of one part of the active revision, and returns the new status of the part.
 //
 //guard:i19
-func (s *State) follow(p *v1alpha1.Workload) v1alpha1.PartStatus {
-	id := world.IDOf(*p)
-	have := s.in.Part(id)
-	st := v1alpha1.PartStatus{Kind: p.Kind, Name: p.Name, Replicas: have.Replicas, Suspended: have.Suspended}
-	if slices.ContainsFunc(have.Pods, world.Pod.IsServing) { // the status of the Deployment can be late
-		st.AvailableReplicas = have.Available
+func (s *State) syncPart(part *v1alpha1.Workload) v1alpha1.PartStatus {
+	id := world.IDOf(*part)
+	object := s.in.Part(id)
+	status := v1alpha1.PartStatus{Kind: part.Kind, Name: part.Name, Replicas: object.Replicas, Suspended: object.Suspended}
+	if slices.ContainsFunc(object.Pods, world.Pod.IsServing) { // the status of the Deployment can be late
+		status.AvailableReplicas = object.Available
 	}
-	if have.Foreign {
+
+	if object.Foreign {
 		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
-		s.out.Report(effect.Alarm, effect.ForeignPart(s.in.Release.Namespace, id.ObjectKind(), have.Name))
-		st.Message = "another object has its name"
+		s.out.Report(effect.Alarm, effect.ForeignPart(s.in.Release.Namespace, id.ObjectKind(), object.Name))
+		status.Message = "another object has its name"
 	} else {
-		s.apply(p, have, &st)
+		s.updateObject(part, object, &status)
 	}
-	if p.Kind == v1alpha1.PartWorker && !have.Exists {
-		st.Replicas = ptr.Deref(s.replicas(id), 1)
+	if part.Kind == v1alpha1.PartWorker && !object.Exists {
+		status.Replicas = ptr.Deref(s.desiredReplicas(id), 1)
 	}
-	s.runOnce(p, have, &st)
-	s.judge(p, have, &st)
-	st.Message = text.Clip(st.Message, 256)
-	return st
+
+	// Both calls read status.Written, which updateObject has set.
+	s.runOnceIfRequested(part, object, &status)
+	s.judgeHealth(part, object, &status)
+	status.Message = text.Clip(status.Message, 256)
+	return status
 }
 
-// apply writes what the object of a part lacks. The API server adds defaults, and other admission controllers add more.
-// So an object is up to date if it is as the operator's last write of this content has left it.
+// updateObject writes what the Deployment or CronJob of a part lacks.
+//
+// The API server adds defaults to an object, and other admission controllers add more. So the operator cannot compare the
+// object with the content that it wants. It compares a fingerprint of two hashes instead. Suppose that it sent content with
+// the hash A, and the API server stored content with the hash B:
+//
+//	wanted  stored  result
+//	A       B       The object is up to date. The status has the fingerprint A/B.
+//	A       C       Somebody changed the object. The operator restores it, and sends an event.
+//	D       B       Another revision is active, or somebody requested a restart. The operator writes D.
 //
 //guard:i19
-func (s *State) apply(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
-	id, want := world.IDOf(*p), s.render(s.content, p)
-	if restart := s.lastRestart(id, have); restart > 0 {
-		metav1.SetMetaDataAnnotation(&want.Template.ObjectMeta, v1alpha1.RestartsAnnotation, strconv.FormatInt(restart, 10))
+func (s *State) updateObject(part *v1alpha1.Workload, object world.Part, status *v1alpha1.PartStatus) {
+	id := world.IDOf(*part)
+	wanted := s.renderPart(s.activeContent, part)
+	if mark := s.newestRestartMark(id, object); mark > 0 {
+		metav1.SetMetaDataAnnotation(&wanted.Template.ObjectMeta, v1alpha1.RestartsAnnotation, strconv.FormatInt(mark, 10))
 	}
-	a := effect.ApplyPart{
-		Seen: effect.SeenPartOf(id, have), Epoch: s.active.Epoch, Sent: hash(want), Replicas: s.replicas(id), Suspend: s.suspends(p, have),
+	write := effect.ApplyPart{
+		Seen:     effect.SeenPartOf(id, object),
+		Epoch:    s.active.Epoch,
+		Sent:     hashOf(wanted),
+		Replicas: s.desiredReplicas(id),
+		Suspend:  s.shouldSuspend(part, object),
 	}
-	was, now := s.recorded(id).Written, world.Fingerprint(a.Sent, have.TemplateHash)
-	if have.Exists && have.Labeled && !have.Paused && (now == was || now == s.in.PartWrites[id]) {
-		st.Written, st.UpToDate = now, p.Kind == v1alpha1.PartCronJob || have.StatusIsCurrent && have.Total == have.Updated
-		if have.Epoch != strconv.FormatInt(a.Epoch, 10) || have.Hash != a.Sent || have.Suspended != a.Suspend || a.Replicas != nil && *a.Replicas != have.Replicas {
-			s.out.Do(a)
+
+	lastFingerprint := s.lastStatus(id).Written
+	fingerprint := world.Fingerprint(write.Sent, object.TemplateHash)
+	// After a write, the status is one decision behind, and PartWrites has the fingerprint.
+	hasWantedContent := fingerprint == lastFingerprint || fingerprint == s.in.PartWrites[id]
+	if object.Exists && object.Labeled && !object.Paused && hasWantedContent {
+		hasRolledOut := object.StatusIsCurrent && object.Total == object.Updated
+		status.Written = fingerprint
+		status.UpToDate = part.Kind == v1alpha1.PartCronJob || hasRolledOut
+		if changesSettings(write, object) {
+			s.out.Do(write)
 		}
 		return
 	}
-	if strings.HasPrefix(was, world.Fingerprint(a.Sent, "")) {
-		s.out.RecordWarningEvent(effect.EventPartRestored, fmt.Sprintf("Somebody changed or deleted %s %s. The operator restores it", id.ObjectKind(), v1alpha1.PartName(s.in.Release.Name, p.Name)))
+
+	hadWantedContent := strings.HasPrefix(lastFingerprint, world.Fingerprint(write.Sent, ""))
+	if hadWantedContent {
+		s.out.RecordWarningEvent(effect.EventPartRestored, fmt.Sprintf(
+			"Somebody changed or deleted %s %s. The operator restores it",
+			id.ObjectKind(), v1alpha1.PartName(s.in.Release.Name, part.Name)))
 	}
 	switch {
-	case have.IsTerminating():
-		st.Message = "Kubernetes is deleting its " + id.ObjectKind()
-	case !s.in.CopiesAreUsable(copiesOf(want, s.content.Config)):
-		st.Message = "a copy of a ConfigMap or Secret is missing"
-	case s.awaitsOldPods(p):
-		st.Message = "the old Pods of Deployment " + p.Source + " still run"
+	case object.IsTerminating():
+		status.Message = "Kubernetes is deleting its " + id.ObjectKind()
+	case !s.in.CopiesAreUsable(copiesOf(wanted, s.activeContent.Config)):
+		status.Message = "a copy of a ConfigMap or Secret is missing"
+	case s.awaitsOldPods(part):
+		status.Message = "the old Pods of Deployment " + part.Source + " still run"
 	default:
-		a.Content = want
-		if s.out.Do(a); s.in.RefusedWrite == "" {
+		write.Content = wanted
+		s.out.Do(write)
+		if s.in.RefusedWrite == "" {
 			s.out.WakeBy(s.in.Now.Add(recheckDelay))
 		}
 	}
+}
+
+// changesSettings reports whether a write without content would change an object: its annotations, suspension or replicas.
+//
+//guard:i19
+func changesSettings(write effect.ApplyPart, object world.Part) bool {
+	changesAnnotations := object.Epoch != strconv.FormatInt(write.Epoch, 10) || object.Hash != write.Sent
+	changesReplicas := write.Replicas != nil && *write.Replicas != object.Replicas
+	return changesAnnotations || object.Suspended != write.Suspend || changesReplicas
 }
 
 // awaitsOldPods reports whether a worker must not run beside the Pods that its source had before the Release. Only its
 // start waits. Otherwise anybody could keep a running worker at its content, by giving the source a ReplicaSet that never ends.
 //
 //guard:i19
-func (s *State) awaitsOldPods(p *v1alpha1.Workload) bool {
-	return p.Strategy.Type == appsv1.RecreateDeploymentStrategyType && !s.in.Part(world.IDOf(*p)).Exists && s.in.OldPodsRemain(p)
+func (s *State) awaitsOldPods(part *v1alpha1.Workload) bool {
+	usesRecreate := part.Strategy.Type == appsv1.RecreateDeploymentStrategyType
+	return usesRecreate && !s.in.Part(world.IDOf(*part)).Exists && s.in.OldPodsRemain(part)
 }
 
-// render returns what a part runs in a revision. Its Pods get no label of the revision, so that an unchanged worker
+// renderPart returns what a part runs in a revision. Its Pods get no label of the revision, so that an unchanged worker
 // keeps them.
 //
 //guard:i19
-func (s *State) render(of *revision.Revision, content *v1alpha1.Workload) *v1alpha1.Workload {
-	want := of.Render(content)
-	want.Source = "" // another source with the same content changes nothing
-	pod := want.Pod()
-	ours := map[string]string{v1alpha1.ReleaseLabel: s.in.Release.Name, v1alpha1.PartLabel: content.Name}
-	if pod.Labels = labels.Merge(pod.Labels, ours); want.Kind == v1alpha1.PartCronJob {
-		want.CronJob.JobTemplate.Labels, want.CronJob.Suspend = labels.Merge(want.CronJob.JobTemplate.Labels, ours), nil
+func (s *State) renderPart(of *revision.Revision, part *v1alpha1.Workload) *v1alpha1.Workload {
+	rendered := of.Render(part)
+	rendered.Source = "" // another source with the same content changes nothing
+	partLabels := map[string]string{v1alpha1.ReleaseLabel: s.in.Release.Name, v1alpha1.PartLabel: part.Name}
+	pod := rendered.Pod()
+	pod.Labels = labels.Merge(pod.Labels, partLabels)
+	if rendered.Kind == v1alpha1.PartCronJob {
+		rendered.CronJob.JobTemplate.Labels = labels.Merge(rendered.CronJob.JobTemplate.Labels, partLabels)
+		rendered.CronJob.Suspend = nil
 	} else {
-		pod.Labels[v1alpha1.ContentLabel] = hash(&v1alpha1.Workload{Template: *pod})
+		pod.Labels[v1alpha1.ContentLabel] = hashOf(&v1alpha1.Workload{Template: *pod})
 	}
-	return want
+	return rendered
 }
 
-// hash cannot fail, because the content has a digest, and the operator only adds names to it.
-func hash(content *v1alpha1.Workload) string {
+// hashOf cannot fail, because the content has a digest, and the operator only adds names to it.
+func hashOf(content *v1alpha1.Workload) string {
 	sum, _ := digest.PartHash(*content)
 	return sum
 }
 
 // copiesOf returns those copies of a revision that a rendered part uses.
-func copiesOf(content *v1alpha1.Workload, config []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
-	sources := configcopy.Sources(*content.Pod())
+func copiesOf(rendered *v1alpha1.Workload, config []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
+	used := configcopy.Sources(*rendered.Pod())
 	return slices.DeleteFunc(slices.Clone(config), func(c v1alpha1.ConfigCopy) bool {
-		return !slices.ContainsFunc(sources, func(s configcopy.Source) bool { return s.Kind == c.Kind && s.Name == c.Copy })
+		return !slices.ContainsFunc(used, func(ref configcopy.Source) bool { return ref.Kind == c.Kind && ref.Name == c.Copy })
 	})
 }
 
-// replicas returns the size of a worker in the newest spec, because it needs no approval. Nil leaves it to an autoscaler.
-func (s *State) replicas(id world.PartID) *int32 {
+// desiredReplicas returns the size of a worker in the newest spec, because it needs no approval. Nil leaves it to an autoscaler.
+func (s *State) desiredReplicas(id world.PartID) *int32 {
 	if worker := s.in.Spec.Workload(id.Kind, id.Name); worker != nil {
 		return worker.Replicas
 	}
 	return nil
 }
 
-// suspends reports whether a CronJob should start no Jobs. If the newest spec does not describe it, it stays as it is.
-func (s *State) suspends(content *v1alpha1.Workload, have world.Part) bool {
-	if content.Kind != v1alpha1.PartCronJob {
+// shouldSuspend reports whether a CronJob should start no Jobs. If the newest spec does not describe it, it stays as it is.
+func (s *State) shouldSuspend(part *v1alpha1.Workload, object world.Part) bool {
+	if part.Kind != v1alpha1.PartCronJob {
 		return false
 	}
-	if content.CronJob.ConcurrencyPolicy != batchv1.AllowConcurrent && s.in.SourceOfPart(content.Name).HasJob {
+	if part.CronJob.ConcurrencyPolicy != batchv1.AllowConcurrent && s.in.SourceOfPart(part.Name).HasJob {
 		return true // Kubernetes does not count the last Job of the source, and starts a missed run afterwards
 	}
-	if cronJob := s.in.Spec.Workload(content.Kind, content.Name); cronJob != nil && cronJob.Suspend != nil {
+	if cronJob := s.in.Spec.Workload(part.Kind, part.Name); cronJob != nil && cronJob.Suspend != nil {
 		return *cronJob.Suspend
 	}
-	return have.Suspended && have.Hash != "" // without a hash, the operator was about to remove it
+	return object.Suspended && object.Hash != "" // without a hash, the operator was about to remove it
 }
 
-// remove deletes a part that the active revision does not have. The deletion of a CronJob would end its Jobs. So
+// removePart deletes a part that the active revision does not have. The deletion of a CronJob would end its Jobs. So
 // the operator first suspends a CronJob, and waits for its Jobs.
 //
 //guard:i19
-func (s *State) remove(have world.Part) {
-	st := v1alpha1.PartStatus{Kind: have.ID.Kind, Name: have.ID.Name, Suspended: have.Suspended, Message: "the active revision no longer has it"}
-	switch seen := effect.SeenPartOf(have.ID, have); {
-	case have.ID.Kind == v1alpha1.PartCronJob && (!have.Suspended || have.HasJob && have.Epoch != strconv.FormatInt(s.active.Epoch, 10)):
-		s.out.Do(effect.ApplyPart{Seen: seen, Epoch: s.active.Epoch, Suspend: true})
-	case have.HasJob:
-		st.Message += ", and the operator deletes it when its Jobs have finished"
-	default:
-		s.out.Do(effect.DeletePart(have))
+func (s *State) removePart(object world.Part) {
+	status := v1alpha1.PartStatus{
+		Kind:      object.ID.Kind,
+		Name:      object.ID.Name,
+		Suspended: object.Suspended,
+		Message:   "the active revision no longer has it",
 	}
-	s.Status = append(s.Status, st)
+	staysWithOldEpoch := object.HasJob && object.Epoch != strconv.FormatInt(s.active.Epoch, 10)
+	switch {
+	case object.ID.Kind == v1alpha1.PartCronJob && (!object.Suspended || staysWithOldEpoch):
+		s.out.Do(effect.ApplyPart{Seen: effect.SeenPartOf(object.ID, object), Epoch: s.active.Epoch, Suspend: true})
+	case object.HasJob:
+		status.Message += ", and the operator deletes it when its Jobs have finished"
+	default:
+		s.out.Do(effect.DeletePart(object))
+	}
+	s.Status = append(s.Status, status)
 }

@@ -13,58 +13,67 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// lastRestart returns the mark of the newest restart of a worker, or 0. A request can be on the Release, or on a
-// Deployment of the worker. The second kind waits for the rotation that caused it.
+// newestRestartMark returns the mark of the newest restart of a worker, or 0. A request can be on the Release, or on a
+// Deployment of the worker. A request on a Deployment waits for the rotation that caused it.
 //
 //guard:i2
-func (s *State) lastRestart(id world.PartID, have world.Part) int64 {
+func (s *State) newestRestartMark(id world.PartID, object world.Part) int64 {
 	if id.Kind != v1alpha1.PartWorker {
 		return 0
 	}
-	mark := max(have.Restarts, restartMark(s.active.Restart))
-	r := s.in.NewestRestart(mark, true, have.RestartRequest, s.in.SourceOfPart(id.Name).RestartRequest)
-	if r.User == "" || s.in.RotationPending(s.active.Config) {
+	mark := max(object.Restarts, restartMark(s.active.Restart))
+	request := s.in.NewestRestart(mark, true, object.RestartRequest, s.in.SourceOfPart(id.Name).RestartRequest)
+	if request.User == "" || s.in.RotationPending(s.active.Config) {
 		return mark
 	}
-	if s.recorded(id).Written != "" {
-		s.out.RecordEvent(effect.EventRestartStarted, fmt.Sprintf("%s requested a restart of %s", r.User, id))
+	if s.lastStatus(id).Written != "" {
+		s.out.RecordEvent(effect.EventRestartStarted, fmt.Sprintf("%s requested a restart of %s", request.User, id))
 	}
-	return r.Time
+	return request.Time
 }
 
 // restartMark is the value of RestartsAnnotation for the workers, or 0. Each revision counts its restarts from 1, but
 // a worker outlives revisions. So the mark is a time, and only grows.
-func restartMark(r *v1alpha1.RestartStatus) int64 {
-	if r == nil || r.AskedBy == "" || r.CancelTime != nil {
+func restartMark(restart *v1alpha1.RestartStatus) int64 {
+	if restart == nil || restart.AskedBy == "" || restart.CancelTime != nil {
 		return 0
 	}
-	return r.RequestTime.UnixMicro()
+	return restart.RequestTime.UnixMicro()
 }
 
-// WorkersHaveRestarted reports whether all Pods of the workers are newer than a request.
-func (s *State) WorkersHaveRestarted(r *v1alpha1.RestartStatus) bool {
-	return !slices.ContainsFunc(s.Status, func(st v1alpha1.PartStatus) bool {
-		have := s.in.Part(world.PartID{Kind: st.Kind, Name: st.Name})
-		return st.Kind == v1alpha1.PartWorker && (have.Restarts < restartMark(r) || !st.UpToDate || st.AvailableReplicas < st.Replicas)
-	})
+// WorkersHaveRestarted reports whether all Pods of the workers are newer than the request for a restart.
+func (s *State) WorkersHaveRestarted(restart *v1alpha1.RestartStatus) bool {
+	isUnfinished := func(status v1alpha1.PartStatus) bool {
+		if status.Kind != v1alpha1.PartWorker {
+			return false
+		}
+		worker := s.in.Part(world.PartID{Kind: status.Kind, Name: status.Name})
+		return worker.Restarts < restartMark(restart) || !status.UpToDate || status.AvailableReplicas < status.Replicas
+	}
+	return !slices.ContainsFunc(s.Status, isUnfinished)
 }
 
 // runWithin is how far the time in a request for a run may differ from now. An older request may come from a backup.
 const runWithin = 5 * time.Minute
 
-// runOnce starts the approved Job of a CronJob on request, also if the CronJob is suspended. The name of the Job follows
-// from the request, and the status records the request when the Job exists.
+// runOnceIfRequested starts the approved Job of a CronJob on request, also if the CronJob is suspended. The name of the Job
+// follows from the request, and the status stores the request once the Job exists.
 //
 //guard:i19
-func (s *State) runOnce(p *v1alpha1.Workload, have world.Part, st *v1alpha1.PartStatus) {
-	st.RunRequest = s.recorded(world.IDOf(*p)).RunRequest
-	request := s.in.SourceOfPart(p.Name).RunRequest
-	if p.Kind != v1alpha1.PartCronJob || request == st.RunRequest || st.Written == "" || s.in.Now.Sub(time.Unix(request, 0)).Abs() > runWithin {
+func (s *State) runOnceIfRequested(part *v1alpha1.Workload, object world.Part, status *v1alpha1.PartStatus) {
+	status.RunRequest = s.lastStatus(world.IDOf(*part)).RunRequest
+	if part.Kind != v1alpha1.PartCronJob || status.Written == "" {
 		return
 	}
-	if job := v1alpha1.RunName(s.in.Release.Name, p.Name, request); s.in.JobNamed(job) != nil {
-		st.RunRequest = request
+	request := s.in.SourceOfPart(part.Name).RunRequest
+	isStale := s.in.Now.Sub(time.Unix(request, 0)).Abs() > runWithin
+	if request == status.RunRequest || isStale {
+		return
+	}
+	job := v1alpha1.RunName(s.in.Release.Name, part.Name, request)
+	if s.in.JobNamed(job) != nil {
+		status.RunRequest = request
 	} else {
-		s.out.Do(effect.RunOnce{Seen: effect.SeenPartOf(have.ID, have), Job: job})
+		s.out.Do(effect.RunOnce{Seen: effect.SeenPartOf(object.ID, object), Job: job})
 	}
 }
