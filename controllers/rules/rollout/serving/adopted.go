@@ -22,24 +22,30 @@ const SelectorLimit = 64
 // rolloutPoll is how often the operator reads a Deployment that it cannot adopt yet. No watch reports its changes.
 const rolloutPoll = 2 * time.Second
 
-// holdSources pauses the Deployments and suspends the CronJobs in the workloadRefs. Before the first promotion, it waits
+// pauseSources pauses the Deployments and suspends the CronJobs in the workloadRefs. Before the first promotion, it waits
 // for a rollout of the blue/green workload to end, because the Services can keep only the Pods of one template.
 //
 //guard:i1
-func (s *State) holdSources() {
+func (s *State) pauseSources() {
 	if s.in.Source.UsesRecreate {
-		s.out.Warn("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, with the same volumes and before its approval", s.in.Source.Name).
+		s.out.Warn("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, "+
+			"with the same volumes and before its approval", s.in.Source.Name).
 			Advise("If two versions must not share their data, delete the Release. Otherwise, set the strategy RollingUpdate")
 	}
 	for _, former := range s.in.FormerSources {
 		s.out.DoLater(effect.NewOrphanSource(former, s.Active))
 	}
 	for _, source := range s.in.AllSources() {
+		if source.PausedByRelease() {
+			continue
+		}
+		isMissing := source.Name == ""
+		mayHaveTraffic := source.Part == "" && s.Active == nil
+		mayBeRollingOut := !source.Paused && (!source.StatusIsCurrent || source.RollingOut)
 		switch {
-		case source.PausedByRelease():
-		case source.Name == "":
+		case isMissing:
 			s.out.WakeBy(s.in.Now.Add(world.PollInterval))
-		case source.Part == "" && s.Active == nil && !source.Paused && (!source.StatusIsCurrent || source.RollingOut):
+		case mayHaveTraffic && mayBeRollingOut:
 			s.out.WakeBy(s.in.Now.Add(rolloutPoll))
 		default:
 			s.out.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
@@ -52,65 +58,101 @@ func (s *State) holdSources() {
 //guard:i2
 func (s *State) endOldPods(source world.Source, foreground bool) {
 	for _, set := range source.ReplicaSets {
-		s.out.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Foreground: foreground, Because: "the Release has taken over from these old Pods"})
+		s.out.DoLater(effect.Delete{
+			Ref:        effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID},
+			Foreground: foreground,
+			Because:    "the Release has taken over from these old Pods",
+		})
 	}
 	s.out.WakeBy(s.in.Now.Add(rolloutPoll)) // no watch reports ReplicaSets
 }
 
-// adopt records that the Deployment in spec.workloadRef may have old Pods and, until the first promotion, which of them serve.
+// updateAdoptedStatus sets status.adopted while the Deployment in spec.workloadRef may have old Pods. Until the first
+// promotion, that field also says which of these Pods serve.
 //
 //guard:i1
-func (s *State) adopt() {
-	source, before := s.in.Source, s.Adopted
-	if before != nil && before.Name != source.Name {
-		before = nil
-	}
-	switch {
-	case s.busy():
+func (s *State) updateAdoptedStatus() {
+	if s.isSwitching() {
 		return
-	case s.in.Spec.BlueGreenSource() == "":
+	}
+	if s.in.Spec.BlueGreenSource() == "" {
 		s.Adopted = nil
 		return
-	case source.Name == "" || s.in.AwaitsAdoption():
-		return
-	case s.Active != nil:
-		if s.Adopted = before; before == nil && (!source.PausedByRelease() || len(source.ReplicaSets) > 0) {
-			s.Adopted = &v1alpha1.AdoptedStatus{Name: source.Name, Services: []v1alpha1.AdoptedService{}}
-		}
+	}
+	source := s.in.Source
+	if source.Name == "" || s.in.AwaitsAdoption() {
 		return
 	}
-	adopted := &v1alpha1.AdoptedStatus{Name: source.Name, PodTemplateHash: s.in.AdoptedDeployment.PodTemplateHash, Services: []v1alpha1.AdoptedService{}}
+
+	before := s.Adopted
+	if before != nil && before.Name != source.Name {
+		before = nil // the spec names another Deployment now
+	}
+	if s.Active == nil {
+		s.adoptServingPods(before)
+		return
+	}
+	s.Adopted = before
+	mayHaveOldPods := !source.PausedByRelease() || len(source.ReplicaSets) > 0
+	if before == nil && mayHaveOldPods {
+		s.Adopted = &v1alpha1.AdoptedStatus{Name: source.Name, Services: []v1alpha1.AdoptedService{}}
+	}
+}
+
+// adoptServingPods sets status.adopted before the first promotion: which old Pods serve, and through which Services.
+// before is the last value of that field for the same Deployment, or nil.
+//
+//guard:i1
+func (s *State) adoptServingPods(before *v1alpha1.AdoptedStatus) {
+	adopted := &v1alpha1.AdoptedStatus{
+		Name:            s.in.Source.Name,
+		PodTemplateHash: s.in.AdoptedDeployment.PodTemplateHash,
+		Services:        []v1alpha1.AdoptedService{},
+	}
 	if before != nil {
-		adopted.Services, adopted.RevisionHash, adopted.CopyTemplateHash = before.Services, before.RevisionHash, before.CopyTemplateHash
+		adopted.Services = before.Services
+		adopted.RevisionHash = before.RevisionHash
+		adopted.CopyTemplateHash = before.CopyTemplateHash
 	}
 	s.Adopted = adopted
-	if i := slices.IndexFunc(s.in.Services, func(svc world.Service) bool { return len(svc.Selector) > SelectorLimit }); i >= 0 {
-		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "The selector of Service %s has more than %d labels, which is the limit", s.in.Services[i].Name, SelectorLimit).Advise("Remove some")
+
+	hasTooManyLabels := func(svc world.Service) bool { return len(svc.Selector) > SelectorLimit }
+	if i := slices.IndexFunc(s.in.Services, hasTooManyLabels); i >= 0 {
+		s.out.Block(v1alpha1.ReasonAdoptedUnusable,
+			"The selector of Service %s has more than %d labels, which is the limit", s.in.Services[i].Name, SelectorLimit).
+			Advise("Remove some")
 		return
 	}
+
 	adopted.Services = []v1alpha1.AdoptedService{}
-	for _, named := range s.in.Spec.Written.Services {
-		if svc := s.in.Service(named.Name); svc != nil && s.in.MayWriteSelector(svc) {
-			if selector := s.selectorBefore(svc, before); selector != nil {
-				adopted.Services = append(adopted.Services, v1alpha1.AdoptedService{Name: svc.Name, Selector: selector})
-			}
+	for _, ref := range s.in.Spec.Written.Services {
+		svc := s.in.Service(ref.Name)
+		if svc == nil || !s.in.MayWriteSelector(svc) {
+			continue
+		}
+		if selector := s.originalSelector(svc, before); selector != nil {
+			adopted.Services = append(adopted.Services, v1alpha1.AdoptedService{Name: svc.Name, Selector: selector})
 		}
 	}
+
 	if other := s.in.AdoptedDeployment.OtherWorkload; other != "" {
 		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
-		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "A Service of the Release selects both Deployment %s and %s, which would lose its traffic", source.Name, other).
+		s.out.Block(v1alpha1.ReasonAdoptedUnusable,
+			"A Service of the Release selects both Deployment %s and %s, which would lose its traffic", adopted.Name, other).
 			Advise("Give %s a Service of its own, or labels that the Services of the Release do not select", other)
 	}
 }
 
-// selectorBefore is the selector with which a Service selects the adopted Deployment, or did so
-// before the operator changed it. It is nil if the Service does not.
-func (s *State) selectorBefore(svc *world.Service, before *v1alpha1.AdoptedStatus) map[string]string {
-	if svc.Color != "" && svc.Color != v1alpha1.Adopted || svc.Unrouted {
+// originalSelector returns the selector with which a Service selects the adopted Deployment, or did so before the
+// operator changed it. It is nil if the Service selects other Pods.
+func (s *State) originalSelector(svc *world.Service, before *v1alpha1.AdoptedStatus) map[string]string {
+	selectsAColor := svc.Color != "" && svc.Color != v1alpha1.Adopted
+	if selectsAColor || svc.Unrouted {
 		return before.Selector(svc.Name)
 	}
 	selector := maps.Clone(svc.Selector)
-	if delete(selector, servicespec.HashLabel); world.SelectorMatches(selector, s.in.AdoptedDeployment.Template.Labels) {
+	delete(selector, servicespec.HashLabel)
+	if world.SelectorMatches(selector, s.in.AdoptedDeployment.Template.Labels) {
 		return selector
 	}
 	return nil
@@ -122,84 +164,111 @@ func (s *State) AdoptedServes() bool {
 }
 
 // needsCopy reports whether the old Pods serve, and run another revision than the candidate.
-func (s *State) needsCopy() bool { return s.AdoptedServes() && s.firstTarget != nil }
+func (s *State) needsCopy() bool { return s.AdoptedServes() && s.firstRollbackTarget != nil }
 
-// CopyAdopted runs a copy of the old Pods in the color that the candidate does
-// not use. The first promotion is rolled back to this copy, and not to the Deployment.
-// Anybody can start a Pod with the labels that the Services selected before, but only the
-// operator writes the labels of a color.
+// CopyAdopted runs a copy of the old Pods in the color that the candidate does not use. The first promotion is rolled back
+// to this copy, and not to the adopted Deployment. Anybody can start a Pod with the labels that the Services selected
+// before, but only the operator writes the labels of a color.
 //
 //guard:i1
-func CopyAdopted(s State, slot effect.IdleColorUse) State {
-	color := slot.Candidate.Other()
-	switch w := s.in.Deployment(color); {
-	case s.Active != nil || s.Adopted == nil || s.traffic.CanReach(color):
-	case slot.Unapproved && w.Exists && !w.Foreign && w.Replicas > 0:
+func CopyAdopted(s State, idleUse effect.IdleColorUse) State {
+	color := idleUse.Candidate.Other()
+	if s.Active != nil || s.Adopted == nil || s.traffic.CanReach(color) {
+		return s
+	}
+	copyHasPods := canScaleDown(s.in.Deployment(color))
+	copyIsUseless := s.Adopted.RevisionHash == "" || s.in.IsScaledToZero()
+	switch {
+	case idleUse.Unapproved && copyHasPods:
 		s.out.Scale(color, 0, "the copy of the old Pods may run only while the gate is open")
-	case !slot.MayChange || s.in.AwaitsAdoption():
+	case !idleUse.MayChange || s.in.AwaitsAdoption():
+		// Wait.
 	case s.needsCopy():
-		s.unshare()
-		s.deployCopy(color, slot.WaitsForApprovalToStart)
-	case (s.Adopted.RevisionHash == "" || s.in.IsScaledToZero()) && w.Exists && !w.Foreign && w.Replicas > 0:
+		s.copyStatusFields()
+		s.deployCopy(color, idleUse.WaitsForApprovalToStart)
+	case copyIsUseless && copyHasPods:
 		s.out.Scale(color, 0, "no rollback needs the copy of the old Pods")
 	}
 	return s
 }
 
-// deployCopy takes the next step for the copy of the adopted Deployment. People have not approved its template and
-// its configuration yet, so it has no Pods while the candidate is held.
+// deployCopy creates, updates or scales the copy of the adopted Deployment. People have not approved its template and its
+// configuration yet. So the copy has no Pods while the candidate waits for an approval to start.
 //
 //guard:i1
-func (s *State) deployCopy(color v1alpha1.Color, held bool) {
-	w, target, replicas := s.in.Deployment(color), s.firstTarget, s.in.Replicas()
-	if held {
+func (s *State) deployCopy(color v1alpha1.Color, waitsForApproval bool) {
+	adopted := s.Adopted
+	target := s.firstRollbackTarget
+	deployment := s.in.Deployment(color)
+	if deployment.Foreign {
+		s.out.Block(v1alpha1.ReasonAdoptedUnusable,
+			"Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release",
+			deployment.Name, adopted.Name).
+			Advise("Delete it, or give the Release another name")
+		return
+	}
+	if deployment.IsTerminating() || s.AwaitsAdoptedImages() || !s.in.CopiesAreUsable(target.Config) {
+		return
+	}
+
+	replicas := s.in.Replicas()
+	if waitsForApproval {
 		replicas = 0
 	}
-	switch recorded := s.Adopted; {
-	case w.Foreign:
-		s.out.Block(v1alpha1.ReasonAdoptedUnusable, "Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release", w.Name, recorded.Name).
-			Advise("Delete it, or give the Release another name")
-	case w.IsTerminating() || s.AwaitsAdoptedImages() || !s.in.CopiesAreUsable(target.Config):
-	case !w.Exists || w.RevisionHash != recorded.RevisionHash || recorded.CopyTemplateHash != "" && recorded.CopyTemplateHash != w.TemplateHash:
-		recorded.CopyTemplateHash = ""
-		s.out.Do(effect.NewApplyDeployment(s.in, &target.Revision, recorded.RevisionHash, color, replicas))
-	default:
-		recorded.CopyTemplateHash = w.TemplateHash
-		if w.Replicas != replicas {
-			s.out.Scale(color, replicas, "the copy of the old Pods needs another number of Pods")
-		}
+	wasChanged := adopted.CopyTemplateHash != "" && adopted.CopyTemplateHash != deployment.TemplateHash
+	if !deployment.Exists || deployment.RevisionHash != adopted.RevisionHash || wasChanged {
+		adopted.CopyTemplateHash = ""
+		s.out.Do(effect.NewApplyDeployment(s.in, &target.Revision, adopted.RevisionHash, color, replicas))
+		return
+	}
+	adopted.CopyTemplateHash = deployment.TemplateHash
+	if deployment.Replicas != replicas {
+		s.out.Scale(color, replicas, "the copy of the old Pods needs another number of Pods")
 	}
 }
 
-// AwaitsAdoptedImages reports whether the old Pods have yet to show which images their tags stand for. Approvals cover these images,
-// so the candidate waits.
+// AwaitsAdoptedImages reports whether the old Pods have yet to show which images their tags stand for. Approvals cover
+// these images, so the candidate waits.
 func (s *State) AwaitsAdoptedImages() bool {
-	return s.needsCopy() && len(s.firstTarget.Images) == 0 && len(speccheck.Tagged(s.in.AdoptedDeployment.Template.Spec)) > 0
+	return s.needsCopy() && len(s.firstRollbackTarget.Images) == 0 && len(speccheck.Tagged(s.in.AdoptedDeployment.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
 // false when that Deployment has no ready Pod: then a promotion loses nothing that a rollback could restore.
-func (s *State) WaitsForCopy(c v1alpha1.Color) bool {
-	return (s.needsCopy() || s.in.HasNoServices() && s.firstTarget != nil) && !s.copyReady(c)
+func (s *State) WaitsForCopy(color v1alpha1.Color) bool {
+	hasTargetWithoutPods := s.in.HasNoServices() && s.firstRollbackTarget != nil
+	return (s.needsCopy() || hasTargetWithoutPods) && !s.copyIsReady(color)
 }
 
+// copyIsReady reports whether the initial revision is stored, and a color runs all its Pods and no others.
+//
 //guard:i1
-func (s *State) copyReady(c v1alpha1.Color) bool {
-	w := s.in.Deployment(c)
-	return s.firstTarget != nil && s.arrived == s.firstTarget.Digest && w.IsComplete(s.in.Replicas()) && w.RunningOutdatedPod() == nil &&
-		(w.NotNeeded || w.RevisionHash == s.Adopted.RevisionHash && w.TemplateHash == s.Adopted.CopyTemplateHash)
+func (s *State) copyIsReady(color v1alpha1.Color) bool {
+	if s.firstRollbackTarget == nil || s.initialDigest != s.firstRollbackTarget.Digest {
+		return false
+	}
+	deployment := s.in.Deployment(color)
+	if !deployment.IsComplete(s.in.Replicas()) || deployment.RunningOutdatedPod() != nil {
+		return false
+	}
+	if deployment.NotNeeded {
+		return true
+	}
+	return deployment.RevisionHash == s.Adopted.RevisionHash && deployment.TemplateHash == s.Adopted.CopyTemplateHash
 }
 
-// copyOfAdopted is what the first promotion can be rolled back to. It is nil without a copy.
-func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
-	if !s.copyReady(c) {
+// adoptedCopyAsPrevious returns the revision to which the first promotion can be rolled back. It is nil without a ready copy.
+func (s *State) adoptedCopyAsPrevious(color v1alpha1.Color) *v1alpha1.PreviousStatus {
+	if !s.copyIsReady(color) {
 		return nil
 	}
-	to := s.firstTarget.Status()
-	to.Color, to.TemplateHash = c, s.in.Deployment(c).TemplateHash
-	to.Services = slices.DeleteFunc(v1alpha1.Routed(s.in.Spec.Written.Services), func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil })
-	to.PortHashes = s.in.PortHashes(to.Services)
-	return &v1alpha1.PreviousStatus{RevisionStatus: to}
+	selectedOtherPods := func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil }
+	target := s.firstRollbackTarget.Status()
+	target.Color = color
+	target.TemplateHash = s.in.Deployment(color).TemplateHash
+	target.Services = slices.DeleteFunc(v1alpha1.Routed(s.in.Spec.Written.Services), selectedOtherPods)
+	target.PortHashes = s.in.PortHashes(target.Services)
+	return &v1alpha1.PreviousStatus{RevisionStatus: target}
 }
 
 // scaleDownAdopted deletes the ReplicaSets of the Deployment in spec.workloadRef, once a revision from that
@@ -207,13 +276,20 @@ func (s *State) copyOfAdopted(c v1alpha1.Color) *v1alpha1.PreviousStatus {
 //
 //guard:i2
 func (s *State) scaleDownAdopted() {
+	if s.Adopted == nil || s.Active == nil || !s.activeHasSource(s.Adopted.Name) {
+		return
+	}
+	if !s.trafficIsSettled() || s.IsObserving() {
+		return
+	}
 	source := s.in.Source
 	switch {
-	case s.Adopted == nil || s.Active == nil || !s.runsFrom(s.Adopted.Name) || !s.settled() || s.IsObserving():
-	case !source.PausedByRelease() || !source.StatusIsCurrent: // Kubernetes may still create one
+	case !source.PausedByRelease() || !source.StatusIsCurrent:
+		// Wait, because Kubernetes may still create a ReplicaSet.
 	case len(source.ReplicaSets) == 0:
 		s.Adopted = nil
-		s.out.RecordEvent(effect.EventAdoptedScaledDown, fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
+		s.out.RecordEvent(effect.EventAdoptedScaledDown,
+			fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
 	case s.in.ColorIsInUse(v1alpha1.Adopted): // the endpoints follow a selector later
 		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
 	default:
@@ -221,8 +297,8 @@ func (s *State) scaleDownAdopted() {
 	}
 }
 
-// runsFrom reports whether the active revision takes a workload from a Deployment.
-func (s *State) runsFrom(deployment string) bool {
+// activeHasSource reports whether the active revision takes a workload from a Deployment.
+func (s *State) activeHasSource(deployment string) bool {
 	return slices.ContainsFunc(s.Active.Sources, func(source v1alpha1.Source) bool {
 		return source.Kind == v1alpha1.Deployment && source.Name == deployment
 	})

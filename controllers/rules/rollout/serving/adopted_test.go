@@ -15,7 +15,7 @@ import (
 )
 
 func TestPausingTheDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { s.holdSources() }
+	step := func(p *Case, s *State) { s.pauseSources() }
 	resumed := func(p *Case) { p.Source.Labeled, p.Source.Paused = false, false }
 	rollsOut := All(resumed, func(p *Case) { p.Source.RollingOut = true })
 	tables.Step(t, Adopting, step, []Row{
@@ -32,7 +32,7 @@ func TestPausingTheDeployment(t *testing.T) {
 }
 
 func TestRecordingTheAdoptedDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { s.adopt(); s.keepArrived() }
+	step := func(p *Case, s *State) { s.updateAdoptedStatus(); s.syncInitialRevision() }
 	const unusable = "block AdoptedUnusable, wake 30s"
 	promoted := func(p *Case) { p.Status.Active, p.Status.Adopted, p.Status.Arrived = &v1alpha1.ActiveStatus{}, nil, "" }
 	tables.Step(t, Adopting, step, []Row{
@@ -86,7 +86,7 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 }
 
 func TestCopyingTheAdoptedDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { *s = CopyAdopted(*s, slotOf(p)) }
+	step := func(p *Case, s *State) { *s = CopyAdopted(*s, idleUseOf(p)) }
 	deploys := func(p *Case) string {
 		Adopting(p)
 		return "ApplyDeployment(blue " + p.Blue.RevisionHash + " 3), -adopted.copyTemplateHash"

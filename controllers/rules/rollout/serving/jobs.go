@@ -16,14 +16,22 @@ import (
 
 const noPodToTest = "The Job starts when a Pod to test is ready"
 
-// dueJobs lists the Jobs of a promoted revision, and only listed Jobs run. So a rollback starts none: their
-// failure would have no remedy, and people do not expect tests during an incident.
+// dueJobChecks lists the checks of a promoted revision that are Jobs. Only listed Jobs run, so a rollback starts none.
+// Their failure would have no remedy, and people do not expect tests during an incident.
 //
 //guard:i3
-func (s *State) dueJobs() (due checklist.List) {
-	for _, d := range s.Active.AfterSwitch {
-		if d.Job != nil {
-			due.Set(v1alpha1.CheckStatus{Stage: v1alpha1.StageAfterSwitch, Name: d.Name, Digest: s.Active.Digest, State: v1alpha1.CheckRunning, Message: noPodToTest, Time: s.in.Timestamp()})
+func (s *State) dueJobChecks() checklist.List {
+	var due checklist.List
+	for _, check := range s.Active.AfterSwitch {
+		if check.Job != nil {
+			due.Set(v1alpha1.CheckStatus{
+				Stage:   v1alpha1.StageAfterSwitch,
+				Name:    check.Name,
+				Digest:  s.Active.Digest,
+				State:   v1alpha1.CheckRunning,
+				Message: noPodToTest,
+				Time:    s.in.Timestamp(),
+			})
 		}
 	}
 	return due
@@ -32,10 +40,11 @@ func (s *State) dueJobs() (due checklist.List) {
 // jobResults returns the results of the checks that are Jobs. Unlike other results, they cannot be found again.
 //
 //guard:i3
-func (s *State) jobResults() (results checklist.List) {
-	for _, d := range s.Active.AfterSwitch {
-		if c := s.Checks.Find(s.Active.Digest, d.Name); d.Job != nil && c != nil {
-			results.Set(*c)
+func (s *State) jobResults() checklist.List {
+	var results checklist.List
+	for _, check := range s.Active.AfterSwitch {
+		if result := s.Checks.Find(s.Active.Digest, check.Name); check.Job != nil && result != nil {
+			results.Set(*result)
 		}
 	}
 	return results
@@ -43,73 +52,88 @@ func (s *State) jobResults() (results checklist.List) {
 
 // JobCheckInState names a check of the active revision that is a Job and has a state, or is empty.
 func (s *State) JobCheckInState(state v1alpha1.CheckState) string {
-	if c := s.jobResults().First(s.Active.Digest, state); c != nil {
-		return c.Name
+	if result := s.jobResults().First(s.Active.Digest, state); result != nil {
+		return result.Name
 	}
 	return ""
 }
 
-// runJobs takes the next step of the checks that are Jobs.
+// runJobChecks starts and follows the checks that are Jobs. A fault of both revisions, such as a broken database, can fail
+// a Job. So the operator repeats such a Job once the previous revision has recovered.
 //
 //guard:i11
-func (s *State) runJobs(previous health) {
-	for _, d := range s.Active.AfterSwitch {
-		now := s.Checks.Find(s.Active.Digest, d.Name)
-		if d.Job == nil || now == nil || now.State == v1alpha1.CheckPassed {
+func (s *State) runJobChecks(previous previousHealth) {
+	for _, check := range s.Active.AfterSwitch {
+		result := s.Checks.Find(s.Active.Digest, check.Name)
+		if check.Job == nil || result == nil || result.State == v1alpha1.CheckPassed {
 			continue
 		}
-		if now.Job != nil && previous.why != "" {
-			now.Job.PreviousUnhealthy = true
+		if result.Job != nil && previous.problem != "" {
+			result.Job.PreviousUnhealthy = true
 		}
-		plan, failed := s.planJob(d), now.State == v1alpha1.CheckFailed
-		// A fault of both revisions can have failed the test, and can be over now.
-		recovered := now.Job != nil && now.Job.PreviousUnhealthy && previous.why == "" && !previous.pending
-		if !failed {
-			s.out.RunCheck(plan, now)
+		previousWasUnhealthy := result.Job != nil && result.Job.PreviousUnhealthy
+		previousHasRecovered := previousWasUnhealthy && previous.problem == "" && !previous.isPending
+
+		plan := s.planJob(check)
+		if result.State != v1alpha1.CheckFailed {
+			s.out.RunCheck(plan, result) // can change the state to Failed
 		}
-		if now.State == v1alpha1.CheckFailed && recovered {
-			s.out.RepeatCheck(plan, now, "failed while the previous revision was unhealthy too")
+		if result.State == v1alpha1.CheckFailed && previousHasRecovered {
+			s.out.RepeatCheck(plan, result, "failed while the previous revision was unhealthy too")
 		}
-		now.Message, now.Time = text.Clip(now.Message, 512), s.in.Timestamp()
-		s.Checks.Set(*now)
+		result.Message = text.Clip(result.Message, 512)
+		result.Time = s.in.Timestamp()
+		s.Checks.Set(*result)
 	}
 }
 
-// planJob starts a Job only when the Services send all new connections to the active revision.
+// planJob describes the Job of a check. The Job starts only when the Services send all new connections to the active revision.
 //
 //guard:i11
-func (s *State) planJob(d v1alpha1.Check) effect.JobPlan {
+func (s *State) planJob(check v1alpha1.Check) effect.JobPlan {
 	active := s.Active
-	pods, start := checklist.JobTargets(s.in.Deployment(active.Color), 1), active.StartTime.Add(world.Seconds(d.InitialDelaySeconds))
-	services := slices.DeleteFunc(active.ServiceRefs(), func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) })
-	plan := effect.JobPlan{Epoch: active.Epoch, CreateJob: effect.CreateJob{
-		Task: world.Task{Check: d.Name, Digest: active.Digest}, Spec: d.Job, Stage: v1alpha1.StageAfterSwitch,
-		Color: active.Color, Services: services, Targets: pods, Config: active.Config,
-	}}
-	switch s.out.WakeBy(start); {
+	pods := checklist.JobTargets(s.in.Deployment(active.Color), 1)
+	isRemoved := func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) }
+	plan := effect.JobPlan{
+		Epoch: active.Epoch,
+		CreateJob: effect.CreateJob{
+			Task:     world.Task{Check: check.Name, Digest: active.Digest},
+			Spec:     check.Job,
+			Stage:    v1alpha1.StageAfterSwitch,
+			Color:    active.Color,
+			Services: slices.DeleteFunc(active.ServiceRefs(), isRemoved),
+			Targets:  pods,
+			Config:   active.Config,
+		},
+	}
+
+	start := active.StartTime.Add(world.Seconds(check.InitialDelaySeconds))
+	s.out.WakeBy(start)
+	switch {
 	case !s.in.HasPassed(start):
-		plan.WaitingFor = fmt.Sprintf("The Job starts %d seconds after the switch", d.InitialDelaySeconds)
+		plan.WaitingFor = fmt.Sprintf("The Job starts %d seconds after the switch", check.InitialDelaySeconds)
 	case len(pods) == 0:
 		plan.WaitingFor = noPodToTest
-	case !s.settled() || s.traffic.IsOverlapping() || len(s.misrouted()) > 0:
+	case !s.trafficIsSettled() || s.traffic.IsOverlapping() || len(s.driftedServices()) > 0:
 		plan.WaitingFor = "The Job starts when the Services select only " + string(active.Color)
 	}
 	return plan
 }
 
-// awaitsPrevious reports whether a Job has just failed, and the checks of the previous revision have yet to run again.
-// A fault that hits both revisions would otherwise look like a fault of one.
+// awaitsFreshResultsOfPrevious reports whether a Job has just failed, and the checks of the previous revision have yet to
+// run again. A fault that hits both revisions would otherwise look like a fault of the active one.
 //
 //guard:i11
-func (s *State) awaitsPrevious() (waits bool) {
+func (s *State) awaitsFreshResultsOfPrevious() (waits bool) {
 	failed := s.Checks.First(s.Active.Digest, v1alpha1.CheckFailed)
 	if failed == nil || failed.Job == nil {
 		return false
 	}
 	for _, run := range s.out.CheckRuns {
-		// The recorded time can be a second early.
-		if at := failed.Time.Add(world.Seconds(run.Check.PeriodSeconds + run.Check.TimeoutSeconds + 1)); run.Stage == effect.StagePrevious && !s.in.HasPassed(at) {
-			s.out.WakeBy(at)
+		// The status has whole seconds, so the time of the failure can be a second early.
+		freshAt := failed.Time.Add(world.Seconds(run.Check.PeriodSeconds + run.Check.TimeoutSeconds + 1))
+		if run.Stage == effect.StagePrevious && !s.in.HasPassed(freshAt) {
+			s.out.WakeBy(freshAt)
 			waits = true
 		}
 	}

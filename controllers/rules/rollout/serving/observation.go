@@ -3,11 +3,56 @@
 
 package serving
 
+// After a switch, the operator observes the active revision until it has seen it healthy for observationSeconds. Each
+// decision finds the revision in one of three states:
+//
+//	healthy  It has all the traffic, no Pod fails, and all checks pass.   The time counts.
+//	unclear  For example, a Pod has just failed, or a check still runs.   The count pauses.
+//	failed   A check or a worker fails, or Pods fail for too long.        The count returns to 0.
+//
+// A write of the status is expensive, so the operator does not store each second. It stores checkpoints in
+// status.active: observedSeconds is the sum so far, and observedTime is the moment up to which that sum goes.
+//
+// Here is an observation of 600 seconds, with a readinessGraceSeconds of 15. A checkpoint is due after half of the 600.
+//
+//	time   what happens                                        observedSeconds  observedTime
+//	 0:00  The switch has settled, and all checks pass.          0               0:00
+//	 5:00  A checkpoint is due.                                300               5:00
+//	 6:00  One of three Pods fails its readiness probe.        360               unset
+//	 6:10  That Pod is ready again, within its 15 seconds.     360               6:10
+//	 7:00  The operator crashes.                               360               6:10
+//	 7:30  The operator is back, and all checks pass.          360               7:30
+//	11:30  The missing 240 seconds are over. The end.          600              11:30
+//
+// From 7:00 to 7:30 is a gap. The new process does not know when the gap began, so it also drops the 50 seconds since 6:10.
+//
+// Now suppose that a check fails at 9:00. observedSeconds returns to 0. If the previous revision is healthy, the operator
+// rolls back. Otherwise the revision stays active, and the count begins again when it recovers:
+//
+//	 9:00  A check fails, for both revisions.                    0               unset
+//	 9:20  The check passes again.                               0               9:20
+//	14:20  A checkpoint is due.                                300              14:20
+//	19:20  The end.                                            600              19:20
+//
+// failure.go decides about that rollback, and previous.go says whether the previous revision is healthy.
+//
+// This code has no clock and no timer, and sends no request. It uses these means instead:
+//
+//	s.in.Now                  the time of this decision
+//	s.in.WatchedSince         since when this process of the operator has run without a break: 7:30 in the example
+//	s.in.HasPassed(t)         whether t is now or earlier
+//	s.in.DeadlineAfter(t, n)  n seconds after t, or after WatchedSince if that is later
+//	s.out.WakeBy(t)           asks for another decision at t, if t is in the future
+//	s.out.CheckRuns           the checks that should run in the background; later decisions get their results
+//	s.out.Alarm(...)          tells people of a fault, in the conditions of the Release
+
 import (
 	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -15,295 +60,143 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// failure is why the active revision fails. The zero value means that it does not.
-type failure struct {
-	why string
-	// ofPods is true if Kubernetes reports it, and not a check. It then does not depend on the operator's network.
-	ofPods bool
-}
+// IsObserving reports whether the active revision is under observation.
+func (s *State) IsObserving() bool { return s.Active != nil && s.Active.CompletionTime == nil }
 
-// observe watches the active revision until it was healthy for observationSeconds. It rolls back if the revision
-// fails and the previous one is better, or if somebody requests it.
+// KeepsPrevious reports whether a rollback of the observed revision needs the idle color. After a
+// first promotion it does not, so the next candidate need not wait.
+//
+//guard:i3
+func (s *State) KeepsPrevious() bool { return s.IsObserving() && s.Previous != nil }
+
+// observeActiveRevision watches the active revision until it was healthy for observationSeconds. It rolls back if the
+// revision fails and the previous one is better, or if somebody requests a rollback.
 //
 //guard:i11
-func (s *State) observe() {
+func (s *State) observeActiveRevision() {
 	if sw := s.traffic.PatchingSwitch(); sw != nil && sw.Reason.Promotes() {
-		s.watchHalfSwitched(sw)
+		s.watchUnfinishedPromotion(sw)
 		return
 	}
-	if s.traffic.IsRollingBack() || s.rollbackRequested() || !s.IsObserving() {
+	if s.traffic.IsRollingBack() {
 		return
 	}
+	rollbackStarted := s.rollBackIfRequested()
+	if rollbackStarted || !s.IsObserving() {
+		return
+	}
+
+	// Run the checks of both revisions.
 	active := s.Active
 	s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch, s.in.Deployment(active.Color), 1, s.Checks)
 	if s.in.IsScaledToZero() {
-		s.pause()
+		s.pauseObservation()
 		return
 	}
 	s.Checks.Record(s.in, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
 	previous := s.watchPrevious()
-	s.runJobs(previous)
-	f := cmp.Or(s.watchPods(), s.watchParts())
-	if why := s.judgeChecks(previous); why != "" && f.why == "" {
-		f, previous.pending = failure{why: why}, previous.pending || s.awaitsPrevious()
+	s.runJobChecks(previous)
+
+	// Look for a failure. A failure that Kubernetes reports wins over a failed check.
+	found := cmp.Or(s.watchPods(), s.failureOfParts())
+	failedCheck := s.judgeChecks(previous)
+	if found.why == "" && failedCheck != "" {
+		found = failure{why: failedCheck}
+		previous.isPending = previous.isPending || s.awaitsFreshResultsOfPrevious()
 	}
-	if len(checklist.PodChecks(active.AfterSwitch)) > 0 && s.in.Deployment(active.Color).Ready > 0 && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch) {
-		previous.unreachable = false // the other active Pods answer, so the operator's network works
+	if s.activePodsAnswer() {
+		previous.isOnlyUnreachable = false // the operator's network works, so the fault is in the previous revision
 	}
-	if f.why == "" {
+
+	if found.why == "" {
 		active.FailureTime = nil
 		s.reportOutage()
-		s.restartBroken(previous)
-		s.count()
+		s.restartPreviousIfBroken(previous)
+		s.addObservedTime()
 		return
 	}
-	active.ObservedSeconds, active.ObservedTime = 0, nil
+
+	s.resetObservedTime()
 	if active.Irreversible {
-		s.reportIrreversible(f.why)
+		s.handleIrreversibleFailure(found.why)
 		return
 	}
-	s.rollBack(f, previous)
+	s.rollBackIfThatHelps(found, previous)
 }
 
-// pause interrupts the observation while the Release is scaled to zero. Zero Pods neither pass a check nor fail.
+// activePodsAnswer reports whether checks connect to ready Pods of the active revision, and pass.
+//
+//guard:i11
+func (s *State) activePodsAnswer() bool {
+	hasPodChecks := len(checklist.PodChecks(s.Active.AfterSwitch)) > 0
+	return hasPodChecks && s.in.Deployment(s.Active.Color).Ready > 0 && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
+}
+
+// pauseObservation interrupts the observation while the Release is scaled to zero. Zero Pods neither pass a check nor fail.
 //
 //guard:i3
-func (s *State) pause() {
-	s.count() // the time since the last checkpoint
-	s.out.CheckRuns, s.Checks, s.Active.UnreadyTime, s.Active.FailureTime = nil, s.jobResults(), nil, nil
+func (s *State) pauseObservation() {
+	s.addObservedTime() // the time since the last checkpoint
+	s.out.CheckRuns = nil
+	s.Checks = s.jobResults()
+	s.Active.UnreadyTime = nil
+	s.Active.FailureTime = nil
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}
 }
 
-// watchPods finds Pods that fail by their own fault. Evictions, scaling and lost nodes do not count, unless the
-// revision has no ready Pod for progressDeadlineSeconds.
+// watchPods looks for Pods that fail by their own fault: they crash, fail their readiness probe, or do not become ready
+// within progressDeadlineSeconds. Evictions, scaling and lost nodes are not their fault.
+//
+//	a Pod is ready  a Pod is at fault  the revision fails
+//	yes             no                 never
+//	yes             yes                after readinessGraceSeconds
+//	no              no                 after progressDeadlineSeconds, or at once if the Deployment is gone
+//	no              yes                at once
 //
 //guard:i11
 func (s *State) watchPods() failure {
-	active, w := s.Active, s.in.Deployment(s.Active.Color)
-	if w.NotNeeded {
+	active := s.Active
+	deployment := s.in.Deployment(active.Color)
+	if deployment.NotNeeded { // a Release without Services has no colors
 		return failure{}
 	}
-	h := s.activeHealth()
-	s.out.WakeBy(h.ValidUntil)
-	failed := h.Failed || h.StartTimedOut || h.CrashLoops
-	down := !w.Exists || !slices.ContainsFunc(w.Pods, world.Pod.IsServing) // the status of the Deployment can be late
-	if !failed && !down {
+	health := s.activeHealth()
+	s.out.WakeBy(health.ValidUntil) // time alone can change the health, as when a Pod has had its time to start
+
+	podIsAtFault := health.Failed || health.StartTimedOut || health.CrashLoops
+	// This reads the Pods, because the status of the Deployment can be late.
+	hasReadyPod := deployment.Exists && slices.ContainsFunc(deployment.Pods, world.Pod.IsServing)
+	if hasReadyPod && !podIsAtFault {
 		active.UnreadyTime = nil
 		return failure{}
 	}
 	if active.UnreadyTime == nil {
 		active.UnreadyTime = s.in.TimestampPtr()
 	}
-	deadline, grace := s.in.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds), active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
-	switch {
-	case down && (failed || !w.Exists || s.in.HasPassed(deadline)):
-		return failure{fmt.Sprintf("No Pod of %s is ready", active.Color), true}
-	case down:
+
+	if !hasReadyPod {
+		deadline := s.in.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds)
+		if podIsAtFault || !deployment.Exists || s.in.HasPassed(deadline) {
+			return failure{why: fmt.Sprintf("No Pod of %s is ready", active.Color), seenByKubernetes: true}
+		}
 		s.out.WakeBy(deadline)
-	case s.in.HasPassed(grace):
-		return failure{fmt.Sprintf("Some Pods of %s were not ready for %d seconds", active.Color, active.ReadinessGraceSeconds), true}
-	default:
-		s.out.WakeBy(grace)
+		return failure{}
 	}
+
+	endOfGrace := active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
+	if s.in.HasPassed(endOfGrace) {
+		why := fmt.Sprintf("Some Pods of %s were not ready for %d seconds", active.Color, active.ReadinessGraceSeconds)
+		return failure{why: why, seenByKubernetes: true}
+	}
+	s.out.WakeBy(endOfGrace)
 	return failure{}
 }
 
-// watchParts returns the failure of a worker or CronJob.
-//
-//guard:i11
-func (s *State) watchParts() failure {
-	return failure{why: s.Parts.Failure, ofPods: s.Parts.Failure != ""}
-}
-
-// reportOutage asks people to decide if Kubernetes cannot start any Pod of the active revision, and the previous one
-// could serve. That is no failure of the revision, so the operator itself waits.
-func (s *State) reportOutage() {
-	active := s.Active
-	if s.in.Deployment(active.Color).Ready == 0 && s.in.TroubleSuffix(active.Color) != "" && s.RollbackTarget() != nil {
-		s.out.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, s.in.TroubleSuffix(active.Color)).
-			Advise("The revision has not failed, so the operator waits for up to %d seconds. To roll back now: %s", active.ProgressDeadlineSeconds, s.rollbackCommand())
-	}
-}
-
-func (s *State) rollbackCommand() string {
-	return s.in.AnnotateCommand(v1alpha1.RollbackAnnotation + "=" + s.Active.RollbackRequest())
-}
-
-// judgeChecks says which check of the active revision fails. A check without an answer fails only if the previous
-// revision answers. Otherwise the operator's own network can be the cause, and the check is inconclusive.
-//
-//guard:i11
-func (s *State) judgeChecks(previous health) string {
-	for _, run := range s.out.CheckRuns {
-		r := run.Result(s.in)
-		blind := r.Unreachable != 0 && previous.silent || r.Unreachable == world.NoAnswer && (!previous.watched || previous.pending)
-		if run.Stage == v1alpha1.StageAfterSwitch && r.State == v1alpha1.CheckFailed && blind {
-			r.State = v1alpha1.CheckInconclusive
-			s.Checks.SetResult(r)
-			s.UnreachableCheck = effect.NewWait(v1alpha1.ReasonChecksUnreachable, "Check %s gets no answer: %s", r.Name, r.Message)
-		}
-	}
-	if s.UnreachableCheck != nil {
-		s.UnreachableCheck.Advice = "The operator cannot see whether the active revision is healthy"
-		if previous.watched {
-			s.UnreachableCheck.Advice = "The previous revision does not answer either, so the operator does not roll back"
-		}
-		s.out.Report(effect.Alarm, s.UnreachableCheck).Advise(effect.UnreachableAdvice)
-	}
-	return s.Checks.Failed(s.Active.Digest)
-}
-
-// leastRecovery is how many seconds the previous revision has at least to become healthy again
-// before another revision may take its place.
-const leastRecovery = 600
-
-// rollBack starts a rollback if that helps. Otherwise the active revision stays under observation, because it may
-// recover, and so may the previous one. The observation ends without a rollback when a newer revision waits, and the
-// previous one did not recover within the progress deadline.
-//
-//guard:i3
-func (s *State) rollBack(f failure, previous health) {
-	active, to := s.Active, s.Previous
-	if to != nil && previous.better(f) {
-		s.startRollback(to.RevisionStatus, f.why, "")
-		return
-	}
-	if active.FailureTime == nil {
-		active.FailureTime = s.in.TimestampPtr()
-	}
-	if to == nil {
-		stuck := s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why)
-		if back := s.in.Release.Status.RolledBack; back.Undoable(s.in.Now) {
-			s.out.WakeBy(back.UndoDeadline.Time) // the advice changes
-			stuck.Advise("The operator never undoes a rollback by itself. If the other revision was better, undo the rollback: %s", s.in.UndoCommand(back))
-		} else {
-			stuck.Advise("The operator cannot roll back, because there is no previous revision. Check the active Pods: %s", s.in.PodsCommand(active.Color))
-		}
-		return
-	}
-	deadline := active.FailureTime.Add(world.Seconds(max(active.ProgressDeadlineSeconds, leastRecovery)))
-	recovers := s.in.DeploymentIsUnchanged(to.RevisionStatus) && !s.in.HasPassed(deadline)
-	if recovers {
-		s.out.WakeBy(deadline)
-	}
-	switch {
-	case active.RevisionHash != s.in.RevisionHash && !recovers:
-		active.Failed = text.Clip(f.why, 1024)
-		s.endObservation()
-	case previous.why != "":
-		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", f.why).
-			Advise("A rollback would not help, because the previous revision in %s %s. The operator rolls back as soon as that changes. Check its Pods: %s", to.Color, previous.why, s.in.PodsCommand(to.Color))
-	}
-}
-
-// reportIrreversible reports the failure of an irreversible revision, and leaves the decision to
-// people. A revision applied after the failure is their decision to roll forward. One applied
-// before it waits, because preparing it would replace the rollback target.
-//
-//guard:i11
-func (s *State) reportIrreversible(why string) {
-	active, c := s.Active, s.in.Release.Status.Candidate
-	if active.FailureTime == nil {
-		active.FailureTime = s.in.TimestampPtr()
-	}
-	if c != nil && c.StartTime.After(active.FailureTime.Time) {
-		active.Failed, active.FailureTime = text.Clip(why, 1024), nil
-		s.endObservation()
-		return
-	}
-	s.alarmIrreversible(why)
-}
-
-// alarmIrreversible reports a failure for which the operator would roll back, if the revision were not irreversible.
-func (s *State) alarmIrreversible(why string) {
-	alarm := s.out.Alarm(v1alpha1.ReasonIrreversible, "%s", why)
-	if s.Previous == nil {
-		alarm.Advise("There is no previous revision for a rollback. Apply a fixed template")
-		return
-	}
-	alarm.Advise("The revision is marked irreversible, so the operator does not roll back automatically. Apply a fixed template, or roll back: %s", s.rollbackCommand())
-}
-
-// An observation has about this many checkpoints, with at least a minute between them. Each is a write of the status,
-// and a restart of the operator loses the time since the last one.
-const checkpoints = 2
-
-// count adds up the time in which the operator sees a healthy revision, and ends the observation when that is enough.
-//
-//guard:i3
-func (s *State) count() {
-	active := s.Active
-	from, until := s.passing()
-	if active.ObservedTime != nil && active.ObservedTime.Time.Before(from) {
-		active.ObservedTime = nil // there was a gap since the last checkpoint
-	}
-	if !s.healthy() || s.JobCheckInState(v1alpha1.CheckInconclusive) != "" || s.Parts.WaitingFor != "" {
-		s.checkpoint(until)
-		active.ObservedTime = nil
-		s.endForNewerRevision()
-		s.reportInconclusive()
-		return
-	}
-	if active.ObservedTime == nil {
-		active.ObservedTime = s.in.MicroTimestamp()
-	}
-	if left := active.ObservationSeconds - active.ObservedSeconds; left > 0 {
-		next := active.ObservedTime.Add(world.Seconds(min(left, max(60, active.ObservationSeconds/checkpoints))))
-		if s.out.WakeBy(next); s.in.HasPassed(next) {
-			s.checkpoint(s.in.Now)
-			s.count()
-		}
-		return
-	}
-	if s.StartingPod() == "" && s.JobCheckInState(v1alpha1.CheckRunning) == "" {
-		s.endObservation()
-		s.out.RecordEvent(effect.EventReleaseFinished, fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
-	}
-}
-
-// passing returns the last time span in which the operator ran, and all checks passed. A decision can be late, for
-// example while the API server does not answer, so a check may have failed and recovered since the last one.
-//
-//guard:i3
-func (s *State) passing() (from, until time.Time) {
-	from, until = s.in.WatchedSince, s.in.Now
-	for _, run := range s.out.CheckRuns {
-		if r := run.Result(s.in); run.Stage == v1alpha1.StageAfterSwitch {
-			if r.PassedFrom.After(from) {
-				from = r.PassedFrom
-			}
-			until = approval.Earliest(until, r.PassedUntil)
-		}
-	}
-	return from, until
-}
-
-// checkpoint records the whole seconds from the last checkpoint until a time.
-func (s *State) checkpoint(until time.Time) {
-	if active := s.Active; active.ObservedTime != nil {
-		whole := max(0, int64(until.Sub(active.ObservedTime.Time)/time.Second))
-		active.ObservedSeconds = int32(min(int64(active.ObservedSeconds)+whole, int64(active.ObservationSeconds)))
-		active.ObservedTime = &metav1.MicroTime{Time: active.ObservedTime.Add(time.Duration(whole) * time.Second)}
-	}
-}
-
-// healthy reports whether the operator sees now that the active revision alone has the traffic, and serves it.
-//
-//guard:i3
-func (s *State) healthy() bool {
-	missing := func(svc world.Service) bool {
-		return !svc.Exists && s.Active.Routes(svc.Name) && v1alpha1.HasService(s.in.Spec.Written.Services, svc.Name)
-	}
-	return !slices.ContainsFunc(s.in.Services, missing) && !s.in.IsScaledToZero() && s.settled() && !s.traffic.IsOverlapping() && len(s.misrouted()) == 0 &&
-		s.Active.UnreadyTime == nil && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
-}
-
-// activeHealth judges the Pods of the active color. They ran before the switch, and what they did then does not count.
+// activeHealth sums up the Pods of the active color. They ran before the switch, and a crash from that time does not count.
 func (s *State) activeHealth() world.Health {
 	return s.in.HealthOf(s.in.Deployment(s.Active.Color), s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time)
 }
@@ -311,31 +204,191 @@ func (s *State) activeHealth() world.Health {
 // StartingPod names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
 func (s *State) StartingPod() string { return s.activeHealth().StartingPod }
 
-// endForNewerRevision ends an observation that cannot get a result, if a newer revision has waited for it long enough.
+// failureOfParts returns the failure of a worker or CronJob.
+//
+//guard:i11
+func (s *State) failureOfParts() failure {
+	return failure{why: s.Parts.Failure, seenByKubernetes: s.Parts.Failure != ""}
+}
+
+// judgeChecks says which check of the active revision fails, or is empty. A check without an answer fails only if the
+// previous revision answers. Otherwise the operator's own network can be the cause, and the check is inconclusive.
+//
+//guard:i11
+func (s *State) judgeChecks(previous previousHealth) string {
+	for _, run := range s.out.CheckRuns {
+		result := run.Result(s.in)
+		hasFailed := run.Stage == v1alpha1.StageAfterSwitch && result.State == v1alpha1.CheckFailed
+		if hasFailed && previous.networkMayHaveCaused(result.Unreachable) {
+			result.State = v1alpha1.CheckInconclusive
+			s.Checks.SetResult(result)
+			s.UnreachableCheck = effect.NewWait(v1alpha1.ReasonChecksUnreachable,
+				"Check %s gets no answer: %s", result.Name, result.Message)
+		}
+	}
+	if s.UnreachableCheck != nil {
+		s.UnreachableCheck.Advice = "The operator cannot see whether the active revision is healthy"
+		if previous.isWatched {
+			s.UnreachableCheck.Advice = "The previous revision does not answer either, so the operator does not roll back"
+		}
+		s.out.Report(effect.Alarm, s.UnreachableCheck).Advise(effect.UnreachableAdvice)
+	}
+	return s.Checks.Failed(s.Active.Digest)
+}
+
+// An observation has about this many checkpoints, with at least minCheckpointSeconds between them. Each is a write of the
+// status, and a restart of the operator loses the time since the last one.
+const (
+	checkpoints          = 2
+	minCheckpointSeconds = 60
+)
+
+// addObservedTime adds up the time in which the operator sees a healthy revision, and ends the observation when that is enough.
 //
 //guard:i3
-func (s *State) endForNewerRevision() {
+func (s *State) addObservedTime() {
 	active := s.Active
-	stuck := s.Parts.WaitingFor != "" && !s.Parts.MayStillFail
-	if s.Previous != nil && active.RevisionHash != s.in.RevisionHash && (stuck || s.in.IsScaledToZero() || s.Checks.Inconclusive(active.Digest) != "") {
-		deadline := s.in.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
-		if s.out.WakeBy(deadline); s.in.HasPassed(deadline) {
-			s.endObservation()
+	passedFrom, passedUntil := s.lastPassingSpan()
+	if active.ObservedTime != nil && active.ObservedTime.Time.Before(passedFrom) {
+		active.ObservedTime = nil // there was a gap since the last checkpoint, so that time is lost
+	}
+
+	// While the state is unclear, keep the time so far, and pause.
+	hasInconclusiveJob := s.JobCheckInState(v1alpha1.CheckInconclusive) != ""
+	if !s.activeIsHealthy() || hasInconclusiveJob || s.Parts.WaitingFor != "" {
+		s.setCheckpoint(passedUntil)
+		active.ObservedTime = nil
+		s.endIfNewerRevisionWaits()
+		s.reportOverdueObservation()
+		return
+	}
+
+	// The revision is healthy, so the count begins or continues.
+	if active.ObservedTime == nil {
+		active.ObservedTime = s.in.MicroTimestamp()
+	}
+	if missing := active.ObservationSeconds - active.ObservedSeconds; missing > 0 {
+		interval := max(minCheckpointSeconds, active.ObservationSeconds/checkpoints)
+		nextCheckpoint := active.ObservedTime.Add(world.Seconds(min(missing, interval)))
+		s.out.WakeBy(nextCheckpoint)
+		if s.in.HasPassed(nextCheckpoint) {
+			s.setCheckpoint(s.in.Now)
+			s.addObservedTime() // plans the checkpoint after this one, or ends the observation
 		}
+		return
+	}
+
+	// The time is complete. But a Pod that still starts, or a Job that still runs, can yet fail the revision.
+	if s.StartingPod() == "" && s.JobCheckInState(v1alpha1.CheckRunning) == "" {
+		s.endObservation()
+		s.out.RecordEvent(effect.EventReleaseFinished,
+			fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
 	}
 }
 
-// reportInconclusive asks people to decide if a check has no result long after the observation should have ended. Both
-// colors keep running, because nothing has shown that either is better.
-func (s *State) reportInconclusive() {
+// lastPassingSpan returns the last time span in which the operator ran, and all checks passed. A decision can be late, for
+// example while the API server does not answer. So a check may have failed and recovered since the last decision.
+//
+//guard:i3
+func (s *State) lastPassingSpan() (from, until time.Time) {
+	from = s.in.WatchedSince
+	until = s.in.Now
+	for _, run := range s.out.CheckRuns {
+		if run.Stage != v1alpha1.StageAfterSwitch {
+			continue
+		}
+		result := run.Result(s.in)
+		if result.PassedFrom.After(from) {
+			from = result.PassedFrom
+		}
+		until = approval.Earliest(until, result.PassedUntil) // ignores the zero time of a check that still passes
+	}
+	return from, until
+}
+
+// setCheckpoint adds the whole seconds from the last checkpoint until a time, unless the count pauses.
+func (s *State) setCheckpoint(until time.Time) {
+	active := s.Active
+	if active.ObservedTime == nil {
+		return
+	}
+	seconds := max(0, int64(until.Sub(active.ObservedTime.Time)/time.Second))
+	active.ObservedSeconds = int32(min(int64(active.ObservedSeconds)+seconds, int64(active.ObservationSeconds)))
+	active.ObservedTime = &metav1.MicroTime{Time: active.ObservedTime.Add(time.Duration(seconds) * time.Second)}
+}
+
+// resetObservedTime makes the observation begin again.
+//
+//guard:i11
+func (s *State) resetObservedTime() {
+	s.Active.ObservedSeconds = 0
+	s.Active.ObservedTime = nil
+}
+
+// activeIsHealthy reports whether the operator sees now that the active revision alone has the traffic, and serves it.
+//
+//guard:i3
+func (s *State) activeIsHealthy() bool {
+	isMissing := func(svc world.Service) bool {
+		return !svc.Exists && s.Active.Routes(svc.Name) && v1alpha1.HasService(s.in.Spec.Written.Services, svc.Name)
+	}
+	if slices.ContainsFunc(s.in.Services, isMissing) || s.in.IsScaledToZero() {
+		return false
+	}
+	hasAllTraffic := s.trafficIsSettled() && !s.traffic.IsOverlapping() && len(s.driftedServices()) == 0
+	return hasAllTraffic && s.Active.UnreadyTime == nil && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
+}
+
+// A newer revision needs the idle color, which the previous revision keeps during the observation. If the observation
+// cannot get a result, endIfNewerRevisionWaits ends it observationSeconds after the switch.
+//
+//guard:i3
+func (s *State) endIfNewerRevisionWaits() {
+	active := s.Active
+	specHasChanged := active.RevisionHash != s.in.RevisionHash
+	if s.Previous == nil || !specHasChanged {
+		return
+	}
+	partIsStuck := s.Parts.WaitingFor != "" && !s.Parts.MayStillFail
+	cannotGetResult := partIsStuck || s.in.IsScaledToZero() || s.Checks.Inconclusive(active.Digest) != ""
+	if !cannotGetResult {
+		return
+	}
+	deadline := s.in.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
+	s.out.WakeBy(deadline)
+	if s.in.HasPassed(deadline) {
+		s.endObservation()
+	}
+}
+
+// reportOverdueObservation asks people to decide if a check has no result long after the observation should have ended.
+// Both colors keep running, because nothing has shown that either is better.
+func (s *State) reportOverdueObservation() {
 	active := s.Active
 	why := s.Checks.Inconclusive(active.Digest)
 	if why == "" || !s.IsObserving() {
 		return
 	}
 	deadline := active.StartTime.Add(world.Seconds(active.ObservationSeconds + active.ProgressDeadlineSeconds))
-	if s.out.WakeBy(deadline); s.in.HasPassed(deadline) {
-		s.out.Alarm(v1alpha1.ReasonChecksInconclusive, "The observation is overdue. %s", why).Advise("Fix what the check reads, apply a revision with another check, or roll back")
+	s.out.WakeBy(deadline)
+	if s.in.HasPassed(deadline) {
+		s.out.Alarm(v1alpha1.ReasonChecksInconclusive, "The observation is overdue. %s", why).
+			Advise("Fix what the check reads, apply a revision with another check, or roll back")
+	}
+}
+
+// reportOutage asks people to decide if Kubernetes cannot start any Pod of the active revision, and the previous one
+// could serve. That is no failure of the revision, so the operator itself waits.
+func (s *State) reportOutage() {
+	active := s.Active
+	if s.in.Deployment(active.Color).Ready != 0 {
+		return
+	}
+	trouble := s.in.TroubleSuffix(active.Color) // the cause that Kubernetes gives, such as a full quota
+	if trouble != "" && s.RollbackTarget() != nil {
+		s.out.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, trouble).
+			Advise("The revision has not failed, so the operator waits for up to %d seconds. To roll back now: %s",
+				active.ProgressDeadlineSeconds, s.rollbackCommand())
 	}
 }
 

@@ -21,17 +21,18 @@ func (s *State) warnOfMissedRuns() {
 			continue
 		}
 		wasSuspendedByOperator := source.InitialContent != nil && source.PausedByRelease()
-		hasRevisionToRun := s.Active != nil || s.in.StoredRevision(s.arrived) != nil
+		hasRevisionToRun := s.Active != nil || s.in.StoredRevision(s.initialDigest) != nil
 		if wasSuspendedByOperator && hasRevisionToRun && !s.runsPart(source.Part) {
 			s.out.Warn("CronJob %s is suspended, and misses its runs until its first promotion", source.Name).
-				Advise("Approve the candidate soon, or run it once: kubectl create job %s-once --from=cronjob/%[1]s -n %s", source.Name, s.in.Release.Namespace)
+				Advise("Approve the candidate soon, or run it once: kubectl create job %s-once --from=cronjob/%[1]s -n %s",
+					source.Name, s.in.Release.Namespace)
 		}
 	}
 }
 
 // runsPart reports whether the operator runs a part.
 func (s *State) runsPart(name string) bool {
-	return slices.ContainsFunc(s.Parts.Status, func(p v1alpha1.PartStatus) bool { return p.Name == name })
+	return slices.ContainsFunc(s.Parts.Status, func(part v1alpha1.PartStatus) bool { return part.Name == name })
 }
 
 // arrivesWithin is how long a tool may take from the creation of a worker's Deployment to its entry in the Release.
@@ -45,7 +46,7 @@ const arrivesWithin = time.Minute
 //
 //guard:i19
 func (s *State) endOldWorkers() {
-	if s.busy() {
+	if s.isSwitching() {
 		return
 	}
 	var content *revision.Revision
@@ -53,33 +54,42 @@ func (s *State) endOldWorkers() {
 		content = s.in.ContentOf(&s.Active.RevisionStatus)
 	}
 	for _, source := range s.in.PartSources {
+		hasOldPods := len(source.ReplicaSets) > 0 || source.HasTerminatingReplicaSet
+		if source.CronJob || !source.PausedByRelease() || !hasOldPods {
+			continue
+		}
 		worker := content.Workload(v1alpha1.PartWorker, source.Part)
-		promoted := worker != nil && worker.Source == source.Name
+		isPromoted := worker != nil && worker.Source == source.Name
+		// With the strategy Recreate, the worker starts only after the old Pods have ended.
+		isReplaced := isPromoted && (source.UsesRecreate || s.workerHasTakenOver(worker.Name))
 		switch {
-		case source.CronJob || !source.PausedByRelease() || len(source.ReplicaSets) == 0 && !source.HasTerminatingReplicaSet:
-		case s.isNew(source.Source), promoted && (source.UsesRecreate || s.tookOver(worker.Name)):
+		case s.wasJustAdded(source.Source) || isReplaced:
 			s.endOldPods(source.Source, true)
-		case s.Active != nil && !promoted && len(source.ReplicaSets) > 0:
-			s.out.Warn("Deployment %s ran before it became worker %s, so its old Pods keep running until the next promotion", source.Name, source.Part)
+		case s.Active != nil && !isPromoted && len(source.ReplicaSets) > 0:
+			s.out.Warn("Deployment %s ran before it became worker %s, so its old Pods keep running until the next promotion",
+				source.Name, source.Part)
 		}
 	}
 }
 
-// isNew reports whether somebody has just added a Deployment to an application that already ran. If the whole application
-// is new, its workers run beside its other Pods until the first promotion.
-func (s *State) isNew(source world.Source) bool {
-	young := func(of world.Source) bool { return !s.in.HasPassed(of.CreationTime.Add(arrivesWithin)) }
-	return young(source) && (s.Active != nil && source.CreationTime.After(s.in.Release.CreationTimestamp.Time) || s.in.Source.Name != "" && !young(s.in.Source))
+// wasJustAdded reports whether somebody has just added a Deployment to an application that already ran. If the whole
+// application is new, its workers run beside its other Pods until the first promotion.
+func (s *State) wasJustAdded(source world.Source) bool {
+	isYoung := func(of world.Source) bool { return !s.in.HasPassed(of.CreationTime.Add(arrivesWithin)) }
+	releaseRanBefore := s.Active != nil && source.CreationTime.After(s.in.Release.CreationTimestamp.Time)
+	mainDeploymentRanBefore := s.in.Source.Name != "" && !isYoung(s.in.Source)
+	return isYoung(source) && (releaseRanBefore || mainDeploymentRanBefore)
 }
 
-// tookOver reports whether a worker is available, and no automatic rollback can remove it any more.
+// workerHasTakenOver reports whether a worker is available, and no automatic rollback can remove it any more.
 //
 //guard:i11
-func (s *State) tookOver(worker string) bool {
-	if s.IsObserving() && s.Previous != nil && s.in.ContentOf(&s.Previous.RevisionStatus).Workload(v1alpha1.PartWorker, worker) == nil {
+func (s *State) workerHasTakenOver(worker string) bool {
+	mayRollBack := s.IsObserving() && s.Previous != nil
+	if mayRollBack && s.in.ContentOf(&s.Previous.RevisionStatus).Workload(v1alpha1.PartWorker, worker) == nil {
 		return false
 	}
-	return slices.ContainsFunc(s.in.Release.Status.Parts, func(p v1alpha1.PartStatus) bool {
-		return p.Name == worker && p.UpToDate && p.AvailableReplicas >= p.Replicas
+	return slices.ContainsFunc(s.in.Release.Status.Parts, func(part v1alpha1.PartStatus) bool {
+		return part.Name == worker && part.UpToDate && part.AvailableReplicas >= part.Replicas
 	})
 }

@@ -26,7 +26,7 @@ func TestPausingTheSourcesOfParts(t *testing.T) {
 	ran := func(p *Case) {
 		p.PartSources[0].CronJob, p.PartSources[0].InitialContent, p.Release.Spec.CronJobs = true, &v1alpha1.Workload{}, []v1alpha1.CronJob{{Name: "mail"}}
 	}
-	tables.Step(t, withPartSource, func(_ *Case, s *State) { s.holdSources(); s.warnOfMissedRuns() }, []Row{
+	tables.Step(t, withPartSource, func(_ *Case, s *State) { s.pauseSources(); s.warnOfMissedRuns() }, []Row{
 		{"it is paused", AsIs, NoEffect},
 		{"it runs", func(p *Case) { p.PartSources[0].Paused = false }, "PauseSource"},
 		{"it has no label", func(p *Case) { p.PartSources[0].Labeled = false }, "PauseSource"},
@@ -42,7 +42,7 @@ func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
 	broken := func(p *Case) { p.Blue.Ready, p.Green.Ready = 0, 0 }
 	shows := func(_ *Case, s *State) {
 		s.in.PartSources[0].Replicas = 2
-		s.showPods()
+		s.mirrorPodsToSources()
 		s.out.Warn("%s", s.out.LastActions[len(s.out.LastActions)-1].(effect.ShowPods).Pods)
 	}
 	unpromoted := func(p *Case) { p.Status.Parts = nil }

@@ -21,7 +21,7 @@ func wroteGreen(lostDigest string, age time.Duration) func(*Case) {
 
 func TestRestoringARevision(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		s.restoreOnRequest()
+		s.redeployPreviousIfRequested()
 		if s.RedeployingPrevious {
 			return "restoring"
 		}
@@ -71,7 +71,7 @@ func TestEndingPodsBeforeARollback(t *testing.T) {
 }
 
 func TestRestoringCopies(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.restoreConfig(SettingsOnly) }
+	ask := func(p *Case, s *State) any { return s.restoreConfigCopies(SettingsOnly) }
 	tables.Answer(t, WithCopy, ask, []Row{
 		{"intact", AsIs, "true"},
 		{"not readable", func(p *Case) { p.Config.Copies[0].Unread, p.Config.Copies[0].Hash = true, "" }, "true"},

@@ -13,71 +13,111 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// restart restarts the active Pods on request and reports when all are new. The status records
-// the restart before any Pod is replaced. Old Pods serve until new ones are ready.
+// trackRestart adds a requested restart of the active Pods to the status, and reports when all Pods are new. The status
+// has the restart before replacePodsForRestart replaces any Pod. Old Pods serve until new ones are ready.
 //
 //guard:i2
-func (s *State) restart() {
+func (s *State) trackRestart() {
+	if s.Active == nil || s.isSwitching() {
+		return
+	}
+	deployment := s.in.Deployment(s.Active.Color)
+	// A restart does not begin before the endpoints follow a switch. But a running restart continues: if no Pod becomes
+	// ready, the endpoints never follow, and people must know.
+	if s.trafficIsSettled() {
+		s.beginRestartIfRequested(deployment)
+	}
+	if s.Active.Restart.InProgress() {
+		s.watchRestart(deployment)
+	}
+}
+
+//guard:i2
+func (s *State) beginRestartIfRequested(deployment world.Deployment) {
 	active := s.Active
-	if active == nil || s.busy() {
+	restart := cmp.Or(s.restartRequestedOnRelease(&active.RevisionStatus), s.restartRequestedOnDeployment(deployment))
+	templateWasChanged := deployment.Exists && !s.in.DeploymentIsUnchanged(active.RevisionStatus)
+	if restart == nil || templateWasChanged {
 		return
 	}
-	w := s.in.Deployment(active.Color)
-	// A restart does not begin before the endpoints follow a switch. A running restart
-	// continues: if no Pod becomes ready, the endpoints never follow, and people must know.
-	if r := cmp.Or(s.requestedRestart(&active.RevisionStatus), s.restartByDeployment(w)); r != nil && s.settled() && (!w.Exists || s.in.DeploymentIsUnchanged(active.RevisionStatus)) {
-		active.Restart = r
-		if s.IsObserving() { // new Pods are observed as long as the first ones
-			active.ObservedSeconds, active.ObservedTime = 0, nil
-		}
-		s.out.RecordEvent(effect.EventRestartStarted, fmt.Sprintf("%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready", r.AskedBy, r.Number, text.Describe(active.RevisionStatus)))
+	active.Restart = restart
+	if s.IsObserving() { // new Pods are observed as long as the first ones
+		s.resetObservedTime()
 	}
-	if !active.Restart.InProgress() {
+	s.out.RecordEvent(effect.EventRestartStarted, fmt.Sprintf(
+		"%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready",
+		restart.AskedBy, restart.Number, text.Describe(active.RevisionStatus)))
+}
+
+// watchRestart completes the restart in progress when all Pods are new, and reports if that takes too long.
+//
+//guard:i2
+func (s *State) watchRestart(deployment world.Deployment) {
+	active := s.Active
+	restart := active.Restart
+	colorHasRestarted := deployment.Restarts == restart.Number && deployment.IsComplete(s.in.Replicas())
+	// A Release without Services has only its workers to restart.
+	workersHaveRestarted := deployment.NotNeeded && s.Parts.WorkersHaveRestarted(restart)
+	if colorHasRestarted || workersHaveRestarted {
+		restart.CompletionTime = s.in.TimestampPtr()
+		s.out.RecordEvent(effect.EventRestarted,
+			fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.RevisionStatus), restart.Number))
 		return
 	}
-	if w.Restarts == active.Restart.Number && w.IsComplete(s.in.Replicas()) || w.NotNeeded && s.Parts.WorkersHaveRestarted(active.Restart) {
-		active.Restart.CompletionTime = s.in.TimestampPtr()
-		s.out.RecordEvent(effect.EventRestarted, fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.RevisionStatus), active.Restart.Number))
-		return
-	}
-	deadline := active.Restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
-	if s.out.WakeBy(deadline); active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
-		s.out.Alarm(v1alpha1.ReasonRestartStuck, "The restart that %s requested is not finished after %d seconds", active.Restart.AskedBy, active.ProgressDeadlineSeconds).
+
+	deadline := restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
+	s.out.WakeBy(deadline)
+	if active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
+		s.out.Alarm(v1alpha1.ReasonRestartStuck,
+			"The restart that %s requested is not finished after %d seconds", restart.AskedBy, active.ProgressDeadlineSeconds).
 			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, s.in.PodsCommand(active.Color))
 	}
 }
 
-// requestedRestart is a new request to restart the Pods of a revision, or nil.
+// restartRequestedOnRelease returns the new restart that an annotation of the Release requests for a revision, or nil.
 //
 //guard:i2
-func (s *State) requestedRestart(c *v1alpha1.RevisionStatus) *v1alpha1.RestartStatus {
+func (s *State) restartRequestedOnRelease(of *v1alpha1.RevisionStatus) *v1alpha1.RestartStatus {
 	request := s.in.Release.Annotations[v1alpha1.RestartAnnotation]
-	number := c.RestartNumber(request)
+	number := of.RestartNumber(request)
 	if number == 0 {
 		return nil
 	}
-	return &v1alpha1.RestartStatus{Number: number, AskedBy: s.in.Requester(v1alpha1.RestartAnnotation, request), RequestTime: s.in.Timestamp()}
+	return &v1alpha1.RestartStatus{
+		Number:      number,
+		AskedBy:     s.in.Requester(v1alpha1.RestartAnnotation, request),
+		RequestTime: s.in.Timestamp(),
+	}
 }
 
-// restartByDeployment is a new restart for a request on a Deployment, or nil. It waits for the rotation that caused the request.
+// restartRequestedOnDeployment returns the new restart for a request such as kubectl rollout restart, or nil. If the
+// rotation of a Secret has caused the request, the restart waits until the copy has the new values.
 //
 //guard:i2
-func (s *State) restartByDeployment(w world.Deployment) *v1alpha1.RestartStatus {
+func (s *State) restartRequestedOnDeployment(deployment world.Deployment) *v1alpha1.RestartStatus {
+	requester := deployment.RestartRequest.User
 	last := s.Active.Restart
-	if w.RestartRequest.User == "" || last.InProgress() && w.Restarts != last.Number || s.in.RotationPending(s.Active.Config) {
+	lastHasYetToBegin := last.InProgress() && deployment.Restarts != last.Number
+	if requester == "" || lastHasYetToBegin || s.in.RotationPending(s.Active.Config) {
 		return nil
 	}
-	return &v1alpha1.RestartStatus{Number: last.LastNumber() + 1, AskedBy: w.RestartRequest.User, RequestTime: s.in.Timestamp()}
+	return &v1alpha1.RestartStatus{Number: last.LastNumber() + 1, AskedBy: requester, RequestTime: s.in.Timestamp()}
 }
 
-// replacePods makes the active Deployment replace its Pods, if a restart is recorded. It never
-// does that to a changed Deployment, whose new Pods would run what nobody approved.
+// replacePodsForRestart makes the active Deployment replace its Pods, if the status has a restart. It never does that to a
+// changed Deployment, whose new Pods would run what nobody approved.
 //
 //guard:i2
-func (s *State) replacePods(w world.Deployment) {
+func (s *State) replacePodsForRestart(deployment world.Deployment) {
 	active := s.Active
-	if active.Restart.InProgress() && s.settled() && s.in.DeploymentIsUnchanged(active.RevisionStatus) && w.Restarts != active.Restart.Number {
-		s.out.Do(effect.Restart{Color: active.Color, Generation: w.Generation, Number: active.Restart.Number, Requested: w.RestartRequest.Time})
+	hasYetToBegin := active.Restart.InProgress() && deployment.Restarts != active.Restart.Number
+	if hasYetToBegin && s.trafficIsSettled() && s.in.DeploymentIsUnchanged(active.RevisionStatus) {
+		s.out.Do(effect.Restart{
+			Color:      active.Color,
+			Generation: deployment.Generation,
+			Number:     active.Restart.Number,
+			Requested:  deployment.RestartRequest.Time,
+		})
 	}
 }
 
@@ -85,16 +125,17 @@ func (s *State) replacePods(w world.Deployment) {
 // needs the Pods that are ready now.
 //
 //guard:i2
-func (s *State) cancelRestart(c *v1alpha1.RevisionStatus) {
-	r := s.requestedRestart(c)
-	if r == nil {
-		if !c.Restart.InProgress() {
+func (s *State) cancelRestart(of *v1alpha1.RevisionStatus) {
+	restart := s.restartRequestedOnRelease(of)
+	if restart == nil {
+		if !of.Restart.InProgress() {
 			return
 		}
-		r = c.Restart.DeepCopy()
+		restart = of.Restart.DeepCopy()
 	}
-	r.CancelTime = s.in.TimestampPtr()
-	c.Restart = r
+	restart.CancelTime = s.in.TimestampPtr()
+	of.Restart = restart
 	s.out.RecordWarningEvent(effect.EventRestartCanceled, fmt.Sprintf(
-		"The operator canceled restart %d of the Pods in %s, requested by %s, because traffic moved. Request it again if you still need it", r.Number, text.Describe(*c), r.AskedBy))
+		"The operator canceled restart %d of the Pods in %s, requested by %s, because traffic moved. Request it again if you still need it",
+		restart.Number, text.Describe(*of), restart.AskedBy))
 }

@@ -25,88 +25,131 @@ import (
 // proves that people approved the revision, and that the admission policies have protected it since.
 //
 //guard:i1
-func Restore(in *world.World, flow traffic.State) State {
-	s := FromStatus(in, flow)
+func Restore(in *world.World, services traffic.State) State {
+	s := FromStatus(in, services)
 	s.UnconfirmedRestore = nil
 	restored, to, err := s.revisionInBackup()
 	if err != nil {
 		s.out.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return s
 	}
-	returns := s.returns()
-	confirmed := returns || s.in.Restore.Confirmed == to.Digest
-	if returns { // a Service that somebody has created again needs the ports that people approved
-		maps.Copy(to.PortHashes, s.in.RevisionOfDeletedRelease.PortHashes)
+	if s.returnsAfterDeletion() { // a Service that somebody has created again needs the ports that people approved
+		maps.Copy(to.PortHashes, in.RevisionOfDeletedRelease.PortHashes)
 	}
-	if source := s.in.Source; source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
+	if source := in.Source; source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
 		s.out.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
 	}
-	misadopted := confirmed && s.in.SelfTest.Intact && s.deleteMisadopted()
-	if by := s.in.Restore.ConfirmedBy; confirmed && s.in.SelfTest.Intact && s.in.Namespace.Passed && !misadopted {
-		if !s.out.EnsureRevisionIsStored(restored, s.in.Deployment(to.Color).RevisionHash) {
-			if s.UnconfirmedRestore = s.in.Release.Status.Restore; s.in.RefusedWrite != "" {
-				s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the operator cannot store its revision: %s", s.in.RefusedWrite)
-			}
-			return s
-		}
-		if returns {
-			s.ask(effect.SwitchRequest{Reason: v1alpha1.SwitchRestore, To: to, Message: "The Release returned to revision " + s.in.RevisionOfDeletedRelease.Digest + ", which was active when somebody deleted it"})
-			return s
-		}
-		s.ask(effect.SwitchRequest{Reason: v1alpha1.SwitchRestore, To: to, AskedBy: by, Message: by + " confirmed the restore of a backup"})
-		s.out.RecordWarningEvent(effect.EventBackupRestored, fmt.Sprintf("%s confirmed that %s comes from a backup. It becomes the active revision without votes", by, text.Describe(to)))
-		return s
+
+	isConfirmed := s.returnsAfterDeletion() || in.Restore.Confirmed == to.Digest
+	mayWrite := isConfirmed && in.SelfTest.Intact
+	hasMisadopted := false
+	if mayWrite {
+		hasMisadopted = s.deleteMisadoptedReplicaSets()
 	}
-	s.UnconfirmedRestore = &v1alpha1.RestoreStatus{Digest: to.Digest, Color: to.Color}
-	if containers := s.in.Deployment(to.Color).Template.Spec.Containers; len(containers) > 0 {
-		s.UnconfirmedRestore.Image = text.Clip(containers[0].Image, 256)
-	}
-	if confirmed && !s.in.Namespace.Passed && !misadopted {
-		s.out.BlockUngoverned()
-	}
-	switch name := s.in.Deployment(to.Color).Name; {
-	case misadopted:
-		s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, and waits until Deployment %s and each worker have their own Pods%s", name, s.in.TroubleSuffix(to.Color)).
-			Advise("The operator then deletes the restored ReplicaSets that the Deployment in a workloadRef has adopted")
-	case confirmed:
-		s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the approval gate is not verified").Advise("%s", s.in.SelfTest.Why)
-	default:
-		pending := s.out.Block(v1alpha1.ReasonRestorePending, "A cluster administrator has to confirm the restore").
-			Advise("The Services select Deployment %s with image %s, and the operator changes nothing", name, s.UnconfirmedRestore.Image)
-		if ref := s.in.Restore.Missing; ref.Name != "" {
-			pending.Advise("%s %s is missing, so new Pods cannot start", ref.Kind, ref.Name)
-		}
-		pending.Advise("If these objects come from your backup, run: %s", s.in.AnnotateCommand(v1alpha1.RestoreAnnotation+"="+to.Digest))
+	if mayWrite && in.Namespace.Passed && !hasMisadopted {
+		s.activateRestoredRevision(restored, to)
+	} else {
+		s.reportPendingRestore(to, isConfirmed, hasMisadopted)
 	}
 	return s
 }
 
-// returns reports whether the restored color runs what a deleted Release with this name has left.
-func (s *State) returns() bool {
-	return s.in.RevisionOfDeletedRelease.Color == s.in.Restore.Color && s.in.RevisionOfDeletedRelease.TemplateHash == s.in.Deployment(s.in.Restore.Color).TemplateHash
+// activateRestoredRevision stores a confirmed revision. Once it is stored, it asks for the switch.
+//
+//guard:i1
+func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha1.RevisionStatus) {
+	isStored := s.out.EnsureRevisionIsStored(restored, s.in.Deployment(to.Color).RevisionHash)
+	if !isStored {
+		s.UnconfirmedRestore = s.in.Release.Status.Restore
+		if s.in.RefusedWrite != "" {
+			s.out.Block(v1alpha1.ReasonRestorePending,
+				"The restore is confirmed, but the operator cannot store its revision: %s", s.in.RefusedWrite)
+		}
+		return
+	}
+	if s.returnsAfterDeletion() {
+		message := "The Release returned to revision " + s.in.RevisionOfDeletedRelease.Digest +
+			", which was active when somebody deleted it"
+		s.requestSwitch(effect.SwitchRequest{Reason: v1alpha1.SwitchRestore, To: to, Message: message})
+		return
+	}
+	administrator := s.in.Restore.ConfirmedBy
+	s.requestSwitch(effect.SwitchRequest{
+		Reason:  v1alpha1.SwitchRestore,
+		To:      to,
+		AskedBy: administrator,
+		Message: administrator + " confirmed the restore of a backup",
+	})
+	s.out.RecordWarningEvent(effect.EventBackupRestored, fmt.Sprintf(
+		"%s confirmed that %s comes from a backup. It becomes the active revision without votes", administrator, text.Describe(to)))
 }
 
-// deleteMisadopted reports whether the Deployment in a workloadRef owns ReplicaSets of a color or worker. A backup has no owners,
-// and its selector matches them. They serve until the restored Deployment has as many Pods of its own.
+// reportPendingRestore shows the restored revision in the status, and says what it waits for.
+//
+//guard:i1
+func (s *State) reportPendingRestore(to v1alpha1.RevisionStatus, isConfirmed, hasMisadopted bool) {
+	deployment := s.in.Deployment(to.Color)
+	s.UnconfirmedRestore = &v1alpha1.RestoreStatus{Digest: to.Digest, Color: to.Color}
+	if containers := deployment.Template.Spec.Containers; len(containers) > 0 {
+		s.UnconfirmedRestore.Image = text.Clip(containers[0].Image, 256)
+	}
+	if isConfirmed && !s.in.Namespace.Passed && !hasMisadopted {
+		s.out.BlockUngoverned()
+	}
+	switch {
+	case hasMisadopted:
+		s.out.Block(v1alpha1.ReasonRestorePending,
+			"The restore is confirmed, and waits until Deployment %s and each worker have their own Pods%s",
+			deployment.Name, s.in.TroubleSuffix(to.Color)).
+			Advise("The operator then deletes the restored ReplicaSets that the Deployment in a workloadRef has adopted")
+	case isConfirmed:
+		s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the approval gate is not verified").
+			Advise("%s", s.in.SelfTest.Why)
+	default:
+		pending := s.out.Block(v1alpha1.ReasonRestorePending, "A cluster administrator has to confirm the restore").
+			Advise("The Services select Deployment %s with image %s, and the operator changes nothing",
+				deployment.Name, s.UnconfirmedRestore.Image)
+		if missing := s.in.Restore.Missing; missing.Name != "" {
+			pending.Advise("%s %s is missing, so new Pods cannot start", missing.Kind, missing.Name)
+		}
+		pending.Advise("If these objects come from your backup, run: %s", s.in.AnnotateCommand(v1alpha1.RestoreAnnotation+"="+to.Digest))
+	}
+}
+
+// returnsAfterDeletion reports whether the restored color runs what a deleted Release with this name has left.
+func (s *State) returnsAfterDeletion() bool {
+	deleted := s.in.RevisionOfDeletedRelease
+	color := s.in.Restore.Color
+	return deleted.Color == color && deleted.TemplateHash == s.in.Deployment(color).TemplateHash
+}
+
+// The objects in a backup have no owners. So the Deployment in a workloadRef can adopt the restored ReplicaSets of a color
+// or worker, because its selector matches them. deleteMisadoptedReplicaSets reports whether there are such ReplicaSets.
+// It deletes them when the restored Deployment has as many Pods of its own.
 //
 //guard:i2
-func (s *State) deleteMisadopted() (found bool) {
-	free := func(sets []world.ReplicaSet, w world.Deployment) {
-		serving := slices.DeleteFunc(slices.Clone(w.Pods), func(pod world.Pod) bool { return !pod.IsServing() })
+func (s *State) deleteMisadoptedReplicaSets() (found bool) {
+	deleteIfReplaced := func(sets []world.ReplicaSet, restored world.Deployment) {
+		// These include the Pods of the misadopted ReplicaSets.
+		serving := slices.DeleteFunc(slices.Clone(restored.Pods), func(pod world.Pod) bool { return !pod.IsServing() })
 		for _, set := range sets {
 			if !set.OfColor {
 				continue
 			}
 			found = true
 			s.out.WakeBy(s.in.Now.Add(rolloutPoll))
-			if w.IsComplete(w.Replicas) || 2*int(w.Available) >= len(serving) {
-				s.out.DoLater(effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID}, Because: "the wrong Deployment has adopted this ReplicaSet after a restore"})
+			ownsHalfOfThePods := 2*int(restored.Available) >= len(serving)
+			if restored.IsComplete(restored.Replicas) || ownsHalfOfThePods {
+				s.out.DoLater(effect.Delete{
+					Ref:     effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID},
+					Because: "the wrong Deployment has adopted this ReplicaSet after a restore",
+				})
 			}
 		}
 	}
-	free(s.in.Source.ReplicaSets, s.in.Deployment(s.in.Restore.Color))
+	deleteIfReplaced(s.in.Source.ReplicaSets, s.in.Deployment(s.in.Restore.Color))
 	for _, source := range s.in.PartSources {
-		free(source.ReplicaSets, s.in.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Deployment)
+		deleteIfReplaced(source.ReplicaSets, s.in.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Deployment)
 	}
 	return found
 }
@@ -116,30 +159,56 @@ func (s *State) deleteMisadopted() (found bool) {
 //
 //guard:i1
 func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.RevisionStatus, err error) {
-	r, w := s.in.RestoredRevision(), s.in.Deployment(s.in.Restore.Color)
-	services, removed := s.servicesInBackup(r.Spec.Services)
-	approved := r.Services
-	r.Config, r.Services = s.in.Restore.Config, s.in.ServedPorts(r.Spec.Services)
-	for i, served := range r.Services { // the next diff has to show the ports of a Service that somebody has replaced meanwhile
-		j := slices.IndexFunc(approved, func(svc revision.Service) bool { return svc.Name == served.Name })
-		if j >= 0 && s.returns() && s.in.RevisionOfDeletedRelease.PortHashes[served.Name] != digest.Ports(served.Ports) {
-			r.Services[i] = approved[j]
-		}
-	}
-	for _, ref := range services {
-		if !v1alpha1.HasService(r.Spec.Services, ref.Name) {
-			r.Services = append(r.Services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(s.in.ApprovedPorts(ref))})
-		}
-	}
-	if restored, err = s.in.SealRevision(r, ""); err != nil {
+	content := s.in.RestoredRevision()
+	services, removed := s.servicesInBackup(content.Spec.Services)
+	content.Config = s.in.Restore.Config
+	content.Services = s.portsInBackup(content.Spec.Services, content.Services, services)
+	restored, err = s.in.SealRevision(content, "")
+	if err != nil {
 		return nil, to, err
 	}
+
+	deployment := s.in.Deployment(s.in.Restore.Color)
 	to = restored.Status()
-	to.Color, to.TemplateHash, to.Services, to.RemovedServices, to.PortHashes = s.in.Restore.Color, w.TemplateHash, services, removed, s.in.PortHashes(services)
-	if w.Restarts > 0 { // the next restart needs a larger number
-		to.Restart = &v1alpha1.RestartStatus{Number: w.Restarts, RequestTime: s.in.Timestamp(), CompletionTime: s.in.TimestampPtr()}
+	to.Color = s.in.Restore.Color
+	to.TemplateHash = deployment.TemplateHash
+	to.Services = services
+	to.RemovedServices = removed
+	to.PortHashes = s.in.PortHashes(services)
+	if deployment.Restarts > 0 { // the next restart needs a larger number
+		to.Restart = &v1alpha1.RestartStatus{
+			Number:         deployment.Restarts,
+			RequestTime:    s.in.Timestamp(),
+			CompletionTime: s.in.TimestampPtr(),
+		}
 	}
 	return restored, to, nil
+}
+
+// portsInBackup returns the Services of the restored revision with the ports that they have now. The spec of that revision
+// has the listed Services, with the approved ports. The routed Services also include all others that select a color.
+//
+//guard:i1
+func (s *State) portsInBackup(
+	listed []v1alpha1.ServiceRef, approved []revision.Service, routed []v1alpha1.RoutedService,
+) []revision.Service {
+	services := s.in.ServedPorts(listed)
+
+	// Somebody may have replaced a Service while there was no Release. The revision keeps the approved ports of that
+	// Service, so that the next diff shows the new ones.
+	for i, served := range services {
+		j := slices.IndexFunc(approved, func(svc revision.Service) bool { return svc.Name == served.Name })
+		if j >= 0 && s.returnsAfterDeletion() && s.in.RevisionOfDeletedRelease.PortHashes[served.Name] != digest.Ports(served.Ports) {
+			services[i] = approved[j]
+		}
+	}
+
+	for _, ref := range routed {
+		if !v1alpha1.HasService(listed, ref.Name) {
+			services = append(services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(s.in.ApprovedPorts(ref))})
+		}
+	}
+	return services
 }
 
 // servicesInBackup adds the Services that select a color to the approved ones. removed are those that people may delete.
@@ -149,19 +218,16 @@ func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (services []v1a
 	refs := slices.Clone(approved)
 	for i := range s.in.Services {
 		svc := &s.in.Services[i]
-		if svc.Owner != s.in.Release.Name || svc.Color != v1alpha1.Blue && svc.Color != v1alpha1.Green && !svc.SelectsBothColors || v1alpha1.HasService(refs, svc.Name) {
+		selectsAColor := svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.SelectsBothColors
+		if svc.Owner != s.in.Release.Name || !selectsAColor || v1alpha1.HasService(refs, svc.Name) {
 			continue
 		}
-		if refs = append(refs, v1alpha1.ServiceRef{Name: svc.Name, PreviewName: svc.Preview.Name}); svc.Deletable {
+		refs = append(refs, v1alpha1.ServiceRef{Name: svc.Name, PreviewName: svc.Preview.Name})
+		if svc.Deletable {
 			removed = append(removed, svc.Name)
 		}
 	}
 	slices.SortFunc(refs, func(a, b v1alpha1.ServiceRef) int { return cmp.Compare(a.Name, b.Name) }) // the cache has no order
 	slices.Sort(removed)
 	return v1alpha1.Routed(refs), removed
-}
-
-// recordRestore makes the revision from a backup active. It needs no observation, because the traffic has not moved.
-func (s *State) recordRestore(sw *v1alpha1.SwitchStatus) {
-	s.Active = &v1alpha1.ActiveStatus{RevisionStatus: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Timestamp(), CompletionTime: s.in.TimestampPtr()}
 }

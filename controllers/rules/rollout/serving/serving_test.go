@@ -17,7 +17,7 @@ import (
 )
 
 func TestForgettingDeletedServices(t *testing.T) {
-	step := func(p *Case, s *State) { s.forgetDeleted() }
+	step := func(p *Case, s *State) { s.forgetDeletedServices() }
 	tables.Step(t, All(WithAdminService, func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }), step, []Row{
 		{"it still exists", AsIs, NoEffect},
 		{"deleted with approval", ServiceGone, "-active.removedServices, -active.services.shop"},
@@ -29,7 +29,7 @@ func TestForgettingDeletedServices(t *testing.T) {
 }
 
 func TestRecordingAPromotion(t *testing.T) {
-	step := func(p *Case, s *State) { s.recordPromotion(p.Status.Switch) }
+	step := func(p *Case, s *State) { s.followPromotion(p.Status.Switch) }
 	tables.Step(t, All(Promoting, ActiveStored, func(p *Case) {
 		p.Status.Switch.To = RevisionIn(Green, "1")
 		p.Green, p.Status.Active.StartTime = Running("1"), *Ago(0)
@@ -41,7 +41,7 @@ func TestRecordingAPromotion(t *testing.T) {
 }
 
 func TestRecordingARollback(t *testing.T) {
-	step := func(p *Case, s *State) { s.recordRollback(p.Status.Switch) }
+	step := func(p *Case, s *State) { s.followRollback(p.Status.Switch) }
 	tables.Step(t, All(WithPrevious, ActiveStored, Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.RevisionStatus }), step, []Row{
 		{"the Services of the failed revision stay", WithAdminService,
 			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.observedSeconds, " +
@@ -55,7 +55,7 @@ func TestRecordingARollback(t *testing.T) {
 }
 
 func TestObservingTheActiveRevision(t *testing.T) {
-	step := func(p *Case, s *State) { s.observe() }
+	step := func(p *Case, s *State) { s.observeActiveRevision() }
 	tables.Step(t, All(WithPrevious, Observed), step, []Row{
 		{"it passes", liveCheck(v1alpha1.CheckPassed), "check live, event ReleaseFinished, active.completionTime=now, active.observedTime=now, +checks"},
 		{"an irreversible revision passes", Irreversible, "event ReleaseFinished, active.completionTime=now, active.observedTime=now"},
@@ -79,7 +79,7 @@ func TestObservingTheActiveRevision(t *testing.T) {
 }
 
 func TestWatchingAHalfFinishedPromotion(t *testing.T) {
-	step := func(p *Case, s *State) { s.observe() }
+	step := func(p *Case, s *State) { s.observeActiveRevision() }
 	tables.Step(t, All(WithCandidate, WithAdminService, Promoting, ShopSwitched), step, []Row{
 		{"it has time left", AsIs, "wake 4m59s"},
 		{"no deadline", func(p *Case) { p.Status.Switch.To.ProgressDeadlineSeconds = 0 }, NoEffect},
@@ -94,12 +94,12 @@ func TestWatchingAHalfFinishedPromotion(t *testing.T) {
 
 func TestRequestingARollback(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		if s.rollbackRequested() {
+		if s.rollBackIfRequested() {
 			return "started"
 		}
 		return causeOf(s)
 	}
-	failed := func(p *Case) { p.Status.Previous.Failed = true } // or restoreOnRequest would deploy it again
+	failed := func(p *Case) { p.Status.Previous.Failed = true } // or redeployPreviousIfRequested would deploy it again
 	tables.Answer(t, All(WithPrevious, failed, Requested(v1alpha1.RollbackAnnotation, "d1")), ask, []Row{
 		{"the target is healthy", AsIs, "started, switch Rollback green, event RollbackStarted"},
 		{"no active revision", NoActive, NoEffect},
@@ -116,7 +116,7 @@ func TestFailureWithoutARollbackTarget(t *testing.T) {
 	ask := func(p *Case, s *State) any {
 		h := s.watchPrevious()
 		s.out, s.Previous = effect.NewOutput(p.World), p.Release.Status.Previous.DeepCopy()
-		s.rollBack(failure{why: "failed"}, h)
+		s.rollBackIfThatHelps(failure{why: "failed"}, h)
 		return causeOf(s)
 	}
 	tables.Answer(t, All(WithPrevious, Observed, GreenDown, BlueDown, func(p *Case) { p.Status.Active.FailureTime = Ago(60) }), ask, []Row{
@@ -153,7 +153,7 @@ func counted(seconds time.Duration) func(*Case) {
 }
 
 func TestCountingObservedTime(t *testing.T) {
-	step := func(p *Case, s *State) { s.count() }
+	step := func(p *Case, s *State) { s.addObservedTime() }
 	const paused = "active.observedSeconds=30, -active.observedTime"
 	unclear := All(WithPrevious, recordedCheck(v1alpha1.CheckInconclusive), func(p *Case) { p.Status.Active.UnreadyTime = Ago(1) })
 	tables.Step(t, All(Observed, counted(10)), step, []Row{
@@ -175,7 +175,7 @@ func TestCountingObservedTime(t *testing.T) {
 }
 
 func TestFailureOfAnIrreversibleRevision(t *testing.T) {
-	step := func(p *Case, s *State) { s.reportIrreversible("failed") }
+	step := func(p *Case, s *State) { s.handleIrreversibleFailure("failed") }
 	tables.Step(t, All(Observed, WithCandidate), step, []Row{
 		{"the candidate is older than the failure", AsIs, "alarm Irreversible, active.failureTime=now"},
 		{"the candidate is newer", func(p *Case) { p.Status.Active.FailureTime = Ago(60) },
@@ -184,7 +184,7 @@ func TestFailureOfAnIrreversibleRevision(t *testing.T) {
 }
 
 func TestRetiringTheIdleColor(t *testing.T) {
-	step := func(p *Case, s *State) { s.retire(); s.scaleDownIdle(slotOf(p)) }
+	step := func(p *Case, s *State) { s.retirePreviousIfDue(); s.scaleDownIdleColor(idleUseOf(p)) }
 	tables.Step(t, func(p *Case) { p.Green = Running("0") }, step, []Row{
 		{"it is unused", AsIs, "Scale(green 0)"},
 		{"the delay starts", All(WithPrevious, func(p *Case) { p.Status.Active.ScaleDownDelaySeconds = 90 }),
@@ -207,7 +207,7 @@ func TestRetiringTheIdleColor(t *testing.T) {
 }
 
 func TestKeepingTheDeployments(t *testing.T) {
-	step := func(p *Case, s *State) { s.keepActive() }
+	step := func(p *Case, s *State) { s.scalePreviousDeployment(); s.syncActiveDeployment() }
 	tables.Step(t, WithPrevious, step, []Row{
 		{"nothing changed", AsIs, NoEffect},
 		{"no active revision", NoActive, NoEffect},
@@ -228,7 +228,7 @@ func TestKeepingTheDeployments(t *testing.T) {
 }
 
 func TestRecreatingTheActiveDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { s.recreate() }
+	step := func(p *Case, s *State) { s.recreateActiveDeployment() }
 	tables.Step(t, All(BlueGone, WithCopy, func(p *Case) { p.Status.Active.Config = SettingsOnly }), step, []Row{
 		{"from the spec", AsIs, "ApplyDeployment(blue r1 3)"},
 		{"a foreign object blocks a copy", ForeignCopy, NoEffect},
@@ -246,7 +246,7 @@ func restartOpen(p *Case) {
 }
 
 func TestRecordingARestart(t *testing.T) {
-	step := func(p *Case, s *State) { s.restart() }
+	step := func(p *Case, s *State) { s.trackRestart() }
 	byProgram := func(p *Case) { p.Release.Annotations, p.Blue.RestartRequest.User = nil, "reloader" }
 	tables.Step(t, Requested(v1alpha1.RestartAnnotation, "d1/1"), step, []Row{
 		{"a new request", AsIs, "event RestartStarted, wake 5m0s, +active.restart"},
@@ -275,7 +275,7 @@ func TestCancelingARestart(t *testing.T) {
 }
 
 func TestEndingAnOverlap(t *testing.T) {
-	step := func(p *Case, s *State) { s.endOverlap() }
+	step := func(p *Case, s *State) { s.endOverlapIfDue() }
 	tables.Step(t, All(EndpointsLag, SelectsBoth), step, []Row{
 		{"its time is over", AsIs, "switch EndOverlap blue"},
 		{"its time is not over", func(p *Case) { p.Status.Switch.OverlapSeconds = 20 }, "wake 18s"},
@@ -289,22 +289,22 @@ func TestEndingAnOverlap(t *testing.T) {
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
 var tables = Tables[*State](func(p *Case) *State {
-	flow := traffic.FromStatus(p.World)
-	flow.CompletedSwitch = p.Landed
-	s := FromStatus(p.World, flow)
+	services := traffic.FromStatus(p.World)
+	services.CompletedSwitch = p.Landed
+	s := FromStatus(p.World, services)
 	s.Active, s.Previous, s.Checks, s.RedeployingPrevious, s.SwitchRequest = p.Status.Active, p.Status.Previous, p.AfterSwitch, p.Restoring, p.Move
 	return &s
 })
 
-// slotOf is what stage candidate would say about the idle color.
-func slotOf(p *Case) effect.IdleColorUse {
-	slot := effect.IdleColorUse{Idle: Green}
+// idleUseOf is what stage candidate would say about the idle color.
+func idleUseOf(p *Case) effect.IdleColorUse {
+	idleUse := effect.IdleColorUse{Idle: Green}
 	if c := p.Status.Candidate; c != nil {
-		if slot.Candidate, slot.MayChange = c.Color, c.Halted == nil; c.Halted != nil {
-			slot.StoppedSince = c.Halted.Time.Time
+		if idleUse.Candidate, idleUse.MayChange = c.Color, c.Halted == nil; c.Halted != nil {
+			idleUse.StoppedSince = c.Halted.Time.Time
 		}
 	}
-	return slot
+	return idleUse
 }
 
 // causeOf returns the words of the first alarm that tell its cause from the other causes with the same reason.

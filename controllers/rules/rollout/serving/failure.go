@@ -1,0 +1,107 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// failure is why the active revision fails. The zero value means that it does not.
+type failure struct {
+	why string
+	// seenByKubernetes is true if Kubernetes reports the failure, and not a check. The failure then does not depend on
+	// the operator's network.
+	seenByKubernetes bool
+}
+
+// minRecoverySeconds is how long the previous revision has at least to become healthy again, before another revision
+// may take its place.
+const minRecoverySeconds = 600
+
+// rollBackIfThatHelps starts a rollback if the previous revision is healthier than the failed one. Otherwise the active
+// revision stays under observation, because it may recover, and so may the previous one. The observation ends without a
+// rollback when a newer revision waits, and the previous one did not recover within the progress deadline.
+//
+//guard:i3
+func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
+	active := s.Active
+	previous := s.Previous
+	if previous != nil && health.isBetterThan(found) {
+		s.startRollback(previous.RevisionStatus, found.why, "")
+		return
+	}
+	if active.FailureTime == nil {
+		active.FailureTime = s.in.TimestampPtr()
+	}
+	if previous == nil {
+		s.reportFailureWithoutPrevious(found.why)
+		return
+	}
+
+	deadline := active.FailureTime.Add(world.Seconds(max(active.ProgressDeadlineSeconds, minRecoverySeconds)))
+	previousMayRecover := s.in.DeploymentIsUnchanged(previous.RevisionStatus) && !s.in.HasPassed(deadline)
+	if previousMayRecover {
+		s.out.WakeBy(deadline)
+	}
+	newerRevisionWaits := active.RevisionHash != s.in.RevisionHash
+	switch {
+	case newerRevisionWaits && !previousMayRecover:
+		active.Failed = text.Clip(found.why, 1024)
+		s.endObservation()
+	case health.problem != "":
+		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", found.why).
+			Advise("A rollback would not help, because the previous revision in %s %s. "+
+				"The operator rolls back as soon as that changes. Check its Pods: %s",
+				previous.Color, health.problem, s.in.PodsCommand(previous.Color))
+	}
+}
+
+// reportFailureWithoutPrevious reports the failure of a first revision, or of the target of a rollback.
+//
+//guard:i3
+func (s *State) reportFailureWithoutPrevious(why string) {
+	alarm := s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", why)
+	if rolledBack := s.in.Release.Status.RolledBack; rolledBack.Undoable(s.in.Now) {
+		s.out.WakeBy(rolledBack.UndoDeadline.Time) // the advice changes
+		alarm.Advise("The operator never undoes a rollback by itself. If the other revision was better, undo the rollback: %s",
+			s.in.UndoCommand(rolledBack))
+		return
+	}
+	alarm.Advise("The operator cannot roll back, because there is no previous revision. Check the active Pods: %s",
+		s.in.PodsCommand(s.Active.Color))
+}
+
+// handleIrreversibleFailure reports the failure of an irreversible revision, and leaves the decision to people. If they
+// apply a revision after the failure, they have decided to roll forward. A revision from before the failure waits,
+// because its Pods would replace those of the rollback target.
+//
+//guard:i11
+func (s *State) handleIrreversibleFailure(why string) {
+	active := s.Active
+	if active.FailureTime == nil {
+		active.FailureTime = s.in.TimestampPtr()
+	}
+	candidate := s.in.Release.Status.Candidate
+	rollsForward := candidate != nil && candidate.StartTime.After(active.FailureTime.Time)
+	if rollsForward {
+		active.Failed = text.Clip(why, 1024)
+		active.FailureTime = nil
+		s.endObservation()
+		return
+	}
+	s.reportIrreversibleFailure(why)
+}
+
+// reportIrreversibleFailure reports a failure for which the operator would roll back, if the revision were not irreversible.
+func (s *State) reportIrreversibleFailure(why string) {
+	alarm := s.out.Alarm(v1alpha1.ReasonIrreversible, "%s", why)
+	if s.Previous == nil {
+		alarm.Advise("There is no previous revision for a rollback. Apply a fixed template")
+		return
+	}
+	alarm.Advise("The revision is marked irreversible, so the operator does not roll back automatically. "+
+		"Apply a fixed template, or roll back: %s", s.rollbackCommand())
+}

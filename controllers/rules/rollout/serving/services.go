@@ -1,0 +1,192 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// forgetDeletedServices removes a Service from the active revision if people deleted it with approval, or created it again
+// with other ports. Only the approval frees the name. Without it, the status keeps the hash of the approved ports, and the
+// Service selects nothing.
+//
+//guard:i1
+func (s *State) forgetDeletedServices() {
+	active := s.Active
+	if active == nil {
+		return
+	}
+	isGone := func(ref v1alpha1.RoutedService) bool {
+		svc := s.in.Service(ref.Name)
+		if svc == nil || !svc.Exists {
+			return slices.Contains(active.RemovedServices, ref.Name)
+		}
+		return !s.in.MayRoute(active, svc)
+	}
+	active.Services = slices.DeleteFunc(slices.Clone(active.Services), isGone)
+
+	maps.DeleteFunc(active.PortHashes, func(name, _ string) bool {
+		return !active.Routes(name) && slices.Contains(active.RemovedServices, name)
+	})
+	active.RemovedServices = slices.DeleteFunc(slices.Clone(active.RemovedServices), func(name string) bool {
+		return !active.Routes(name)
+	})
+}
+
+// routeNewServices routes new Services to the active color. People have not approved them, so they count as removed from
+// the active revision: they follow each switch, and their names are free again when somebody deletes them.
+//
+//guard:i1
+func (s *State) routeNewServices() {
+	active := s.Active
+	if active == nil || !s.mayRouteNewServices() {
+		return
+	}
+	var names []string
+	for _, ref := range s.in.Spec.Written.Services {
+		svc := s.in.Service(ref.Name)
+		if svc == nil || !svc.InIndex || !s.in.JoinsActiveRevision(active, svc) {
+			continue
+		}
+		if !active.Routes(ref.Name) {
+			if len(active.Services) >= world.ServiceLimit {
+				continue
+			}
+			active.Services = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref})
+			active.RemovedServices = append(active.RemovedServices, ref.Name)
+		}
+		names = append(names, ref.Name)
+	}
+	if len(names) > 0 {
+		s.requestSwitch(effect.SwitchRequest{
+			Reason:  v1alpha1.SwitchJoin,
+			To:      active.RevisionStatus,
+			Message: "The spec lists the new Service " + text.List(names),
+		})
+	}
+}
+
+// mayRouteNewServices reports whether the last switch is over, so that a switch for new Services can begin.
+//
+//guard:i1
+func (s *State) mayRouteNewServices() bool {
+	if s.isSwitching() || !s.traffic.IsFenced() {
+		return false
+	}
+	if s.traffic.IsOverlapping() || s.traffic.HasJustLeft(s.Active.Color.Other()) {
+		return false
+	}
+	// Without a ready Pod, the endpoints never follow the last switch.
+	awaitsEndpoints := !s.trafficIsSettled() && s.ReadyPods() > 0
+	return !awaitsEndpoints
+}
+
+// repairLimit is how many repairs there are within traffic.RepairWindow before the operator stops and
+// reports the Service. Otherwise it would fight another controller forever.
+const repairLimit = 3
+
+// repairDriftedServices restores selectors and ports that somebody changed, and routes Services that somebody created again.
+func (s *State) repairDriftedServices() {
+	if s.Active == nil || !s.trafficIsSettled() || !s.traffic.IsFenced() {
+		return
+	}
+	drifted := s.driftedServices()
+	if len(drifted) == 0 {
+		return
+	}
+	if repairs, firstExpiry := s.countRecentRepairs(); repairs >= repairLimit {
+		s.out.WakeBy(firstExpiry)
+		s.out.Block(v1alpha1.ReasonSelectorConflict, "Something keeps changing the selector or the ports of Service %s", drifted[0].Name).
+			Advise("Check that the webhook and the admission policies of Countersign are installed")
+		return
+	}
+	s.requestSwitch(effect.SwitchRequest{
+		Reason:  v1alpha1.SwitchRepair,
+		To:      s.Active.RevisionStatus,
+		Message: s.describeRepair(drifted[0]),
+	})
+}
+
+// describeRepair says what a repair restores, and who changed it. That can also be a slow process of the operator, which
+// still carried out a canceled switch.
+func (s *State) describeRepair(svc *world.Service) string {
+	if svc.Color == s.Active.Color && world.PortsDiffer(s.Active.Services, svc) {
+		return fmt.Sprintf("Somebody changed the ports of Service %s. The operator restores the approved ports", svc.Name)
+	}
+	who := "Somebody"
+	sw := s.traffic.Switch
+	wasCanceled := sw != nil && sw.CancelTime != nil
+	if wasCanceled && svc.Epoch == sw.Epoch && svc.Color == sw.To.Color {
+		who = fmt.Sprintf("The canceled switch of epoch %d", sw.Epoch)
+	}
+	return fmt.Sprintf("%s changed the selector of Service %s. The operator restores it to %s", who, svc.Name, s.Active.Color)
+}
+
+// driftedServices returns the Services of the active revision that somebody changed, or deleted and created again.
+func (s *State) driftedServices() []*world.Service {
+	var drifted []*world.Service
+	for i := range s.in.Services {
+		svc := &s.in.Services[i]
+		if s.Active.Routes(svc.Name) && s.serviceHasDrifted(svc) {
+			drifted = append(drifted, svc)
+		}
+	}
+	return drifted
+}
+
+// serviceHasDrifted reports whether somebody changed what the last switch wrote to a Service.
+func (s *State) serviceHasDrifted(svc *world.Service) bool {
+	if !s.in.MayWriteSelector(svc) {
+		return false
+	}
+	wrongColor := svc.Color != s.Active.Color && !s.traffic.ServiceOverlaps(svc)
+	recreatedOrReset := svc.Owner == "" || svc.Epoch < s.Active.Epoch
+	if wrongColor || recreatedOrReset {
+		return true
+	}
+	return world.PortsDiffer(s.Active.Services, svc) || s.in.SelectorMissesPods(svc.Selector, s.Active.Color)
+}
+
+// countRecentRepairs counts the repairs within traffic.RepairWindow, and says when the oldest of them stops counting.
+func (s *State) countRecentRepairs() (repairs int, firstExpiry time.Time) {
+	for _, entry := range s.traffic.History {
+		expiry := entry.Time.Add(traffic.RepairWindow)
+		if entry.Reason == v1alpha1.SwitchRepair && expiry.After(s.in.Now) {
+			repairs++
+			firstExpiry = expiry
+		}
+	}
+	return repairs, firstExpiry
+}
+
+// endOverlapIfDue makes the Services select only the active color, overlapSeconds after they began to select both.
+//
+//guard:i4
+func (s *State) endOverlapIfDue() {
+	sw := s.traffic.Switch
+	if s.Active == nil || sw == nil || sw.PatchTime == nil {
+		return
+	}
+	if s.isSwitching() || !s.traffic.IsOverlapping() {
+		return
+	}
+	if end := sw.PatchTime.Add(world.Seconds(sw.OverlapSeconds)); !s.in.HasPassed(end) {
+		s.out.WakeBy(end)
+		return
+	}
+	s.requestSwitch(effect.SwitchRequest{
+		Reason:  v1alpha1.SwitchEndOverlap,
+		To:      s.Active.RevisionStatus,
+		Message: fmt.Sprintf("The Services selected both colors for %d seconds (spec.overlapSeconds)", sw.OverlapSeconds),
+	})
+}
