@@ -55,7 +55,7 @@ func (c *covered) report(code *int) {
 	}
 	for what, problems := range map[string][]string{
 		"reason": compare(reasons("../../../api/v1alpha1/conditions.go"), c.reasons),
-		"notice": compare(constants("effect/events.go", "Notice"), c.notices),
+		"event":  compare(constants("effect/events.go", "Event"), c.notices),
 	} {
 		for _, p := range problems {
 			fmt.Printf("FAIL: %s %s\n", what, p)

@@ -10,9 +10,9 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
-// Every notice is explained, once.
+// Each Event is explained once.
 func TestEachEventIsExplained(t *testing.T) {
-	declared, explained := constants("effect/events.go", "Notice"), map[string]bool{}
+	declared, explained := constants("effect/events.go", "Event"), map[string]bool{}
 	for _, e := range effect.EventExplanations() {
 		if explained[e.Reason] {
 			t.Errorf("%s is explained twice", e.Reason)

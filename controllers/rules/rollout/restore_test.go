@@ -135,7 +135,7 @@ func TestRestore(t *testing.T) {
 			if early := append(decide("", 3), decide(found, 1)...); len(early) > 0 {
 				t.Errorf("the operator does %v too early", early)
 			}
-			if got := decide(found, 3); len(got) != 1 || got[0] != (effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: "shop-blue-1"}}) {
+			if got := decide(found, 3); len(got) != 1 || got[0] != deletionOfMisadopted("shop-blue-1") {
 				t.Errorf("the operator does %v", got)
 			}
 		},
@@ -152,7 +152,7 @@ func TestRestore(t *testing.T) {
 			if early := decide(1); len(early) > 0 {
 				t.Errorf("the operator does %v too early", early)
 			}
-			if got := decide(3); len(got) != 1 || got[0] != (effect.Delete{Ref: effect.Ref{Kind: effect.ReplicaSet, Name: "shop-mail-active-1"}}) {
+			if got := decide(3); len(got) != 1 || got[0] != deletionOfMisadopted("shop-mail-active-1") {
 				t.Errorf("the operator does %v", got)
 			}
 		},
@@ -176,4 +176,12 @@ func TestRestore(t *testing.T) {
 
 func madeFor(uid string, m *color) {
 	metav1.SetMetaDataAnnotation(&m.template.ObjectMeta, v1alpha1.OriginAnnotation, digest.Origin(uid))
+}
+
+// deletionOfMisadopted returns the deletion of a ReplicaSet that the wrong Deployment has adopted.
+func deletionOfMisadopted(replicaSet string) effect.Delete {
+	return effect.Delete{
+		Ref:     effect.Ref{Kind: effect.ReplicaSet, Name: replicaSet},
+		Because: "the wrong Deployment has adopted this ReplicaSet after a restore",
+	}
 }
