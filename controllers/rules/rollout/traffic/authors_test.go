@@ -47,9 +47,9 @@ func TestALateAttestationExcludesAReviewer(t *testing.T) {
 		w.Release.Status = v1alpha1.ReleaseStatus{Candidate: &v1alpha1.CandidateStatus{Digest: "d1"}, Reviews: []v1alpha1.PendingReview{pending}}
 		tc.change(w)
 		flow := FromStatus(w)
-		flow.review()
+		flow.updatePendingReviews()
 		stays := len(flow.PendingReviews) == 1 && slices.Contains(flow.PendingReviews[0].Authors, "alice")
-		atSwitch := flow.pendingReview("d1", nil, &approval.BreakGlassRequest{})
+		atSwitch := flow.newPendingReview("d1", nil, &approval.BreakGlassRequest{})
 		if stays == tc.counts || (ReviewOf(w, pending) != nil) != tc.counts || slices.Contains(atSwitch.Authors, "alice") == tc.counts {
 			t.Errorf("%s: the pending reviews are %+v, and a switch adds %+v", name, flow.PendingReviews, atSwitch)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// FinishForDeletion records how far a promotion got before the Release was deleted. It writes no Service.
+// FinishForDeletion notes in the status how far a promotion got before the Release was deleted. It writes no Service.
 //
 //guard:i17
 func FinishForDeletion(in *world.World) State {
@@ -19,25 +19,29 @@ func FinishForDeletion(in *world.World) State {
 	if sw == nil || !sw.Reason.Promotes() {
 		return t
 	}
-	if all, some := t.progress(sw); sw.PatchTime != nil {
-		t.settle(sw)
-	} else if all && some {
-		t.land(sw)
+	all, some := t.switchedServices(sw)
+	switch {
+	case sw.PatchTime != nil:
+		t.settleIfEndpointsFollow(sw)
+	case all && some:
+		t.completeSwitch(sw)
 	}
 	return t
 }
 
-// DrainedTime is until when a deletion waits, because nodes may still send traffic to the other color.
+// DrainedTime returns until when a deletion waits, because nodes may still send traffic to the other color. It can be zero.
 //
 //guard:i4
 func (t *State) DrainedTime() time.Time {
-	sw, until := t.Switch, t.forwardsUntil()
+	sw := t.Switch
+	until := t.forwardsUntil()
 	switch {
 	case sw == nil || !until.IsZero():
+		return until
 	case sw.Reason == v1alpha1.SwitchEndOverlap:
-		return sw.StartTime.Add(forwarding)
+		return sw.StartTime.Add(forwardingDelay)
 	case sw.InFlight() && sw.PatchTime != nil:
-		return sw.PatchTime.Add(forwarding) // the endpoints usually follow earlier
+		return sw.PatchTime.Add(forwardingDelay) // the endpoints usually follow earlier
 	}
-	return until
+	return time.Time{}
 }

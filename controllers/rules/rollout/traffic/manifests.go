@@ -16,10 +16,11 @@ import (
 // would get traffic.
 //
 //guard:i1
-func (t *State) IsNarrowingSelectors() bool { return t.narrows }
+func (t *State) IsNarrowingSelectors() bool { return t.narrowingSelectors }
 
-// oldPods returns the selector with which a Service reaches only the old Pods, or nil if it never selected them.
-func oldPods(adopted *v1alpha1.AdoptedStatus, svc *world.Service) map[string]string {
+// selectorOfOldPods returns the selector with which a Service reaches only the Pods of the adopted Deployment, or nil if it
+// never selected them.
+func selectorOfOldPods(adopted *v1alpha1.AdoptedStatus, svc *world.Service) map[string]string {
 	selector := adopted.Selector(svc.Name)
 	if selector == nil || adopted.PodTemplateHash == "" {
 		return selector
@@ -27,22 +28,27 @@ func oldPods(adopted *v1alpha1.AdoptedStatus, svc *world.Service) map[string]str
 	return servicespec.Join(selector, map[string]string{servicespec.HashLabel: adopted.PodTemplateHash})
 }
 
-// narrow makes a Service select only the old Pods, and reports whether that is still to do. It keeps its endpoints.
+// Before the first promotion, a Service selects the Pods of the adopted Deployment by labels that the candidate has too.
+// narrowSelectorIfNeeded adds the pod-template-hash of these old Pods to the selector, so the Service keeps its endpoints
+// and gets no new ones. It reports whether the Service still lacks that selector.
 //
 //guard:i1
-func (t *State) narrow(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool {
-	want := oldPods(adopted, svc)
-	if t.active != nil || want[servicespec.HashLabel] == "" || maps.Equal(svc.Selector, want) ||
-		svc.Unrouted || svc.Color != "" && svc.Color != v1alpha1.Adopted {
+func (t *State) narrowSelectorIfNeeded(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool {
+	narrowed := selectorOfOldPods(adopted, svc)
+	if t.active != nil || narrowed[servicespec.HashLabel] == "" {
 		return false
 	}
-	t.narrows = true
+	if maps.Equal(svc.Selector, narrowed) || svc.Unrouted || selectsBlueOrGreen(svc) {
+		return false
+	}
+
+	t.narrowingSelectors = true
 	switch {
 	case svc.Owner != "":
 		t.epoch = t.nextEpoch()
-		t.take(effect.TakeOwnership{Seen: svc.Seen(), Restore: want, Epoch: t.epoch})
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: narrowed, Epoch: t.epoch})
 	case svc.InIndex && svc.ForeignEndpoints == "":
-		t.take(effect.TakeOwnership{Seen: svc.Seen(), Restore: want})
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: narrowed})
 	}
 	return true
 }
@@ -52,13 +58,13 @@ func (t *State) narrow(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool
 func (t *State) followManifests() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
-		if pv := svc.Preview; !pv.Foreign && pv.Manifest.OperatorEntry > 0 {
-			t.out.DoLater(effect.DisownFields{Service: pv.Name, Entry: pv.Manifest.OperatorEntry})
+		if preview := svc.Preview; !preview.Foreign && preview.Manifest.OperatorEntry > 0 {
+			t.out.DoLater(effect.DisownFields{Service: preview.Name, Entry: preview.Manifest.OperatorEntry})
 		}
 		if svc.Owner != t.in.Release.Name || !t.in.NamesService(t.active, svc.Name) || t.takingOwnership {
 			continue
 		}
-		if selector := t.withOwnKeys(svc); !maps.Equal(selector, svc.Selector) {
+		if selector := t.selectorWithManifestKeys(svc); !maps.Equal(selector, svc.Selector) {
 			t.out.DoLater(effect.AlignSelector{Seen: svc.Seen(), With: selector})
 		} else if svc.Manifest.OperatorEntry > 0 {
 			t.out.DoLater(effect.DisownFields{Service: svc.Name, Entry: svc.Manifest.OperatorEntry})
@@ -66,21 +72,26 @@ func (t *State) followManifests() {
 	}
 }
 
-// withOwnKeys returns the selector of a routed Service with the keys of its manifest. It has none of them while
-// ports wait: Helm 3 sends nothing for a manifest that the Service matches, so it could not withdraw those ports.
-func (t *State) withOwnKeys(svc *world.Service) map[string]string {
-	if !t.active.Routes(svc.Name) || !svc.HasOwnerAndEpoch || svc.Color != t.active.Color || !t.in.Deployment(svc.Color).Exists || t.in.SelectorMissesPods(svc.Selector, svc.Color) {
+// selectorWithManifestKeys returns the selector that a Service of the active revision should have: the keys of the operator, and
+// each key of its manifest that the active Pods have. For any other Service, it returns the current selector.
+//
+// While new ports wait for their approval, the selector has no key of the manifest. Helm 3 sends nothing for a manifest that the
+// Service matches, so it could not withdraw those ports otherwise.
+func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
+	selectsActiveColor := t.active.Routes(svc.Name) && svc.HasOwnerAndEpoch && svc.Color == t.active.Color
+	if !selectsActiveColor || !t.in.Deployment(svc.Color).Exists || t.in.SelectorMissesPods(svc.Selector, svc.Color) {
 		return svc.Selector
 	}
-	_, ours := servicespec.Split(svc.Selector)
+	_, operatorKeys := servicespec.Split(svc.Selector)
 	if t.in.AwaitsPorts(svc) {
-		return ours
+		return operatorKeys
 	}
-	return servicespec.Join(t.in.SelectorKeysFor(svc.Manifest.Selector, svc.Color), ours)
+	return servicespec.Join(t.in.SelectorKeysFor(svc.Manifest.Selector, svc.Color), operatorKeys)
 }
 
-// keysAfter returns the keys of its manifest that a Service keeps in a switch.
-func (t *State) keysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[string]string {
+// manifestKeysAfter returns the keys of its manifest that a Service keeps in a switch. During an overlap, the Pods of both
+// colors must have them.
+func (t *State) manifestKeysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[string]string {
 	keys := t.in.SelectorKeysFor(svc.Manifest.Selector, sw.To.Color)
 	if sw.OverlapSeconds > 0 {
 		return t.in.SelectorKeysFor(keys, sw.To.Color.Other())
@@ -88,13 +99,15 @@ func (t *State) keysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[str
 	return keys
 }
 
-// orphan gives back a Service that the spec no longer names. An unrouted one must not get the candidate that way.
+// orphanService gives back a Service that the spec no longer names. If the operator has withheld the selector of its manifest,
+// the Service gets that selector again, unless an unrouted Service would then select the candidate.
 //
 //guard:i1
-func (t *State) orphan(svc *world.Service) {
-	a := effect.OrphanService{Seen: svc.Seen()}
-	if svc.SelectorIsWithheld() && !(svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)) {
-		a.Restore = svc.Manifest.Selector
+func (t *State) orphanService(svc *world.Service) {
+	orphan := effect.OrphanService{Seen: svc.Seen()}
+	wouldSelectCandidate := svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)
+	if svc.SelectorIsWithheld() && !wouldSelectCandidate {
+		orphan.Restore = svc.Manifest.Selector
 	}
-	t.out.DoLater(a)
+	t.out.DoLater(orphan)
 }

@@ -14,18 +14,26 @@ import (
 // with an overlap takes two steps: the Services first select both colors, and after
 // overlapSeconds only the target. Both colors run promoted revisions.
 
-// overlap is how many seconds a switch takes between these steps. It is 0 if the colors do not
-// change, if ports change, or if the Services already select both. It is also 0 if the previous color has no ready Pod or somebody
-// changed its Deployment.
+// overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports
+// change, or if the Services already select both colors. It is also 0 if the color that loses the traffic has no ready Pod, or
+// if somebody changed its Deployment.
 //
 //guard:i4
-func (t *State) overlap(m effect.SwitchRequest) int32 {
+func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
 	from := t.active
-	if from == nil || from.Color == m.To.Color || !t.in.DeploymentIsUnchanged(from.RevisionStatus) || t.in.Deployment(from.Color).Ready == 0 ||
-		slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return svc.SelectsBothColors || world.PortsDiffer(m.To.Services, &svc) }) {
+	if from == nil || from.Color == request.To.Color {
 		return 0
 	}
-	return max(from.OverlapSeconds, m.To.OverlapSeconds)
+	if !t.in.DeploymentIsUnchanged(from.RevisionStatus) || t.in.Deployment(from.Color).Ready == 0 {
+		return 0
+	}
+	preventsOverlap := func(svc world.Service) bool {
+		return svc.SelectsBothColors || world.PortsDiffer(request.To.Services, &svc)
+	}
+	if slices.ContainsFunc(t.in.Services, preventsOverlap) {
+		return 0
+	}
+	return max(from.OverlapSeconds, request.To.OverlapSeconds)
 }
 
 // ServiceOverlaps reports whether a Service selects both colors because the last switch has an overlap.
@@ -33,7 +41,8 @@ func (t *State) overlap(m effect.SwitchRequest) int32 {
 //guard:i4
 func (t *State) ServiceOverlaps(svc *world.Service) bool {
 	sw := t.Switch
-	return svc.SelectsBothColors && sw != nil && sw.CancelTime == nil && sw.OverlapSeconds > 0 && svc.Epoch == sw.Epoch
+	hasOverlap := sw != nil && sw.CancelTime == nil && sw.OverlapSeconds > 0
+	return hasOverlap && svc.SelectsBothColors && svc.Epoch == sw.Epoch
 }
 
 // IsOverlapping reports whether any Service selects both colors.

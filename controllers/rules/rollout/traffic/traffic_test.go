@@ -33,7 +33,7 @@ func TestReviewerOfABreakGlass(t *testing.T) {
 }
 
 func TestRecordingABreakGlass(t *testing.T) {
-	step := func(p *Case, s *State) { s.recordBreakGlass(p.Status.Switch, p.BreakGlass) }
+	step := func(p *Case, s *State) { s.storeBreakGlassUse(p.Status.Switch, p.BreakGlass) }
 	tables.Step(t, All(WithCandidate, WithBreakGlass, Promoting), step, []Row{
 		{"it needs a review", AsIs, "event BreakGlassUsed, +reviews, +switch.breakGlass, switch.message=..., switch.to.breakGlassID=use"},
 	})
@@ -129,7 +129,7 @@ func TestResumingASwitch(t *testing.T) {
 }
 
 func TestShiftingTraffic(t *testing.T) {
-	step := func(p *Case, s *State) { s.shift(p.Status.Switch, Noon) }
+	step := func(p *Case, s *State) { s.shiftTraffic(p.Status.Switch, Noon) }
 	tables.Step(t, All(WithAdminService, Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), step, []Row{
 		{"a promotion", AsIs, "ShiftTraffic(green Config Policies)"},
 		{"a promotion without policies", func(p *Case) { p.Policies = nil }, "ShiftTraffic(green Config Policies)"},
@@ -144,7 +144,7 @@ func TestPromotionCarriesItsPolicies(t *testing.T) {
 	p := Stable()
 	Promoting(p)
 	s := tables(p.Commit())
-	s.shift(p.Status.Switch, Noon)
+	s.shiftTraffic(p.Status.Switch, Noon)
 	if got := s.out.Actions[0].(effect.ShiftTraffic); len(got.Policies) != 1 {
 		t.Errorf("the switch has policies %v, want one", got.Policies)
 	}
@@ -152,7 +152,7 @@ func TestPromotionCarriesItsPolicies(t *testing.T) {
 
 func TestCancelingABreakGlass(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		s.cancel(p.Status.Switch)
+		s.cancelSwitch(p.Status.Switch)
 		return Says(p.Status.Switch.Message, "interrupted", "refused")
 	}
 	tables.Answer(t, All(Promoting, func(p *Case) {
@@ -169,7 +169,7 @@ func TestCancelingABreakGlass(t *testing.T) {
 }
 
 func TestRenumberingASwitch(t *testing.T) {
-	step := func(p *Case, s *State) { s.renumber(p.Status.Switch) }
+	step := func(p *Case, s *State) { s.renumberIfServiceChanged(p.Status.Switch) }
 	tables.Step(t, Promoting, step, []Row{
 		{"its epoch is unused", AsIs, NoEffect},
 		{"a Service has used its epoch", func(p *Case) { p.Services[0].Epoch = 2 }, "epoch=3, switch.epoch=3, switch.firstEpoch=2"},
@@ -200,7 +200,7 @@ func TestTrafficJustLeftAColor(t *testing.T) {
 }
 
 func TestLengthOfAnOverlap(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.overlap(effect.SwitchRequest{To: RevisionIn(Green, "2")}) }
+	ask := func(p *Case, s *State) any { return s.overlapSeconds(effect.SwitchRequest{To: RevisionIn(Green, "2")}) }
 	tables.Answer(t, All(WithCandidate, func(p *Case) { p.Status.Active.OverlapSeconds = 20 }), ask, []Row{
 		{"both colors are healthy", AsIs, "20"},
 		{"the first promotion", NoActive, "0"},
@@ -226,7 +226,7 @@ func TestServiceInAnOverlap(t *testing.T) {
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
 var tables = Tables[*State](func(p *Case) *State {
 	t := FromStatus(p.World)
-	t.Switch, t.active, t.requested = p.Status.Switch, p.Status.Active, p.Move != nil
+	t.Switch, t.active, t.switchIsRequested = p.Status.Switch, p.Status.Active, p.Move != nil
 	return &t
 })
 
