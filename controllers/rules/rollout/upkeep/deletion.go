@@ -20,12 +20,20 @@ import (
 // running until the last of them is deleted, whether before the Release or after it. It deletes the other
 // Deployment and the preview Services, but never an active Service.
 //
-// A pipeline may delete Releases, so what stays keeps the labels by which the admission policies protect it, and only
-// its owners change. It loses these labels only if a person has set v1alpha1.LeaveAnnotation, or before the first promotion.
+// A pipeline may delete Releases. So the objects that stay keep the labels by which the admission policies protect them, and only
+// their owners change. They lose these labels only if a person has set v1alpha1.LeaveAnnotation, or before the first promotion.
+//
+// For example, somebody deletes Release shop while Service shop selects blue, and green runs a candidate:
+//
+//	object                                     result
+//	Service shop                               stays as it is
+//	Deployment shop-blue, the workers          get Service shop as their owner
+//	the copies and ControllerRevision of blue  get the workloads that use them as their owners
+//	shop-green, shop-preview, the Jobs         are deleted
 //
 //guard:i17
-func PlanDeletion(in *world.World, flow traffic.State, active serving.State, cand candidate.State) State {
-	u := recorded(in, flow, active, cand)
+func PlanDeletion(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+	u := newState(in, services, active, cand)
 	u.cleanUp()
 	return u
 }
@@ -35,8 +43,14 @@ func (u *State) cleanUp() {
 	if !slices.Contains(u.in.Release.Finalizers, v1alpha1.Finalizer) {
 		return
 	}
+
+	// 1. Wait until only one color gets traffic, and no step runs.
 	if u.serving.Active != nil && u.traffic.IsOverlapping() { // the Services must not keep selecting both colors
-		u.SwitchRequest = &effect.SwitchRequest{Reason: v1alpha1.SwitchEndOverlap, To: u.serving.Active.RevisionStatus, Message: "Somebody deleted the Release"}
+		u.SwitchRequest = &effect.SwitchRequest{
+			Reason:  v1alpha1.SwitchEndOverlap,
+			To:      u.serving.Active.RevisionStatus,
+			Message: "Somebody deleted the Release",
+		}
 		return
 	}
 	if until := u.traffic.DrainedTime(); !u.in.HasPassed(until) {
@@ -47,78 +61,195 @@ func (u *State) cleanUp() {
 		u.deleteJobs()
 		return
 	}
-	guarded, waits := u.staysGuarded(), false
+
+	// 2. End the previews, and give back the Services that do not stay protected.
+	protected := u.staysProtected()
+	waitsForPods := false
 	for i := range u.in.Services {
 		svc := &u.in.Services[i]
 		if svc.Preview.Exists && !svc.Preview.Foreign {
 			u.out.Do(effect.EndPreview(svc.Preview))
 		}
-		switch a := u.serving.Active; {
-		case svc.Owner != u.in.Release.Name:
-		case guarded && (u.routed(*svc) || a.PromotedPorts()[svc.Name]+u.in.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""):
-			if u.routed(*svc) && a.Routes(svc.Name) && u.in.RevisionOfDeletedRelease.Digest != a.Digest && u.in.Namespace.Passed { // the ReleaseIndex needs the status
+		if svc.Owner != u.in.Release.Name {
+			continue
+		}
+		if protected && u.belongsToApplication(svc) {
+			if u.awaitsReleaseIndex(svc) {
 				u.out.WakeBy(u.in.Now.Add(world.PollInterval))
 				return
 			}
-		case !u.orphanService(svc):
-			waits = true
+			continue
+		}
+		orphaned := u.orphanServiceIfSafe(svc)
+		if !orphaned {
+			waitsForPods = true
 		}
 	}
 	u.out.DeleteUnusedPreviews()
-	var staying []v1alpha1.Color
-	var owners []effect.Ref
-	for _, c := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		w, services := u.in.Deployment(c), u.servicesOf(c)
-		active := u.serving.Active != nil && u.serving.Active.Color == c || u.in.Restore != nil && u.in.Restore.Color == c || u.in.RevisionOfDeletedRelease.Color == c
-		switch {
-		case w.Foreign:
-			staying = append(staying, c) // orphaned before
-		case !w.Exists:
-		case len(services) > 0 && (w.Replicas > 0 || active): // an idle color may have an unapproved template
-			ref, how := effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID}, "without protection"
-			if staying = append(staying, c); guarded {
-				owners, how = append(owners, ref), "and stays protected"
-			}
-			u.out.Do(effect.Orphan{Ref: ref, Owners: services, Guarded: guarded})
-			u.out.RecordWarningEvent(effect.EventApplicationKept, fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", w.Name, how, services[0].Name))
-		default:
-			u.out.Do(effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: w.Name, ResourceVersion: w.ResourceVersion}, Because: "somebody deleted the Release, and no Service needs this color"})
-		}
-	}
-	u.deleteConfig(staying, u.leaveParts(guarded), owners, guarded)
+
+	// 3. Give new owners to the objects that keep running, and delete the others.
+	stayingColors, protectedDeployments := u.leaveColors(protected)
+	stayingParts := u.leaveParts(protected)
+	u.leaveCopies(stayingColors, stayingParts, protectedDeployments, protected)
 	for _, source := range u.in.FormerSources {
 		u.out.Do(effect.NewOrphanSource(source, u.serving.Active))
 	}
 	u.deleteJobs()
-	u.leaveRevisions(owners)
-	if !waits {
+	u.leaveRevisions(protectedDeployments)
+
+	if !waitsForPods {
 		u.out.Do(effect.RemoveFinalizer{})
 	}
 }
 
-// staysGuarded reports whether the application stays protected without its Release. It does from the first promotion
-// until it has no routed Service any more, or a person makes it leave. A Release that has only just returned has no
-// active revision yet, and must not free what the earlier one has left.
+// staysProtected reports whether the application stays protected without its Release. It does from the first promotion
+// until it has no routed Service any more, or a person ends the protection. A Release that somebody has just created again has no
+// active revision yet, and must not end the protection of what the earlier Release has left.
 //
 //guard:i17
-func (u *State) staysGuarded() bool {
-	promoted := u.serving.Active != nil || u.in.Restore != nil || u.in.RevisionOfDeletedRelease.Digest != ""
-	return u.in.LeaveRequester() == "" && (u.in.HasNoServices() || promoted && slices.ContainsFunc(u.in.Services, u.routed))
+func (u *State) staysProtected() bool {
+	if u.in.LeaveRequester() != "" {
+		return false
+	}
+	if u.in.HasNoServices() {
+		return true
+	}
+	wasPromoted := u.serving.Active != nil || u.in.Restore != nil || u.in.RevisionOfDeletedRelease.Digest != ""
+	return wasPromoted && slices.ContainsFunc(u.in.Services, u.isRouted)
 }
 
-// routed reports whether a Service of the Release selects a color.
-func (u *State) routed(svc world.Service) bool {
+// isRouted reports whether a Service of the Release selects a color.
+func (u *State) isRouted(svc world.Service) bool {
 	return svc.Owner == u.in.Release.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.SelectsBothColors)
 }
 
-// leaveRevisions gives the stored revision that runs to its Deployments, so that a Release that returns finds it. It
-// deletes the others. Without an active revision, the Release has only those that an earlier one has left.
+// belongsToApplication reports whether a Service selects a color, or people have approved it with the revision that keeps running.
+//
+//guard:i17
+func (u *State) belongsToApplication(svc *world.Service) bool {
+	wasApproved := u.serving.Active.PromotedPorts()[svc.Name] != "" || u.in.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""
+	return u.isRouted(*svc) || wasApproved
+}
+
+// The ReleaseIndex keeps the active revision of a deleted Release, and copies it from the status. awaitsReleaseIndex reports whether
+// a Service of that revision needs the Release to stay, because the ReleaseIndex does not have the revision yet.
+//
+//guard:i17
+func (u *State) awaitsReleaseIndex(svc *world.Service) bool {
+	active := u.serving.Active
+	if !u.isRouted(*svc) || !active.Routes(svc.Name) {
+		return false
+	}
+	return u.in.RevisionOfDeletedRelease.Digest != active.Digest && u.in.Namespace.Passed
+}
+
+// leaveColors gives the Deployment of each color to the Services that need it, or else deletes it. It returns the colors that
+// keep running, and those of their Deployments that stay protected.
+//
+//guard:i17
+func (u *State) leaveColors(protected bool) (staying []v1alpha1.Color, protectedDeployments []effect.Ref) {
+	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		deployment := u.in.Deployment(color)
+		services := u.servicesOf(color)
+		// An idle color without Pods does not stay, because it may have an unapproved template.
+		keepsRunning := len(services) > 0 && (deployment.Replicas > 0 || u.hasPromotedRevision(color))
+
+		switch {
+		case deployment.Foreign:
+			staying = append(staying, color) // orphaned before
+		case !deployment.Exists:
+		case keepsRunning:
+			staying = append(staying, color)
+			ref := effect.Ref{Kind: effect.Deployment, Name: deployment.Name, UID: deployment.UID}
+			how := "without protection"
+			if protected {
+				protectedDeployments = append(protectedDeployments, ref)
+				how = "and stays protected"
+			}
+			u.out.Do(effect.Orphan{Ref: ref, Owners: services, Guarded: protected})
+			u.out.RecordWarningEvent(effect.EventApplicationKept,
+				fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", deployment.Name, how, services[0].Name))
+		default:
+			u.out.Do(effect.Delete{
+				Ref:     effect.Ref{Kind: effect.Deployment, Name: deployment.Name, ResourceVersion: deployment.ResourceVersion},
+				Because: "somebody deleted the Release, and no Service needs this color",
+			})
+		}
+	}
+	return staying, protectedDeployments
+}
+
+// hasPromotedRevision reports whether a color has the active revision of this Release, of its backup, or of an earlier Release
+// with the same name.
+//
+//guard:i17
+func (u *State) hasPromotedRevision(color v1alpha1.Color) bool {
+	isActive := u.serving.Active != nil && u.serving.Active.Color == color
+	isRestored := u.in.Restore != nil && u.in.Restore.Color == color
+	return isActive || isRestored || u.in.RevisionOfDeletedRelease.Color == color
+}
+
+// servicesOf returns the Services that keep a color running: those that reach it, and those of its active revision.
+//
+//guard:i17
+func (u *State) servicesOf(color v1alpha1.Color) (services []effect.Ref) {
+	active := u.serving.Active
+	isActiveColor := active != nil && active.Color == color
+	for i := range u.in.Services {
+		svc := &u.in.Services[i]
+		belongsToRevision := isActiveColor && svc.Exists && active.Routes(svc.Name)
+		if u.in.ServiceReaches(svc, color) || belongsToRevision {
+			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
+		}
+	}
+	for i := range u.in.OrphanedServices {
+		svc := &u.in.OrphanedServices[i]
+		if isActiveColor && svc.Color == color {
+			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
+		}
+	}
+	return services
+}
+
+// leaveCopies gives each copy to the remaining colors and parts that use it. The active revision can have more copies, for
+// example for its checks, and those go to the protected Deployments. It deletes the others.
+func (u *State) leaveCopies(colors []v1alpha1.Color, parts []world.Part, protectedDeployments []effect.Ref, protected bool) {
+	active := u.serving.Active
+	for _, have := range u.in.Config.Copies {
+		owners := u.partsUsing(have.ConfigRef, parts)
+		for _, color := range colors {
+			if slices.Contains(u.in.References(color), have.ConfigRef) {
+				deployment := u.in.Deployment(color)
+				owners = append(owners, effect.Ref{Kind: effect.Deployment, Name: deployment.Name, UID: deployment.UID})
+			}
+		}
+		isThisCopy := func(c v1alpha1.ConfigCopy) bool { return c.Copy == have.Name }
+		revisionMayNeedIt := active == nil || slices.ContainsFunc(active.Config, isThisCopy)
+		if len(owners) == 0 && revisionMayNeedIt {
+			owners = protectedDeployments
+		}
+
+		switch {
+		case have.Foreign:
+		case len(owners) > 0:
+			u.out.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: owners, Guarded: protected})
+		default:
+			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "somebody deleted the Release, and no Pod keeps using this copy"})
+		}
+	}
+}
+
+// leaveRevisions gives the ControllerRevision of the running revision to its Deployments, so that a new Release with the same name
+// finds it. It deletes the others. A Release without an active revision has only those that an earlier Release has left, so all stay.
 func (u *State) leaveRevisions(owners []effect.Ref) {
-	a, sw := u.serving.Active, u.traffic.SwitchInFlight()
-	for _, o := range u.in.Revisions {
-		ref := effect.Ref{Kind: effect.ControllerRevision, Name: o.Name, UID: o.UID}
-		stores := func(digest string) bool { return o.Name == revision.ObjectName(u.in.Release.Name, digest) }
-		if len(owners) > 0 && (a == nil || stores(a.Digest) || sw != nil && stores(sw.To.Digest)) {
+	active := u.serving.Active
+	sw := u.traffic.SwitchInFlight()
+	for _, object := range u.in.Revisions {
+		ref := effect.Ref{Kind: effect.ControllerRevision, Name: object.Name, UID: object.UID}
+		stores := func(digest string) bool { return object.Name == revision.ObjectName(u.in.Release.Name, digest) }
+		isTargetOfSwitch := sw != nil && stores(sw.To.Digest)
+		keepsRunning := active == nil || stores(active.Digest) || isTargetOfSwitch
+		if len(owners) > 0 && keepsRunning {
 			u.out.Do(effect.Orphan{Ref: ref, Owners: owners, Guarded: true})
 		} else {
 			u.out.Do(effect.Delete{Ref: ref, Because: "somebody deleted the Release, and this revision does not keep running"})
@@ -126,66 +257,26 @@ func (u *State) leaveRevisions(owners []effect.Ref) {
 	}
 }
 
-// Reclaim returns the writes with which a Release that returns takes its objects from their Services. Otherwise Kubernetes
-// would delete the active Pods with a Service. The objects then have no owners, like those of a backup. The restored
-// color comes last, so that a crash repeats all writes. Workers and CronJobs get new owners when they follow the revision.
+// Somebody can create a deleted Release again. Reclaim returns the writes with which the new Release takes its objects from their
+// Services. Otherwise Kubernetes would delete the active Pods with a Service. The objects then have no owners, like those of a backup.
+//
+// The restored color comes last, so that a crash repeats all writes. Workers and CronJobs get new owners when they follow the revision.
 //
 //guard:i17
-func Reclaim(w *world.World) (actions []effect.Action) {
-	if !w.Deployment(w.Restore.Color).OwnedByServices {
+func Reclaim(in *world.World) (actions []effect.Action) {
+	if !in.Deployment(in.Restore.Color).OwnedByServices {
 		return nil
 	}
-	for _, have := range w.Config.Copies {
+	for _, have := range in.Config.Copies {
 		if !have.Foreign {
 			actions = append(actions, effect.Orphan{Ref: effect.CopyRef(have), Guarded: true})
 		}
 	}
-	for _, c := range []v1alpha1.Color{w.Restore.Color.Other(), w.Restore.Color} {
-		if d := w.Deployment(c); d.OwnedByServices && !d.Foreign {
-			actions = append(actions, effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: d.Name, UID: d.UID}, Guarded: true})
+	for _, color := range []v1alpha1.Color{in.Restore.Color.Other(), in.Restore.Color} {
+		if deployment := in.Deployment(color); deployment.OwnedByServices && !deployment.Foreign {
+			ref := effect.Ref{Kind: effect.Deployment, Name: deployment.Name, UID: deployment.UID}
+			actions = append(actions, effect.Orphan{Ref: ref, Guarded: true})
 		}
 	}
 	return actions
-}
-
-// servicesOf returns the Services that keep a color running: those that reach it, and those of its active revision.
-//
-//guard:i17
-func (u *State) servicesOf(c v1alpha1.Color) (services []effect.Ref) {
-	a := u.serving.Active
-	active := a != nil && a.Color == c
-	for i := range u.in.Services {
-		if svc := &u.in.Services[i]; u.in.ServiceReaches(svc, c) || active && svc.Exists && a.Routes(svc.Name) {
-			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
-		}
-	}
-	for i := range u.in.OrphanedServices {
-		if svc := &u.in.OrphanedServices[i]; active && svc.Color == c {
-			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
-		}
-	}
-	return services
-}
-
-// deleteConfig leaves the copies that remaining Deployments use to these. The active revision can have more copies, for
-// example for its checks, and those go to owners. It deletes the others.
-func (u *State) deleteConfig(staying []v1alpha1.Color, parts []world.Part, owners []effect.Ref, guarded bool) {
-	for _, have := range u.in.Config.Copies {
-		users := u.partsUsing(have.ConfigRef, parts)
-		for _, c := range staying {
-			if w := u.in.Deployment(c); slices.Contains(u.in.References(c), have.ConfigRef) {
-				users = append(users, effect.Ref{Kind: effect.Deployment, Name: w.Name, UID: w.UID})
-			}
-		}
-		if a := u.serving.Active; len(users) == 0 && (a == nil || slices.ContainsFunc(a.Config, func(c v1alpha1.ConfigCopy) bool { return c.Copy == have.Name })) {
-			users = owners
-		}
-		switch {
-		case have.Foreign:
-		case len(users) > 0:
-			u.out.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: users, Guarded: guarded})
-		default:
-			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "somebody deleted the Release, and no Pod keeps using this copy"})
-		}
-	}
 }

@@ -12,31 +12,35 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// keepParts adds the writes of the workers and CronJobs. They wait for the end of a switch, so that no switch waits for them.
+// addOutputOfParts adds what package parts has decided for the workers and CronJobs. Their writes wait until a switch has
+// patched its Services, so that no switch waits for them.
 //
 //guard:i19
-func (u *State) keepParts() {
-	parts := u.serving.Parts
+func (u *State) addOutputOfParts() {
+	parts := u.serving.Parts.Output()
 	if u.traffic.PatchingSwitch() == nil {
-		u.out.Actions = append(u.out.Actions, parts.Output().Actions...)
+		u.out.Actions = append(u.out.Actions, parts.Actions...)
 	}
-	u.out.Events, u.out.Waits = append(u.out.Events, parts.Output().Events...), append(u.out.Waits, parts.Output().Waits...)
-	u.out.WakeBy(parts.Output().WakeAt)
+	u.out.Events = append(u.out.Events, parts.Events...)
+	u.out.Waits = append(u.out.Waits, parts.Waits...)
+	u.out.WakeBy(parts.WakeAt)
 }
 
 // leaveParts keeps the workers and CronJobs of a deleted Release running for as long as the application exists. That is
 // while it has a Service or, if it never had one, while the part has its source. It returns the parts that stay.
 //
 //guard:i17
-func (u *State) leaveParts(guarded bool) (staying []world.Part) {
-	a, color := u.serving.Active, u.in.RevisionOfDeletedRelease.Color
-	if a != nil {
-		color = a.Color
+func (u *State) leaveParts(protected bool) (staying []world.Part) {
+	active := u.serving.Active
+	color := u.in.RevisionOfDeletedRelease.Color
+	if active != nil {
+		color = active.Color
 	} else if u.in.Restore != nil {
 		color = u.in.Restore.Color
 	}
+
 	for _, have := range u.in.Parts {
-		orphan := effect.Orphan{Ref: refOf(have), Part: true, Guarded: guarded}
+		orphan := effect.Orphan{Ref: refOf(have), Part: true, Guarded: protected}
 		if color != "" && have.Hash != "" {
 			orphan.Owners = u.servicesOf(color)
 			if source := u.in.SourceOfPart(have.ID.Name); u.in.HasNoServices() && source.Name != "" {
@@ -45,7 +49,7 @@ func (u *State) leaveParts(guarded bool) (staying []world.Part) {
 		}
 		switch {
 		case have.Foreign || !have.Exists:
-		case !have.Labeled, a == nil && u.in.HasNoServices():
+		case !have.Labeled, active == nil && u.in.HasNoServices():
 			staying = append(staying, have) // an earlier Release has left it
 		case len(orphan.Owners) > 0:
 			staying = append(staying, have)
@@ -57,12 +61,14 @@ func (u *State) leaveParts(guarded bool) (staying []world.Part) {
 	return staying
 }
 
-// partsUsing returns the parts that become the owners of a copy. If only older Pods or Jobs use it, it stays with all of them.
+// partsUsing returns the parts that become the owners of a copy. If only older Pods or Jobs use the copy, all staying parts own it.
 func (u *State) partsUsing(ref v1alpha1.ConfigRef, staying []world.Part) []effect.Ref {
 	var users, all []effect.Ref
-	for _, have := range staying {
-		if all = append(all, refOf(have)); slices.ContainsFunc(configcopy.Sources(have.Template), func(s configcopy.Source) bool { return s.ConfigRef == ref }) {
-			users = append(users, refOf(have))
+	isThisCopy := func(source configcopy.Source) bool { return source.ConfigRef == ref }
+	for _, part := range staying {
+		all = append(all, refOf(part))
+		if slices.ContainsFunc(configcopy.Sources(part.Template), isThisCopy) {
+			users = append(users, refOf(part))
 		}
 	}
 	if len(users) == 0 && slices.Contains(u.in.PartCopies, ref) {
@@ -71,6 +77,6 @@ func (u *State) partsUsing(ref v1alpha1.ConfigRef, staying []world.Part) []effec
 	return users
 }
 
-func refOf(p world.Part) effect.Ref {
-	return effect.Ref{Kind: p.ID.ObjectKind(), Name: p.Name, UID: p.UID}
+func refOf(part world.Part) effect.Ref {
+	return effect.Ref{Kind: part.ID.ObjectKind(), Name: part.Name, UID: part.UID}
 }

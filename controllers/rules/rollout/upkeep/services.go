@@ -15,30 +15,32 @@ import (
 // podsEndWithin is how long a deletion waits for Pods. Afterwards their Services keep the operator's selector.
 const podsEndWithin = 5 * time.Minute
 
-// orphanService gives a Service back, and reports whether it does. If it was never routed to a color, it gets its own
+// orphanServiceIfSafe gives a Service back, and reports whether it does. If the Service was never routed to a color, it gets its own
 // selector again. That has to wait until no unapproved Pod with the same labels runs.
 //
 //guard:i1
-func (u *State) orphanService(svc *world.Service) bool {
-	a := effect.OrphanService{Seen: svc.Seen()}
-	limit := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
+func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
+	orphan := effect.OrphanService{Seen: svc.Seen()}
+	deadline := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
 	switch {
 	case !svc.SelectorIsWithheld():
-	case !u.runsUnapproved(v1alpha1.Blue) && !u.runsUnapproved(v1alpha1.Green):
-		a.Restore = svc.Manifest.Selector
-	case !u.in.HasPassed(limit):
-		u.out.WakeBy(limit)
+	case !u.mayRunUnapprovedPods(v1alpha1.Blue) && !u.mayRunUnapprovedPods(v1alpha1.Green):
+		orphan.Restore = svc.Manifest.Selector
+	case !u.in.HasPassed(deadline):
+		u.out.WakeBy(deadline)
 		return false
 	}
-	u.out.Do(a)
+	u.out.Do(orphan)
 	return true
 }
 
-// runsUnapproved reports whether a color other than the active one has a Pod that can get traffic, or can start one.
-func (u *State) runsUnapproved(c v1alpha1.Color) bool {
-	w, active := u.in.Deployment(c), u.serving.Active
-	if w.Foreign || active != nil && active.Color == c {
+// mayRunUnapprovedPods reports whether a color other than the active one has a Pod that can get traffic, or can start one.
+func (u *State) mayRunUnapprovedPods(color v1alpha1.Color) bool {
+	deployment := u.in.Deployment(color)
+	isActiveColor := u.serving.Active != nil && u.serving.Active.Color == color
+	if deployment.Foreign || isActiveColor {
 		return false
 	}
-	return w.Exists || slices.ContainsFunc(w.Pods, func(p world.Pod) bool { return !p.Ended && (p.Ready || !p.Terminating) })
+	canGetTraffic := func(pod world.Pod) bool { return !pod.Ended && (pod.Ready || !pod.Terminating) }
+	return deployment.Exists || slices.ContainsFunc(deployment.Pods, canGetTraffic)
 }

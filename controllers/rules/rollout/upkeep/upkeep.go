@@ -5,20 +5,17 @@
 // Secrets, ControllerRevisions, Jobs and old votes. Deleting a Release must not end its traffic, so the stage
 // also hands the running application over to its Services.
 //
-//	Plan     restores what the revisions in the status need, and deletes the rest
-//	Remove   cleans up after a deleted Release, and makes its Services the owners of the application
-//	Reclaim  takes the application from its Services, if somebody creates the Release again
+//	Plan          restores what the revisions in the status need, and deletes the rest
+//	PlanDeletion  cleans up after a deleted Release, and makes its Services the owners of the application
+//	Reclaim       takes the application from its Services, if somebody creates the Release again
 package upkeep
 
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -34,52 +31,66 @@ type State struct {
 	in  *world.World
 	out effect.Output
 
-	// outdated are the Secrets with other values than the active revision uses.
-	outdated []string
+	// outdatedSecrets are the Secrets with other values than the active revision uses.
+	outdatedSecrets []string
 	// SwitchRequest is the switch that a deletion waits for, or nil.
 	SwitchRequest *effect.SwitchRequest
 
+	// These are the results of the earlier stages.
 	traffic   traffic.State
 	serving   serving.State
 	candidate candidate.State
 }
 
-func recorded(in *world.World, flow traffic.State, active serving.State, cand candidate.State) State {
-	return State{in: in, out: effect.NewOutput(in), traffic: flow, serving: active, candidate: cand, outdated: in.Release.Status.OutdatedSecrets}
+func newState(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+	return State{
+		in:              in,
+		out:             effect.NewOutput(in),
+		outdatedSecrets: in.Release.Status.OutdatedSecrets,
+		traffic:         services,
+		serving:         active,
+		candidate:       cand,
+	}
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
 func (u *State) Output() effect.Output { return u.out }
 
 // FillStatus sets the fields of the status that this stage owns.
-func (u *State) FillStatus(st *v1alpha1.ReleaseStatus) {
-	st.OutdatedSecrets = u.outdated
+func (u *State) FillStatus(status *v1alpha1.ReleaseStatus) {
+	status.OutdatedSecrets = u.outdatedSecrets
 }
 
-// Plan restores what the recorded revisions need, and deletes what none of them needs.
-func Plan(in *world.World, flow traffic.State, active serving.State, cand candidate.State, ruling gate.State) State {
-	u := recorded(in, flow, active, cand)
-	var st v1alpha1.ReleaseStatus
-	flow.FillStatus(&st)
-	active.FillStatus(&st)
-	cand.FillStatus(&st)
-	ruling.FillStatus(&st)
+// Plan restores what the revisions in the new status need, and deletes what none of them needs.
+func Plan(in *world.World, services traffic.State, active serving.State, cand candidate.State, votes gate.State) State {
+	u := newState(in, services, active, cand)
+	var status v1alpha1.ReleaseStatus
+	services.FillStatus(&status)
+	active.FillStatus(&status)
+	cand.FillStatus(&status)
+	votes.FillStatus(&status)
+
 	if u.in.RefusedWrite != "" {
 		u.out.Alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.in.RefusedWrite)
 	}
-	for _, r := range u.running() {
-		u.keepCopies(r)
-	}
-	u.rotate()
-	u.reportSecrets()
-	u.restartIdle()
-	u.deleteOutdatedPods()
-	u.collect(&st)
-	u.deleteJobs()
-	u.deleteRevisions(st.Digests()...)
-	u.sweep(&st, ruling.BreakGlass)
-	u.keepParts()
 
+	// Keep the revisions able to run.
+	for _, running := range u.runningRevisions() {
+		u.restoreCopies(running)
+	}
+	u.rotateSecrets()
+	u.warnOfOutdatedSecrets()
+	u.warnOfUnapprovedRotations()
+	u.restartIdleColorIfRequested()
+
+	// Delete what no revision needs.
+	u.deleteOutdatedPods()
+	u.deleteUnusedCopies(&status)
+	u.deleteJobs()
+	u.deleteRevisions(status.Digests()...)
+	u.freeSlotsIfScarce(&status, votes.BreakGlass)
+
+	u.addOutputOfParts()
 	u.warnOfSelectors()
 	return u
 }
@@ -90,97 +101,113 @@ func (u *State) warnOfSelectors() {
 		u.out.Warn("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", u.in.SharedBudget).
 			Advise("Give it a whole number in maxUnavailable instead, such as 1")
 	}
-	switch a := u.in.Autoscaler; {
-	case a.Name == "":
+
+	hpa := u.in.Autoscaler
+	switch {
+	case hpa.Name == "":
 		return
-	case a.ScalesReleaseWithoutReplicas:
-		u.out.Warn("HorizontalPodAutoscaler %s cannot read the scale of the Release, because spec.replicas is unset", a.Name).
+	case hpa.ScalesReleaseWithoutReplicas:
+		u.out.Warn("HorizontalPodAutoscaler %s cannot read the scale of the Release, because spec.replicas is unset", hpa.Name).
 			Advise("Set it once: kubectl scale release %s -n %s --replicas=%d", u.in.Release.Name, u.in.Release.Namespace, u.in.Replicas())
-	case a.Ignored:
-		u.out.Warn("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", a.Name).
+	case hpa.Ignored:
+		u.out.Warn("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", hpa.Name).
 			Advise("Remove that field, or make Release %s its scaleTargetRef", u.in.Release.Name)
 	default:
-		u.out.Warn("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", a.Name).
+		u.out.Warn("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", hpa.Name).
 			Advise("Set spec.replicas in the Release, and make Release %s its scaleTargetRef", u.in.Release.Name)
 	}
 	u.out.WakeBy(u.in.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
 }
 
 // deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. Somebody changed or
-// created them while an admission policy was missing. A backup can also have a Pod without its ReplicaSet, for which
-// the candidate would wait forever.
+// created them while an admission policy was missing.
 func (u *State) deleteOutdatedPods() {
-	for _, r := range u.running() {
-		u.deleteOutdatedPod(r)
+	for _, running := range u.runningRevisions() {
+		u.deleteOutdatedPod(running)
 	}
-	if c := u.candidate.Status; u.serving.Previous == nil && u.candidate.MayChangeIdleColor() && u.in.Deployment(c.Color).OutdatedPod(world.Pod.HasNoOwner) != nil {
-		u.deleteOutdatedPod(v1alpha1.RevisionStatus{Color: c.Color, TemplateHash: c.TemplateHash})
+
+	// A backup can also have a Pod without its ReplicaSet, for which the candidate would wait forever.
+	if u.serving.Previous != nil || !u.candidate.MayChangeIdleColor() {
+		return
+	}
+	cand := u.candidate.Status
+	if u.in.Deployment(cand.Color).OutdatedPod(world.Pod.HasNoOwner) != nil {
+		u.deleteOutdatedPod(v1alpha1.RevisionStatus{Color: cand.Color, TemplateHash: cand.TemplateHash})
 	}
 }
 
-// deleteOutdatedPod deletes one Pod. If that is ready, it may be all that serves, so the others have to be
-// ready as well.
+// deleteOutdatedPod deletes one Pod. A ready Pod may be the only one that serves, so the operator deletes it only if the
+// Deployment has all its ready Pods.
 //
 //guard:i1
 func (u *State) deleteOutdatedPod(content v1alpha1.RevisionStatus) {
-	w := u.in.Deployment(content.Color)
-	if !u.in.DeploymentIsUnchanged(content) || w.Paused || !w.StatusIsCurrent || w.Total != w.Updated {
+	deployment := u.in.Deployment(content.Color)
+	if !u.in.DeploymentIsUnchanged(content) || deployment.Paused || !deployment.StatusIsCurrent || deployment.Total != deployment.Updated {
 		return // the Deployment itself is about to replace Pods
 	}
-	pod := w.OutdatedPod(func(pod world.Pod) bool {
-		return !pod.Terminating && !pod.Ended && (!pod.Ready || w.Ready >= w.Replicas)
+	pod := deployment.OutdatedPod(func(pod world.Pod) bool {
+		return !pod.Terminating && !pod.Ended && (!pod.Ready || deployment.Ready >= deployment.Replicas)
 	})
 	if pod == nil {
 		return
 	}
 	u.out.Delete(effect.Pod, pod.Name, pod.UID, "this Pod does not run the revision of its color")
-	u.out.RecordWarningEvent(effect.EventPodDeleted, fmt.Sprintf("Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, w.Name))
+	u.out.RecordWarningEvent(effect.EventPodDeleted, fmt.Sprintf(
+		"Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, deployment.Name))
 }
 
-// running returns the active and the previous revision, as far as they exist.
-func (u *State) running() (all []v1alpha1.RevisionStatus) {
-	if a := u.serving.Active; a != nil {
-		all = append(all, a.RevisionStatus)
+// runningRevisions returns the active and the previous revision, as far as they exist.
+func (u *State) runningRevisions() (revisions []v1alpha1.RevisionStatus) {
+	if active := u.serving.Active; active != nil {
+		revisions = append(revisions, active.RevisionStatus)
 	}
 	if previous := u.serving.Previous; previous != nil {
-		all = append(all, previous.RevisionStatus)
+		revisions = append(revisions, previous.RevisionStatus)
 	}
-	return all
+	return revisions
 }
 
-// keepCopies restores changed or deleted copies of a revision. It reports a copy that it cannot restore, because the
+// restoreCopies restores changed or deleted copies of a revision. It reports a copy that it cannot restore, because the
 // original has changed.
-func (u *State) keepCopies(content v1alpha1.RevisionStatus) {
-	for _, c := range content.Config {
-		have := u.in.CopyOf(c)
+func (u *State) restoreCopies(content v1alpha1.RevisionStatus) {
+	for _, want := range content.Config {
+		have := u.in.CopyOf(want)
+		isUnread := have != nil && have.Unread
+		isOnlyMarkedUnused := have != nil && have.Unused && have.Hash == want.Hash
+		nameIsTaken := have != nil && have.Foreign
+		originalIsUnchanged := slices.Contains(u.in.Config.Wanted, want)
+
 		switch {
-		case u.in.CopyIsUsable(c) || have != nil && have.Unread:
-		case have != nil && have.Unused && have.Hash == c.Hash:
-			u.out.EnsureConfigCopies([]v1alpha1.ConfigCopy{c})
-		case slices.Contains(u.in.Config.Wanted, c) && (have == nil || !have.Foreign):
-			u.out.EnsureConfigCopies([]v1alpha1.ConfigCopy{c})
+		case u.in.CopyIsUsable(want) || isUnread:
+			continue
+		case isOnlyMarkedUnused:
+			u.out.EnsureConfigCopies([]v1alpha1.ConfigCopy{want})
+		case originalIsUnchanged && !nameIsTaken:
+			u.out.EnsureConfigCopies([]v1alpha1.ConfigCopy{want})
 			u.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
-				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it", c.Kind, c.Copy, c.Name, content.Color))
+				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it",
+				want.Kind, want.Copy, want.Name, content.Color))
 		default:
 			harm := "a rollback to it can fail. Restore the original"
-			if a := u.serving.Active; a != nil && a.Color == content.Color {
+			if active := u.serving.Active; active != nil && active.Color == content.Color {
 				harm = "new Pods cannot start. Promote a new revision, or restore the original"
 			}
-			u.out.Alarm(v1alpha1.ReasonDrifted, "Somebody changed or deleted %s %s, the copy of %s for %s", c.Kind, c.Copy, c.Name, content.Color).
+			u.out.Alarm(v1alpha1.ReasonDrifted,
+				"Somebody changed or deleted %s %s, the copy of %s for %s", want.Kind, want.Copy, want.Name, content.Color).
 				Advise("The original has changed too, so %s", harm)
 		}
 	}
 }
 
-// collect deletes copies that no recorded revision and no Deployment uses. It marks them as
+// deleteUnusedCopies deletes copies that no revision in the status and no Deployment uses. It marks them as
 // unused first, so that a slow process cannot delete a copy that is needed again.
 //
 //guard:i2
-func (u *State) collect(st *v1alpha1.ReleaseStatus) {
+func (u *State) deleteUnusedCopies(status *v1alpha1.ReleaseStatus) {
 	if u.candidate.UnfinishedStep("") != nil { // it may use the copies of a candidate that is gone
 		return
 	}
-	used := u.in.NeededCopies(st).Insert(u.in.References(v1alpha1.Blue, v1alpha1.Green)...).Insert(u.in.PartCopies...)
+	used := u.in.NeededCopies(status).Insert(u.in.References(v1alpha1.Blue, v1alpha1.Green)...).Insert(u.in.PartCopies...)
 	for _, have := range u.in.Config.Copies {
 		switch {
 		case have.Foreign || used.Has(have.ConfigRef):
@@ -201,13 +228,15 @@ func (u *State) deleteJobs() {
 		switch {
 		case job.Foreign || job.Terminating:
 		case job.Step != "":
-			u.deleteStep(&job)
+			u.deleteStepJobIfUnused(&job)
 		case !u.keepsJob(job):
 			u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs the Job of this check")
 		}
 	}
 }
 
+// keepsJob reports whether the Release still needs the Job of a check, for its result or for its logs.
+//
 //guard:i8
 func (u *State) keepsJob(job world.Job) bool {
 	if u.in.IsDeleting() {
@@ -217,84 +246,43 @@ func (u *State) keepsJob(job world.Job) bool {
 	if job.SidecarStillRuns && job.Succeeded && (check == nil || check.State == v1alpha1.CheckPassed) {
 		return false // Kubernetes would let it run until its deadline, and then call it failed
 	}
-	if a := u.serving.Active; a != nil && a.Digest == job.Digest {
-		return job.Done || u.serving.IsObserving() && u.serving.Checks.OfJob(job) != nil && check.State != v1alpha1.CheckFailed
+
+	if active := u.serving.Active; active != nil && active.Digest == job.Digest {
+		observationNeedsIt := u.serving.IsObserving() && u.serving.Checks.OfJob(job) != nil && check.State != v1alpha1.CheckFailed
+		return job.Done || observationNeedsIt
 	}
-	if back := u.candidate.RolledBack; back != nil && back.Digest == job.Digest && job.TestFailed {
+	if rolledBack := u.candidate.RolledBack; rolledBack != nil && rolledBack.Digest == job.Digest && job.TestFailed {
 		return true // its logs explain the rollback
 	}
+
 	if job.Suspended && !u.candidate.MayContinue() {
 		return false // nothing would start it, and the operator creates it again when the candidate continues
 	}
-	c := u.candidate.Status
-	if c == nil || c.Digest == "" || c.Digest != job.Digest || c.Halted != nil && !job.Done {
+	cand := u.candidate.Status
+	if cand == nil || cand.Digest == "" || cand.Digest != job.Digest {
+		return false
+	}
+	if cand.Halted != nil && !job.Done {
 		return false
 	}
 	return u.candidate.Checks.OfJob(job) != nil
 }
 
-// deleteRevisions deletes the ControllerRevisions that store none of some digests. Those of a backup stay until the
-// Release has an active revision, because a restore may need one.
+// deleteRevisions deletes the ControllerRevisions that are invalid, or that store none of the digests to keep. Those of a backup
+// stay until the Release has an active revision, because a restore may need one.
 //
 //guard:i1
 func (u *State) deleteRevisions(keep ...string) {
-	fromBackup := u.in.IsFromBackup(v1alpha1.Blue) || u.in.IsFromBackup(v1alpha1.Green)
-	for _, o := range u.in.Revisions {
-		kept := slices.ContainsFunc(keep, func(digest string) bool { return o.Name == revision.ObjectName(u.in.Release.Name, digest) })
-		if o.Invalid || !kept && (!o.Restored && !fromBackup || u.serving.Active != nil) {
-			u.out.Delete(effect.ControllerRevision, o.Name, o.UID, "the status does not name this revision, or its data is invalid")
+	hasColorFromBackup := u.in.IsFromBackup(v1alpha1.Blue) || u.in.IsFromBackup(v1alpha1.Green)
+	for _, object := range u.in.Revisions {
+		isKept := slices.ContainsFunc(keep, func(digest string) bool {
+			return object.Name == revision.ObjectName(u.in.Release.Name, digest)
+		})
+		restoreMayNeedIt := (object.Restored || hasColorFromBackup) && u.serving.Active == nil
+		isNeeded := isKept || restoreMayNeedIt
+		if object.Invalid || !isNeeded {
+			u.out.Delete(effect.ControllerRevision, object.Name, object.UID,
+				"the status does not name this revision, or its data is invalid")
 		}
 	}
-}
-
-// When this many slots are taken, the operator frees those without an effect. A quarter of the slots
-// is still free then, so that people can vote meanwhile.
-const (
-	voteSlots       = 24
-	breakGlassSlots = 6
-)
-
-// sweep frees slots when few are left. Until then, withdrawn votes and votes on earlier revisions
-// stay as a record. use is the valid break-glass request, or nil.
-func (u *State) sweep(st *v1alpha1.ReleaseStatus, use *approval.BreakGlassRequest) {
-	if u.traffic.IsSwitching() {
-		return
-	}
-	keys := u.spentSlots(v1alpha1.ReceiptPrefix, voteSlots, approval.VoteDigests(st), v1alpha1.VotePrefix, v1alpha1.CommentPrefix)
-	ids := approval.ReviewIDs(st)
-	if use != nil { // the review of its steps also counts for its switch
-		ids = append(ids, use.ID)
-	}
-	keys = append(keys, u.spentSlots(v1alpha1.BreakGlassReceiptPrefix, breakGlassSlots, approval.BreakGlassDigests(st), v1alpha1.BreakGlassPrefix)...)
-	keys = append(keys, u.spentSlots(v1alpha1.ReviewReceiptPrefix, breakGlassSlots, ids, v1alpha1.ReviewPrefix)...)
-	if len(keys) > 0 {
-		u.out.Do(effect.RemoveAnnotations{Annotations: keys})
-	}
-}
-
-// spentSlots are the annotations of slots without an effect, if at least limit slots are taken.
-func (u *State) spentSlots(receipts string, limit int, contents []string, beside ...string) (keys []string) {
-	annotations := u.in.Release.Annotations
-	taken := 0
-	for _, key := range slices.Sorted(maps.Keys(annotations)) {
-		slot, is := strings.CutPrefix(key, receipts)
-		if !is {
-			continue
-		}
-		taken++
-		if !approval.IsObsoleteReceipt(annotations[key], contents...) {
-			continue
-		}
-		keys = append(keys, key)
-		for _, prefix := range beside {
-			if _, has := annotations[prefix+slot]; has {
-				keys = append(keys, prefix+slot)
-			}
-		}
-	}
-	restored := u.traffic.Switch != nil && u.traffic.Switch.Reason == v1alpha1.SwitchRestore // votes from a backup are no record of this Release
-	if taken < limit && !restored {
-		return nil
-	}
-	return keys
 }

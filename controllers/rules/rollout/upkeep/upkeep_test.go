@@ -127,7 +127,7 @@ func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
 }
 
 func TestCollectingCopies(t *testing.T) {
-	step := func(p *Case, s *State) { s.collect(&p.Status) }
+	step := func(p *Case, s *State) { s.deleteUnusedCopies(&p.Status) }
 	tables.Step(t, WithCopy, step, []Row{
 		{"unused", NoActive, "MarkConfig(Unused)"},
 		{"already marked", func(p *Case) { p.Config.Copies[0].Unused = true }, "DeleteConfigMap"},
@@ -164,6 +164,6 @@ var tables = Tables[*State](func(p *Case) *State {
 	active.RedeployingPrevious = p.Restoring
 	cand := candidate.FromStatus(p.World, flow, active)
 	cand.Checks = p.BeforeSwitch
-	u := recorded(p.World, flow, active, cand)
+	u := newState(p.World, flow, active, cand)
 	return &u
 })
