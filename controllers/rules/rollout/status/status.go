@@ -31,114 +31,190 @@ type report struct {
 	in  *world.World
 	out effect.Output
 
-	inspection effect.Output
-	traffic    traffic.State
-	serving    serving.State
-	candidate  candidate.State
-	gate       gate.State
-	upkeep     upkeep.State
-	st         v1alpha1.ReleaseStatus
+	// faults is what package rollout has found before it called the stages, such as an invalid spec.
+	faults effect.Output
+
+	// These are the results of the earlier stages.
+	traffic   traffic.State
+	serving   serving.State
+	candidate candidate.State
+	gate      gate.State
+	upkeep    upkeep.State
+
+	// status is the new status. The old one is in.Release.Status.
+	status v1alpha1.ReleaseStatus
 }
 
 // Report joins the results of all stages. Only people and tools read what it adds to the status.
-func Report(in *world.World, inspection effect.Output, flow traffic.State, active serving.State, cand candidate.State, ruling gate.State, rest upkeep.State) effect.Decision {
-	r := report{in: in, out: effect.NewOutput(in), inspection: inspection, traffic: flow, serving: active, candidate: cand, gate: ruling, upkeep: rest}
-	flow.FillStatus(&r.st)
-	active.FillStatus(&r.st)
-	cand.FillStatus(&r.st)
-	ruling.FillStatus(&r.st)
-	rest.FillStatus(&r.st)
-	r.fill()
-	r.notify()
-	r.warn()
-
-	// The operator stops at the first error, so what an unapproved spec needs comes last. It must not delay a rollback,
-	// or the active revision. Only the finalizer of a new Release comes first.
-	d := effect.Decision{Status: r.st, ColorToReread: flow.ColorToReread, ApplyRequestsRollback: cand.RequestsRollback()}
-	later := effect.Output{Actions: slices.Concat(active.Output().LaterActions, flow.Output().LaterActions, cand.Output().LaterActions)}
-	for _, s := range []effect.Output{inspection, flow.Output(), active.Output(), rest.Output(), later, cand.Output(), ruling.Output(), r.out, {Actions: slices.Concat(active.Output().LastActions, cand.Output().LastActions)}} {
-		d.Add(s)
+func Report(
+	in *world.World,
+	faults effect.Output,
+	services traffic.State,
+	active serving.State,
+	cand candidate.State,
+	votes gate.State,
+	cleanup upkeep.State,
+) effect.Decision {
+	r := report{
+		in:        in,
+		out:       effect.NewOutput(in),
+		faults:    faults,
+		traffic:   services,
+		serving:   active,
+		candidate: cand,
+		gate:      votes,
+		upkeep:    cleanup,
 	}
-	return d
+	services.FillStatus(&r.status)
+	active.FillStatus(&r.status)
+	cand.FillStatus(&r.status)
+	votes.FillStatus(&r.status)
+	cleanup.FillStatus(&r.status)
+	r.fillSummary()
+	r.recordEvents()
+	r.collectWarnings()
+
+	// The operator writes in this order, and stops at the first error. So the writes that an unapproved spec needs come
+	// late: they must not delay a rollback, or the active revision. The events have the same order.
+	outputs := []effect.Output{
+		// 1. The finalizer of a new Release, before anything exists that a deletion has to clean up.
+		faults,
+		// 2. The switch, which can be a rollback, and the fence.
+		services.Output(),
+		// 3. The Deployments of the active and the previous revision.
+		active.Output(),
+		// 4. Their copies, the workers and CronJobs, and the deletion of unused objects.
+		cleanup.Output(),
+		// 5. The writes that a quota or an admission policy could refuse, such as storing a revision or taking over a Service.
+		{Actions: active.Output().LaterActions},
+		{Actions: services.Output().LaterActions},
+		{Actions: cand.Output().LaterActions},
+		// 6. The Deployment, the previews and the steps of the candidate.
+		cand.Output(),
+		// 7. The events of the gate and of this stage.
+		votes.Output(),
+		r.out,
+		// 8. The writes that nothing waits for, such as the Jobs of checks.
+		{Actions: active.Output().LastActions},
+		{Actions: cand.Output().LastActions},
+	}
+
+	decision := effect.Decision{
+		Status:                r.status,
+		ColorToReread:         services.ColorToReread,
+		ApplyRequestsRollback: cand.RequestsRollback(),
+	}
+	for _, output := range outputs {
+		decision.Add(output)
+	}
+	return decision
 }
 
-// fill sets the fields of the status that this stage owns.
-func (r *report) fill() {
-	st := &r.st
-	st.Writes, st.ObservedGeneration, st.URL = r.in.Release.Status.Writes, r.in.Release.Generation, r.in.URL
-	st.UID = r.in.Release.Status.UID
-	st.WorkloadObservedGeneration, st.OperatorVersion = r.in.SourceGenerations(), r.in.OperatorVersion
-	st.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
-	if a := st.Active; a != nil {
-		st.Replicas, st.Selector = r.in.Deployment(a.Color).Total, r.in.SelectorOf(a.Color)
+// fillSummary sets the fields of the status that this stage owns, except the warnings.
+func (r *report) fillSummary() {
+	before := &r.in.Release.Status
+	status := &r.status
+	status.Writes = before.Writes
+	status.UID = before.UID
+	status.ObservedGeneration = r.in.Release.Generation
+	status.WorkloadObservedGeneration = r.in.SourceGenerations()
+	status.URL = r.in.URL
+	status.OperatorVersion = r.in.OperatorVersion
+	status.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
+
+	// The scale subresource reads these two fields.
+	if active := status.Active; active != nil {
+		status.Replicas = r.in.Deployment(active.Color).Total
+		status.Selector = r.in.SelectorOf(active.Color)
 	}
 	if r.in.HasNoServices() {
-		st.Replicas, st.Selector = r.mainWorker()
+		status.Replicas, status.Selector = r.scaleOfMainWorker()
 	}
-	st.Phase = r.phase()
-	st.WaitingFor = text.Clip(r.waitingFor(), 256)
-	st.Conditions = slices.Clone(r.in.Release.Status.Conditions)
-	r.conditions()
+
+	// WaitingFor depends on the phase, and the conditions depend on both.
+	status.Phase = r.currentPhase()
+	status.WaitingFor = text.Clip(r.waitingFor(), 256)
+	status.Conditions = slices.Clone(before.Conditions)
+	r.setConditions()
 }
 
-// blocker is the most important fault that prevents a promotion, or nil.
-func (r *report) blocker() *effect.Wait {
-	return cmp.Or(r.inspection.FirstWait(effect.Blocker), r.serving.Output().FirstWait(effect.Blocker), r.traffic.Output().FirstWait(effect.Blocker), r.candidate.Output().FirstWait(effect.Blocker))
+// firstBlocker returns the most important fault that prevents a promotion, or nil.
+func (r *report) firstBlocker() *effect.Wait {
+	return cmp.Or(
+		r.faults.FirstWait(effect.Blocker),
+		r.serving.Output().FirstWait(effect.Blocker),
+		r.traffic.Output().FirstWait(effect.Blocker),
+		r.candidate.Output().FirstWait(effect.Blocker),
+	)
 }
 
-// firstFault is the most important fault, or nil. Those about the active revision come first, because users notice them.
+// firstFault returns the most important fault, or nil. Those about the active revision come first, because users notice them.
 func (r *report) firstFault() *effect.Wait {
-	return cmp.Or(r.serving.Output().FirstWait(effect.Alarm), r.blocker(), r.upkeep.Output().FirstWait(effect.Alarm), r.candidate.Output().FirstWait(effect.Refusal), r.candidate.Output().FirstWait(effect.Alarm))
+	return cmp.Or(
+		r.serving.Output().FirstWait(effect.Alarm),
+		r.firstBlocker(),
+		r.upkeep.Output().FirstWait(effect.Alarm),
+		r.candidate.Output().FirstWait(effect.Refusal),
+		r.candidate.Output().FirstWait(effect.Alarm),
+	)
 }
 
-func (r *report) phase() v1alpha1.Phase {
-	c, w := r.st.Candidate, world.Deployment{}
-	if c != nil {
-		w = r.in.Deployment(c.Color)
-	}
+// currentPhase returns the first phase that applies. The traffic and the active revision come before the candidate.
+func (r *report) currentPhase() v1alpha1.Phase {
+	cand := r.status.Candidate
 	switch {
 	case r.in.IsDeleting():
 		return v1alpha1.PhaseDeleting
-	case r.traffic.IsRollingBack() && !r.stuck():
+	case r.traffic.IsRollingBack() && !r.switchIsStuck():
 		return v1alpha1.PhaseRollingBack
-	case r.traffic.SwitchInFlight() != nil && !r.stuck():
+	case r.traffic.SwitchInFlight() != nil && !r.switchIsStuck():
 		return v1alpha1.PhaseSwitching
 	case r.serving.RedeployingPrevious || r.candidate.RequestsRollback():
 		return v1alpha1.PhasePreparing
-	case r.serving.IsObserving() && (c == nil || r.serving.KeepsPrevious()):
+	case r.serving.IsObserving() && (cand == nil || r.serving.KeepsPrevious()):
 		return v1alpha1.PhaseObserving
-	case c != nil && (c.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected):
+	case cand != nil && (cand.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected):
 		return v1alpha1.PhaseHalted
-	case c != nil && r.in.Spec.Written.Paused:
+	case cand != nil && r.in.Spec.Written.Paused:
 		return v1alpha1.PhasePaused
-	case c == nil && r.unavailable():
+	case cand == nil && r.isUnavailable():
 		return v1alpha1.PhaseUnavailable
-	case c == nil && r.st.Active != nil:
+	case cand == nil && r.status.Active != nil:
 		return v1alpha1.PhaseStable
-	case r.runsSteps():
+	case r.stepRunsOrMayStart():
 		return v1alpha1.PhaseRunningSteps
 	case r.candidate.IsRunningSteps():
 		return v1alpha1.PhaseAwaitingApproval // the gate has closed between two steps
-	case r.candidate.WaitsForApprovalToStart() && c.Digest != "" && !r.gate.MayStart() && r.blocker() == nil:
+	case r.candidate.WaitsForApprovalToStart() && cand.Digest != "" && !r.gate.MayStart() && r.firstBlocker() == nil:
 		return v1alpha1.PhaseAwaitingApproval
-	case c == nil || c.Digest == "" || r.candidate.WaitsForApprovalToStart() || !w.IsComplete(r.candidate.DesiredReplicas()) || w.RunningOutdatedPod() != nil:
+	case !r.candidateIsPrepared():
 		return v1alpha1.PhasePreparing // AwaitingApproval means that only approvals are missing
-	case c.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsUndoingRollback():
+	case cand.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsUndoingRollback():
 		return v1alpha1.PhaseTesting
 	}
 	return v1alpha1.PhaseAwaitingApproval
 }
 
-// unavailable reports whether the active revision should have Pods, and has no ready one.
-func (r *report) unavailable() bool {
+// candidateIsPrepared reports whether there is a candidate whose color has all its Pods, and no Pod of an earlier revision.
+func (r *report) candidateIsPrepared() bool {
+	cand := r.status.Candidate
+	if cand == nil || cand.Digest == "" || r.candidate.WaitsForApprovalToStart() {
+		return false
+	}
+	deployment := r.in.Deployment(cand.Color)
+	return deployment.IsComplete(r.candidate.DesiredReplicas()) && deployment.RunningOutdatedPod() == nil
+}
+
+// isUnavailable reports whether the active revision should have Pods, and has no ready one.
+func (r *report) isUnavailable() bool {
 	if r.in.HasNoServices() {
 		return r.stoppedWorker() != ""
 	}
-	return r.st.Active != nil && !r.in.IsScaledToZero() && r.in.Deployment(r.st.Active.Color).Ready == 0
+	return r.status.Active != nil && !r.in.IsScaledToZero() && r.in.Deployment(r.status.Active.Color).Ready == 0
 }
 
-// stuck reports whether a switch cannot settle, because its target has no ready Pod and so no
+// switchIsStuck reports whether a switch cannot settle, because its target has no ready Pod and so no
 // endpoints. Nothing else waits for such a switch.
-func (r *report) stuck() bool {
-	return r.traffic.PatchingSwitch() == nil && r.in.Deployment(r.st.Switch.To.Color).Ready == 0
+func (r *report) switchIsStuck() bool {
+	return r.traffic.PatchingSwitch() == nil && r.in.Deployment(r.status.Switch.To.Color).Ready == 0
 }

@@ -10,16 +10,18 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
-// runsSteps reports whether a step of the candidate runs, or the gate is open for the next one.
-func (r *report) runsSteps() bool {
-	own := r.candidate.OwnSteps()
-	return r.candidate.GateIsOpenForStep || len(own) > 0 && own[len(own)-1].State == v1alpha1.StepRunning
+// stepRunsOrMayStart reports whether a step of the candidate runs, or the gate is open for the next one.
+func (r *report) stepRunsOrMayStart() bool {
+	steps := r.candidate.OwnSteps()
+	lastStepRuns := len(steps) > 0 && steps[len(steps)-1].State == v1alpha1.StepRunning
+	return r.candidate.GateIsOpenForStep || lastStepRuns
 }
 
-// stepPhrase names the step that the Release waits for, in any phase. It is empty if there is none.
+// stepPhrase names the step that the Release waits for, in any phase. It is empty if there is no such step.
 func (r *report) stepPhrase() string {
-	if own := r.candidate.OwnSteps(); len(own) > 0 {
-		step, detail := own[len(own)-1], ""
+	if steps := r.candidate.OwnSteps(); len(steps) > 0 {
+		step := steps[len(steps)-1]
+		detail := ""
 		if step.Message != "" {
 			detail = " (" + step.Message + ")"
 		}
@@ -30,6 +32,8 @@ func (r *report) stepPhrase() string {
 			return "step " + step.Name + " to finish" + detail
 		}
 	}
+
+	// A step of an earlier candidate can still run.
 	if job := r.candidate.UnfinishedStep(""); job != nil && (!job.Suspended || r.candidate.GateIsOpenForStep) {
 		phrase := fmt.Sprintf("step %s of %s to finish", job.Step, text.Short(job.Digest))
 		if trouble := r.candidate.StepTrouble(job); trouble != "" {
@@ -40,15 +44,17 @@ func (r *report) stepPhrase() string {
 	return ""
 }
 
-// stepsRan names the steps that succeeded for a candidate that people have stopped. It is empty if there are none.
-func (r *report) stepsRan() string {
+// succeededStepsPhrase names the steps that succeeded for a candidate that people have stopped. It is empty if no step did.
+func (r *report) succeededStepsPhrase() string {
 	var names []string
 	for _, step := range r.candidate.OwnSteps() {
 		if step.State == v1alpha1.StepSucceeded {
 			names = append(names, step.Name)
 		}
 	}
-	if phase := r.st.Phase; len(names) == 0 || phase != v1alpha1.PhaseHalted && phase != v1alpha1.PhaseAwaitingApproval && phase != v1alpha1.PhasePaused {
+	phase := r.status.Phase
+	waitsForPeople := phase == v1alpha1.PhaseHalted || phase == v1alpha1.PhaseAwaitingApproval || phase == v1alpha1.PhasePaused
+	if len(names) == 0 || !waitsForPeople {
 		return ""
 	}
 	return "steps that ran: " + text.List(names)

@@ -16,105 +16,52 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// waitingFor is a short phrase for the column WAITING-FOR. The next step is in the
-// conditions.
+// waitingFor returns the text of the column WAITING-FOR. Each phrase in it completes the words "waiting for". The conditions say what
+// people can do. For example, while no Pod of blue is ready and the candidate needs a vote, the text is:
+//
+//	a ready Pod of blue; 1 approval from sre
 func (r *report) waitingFor() string {
-	switch r.st.Phase {
+	switch r.status.Phase {
 	case v1alpha1.PhaseDeleting:
-		return phrases(r.stepPhrase(), "cleanup (the application runs as long as its Services exist)")
+		return joinPhrases(r.stepPhrase(), "cleanup (the application runs as long as its Services exist)")
 	case v1alpha1.PhaseRollingBack, v1alpha1.PhaseSwitching:
-		if why := r.rollbackRefused(); why != "" {
+		if why := r.whyRollbackIsRefused(); why != "" {
 			return "the API server to accept the rollback: " + why
 		}
 		if r.in.HasNoServices() {
 			return "the workers and CronJobs to change"
 		}
-		return "the Services to select " + string(r.st.Switch.To.Color)
+		return "the Services to select " + string(r.status.Switch.To.Color)
 	}
-	if a := r.st.Active; r.unavailable() { // an outage comes first
+
+	if r.isUnavailable() { // an outage comes first
 		if r.in.HasNoServices() {
-			return phrases("an available Pod of worker "+r.stoppedWorker(), r.nextStep())
+			return joinPhrases("an available Pod of worker "+r.stoppedWorker(), r.progressPhrase())
 		}
-		outage := fmt.Sprintf("a ready Pod of %s%s", a.Color, r.in.TroubleSuffix(a.Color))
-		return phrases(outage, r.nextStep(), r.stepPhrase())
+		color := r.status.Active.Color
+		outage := fmt.Sprintf("a ready Pod of %s%s", color, r.in.TroubleSuffix(color))
+		return joinPhrases(outage, r.progressPhrase(), r.stepPhrase())
 	}
-	return phrases(r.nextStep(), r.stepPhrase(), r.stepsRan())
+	return joinPhrases(r.progressPhrase(), r.stepPhrase(), r.succeededStepsPhrase())
 }
 
-// phrases joins those that are not empty.
-func phrases(all ...string) string {
-	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
+// joinPhrases joins the phrases that are not empty.
+func joinPhrases(phrases ...string) string {
+	return strings.Join(slices.DeleteFunc(phrases, func(phrase string) bool { return phrase == "" }), "; ")
 }
 
-// draining says which Pods of a revision that was rolled back still run. A rollback ends only when they have ended,
-// because their clients can keep connections open.
-func (r *report) draining() string {
-	back := r.st.RolledBack
-	if back == nil || r.st.Candidate != nil && r.st.Candidate.RevisionHash == back.RevisionHash && r.st.Candidate.Halted == nil ||
-		!slices.ContainsFunc(r.in.Deployment(back.Color).Pods, func(pod world.Pod) bool { return pod.RevisionHash == back.RevisionHash && !pod.Ended }) {
-		return ""
-	}
-	return fmt.Sprintf("The failed Pods of %s have not ended yet, and open connections still reach them (abortScaleDownDelaySeconds: %d)", back.Color, r.in.AbortDelaySeconds())
-}
-
-// observation says what the observation waits for.
-func (r *report) observation() string {
-	a := r.st.Active
-	unclear := r.serving.Checks.First(a.Digest, v1alpha1.CheckInconclusive)
-	switch {
-	case r.in.IsScaledToZero():
-		return "the Release to be scaled up, because time without Pods does not count as observation"
-	case a.FailureTime != nil:
-		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.in.InColorPhrase(a.Color))
-	case unclear != nil:
-		return fmt.Sprintf("a result of check %s to continue the observation", unclear.Name)
-	case r.serving.Parts.WaitingFor != "":
-		return r.serving.Parts.WaitingFor
-	case r.in.Deployment(a.Color).Ready > 0 && r.in.TroubleSuffix(a.Color) != "":
-		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s", a.ObservationSeconds, a.Color, r.in.TroubleSuffix(a.Color))
-	case a.ObservedSeconds == a.ObservationSeconds && r.serving.JobCheckInState(v1alpha1.CheckRunning) != "":
-		return "the Job of check " + r.serving.JobCheckInState(v1alpha1.CheckRunning)
-	case a.ObservedSeconds == a.ObservationSeconds && r.serving.StartingPod() != "":
-		return fmt.Sprintf("Pod %s to become ready", r.serving.StartingPod())
-	}
-	return fmt.Sprintf("%d seconds of observation", a.ObservationSeconds)
-}
-
-// nextStep says what the Release waits for while no traffic moves.
-func (r *report) nextStep() string {
-	c := r.st.Candidate
-	switch r.st.Phase {
+// progressPhrase says what the Release waits for while no traffic moves.
+func (r *report) progressPhrase() string {
+	switch r.status.Phase {
 	case v1alpha1.PhaseObserving:
-		if sw := r.st.Switch; sw != nil && r.traffic.IsOverlapping() {
-			return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
-		}
-		observation := r.observation()
-		if r.candidate.MayContinue() && r.serving.RollbackTarget() != nil && !r.st.Active.Irreversible {
-			return observation + " (the next revision starts afterward, or after a rollback)"
-		}
-		return observation
+		return r.observingPhrase()
 	case v1alpha1.PhaseHalted:
-		if c.Halted != nil && c.Halted.Retryable() && len(r.gate.Verdict.Vetoes) == 0 {
-			why := haltedBy[c.Halted.Reason]
-			if c.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded {
-				why += r.in.TroubleSuffix(c.Color)
-			}
-			return "a new version or a retry (" + why + ")"
-		}
-		if c.Halted != nil && !c.Halted.Retryable() {
-			return "a new version (" + haltedBy[c.Halted.Reason] + ")"
-		}
-		return "a new version, or " + text.List(r.gate.Verdict.Vetoes) + " to withdraw the veto"
+		return r.haltedPhrase()
 	}
-	if idle := r.candidate.IdleColor(); r.serving.RedeployingPrevious {
-		if w := r.in.Deployment(idle); w.Total == w.Updated && effect.WaitForOutdatedPod(r.in.Deployment(idle)) != nil {
-			return effect.WaitForOutdatedPod(r.in.Deployment(idle)).Problem
-		}
-		instead := ""
-		if c != nil && c.Halted == nil && !r.serving.SpecIsRollbackTarget {
-			instead = " (to start the candidate instead, withdraw the request)"
-		}
-		return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s", idle, text.Short(r.serving.Active.Replaced), instead, r.in.TroubleSuffix(idle))
+
+	// In the other phases, a rollback or a fault comes first.
+	if r.serving.RedeployingPrevious {
+		return r.redeploymentPhrase()
 	}
 	if r.candidate.RequestsRollback() {
 		return "the rollback to the previous revision, which somebody applied"
@@ -125,136 +72,87 @@ func (r *report) nextStep() string {
 	if r.in.RefusedWrite != "" {
 		return "the API server to accept a write: " + r.in.RefusedWrite
 	}
-	if blocker := r.blocker(); blocker != nil {
+	if blocker := r.firstBlocker(); blocker != nil {
 		return blocker.Problem
 	}
-	switch r.st.Phase {
+
+	switch r.status.Phase {
 	case v1alpha1.PhasePaused:
 		return "spec.paused to be set to false"
 	case v1alpha1.PhasePreparing:
-		if c != nil && r.candidate.HasScaledUp() && c.ReadyTime == nil {
-			return r.candidate.WaitForScaleUp().Problem
-		}
-		if delay := r.candidate.WaitBeforeDeploying(); delay != nil {
-			return delay.Problem
-		}
-		if c != nil && r.in.Deployment(c.Color).IsComplete(r.candidate.DesiredReplicas()) {
-			return cmp.Or(r.candidate.WaitForApprovedImages().Phrase(), effect.WaitForOutdatedPod(r.in.Deployment(c.Color)).Phrase(), "the Pods of "+string(c.Color))
-		}
-		if c != nil {
-			return "the Pods of " + string(c.Color) + r.in.TroubleOrInitSuffix(c.Color)
-		}
+		return r.preparingPhrase()
 	case v1alpha1.PhaseTesting:
-		if alarm := r.candidate.Output().FirstWait(effect.Alarm); alarm != nil {
-			return alarm.Problem
-		}
-		if c.TestTime != nil {
-			return r.missing() // a rollback is being undone
-		}
-		return "the checks before the switch" + r.candidate.OnAllPodsPhrase()
+		return r.testingPhrase()
 	case v1alpha1.PhaseAwaitingApproval:
-		return r.missing() + r.marked()
+		return r.gatePhrase() + r.riskSuffix()
 	case v1alpha1.PhaseStable, v1alpha1.PhaseUnavailable:
-		switch a := r.st.Active; {
-		case a.Failed != "":
-			return "a fixed template, because the active revision failed"
-		case a.Restart.InProgress():
-			return fmt.Sprintf("the Pods of %s to restart", a.Color)
-		case r.in.Deployment(a.Color).Ready > 0 && r.in.TroubleSuffix(a.Color) != "":
-			return fmt.Sprintf("more Pods of %s%s", a.Color, r.in.TroubleSuffix(a.Color))
-		case len(r.st.Reviews) > 0:
-			return r.gate.WaitForPeople().Problem
-		case r.firstFault() != nil:
-			return r.firstFault().Problem
-		case r.serving.Parts.WorkerOutage != "" && !r.unavailable():
-			return r.serving.Parts.WaitingFor
-		}
+		return r.activeRevisionPhrase()
 	}
 	return ""
 }
 
-// missing says which approvals are missing, or what else blocks the promotion.
-func (r *report) missing() string {
+// observingPhrase says what the Release waits for in the phase Observing.
+func (r *report) observingPhrase() string {
+	if sw := r.status.Switch; sw != nil && r.traffic.IsOverlapping() {
+		return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
+	}
+	phrase := r.endOfObservationPhrase()
+	if r.candidate.MayContinue() && r.serving.RollbackTarget() != nil && !r.status.Active.Irreversible {
+		return phrase + " (the next revision starts afterward, or after a rollback)"
+	}
+	return phrase
+}
+
+// endOfObservationPhrase says what has to happen before the observation ends.
+func (r *report) endOfObservationPhrase() string {
+	active := r.status.Active
+	inconclusive := r.serving.Checks.First(active.Digest, v1alpha1.CheckInconclusive)
+	timeIsOver := active.ObservedSeconds == active.ObservationSeconds
 	switch {
-	case r.gate.PromotionReason() != "" && r.candidate.WaitForTrafficToLeave() != nil:
-		return r.candidate.WaitForTrafficToLeave().Problem
-	case r.gateUnverified() && r.in.SelfTest.Untested:
-		return "the gate to be verified (" + v1alpha1.ReasonGateNotVerified + ")"
-	case r.gateUnverified():
-		return "the gate to be fixed (" + v1alpha1.ReasonGateBroken + ")"
-	case r.gate.AwaitsAttestations():
-		return "the operator to read the ConfigMaps with the label " + v1alpha1.AttestationLabel
-	case r.gate.PromotionReason() != "" || r.gate.Verdict.Outcome == approval.Approved:
-		return r.gate.Obstacle().Phrase()
-	case r.gate.Verdict.Reason == v1alpha1.ReasonNoPolicy:
-		return "an ApprovalPolicy with rules for this namespace"
-	case r.gate.Verdict.Outcome == approval.Blocked:
-		return "a change with known authors"
-	case r.gate.Verdict.Reason == v1alpha1.ReasonAttestationMissing:
-		return r.attestation()
-	case r.gate.Verdict.Reason == v1alpha1.ReasonChangeFreeze:
-		return "the end of " + r.changeFreeze()
-	case r.gate.Verdict.Reason == v1alpha1.ReasonOutsideWindow && r.gate.Verdict.OpensAt.IsZero():
-		return "the change windows of the policies to be fixed"
-	case r.gate.Verdict.Reason == v1alpha1.ReasonOutsideWindow:
-		if at := approval.FormatOpeningTime(r.in.Policies, r.gate.Verdict.OpensAt); at != "" {
-			return "the next change window at " + at
-		}
-		return "the next change window"
-	case r.gate.Verdict.Reason == v1alpha1.ReasonUnsatisfiable:
-		return "more people who may approve: " + r.seats()
+	case r.in.IsScaledToZero():
+		return "the Release to be scaled up, because time without Pods does not count as observation"
+	case active.FailureTime != nil:
+		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.in.InColorPhrase(active.Color))
+	case inconclusive != nil:
+		return fmt.Sprintf("a result of check %s to continue the observation", inconclusive.Name)
+	case r.serving.Parts.WaitingFor != "":
+		return r.serving.Parts.WaitingFor
+	case r.lacksSomePods(active.Color):
+		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s",
+			active.ObservationSeconds, active.Color, r.in.TroubleSuffix(active.Color))
+	case timeIsOver && r.serving.JobCheckInState(v1alpha1.CheckRunning) != "":
+		return "the Job of check " + r.serving.JobCheckInState(v1alpha1.CheckRunning)
+	case timeIsOver && r.serving.StartingPod() != "":
+		return fmt.Sprintf("Pod %s to become ready", r.serving.StartingPod())
 	}
-	if len(r.st.Reviews) > 0 {
-		return r.seats() + "; " + r.gate.WaitForPeople().Problem
-	}
-	return r.seats()
+	return fmt.Sprintf("%d seconds of observation", active.ObservationSeconds)
 }
 
-// attestation names the first subject without a valid attestation.
-func (r *report) attestation() string {
-	for _, p := range r.st.Candidate.Provenance {
-		if p.Problem != "" && !p.VotesSuffice {
-			return "a valid attestation of " + approval.ShortSubject(p.Subject)
-		}
-	}
-	return "valid attestations"
+// lacksSomePods reports whether a color has a ready Pod, while other Pods have trouble.
+func (r *report) lacksSomePods(color v1alpha1.Color) bool {
+	return r.in.Deployment(color).Ready > 0 && r.in.TroubleSuffix(color) != ""
 }
 
-// seats lists the missing approvals, with the people who can give them.
-func (r *report) seats() string {
-	seats := make([]string, 0, len(r.gate.Verdict.Missing))
-	for _, m := range r.gate.Verdict.Missing {
-		noun, why := "approval", ""
-		if m.Rule == approval.RuleUnknownAuthor {
-			noun, why = "extra approval", " (an author is unknown)"
+// haltedPhrase says how people can continue after a candidate was halted or vetoed.
+func (r *report) haltedPhrase() string {
+	cand := r.status.Candidate
+	halted := cand.Halted
+	vetoes := r.gate.Verdict.Vetoes
+	if halted != nil && halted.Retryable() && len(vetoes) == 0 {
+		why := haltReasonPhrases[halted.Reason]
+		if halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded {
+			why += r.in.TroubleSuffix(cand.Color)
 		}
-		seat := fmt.Sprintf("%d %s", m.Count, noun)
-		if m.Count != 1 {
-			seat += "s"
-		}
-		if who := slices.Concat(m.Groups, m.Users); len(who) > 0 {
-			seat += " from " + strings.Join(who, " or ")
-		} else {
-			seat += " for rule " + cmp.Or(m.Rule, m.Policy)
-		}
-		seats = append(seats, seat+why)
+		return "a new version or a retry (" + why + ")"
 	}
-	return strings.Join(seats, "; ")
+	if halted != nil && !halted.Retryable() {
+		return "a new version (" + haltReasonPhrases[halted.Reason] + ")"
+	}
+	return "a new version, or " + text.List(vetoes) + " to withdraw the veto"
 }
 
-// changeFreeze names the policy that forbids promotions now, and its reason. With several
-// it is the first by name, as in the condition.
-func (r *report) changeFreeze() string {
-	policies := slices.DeleteFunc(slices.Clone(r.in.Policies), func(a approval.Policy) bool { return a.ChangeFreeze == "" })
-	slices.SortStableFunc(policies, func(a, b approval.Policy) int { return cmp.Compare(a.Name, b.Name) })
-	if len(policies) == 0 {
-		return "the change freeze"
-	}
-	return fmt.Sprintf("the change freeze of policy %s (%s)", policies[0].Name, policies[0].ChangeFreeze)
-}
-
-// haltedBy has the reasons why the operator halts a candidate, in words.
-var haltedBy = map[string]string{
+// haltReasonPhrases has the reasons why the operator halts a candidate, in words.
+var haltReasonPhrases = map[string]string{
 	v1alpha1.ReasonRolledBack:               "rolled back",
 	v1alpha1.ReasonAborted:                  "aborted",
 	v1alpha1.ReasonCheckFailed:              "check failed",
@@ -263,14 +161,167 @@ var haltedBy = map[string]string{
 	v1alpha1.ReasonImageDigestLost:          "admission removed an image digest",
 }
 
-// marked warns about a candidate that was rolled back, or cannot be.
-func (r *report) marked() string {
+// redeploymentPhrase says what a rollback waits for while the operator deploys the previous revision again.
+func (r *report) redeploymentPhrase() string {
+	idle := r.candidate.IdleColor()
+	deployment := r.in.Deployment(idle)
+	if deployment.Total == deployment.Updated {
+		if wait := effect.WaitForOutdatedPod(deployment); wait != nil {
+			return wait.Problem
+		}
+	}
+	alternative := ""
+	if cand := r.status.Candidate; cand != nil && cand.Halted == nil && !r.serving.SpecIsRollbackTarget {
+		alternative = " (to start the candidate instead, withdraw the request)"
+	}
+	return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s",
+		idle, text.Short(r.serving.Active.Replaced), alternative, r.in.TroubleSuffix(idle))
+}
+
+// preparingPhrase says what the Release waits for in the phase Preparing.
+func (r *report) preparingPhrase() string {
+	cand := r.status.Candidate
+	if cand != nil && r.candidate.HasScaledUp() && cand.ReadyTime == nil {
+		return r.candidate.WaitForScaleUp().Problem
+	}
+	if delay := r.candidate.WaitBeforeDeploying(); delay != nil {
+		return delay.Problem
+	}
+	if cand == nil {
+		return ""
+	}
+	pods := "the Pods of " + string(cand.Color)
+	deployment := r.in.Deployment(cand.Color)
+	if deployment.IsComplete(r.candidate.DesiredReplicas()) {
+		return cmp.Or(r.candidate.WaitForApprovedImages().Phrase(), effect.WaitForOutdatedPod(deployment).Phrase(), pods)
+	}
+	return pods + r.in.TroubleOrInitSuffix(cand.Color)
+}
+
+// testingPhrase says what the Release waits for in the phase Testing.
+func (r *report) testingPhrase() string {
+	if alarm := r.candidate.Output().FirstWait(effect.Alarm); alarm != nil {
+		return alarm.Problem
+	}
+	if r.status.Candidate.TestTime != nil {
+		return r.gatePhrase() // a rollback is being undone
+	}
+	return "the checks before the switch" + r.candidate.OnAllPodsPhrase()
+}
+
+// activeRevisionPhrase says what a Release without a candidate waits for. It is usually empty.
+func (r *report) activeRevisionPhrase() string {
+	active := r.status.Active
+	switch {
+	case active.Failed != "":
+		return "a fixed template, because the active revision failed"
+	case active.Restart.InProgress():
+		return fmt.Sprintf("the Pods of %s to restart", active.Color)
+	case r.lacksSomePods(active.Color):
+		return fmt.Sprintf("more Pods of %s%s", active.Color, r.in.TroubleSuffix(active.Color))
+	case len(r.status.Reviews) > 0:
+		return r.gate.WaitForPeople().Problem
+	case r.firstFault() != nil:
+		return r.firstFault().Problem
+	case r.serving.Parts.WorkerOutage != "" && !r.isUnavailable():
+		return r.serving.Parts.WaitingFor
+	}
+	return ""
+}
+
+// gatePhrase says which approvals are missing, or what else blocks the promotion.
+func (r *report) gatePhrase() string {
+	verdict := r.gate.Verdict
+	switch {
+	case r.gate.PromotionReason() != "" && r.candidate.WaitForTrafficToLeave() != nil:
+		return r.candidate.WaitForTrafficToLeave().Problem
+	case r.waitsForSelfTest() && r.in.SelfTest.Untested:
+		return "the gate to be verified (" + v1alpha1.ReasonGateNotVerified + ")"
+	case r.waitsForSelfTest():
+		return "the gate to be fixed (" + v1alpha1.ReasonGateBroken + ")"
+	case r.gate.AwaitsAttestations():
+		return "the operator to read the ConfigMaps with the label " + v1alpha1.AttestationLabel
+	case r.gate.PromotionReason() != "" || verdict.Outcome == approval.Approved:
+		return r.gate.Obstacle().Phrase()
+	case verdict.Reason == v1alpha1.ReasonNoPolicy:
+		return "an ApprovalPolicy with rules for this namespace"
+	case verdict.Outcome == approval.Blocked:
+		return "a change with known authors"
+	case verdict.Reason == v1alpha1.ReasonAttestationMissing:
+		return r.attestationPhrase()
+	case verdict.Reason == v1alpha1.ReasonChangeFreeze:
+		return "the end of " + r.changeFreezePhrase()
+	case verdict.Reason == v1alpha1.ReasonOutsideWindow && verdict.OpensAt.IsZero():
+		return "the change windows of the policies to be fixed"
+	case verdict.Reason == v1alpha1.ReasonOutsideWindow:
+		if at := approval.FormatOpeningTime(r.in.Policies, verdict.OpensAt); at != "" {
+			return "the next change window at " + at
+		}
+		return "the next change window"
+	case verdict.Reason == v1alpha1.ReasonUnsatisfiable:
+		return "more people who may approve: " + r.missingSeatsPhrase()
+	}
+	if len(r.status.Reviews) > 0 {
+		return r.missingSeatsPhrase() + "; " + r.gate.WaitForPeople().Problem
+	}
+	return r.missingSeatsPhrase()
+}
+
+// attestationPhrase names the first subject without a valid attestation.
+func (r *report) attestationPhrase() string {
+	for _, provenance := range r.status.Candidate.Provenance {
+		if provenance.Problem != "" && !provenance.VotesSuffice {
+			return "a valid attestation of " + approval.ShortSubject(provenance.Subject)
+		}
+	}
+	return "valid attestations"
+}
+
+// missingSeatsPhrase lists the missing approvals, with the people who can give them: "2 approvals from sre or alice".
+func (r *report) missingSeatsPhrase() string {
+	phrases := make([]string, 0, len(r.gate.Verdict.Missing))
+	for _, missing := range r.gate.Verdict.Missing {
+		noun := "approval"
+		why := ""
+		if missing.Rule == approval.RuleUnknownAuthor {
+			noun = "extra approval"
+			why = " (an author is unknown)"
+		}
+		phrase := fmt.Sprintf("%d %s", missing.Count, noun)
+		if missing.Count != 1 {
+			phrase += "s"
+		}
+		if approvers := slices.Concat(missing.Groups, missing.Users); len(approvers) > 0 {
+			phrase += " from " + strings.Join(approvers, " or ")
+		} else {
+			phrase += " for rule " + cmp.Or(missing.Rule, missing.Policy)
+		}
+		phrases = append(phrases, phrase+why)
+	}
+	return strings.Join(phrases, "; ")
+}
+
+// changeFreezePhrase names the policy that forbids promotions now, and its reason. If several policies do, it names
+// the first by name, as the condition does.
+func (r *report) changeFreezePhrase() string {
+	policies := slices.DeleteFunc(slices.Clone(r.in.Policies), func(policy approval.Policy) bool { return policy.ChangeFreeze == "" })
+	slices.SortStableFunc(policies, func(a, b approval.Policy) int { return cmp.Compare(a.Name, b.Name) })
+	if len(policies) == 0 {
+		return "the change freeze"
+	}
+	return fmt.Sprintf("the change freeze of policy %s (%s)", policies[0].Name, policies[0].ChangeFreeze)
+}
+
+// riskSuffix warns approvers of a candidate that was rolled back before, or that cannot be rolled back.
+func (r *report) riskSuffix() string {
+	hasNoRollbackTarget := r.status.Active == nil && r.status.Adopted == nil
+	servesOtherPods := func(svc world.Service) bool { return svc.Endpoints.Other > 0 }
 	switch {
 	case r.rolledBackNote() != "":
 		return " (the same spec was rolled back)"
 	case r.in.Spec.Written.Irreversible:
 		return " (irreversible)"
-	case r.st.Active == nil && r.st.Adopted == nil && slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return svc.Endpoints.Other > 0 }):
+	case hasNoRollbackTarget && slices.ContainsFunc(r.in.Services, servesOtherPods):
 		return " (no rollback is possible: name the Deployment that serves now in spec.workloadRef)"
 	}
 	return ""
