@@ -2,8 +2,8 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Checks formatting, the English of docs, messages and comments, and that all generated files are up
-# to date. With --changed, the linter reads only the packages that differ from the upstream branch.
+# Checks formatting, the style of Go, the English of docs, messages and comments, and that all generated
+# files are up to date. With --changed, the linter reads only the packages that differ from the upstream branch.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -70,6 +70,7 @@ if [ -n "$unformatted" ]; then
   printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted"
   exit 1
 fi
+git ls-files --cached --others --exclude-standard '*.go' | xargs hack/run tools/style
 for module in . hack; do
   go -C "$module" mod tidy -diff || { echo "$module/go.mod is not tidy; run: go -C $module mod tidy"; exit 1; }
   packages=./...
