@@ -41,7 +41,8 @@ demo-audit: ## Release from Git with attestations, delete the cluster, and audit
 demo-reviews: ## Promote reviewed pull requests without votes, with Gitea, cosign and Flux. Unreviewed changes wait (root on Linux).
 	hack/run test/gitops -reviews
 
-cluster: ## Start a cluster with Countersign. Without root on Linux, its node is simulated. "hack/run cluster down" deletes it.
+cluster: ## Start a cluster with Countersign, and build the plugin into bin/. Without root on Linux, its node is simulated. "hack/run cluster down" deletes it.
+	$(build.plugin)
 	hack/run cluster up
 	hack/run test/e2e install
 

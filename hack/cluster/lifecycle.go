@@ -68,7 +68,8 @@ func printUsage(c *local.Cluster, running bool, took time.Duration, wrapper stri
   export PATH=%s:$PATH
   kubectl get nodes                                    # as admin
   kubectl --context alice auth whoami                  # also dev, dana, mallory, quinn, bob, carol, erin
-  hack/run cluster exec -- COMMAND...                  # a program of this machine in the cluster's network
+  eval "$(hack/run cluster env)"                       # sets KUBECONFIG, for helm and other tools
+  hack/run cluster exec -- COMMAND...                  # for a program that connects to Pods or Services
   hack/run cluster down                                # deletes the cluster
 
 kubeconfig: %s

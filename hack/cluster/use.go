@@ -29,7 +29,12 @@ func kubectlCommand(s *settings) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return passThrough(c, exec.Command(c.Kubectl(), args...))
+			if err := os.Setenv("KUBECONFIG", c.Kubeconfig()); err != nil {
+				return err
+			}
+			// kubectl stays outside the cluster's network, so that a browser reaches the ports that
+			// port-forward and the plugin open.
+			return syscall.Exec(c.Kubectl(), append([]string{c.Kubectl()}, args...), os.Environ())
 		},
 	}
 }

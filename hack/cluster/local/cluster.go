@@ -72,6 +72,7 @@ func (c *Cluster) Name() string { return c.state.Name }
 func (c *Cluster) Form() Form { return c.state.Form }
 
 // Kubeconfig returns the path of the kubeconfig, with a context for "admin" and for each person.
+// It works inside and outside the cluster's network.
 func (c *Cluster) Kubeconfig() string { return c.kube }
 
 // AuditLog returns the path of the API server's audit log. It does not exist for an existing

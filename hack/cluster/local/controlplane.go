@@ -131,7 +131,7 @@ func (c *ControlPlane) prepareIdentities(context.Context) (err error) {
 		return err
 	}
 	e := c.opts.endpoint
-	serving, err := c.ca.Server("kube-apiserver", "127.0.0.1", e.address, e.serviceIP(),
+	serving, err := c.ca.Server("kube-apiserver", loopbackAddress, e.address, e.serviceIP(),
 		"localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc")
 	if err != nil {
 		return err
@@ -155,7 +155,7 @@ func (c *ControlPlane) writePeople() error {
 	if err != nil {
 		return err
 	}
-	cfg := identity.NewKubeconfig(c.opts.endpoint.url(), c.ca.PEM())
+	cfg := identity.NewKubeconfig(c.opts.endpoint.loopbackURL(), c.ca.PEM())
 	identity.AddPair(cfg, identity.Admin, pair)
 	if err := c.addTokens(cfg); err != nil {
 		return err

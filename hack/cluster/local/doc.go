@@ -10,5 +10,6 @@
 //	config, err := c.Config("alice")
 //
 // Up starts a whole cluster with a kubelet, containers and kube-proxy. It runs in its own Linux
-// namespaces, without a route to other networks.
+// namespaces, without a route to other networks. Programs of this machine reach its API server on
+// a loopback port.
 package local

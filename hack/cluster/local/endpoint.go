@@ -14,7 +14,7 @@ import (
 
 // endpoint has the addresses and ports of a control plane.
 type endpoint struct {
-	address  string // of the API server, for clients
+	address  string // of the API server, for Pods and for the programs of the cluster
 	bind     string // address that the API server listens on
 	port     int
 	etcd     int // client port, always on 127.0.0.1
@@ -25,11 +25,18 @@ type endpoint struct {
 	fixed    bool // true in a separate network, where all ports are free
 }
 
+const loopbackAddress = "127.0.0.1"
+
 // serviceRange is the range of ClusterIPs, in every form.
 var serviceRange = netip.MustParsePrefix("10.96.0.0/16")
 
 func (e endpoint) url() string {
 	return "https://" + net.JoinHostPort(e.address, strconv.Itoa(e.port))
+}
+
+// loopbackURL returns the address for people's tools. It also works outside the network of a real cluster.
+func (e endpoint) loopbackURL() string {
+	return "https://" + net.JoinHostPort(loopbackAddress, strconv.Itoa(e.port))
 }
 
 func (e endpoint) etcdURL() string { return fmt.Sprintf("http://127.0.0.1:%d", e.etcd) }
@@ -49,7 +56,7 @@ func (e endpoint) reconciler() string {
 }
 
 func loopback() (endpoint, error) {
-	e := endpoint{address: "127.0.0.1", bind: "127.0.0.1", services: serviceRange}
+	e := endpoint{address: loopbackAddress, bind: loopbackAddress, services: serviceRange}
 	for _, port := range []*int{&e.port, &e.etcd, &e.peer, &e.manager, &e.schedule} {
 		free, err := process.FreePort()
 		if err != nil {

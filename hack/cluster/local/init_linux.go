@@ -18,15 +18,17 @@ func Init(name string) error {
 		return errors.New("only the cluster itself may run init")
 	}
 	report := os.NewFile(3, "report")
+	hostSocket := os.NewFile(hostSocketDescriptor, "host socket")
 	child := exec.Command("/proc/self/exe", "--name", name, "supervise")
 	child.Path, _ = os.Executable() // /proc still belongs to this machine and does not know this PID namespace
 	child.Args[0] = child.Path
 	child.Stdout, child.Stderr = os.Stdout, os.Stderr
-	child.ExtraFiles = []*os.File{report}
+	child.ExtraFiles = []*os.File{report, hostSocket}
 	if err := child.Start(); err != nil {
 		return err
 	}
 	report.Close()
+	hostSocket.Close()
 	for {
 		var status syscall.WaitStatus
 		pid, err := syscall.Wait4(-1, &status, 0, nil)

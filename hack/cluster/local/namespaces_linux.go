@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func realEndpoint() endpoint {
+func realEndpoint(apiServerPort int) endpoint {
 	return endpoint{
-		address: nodeAddress, bind: "0.0.0.0", port: 6443, etcd: 2379, peer: 2380,
+		address: nodeAddress, bind: "0.0.0.0", port: apiServerPort, etcd: 2379, peer: 2380,
 		manager: 10257, schedule: 10259, services: serviceRange, fixed: true,
 	}
 }

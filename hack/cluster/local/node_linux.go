@@ -19,10 +19,14 @@ import (
 // bringUpNode starts the control plane, containerd, the kubelet and kube-proxy in the cluster's
 // namespaces.
 func (s *state) bringUpNode(ctx context.Context, opts Options) (_ *ControlPlane, err error) {
+	apiServerPort, err := forwardFromHost()
+	if err != nil {
+		return nil, err
+	}
 	if err := s.enterOwnWorld(); err != nil {
 		return nil, err
 	}
-	opts.endpoint = realEndpoint()
+	opts.endpoint = realEndpoint(apiServerPort)
 	c, err := StartControlPlane(ctx, opts)
 	if err != nil {
 		return nil, err

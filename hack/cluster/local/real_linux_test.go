@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -49,9 +50,14 @@ func TestReal(t *testing.T) {
 	if now := sysctls(t); now != before {
 		t.Errorf("sysctls are %[2]s, want %[1]s as before", before, now)
 	}
+	config, err := c.Config("dev")
+	if err != nil {
+		t.Fatal(err)
+	}
 	if err := down(); err != nil {
 		t.Fatal(err)
 	}
+	checkPortCloses(t, config.Host)
 	for _, version := range []string{"/*/", "/"} {
 		if left, _ := filepath.Glob(cgroupMount + version + c.state.cgroup()); len(left) > 0 {
 			t.Errorf("cgroups still exist: %v", left)
@@ -60,6 +66,21 @@ func TestReal(t *testing.T) {
 	if _, err := os.Stat(c.state.dir()); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("the state directory still exists")
 	}
+}
+
+// checkPortCloses checks that the API server's port on this machine ends with the cluster.
+func checkPortCloses(t *testing.T, server string) {
+	port, isLoopback := strings.CutPrefix(server, "https://127.0.0.1:")
+	if !isLoopback {
+		t.Fatalf("the kubeconfig has the address %s, want one on loopback", server)
+	}
+	until(t, "the port is closed", func() bool {
+		connection, err := net.Dial("tcp", "127.0.0.1:"+port)
+		if err == nil {
+			connection.Close()
+		}
+		return err != nil
+	})
 }
 
 func checkPod(ctx context.Context, t *testing.T, c *Cluster) {

@@ -217,6 +217,15 @@ func (s *state) launch(program, sources string) (io.ReadCloser, error) {
 	first.Dir = sources // the modules there say which programs it runs
 	first.Stdout, first.Stderr = log, log
 	first.ExtraFiles = []*os.File{w} // file descriptor 3
+	if s.Form == Real {
+		hostSocket, err := openHostSocket()
+		if err != nil {
+			r.Close()
+			return nil, err
+		}
+		defer hostSocket.Close()
+		first.ExtraFiles = append(first.ExtraFiles, hostSocket) // hostSocketDescriptor
+	}
 	first.SysProcAttr = detached(s.Form)
 	if err := first.Start(); err != nil {
 		r.Close()

@@ -7,20 +7,33 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
-	"strconv"
 )
 
-// FreePort returns a random free port of 127.0.0.1 for a process that starts later. It is below the
-// range of outgoing connections, because one of these could take the port before the process opens
-// it.
+// A free port is below the ranges of NodePorts and of outgoing connections. Otherwise a Service or a
+// connection could take the port before its process opens it.
+const (
+	firstPort = 12000
+	lastPort  = 29999
+)
+
+// FreePort returns a random free port of 127.0.0.1 for a process that starts later.
 func FreePort() (int, error) {
-	for range 100 {
-		port := 12000 + rand.IntN(20000)
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-		if err != nil {
-			continue
-		}
-		return port, l.Close()
+	listener, err := ListenOnFreePort()
+	if err != nil {
+		return 0, err
 	}
-	return 0, errors.New("found no free loopback port in 100 attempts")
+	port := listener.Addr().(*net.TCPAddr).Port
+	return port, listener.Close()
+}
+
+// ListenOnFreePort listens on a random free port of 127.0.0.1.
+func ListenOnFreePort() (*net.TCPListener, error) {
+	for range 100 {
+		port := firstPort + rand.IntN(lastPort-firstPort+1)
+		listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
+		if err == nil {
+			return listener, nil
+		}
+	}
+	return nil, errors.New("found no free loopback port in 100 attempts")
 }

@@ -16,7 +16,8 @@ kubectl patch node node-1 -p '{"spec": {"providerID": "kind://docker/imitation/n
 (cd hack && ./run cluster image build ./cluster/images/demoapp nginx:1.28 --env ADDRESS=:80 --output "$imitation/nginx.tar") || return
 hack/run cluster image import "$imitation/nginx.tar" || return
 
-# The cluster's address exists only in its network. bin/kubectl would ignore KUBECONFIG.
+# The imitation of kind needs the socket of containerd, which exists only inside the cluster. bin/kubectl would
+# ignore KUBECONFIG.
 rm bin/kubectl
 make() { hack/run cluster exec -- sh -c 'PATH=$0:$PATH exec make "$@"' "$imitation" "$@"; }
 kubectl() { hack/run cluster exec -- env "KUBECONFIG=$KUBECONFIG" kubectl "$@"; }

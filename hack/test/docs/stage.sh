@@ -45,11 +45,11 @@ finish() {
 }
 
 # chart installs the output of helm create, with a worker and a migration hook, in a new namespace that has no policy:
-# chart NAMESPACE. It also defines helm, because the API server's address exists only inside the cluster's network.
+# chart NAMESPACE. It also sets KUBECONFIG, for helm.
 chart() {
   namespace=$1
-  helm() { hack/run cluster exec -- "$PWD/bin/helm" "$@"; }
-  make build &&
+  eval "$(hack/run cluster env)" &&
+    make build &&
     go -C hack/gen/chart build -o "$PWD/bin/helm" helm.sh/helm/v4/cmd/helm &&
     rm -rf shop && helm create shop && cp hack/test/docs/testdata/more.yaml shop/templates &&
     kubectl --context admin create namespace "$namespace" && as dev &&

@@ -36,6 +36,7 @@ Countersign is running, and bin/release.yaml is a sample for this cluster. Conti
 
   export PATH=$PWD/bin:$PATH
   kubectl get releases -A
+  kubectl countersign --help
   hack/run cluster down                                # deletes the cluster
 `)
 			return leavePages(ctx, d.cluster)
