@@ -19,10 +19,10 @@ export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell PATH="$(PAT
 
 # These take Kubernetes from conda-forge if micromamba or conda is on the PATH. All others compile
 # the newest release, and COUNTERSIGN_KUBERNETES=newest makes these do the same.
-demo demo-helm demo-app demo-audit demo-reviews cluster: export COUNTERSIGN_KUBERNETES ?= packaged
+demo demo-helm demo-app demo-audit demo-reviews cluster test: export COUNTERSIGN_KUBERNETES ?= packaged
 
 .DEFAULT_GOAL := help
-.PHONY: demo demo-helm demo-app demo-audit demo-reviews cluster try build check test verify generate sim mutants upgrades test-gitops docs-test picture soak outage flood bench publish help
+.PHONY: demo demo-helm demo-app demo-audit demo-reviews cluster try build check test test-all verify generate sim mutants upgrades test-gitops docs-test picture soak outage flood bench publish help
 
 ##@ Try it
 
@@ -65,8 +65,11 @@ check: ## Before each commit: lint what changed, check generated files, and run 
 	go test -short -vet=off ./...
 	go -C hack test -short -vet=off -run '^TestSeeds$$' ./sim
 
-test: ## Run all tests; FORCE=1 skips no step. ONLY=unit, apiserver, e2e, web, platforms, hosts, fips, vulnerabilities, attacks, properties (CHECKS), fuzz (FUZZTIME) or benchmarks.
-	@hack/test.sh $(ONLY)
+test: ## Run the main tests; FORCE=1 skips no step. For one whole layer, on the newest Kubernetes: ONLY=unit, apiserver, e2e, web, platforms, hosts, fips, vulnerabilities, attacks, properties (CHECKS), fuzz (FUZZTIME) or benchmarks.
+	@hack/test.sh $(or $(ONLY),main)
+
+test-all: ## Run all tests and the linters, on the newest Kubernetes. ONLY=cluster, policies, operator, clients or computing runs one part.
+	@hack/test.sh all $(ONLY)
 
 verify: ## Lint code and prose, and fail if generated files or go.mod are outdated.
 	@hack/verify.sh

@@ -2,24 +2,48 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Runs all tests. Most of them wait for a cluster, so several lanes run at once, each with its own
-# clusters. A step prints its output only if it fails, and bin/test-logs keeps all output. If this
-# machine cannot run a step, the script prints the reason.
+# Runs the tests:
 #
-# With an argument (make test ONLY=...), it runs one layer, or one of the long runs that are not part
-# of all tests, and prints the output.
+#   hack/test.sh main        make test: the tests that tell the most, on the Kubernetes of make demo
+#   hack/test.sh all         make test-all: all tests, on the newest Kubernetes
+#   hack/test.sh all PART    make test-all ONLY=PART: one of the parts below, for a job of GitHub
+#   hack/test.sh LAYER       make test ONLY=LAYER: one layer or one long run, with its output
+#
+# Most tests wait for a cluster, so several lanes run at once, each with its own clusters. A step prints
+# its output only if it fails, and bin/test-logs keeps all output. If this machine cannot run a step, the
+# script prints the reason.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export COUNTERSIGN_KUBERNETES=newest
 export GOFLAGS="${GOFLAGS:-} -vet=off" # hack/verify.sh runs go vet, which takes minutes with empty caches
+if [ "${FORCE:-0}" != 0 ]; then GOFLAGS+=" -count=1"; fi # Go also remembers which tests have passed
 
-api_server() { go -C hack test -count=1 -timeout=70m -parallel=3 ./test/apiserver/ "$@"; }
-e2e() { COUNTERSIGN_REAL=1 go -C hack test -count=1 -timeout=70m -parallel=3 -v ./test/e2e/; }
-oldest() { COUNTERSIGN_KUBERNETES=oldest api_server -run 'Policy|Policies|Platform' "$@"; }
+# make test runs these tests of hack/test/apiserver and hack/test/e2e. None of them needs Helm or Chromium.
+main_policy_tests=(
+  TestVotesPolicy TestAuthorsPolicy TestRequestsPolicy TestStatusPolicy TestKeysPolicy
+  TestServicePolicy TestWorkloadPolicy TestConfigPolicy
+)
+main_operator_tests=(
+  TestReleaseFromCreationToDeletion TestWorkloadRef TestConfig TestSteps TestWorkersAndCronJobsFollowTheActiveRevision
+  TestApproval TestBreakGlass TestForgedVotesDoNotCountWithoutAdmission
+  TestRollbackAndDeletionWithoutWebhook TestUndo
+)
+main_cluster_tests=(TestDemo TestToolsOfThisMachine)
+
+# make test-all has the unit tests, and these parts. Each part is a function below, and a job in
+# .github/workflows/test.yaml.
+parts=(cluster policies operator clients computing)
+
+logs=bin/test-logs
+
+# The layers
+
 unit() { go test -short ./...; }
 tools() { go -C hack test -short $(go -C hack list ./... | grep -vE '/hack/(sim|test/web)$'); }
+api_server() { go -C hack test -count=1 -timeout=70m -parallel=3 ./test/apiserver/ "$@"; }
+oldest() { COUNTERSIGN_KUBERNETES=oldest api_server -run 'Policy|Policies|Platform' "$@"; }
+e2e() { COUNTERSIGN_REAL=1 go -C hack test -count=1 -timeout=70m -parallel=3 -v ./test/e2e/ "$@"; }
 
-if [ $# -gt 0 ]; then
+run_layer() {
   case $1 in
   unit) unit && tools ;;
   apiserver) api_server ;;
@@ -36,12 +60,9 @@ if [ $# -gt 0 ]; then
   benchmarks) go test -run=NONE -bench=. -benchmem ./controllers/... ./cmd/... && api_server -run=NONE -bench=. -benchmem ;;
   *) echo "there are no tests named $1; see: make help" >&2 && exit 2 ;;
   esac
-  exit
-fi
+}
 
-logs=bin/test-logs
-rm -rf "$logs"
-mkdir -p "$logs"
+# Steps
 
 step() {
   local name=$1 log=$logs/${1// /-}.log start=$SECONDS
@@ -55,22 +76,87 @@ step() {
   fi
 }
 
+# by_name runs some tests of a layer: by_name LAYER TEST... Go would also succeed if a test had been
+# renamed or skipped, so this function looks for the result of each test.
+by_name() {
+  local layer=$1 pattern output status=0
+  shift
+  pattern=$(IFS='|' && echo "^($*)\$")
+  output=$("$layer" -v -run "$pattern" 2>&1) || status=1
+  grep -vE '^=== (RUN|PAUSE|CONT)|^ +--- PASS' <<<"$output"
+  for name; do
+    if [ "$status" = 0 ] && ! grep -q "^--- PASS: $name " <<<"$output"; then
+      echo "$name does not exist, or was skipped. Correct the list of tests in hack/test.sh."
+      return 1
+    fi
+  done
+  return "$status"
+}
+
 # module tests a module that does not run the operator, if the module or these files have changed.
 module() {
   step "$1" nice -n 19 hack/unless-passed.sh "$1" "${@:2}" -- go -C "$2" test -count=1 ./...
 }
 
+# real_cluster runs a command that starts a real cluster, if this machine can run containers.
 real_cluster() {
   if [ "$(uname -s)" = Linux ] && [ "$(id -u)" = 0 ]; then
-    step "real cluster" e2e
+    step "real cluster" "$@"
   else
-    echo "--- real cluster: NOT RUN, because containers need root on Linux; run: sudo make test ONLY=e2e"
+    echo "--- real cluster: NOT RUN, because containers need root on Linux; run the same command with sudo"
   fi
 }
 
-with_operator() { step "operator on an API server" api_server -parallel=5 -args -operator=yes; }
+# Only this step belongs to both make test and make test-all. The second command skips it, unless a file has changed.
+unit_tests() { step "unit" hack/unless-passed.sh unit . -- hack/test.sh unit; }
 
-with_clients() {
+# Building comes first, because the first build takes long and tests have time limits. Go keeps these
+# programs in its cache, where build.Program finds them.
+build_programs() {
+  echo "--- building the programs"
+  hack/run cluster build
+  for program in . ./cmd/kubectl-countersign; do go run -exec=true "$program"; done
+}
+
+# make test
+
+main_with_operator() {
+  real_cluster by_name e2e "${main_cluster_tests[@]}"
+  step "operator on an API server" by_name api_server "${main_operator_tests[@]}"
+}
+
+main_without_operator() {
+  step "policies" by_name api_server "${main_policy_tests[@]}"
+  unit_tests
+  simulation "short simulation" -short -run '^TestSeeds$' -args -first=1001 # make test-all plays the first 600 seeds at most
+}
+
+simulation() { # a seed always gives the same result
+  step "$1" nice -n 19 hack/unless-passed.sh "$1" api controllers config go.mod hack/go.mod hack/sim -- \
+    go -C hack test -count=1 -timeout=60m ./sim/ "${@:2}"
+}
+
+# The lanes are pipelines, not background jobs, so that Ctrl-C ends all of them. On two busy cores,
+# a container can take minutes to start. So only one light lane runs beside the real cluster.
+run_main() {
+  build_programs
+  echo "--- programs built in $SECONDS s"
+  main_with_operator >&3 | main_without_operator
+}
+
+# make test-all
+
+part_cluster() { real_cluster e2e; }
+
+part_policies() {
+  step "policies and schemas" api_server -args -operator=no
+  step "oldest Kubernetes" oldest
+  step "control plane" go -C hack test -count=1 -timeout=30m ./cluster/local/
+}
+
+part_operator() { step "operator on an API server" api_server -parallel=5 -args -operator=yes; }
+
+part_clients() {
   if [ "$browser" = yes ]; then
     step "web pages" hack/test/web/test.sh
   else
@@ -79,45 +165,65 @@ with_clients() {
   step "upgrades" hack/run test/upgrades --changes 6 --shrink=false 3 4 29
 }
 
-without_operator() {
-  step "unit" unit
-  step "unit of the tools" tools
-  step "policies and schemas" api_server -args -operator=no
-  step "oldest Kubernetes" oldest
-  step "control plane" go -C hack test -count=1 -timeout=30m ./cluster/local/
-}
-
 # These steps have no time limits, so they get the CPU that the others leave.
-computing() {
+part_computing() {
   step "verify" nice -n 19 hack/verify.sh
-  step "simulation" nice -n 19 hack/unless-passed.sh simulation api controllers config go.mod hack/go.mod hack/sim -- \
-    go -C hack test -count=1 -timeout=60m ./sim/ -args -enough=100 # a seed always gives the same result
+  simulation "simulation" -args -enough=100
   module "cost of policies" hack/test/celcost config
   module "chart" hack/gen/chart charts config docs/values.md
   module "alerts and dashboard" hack/test/alerts controllers/release/checks/testdata config/observability docs/observability.md
 }
 
 # A step hides its output, and people have to see what gets installed. So this is not part of a step.
-browser=yes
-hack/test/web/install.sh || { [ $? = 3 ] && browser=no; } || exit 1
+install_browser() {
+  browser=yes
+  hack/test/web/install.sh || { [ $? = 3 ] && browser=no; } || exit 1
+}
 
-# Build first, because the first build takes long and tests have time limits. Go keeps these
-# programs in its cache, where build.Program finds them.
-echo "--- building the programs"
-hack/run cluster build
-for program in . ./cmd/kubectl-countersign ./cmd/countersign-web; do go run -exec=true "$program"; done
-go -C hack/gen/chart run -exec=true helm.sh/helm/v4/cmd/helm
-echo "--- programs built in $SECONDS s"
+build_all_programs() {
+  build_programs
+  COUNTERSIGN_KUBERNETES=oldest hack/run cluster --form fake build
+  go run -exec=true ./cmd/countersign-web
+  go -C hack/gen/chart run -exec=true helm.sh/helm/v4/cmd/helm
+  echo "--- programs built in $SECONDS s"
+}
 
-# The lanes are pipelines, not background jobs, so that Ctrl-C ends all of them. On two busy cores,
-# a container can take minutes to start. So only one light lane runs beside the real cluster.
-exec 3>&1
-real_cluster >&3 | without_operator
-with_operator >&3 | with_clients >&3 | computing
+run_all() {
+  install_browser
+  build_all_programs
+  part_cluster >&3 | { unit_tests; part_policies; }
+  part_operator >&3 | part_clients >&3 | part_computing
+}
 
-if [ -e "$logs/failed" ]; then
-  xargs tail -v -n +1 <"$logs/failed"
-  echo "--- FAILED after $SECONDS s; the output is in: $(xargs <"$logs/failed")"
-  exit 1
-fi
-echo "--- all tests passed in $SECONDS s"
+run_part() {
+  if ! declare -F "part_$1" >/dev/null; then
+    echo "make test-all has no part $1; choose one of: ${parts[*]}" >&2
+    exit 2
+  fi
+  if [ "$1" = clients ]; then install_browser; fi
+  if [ "$1" != computing ]; then build_all_programs; fi
+  "part_$1"
+}
+
+# run_steps calls one of the functions that run steps, and then prints the output of each step that failed.
+run_steps() {
+  rm -rf "$logs"
+  mkdir -p "$logs"
+  exec 3>&1
+  "$@"
+  if [ -e "$logs/failed" ]; then
+    xargs tail -v -n +1 <"$logs/failed"
+    echo "--- FAILED after $SECONDS s; the output is in: $(xargs <"$logs/failed")"
+    exit 1
+  fi
+  echo "--- passed in $SECONDS s"
+}
+
+selected_kubernetes=${COUNTERSIGN_KUBERNETES:-packaged}
+export COUNTERSIGN_KUBERNETES=newest
+case ${1:?name the tests; see: make help} in
+main) COUNTERSIGN_KUBERNETES=$selected_kubernetes && run_steps run_main ;;
+all) if [ $# -gt 1 ]; then run_steps run_part "$2"; else run_steps run_all; fi ;;
+parts) echo "${parts[*]}" ;; # for hack/verify.sh
+*) run_layer "$1" ;;
+esac

@@ -16,7 +16,19 @@ concurrency:
   group: test-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
+  # Together, these jobs run the same steps as .ci/run.
   test:
+    name: ${{ matrix.command }}
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+        - make test
+        - make test-all ONLY=cluster
+        - make test-all ONLY=policies
+        - make test-all ONLY=operator
+        - make test-all ONLY=clients
+        - make test-all ONLY=computing
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
@@ -26,11 +38,11 @@ jobs:
       with:
         go-version-file: go.mod
         cache: false # the tests run as root, who has other caches
-    - run: sudo env "PATH=$PATH" .ci/run # the real cluster needs root
+    - run: sudo env "PATH=$PATH" ${{ matrix.command }} # the real cluster needs root
     - if: failure()
       uses: actions/upload-artifact@v4
       with:
-        name: test-logs
+        name: test-logs-${{ strategy.job-index }}
         path: bin/test-logs
 
   govulncheck:

@@ -42,12 +42,9 @@ func buildCommand(s *settings) *cobra.Command {
 		Use: "build", Short: "Build the programs of the cluster and of tests, without starting anything", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, f := range []local.Form{local.Fake, cmp.Or(local.Form(s.form), local.BestForm())} {
-				if _, err := local.Build(cmd.Context(), f, build.Newest, os.Stderr); err != nil {
+				if _, err := local.Build(cmd.Context(), f, build.SelectedKubernetes(), os.Stderr); err != nil {
 					return err
 				}
-			}
-			if _, err := local.Build(cmd.Context(), local.Fake, build.Oldest, os.Stderr); err != nil {
-				return err
 			}
 			fmt.Println("All programs are built.")
 			return nil

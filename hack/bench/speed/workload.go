@@ -74,7 +74,7 @@ const isolated = "COUNTERSIGN_BENCH_ISOLATED"
 // runIsolated runs this command again in a new network namespace. There, the addresses of all simulated
 // Pods belong to the loopback device, so that checks reach servePods. All programs have to be built.
 func runIsolated(ctx context.Context, out io.Writer) error {
-	if _, err := build.Ensure(ctx, build.Fake, build.Newest, os.Stderr); err != nil {
+	if _, err := build.Ensure(ctx, build.Fake, build.SelectedKubernetes(), os.Stderr); err != nil {
 		return err
 	}
 	self, err := os.Executable()

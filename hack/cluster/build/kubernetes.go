@@ -4,6 +4,7 @@
 package build
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,11 @@ const (
 
 // KubernetesVariable is the environment variable that selects the release. Its default is Newest.
 const KubernetesVariable = "COUNTERSIGN_KUBERNETES"
+
+// SelectedKubernetes returns the release that KubernetesVariable selects.
+func SelectedKubernetes() Kubernetes {
+	return cmp.Or(Kubernetes(os.Getenv(KubernetesVariable)), Newest)
+}
 
 var controlPlaneNames = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"}
 

@@ -36,7 +36,8 @@ type Options struct {
 	// controllers. Pods on these nodes become Ready without containers, except those with
 	// annotation local.countersign.dev/unready.
 	FakeNodes int
-	// Oldest starts the control plane of the oldest supported release instead of the newest one.
+	// Oldest starts the control plane of the oldest supported release. Otherwise $COUNTERSIGN_KUBERNETES
+	// selects the release, which defaults to the newest one.
 	Oldest bool
 	// APIServerArgs are additional arguments of the API server. They override the default ones.
 	APIServerArgs []string
@@ -78,6 +79,9 @@ func StartControlPlane(ctx context.Context, opts Options) (*ControlPlane, error)
 	}
 	if opts.Oldest {
 		opts.release = build.Oldest
+	}
+	if opts.release == "" {
+		opts.release = build.SelectedKubernetes()
 	}
 	bin, err := build.Ensure(ctx, opts.binaries, opts.release, opts.Progress)
 	if err != nil {

@@ -44,7 +44,7 @@ func Up(ctx context.Context, opts UpOptions) (c *Cluster, running bool, err erro
 		return nil, false, fmt.Errorf("cannot start a cluster of form %q; choose real or fake", opts.Form)
 	}
 	if opts.Kubernetes == "" {
-		opts.Kubernetes = build.Kubernetes(os.Getenv(build.KubernetesVariable))
+		opts.Kubernetes = build.SelectedKubernetes()
 	}
 	if opts.Progress == nil {
 		opts.Progress = io.Discard

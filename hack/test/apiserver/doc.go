@@ -13,6 +13,7 @@
 // itself. Control plane whole also has the operator and the webhook as processes, the controllers
 // of Kubernetes and simulated nodes.
 //
-// make test runs two processes, with -args -operator=yes and -operator=no. A test of control plane
-// whole that stays in its namespace begins with together(t), and runs in parallel with others.
+// make test runs the tests that hack/test.sh names. make test-all runs all tests in two processes, with
+// -args -operator=yes and -operator=no. A test of control plane whole that stays in its namespace
+// begins with together(t), and runs in parallel with others.
 package apiserver

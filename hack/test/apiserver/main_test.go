@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 }
 
 // oldest is true if all control planes run the oldest supported Kubernetes.
-var oldest = build.Kubernetes(os.Getenv(build.KubernetesVariable)) == build.Oldest
+var oldest = build.SelectedKubernetes() == build.Oldest
 
 // withOperator divides the tests, so that two processes can run them at once.
 var withOperator = flag.String("operator", "", "run only the tests with the operator (yes), or only those without it (no)")
