@@ -17,50 +17,62 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// addConfigAuthors adds the people who changed the ConfigMaps, the Secrets and the objects in
-// workloadRefs, and says if it is unknown who did. If the status cannot hold
-// all of them, the author counts as unknown, so that nobody can stop the candidate with many accounts.
-// earlier has the objects of a candidate that this decision replaces.
+// addConfigAuthors adds the people who changed the ConfigMaps, the Secrets and the objects in workloadRefs to the authors of
+// the candidate. If it is unknown who made a change, it sets UnknownAuthor. It also does so if the status cannot hold all
+// authors, so that nobody can stop the candidate with many accounts.
+//
+// replacedConfig has the objects of a candidate that this decision replaces.
 //
 //guard:i6
-func (c *State) addConfigAuthors(earlier ...v1alpha1.ConfigCopy) {
-	recorded, git := c.Status.UnknownAuthor, c.fromGit()
-	authors, unknown := c.configAuthors(c.serving.Active, git)
-	if !c.addAuthors(authors) {
+func (c *State) addConfigAuthors(replacedConfig ...v1alpha1.ConfigCopy) {
+	storedUnknown := c.Status.UnknownAuthor
+	git := c.objectsFromGit()
+
+	// The status names only one unknown author. Each cause below replaces the causes above it.
+	authors, unknown := c.authorsOfChangedConfig(c.serving.Active, git)
+	allFit := c.addAuthorsIfAllFit(authors)
+	if !allFit {
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
 	}
 	if active := c.serving.Active; active != nil {
-		unknown = cmp.Or(c.addResetAuthors(withSources(active.Config, active.Sources), earlier, git), unknown)
+		unknownOfReset := c.addAuthorsOfResets(withSources(active.Config, active.Sources), replacedConfig, git)
+		unknown = cmp.Or(unknownOfReset, unknown)
 	}
-	switch unrecorded := c.unrecordedSource(); {
-	case unrecorded != "":
-		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: unrecorded}
-	case recorded.Is(v1alpha1.CauseReverted) && !git.Has(recorded.Kind, recorded.Name): // only the status remembers this change
-		unknown = recorded
+	if source := c.sourceWithUnseenTemplate(); source != "" {
+		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: source}
+	} else if storedUnknown.Is(v1alpha1.CauseReverted) && !git.Has(storedUnknown.Kind, storedUnknown.Name) {
+		unknown = storedUnknown // An earlier decision has seen a reset, and only the status remembers it.
 	}
-	if !c.awaitsManifests() {
-		c.Status.UnknownAuthor = cmp.Or(unknown, c.unknownProgram(git))
+
+	if !c.awaitsManifestAttestations() {
+		c.Status.UnknownAuthor = cmp.Or(unknown, c.programAsUnknownAuthor(git))
 	}
 }
 
-// configAuthors returns who changed the ConfigMaps and Secrets since the active revision. If an author
-// is unknown, unknown names the object. Data that the active revision already uses was approved with
-// that revision.
+// authorsOfChangedConfig returns who changed the ConfigMaps, Secrets and workloadRefs since the active revision. If an author
+// is unknown, unknown names the first such object. Data that the active revision already uses was approved with that revision.
 //
 //guard:i6
-func (c *State) configAuthors(active *v1alpha1.ActiveStatus, git world.FromGit) (authors []string, unknown *v1alpha1.UnknownAuthor) {
-	if live := c.in.Config.Live; len(live) > 0 {
-		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: live[0].Kind, Name: live[0].Name}
+func (c *State) authorsOfChangedConfig(
+	active *v1alpha1.ActiveStatus, git world.FromGit,
+) (authors []string, unknown *v1alpha1.UnknownAuthor) {
+	if uncopied := c.in.Config.Live; len(uncopied) > 0 {
+		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: uncopied[0].Kind, Name: uncopied[0].Name}
 	}
-	for _, check := range append(c.in.ChangedConfig(active), c.changedSources(active)...) {
-		names, known := configcopy.AuthorsSince(c.in.Config.Changes[check.ConfigRef], check.ActiveHash)
-		authors, known = append(authors, names...), known && !check.Unrecorded
-		if git.Release { // programs among the authors of the candidate then count for nothing
-			known = git.Has(check.Kind, check.Name) || known && c.program(names) == ""
+	for _, change := range append(c.in.ChangedConfig(active), c.changedSources(active)...) {
+		names, isTraced := configcopy.AuthorsSince(c.in.Config.Changes[change.ConfigRef], change.ActiveHash)
+		authors = append(authors, names...)
+
+		isKnown := isTraced && !change.Unrecorded
+		if git.Release {
+			// With attested manifests, package approval ignores the programs among the authors. So the change of a program
+			// has a known author only if the attestation has that object.
+			isByPeople := isKnown && c.firstProgram(names) == ""
+			isKnown = git.Has(change.Kind, change.Name) || isByPeople
 		}
-		if !known && unknown == nil {
-			unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged, Kind: check.Kind, Name: check.Name}
-			if check.Absent {
+		if !isKnown && unknown == nil {
+			unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged, Kind: change.Kind, Name: change.Name}
+			if change.Absent {
 				unknown.Cause = v1alpha1.CauseMissing
 			}
 		}
@@ -72,37 +84,39 @@ func (c *State) configAuthors(active *v1alpha1.ActiveStatus, git world.FromGit) 
 //
 //guard:i6
 func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.ConfigChange) {
-	promoted := map[v1alpha1.ConfigRef]string{}
+	activeHashes := map[v1alpha1.ConfigRef]string{}
 	if active != nil {
-		for _, was := range active.Sources {
-			promoted[was.ConfigRef] = was.Hash
+		for _, source := range active.Sources {
+			activeHashes[source.ConfigRef] = source.Hash
 		}
 	}
-	for _, now := range c.in.Sources() {
-		if promoted[now.ConfigRef] != now.Hash {
-			changed = append(changed, world.ConfigChange{ConfigRef: now.ConfigRef, ActiveHash: promoted[now.ConfigRef]})
+	for _, source := range c.in.Sources() {
+		if activeHashes[source.ConfigRef] != source.Hash {
+			changed = append(changed, world.ConfigChange{ConfigRef: source.ConfigRef, ActiveHash: activeHashes[source.ConfigRef]})
 		}
 	}
 	return changed
 }
 
-// adoptedSources returns the sources that have other content in the rollback target of the first promotion.
+// The approval of the first candidate also makes the adopted Pods its rollback target. adoptedSources returns those
+// objects in workloadRefs that have other content in that target than in the candidate.
 func (c *State) adoptedSources() []v1alpha1.Source {
 	target := cmp.Or(c.serving.FirstRollbackTarget(), &revision.Revision{})
-	return slices.DeleteFunc(slices.Clone(target.Sources), func(s v1alpha1.Source) bool { return slices.Contains(c.in.Sources(), s) })
+	isInCandidate := func(source v1alpha1.Source) bool { return slices.Contains(c.in.Sources(), source) }
+	return slices.DeleteFunc(slices.Clone(target.Sources), isInCandidate)
 }
 
-// unrecordedSource names one of them that never had that Pod template, as far as the webhook saw. Nobody records who changes
-// the template of a ReplicaSet.
+// The template of the adopted Pods comes from a ReplicaSet, and the webhook does not sign who changes a ReplicaSet.
+// sourceWithUnseenTemplate names an adopted source in which the webhook never saw that template, or is empty.
 //
 //guard:i6
-func (c *State) unrecordedSource() string {
-	for _, s := range c.adoptedSources() {
-		had := func(change configcopy.Change) bool {
-			return digest.TemplateOfSource(change.Hash) == digest.TemplateOfSource(s.Hash)
+func (c *State) sourceWithUnseenTemplate() string {
+	for _, source := range c.adoptedSources() {
+		hasTemplate := func(change configcopy.Change) bool {
+			return digest.TemplateOfSource(change.Hash) == digest.TemplateOfSource(source.Hash)
 		}
-		if !slices.ContainsFunc(c.in.Config.Changes[s.ConfigRef], had) {
-			return s.Name
+		if !slices.ContainsFunc(c.in.Config.Changes[source.ConfigRef], hasTemplate) {
+			return source.Name
 		}
 	}
 	return ""
@@ -111,37 +125,44 @@ func (c *State) unrecordedSource() string {
 // withSources adds the sources of a revision to its ConfigMaps and Secrets, because the same rules find their authors.
 func withSources(config []v1alpha1.ConfigCopy, sources []v1alpha1.Source) []v1alpha1.ConfigCopy {
 	all := slices.Clone(config)
-	for _, s := range sources {
-		all = append(all, v1alpha1.ConfigCopy{Kind: s.Kind, Name: s.Name, Hash: s.Hash})
+	for _, source := range sources {
+		all = append(all, v1alpha1.ConfigCopy{Kind: source.Kind, Name: source.Name, Hash: source.Hash})
 	}
 	return all
 }
 
-// addResetAuthors adds the people who reset ConfigMaps and Secrets of an earlier candidate to the data of the active
-// revision. That changes the candidate and ends its vetoes, although configAuthors sees no difference.
-// It names an object whose author is unknown, or does not fit into the status.
+// Alice changes the image and a ConfigMap, and Bob then resets the ConfigMap to the data of the active revision. Bob has
+// changed the candidate and ended its vetoes, but authorsOfChangedConfig sees no difference in the ConfigMap.
+// addAuthorsOfResets makes Bob an author. It returns an object whose author is unknown or does not fit into the status, or nil.
 //
 //guard:i6
-func (c *State) addResetAuthors(active, earlier []v1alpha1.ConfigCopy, git world.FromGit) (unknown *v1alpha1.UnknownAuthor) {
-	for _, was := range earlier {
-		reset := func(now v1alpha1.ConfigCopy) bool {
-			return now.Kind == was.Kind && now.Name == was.Name && now != was && slices.Contains(active, now)
+func (c *State) addAuthorsOfResets(activeConfig, replacedConfig []v1alpha1.ConfigCopy, git world.FromGit) *v1alpha1.UnknownAuthor {
+	var unknown *v1alpha1.UnknownAuthor
+	for _, replaced := range replacedConfig {
+		isReset := func(current v1alpha1.ConfigCopy) bool {
+			isSameObject := current.Kind == replaced.Kind && current.Name == replaced.Name
+			return isSameObject && current != replaced && slices.Contains(activeConfig, current)
 		}
-		if slices.ContainsFunc(withSources(c.in.Config.Wanted, c.in.Sources()), reset) {
-			names, known := configcopy.AuthorsSince(c.in.Config.Changes[v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}], c.in.Config.Secrets.Synced(was))
-			if fits := c.addAuthors(names); !fits || !known && !git.Has(was.Kind, was.Name) {
-				unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReverted, Kind: was.Kind, Name: was.Name}
-			}
+		if !slices.ContainsFunc(withSources(c.in.Config.Wanted, c.in.Sources()), isReset) {
+			continue
+		}
+
+		changes := c.in.Config.Changes[v1alpha1.ConfigRef{Kind: replaced.Kind, Name: replaced.Name}]
+		names, isTraced := configcopy.AuthorsSince(changes, c.in.Config.Secrets.Synced(replaced))
+		allFit := c.addAuthorsIfAllFit(names)
+		isKnown := isTraced || git.Has(replaced.Kind, replaced.Name)
+		if !allFit || !isKnown {
+			unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReverted, Kind: replaced.Kind, Name: replaced.Name}
 		}
 	}
 	return unknown
 }
 
-// addAuthors adds authors to the candidate if the status can hold all of them.
+// addAuthorsIfAllFit adds authors to the candidate if the status can hold all of them.
 //
 //guard:i6
-func (c *State) addAuthors(names []string) (fits bool) {
-	all := union(c.Status.Authors, names)
+func (c *State) addAuthorsIfAllFit(names []string) (allFit bool) {
+	all := sortedUnion(c.Status.Authors, names)
 	if len(all) > approval.MaxAuthors {
 		return false
 	}
@@ -149,11 +170,14 @@ func (c *State) addAuthors(names []string) (fits bool) {
 	return true
 }
 
-// allAuthors is the sorted union of both. If there are too many, it keeps one more than the limit, so that nobody can approve.
-func allAuthors(a, b []string) []string {
-	all := union(a, b)
+// mergeAuthors is the sorted union of two lists. If there are too many authors, it keeps one more than the limit, so that
+// nobody can approve.
+func mergeAuthors(a, b []string) []string {
+	all := sortedUnion(a, b)
 	return all[:min(len(all), approval.MaxAuthors+1)]
 }
 
-// union returns the names of both, sorted and without duplicates. It returns nil if there are none.
-func union(a, b []string) []string { return slices.Sorted(maps.Keys(sets.New(a...).Insert(b...))) }
+// sortedUnion returns the names of both lists, sorted and without duplicates. It returns nil if both are empty.
+func sortedUnion(a, b []string) []string {
+	return slices.Sorted(maps.Keys(sets.New(a...).Insert(b...)))
+}

@@ -11,30 +11,31 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
-// maxIgnored is the limit of the status. There are as many slots.
-const maxIgnored = 8
+// maxIgnoredRequests is the limit of status.candidate.ignored. Break-glass has the same number of slots.
+const maxIgnoredRequests = 8
 
-// reportIgnored reports each ignored break-glass request once, and again when the reason changes.
+// reportIgnoredRequests lists the break-glass requests that do not count in the status. It sends an event for each request
+// once, and again when the reason changes.
 //
 //guard:i1
-func (c *State) reportIgnored(requests []effect.IgnoredRequest) {
+func (c *State) reportIgnoredRequests(requests []effect.IgnoredRequest) {
 	if c.Status == nil || len(requests)+len(c.Status.Ignored) == 0 {
 		return
 	}
-	st := c.Status
-	told := st.Ignored
-	st.Ignored = nil
-	if st.Digest == "" {
+	alreadyReported := c.Status.Ignored
+	c.Status.Ignored = nil
+	if c.Status.Digest == "" {
 		return
 	}
-	for _, i := range requests {
-		entry := text.Clip(i.Slot+": "+i.Why, 1024)
-		if slices.Contains(st.Ignored, entry) || len(st.Ignored) == maxIgnored {
+	for _, request := range requests {
+		entry := text.Clip(request.Slot+": "+request.Why, 1024)
+		if slices.Contains(c.Status.Ignored, entry) || len(c.Status.Ignored) == maxIgnoredRequests {
 			continue
 		}
-		st.Ignored = append(st.Ignored, entry)
-		if !slices.Contains(told, entry) {
-			c.out.RecordWarningEvent(effect.EventBreakGlassIgnored, text.Sentences(i.String(), "To remove it: "+c.in.AnnotateCommand(v1alpha1.BreakGlassPrefix+i.Slot+"-")))
+		c.Status.Ignored = append(c.Status.Ignored, entry)
+		if !slices.Contains(alreadyReported, entry) {
+			advice := "To remove it: " + c.in.AnnotateCommand(v1alpha1.BreakGlassPrefix+request.Slot+"-")
+			c.out.RecordWarningEvent(effect.EventBreakGlassIgnored, text.Sentences(request.String(), advice))
 		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 )
 
 func TestPickingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.pick() }
+	step := func(p *Case, s *State) { s.selectCandidate() }
 	tables.Step(t, All(WithCandidate, GreenGone), step, []Row{
 		{"the same revision", AsIs, NoEffect},
 		{"a new revision", NoCandidate, "event CandidateDetected, +candidate, revisionNumber=3"},
@@ -109,7 +109,7 @@ func TestNumberOfAChangedCandidate(t *testing.T) {
 		base := All(WithCandidate, func(p *Case) { p.RevisionHash, p.Status.Candidate.StartTime = "r3", *Ago(0) })
 		ask := func(p *Case, s *State) any {
 			next := *s
-			next.pick()
+			next.selectCandidate()
 			return next.Status.RevisionNumber
 		}
 		tables.Answer(t, base, ask, []Row{{name, c.change, fmt.Sprint(c.want)}})
@@ -200,7 +200,7 @@ func TestCandidateMayUseTheIdleColor(t *testing.T) {
 }
 
 func TestAbortingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.abort() }
+	step := func(p *Case, s *State) { s.abortIfRequested() }
 	tables.Step(t, All(WithCandidate, Requested(v1alpha1.AbortAnnotation, "d2")), step, []Row{
 		{"on request", AsIs, "event ReleaseHalted, +candidate.halted"},
 		{"no candidate", NoCandidate, NoEffect},
@@ -211,7 +211,7 @@ func TestAbortingTheCandidate(t *testing.T) {
 }
 
 func TestRetryingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.retry() }
+	step := func(p *Case, s *State) { s.retryIfRequested() }
 	tables.Step(t, All(WithCandidate, Aborted, Requested(v1alpha1.RetryAnnotation, "d2")), step, []Row{
 		{"the images and the template hash stay", func(p *Case) { p.Status.Candidate.Images = []string{"app@1"} },
 			"event CandidateRetried, -candidate.digest, -candidate.halted, -candidate.readyTime, candidate.revisionNumber=3, " +
@@ -227,7 +227,7 @@ func TestRetryingTheCandidate(t *testing.T) {
 }
 
 func TestPreparingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.prepare() }
+	step := func(p *Case, s *State) { s.deployToIdleColor() }
 	tables.Step(t, WithCandidate, step, []Row{
 		{"it is complete", AsIs, NoEffect},
 		{"no candidate", NoCandidate, NoEffect},
@@ -254,7 +254,7 @@ func TestPreparingTheCandidate(t *testing.T) {
 }
 
 func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.changedBeforeDigest(p.Green, false) }
+	ask := func(p *Case, s *State) any { return s.renumberIfRestoreFailed(p.Green, false) }
 	tables.Answer(t, All(WithCandidate, GreenChanged, func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "changed" }), ask, []Row{
 		{"restoring it changed nothing", AsIs,
 			"true, event CandidateDetected, -candidate.digest, -candidate.overwrittenTemplateHash, -candidate.readyTime, candidate.revisionNumber=3, " +
@@ -292,7 +292,7 @@ func TestChoosingTheSize(t *testing.T) {
 }
 
 func TestGrowingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.grow() }
+	step := func(p *Case, s *State) { s.growToFullSize() }
 	tables.Step(t, All(WithCandidate, PreviewSized, func(p *Case) { p.BeforeSwitch = checklist.List{{Name: "smoke"}} }), step, []Row{
 		{"tested with fewer Pods", AsIs,
 			"event CandidateScaledUp, candidate.attempt=1, candidate.progressTime=now, -candidate.readyTime, candidate.size=Full, " +
@@ -316,7 +316,7 @@ func alreadyReported(p *Case) {
 }
 
 func TestReportingIgnoredBreakGlass(t *testing.T) {
-	step := func(p *Case, s *State) { s.reportIgnored(p.Ignored) }
+	step := func(p *Case, s *State) { s.reportIgnoredRequests(p.Ignored) }
 	tables.Step(t, All(WithCandidate, IgnoredIn("a")), step, []Row{
 		{"a new request", AsIs, "event BreakGlassIgnored, candidate.ignored=[a: old]"},
 		{"the same request twice", IgnoredIn("a"), "event BreakGlassIgnored, candidate.ignored=[a: old]"},
@@ -331,16 +331,16 @@ func TestTheDigestCoversThePortsOfTheServices(t *testing.T) {
 	p := Stable()
 	WithCandidate(p)
 	s := tables(p.Commit())
-	before, _ := s.seal(p.Green)
+	before, _ := s.sealRevision(p.Green)
 	PortChanged(p)
-	if after, _ := s.seal(p.Green); before.Digest == after.Digest {
+	if after, _ := s.sealRevision(p.Green); before.Digest == after.Digest {
 		t.Errorf("the digest is %q with both ports", before.Digest)
 	}
 }
 
 func TestUnknownAuthorOfConfig(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		_, unknown := s.configAuthors(p.Status.Active, world.FromGit{})
+		_, unknown := s.authorsOfChangedConfig(p.Status.Active, world.FromGit{})
 		return describeUnknown(unknown)
 	}
 	tables.Answer(t, SettingsWanted, ask, []Row{
@@ -369,6 +369,6 @@ var tables = Tables[*State](func(p *Case) *State {
 	active := serving.FromStatus(p.World, flow)
 	active.RedeployingPrevious = p.Restoring
 	c := FromStatus(p.World, flow, active)
-	c.Status, c.Checks, c.invalid = p.Status.Candidate, p.BeforeSwitch, p.Invalid
+	c.Status, c.Checks, c.releaseHasFault = p.Status.Candidate, p.BeforeSwitch, p.Invalid
 	return &c
 })

@@ -4,68 +4,93 @@
 package candidate
 
 import (
-	"slices"
-
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// refreshDigest computes the digest once the Deployment of the candidate exists. The candidate
-// gets a new revision number and digest when something else changes that approvals cover, such as
-// the ports of a Service or a CheckTemplate. A veto is a vote on the digest, so the
-// digest stays the same until the veto is withdrawn.
+// refreshDigest computes the digest once the Deployment of the candidate exists, and stores the revision.
+//
+// Approvals cover more than the revision hash does, such as the ports of a Service or a CheckTemplate. When one of these
+// changes, the candidate gets a new revision number and digest. But a veto is a vote on the digest, so the digest stays the
+// same until the veto is withdrawn.
 //
 //guard:i1
 func (c *State) refreshDigest() {
-	st, w := c.Status, c.in.Deployment(c.Status.Color)
-	if !IsDeployed(st, w) || w.NotNeeded && c.WaitsForRestOfApply() || c.IsUndoingRollback() || c.lostDigest(w) != "" || c.invalid || c.serving.Output().FirstWait(effect.Blocker) != nil || !c.in.ServicesExist() {
+	cand := c.Status
+	deployment := c.deployment()
+	if !c.mayComputeDigest(deployment) {
 		return
 	}
-	c.inheritImages(w)
-	sealed, err := c.seal(w)
-	if err == nil && st.Digest != "" && sealed.Digest != st.Digest {
+	c.inheritImages(deployment)
+
+	sealed, err := c.sealRevision(deployment)
+	digestHasChanged := err == nil && cand.Digest != "" && sealed.Digest != cand.Digest
+	if digestHasChanged {
 		if c.MayBeVetoed() {
-			st.ObservedGeneration = c.in.Release.Generation
+			cand.ObservedGeneration = c.in.Release.Generation
 			return
 		}
-		c.revisionNumber++
-		st.RevisionNumber, st.ReadyTime, st.TestTime = c.revisionNumber, nil, nil
-		c.out.RecordWarningEvent(effect.EventCandidateDetected, "The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
-		sealed, err = c.seal(w)
+		c.renumberCandidate()
+		c.out.RecordWarningEvent(effect.EventCandidateDetected,
+			"The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
+		sealed, err = c.sealRevision(deployment) // The digest covers the new number.
 	}
 	if err != nil {
 		c.out.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return
 	}
-	st.Digest, st.TemplateHash, st.ObservedGeneration = sealed.Digest, w.TemplateHash, c.in.Release.Generation
-	c.out.EnsureRevisionIsStored(sealed, st.RevisionHash)
+
+	cand.Digest = sealed.Digest
+	cand.TemplateHash = deployment.TemplateHash
+	cand.ObservedGeneration = c.in.Release.Generation
+	c.out.EnsureRevisionIsStored(sealed, cand.RevisionHash)
 }
 
-// MayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,
-// the operator counts no votes, so each rejection may be a veto.
-//
-//guard:i6
-func (c *State) MayBeVetoed() bool {
-	rejects := func(v approval.Vote) bool { return v.Decision == approval.Reject && v.Digest == c.Status.Digest }
-	outcome := c.in.EvaluateVotes(c.Status).Outcome
-	return outcome == approval.Rejected || outcome == approval.Blocked && slices.ContainsFunc(c.in.Votes, rejects)
-}
-
-// content returns the candidate as people wrote it, with the images that its tags stand for.
+// mayComputeDigest reports whether everything that the digest covers is known and valid.
 //
 //guard:i1
-func (c *State) content() *revision.Revision {
-	r := c.in.NewestRevision()
-	r.Number, r.Images, r.Adopted = c.Status.RevisionNumber, c.Status.Images, c.serving.FirstRollbackTarget()
-	return &r
+func (c *State) mayComputeDigest(deployment world.Deployment) bool {
+	switch {
+	case !IsDeployed(c.Status, deployment):
+		return false
+	case deployment.NotNeeded && c.WaitsForRestOfApply(): // Without Services, a candidate counts as deployed from the start.
+		return false
+	case c.IsUndoingRollback(): // It keeps the digest that people have approved.
+		return false
+	case c.containerWithLostDigest(deployment) != "":
+		return false
+	case c.releaseHasFault || c.serving.Output().FirstWait(effect.Blocker) != nil:
+		return false
+	}
+	return c.in.ServicesExist() // The digest covers their ports.
 }
 
-// seal computes the digest of the candidate from its Deployment.
+// renumberCandidate gives the candidate the next revision number. It no longer counts as ready or tested.
 //
 //guard:i1
-func (c *State) seal(w world.Deployment) (*revision.Stored, error) {
-	return c.in.SealRevision(c.content().WithTemplate(w.Template), c.Status.Digest)
+func (c *State) renumberCandidate() {
+	c.revisionNumber++
+	c.Status.RevisionNumber = c.revisionNumber
+	c.Status.ReadyTime = nil
+	c.Status.TestTime = nil
+}
+
+// revisionContent returns the candidate as people wrote it, with the images that its tags stand for.
+//
+//guard:i1
+func (c *State) revisionContent() *revision.Revision {
+	content := c.in.NewestRevision()
+	content.Number = c.Status.RevisionNumber
+	content.Images = c.Status.Images
+	content.Adopted = c.serving.FirstRollbackTarget()
+	return &content
+}
+
+// sealRevision returns the candidate with the Pod template that its Deployment really has, and with the digest of that content.
+//
+//guard:i1
+func (c *State) sealRevision(deployment world.Deployment) (*revision.Stored, error) {
+	return c.in.SealRevision(c.revisionContent().WithTemplate(deployment.Template), c.Status.Digest)
 }

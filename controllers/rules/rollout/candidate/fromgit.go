@@ -12,38 +12,40 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// fromGit returns the part of the candidate whose authors an attestation names. If the old Pods have another template,
-// that lacks their Deployment: a rollback would restore this template, and no attestation has it.
+// objectsFromGit returns the objects of the candidate whose authors an attestation of the manifests names. It leaves out
+// a Deployment whose adopted Pods have another template. A rollback would restore that template, and no attestation has it.
 //
 //guard:i6
-func (c *State) fromGit() world.FromGit {
+func (c *State) objectsFromGit() world.FromGit {
 	git := c.in.FromGit(c.serving.Active, c.in.Policies...)
-	for _, s := range c.adoptedSources() {
-		git.Objects = slices.DeleteFunc(git.Objects, func(ref v1alpha1.ConfigRef) bool { return ref == s.ConfigRef })
+	for _, source := range c.adoptedSources() {
+		git.Objects = slices.DeleteFunc(git.Objects, func(ref v1alpha1.ConfigRef) bool { return ref == source.ConfigRef })
 	}
 	return git
 }
 
-// awaitsManifests reports whether a new leader still has to read attestations that the candidate may already have.
-func (c *State) awaitsManifests() bool {
+// awaitsManifestAttestations reports whether the status says that the manifests are attested, but some attestations are unread.
+// That happens to a new leader, which must not conclude that the authors have become unknown.
+func (c *State) awaitsManifestAttestations() bool {
 	return c.in.Attestations.Unread > 0 && approval.ManifestsAttested(c.Status.Provenance)
 }
 
-// unknownProgram returns a program that changed the Release for an unknown person. Package approval
-// ignores programs among the authors while any attestation of the manifests matches, so the status has to name it.
+// programAsUnknownAuthor returns a program that changed the Release for an unknown person, or nil. Package approval ignores
+// programs among the authors while any attestation of the manifests matches, so the status has to name that program.
 //
 //guard:i6
-func (c *State) unknownProgram(git world.FromGit) *v1alpha1.UnknownAuthor {
-	switch name := c.program(c.Status.Authors); {
-	case git.Release:
+func (c *State) programAsUnknownAuthor(git world.FromGit) *v1alpha1.UnknownAuthor {
+	if git.Release {
 		return nil
-	case name != "" && c.in.RequiresManifests():
-		return &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: name}
+	}
+	if program := c.firstProgram(c.Status.Authors); program != "" && c.in.RequiresManifests() {
+		return &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: program}
 	}
 	return approval.ChangedByProgram(c.in.People, c.Status.Authors)
 }
 
-// program returns the first user who is no person, or an empty string.
-func (c *State) program(users []string) string {
-	return ptr.Deref(world.Find(users, func(user *string) bool { return !c.in.People.IsPerson(*user) }), "")
+// firstProgram returns the first user who is no person, or an empty string.
+func (c *State) firstProgram(users []string) string {
+	isProgram := func(user *string) bool { return !c.in.People.IsPerson(*user) }
+	return ptr.Deref(world.Find(users, isProgram), "")
 }

@@ -58,9 +58,9 @@ func TestAttestedManifestsNameTheAuthorsBehindATool(t *testing.T) {
 	}
 	ask := func(p *Case, recorded *State) any {
 		s := *recorded // the table has only the outcome
-		s.unshare()
+		s.copyBeforeChange()
 		s.addConfigAuthors()
-		s.trace()
+		s.updateProvenance()
 		subject := s.in.ApprovalSubject(s.Status)
 		switch verdict := approval.Evaluate(s.in.Policies, subject, nil, s.in.Now); {
 		case subject.UnknownAuthor != nil && verdict.Total == 2:

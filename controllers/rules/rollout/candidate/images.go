@@ -8,108 +8,142 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	corev1 "k8s.io/api/core/v1"
 )
+
+// Somebody can move a tag such as shop:v2 after the approval. So the operator pins each tag to an image digest, and stores the
+// result in status.candidate.images. The digest comes from an attestation (pinAttestedImages), from a first Pod (resolveTags),
+// or from the Deployment of an earlier candidate (inheritImages).
 
 // WaitForApprovedImages says which Pod of the candidate does not run the approved image digests. It is nil if all do.
 //
 //guard:i1
 func (c *State) WaitForApprovedImages() *effect.Wait {
-	w := c.in.Deployment(c.Status.Color)
-	pinned := w.PinnedImages()
+	deployment := c.deployment()
+	pinned := deployment.PinnedImages()
 	if len(pinned) == 0 {
 		return nil
 	}
-	seen := int32(0)
-	for _, pod := range w.Pods {
+	verifiedPods := int32(0)
+	for _, pod := range deployment.Pods {
 		if !pod.IsServing() {
 			continue
 		}
-		seen++
+		verifiedPods++
 		for _, image := range pinned {
-			if id := pod.Images[image.Container]; !strings.HasSuffix(id, image.Digest) {
-				return effect.WaitFor("the approved image in container %s of Pod %s, which runs %q", image.Container, pod.Name, id)
+			if imageID := pod.Images[image.Container]; !strings.HasSuffix(imageID, image.Digest) {
+				return effect.WaitFor("the approved image in container %s of Pod %s, which runs %q", image.Container, pod.Name, imageID)
 			}
 		}
 	}
-	if seen < c.DesiredReplicas() {
+	if verifiedPods < c.DesiredReplicas() {
 		return effect.WaitFor("the image digests of the Pods")
 	}
 	return nil
 }
 
-// lostDigest names a container whose image has lost its digest in the Deployment of the candidate. It is empty if
-// there is none, or if the Deployment runs another revision.
+// containerWithLostDigest names a container whose image has lost its digest in the Deployment of the candidate. It is empty if
+// there is no such container, or if the Deployment runs another revision.
 //
 //guard:i1
-func (c *State) lostDigest(w world.Deployment) string {
-	if !w.Exists || w.RevisionHash != c.Status.RevisionHash || c.Status.RevisionHash != c.in.RevisionHash {
+func (c *State) containerWithLostDigest(deployment world.Deployment) string {
+	if !deployment.Exists || deployment.RevisionHash != c.Status.RevisionHash || !c.matchesSpec() {
 		return ""
 	}
-	want := new(c.in.Spec.BlueGreenTemplate()).DeepCopy()
-	speccheck.UsePinned(want, c.Status.Images)
-	return speccheck.LostDigest(want.Spec, w.Template.Spec)
+	return speccheck.LostDigest(c.podSpecWithImages(c.Status.Images), deployment.Template.Spec)
 }
 
-// followTags gives the tags of the candidate the digests that attestations name. If an attestation arrives late, and
-// names another digest than the first Pod ran, the candidate starts again.
+// podSpecWithImages returns a copy of the Pod spec that people wrote, with pinned images in place of their tags.
 //
 //guard:i1
-func (c *State) followTags() {
-	st := c.Status
-	if st == nil || st.RevisionHash != c.in.RevisionHash || st.Halted != nil || c.IsUndoingRollback() || c.traffic.IsSwitching() || c.in.Attestations.Unread > 0 {
-		return
-	}
-	pinned, resolved := c.in.PinAttested(st.Images), len(st.Images) > 0 || st.Digest != ""
-	if slices.Equal(pinned, st.Images) {
-		return
-	}
+func (c *State) podSpecWithImages(pinned []string) corev1.PodSpec {
 	template := new(c.in.Spec.BlueGreenTemplate()).DeepCopy()
 	speccheck.UsePinned(template, pinned)
-	if !resolved && len(speccheck.Tagged(template.Spec)) > 0 { // a first Pod has to resolve the others
+	return template.Spec
+}
+
+func (c *State) haltForLostDigest(container string) {
+	c.haltCandidate(v1alpha1.ReasonImageDigestLost, text.Sentences(
+		fmt.Sprintf("Another admission controller removed the digest from the image of container %s, "+
+			"so the Pods could run an image that nobody approved", container),
+		"Ask the platform team to keep digests in the rule that rewrites images",
+		"Then retry: "+c.retryCommand(),
+	))
+}
+
+// pinAttestedImages gives the tags of the candidate the digests that attestations name. If an attestation arrives late, and
+// names another digest than the first Pod ran, a new candidate replaces this one.
+//
+//guard:i1
+func (c *State) pinAttestedImages() {
+	if !c.matchesSpec() || c.Status.Halted != nil || c.IsUndoingRollback() {
 		return
 	}
-	if resolved {
-		c.supersede()
-		c.out.RecordEvent(effect.EventCandidateDetected, fmt.Sprintf("The operator prepares revision %d, because a new attestation names the digest for an image tag. Earlier votes do not count, because they did not cover that digest", c.Status.RevisionNumber))
+	if c.traffic.IsSwitching() || c.in.Attestations.Unread > 0 {
+		return
+	}
+	pinned := c.in.PinAttested(c.Status.Images)
+	if slices.Equal(pinned, c.Status.Images) {
+		return
+	}
+
+	wasResolved := len(c.Status.Images) > 0 || c.Status.Digest != ""
+	hasTagsLeft := len(speccheck.Tagged(c.podSpecWithImages(pinned))) > 0
+	if !wasResolved && hasTagsLeft {
+		return // A first Pod has to resolve the other tags. resolveTags then adds the attested digests.
+	}
+	if wasResolved {
+		c.replaceCandidate()
+		c.out.RecordEvent(effect.EventCandidateDetected, fmt.Sprintf(
+			"The operator prepares revision %d, because a new attestation names the digest for an image tag. "+
+				"Earlier votes do not count, because they did not cover that digest",
+			c.Status.RevisionNumber))
 	}
 	c.Status.Images = pinned
 }
 
-// resolveTags starts one Pod of the candidate, and records the image digests that its tags stand for. It returns false
+// resolveTags starts one Pod of the candidate, and stores the image digests that this Pod runs. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
-func (c *State) resolveTags(w world.Deployment) (known bool) {
-	st, tagged := c.Status, speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec)
+func (c *State) resolveTags(deployment world.Deployment) (areResolved bool) {
+	tagged := speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec)
 	if len(tagged) == 0 {
 		return true
 	}
-	first := st.RevisionHash + world.FirstPodSuffix
-	if w.RevisionHash != first || w.Replicas == 0 {
-		c.out.Do(c.deployment(first, 1))
+
+	// The first Pod has a revision hash of its own, so its Deployment does not count as that of the candidate.
+	firstPodHash := c.Status.RevisionHash + world.FirstPodSuffix
+	if deployment.RevisionHash != firstPodHash || deployment.Replicas == 0 {
+		c.out.Do(c.newApplyDeployment(firstPodHash, 1))
 		return false
 	}
-	if i := slices.IndexFunc(w.Pods, func(pod world.Pod) bool { return pod.RevisionHash == first && !pod.Terminating }); i >= 0 {
-		st.Images = speccheck.PinAll(tagged, w.Pods[i].Images)
+
+	isFirstPod := func(pod world.Pod) bool { return pod.RevisionHash == firstPodHash && !pod.Terminating }
+	if i := slices.IndexFunc(deployment.Pods, isFirstPod); i >= 0 {
+		c.Status.Images = speccheck.PinAll(tagged, deployment.Pods[i].Images)
 	}
-	if len(st.Images) > 0 {
-		st.Images, st.ProgressTime = c.in.PinAttested(st.Images), c.in.TimestampPtr() // all Pods restart
+	if len(c.Status.Images) > 0 {
+		c.Status.Images = c.in.PinAttested(c.Status.Images)
+		c.Status.ProgressTime = c.in.TimestampPtr() // The pinned images replace all Pods, so the deadline begins again.
 	}
-	return len(st.Images) > 0
+	return len(c.Status.Images) > 0
 }
 
 // inheritImages takes the image digests from the Deployment of an earlier candidate with the same content. The new
 // candidate keeps these Pods, so no first Pod resolves its tags. Its workers and steps need the digests too.
 //
 //guard:i1
-func (c *State) inheritImages(w world.Deployment) {
+func (c *State) inheritImages(deployment world.Deployment) {
 	if c.Status.Digest != "" || len(c.Status.Images) > 0 {
 		return
 	}
-	runs := map[string]string{}
-	for _, container := range slices.Concat(w.Template.Spec.InitContainers, w.Template.Spec.Containers) {
-		runs[container.Name] = container.Image
+	imageByContainer := map[string]string{}
+	for _, container := range slices.Concat(deployment.Template.Spec.InitContainers, deployment.Template.Spec.Containers) {
+		imageByContainer[container.Name] = container.Image
 	}
-	c.Status.Images = speccheck.PinAll(speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec), runs)
+	c.Status.Images = speccheck.PinAll(speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec), imageByContainer)
 }

@@ -15,33 +15,53 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// runJobs takes the next step of the checks that are Jobs.
+// runJobChecks creates, starts or reads the Job of each check that is a Job and has no final result.
 //
 //guard:i8
-func (c *State) runJobs(declared []v1alpha1.Check, w world.Deployment) {
-	st, pods := c.Status, checklist.JobTargets(w, c.DesiredReplicas())
-	for _, d := range declared {
-		now := cmp.Or(c.Checks.Find(st.Digest, d.Name), &v1alpha1.CheckStatus{Stage: v1alpha1.StageBeforeSwitch, Name: d.Name, Digest: st.Digest})
-		if d.Job == nil || now.State == v1alpha1.CheckPassed || now.State == v1alpha1.CheckFailed {
+func (c *State) runJobChecks(declared []v1alpha1.Check, deployment world.Deployment) {
+	cand := c.Status
+	pods := checklist.JobTargets(deployment, c.DesiredReplicas())
+	for _, check := range declared {
+		result := cmp.Or(
+			c.Checks.Find(cand.Digest, check.Name),
+			&v1alpha1.CheckStatus{Stage: v1alpha1.StageBeforeSwitch, Name: check.Name, Digest: cand.Digest},
+		)
+		if check.Job == nil || result.State == v1alpha1.CheckPassed || result.State == v1alpha1.CheckFailed {
 			continue
 		}
-		c.out.RunCheck(effect.JobPlan{Attempt: st.Attempt, WaitingFor: c.jobWaits(d, pods), CreateJob: effect.CreateJob{
-			Task: world.Task{Check: d.Name, Digest: st.Digest}, Spec: d.Job, Stage: v1alpha1.StageBeforeSwitch,
-			Color: st.Color, Services: c.in.Spec.Written.Services, Targets: pods, Config: st.Config,
-		}}, now)
-		now.Message, now.Time = text.Clip(now.Message, 512), c.in.Timestamp()
-		c.Checks.Set(*now)
+
+		plan := effect.JobPlan{
+			Attempt:    cand.Attempt,
+			WaitingFor: c.waitBeforeJob(check, pods),
+			CreateJob: effect.CreateJob{
+				Task:     world.Task{Check: check.Name, Digest: cand.Digest},
+				Spec:     check.Job,
+				Stage:    v1alpha1.StageBeforeSwitch,
+				Color:    cand.Color,
+				Services: c.in.Spec.Written.Services,
+				Targets:  pods,
+				Config:   cand.Config,
+			},
+		}
+		c.out.RunCheck(plan, result)
+		result.Message = text.Clip(result.Message, 512)
+		result.Time = c.in.Timestamp()
+		c.Checks.Set(*result)
 	}
 }
 
-// jobWaits says what the operator waits for before it starts a Job, or is empty.
+// waitBeforeJob says why the operator does not start the Job of a check yet, or is empty.
 //
 //guard:i8
-func (c *State) jobWaits(d v1alpha1.Check, pods []speccheck.JobTarget) string {
+func (c *State) waitBeforeJob(check v1alpha1.Check, pods []speccheck.JobTarget) string {
+	if c.Status.ReadyTime != nil {
+		endOfDelay := c.Status.ReadyTime.Add(world.Seconds(check.InitialDelaySeconds))
+		if !c.in.HasPassed(endOfDelay) {
+			c.out.WakeBy(endOfDelay)
+			return fmt.Sprintf("The Job starts %d seconds after the Pods are ready", check.InitialDelaySeconds)
+		}
+	}
 	switch {
-	case c.Status.ReadyTime != nil && !c.in.HasPassed(c.Status.ReadyTime.Add(world.Seconds(d.InitialDelaySeconds))):
-		c.out.WakeBy(c.Status.ReadyTime.Add(world.Seconds(d.InitialDelaySeconds)))
-		return fmt.Sprintf("The Job starts %d seconds after the Pods are ready", d.InitialDelaySeconds)
 	case len(pods) == 0:
 		return "Some Pods to test are not ready"
 	case !c.in.PreviewsComplete(c.in.Spec.Written.Services, c.Status.Color, c.DesiredReplicas()):
@@ -50,11 +70,11 @@ func (c *State) jobWaits(d v1alpha1.Check, pods []speccheck.JobTarget) string {
 	return ""
 }
 
-// unfinishedJob says which Job has no result yet, or is empty.
-func (c *State) unfinishedJob() string {
-	for _, k := range c.Checks {
-		if k.Digest == c.Status.Digest && k.Job != nil && k.State == v1alpha1.CheckRunning {
-			return fmt.Sprintf("Check %s has no result: %s", k.Name, k.Message)
+// describeUnfinishedJob says which check has a Job without a result, or is empty.
+func (c *State) describeUnfinishedJob() string {
+	for _, check := range c.Checks {
+		if check.Digest == c.Status.Digest && check.Job != nil && check.State == v1alpha1.CheckRunning {
+			return fmt.Sprintf("Check %s has no result: %s", check.Name, check.Message)
 		}
 	}
 	return ""

@@ -13,64 +13,79 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
-// readAgain is the delay until the operator reads more ConfigMaps with attestations.
-const readAgain = time.Second
+// attestationReadDelay is the delay until the operator reads more ConfigMaps with attestations.
+const attestationReadDelay = time.Second
 
-// trace records what the attestations say about the candidate. Its contributors only grow.
+// updateProvenance writes to the status what the attestations say about the candidate. It never removes a contributor,
+// so an author cannot become an approver by deleting an attestation.
 //
 //guard:i6
-func (c *State) trace() {
-	st := c.Status
-	if st == nil || st.RevisionHash != c.in.RevisionHash {
+func (c *State) updateProvenance() {
+	if !c.matchesSpec() {
 		return
 	}
-	traced := c.in.TraceProvenance(st, c.serving.Active)
-	st.Contributors = traced.Contributors(st.Contributors)
+	traced := c.in.TraceProvenance(c.Status, c.serving.Active)
+	c.Status.Contributors = traced.Contributors(c.Status.Contributors)
 	if c.in.Attestations.Unread > 0 {
-		c.out.WakeBy(c.in.Now.Add(readAgain))
-		if st.Provenance != nil { // a new leader must not end the Pods of an approved candidate, and the gate waits anyway
+		c.out.WakeBy(c.in.Now.Add(attestationReadDelay))
+		if c.Status.Provenance != nil {
+			// A new leader has not read all attestations yet. With an incomplete result, it would stop the Pods of an
+			// approved candidate. The stored result is safe to keep, because the gate waits for the attestations.
 			return
 		}
 	}
-	st.Provenance = traced.Brief()
-	st.CodeReviews = c.codeReviews()
+	c.Status.Provenance = traced.Brief()
+	c.Status.CodeReviews = c.judgeCodeReviews()
 }
 
-// codeReviews judges the code reviews of the candidate, or returns nil if no rule accepts any. Package provenance
-// judges the images and the manifests. The cases here are about everything else that differs from the active revision.
+// judgeCodeReviews says whether code reviews can replace the votes for the candidate. It returns nil if no rule accepts code reviews.
+// Package provenance judges the images and the manifests. The cases here are about everything else that differs from the
+// active revision.
 //
 //guard:i6
-func (c *State) codeReviews() *v1alpha1.CodeReviews {
+func (c *State) judgeCodeReviews() *v1alpha1.CodeReviews {
 	if !slices.ContainsFunc(c.in.Policies, approval.Policy.AcceptsReviews) {
 		return nil
 	}
-	st, active, problem := c.Status, c.serving.Active, ""
-	vetoed := slices.ContainsFunc(slices.Collect(maps.Values(c.in.Release.Status.Rejected)), func(hash string) bool { return hash != st.RevisionHash })
-	switch {
-	case active == nil:
-		problem = "it is the first promotion"
-	case c.in.Spec.Written.Irreversible:
-		problem = "it is irreversible"
-	case c.RolledBack != nil && c.RolledBack.RevisionHash == st.RevisionHash:
-		problem = "this revision was rolled back"
-	case vetoed:
-		problem = "somebody vetoed an earlier candidate, and this candidate may contain the same changes"
-	}
-	if problem != "" {
+	if problem := c.whyVotesAreRequired(); problem != "" {
 		return &v1alpha1.CodeReviews{Problem: problem}
 	}
-	reviews := c.in.CodeReviews(st, active, c.RolledBack)
+	active := c.serving.Active
+	reviews := c.in.CodeReviews(c.Status, active, c.RolledBack)
 	if len(reviews.Rules) == 0 {
 		return reviews
 	}
+
+	// The reviews meet some rules. But they count only if the reviewers have seen each change.
 	git := c.in.FromGit(active, approval.TrustedForReviews(c.in.Policies))
 	for _, changed := range c.in.ChangedConfig(active) {
 		if !git.Has(changed.Kind, changed.Name) {
-			return &v1alpha1.CodeReviews{Problem: fmt.Sprintf("%s %s differs from the active revision, and no attested commit has that change", changed.Kind, changed.Name)}
+			problem := fmt.Sprintf("%s %s differs from the active revision, and no attested commit has that change",
+				changed.Kind, changed.Name)
+			return &v1alpha1.CodeReviews{Problem: problem}
 		}
 	}
-	if unknown := approval.DescribeUnknownAuthor(c.in.ApprovalSubject(st)); unknown != "" {
+	if unknown := approval.DescribeUnknownAuthor(c.in.ApprovalSubject(c.Status)); unknown != "" {
 		return &v1alpha1.CodeReviews{Problem: unknown}
 	}
 	return reviews
+}
+
+// whyVotesAreRequired says why no code review is enough for the candidate, or is empty.
+//
+//guard:i6
+func (c *State) whyVotesAreRequired() string {
+	rejectedHashes := slices.Collect(maps.Values(c.in.Release.Status.Rejected))
+	isOtherRevision := func(hash string) bool { return hash != c.Status.RevisionHash }
+	switch {
+	case c.serving.Active == nil:
+		return "it is the first promotion"
+	case c.in.Spec.Written.Irreversible:
+		return "it is irreversible"
+	case c.RolledBack != nil && c.RolledBack.RevisionHash == c.Status.RevisionHash:
+		return "this revision was rolled back"
+	case slices.ContainsFunc(rejectedHashes, isOtherRevision):
+		return "somebody vetoed an earlier candidate, and this candidate may contain the same changes"
+	}
+	return ""
 }

@@ -16,7 +16,16 @@ import (
 //guard:i8
 func (c *State) FullReplicas() int32 { return max(c.in.Replicas(), 1) }
 
-// DesiredReplicas is the number of Pods that the candidate should have now.
+// DesiredReplicas is the number of Pods that the candidate should have now. An approval can take days, so spec.previewReplicas
+// lets the candidate wait with fewer Pods. For example, with replicas 10, these are status.candidate.size and the number of Pods:
+//
+//	previewReplicas  before the approval  after the approval
+//	unset            Full     10          Full  10
+//	2                Preview   2          Full  10, and the checks run again on all 10 Pods
+//	15               Preview  10          Full  10, and the checks do not run again
+//	0                None      0          Full  10, and the checks run for the first time
+//
+// If a policy requires the approval before the start, the last row applies to each value of previewReplicas.
 //
 //guard:i1
 func (c *State) DesiredReplicas() int32 {
@@ -30,8 +39,9 @@ func (c *State) DesiredReplicas() int32 {
 	return min(max(*preview, 1), c.FullReplicas())
 }
 
-// RequiredReplicas is the number of available Pods that the candidate needs for its next step. A switch
-// needs at least as many as the active revision has.
+// RequiredReplicas is the number of available Pods that the candidate needs to continue. A switch needs at least as many
+// as the active revision has. For example, if replicas has just dropped from 12 to 10, the switch waits until the active
+// revision is scaled down too.
 //
 //guard:i1
 func (c *State) RequiredReplicas() int32 {
@@ -41,45 +51,47 @@ func (c *State) RequiredReplicas() int32 {
 	return max(c.FullReplicas(), c.serving.ReadyPods())
 }
 
-// chooseSize records whether the candidate starts with previewReplicas. It does not if its Pods
-// already run as the rollback target.
+// chooseSize sets the size with which the candidate waits for its approval. See DesiredReplicas for an example.
 //
 //guard:i1
-func (c *State) chooseSize(w world.Deployment) {
+func (c *State) chooseSize(deployment world.Deployment) {
+	// The Pods of the previous revision can already be those of the candidate. A rollback needs all of them.
 	previous := c.serving.Previous
-	runs := previous != nil && previous.Color == c.Status.Color && IsDeployed(c.Status, w)
+	runsAsPrevious := previous != nil && previous.Color == c.Status.Color && IsDeployed(c.Status, deployment)
 	switch {
-	case c.Status.Size == v1alpha1.FullSize:
+	case c.Status.Size == v1alpha1.FullSize: // It does not return to the size of a preview.
 	case c.in.StartsAfterApproval():
-		c.hold()
-	case c.in.Spec.Written.PreviewReplicas == nil || runs:
-		c.grow()
+		c.resetToUnstarted()
+	case c.in.Spec.Written.PreviewReplicas == nil || runsAsPrevious:
+		c.growToFullSize()
 	default:
 		c.Status.Size = v1alpha1.PreviewSize
 	}
 }
 
-// grow scales the candidate to its full size. Its checks run again, because their results are only
-// about fewer Pods.
+// growToFullSize gives the candidate its full size, and deployToIdleColor then scales its Deployment. The checks run again,
+// unless they have already passed on that many Pods.
 //
 //guard:i1
-func (c *State) grow() {
-	st := c.Status
-	st.Size = v1alpha1.FullSize
-	if st.TestTime != nil && st.TestedReplicas >= c.FullReplicas() {
+func (c *State) growToFullSize() {
+	cand := c.Status
+	cand.Size = v1alpha1.FullSize
+	if cand.TestTime != nil && cand.TestedReplicas >= c.FullReplicas() {
 		return
 	}
-	st.TestTime = nil
-	if st.ReadyTime == nil {
-		return // nothing was tested yet
+	cand.TestTime = nil
+	if cand.ReadyTime == nil {
+		return // Nothing was tested yet.
 	}
-	c.retest()
-	c.out.RecordEvent(effect.EventCandidateScaledUp, fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", st.Color, c.FullReplicas(), c.OnAllPodsPhrase()))
+	c.restartChecks()
+	message := fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", cand.Color, c.FullReplicas(), c.OnAllPodsPhrase())
+	c.out.RecordEvent(effect.EventCandidateScaledUp, message)
 }
 
 // HasScaledUp reports whether the candidate was tested with previewReplicas, and has its full size now.
 func (c *State) HasScaledUp() bool {
-	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval()
+	startsAsPreview := c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval()
+	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && startsAsPreview
 }
 
 // OnAllPodsPhrase marks messages about the repeated checks on all Pods.
@@ -90,10 +102,11 @@ func (c *State) OnAllPodsPhrase() string {
 	return fmt.Sprintf(" on all %d Pods", c.FullReplicas())
 }
 
-// podsAvailable says how many Pods of the candidate are available.
-func (c *State) podsAvailable() string {
-	if n := c.DesiredReplicas(); n < c.FullReplicas() {
-		return fmt.Sprintf("%d of %d Pods of %s are available. The others start after the approval (previewReplicas)", n, c.FullReplicas(), c.Status.Color)
+// describeAvailablePods says how many Pods of the candidate are available.
+func (c *State) describeAvailablePods() string {
+	if desired := c.DesiredReplicas(); desired < c.FullReplicas() {
+		return fmt.Sprintf("%d of %d Pods of %s are available. The others start after the approval (previewReplicas)",
+			desired, c.FullReplicas(), c.Status.Color)
 	}
 	return fmt.Sprintf("All Pods of %s are available", c.Status.Color)
 }

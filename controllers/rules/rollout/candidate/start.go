@@ -11,13 +11,16 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
+// With previewReplicas 0, or under a policy that requires it, a candidate starts after its approval. Its Deployment has
+// zero replicas until the gate opens, and loses its Pods when the gate closes again.
+
 // WaitsForApprovalToStart reports whether the candidate has no Pods and runs no checks, because it starts after its approval.
 func (c *State) WaitsForApprovalToStart() bool {
 	return c.Status != nil && c.Status.Size == v1alpha1.NoSize
 }
 
-// NeedsPermitToStart reports whether only startPods may give the candidate Pods. That holds for an undo under each policy, because
-// its AuditRecord comes before its Pods.
+// NeedsPermitToStart reports whether only startPodsIfPermitted may give the candidate Pods. An undo needs a permit under
+// each policy, because the operator has to store its AuditRecord before its Pods start.
 //
 //guard:i22
 func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsUndoingRollback() }
@@ -26,63 +29,85 @@ func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() ||
 // upkeep deletes the Jobs that the checks no longer list.
 //
 //guard:i21
-func StopIfUnapproved(c State, closed bool) State {
-	st := c.Status
-	if !closed || c.traffic.IsSwitching() || c.serving.SpecIsRollbackTarget || st.Halted != nil && st.Halted.Reason == v1alpha1.ReasonRolledBack {
+func StopIfUnapproved(c State, gateIsClosed bool) State {
+	if !gateIsClosed || c.traffic.IsSwitching() || c.serving.SpecIsRollbackTarget {
 		return c
 	}
-	c.unshare()
-	st, c.unapproved = c.Status, true
-	if st.Halted != nil { // it keeps the results that explain why
+	wasRolledBack := c.Status.Halted != nil && c.Status.Halted.Reason == v1alpha1.ReasonRolledBack
+	if wasRolledBack {
 		return c
 	}
-	c.hold()
-	switch was := c.in.Release.Status.Candidate; {
-	case st.Digest == "":
-	case was == nil || was.Digest != st.Digest:
-		c.out.RecordEvent(effect.EventApprovalRequested, text.Sentences(fmt.Sprintf(
-			"Revision %d (%s) needs approval. Its Pods and checks start afterwards", st.RevisionNumber, text.Short(st.Digest)), c.in.IrreversibleWarning()))
-	case was.Size != "" && was.Size != v1alpha1.NoSize:
-		c.out.RecordWarningEvent(effect.EventCandidateStopped, fmt.Sprintf("The operator stops revision %d in %s, which may run only while the gate is open", st.RevisionNumber, st.Color))
+
+	c.copyBeforeChange()
+	c.unapproved = true
+	cand := c.Status
+	if cand.Halted != nil {
+		return c // It keeps the results of its checks, which explain why it is halted.
+	}
+	c.resetToUnstarted()
+
+	stored := c.in.Release.Status.Candidate
+	switch {
+	case cand.Digest == "": // Nobody can vote yet.
+	case stored == nil || stored.Digest != cand.Digest:
+		message := fmt.Sprintf("Revision %d (%s) needs approval. Its Pods and checks start afterwards",
+			cand.RevisionNumber, text.Short(cand.Digest))
+		c.out.RecordEvent(effect.EventApprovalRequested, text.Sentences(message, c.in.IrreversibleWarning()))
+	case stored.Size != "" && stored.Size != v1alpha1.NoSize:
+		c.out.RecordWarningEvent(effect.EventCandidateStopped, fmt.Sprintf(
+			"The operator stops revision %d in %s, which may run only while the gate is open", cand.RevisionNumber, cand.Color))
 	}
 	return c
 }
 
-// hold returns the candidate to the state before its start.
+// resetToUnstarted returns the candidate to the state before its start: no Pods, no results and no deadline.
 //
 //guard:i21
-func (c *State) hold() {
-	st := c.Status
-	if st.Size != "" && !c.WaitsForApprovalToStart() {
-		c.retest()
+func (c *State) resetToUnstarted() {
+	cand := c.Status
+	hadStarted := cand.Size != "" && !c.WaitsForApprovalToStart()
+	if hadStarted {
+		c.restartChecks()
 	}
-	if st.Digest != "" { // until then, the results are those of the active revision
+	if cand.Digest != "" { // Until the candidate has a digest, the results are those of the active revision.
 		c.Checks = nil
 	}
-	st.Size, st.ProgressTime, st.ReadyTime, st.TestTime = v1alpha1.NoSize, nil, nil, nil
+	cand.Size = v1alpha1.NoSize
+	cand.ProgressTime = nil
+	cand.ReadyTime = nil
+	cand.TestTime = nil
 }
 
-// startPods scales a candidate that starts after its approval. Nothing else gives it Pods. permit is nil while it has to wait.
+// startPodsIfPermitted scales a candidate that needs a permit to start. Nothing else gives such a candidate Pods.
+// permit is nil while the gate is closed.
 //
 //guard:i21
-func (c *State) startPods(permit *effect.VerifyGate) {
-	if !c.scalable {
+func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
+	if !c.scalesWithPermit {
 		return
 	}
-	st := c.Status
-	w := c.in.Deployment(st.Color)
-	switch {
-	case !c.WaitsForApprovalToStart() && w.Replicas == c.DesiredReplicas():
-	case permit == nil:
-		st.ProgressTime = nil
-	case !w.StatusIsCurrent || w.Replicas == 0 && (w.WantsExtraPods || w.Total != w.Updated): // Kubernetes would scale up a ReplicaSet of an earlier template
-	default:
-		if c.WaitsForApprovalToStart() {
-			st.Size, st.ProgressTime = v1alpha1.FullSize, c.in.TimestampPtr()
-		}
-		c.out.Do(*permit)
-		if w.Replicas != c.DesiredReplicas() {
-			c.out.Scale(st.Color, c.DesiredReplicas(), "the gate is open for the Pods of the candidate")
-		}
+	deployment := c.deployment()
+	if !c.WaitsForApprovalToStart() && deployment.Replicas == c.DesiredReplicas() {
+		return
+	}
+	if permit == nil {
+		c.Status.ProgressTime = nil
+		return
+	}
+
+	// While a ReplicaSet of an earlier template still has or wants Pods, Kubernetes would scale up that ReplicaSet.
+	hasEarlierPods := deployment.WantsExtraPods || deployment.Total != deployment.Updated
+	wouldStartEarlierTemplate := deployment.Replicas == 0 && hasEarlierPods
+	if !deployment.StatusIsCurrent || wouldStartEarlierTemplate {
+		return
+	}
+
+	if c.WaitsForApprovalToStart() {
+		c.Status.Size = v1alpha1.FullSize // This changes DesiredReplicas.
+		c.Status.ProgressTime = c.in.TimestampPtr()
+	}
+	c.out.Do(*permit)
+	if deployment.Replicas != c.DesiredReplicas() {
+		c.out.Scale(c.Status.Color, c.DesiredReplicas(), "the gate is open for the Pods of the candidate")
 	}
 }

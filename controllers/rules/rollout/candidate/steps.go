@@ -8,20 +8,20 @@ import (
 	"fmt"
 	"slices"
 
-	batchv1 "k8s.io/api/batch/v1"
-
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	batchv1 "k8s.io/api/batch/v1"
 )
 
-// followSteps records the results of steps, also of those whose candidate is gone. It halts the candidate if one of
-// its steps fails.
+// readStepResults copies the state of the Job of the latest step to the status, also if its candidate is gone.
+// It halts the candidate if one of its steps fails.
 //
 //guard:i20
-func (c *State) followSteps() {
+func (c *State) readStepResults() {
+	// A step that has no Job yet will never run if its candidate is gone or halted.
 	c.Steps = slices.DeleteFunc(c.Steps, func(step v1alpha1.StepStatus) bool {
 		return step.State == v1alpha1.StepPending && c.in.JobOf(world.TaskOf(&step), step.Job) == nil && !c.AwaitsStep(&step)
 	})
@@ -29,24 +29,33 @@ func (c *State) followSteps() {
 		c.Steps = nil
 		return
 	}
-	step := &c.Steps[len(c.Steps)-1] // all earlier ones have succeeded
+	step := &c.Steps[len(c.Steps)-1] // All earlier steps have succeeded.
 	if step.CompletionTime != nil {
 		return
 	}
-	switch job := c.in.JobOf(world.TaskOf(step), step.Job); {
-	case job == nil && step.Job.UID == "":
+
+	job := c.in.JobOf(world.TaskOf(step), step.Job)
+	switch {
+	case job == nil && step.Job.UID == "": // The operator has not started a Job yet.
 	case job == nil:
-		c.failStep(step, v1alpha1.StepUnknown, fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name), "")
+		why := fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name)
+		c.failStep(step, v1alpha1.StepUnknown, why, "")
 	case job.Done && job.Succeeded:
-		step.State, step.Job.UID, step.Message, step.CompletionTime, c.stepEnded = v1alpha1.StepSucceeded, job.UID, "", c.in.TimestampPtr(), true
+		step.State = v1alpha1.StepSucceeded
+		step.Job.UID = job.UID
+		step.Message = ""
+		step.CompletionTime = c.in.TimestampPtr()
+		c.stepHasJustSucceeded = true
 		c.out.RecordEvent(effect.EventStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, text.Short(step.Digest)))
 	case job.Done:
 		step.Job.UID = job.UID
-		c.failStep(step, v1alpha1.StepFailed, whyFailed(step, job), job.Logs)
+		c.failStep(step, v1alpha1.StepFailed, describeStepFailure(step, job), job.Logs)
 	case job.Suspended, job.CannotCreatePod && !c.AwaitsStep(step):
 		step.State = v1alpha1.StepPending
 	default:
-		step.State, step.Job.UID, step.Job.Trouble = v1alpha1.StepRunning, job.UID, text.Clip(job.Trouble, 384)
+		step.State = v1alpha1.StepRunning
+		step.Job.UID = job.UID
+		step.Job.Trouble = text.Clip(job.Trouble, 384)
 		step.Message = c.StepTrouble(job)
 	}
 }
@@ -58,14 +67,15 @@ func (c *State) StepTrouble(job *world.Job) string {
 	case job.CannotCreatePod:
 		return fmt.Sprintf("Kubernetes cannot create its Pod. To see why: kubectl describe job %s -n %s", job.Name, c.in.Release.Namespace)
 	case job.Trouble != "" && !job.Started:
-		return fmt.Sprintf("%s. To let it fail: kubectl delete pod -n %s -l %s=%s", text.Clip(job.Trouble, 384), c.in.Release.Namespace, v1alpha1.JobLabel, job.Name)
+		return fmt.Sprintf("%s. To let it fail: kubectl delete pod -n %s -l %s=%s",
+			text.Clip(job.Trouble, 384), c.in.Release.Namespace, v1alpha1.JobLabel, job.Name)
 	}
 	return text.Clip(job.Trouble, 384)
 }
 
-// whyFailed describes the failure of a step, without its logs. Kubernetes deletes the Pods of a Job at its deadline,
+// describeStepFailure describes the failure of a step, without its logs. Kubernetes deletes the Pods of a Job at its deadline,
 // so only the status may still know what was wrong with them.
-func whyFailed(step *v1alpha1.StepStatus, job *world.Job) string {
+func describeStepFailure(step *v1alpha1.StepStatus, job *world.Job) string {
 	why := fmt.Sprintf("Step %s failed", step.Name)
 	if job.Reason == batchv1.JobReasonDeadlineExceeded {
 		why = fmt.Sprintf("Step %s did not finish within job.timeoutSeconds", step.Name)
@@ -76,19 +86,22 @@ func whyFailed(step *v1alpha1.StepStatus, job *world.Job) string {
 	return why
 }
 
-// failStep ends a step without success. Logs can hold secrets, and events leave the cluster, so only the status gets them.
+// failStep ends a step without success. Logs can hold secrets, and events leave the cluster, so only the status gets the logs.
 //
 //guard:i20
 func (c *State) failStep(step *v1alpha1.StepStatus, state v1alpha1.StepState, why, logs string) {
 	if logs != "" {
 		logs = "Its last log lines: " + text.Clip(logs, 512)
 	}
-	step.State, step.Message, step.CompletionTime = state, text.Sentences(why, logs), c.in.TimestampPtr()
+	step.State = state
+	step.Message = text.Sentences(why, logs)
+	step.CompletionTime = c.in.TimestampPtr()
 	c.out.RecordWarningEvent(effect.EventStepFailed, why)
+
 	if c.AwaitsStep(step) {
-		next := "Find out what the step has changed. " + retryByAnnotation
-		c.halt(v1alpha1.ReasonStepFailed, text.Sentences(why, next))
-		c.Status.Halted.Message = text.Clip(text.Sentences(why, next, logs), 1024)
+		advice := "Find out what the step has changed. " + adviceToRetry
+		c.haltCandidate(v1alpha1.ReasonStepFailed, text.Sentences(why, advice))
+		c.Status.Halted.Message = text.Clip(text.Sentences(why, advice, logs), 1024)
 	}
 }
 
@@ -97,7 +110,7 @@ func (c *State) AwaitsStep(step *v1alpha1.StepStatus) bool {
 	return c.Status != nil && c.Status.Digest == step.Digest && c.Status.Halted == nil && !c.in.IsDeleting()
 }
 
-// OwnSteps returns the recorded steps if they are those of the candidate.
+// OwnSteps returns the steps in the status if they are those of the candidate. It is nil until the candidate begins its first step.
 func (c *State) OwnSteps() []v1alpha1.StepStatus {
 	if len(c.Steps) == 0 || c.Status == nil || c.Steps[0].Digest != c.Status.Digest {
 		return nil
@@ -106,7 +119,7 @@ func (c *State) OwnSteps() []v1alpha1.StepStatus {
 }
 
 // nextStep returns the first step of the spec that has not succeeded for the candidate, or nil. The undoing of a
-// rollback runs none, because they succeeded before the promotion.
+// rollback runs no steps, because they succeeded before the promotion.
 //
 //guard:i20
 func (c *State) nextStep() *v1alpha1.Step {
@@ -114,7 +127,10 @@ func (c *State) nextStep() *v1alpha1.Step {
 		return nil
 	}
 	return world.Find(c.in.Spec.Written.Steps, func(step *v1alpha1.Step) bool {
-		return !slices.ContainsFunc(c.OwnSteps(), func(s v1alpha1.StepStatus) bool { return s.Name == step.Name && s.State == v1alpha1.StepSucceeded })
+		isItsSuccess := func(result v1alpha1.StepStatus) bool {
+			return result.Name == step.Name && result.State == v1alpha1.StepSucceeded
+		}
+		return !slices.ContainsFunc(c.OwnSteps(), isItsSuccess)
 	})
 }
 
@@ -124,72 +140,110 @@ func (c *State) StepsDone() bool { return c.nextStep() == nil }
 // IsRunningSteps reports whether the candidate has begun its steps, and has not finished them.
 func (c *State) IsRunningSteps() bool { return len(c.OwnSteps()) > 0 && !c.StepsDone() }
 
-// UnfinishedStep returns the Job of a step that runs or can still start, other than the named one. It may be
+// UnfinishedStep returns the Job of a step that runs or can still start, other than the Job with the name in except. The Job may be
 // that of an earlier candidate, or of a deleted Release with the same name.
 //
 //guard:i20
 func (c *State) UnfinishedStep(except string) *world.Job {
 	return world.Find(c.in.Jobs, func(job *world.Job) bool {
-		return job.Step != "" && !job.Foreign && !job.Done && (!job.Suspended || !job.Terminating) && job.Name != except
+		isOtherStep := job.Step != "" && !job.Foreign && job.Name != except
+		willNeverStart := job.Suspended && job.Terminating
+		return isOtherStep && !job.Done && !willNeverStart
 	})
 }
 
-// runSteps advances the steps of the candidate. verify is nil unless the gate is open for them. After the last step,
+// runStepsIfPermitted runs the next step of the candidate. permit is nil while the gate is closed for steps. After the last step,
 // the candidate gets its full size at once, so that its checks run only once more.
 //
 //guard:i20
-func (c *State) runSteps(verify *effect.VerifyGate) {
-	if verify == nil {
+func (c *State) runStepsIfPermitted(permit *effect.VerifyGate) {
+	if permit == nil {
 		return
 	}
-	switch step := c.nextStep(); {
-	case step != nil:
+	if step := c.nextStep(); step != nil {
 		c.GateIsOpenForStep = true
-		c.runStep(step, *verify)
-	case len(c.OwnSteps()) > 0 && c.Status.Size == v1alpha1.PreviewSize && c.Status.TestTime == nil:
-		c.grow()
+		c.runStep(step, *permit)
+		return
+	}
+	if len(c.OwnSteps()) > 0 && c.Status.Size == v1alpha1.PreviewSize && c.Status.TestTime == nil {
+		c.growToFullSize()
 	}
 }
 
-// runStep creates or resumes the Job of a step, if no other step can run at the same time.
+// runStep creates or starts the Job of a step, if no other step can run at the same time.
+//
+// A migration must not run twice, even if the operator crashes and somebody deletes the Job. So the start takes two decisions.
+// The first creates the Job suspended. The second stores the UID of that Job in the status, and then lets the Job run.
 //
 //guard:i20
-func (c *State) runStep(step *v1alpha1.Step, verify effect.Action) {
-	st := c.Status
-	job, _ := speccheck.StepJob(c.in.Spec, step) // a problem blocks the candidate
-	plan := effect.JobPlan{CreateJob: effect.CreateJob{
-		Task: world.Task{Step: step.Name, Digest: st.Digest}, Spec: job, Color: st.Color, Services: c.in.Spec.Written.Services, Config: st.Config, Images: st.Images,
-	}}
-	run := plan.NewJobStatus(&c.in.Release, 0)
-	if c.UnfinishedStep(run.Name) != nil {
+func (c *State) runStep(step *v1alpha1.Step, permit effect.Action) {
+	plan := c.planStepJob(step)
+	job := plan.NewJobStatus(&c.in.Release, 0)
+	if c.UnfinishedStep(job.Name) != nil {
 		return
 	}
+	current := c.ensureStepIsListed(step, job)
+	if current.State != v1alpha1.StepPending {
+		return
+	}
+
+	neverStarted := current.Job.UID == ""
+	write, problem := c.out.NextJobWrite(plan, &current.Job) // sets the UID if the Job exists
+	current.Message = problem
+	if write == nil {
+		return
+	}
+	c.out.Do(permit)
+	c.out.Do(write)
+	if current.Job.UID == "" {
+		return // The write creates the Job suspended. A later decision starts it.
+	}
+
+	current.State = v1alpha1.StepRunning
+	c.startsIrreversibleStep = current.Irreversible
+	if neverStarted {
+		current.StartTime = c.in.Timestamp()
+		message := fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(c.Status.Digest), job.Name)
+		c.out.RecordEvent(effect.EventStepStarted, message)
+	}
+}
+
+// planStepJob describes the Job that runs a step with the images and the configuration of the candidate.
+func (c *State) planStepJob(step *v1alpha1.Step) effect.JobPlan {
+	spec, _ := speccheck.StepJob(c.in.Spec, step) // A problem would have blocked the candidate.
+	return effect.JobPlan{CreateJob: effect.CreateJob{
+		Task:     world.Task{Step: step.Name, Digest: c.Status.Digest},
+		Spec:     spec,
+		Color:    c.Status.Color,
+		Services: c.in.Spec.Written.Services,
+		Config:   c.Status.Config,
+		Images:   c.Status.Images,
+	}}
+}
+
+// ensureStepIsListed returns the entry of a step in the status, and adds it if it is new. The first step of a candidate
+// replaces the steps of an earlier digest.
+//
+//guard:i20
+func (c *State) ensureStepIsListed(step *v1alpha1.Step, job v1alpha1.JobStatus) *v1alpha1.StepStatus {
 	if c.OwnSteps() == nil {
-		if c.Steps = nil; !c.in.HasNoServices() {
-			c.retest() // earlier results are about the data before the steps
-			st.ProgressTime = nil
+		c.Steps = nil
+		if !c.in.HasNoServices() {
+			c.restartChecks() // The earlier results are about the data before the steps.
+			c.Status.ProgressTime = nil
 		}
 	}
-	if n := len(c.Steps); n == 0 || c.Steps[n-1].Name != step.Name {
+
+	isListed := len(c.Steps) > 0 && c.Steps[len(c.Steps)-1].Name == step.Name
+	if !isListed {
 		c.Steps = append(c.Steps, v1alpha1.StepStatus{
-			Name: step.Name, Digest: st.Digest, State: v1alpha1.StepPending, Job: run, Irreversible: c.in.Spec.Written.Irreversible, StartTime: c.in.Timestamp(),
+			Name:         step.Name,
+			Digest:       c.Status.Digest,
+			State:        v1alpha1.StepPending,
+			Job:          job,
+			Irreversible: c.in.Spec.Written.Irreversible,
+			StartTime:    c.in.Timestamp(),
 		})
 	}
-	now := &c.Steps[len(c.Steps)-1]
-	if now.State != v1alpha1.StepPending {
-		return
-	}
-	var write effect.Action
-	first := now.Job.UID == ""
-	if write, now.Message = c.out.NextJobWrite(plan, &now.Job); write == nil {
-		return
-	}
-	c.out.Do(verify)
-	if c.out.Do(write); now.Job.UID == "" {
-		return
-	}
-	if now.State, c.startsIrreversibleStep = v1alpha1.StepRunning, now.Irreversible; first {
-		now.StartTime = c.in.Timestamp()
-		c.out.RecordEvent(effect.EventStepStarted, fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(st.Digest), run.Name))
-	}
+	return &c.Steps[len(c.Steps)-1]
 }

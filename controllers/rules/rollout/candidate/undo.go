@@ -15,20 +15,24 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// undoFor is how long a person can undo a rollback.
-const undoFor = 24 * time.Hour
+// undoWindow is how long a person can undo a rollback.
+const undoWindow = 24 * time.Hour
 
-// undoAttempts keeps the attempts of an undo apart from those before the promotion, which had the same digest.
+// undoAttemptOffset keeps the attempts of an undo apart from those before the promotion, which had the same digest.
 // Their Jobs would otherwise have the same names.
-const undoAttempts = 1000
+const undoAttemptOffset = 1000
 
-// recordRollback remembers the revision that a rollback replaced. People can undo that once for each promotion.
+// rememberRolledBackRevision stores the revision that a rollback replaced. People can undo a rollback once for each promotion.
 //
 //guard:i1
-func (c *State) recordRollback(failed *v1alpha1.ActiveStatus, sw *v1alpha1.SwitchStatus) {
-	c.RolledBack = &v1alpha1.RolledBackStatus{RevisionStatus: failed.RevisionStatus, Time: c.in.Timestamp(), Requested: sw.Request != ""}
+func (c *State) rememberRolledBackRevision(failed *v1alpha1.ActiveStatus, rollback *v1alpha1.SwitchStatus) {
+	c.RolledBack = &v1alpha1.RolledBackStatus{
+		RevisionStatus: failed.RevisionStatus,
+		Time:           c.in.Timestamp(),
+		Requested:      rollback.Request != "",
+	}
 	if !failed.Restored {
-		c.RolledBack.UndoDeadline = world.WholeSeconds(c.in.Now.Add(undoFor))
+		c.RolledBack.UndoDeadline = world.WholeSeconds(c.in.Now.Add(undoWindow))
 	}
 }
 
@@ -37,76 +41,125 @@ func (c *State) recordRollback(failed *v1alpha1.ActiveStatus, sw *v1alpha1.Switc
 //
 //guard:i1
 func (c *State) IsUndoingRollback() bool {
-	back, st := c.RolledBack, c.Status
-	return back != nil && back.AskedBy != "" && st != nil && st.Digest == back.Digest && st.Halted == nil
+	undoIsRequested := c.RolledBack != nil && c.RolledBack.AskedBy != ""
+	return undoIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
 }
 
-// undo makes the revision that was rolled back the candidate again, if a person requests it. It then takes the way
-// of each candidate, except for the votes.
+// undoRollbackIfRequested makes the revision that was rolled back the candidate again, if the undo annotation names it. The operator
+// then deploys and tests it like each candidate, but needs no votes. The undo ends if its request no longer counts.
 //
 //guard:i1
-func (c *State) undo() {
-	back := c.RolledBack
-	if back == nil || c.traffic.IsSwitching() {
+func (c *State) undoRollbackIfRequested() {
+	rolledBack := c.RolledBack
+	if rolledBack == nil || c.traffic.IsSwitching() {
 		return
 	}
-	by := "" // only the webhook records people, and only people may undo
-	if c.in.Release.Annotations[v1alpha1.UndoAnnotation] == back.Digest {
-		by = c.in.AnnotationWriter(v1alpha1.UndoAnnotation)
+
+	// Only a person may undo, so a request counts only if the webhook has seen who made it.
+	requester := ""
+	if c.in.Release.Annotations[v1alpha1.UndoAnnotation] == rolledBack.Digest {
+		requester = c.in.AnnotationWriter(v1alpha1.UndoAnnotation)
 	}
-	if by != "" && back.Undoable(c.in.Now) {
-		c.out.WakeBy(back.UndoDeadline.Time)
+	hasRequest := requester != "" && rolledBack.Undoable(c.in.Now)
+	if hasRequest {
+		c.out.WakeBy(rolledBack.UndoDeadline.Time)
 	}
-	// An attestation or a policy can show later that the person is an author.
-	if c.IsUndoingRollback() && approval.WhyNoUndo(c.in.Policies, back, c.Status, back.AskedBy).Reason != "" {
-		c.halt(v1alpha1.ReasonRolledBack, text.Sentences(back.AskedBy+" cannot undo the rollback, because they are an author", tryAgain))
+
+	// End an undo in progress. An attestation or a policy can show later that the person is an author.
+	if c.IsUndoingRollback() && approval.WhyNoUndo(c.in.Policies, rolledBack, c.Status, rolledBack.AskedBy).Reason != "" {
+		c.haltUndo(rolledBack.AskedBy + " cannot undo the rollback, because they are an author")
 	}
-	switch obstacle, advice := c.undoObstacle(by); {
-	case by == "" || !back.Undoable(c.in.Now):
+	if !hasRequest {
 		if c.IsUndoingRollback() {
-			c.halt(v1alpha1.ReasonRolledBack, text.Sentences("The request to undo the rollback was withdrawn or has expired", tryAgain))
+			c.haltUndo("The request to undo the rollback was withdrawn or has expired")
 		}
-		back.AskedBy = ""
-	case back.AskedBy != "": // one request is one try
-	case obstacle != "":
-		c.out.Report(effect.Refusal, effect.NewWait(v1alpha1.ReasonRollbackImpossible, "The operator cannot undo the rollback, as %s requested, because %s", by, obstacle)).
-			Advise("%s", advice).Advise("To withdraw the request: %s", c.in.AnnotateCommand(v1alpha1.UndoAnnotation+"-"))
-	case c.justApplied():
-	default:
-		st := c.Status
-		back.AskedBy = by
-		st.Digest, st.RevisionNumber, st.TemplateHash, st.Images = back.Digest, back.RevisionNumber, back.TemplateHash, slices.Clone(back.Images)
-		st.Halted, st.OverwrittenTemplateHash, st.Size = nil, "", v1alpha1.FullSize
-		st.Attempt += undoAttempts
-		c.retest()
-		c.out.RecordWarningEvent(effect.EventUndoStarted, fmt.Sprintf("%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass", by, text.Short(back.Digest), st.Color))
+		rolledBack.AskedBy = ""
+		return
+	}
+
+	// Start an undo.
+	if rolledBack.AskedBy != "" {
+		return // This request has already started one. Each request gets one try.
+	}
+	if obstacle, advice := c.undoObstacle(requester); obstacle != "" {
+		refusal := effect.NewWait(v1alpha1.ReasonRollbackImpossible,
+			"The operator cannot undo the rollback, as %s requested, because %s", requester, obstacle)
+		c.out.Report(effect.Refusal, refusal).
+			Advise("%s", advice).
+			Advise("To withdraw the request: %s", c.in.AnnotateCommand(v1alpha1.UndoAnnotation+"-"))
+		return
+	}
+	if !c.specHasJustReturned() {
+		c.startUndo(requester)
 	}
 }
 
-// justApplied reports whether the spec has only just returned to the candidate. A request to undo can be older than that.
-// The undo then waits as each candidate does: for the rest of the apply, and until the status no longer has the replaced candidate.
-func (c *State) justApplied() bool {
-	replaced := c.in.Release.Status.Candidate
-	return c.WaitsForRestOfApply() || replaced != nil && replaced.RevisionHash != c.Status.RevisionHash
+// startUndo gives the candidate the identity of the revision that was rolled back.
+//
+//guard:i1
+func (c *State) startUndo(requester string) {
+	rolledBack := c.RolledBack
+	rolledBack.AskedBy = requester
+
+	cand := c.Status
+	cand.Digest = rolledBack.Digest
+	cand.RevisionNumber = rolledBack.RevisionNumber
+	cand.TemplateHash = rolledBack.TemplateHash
+	cand.Images = slices.Clone(rolledBack.Images)
+	cand.Halted = nil
+	cand.OverwrittenTemplateHash = ""
+	cand.Size = v1alpha1.FullSize
+	cand.Attempt += undoAttemptOffset
+	c.restartChecks()
+
+	c.out.RecordWarningEvent(effect.EventUndoStarted, fmt.Sprintf(
+		"%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass",
+		requester, text.Short(rolledBack.Digest), cand.Color))
+}
+
+func (c *State) haltUndo(why string) {
+	c.haltCandidate(v1alpha1.ReasonRolledBack, text.Sentences(why, adviceAfterRollback))
+}
+
+// A person can request the undo first, and apply the spec of that revision afterward. specHasJustReturned reports whether that
+// apply has only just happened. The undo then waits for the rest of the apply, and until the status no longer has the replaced candidate.
+func (c *State) specHasJustReturned() bool {
+	stored := c.in.Release.Status.Candidate
+	replacesStored := stored != nil && stored.RevisionHash != c.Status.RevisionHash
+	return c.WaitsForRestOfApply() || replacesStored
 }
 
 // undoObstacle says why the operator cannot undo the rollback. It is empty if the operator can.
 //
 //guard:i1
-func (c *State) undoObstacle(by string) (obstacle, advice string) {
-	back := c.RolledBack
-	now := c.in.PortHashes(c.in.SpecServices())
-	switch why := approval.WhyNoUndo(c.in.Policies, back, c.Status, by); {
-	case why.Reason != "":
-		return why.Reason, "Ask a person who is not an author to request it again"
-	case c.Status == nil || c.Status.RevisionHash != back.RevisionHash || c.in.RevisionHash != back.RevisionHash:
-		return "the spec or its configuration has changed since", "Apply the spec and the configuration of the revision that was rolled back"
+func (c *State) undoObstacle(requester string) (obstacle, advice string) {
+	rolledBack := c.RolledBack
+	portHashes := c.in.PortHashes(c.in.SpecServices())
+	hasOtherPorts := func(ref v1alpha1.ServiceRef) bool { return portHashes[ref.Name] != rolledBack.PortHashes[ref.Name] }
+
+	refusal := approval.WhyNoUndo(c.in.Policies, rolledBack, c.Status, requester)
+	switch {
+	case refusal.Reason != "":
+		return refusal.Reason, "Ask a person who is not an author to request it again"
+	case c.Status == nil || c.Status.RevisionHash != rolledBack.RevisionHash || c.in.RevisionHash != rolledBack.RevisionHash:
+		return "the spec or its configuration has changed since",
+			"Apply the spec and the configuration of the revision that was rolled back"
 	case c.MayBeVetoed():
 		return "somebody has vetoed the revision", ""
-	case c.in.Requester(v1alpha1.RollbackAnnotation, back.RollbackRequest()) != "":
+	case c.in.Requester(v1alpha1.RollbackAnnotation, rolledBack.RollbackRequest()) != "":
 		return "the annotation " + v1alpha1.RollbackAnnotation + " still requests the rollback", "Remove it"
-	case slices.ContainsFunc(c.in.Spec.Written.Services, func(ref v1alpha1.ServiceRef) bool { return now[ref.Name] != back.PortHashes[ref.Name] }):
+	case slices.ContainsFunc(c.in.Spec.Written.Services, hasOtherPorts):
 		return "a Service no longer has the approved ports", ""
 	}
 	return "", ""
+}
+
+// UndoesWithOtherPorts reports whether an undo would give a Service ports that the rolled-back revision did not have.
+// The operator does not compute the digest of an undo again, so the digest would not show that change.
+//
+//guard:i1
+func (c *State) UndoesWithOtherPorts() bool {
+	return c.IsUndoingRollback() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
+		return c.in.AwaitsPorts(&svc) && c.in.PortHashes(c.in.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
+	})
 }

@@ -17,83 +17,114 @@ import (
 // MaxWaiting is how many records wait in the status before vetoes, rotations and lost Services share one record for each type.
 const MaxWaiting = 64
 
-// note adds the record of a veto, a rotation or a lost Service, unless it repeats one that waits or was stored recently.
-// Tenants can cause all three at will, so the caller chooses an ID that their repeats share.
+// enqueueUnlessRepeated adds the record of a veto, a rotation or a lost Service, unless a record with its ID waits or was stored
+// recently. Tenants can cause all three at will, so the caller chooses an ID that their repeats share.
+//
+// For example, somebody replaces Service shop at 10:05, 10:40 and 11:10. The ID has the name and the hour, so the chain gets two
+// records. If MaxWaiting records already wait, one record with Overflow stands for all further lost Services.
 //
 //guard:i22
-func (t *tracker) note(kind record.Type, id, user string, details record.Details) {
-	known := func(id string) bool {
-		return slices.Contains(t.in.Audit.Stored, id) || slices.ContainsFunc(t.waiting, func(r record.Record) bool { return r.ID == id })
+func (t *tracker) enqueueUnlessRepeated(kind record.Type, id, user string, details record.Details) {
+	r := t.newRecord(kind, fmt.Sprint(kind, "/", id))
+	if !t.hasRecord(r.ID) && len(t.waiting) >= MaxWaiting {
+		r = t.newRecord(kind, fmt.Sprint(kind, "/after/", t.waiting[0].ID))
+		user = ""
+		details = record.Details{Overflow: true}
 	}
-	r := t.about(kind, fmt.Sprint(kind, "/", id))
-	if !known(r.ID) && len(t.waiting) >= MaxWaiting {
-		r, user, details = t.about(kind, fmt.Sprint(kind, "/after/", t.waiting[0].ID)), "", record.Details{Overflow: true}
-	}
-	if details.Time, r.Details = t.in.Now.UTC(), &details; !known(r.ID) {
-		r.AttributeTo(t.in.People, user)
-		t.wait(r)
-	}
-}
-
-// hour is the part of an ID that merges the repeats of one hour.
-func (t *tracker) hour() string { return t.in.Now.UTC().Truncate(time.Hour).Format(time.RFC3339) }
-
-// vetoes notes the rejections that block a digest from this decision on. An author can veto each of their own revisions,
-// and make any number of them, so the vetoes of an author are merged by the hour.
-func (t *tracker) vetoes() {
-	was, now := t.was.Candidate, t.now.Candidate
-	for _, v := range t.now.Votes {
-		if now == nil || !v.Counted || v.Decision != string(approval.Reject) {
-			continue
-		}
-		same := func(had v1alpha1.VoteStatus) bool {
-			return had.Counted && had.Decision == v.Decision && had.User == v.User
-		}
-		if was != nil && was.Digest == now.Digest && slices.ContainsFunc(t.was.Votes, same) {
-			continue
-		}
-		id := now.Digest
-		if v.Rule == "" {
-			id = t.hour()
-		}
-		t.note(record.TypeVeto, v.User+"/"+id, v.User, record.Details{Digest: now.Digest})
-	}
-}
-
-// rotations notes the programs whose values these actions pass to a copy. A candidate can name any number of Secrets
-// without an approval, so those that the active revision does not use share one ID.
-func (t *tracker) rotations(actions []effect.Action) {
-	for _, action := range actions {
-		rotation, _ := action.(effect.RotateSecret)
-		for _, key := range rotation.Keys {
-			details, name := record.Details{Name: rotation.Name}, ""
-			if a := t.now.Active; a != nil && slices.ContainsFunc(a.Config, func(c v1alpha1.ConfigCopy) bool { return c.Rotates && c.Name == rotation.Name }) {
-				details.Digest, name = a.Digest, rotation.Name
-			}
-			writer := t.in.Config.Secrets.Originals[rotation.Name].Values[key].Writer
-			t.note(record.TypeRotation, name+"/"+writer+"/"+t.hour(), writer, details)
-		}
-	}
-}
-
-// lostServices notes the Services of the active revision that somebody has deleted. It compares UIDs, because the operator
-// may never see the moment in which a replaced Service is missing.
-func (t *tracker) lostServices() {
-	t.now.ServiceUIDs = nil
-	was, now := t.was.Active, t.now.Active
-	if t.in.IsDeleting() { // the record of the deletion says that the protection ends
-		t.now.ServiceUIDs = t.was.ServiceUIDs
+	if t.hasRecord(r.ID) {
 		return
 	}
-	for _, svc := range t.in.Services {
-		if had := t.was.ServiceUIDs[svc.Name]; had != "" && had != svc.UID && was.Routes(svc.Name) && !slices.Contains(was.RemovedServices, svc.Name) {
-			t.note(record.TypeServiceLoss, svc.Name+"/"+t.hour(), "", record.Details{Digest: was.Digest, Name: svc.Name})
+	details.Time = t.in.Now.UTC()
+	r.Details = &details
+	r.AttributeTo(t.in.People, user)
+	t.enqueueRecord(r)
+}
+
+// hasRecord reports whether a record with this ID waits in the status, or was stored recently.
+//
+//guard:i22
+func (t *tracker) hasRecord(id string) bool {
+	return slices.Contains(t.in.Audit.Stored, id) || slices.ContainsFunc(t.waiting, func(r record.Record) bool { return r.ID == id })
+}
+
+// currentHour is the part of an ID that merges the repeats of one hour.
+func (t *tracker) currentHour() string {
+	return t.in.Now.UTC().Truncate(time.Hour).Format(time.RFC3339)
+}
+
+// enqueueVetoes adds records for the rejections that block a digest from this decision on. An author can make any number
+// of revisions and veto each of them, so the vetoes of an author are merged by the hour.
+func (t *tracker) enqueueVetoes() {
+	cand := t.after.Candidate
+	if cand == nil {
+		return
+	}
+	digestIsUnchanged := t.before.Candidate != nil && t.before.Candidate.Digest == cand.Digest
+	for _, vote := range t.after.Votes {
+		if !vote.Counted || vote.Decision != string(approval.Reject) {
+			continue
 		}
-		if svc.UID != "" && now.Routes(svc.Name) {
-			if t.now.ServiceUIDs == nil {
-				t.now.ServiceUIDs = map[string]string{}
+		isSameVeto := func(earlier v1alpha1.VoteStatus) bool {
+			return earlier.Counted && earlier.Decision == vote.Decision && earlier.User == vote.User
+		}
+		if digestIsUnchanged && slices.ContainsFunc(t.before.Votes, isSameVeto) {
+			continue
+		}
+		id := cand.Digest
+		if vote.Rule == "" { // The veto of an author needs no rule.
+			id = t.currentHour()
+		}
+		t.enqueueUnlessRepeated(record.TypeVeto, vote.User+"/"+id, vote.User, record.Details{Digest: cand.Digest})
+	}
+}
+
+// enqueueRotations adds records for the programs whose new values these actions write to the copy of a Secret. A candidate can name
+// any number of Secrets without an approval, so all Secrets that the active revision does not use share one ID.
+func (t *tracker) enqueueRotations(actions []effect.Action) {
+	active := t.after.Active
+	for _, action := range actions {
+		rotation, isRotation := action.(effect.RotateSecret)
+		if !isRotation {
+			continue
+		}
+
+		details := record.Details{Name: rotation.Name}
+		nameInID := ""
+		isRotatedSecret := func(config v1alpha1.ConfigCopy) bool { return config.Rotates && config.Name == rotation.Name }
+		if active != nil && slices.ContainsFunc(active.Config, isRotatedSecret) {
+			details.Digest = active.Digest
+			nameInID = rotation.Name
+		}
+		for _, key := range rotation.Keys {
+			writer := t.in.Config.Secrets.Originals[rotation.Name].Values[key].Writer
+			t.enqueueUnlessRepeated(record.TypeRotation, nameInID+"/"+writer+"/"+t.currentHour(), writer, details)
+		}
+	}
+}
+
+// enqueueLostServices adds records for the Services of the active revision that somebody has deleted. The operator may never see
+// the moment in which a replaced Service is missing. So the status stores the UID of each Service, and this function compares them.
+func (t *tracker) enqueueLostServices() {
+	if t.in.IsDeleting() { // The record of the deletion says that the protection ends.
+		t.after.ServiceUIDs = t.before.ServiceUIDs
+		return
+	}
+
+	t.after.ServiceUIDs = nil
+	wasActive := t.before.Active
+	for _, svc := range t.in.Services {
+		storedUID := t.before.ServiceUIDs[svc.Name]
+		wasDeleted := storedUID != "" && storedUID != svc.UID
+		if wasDeleted && wasActive.Routes(svc.Name) && !slices.Contains(wasActive.RemovedServices, svc.Name) {
+			details := record.Details{Digest: wasActive.Digest, Name: svc.Name}
+			t.enqueueUnlessRepeated(record.TypeServiceLoss, svc.Name+"/"+t.currentHour(), "", details)
+		}
+
+		if svc.UID != "" && t.after.Active.Routes(svc.Name) {
+			if t.after.ServiceUIDs == nil {
+				t.after.ServiceUIDs = map[string]string{}
 			}
-			t.now.ServiceUIDs[svc.Name] = svc.UID
+			t.after.ServiceUIDs[svc.Name] = svc.UID
 		}
 	}
 }

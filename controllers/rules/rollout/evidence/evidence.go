@@ -17,78 +17,99 @@ import (
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
-// evidence returns who wrote, tested and approved the candidate. An undo has none, because its promotion has it.
+// collectEvidence returns who wrote, tested and approved the candidate. An undo has no evidence, because the record of the
+// earlier promotion has it.
 //
 //guard:i22
-func (t *tracker) evidence(reason v1alpha1.SwitchReason, breakGlassID string) (*record.Evidence, error) {
+func (t *tracker) collectEvidence(reason v1alpha1.SwitchReason, breakGlassID string) (*record.Evidence, error) {
 	if reason == v1alpha1.SwitchUndo {
 		return nil, nil
 	}
-	c := t.now.Candidate
-	stored := t.in.StoredRevision(c.Digest)
+	cand := t.after.Candidate
+	stored := t.in.StoredRevision(cand.Digest)
 	if stored == nil {
 		return nil, errors.New("the ControllerRevision of the candidate is missing")
 	}
-	verdict, traced := t.in.EvaluateVotes(c), t.in.TraceProvenance(c, t.now.Active)
-	e := &record.Evidence{
-		RevisionNumber: c.RevisionNumber, Content: stored.Content, RequestTime: c.StartTime.UTC(), Required: verdict.Total,
-		Authors: slices.Clone(c.Authors), UnknownAuthor: t.unknownAuthor(c),
-		Keys: t.verifier.Trusted(), Provenance: traced.Provenance, Commits: traced.Commits, Attestations: traced.Envelopes(),
+
+	verdict := t.in.EvaluateVotes(cand)
+	traced := t.in.TraceProvenance(cand, t.after.Active)
+	evidence := &record.Evidence{
+		RevisionNumber: cand.RevisionNumber,
+		Content:        stored.Content,
+		RequestTime:    cand.StartTime.UTC(),
+		Required:       verdict.Total,
+		Authors:        authorsAndContributors(cand),
+		UnknownAuthor:  t.describeUnknownAuthor(cand),
+		Keys:           t.verifier.Trusted(),
+		Provenance:     traced.Provenance,
+		Commits:        traced.Commits,
+		Attestations:   traced.Envelopes(),
 	}
+	if cand.GateTime != nil {
+		evidence.GateTime = cand.GateTime.UTC()
+	}
+	t.addPolicies(evidence)
+	t.addResults(evidence)
+
+	// Code reviews, votes or break-glass have opened the gate.
 	if len(verdict.Reviewers) > 0 && reason == v1alpha1.SwitchPromote {
-		e.Reviewed = c.CodeReviews.Rules
+		evidence.Reviewed = cand.CodeReviews.Rules
 	}
-	for _, contributor := range c.Contributors {
-		if contributor.Account != attestation.UnknownAuthor && contributor.Account != "" {
-			e.Authors = append(e.Authors, contributor.Account)
-		}
-	}
-	slices.Sort(e.Authors)
-	e.Authors = slices.Compact(e.Authors)
-	if c.GateTime != nil {
-		e.GateTime = c.GateTime.UTC()
-	}
-	t.addPolicies(e)
-	t.addResults(e)
-	for _, v := range verdict.Votes {
-		if v.Counted && v.Decision == approval.Approve {
-			e.Seats = append(e.Seats, record.Seat{Rule: v.Rule, User: v.User, Time: v.At, Receipt: t.receipt(receipt.Vote, v.Slot)})
+	for _, vote := range verdict.Votes {
+		if vote.Counted && vote.Decision == approval.Approve {
+			seat := record.Seat{Rule: vote.Rule, User: vote.User, Time: vote.At, Receipt: t.receiptInSlot(receipt.Vote, vote.Slot)}
+			evidence.Seats = append(evidence.Seats, seat)
 		}
 	}
 	if reason == v1alpha1.SwitchBreakGlass {
-		e.BreakGlass = t.breakGlass(breakGlassID)
+		evidence.BreakGlass = t.breakGlassUse(breakGlassID)
 	}
-	return e, nil
+	return evidence, nil
 }
 
-// unknownAuthor completes the sentence "It is unknown who changed", or is empty.
-func (t *tracker) unknownAuthor(c *v1alpha1.CandidateStatus) string {
-	if c.UnknownAuthor != nil {
-		return c.UnknownAuthor.String()
+// authorsAndContributors returns the sorted names of all known people who changed the objects or wrote the code of a candidate.
+//
+//guard:i22
+func authorsAndContributors(cand *v1alpha1.CandidateStatus) []string {
+	names := slices.Clone(cand.Authors)
+	for _, contributor := range cand.Contributors {
+		if contributor.Account != attestation.UnknownAuthor && contributor.Account != "" {
+			names = append(names, contributor.Account)
+		}
 	}
-	for _, author := range c.Authors {
-		if !t.in.People.IsPerson(author) && !approval.ManifestsAttested(c.Provenance) {
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// describeUnknownAuthor completes the sentence "It is unknown who changed", or is empty.
+func (t *tracker) describeUnknownAuthor(cand *v1alpha1.CandidateStatus) string {
+	if cand.UnknownAuthor != nil {
+		return cand.UnknownAuthor.String()
+	}
+	for _, author := range cand.Authors {
+		if !t.in.People.IsPerson(author) && !approval.ManifestsAttested(cand.Provenance) {
 			return (&v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: author}).String()
 		}
 	}
-	for _, contributor := range c.Contributors {
+	for _, contributor := range cand.Contributors {
 		if contributor.Account == attestation.UnknownAuthor {
 			return "the code of commit " + contributor.Commit
 		}
 	}
-	for _, p := range c.Provenance {
-		if p.VotesSuffice && p.Subject != v1alpha1.ManifestsSubject {
-			return "the code of " + approval.ShortSubject(p.Subject)
+	for _, provenance := range cand.Provenance {
+		if provenance.VotesSuffice && provenance.Subject != v1alpha1.ManifestsSubject {
+			return "the code of " + approval.ShortSubject(provenance.Subject)
 		}
 	}
 	return ""
 }
 
-func (t *tracker) addPolicies(e *record.Evidence) {
+func (t *tracker) addPolicies(evidence *record.Evidence) {
 	for _, policy := range t.in.Policies {
-		e.Policies, e.PolicyContents = append(e.Policies, policy.Name), append(e.PolicyContents, withoutPeople(policy))
+		evidence.Policies = append(evidence.Policies, policy.Name)
+		evidence.PolicyContents = append(evidence.PolicyContents, withoutPeople(policy))
 		for _, person := range policy.Persons {
-			e.People = append(e.People, v1alpha1.Person{Name: person.Name, Users: person.Users})
+			evidence.People = append(evidence.People, v1alpha1.Person{Name: person.Name, Users: person.Users})
 		}
 	}
 }
@@ -103,38 +124,48 @@ func withoutPeople(policy approval.Policy) approval.Policy {
 //
 //guard:i22
 func HasOutdatedPolicies(r *record.Record, policies []approval.Policy) bool {
-	e := r.Switch.Evidence
-	return e != nil && !slices.EqualFunc(e.PolicyContents, policies, func(had, has approval.Policy) bool { return reflect.DeepEqual(had, withoutPeople(has)) })
+	evidence := r.Switch.Evidence
+	isUnchanged := func(inRecord, current approval.Policy) bool {
+		return reflect.DeepEqual(inRecord, withoutPeople(current))
+	}
+	return evidence != nil && !slices.EqualFunc(evidence.PolicyContents, policies, isUnchanged)
 }
 
-// addResults leaves out the messages of Jobs, because logs can hold secrets.
-func (t *tracker) addResults(e *record.Evidence) {
-	of := t.now.Candidate.Digest
-	for _, check := range t.now.Checks {
-		if check.Digest != of || check.Stage != v1alpha1.StageBeforeSwitch {
+// addResults adds the results of the checks and steps of the candidate. It leaves out the messages of Jobs, because logs can hold secrets.
+func (t *tracker) addResults(evidence *record.Evidence) {
+	digest := t.after.Candidate.Digest
+	for _, check := range t.after.Checks {
+		if check.Digest != digest || check.Stage != v1alpha1.StageBeforeSwitch {
 			continue
 		}
 		result := record.Result{Name: check.Name, State: string(check.State), Time: check.Time.UTC()}
 		if check.Job == nil {
 			result.Message = check.Message
 		}
-		e.Checks = append(e.Checks, result)
+		evidence.Checks = append(evidence.Checks, result)
 	}
-	for _, step := range t.now.Steps {
-		if step.Digest == of && step.CompletionTime != nil {
-			e.Steps = append(e.Steps, record.Result{Name: step.Name, State: string(step.State), Time: step.CompletionTime.UTC()})
+	for _, step := range t.after.Steps {
+		if step.Digest == digest && step.CompletionTime != nil {
+			result := record.Result{Name: step.Name, State: string(step.State), Time: step.CompletionTime.UTC()}
+			evidence.Steps = append(evidence.Steps, result)
 		}
 	}
 }
 
-// breakGlass returns the request that has opened the gate, by its ID.
-func (t *tracker) breakGlass(id string) *record.BreakGlass {
-	for _, g := range t.in.BreakGlassRequests {
-		if g.ID != id || g.Invalid != "" {
+// breakGlassUse returns the break-glass request that has opened the gate, by its ID.
+func (t *tracker) breakGlassUse(id string) *record.BreakGlass {
+	for _, request := range t.in.BreakGlassRequests {
+		if request.ID != id || request.Invalid != "" {
 			continue
 		}
-		use := &record.BreakGlass{User: g.User, Ticket: g.Ticket, Reason: g.Reason, Time: g.At, Receipt: t.receipt(receipt.BreakGlass, g.Slot)}
-		for _, pending := range t.now.Reviews {
+		use := &record.BreakGlass{
+			User:    request.User,
+			Ticket:  request.Ticket,
+			Reason:  request.Reason,
+			Time:    request.At,
+			Receipt: t.receiptInSlot(receipt.BreakGlass, request.Slot),
+		}
+		for _, pending := range t.after.Reviews {
 			if pending.ID == id {
 				use.DueTime = pending.DueTime.UTC()
 			}
@@ -144,8 +175,10 @@ func (t *tracker) breakGlass(id string) *record.BreakGlass {
 	return nil
 }
 
-// maxImages keeps the record of a rollback small enough for the status. The record of its approval has all images.
-const maxImages = 32
+// receiptInSlot returns the webhook's receipt for the vote, request or review in a slot.
+func (t *tracker) receiptInSlot(kind receipt.Kind, slot string) string {
+	return t.in.Release.Annotations[kind.ReceiptPrefix+slot]
+}
 
 // imagesOf returns all images of a revision, also those of its steps and checks.
 func imagesOf(stored *revision.Stored) []string {

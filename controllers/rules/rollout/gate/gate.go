@@ -1,11 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package gate is the stage that decides whether the candidate may get traffic. Judge counts the votes. Promote
+// Package gate is the stage that decides whether the candidate may get traffic. CountVotes evaluates the votes. PromoteIfOpen
 // asks for a switch unless there is an Obstacle, such as a missing approval or a check that has not passed:
 //
-//	ruling := gate.PromoteIfOpen(gate.CountVotes(in, flow, active, cand), cand)
-//	if ruling.Move != nil {
+//	votes := gate.CountVotes(in, services, active, cand)
+//	cand = candidate.Proceed(cand, votes.Permits())
+//	votes = gate.PromoteIfOpen(votes, cand)
+//	if votes.SwitchRequest != nil {
 //
 // Steps, and Pods that start only after the approval, run new code before the switch. So they need the same
 // approvals, and the gate gives them a permit. A permit is the action VerifyGate, which makes the reconciler
@@ -29,33 +31,49 @@ import (
 	"k8s.io/utils/ptr"
 )
 
+// maxVotesInStatus is the limit of status.votes.
+const maxVotesInStatus = 32
+
 // State is the result of the votes and break-glass requests for the candidate.
 type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
 	out effect.Output
 
-	votes     []v1alpha1.VoteStatus
-	approvals string
-	rejected  map[string]string
-	Verdict   approval.Verdict
-	// BreakGlass is the valid break-glass request for the candidate, or nil. Ignored are the invalid requests for its digest.
-	BreakGlass      *approval.BreakGlassRequest
-	IgnoredRequests []effect.IgnoredRequest
-	// SwitchRequest is the promotion that this stage asks for, or nil.
-	SwitchRequest *effect.SwitchRequest
-
+	// traffic, serving and candidate are the results of the earlier stages.
 	traffic   traffic.State
 	serving   serving.State
 	candidate candidate.State
+
+	// votes says for each vote whether it counts, and why not.
+	votes []v1alpha1.VoteStatus
+	// approvals is the number of filled and of required seats, such as 1/2. It is empty if no seat is required.
+	approvals string
+	// rejected has the revision hash for each digest that has a rejection.
+	rejected map[string]string
+
+	// Verdict is what the policies say about the votes on the candidate.
+	Verdict approval.Verdict
+	// BreakGlass is the valid break-glass request for the candidate, or nil.
+	BreakGlass *approval.BreakGlassRequest
+	// IgnoredRequests are invalid break-glass requests for the digest of the candidate.
+	IgnoredRequests []effect.IgnoredRequest
+	// SwitchRequest is the promotion that this stage asks for, or nil.
+	SwitchRequest *effect.SwitchRequest
 }
 
-// FromStatus returns the votes that the status records.
-func FromStatus(in *world.World, flow traffic.State, active serving.State, cand candidate.State) State {
-	st := &in.Release.Status
+// FromStatus returns the votes that the status has stored. It decides nothing.
+func FromStatus(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+	stored := &in.Release.Status
 	return State{
-		in: in, out: effect.NewOutput(in), traffic: flow, serving: active, candidate: cand,
-		votes: st.Votes, approvals: st.Approvals, rejected: st.Rejected,
+		in:        in,
+		out:       effect.NewOutput(in),
+		traffic:   services,
+		serving:   active,
+		candidate: cand,
+		votes:     stored.Votes,
+		approvals: stored.Approvals,
+		rejected:  stored.Rejected,
 	}
 }
 
@@ -63,139 +81,169 @@ func FromStatus(in *world.World, flow traffic.State, active serving.State, cand 
 func (g *State) Output() effect.Output { return g.out }
 
 // FillStatus sets the fields of the status that this stage owns.
-func (g *State) FillStatus(st *v1alpha1.ReleaseStatus) {
-	st.Votes, st.Approvals, st.Rejected = g.votes, g.approvals, g.rejected
+func (g *State) FillStatus(status *v1alpha1.ReleaseStatus) {
+	status.Votes = g.votes
+	status.Approvals = g.approvals
+	status.Rejected = g.rejected
 }
 
-// CountVotes evaluates the votes on the candidate and explains each of them.
-func CountVotes(in *world.World, flow traffic.State, active serving.State, cand candidate.State) State {
-	g := FromStatus(in, flow, active, cand)
-	g.votes, g.approvals, g.rejected = nil, "", g.stillRejected()
-	c := cand.Status
-	if c == nil {
-		for _, v := range g.in.Votes {
-			g.explain(approval.ExplainedVote{Vote: v, Why: cmp.Or(g.record(v), "There is no candidate to vote on, so the vote has no effect")})
+// CountVotes evaluates the votes and the break-glass requests for the candidate, and explains each vote.
+func CountVotes(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+	g := FromStatus(in, services, active, cand)
+	g.votes = nil
+	g.approvals = ""
+	g.rejected = g.rejectedRevisions()
+
+	if cand.Status == nil {
+		for _, vote := range g.in.Votes {
+			why := cmp.Or(g.describeEarlierPromotion(vote), "There is no candidate to vote on, so the vote has no effect")
+			g.addVoteToStatus(approval.ExplainedVote{Vote: vote, Why: why})
 		}
 		return g
 	}
-	g.Verdict = g.in.EvaluateVotes(c)
-	g.judgeBreakGlass(c)
-	for _, v := range g.Verdict.Votes {
-		if was := g.record(v.Vote); was != "" && !v.Counted {
-			v.Why = was + ". The current candidate needs new votes"
+
+	g.Verdict = g.in.EvaluateVotes(cand.Status)
+	g.judgeBreakGlass(cand.Status)
+	for _, vote := range g.Verdict.Votes {
+		if promotion := g.describeEarlierPromotion(vote.Vote); promotion != "" && !vote.Counted {
+			vote.Why = promotion + ". The current candidate needs new votes"
 		}
-		g.explain(v)
+		g.addVoteToStatus(vote)
 	}
 	if g.Verdict.Total > 0 {
 		g.approvals = fmt.Sprintf("%d/%d", g.Verdict.Filled, g.Verdict.Total)
 	}
-	g.wakeForVotes(c)
+	g.wakeForVotes(cand.Status)
 	return g
 }
 
-// stillRejected returns the revisions of the candidates that have a rejection, by their digests. It reads the
-// recorded candidate, because this decision may have replaced it.
+// A rejection names only a digest, and its candidate can be replaced. rejectedRevisions returns the revision hash for each digest
+// that still has a rejection, until the next promotion. It reads the candidate of the stored status, because this decision may
+// have replaced that candidate.
 //
 //guard:i6
-func (g *State) stillRejected() (revisions map[string]string) {
-	if sw := g.traffic.CompletedSwitch; sw != nil && sw.Reason.Promotes() && sw.Reason != v1alpha1.SwitchUndo { // an author can roll back, and undo that
+func (g *State) rejectedRevisions() (hashByDigest map[string]string) {
+	// An undo does not count as a promotion here, because an author could roll back and undo that to clear the list.
+	completed := g.traffic.CompletedSwitch
+	if completed != nil && completed.Reason.Promotes() && completed.Reason != v1alpha1.SwitchUndo {
 		return nil
 	}
-	for _, v := range g.in.Votes {
-		revision := g.rejected[v.Digest]
-		if c := g.in.Release.Status.Candidate; c != nil && c.Digest == v.Digest {
-			revision = c.RevisionHash
+
+	stored := g.in.Release.Status.Candidate
+	for _, vote := range g.in.Votes {
+		hash := g.rejected[vote.Digest]
+		if stored != nil && stored.Digest == vote.Digest {
+			hash = stored.RevisionHash
 		}
-		if v.Decision == approval.Reject && revision != "" {
-			if revisions == nil {
-				revisions = map[string]string{}
+		if vote.Decision == approval.Reject && hash != "" {
+			if hashByDigest == nil {
+				hashByDigest = map[string]string{}
 			}
-			revisions[v.Digest] = revision
+			hashByDigest[vote.Digest] = hash
 		}
 	}
-	return revisions
+	return hashByDigest
 }
 
 // wakeForVotes schedules a new decision for when an approval starts or stops counting. The
 // status shows that even if the candidate is not ready.
-func (g *State) wakeForVotes(c *v1alpha1.CandidateStatus) {
+func (g *State) wakeForVotes(cand *v1alpha1.CandidateStatus) {
 	g.out.WakeBy(g.Verdict.ValidUntil)
 	g.out.WakeBy(g.Verdict.OpensAt)
-	for _, v := range g.in.Votes {
-		if v.Decision != approval.Approve || v.Digest != c.Digest {
+	for _, vote := range g.in.Votes {
+		if vote.Decision != approval.Approve || vote.Digest != cand.Digest {
 			continue
 		}
-		g.out.WakeBy(v.At.Add(-approval.ClockSkew)) // a vote from a clock that is ahead counts later
+		g.out.WakeBy(vote.At.Add(-approval.ClockSkew)) // A vote from a clock that is ahead counts later.
 		for _, policy := range g.in.Policies {
-			g.out.WakeBy(v.At.Add(policy.ValidFor))
+			g.out.WakeBy(vote.At.Add(policy.ValidFor))
 		}
 	}
 }
 
-func (g *State) explain(v approval.ExplainedVote) {
-	vs := v1alpha1.VoteStatus{
-		Slot: text.Clip(v.Slot, 63), User: text.Clip(v.User, 253), Decision: text.Clip(string(v.Decision), 16), Counted: v.Counted,
-		Rule: text.Clip(v.Rule, 320), Why: text.Clip(v.Why, 512),
+// addVoteToStatus adds a vote to status.votes, within the limits of that field.
+func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
+	entry := v1alpha1.VoteStatus{
+		Slot:     text.Clip(vote.Slot, 63),
+		User:     text.Clip(vote.User, 253),
+		Decision: text.Clip(string(vote.Decision), 16),
+		Counted:  vote.Counted,
+		Rule:     text.Clip(vote.Rule, 320),
+		Why:      text.Clip(vote.Why, 512),
 	}
-	if !v.At.IsZero() {
-		vs.Time = world.WholeSeconds(v.At)
+	if !vote.At.IsZero() {
+		entry.Time = world.WholeSeconds(vote.At)
 	}
-	if len(g.votes) < 32 {
-		g.votes = append(g.votes, vs)
+	if len(g.votes) < maxVotesInStatus {
+		g.votes = append(g.votes, entry)
 	}
 }
 
-// record says what a vote did for a revision that was promoted. It is empty if the vote is not
-// valid, or if the history does not have its revision.
-func (g *State) record(v approval.Vote) string {
-	if v.Invalid != "" || v.Digest == "" {
+// A vote stays on the Release after its revision was promoted. describeEarlierPromotion says whether the vote counted for that
+// promotion. It is empty if the vote is not valid, or if the history does not have its revision.
+func (g *State) describeEarlierPromotion(vote approval.Vote) string {
+	if vote.Invalid != "" || vote.Digest == "" {
 		return ""
 	}
-	i := slices.IndexFunc(g.traffic.History, func(h v1alpha1.HistoryEntry) bool {
-		return h.Digest == v.Digest && h.Reason == v1alpha1.SwitchPromote
+	i := slices.IndexFunc(g.traffic.History, func(entry v1alpha1.HistoryEntry) bool {
+		return entry.Digest == vote.Digest && entry.Reason == v1alpha1.SwitchPromote
 	})
 	if i < 0 {
 		return ""
 	}
-	revision, promotion := "an earlier revision", g.traffic.History[i]
-	if a := g.serving.Active; a != nil && a.Digest == v.Digest {
-		revision = "the active revision"
+	promotion := g.traffic.History[i]
+
+	promoted := "an earlier revision"
+	if active := g.serving.Active; active != nil && active.Digest == vote.Digest {
+		promoted = "the active revision"
 	}
-	if v.Decision == approval.Approve && slices.Contains(promotion.Approvers, v.User) {
-		return fmt.Sprintf("The vote helped to promote %s (epoch %d)", revision, promotion.Epoch)
+	if vote.Decision == approval.Approve && slices.Contains(promotion.Approvers, vote.User) {
+		return fmt.Sprintf("The vote helped to promote %s (epoch %d)", promoted, promotion.Epoch)
 	}
-	return fmt.Sprintf("The vote is for %s, which was promoted without it (epoch %d)", revision, promotion.Epoch)
+	return fmt.Sprintf("The vote is for %s, which was promoted without it (epoch %d)", promoted, promotion.Epoch)
+}
+
+// VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. Nobody needs an event which says that
+// such a vote does not count for the next candidate.
+func (g *State) VoteIsForPromotedRevision(slot string) bool {
+	return slices.ContainsFunc(g.in.Votes, func(vote approval.Vote) bool {
+		return vote.Slot == slot && g.describeEarlierPromotion(vote) != ""
+	})
 }
 
 // judgeBreakGlass finds the break-glass request that promotes the candidate.
-func (g *State) judgeBreakGlass(c *v1alpha1.CandidateStatus) {
-	g.BreakGlass, g.IgnoredRequests = g.validBreakGlass(c)
+func (g *State) judgeBreakGlass(cand *v1alpha1.CandidateStatus) {
+	g.BreakGlass, g.IgnoredRequests = g.firstValidBreakGlass(cand)
 	if g.BreakGlass != nil {
 		g.out.WakeBy(approval.BreakGlassExpiry(g.in.Policies, *g.BreakGlass))
 	}
 	for _, request := range g.in.BreakGlassRequests {
-		g.out.WakeBy(request.At) // a request from a clock that is ahead counts later
+		g.out.WakeBy(request.At) // A request from a clock that is ahead counts later.
 	}
 }
 
-// validBreakGlass returns the first valid break-glass request by slot, and why earlier ones are not valid.
-func (g *State) validBreakGlass(c *v1alpha1.CandidateStatus) (valid *approval.BreakGlassRequest, void []effect.IgnoredRequest) {
-	subject := g.in.ApprovalSubject(c)
+// firstValidBreakGlass returns the first valid break-glass request in the order of the slots, or nil. It also says why the
+// requests before it are not valid, if they name the digest of the candidate.
+func (g *State) firstValidBreakGlass(cand *v1alpha1.CandidateStatus) (valid *approval.BreakGlassRequest, ignored []effect.IgnoredRequest) {
+	subject := g.in.ApprovalSubject(cand)
 	for i := range g.in.BreakGlassRequests {
 		request := &g.in.BreakGlassRequests[i]
 		why := approval.BreakGlassInvalid(g.in.Policies, subject, *request, g.in.Now)
 		if why == "" {
-			return request, void
+			return request, ignored
 		}
-		if request.Digest == c.Digest {
-			void = append(void, effect.IgnoredRequest{Slot: request.Slot, Why: why})
+		if request.Digest == cand.Digest {
+			ignored = append(ignored, effect.IgnoredRequest{Slot: request.Slot, Why: why})
 		}
 	}
-	return nil, void
+	return nil, ignored
 }
 
-// PromotionReason is how people promote the candidate, or empty. Approvals wait for the review of a
-// break-glass. Another break-glass does not. The undoing of a rollback waits only for a veto.
+// PromotionReason says how people have allowed the promotion of the candidate: by an undo, by approvals or by break-glass.
+// It is empty if they have not.
+//
+// After a use of break-glass, approvals wait until somebody has reviewed that use. Another use of break-glass does not wait.
+// Only a veto stops the undoing of a rollback.
 //
 //guard:i1
 func (g *State) PromotionReason() v1alpha1.SwitchReason {
@@ -204,12 +252,31 @@ func (g *State) PromotionReason() v1alpha1.SwitchReason {
 		if !g.candidate.MayBeVetoed() {
 			return v1alpha1.SwitchUndo
 		}
-	case g.Verdict.Outcome == approval.Approved && !g.awaitsReview():
+	case g.Verdict.Outcome == approval.Approved && !g.awaitsBreakGlassReview():
 		return v1alpha1.SwitchPromote
-	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.belowReviewLimit():
+	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.hasRoomForReview():
 		return v1alpha1.SwitchBreakGlass
 	}
 	return ""
+}
+
+// awaitsBreakGlassReview reports whether approvals wait for the review of a use of break-glass. A use for the candidate itself
+// does not count. Otherwise, people could not approve the switch after break-glass has started the steps.
+//
+//guard:i1
+func (g *State) awaitsBreakGlassReview() bool {
+	cand := g.candidate.Status
+	isForOtherRevision := func(review v1alpha1.PendingReview) bool { return cand == nil || review.Digest != cand.Digest }
+	return slices.ContainsFunc(g.traffic.PendingReviews, isForOtherRevision)
+}
+
+// hasRoomForReview reports whether the status can hold the pending review of the valid break-glass request.
+//
+//guard:i1
+func (g *State) hasRoomForReview() bool {
+	pending := g.traffic.PendingReviews
+	isForThisRequest := func(review v1alpha1.PendingReview) bool { return review.ID == g.BreakGlass.ID }
+	return len(pending) < approval.ReviewLimit || slices.ContainsFunc(pending, isForThisRequest)
 }
 
 // ValidUntil is when the requested promotion or the one in progress expires, if nothing else changes. Zero means never.
@@ -219,26 +286,22 @@ func (g *State) ValidUntil() time.Time {
 	if g.SwitchRequest != nil {
 		return g.openUntil(g.SwitchRequest.Reason)
 	}
-	return g.openUntil(ptr.Deref(g.traffic.PatchingSwitch(), v1alpha1.SwitchStatus{}).Reason)
+	inProgress := ptr.Deref(g.traffic.PatchingSwitch(), v1alpha1.SwitchStatus{})
+	return g.openUntil(inProgress.Reason)
 }
 
 // openUntil is when the votes, the request to undo or the break-glass expire. Zero means never.
 //
 //guard:i7
 func (g *State) openUntil(reason v1alpha1.SwitchReason) time.Time {
-	switch back := g.candidate.RolledBack; {
+	rolledBack := g.candidate.RolledBack
+	switch {
 	case reason == v1alpha1.SwitchPromote:
 		return g.Verdict.ValidUntil
-	case reason == v1alpha1.SwitchUndo && back != nil && back.UndoDeadline != nil:
-		return back.UndoDeadline.Time
+	case reason == v1alpha1.SwitchUndo && rolledBack != nil && rolledBack.UndoDeadline != nil:
+		return rolledBack.UndoDeadline.Time
 	case g.BreakGlass != nil:
 		return approval.BreakGlassExpiry(g.in.Policies, *g.BreakGlass)
 	}
 	return g.in.Now
-}
-
-// VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. Nobody needs an event that
-// it does not count for the next one.
-func (g *State) VoteIsForPromotedRevision(slot string) bool {
-	return slices.ContainsFunc(g.in.Votes, func(v approval.Vote) bool { return v.Slot == slot && g.record(v) != "" })
 }

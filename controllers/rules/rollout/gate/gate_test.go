@@ -84,7 +84,7 @@ func TestPromotionRecordsApproversAndRemovedServices(t *testing.T) {
 		{Vote: approval.Vote{User: "bob"}, Counted: true, Rule: "prod/qa"},
 		{Vote: approval.Vote{User: "dana"}},
 	}
-	m := tables(p.Commit()).promotion()
+	m := tables(p.Commit()).newPromotion()
 	if to := m.To; text.List(to.Approvers) != "bob, carol" || text.List(to.RemovedServices) != "admin" {
 		t.Errorf("the approvers are %v and the removed Services are %v, want [bob carol] and [admin]", to.Approvers, to.RemovedServices)
 	}
@@ -107,7 +107,7 @@ func TestRejectedRevisions(t *testing.T) {
 	landed := func(reason v1alpha1.SwitchReason) func(*Case) {
 		return func(p *Case) { p.Landed = &v1alpha1.SwitchStatus{Reason: reason} }
 	}
-	tables.Answer(t, base, func(p *Case, s *State) any { return fmt.Sprint(s.stillRejected()) }, []Row{
+	tables.Answer(t, base, func(p *Case, s *State) any { return fmt.Sprint(s.rejectedRevisions()) }, []Row{
 		{"two rejections", AsIs, "map[d0:r0 d2:r2]"},
 		{"an approval", func(p *Case) { p.Votes[1].Decision = approval.Approve }, "map[d0:r0]"},
 		{"an unknown digest", func(p *Case) { p.Votes[1].Digest = "other" }, "map[d0:r0]"},

@@ -4,10 +4,7 @@
 package gate
 
 import (
-	"slices"
-
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
@@ -16,14 +13,14 @@ import (
 )
 
 // IsClosedForPods reports whether the candidate starts after its approval, and must not run now. It ignores the
-// self-test, because a new leader has not run it yet. Otherwise, each restart would stop approved Pods.
+// self-test, because a new leader has not run it yet. Otherwise, each restart of the operator would stop approved Pods.
 //
 //guard:i21
-func IsClosedForPods(in *world.World, flow traffic.State, active serving.State, cand candidate.State) bool {
+func IsClosedForPods(in *world.World, services traffic.State, active serving.State, cand candidate.State) bool {
 	if cand.Status == nil || !in.StartsAfterApproval() {
 		return false
 	}
-	g := CountVotes(in, flow, active, cand)
+	g := CountVotes(in, services, active, cand)
 	return g.PromotionReason() == ""
 }
 
@@ -38,24 +35,40 @@ func (g *State) Permits() candidate.Permits {
 }
 
 // MayStart reports whether the gate is open for a start: of a step, or of Pods that wait for the approval.
-// Verification has to precede the action that starts them.
+// The action from Verification has to precede the action that starts them.
 //
 //guard:i21
 func (g *State) MayStart() bool {
-	return g.candidate.MayChangeIdleColor() && g.prepared() && g.in.CopiesAreUsable(g.candidate.Status.Config) && g.in.StoredRevision(g.candidate.Status.Digest) != nil &&
-		g.PromotionReason() != "" && g.in.SelfTest.Intact && !g.in.Audit.StartFailed &&
-		!(g.candidate.WaitsForApprovalToStart() && g.candidate.OwnSteps() == nil && g.awaitsRecords())
+	if !g.candidate.MayChangeIdleColor() || !g.candidateIsPrepared() {
+		return false
+	}
+	cand := g.candidate.Status
+	if !g.in.CopiesAreUsable(cand.Config) || g.in.StoredRevision(cand.Digest) == nil {
+		return false
+	}
+	if g.PromotionReason() == "" || !g.in.SelfTest.Intact || g.in.Audit.StartFailed {
+		return false
+	}
+	// If no code of the candidate has run yet, its start waits for the AuditRecords as its promotion would.
+	isFirstStart := g.candidate.WaitsForApprovalToStart() && g.candidate.OwnSteps() == nil
+	return !isFirstStart || !g.awaitsAuditRecords()
 }
 
 // Verification returns the action that makes the operator confirm a start like a promotion. Call it only if MayStart is true.
 //
 //guard:i21
 func (g *State) Verification() effect.VerifyGate {
-	v := effect.VerifyGate{Reason: g.PromotionReason(), Policies: g.in.Policies, Config: g.candidate.Status.Config, ValidUntil: g.openUntil(g.PromotionReason())}
-	if v.Reason == v1alpha1.SwitchBreakGlass {
-		v.BreakGlass = g.BreakGlass
+	reason := g.PromotionReason()
+	verify := effect.VerifyGate{
+		Reason:     reason,
+		Policies:   g.in.Policies,
+		Config:     g.candidate.Status.Config,
+		ValidUntil: g.openUntil(reason),
 	}
-	return v
+	if reason == v1alpha1.SwitchBreakGlass {
+		verify.BreakGlass = g.BreakGlass
+	}
+	return verify
 }
 
 // podPermit returns the Verification for the Pods of a candidate that starts after its approval. It is nil if they have to wait.
@@ -66,37 +79,4 @@ func (g *State) podPermit() *effect.VerifyGate {
 		return nil
 	}
 	return new(g.Verification())
-}
-
-// prepared reports whether the digest of the candidate is for the current revision and its Deployment.
-//
-//guard:i1
-func (g *State) prepared() bool {
-	c := g.candidate.Status
-	return c.Digest != "" && c.RevisionHash == g.in.RevisionHash && candidate.IsDeployed(c, g.in.Deployment(c.Color)) && !g.candidate.UndoesWithOtherPorts() &&
-		!g.AwaitsAttestations()
-}
-
-// AwaitsAttestations reports whether approvals have to wait, because an unread attestation could name a voter.
-//
-//guard:i6
-func (g *State) AwaitsAttestations() bool {
-	return g.in.Attestations.Unread > 0 && g.PromotionReason() == v1alpha1.SwitchPromote
-}
-
-// awaitsReview reports whether approvals wait for the review of a break-glass. A use for the candidate itself does not count,
-// because people could not approve the switch after break-glass has started the steps.
-//
-//guard:i1
-func (g *State) awaitsReview() bool {
-	c := g.candidate.Status
-	return slices.ContainsFunc(g.traffic.PendingReviews, func(r v1alpha1.PendingReview) bool { return c == nil || r.Digest != c.Digest })
-}
-
-// belowReviewLimit reports whether the status can hold the review of the valid break-glass request.
-//
-//guard:i1
-func (g *State) belowReviewLimit() bool {
-	pending := g.traffic.PendingReviews
-	return len(pending) < approval.ReviewLimit || slices.ContainsFunc(pending, func(r v1alpha1.PendingReview) bool { return r.ID == g.BreakGlass.ID })
 }

@@ -1,0 +1,59 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/placement"
+)
+
+// YieldsCapacity reports whether the candidate waits, because the active Pods need the capacity that its Pods would use.
+func (c *State) YieldsCapacity() bool {
+	return c.serving.LimitIdleReplicas(c.DesiredReplicas()) < c.DesiredReplicas()
+}
+
+// usualStartDelay is how long the Pods of a candidate may wait for a node or a volume without a warning.
+const usualStartDelay = 20 * time.Second
+
+// The Pods of the candidate may not start because the active Pods have something that they need, such as a volume or a host port.
+// The active Pods keep it, so only people can help. warnIfCompetingWithActivePods names it in a warning, which stays after the
+// candidate has missed its deadline.
+func (c *State) warnIfCompetingWithActivePods() {
+	active := c.in.AdoptedDeployment.Deployment // serves until the first promotion
+	if c.serving.Active != nil {
+		active = c.in.Deployment(c.serving.Active.Color)
+	}
+	if c.Status == nil || c.WaitsForApprovalToStart() || c.Status.ReadyTime != nil || active.Ready == 0 {
+		return
+	}
+	deployment := c.deployment()
+	missedDeadline := c.Status.Halted != nil && c.Status.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded
+	if !missedDeadline && deployment.UnschedulablePods() == 0 {
+		return
+	}
+	if warnAt := c.Status.StartTime.Add(usualStartDelay); !c.in.HasPassed(warnAt) {
+		c.out.WakeBy(warnAt)
+		return
+	}
+
+	name := active.Name
+	if c.serving.Active == nil && c.serving.Adopted != nil {
+		name = c.serving.Adopted.Name
+	}
+	if claim := placement.SharedClaim(active.Template.Spec, deployment.Template.Spec); claim != "" {
+		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their PersistentVolumeClaim %s", name, claim).
+			Advise("Both colors need it at the same time, so use the access mode ReadWriteMany, or an ephemeral volume")
+	}
+	if port := placement.SharedHostPort(active.Template.Spec, deployment.Template.Spec); port != 0 {
+		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their hostPort %d", name, port).
+			Advise("Add a node for each Pod of the candidate, or remove hostPort and hostNetwork")
+	}
+	if c.serving.Active == nil && placement.Repels(active.Template.Spec, deployment.Template.Labels) {
+		c.out.Warn("The Pods of the candidate do not start, "+
+			"and the required podAntiAffinity of Deployment %s keeps them away from its Pods", name).
+			Advise("Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own")
+	}
+}

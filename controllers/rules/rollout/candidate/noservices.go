@@ -1,0 +1,35 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+)
+
+// prepareWithoutServices prepares the candidate of a Release without Services. Nothing of it runs before the promotion.
+// So it is ready as soon as it has a digest, and the ReleaseIndex has the Release, which protects its workers.
+//
+//guard:i19
+func (c *State) prepareWithoutServices() {
+	cand := c.Status
+	cand.Size = v1alpha1.FullSize
+	cand.ProgressTime = nil
+	if cand.Digest == "" && c.matchesSpec() {
+		c.refreshDigest()
+	}
+
+	copyNamesAreFree := c.out.EnsureConfigCopies(cand.Config)
+	isReady := copyNamesAreFree && cand.Digest != "" && !c.in.NotInIndex
+	if !isReady || cand.TestTime != nil {
+		return
+	}
+	cand.ReadyTime = c.in.TimestampPtr()
+	cand.TestTime = c.in.TimestampPtr()
+	message := fmt.Sprintf("Revision %d (%s) is ready. It starts after its promotion", cand.RevisionNumber, text.Short(cand.Digest))
+	c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(message, c.in.IrreversibleWarning()))
+}

@@ -1,0 +1,184 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// applyDelay is how long the candidate waits after the last change. A tool may pause for five seconds between two writes,
+// and the status stores the start in whole seconds.
+const applyDelay = 7 * time.Second
+
+// helmRollbackDelay is how long a slow helm rollback may take from its ConfigMaps and Secrets to its template.
+const helmRollbackDelay = 30 * time.Second
+
+// selectCandidate makes the newest revision of the spec the candidate. Once the Deployment of the candidate exists, it
+// also computes the digest.
+//
+// One apply often consists of several writes, and each write changes the revision hash. The writes should result in one
+// candidate with one number. For example, revision 4 is active in blue, and Helm writes three objects:
+//
+//	10:00:00  the ConfigMap changes   revision 5 is the candidate, without a digest. It waits until 10:00:07
+//	10:00:02  the Secret changes      a new candidate replaces it, and is also revision 5. It waits until 10:00:09
+//	10:00:05  the Deployment changes  the same again. It waits until 10:00:12
+//	10:00:12  nothing has changed     deployToIdleColor writes the template to green
+//	10:00:12  green has the template  the next decision computes the digest, and people can vote
+//
+// Another write at 10:00:20 makes revision 6. The authors of a replaced candidate are always authors of the next one.
+//
+//guard:i1
+func (c *State) selectCandidate() {
+	// The person who wrote a spec with a fault is an author too, so this comes before the first return.
+	if c.Status != nil && c.in.Authors.Known {
+		c.Status.Authors = mergeAuthors(c.Status.Authors, c.in.Authors.Names)
+	}
+	specIsUnusable := len(c.in.SpecProblems) > 0 || len(c.in.Config.Missing) > 0
+	if c.traffic.IsSwitching() || specIsUnusable {
+		return
+	}
+
+	active := c.serving.Active
+	switch {
+	case active != nil && active.RevisionHash == c.in.RevisionHash:
+		c.Status = nil // The spec is that of the active revision.
+	case c.serving.SpecIsRollbackTarget:
+		c.selectRollbackTarget()
+	case c.matchesSpec():
+		c.Status.Color = c.IdleColor()
+		c.addConfigAuthors()
+		c.refreshDigest()
+	case c.WaitsForRestOfApply():
+		c.replaceWithinApply()
+	default:
+		c.selectNewRevision()
+	}
+}
+
+// selectRollbackTarget handles an apply of the previous revision, which requests a rollback. The candidate only stands for
+// that request. It gets no digest, because a rollback needs no votes.
+//
+//guard:i1
+func (c *State) selectRollbackTarget() {
+	if c.matchesSpec() {
+		return
+	}
+	c.replaceCandidate()
+	c.out.WakeBy(c.Status.StartTime.Add(serving.RollbackApplyDelay))
+}
+
+// replaceWithinApply handles a further write of the same apply. The new candidate gets the number of the replaced candidate,
+// because no digest has that number yet.
+//
+//guard:i1
+func (c *State) replaceWithinApply() {
+	c.revisionNumber-- // replaceCandidate counts it up again
+	c.replaceCandidate()
+	if warning := c.in.IrreversibleWarning(); warning != "" {
+		c.out.RecordEvent(effect.EventCandidateDetected, warning)
+	}
+}
+
+// selectNewRevision makes the spec a candidate with the next number, and announces it.
+//
+//guard:i1
+func (c *State) selectNewRevision() {
+	hadNoCandidate := c.Status == nil
+	c.replaceCandidate()
+	message := fmt.Sprintf("The operator prepares revision %d%s", c.Status.RevisionNumber, c.in.InColorPhrase(c.Status.Color))
+	c.out.RecordEvent(effect.EventCandidateDetected, text.Sentences(message, c.in.IrreversibleWarning()))
+
+	// The operator can postpone the write of the status by a few seconds. An earlier decision has then found the same
+	// candidate, and may have created its Deployment.
+	wasFoundBefore := hadNoCandidate && !c.in.PostponedSince.IsZero() && c.traffic.CompletedSwitch == nil
+	if wasFoundBefore {
+		c.Status.StartTime = *world.WholeSeconds(c.in.PostponedSince)
+		c.refreshDigest()
+	}
+}
+
+// replaceCandidate makes a new candidate from the spec. If there is an earlier candidate, the new one contains its changes,
+// and so inherits its authors. addConfigAuthors decides whether an unknown author stays.
+func (c *State) replaceCandidate() {
+	next := c.newCandidate(c.IdleColor())
+	var replacedConfig []v1alpha1.ConfigCopy
+	if replaced := c.Status; replaced != nil {
+		next.Authors = mergeAuthors(next.Authors, replaced.Authors)
+		next.Contributors = replaced.Contributors
+		next.UnknownAuthor = replaced.UnknownAuthor
+		replacedConfig = withSources(replaced.Config, replaced.Sources)
+	}
+	c.Status = next
+	c.addConfigAuthors(replacedConfig...)
+}
+
+// newCandidate takes the next revision number, and returns a candidate for the spec as it is now.
+func (c *State) newCandidate(color v1alpha1.Color) *v1alpha1.CandidateStatus {
+	c.revisionNumber++
+	next := &v1alpha1.CandidateStatus{
+		Color:              color,
+		RevisionHash:       c.in.RevisionHash,
+		SpecHash:           c.in.SpecHash,
+		Sources:            c.in.Sources(),
+		RevisionNumber:     c.revisionNumber,
+		Config:             slices.Clone(c.in.Config.Wanted),
+		ObservedGeneration: c.in.Release.Generation,
+		StartTime:          c.in.Timestamp(),
+	}
+	if c.in.Authors.Known {
+		next.Authors = mergeAuthors(nil, c.in.Authors.Names)
+	}
+	return next
+}
+
+// WaitsForRestOfApply reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments
+// and the Release in any order. Each state in between would replace the previous Pods by a mix that nobody wrote.
+//
+//guard:i1
+func (c *State) WaitsForRestOfApply() bool {
+	if c.Status == nil || c.Status.Digest != "" || c.Status.Halted != nil {
+		return false
+	}
+	return MayBePartOfApply(c.Status, c.serving.Active) && !c.in.HasPassed(c.endOfApply())
+}
+
+// MayBePartOfApply reports whether more writes of the same apply can follow. They can if the revision consists of more objects
+// than the Release, or if another object has caused the candidate. A first candidate does not wait, because it replaces no Pods.
+func MayBePartOfApply(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) bool {
+	if active == nil {
+		return false
+	}
+	releaseIsUnchanged := cand.SpecHash == active.SpecHash
+	hasOtherObjects := len(cand.Sources)+len(cand.Config) > 0
+	return releaseIsUnchanged || hasOtherObjects
+}
+
+// endOfApply is until when the candidate waits for more changes. If its configuration has returned to that of the previous
+// revision, a rollback may follow. The candidate then waits longer, because it would replace the Pods that the rollback needs.
+//
+//guard:i3
+func (c *State) endOfApply() time.Time {
+	active := c.serving.Active
+	previous := c.serving.Previous
+	if active != nil && previous != nil {
+		configHasReturned := slices.Equal(c.Status.Config, previous.Config) && !slices.Equal(c.Status.Config, active.Config)
+		if configHasReturned {
+			return c.Status.StartTime.Add(helmRollbackDelay)
+		}
+	}
+	return c.Status.StartTime.Add(applyDelay)
+}
+
+// RequestsRollback reports whether the candidate is the rollback target, and that rollback is not aborted.
+func (c *State) RequestsRollback() bool {
+	return c.serving.SpecIsRollbackTarget && c.Status != nil && c.Status.Halted == nil
+}
