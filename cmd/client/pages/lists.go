@@ -150,7 +150,7 @@ func (v *visit) serveInbox(ctx context.Context) (err error) {
 // groupWaitingReleases adds each Release that waits for something to its group.
 func (v *visit) groupWaitingReleases(ctx context.Context, page *inboxPage) error {
 	w := &view.World{Now: v.session.Now(), People: v.People, Logins: v.Logins}
-	readPolicies := sync.OnceValue(func() error { return v.session.Policies(ctx, w) })
+	readPolicies := sync.OnceValue(func() error { return v.session.ReadPolicies(ctx, w) })
 	go func() { _ = readPolicies() }() // the loop waits for it before it uses w
 	knownRights := map[string]*view.Person{}
 	for rel, err := range page.Scope.listReleases(ctx, waitingSelector) {
@@ -196,7 +196,7 @@ func (v *visit) readRightsOnce(ctx context.Context, w *view.World, known map[str
 	}
 	w.Person = new(*v.person)
 	known[key] = w.Person
-	return v.session.In(namespace).Rights(ctx, w)
+	return v.session.In(namespace).ReadRights(ctx, w)
 }
 
 func (v *visit) serveAllReleases(ctx context.Context) (err error) {

@@ -32,7 +32,7 @@ type loginPage struct {
 
 func (v *visit) serveLoginDetails(ctx context.Context) error {
 	var w view.World
-	if err := v.session.Policies(ctx, &w); err != nil {
+	if err := v.session.ReadPolicies(ctx, &w); err != nil {
 		return err
 	}
 	page := loginPage{

@@ -62,12 +62,12 @@ func (v *visit) readAndShowRelease(ctx context.Context, refusal, comment string)
 	w.Person = new(*v.person)
 	w.People = v.People
 	w.Logins = v.Logins
-	if err := cmp.Or(v.session.People(ctx, w), v.session.Contents(ctx, w)); err != nil {
+	if err := cmp.Or(v.session.ReadPerson(ctx, w), v.session.ReadCandidateChanges(ctx, w)); err != nil {
 		return err
 	}
 	// A page reads at most configBytes. The reviews come last, so that they cannot use up the room for the candidate.
 	for _, r := range view.YouOf(w).Reviews {
-		if err := v.session.Changes(ctx, w, w.Before(r), r.Digest); err != nil {
+		if err := v.session.ReadChanges(ctx, w, w.Before(r), r.Digest); err != nil {
 			return err
 		}
 	}

@@ -143,7 +143,7 @@ func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
 	}
 	it.Digest = status.Candidate.Digest
 
-	if err := it.session.People(ctx, w); err != nil {
+	if err := it.session.ReadPerson(ctx, w); err != nil {
 		return err
 	}
 	you := view.YouOf(w)
@@ -161,9 +161,9 @@ func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
 func (b *Batch) skipWithoutCandidate(it *Item, rel *v1alpha1.Release) error {
 	switch {
 	case b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation:
-		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s", view.Line(rel, "status", "--watch"))
+		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s", view.CommandLine(rel, "status", "--watch"))
 	case b.Verb == VerbReject && rel.Status.RollbackTarget() != "":
-		it.markSkipped("Its newest revision is already promoted. To roll it back: " + view.Line(rel, "rollback"))
+		it.markSkipped("Its newest revision is already promoted. To roll it back: " + view.CommandLine(rel, "rollback"))
 	default:
 		it.markSkipped("It has no candidate that waits for votes")
 	}
@@ -189,13 +189,13 @@ func checkOpenForVotes(rel *v1alpha1.Release, isRejection bool) error {
 	switch candidate := rel.Status.Candidate; {
 	case candidate.Halted != nil:
 		return fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\n"+
-			"See the next steps: %s", rel.Name, candidate.Halted.Reason, view.Line(rel, "status"))
+			"See the next steps: %s", rel.Name, candidate.Halted.Reason, view.CommandLine(rel, "status"))
 	case !isRejection && digest.OfCandidate(rel) != candidate.Digest:
 		return fmt.Errorf("the spec of Release %s is newer than the digest of its candidate\n"+
-			"Wait for the new digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
+			"Wait for the new digest: %s", rel.Name, view.CommandLine(rel, "status", "--watch"))
 	case candidate.Digest == "":
 		return fmt.Errorf("the candidate of Release %s has no digest yet\n"+
-			"Wait for the digest: %s", rel.Name, view.Line(rel, "status", "--watch"))
+			"Wait for the digest: %s", rel.Name, view.CommandLine(rel, "status", "--watch"))
 	}
 	return nil
 }
@@ -208,7 +208,7 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 	if err := checkOpenForVotes(rel, isRejection); err != nil {
 		return err
 	}
-	if err := it.session.Contents(ctx, w); err != nil && !isRejection {
+	if err := it.session.ReadCandidateChanges(ctx, w); err != nil && !isRejection {
 		return err
 	}
 	it.Diff = new(view.DiffOf(w))
@@ -234,7 +234,7 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 		b.prepareBreakGlass(it, w, you.User)
 		return nil
 	case it.Rejected: // an old page, or one answer for many Releases, must not end a veto
-		return fmt.Errorf("you have rejected this candidate\nFirst withdraw your vote: %s", view.Line(rel, "withdraw"))
+		return fmt.Errorf("you have rejected this candidate\nFirst withdraw your vote: %s", view.CommandLine(rel, "withdraw"))
 	}
 
 	// The Release can already have the same vote.

@@ -43,7 +43,7 @@ func (s *Session) Explain(err error, verb, resource string) error {
 		return nil
 	}
 	switch message := err.Error(); {
-	case Uninstalled(err):
+	case IsUninstalled(err):
 		return errors.New("Countersign is not installed on this cluster\n" +
 			"Install it, or choose another cluster: kubectl config get-contexts")
 	case apierrors.IsUnauthorized(err) || strings.Contains(message, "getting credentials"):
@@ -84,8 +84,8 @@ func isAdmissionDenial(message string) bool {
 	return strings.Contains(message, "denied the request") || strings.Contains(message, "denied request")
 }
 
-// Uninstalled reports whether the API server does not have the resource type.
-func Uninstalled(err error) bool {
+// IsUninstalled reports whether the API server does not have the resource type.
+func IsUninstalled(err error) bool {
 	if meta.IsNoMatchError(err) {
 		return true
 	}

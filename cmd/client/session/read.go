@@ -33,7 +33,7 @@ import (
 func (s *Session) Release(ctx context.Context, name string) (*v1alpha1.Release, error) {
 	rel := &v1alpha1.Release{}
 	err := s.Client.Get(ctx, s.Key(name), rel)
-	if apierrors.IsNotFound(err) && !Uninstalled(err) {
+	if apierrors.IsNotFound(err) && !IsUninstalled(err) {
 		return nil, s.releaseNotFoundError(ctx, name)
 	}
 	if s.SawOperator != nil {
@@ -108,30 +108,30 @@ func (s *Session) getOptional(ctx context.Context, w *view.World, name string, i
 	case apierrors.IsNotFound(err):
 		return false, nil
 	case apierrors.IsForbidden(err):
-		w.NotRead(fmt.Sprintf("You are not allowed to get %s in namespace %s, so some details are missing. "+
+		w.NoteUnread(fmt.Sprintf("You are not allowed to get %s in namespace %s, so some details are missing. "+
 			"Ask an administrator for ClusterRole view there", resource, s.Namespace))
 		return false, nil
 	}
 	return err == nil, s.Explain(err, "get", resource)
 }
 
-// Policies reads all ApprovalPolicies, if the user may.
-func (s *Session) Policies(ctx context.Context, w *view.World) error {
+// ReadPolicies reads all ApprovalPolicies, if the user may.
+func (s *Session) ReadPolicies(ctx context.Context, w *view.World) error {
 	var policies v1alpha1.ApprovalPolicyList
 	err := s.Client.List(ctx, &policies)
 	w.Policies = policies.Items
 	w.PoliciesHidden = apierrors.IsForbidden(err)
 	if w.PoliciesHidden {
-		w.NotRead("You are not allowed to list ApprovalPolicies, so you cannot see whose approvals count. " +
+		w.NoteUnread("You are not allowed to list ApprovalPolicies, so you cannot see whose approvals count. " +
 			"Ask an administrator for a ClusterRoleBinding to ClusterRole policy-viewer")
 		return nil
 	}
 	return s.Explain(err, "list", "approvalpolicies")
 }
 
-// People reads the policies, and the identity and the rights of the user.
-func (s *Session) People(ctx context.Context, w *view.World) (err error) {
-	if err := s.Policies(ctx, w); err != nil {
+// ReadPerson reads the policies, and the identity and the rights of the user.
+func (s *Session) ReadPerson(ctx context.Context, w *view.World) (err error) {
+	if err := s.ReadPolicies(ctx, w); err != nil {
 		return err
 	}
 	if w.Person == nil {
@@ -141,14 +141,14 @@ func (s *Session) People(ctx context.Context, w *view.World) (err error) {
 		}
 		w.Logins, w.People = s.Voters(ctx)
 	}
-	return s.Rights(ctx, w)
+	return s.ReadRights(ctx, w)
 }
 
 // The status can have the digest of a candidate before its ControllerRevision exists. storeWait is how long Contents waits for it.
 const storeWait = 2 * time.Second
 
-// Contents reads what the candidate changes.
-func (s *Session) Contents(ctx context.Context, w *view.World) error {
+// ReadCandidateChanges reads what the candidate changes.
+func (s *Session) ReadCandidateChanges(ctx context.Context, w *view.World) error {
 	candidate := digest.Rejectable(&w.Release)
 	err := wait.PollUntilContextTimeout(ctx, storeWait/10, storeWait, true, func(context.Context) (bool, error) {
 		notesBefore := len(w.Unread)
@@ -160,13 +160,13 @@ func (s *Session) Contents(ctx context.Context, w *view.World) error {
 		return err
 	}
 	active := cmp.Or(w.Release.Status.Active, &v1alpha1.ActiveStatus{}).Digest
-	return s.Changes(ctx, w, active, candidate)
+	return s.ReadChanges(ctx, w, active, candidate)
 }
 
-// Changes reads the stored revisions of two digests, and the ConfigMaps in which they differ.
+// ReadChanges reads the stored revisions of two digests, and the ConfigMaps in which they differ.
 //
 //guard:i1
-func (s *Session) Changes(ctx context.Context, w *view.World, from, to string) error {
+func (s *Session) ReadChanges(ctx context.Context, w *view.World, from, to string) error {
 	for _, digest := range []string{to, from} {
 		if _, err := s.readRevision(ctx, w, digest); err != nil {
 			return err

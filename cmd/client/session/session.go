@@ -188,9 +188,9 @@ func (s *Session) isAllowedOnReleases(ctx context.Context, verb string) (bool, e
 	})
 }
 
-// Rights adds the approval rules that RBAC allows the user. The webhook checks the same
+// ReadRights adds the approval rules that RBAC allows the user. The webhook checks the same
 // permissions when the user votes.
-func (s *Session) Rights(ctx context.Context, w *view.World) error {
+func (s *Session) ReadRights(ctx context.Context, w *view.World) error {
 	person := w.Person
 	rules := approval.RulesByRBAC(w.Applicable())
 	ask := access.Question(s.isAllowed)

@@ -71,7 +71,7 @@ func RollbackOf(rel *v1alpha1.Release, irreversible bool, now time.Time) (reques
 	status := &rel.Status
 	if status.Active == nil {
 		return "", "", fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\n"+
-			"See its state: %s", rel.Name, view.Line(rel, "status"))
+			"See its state: %s", rel.Name, view.CommandLine(rel, "status"))
 	}
 
 	target = status.RollbackTarget()
@@ -82,7 +82,7 @@ func RollbackOf(rel *v1alpha1.Release, irreversible bool, now time.Time) (reques
 	request = status.Active.RollbackRequest()
 	if strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) && !irreversible {
 		return "", "", fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\n"+
-			"Roll back anyway: %s", view.Line(rel, "rollback", "--irreversible"))
+			"Roll back anyway: %s", view.CommandLine(rel, "rollback", "--irreversible"))
 	}
 	return request, target, nil
 }
@@ -95,7 +95,7 @@ func noRollbackTargetError(rel *v1alpha1.Release, now time.Time) error {
 	switch {
 	case status.RolledBack.Undoable(now):
 		return fmt.Errorf("Release %s was %w\n%s\n"+
-			"If that rollback was a mistake, undo it: %s", rel.Name, ErrRolledBack, advice, view.Line(rel, "undo"))
+			"If that rollback was a mistake, undo it: %s", rel.Name, ErrRolledBack, advice, view.CommandLine(rel, "undo"))
 	case status.RolledBack != nil || lastSwitchWasRollback:
 		return fmt.Errorf("Release %s was %w\n%s", rel.Name, ErrRolledBack, advice)
 	}
@@ -126,7 +126,7 @@ func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha1.Release, 
 	slot, owns := receipt.Vote.SlotOf(rel, person.User)
 	_, hasVote := rel.Annotations[v1alpha1.VotePrefix+slot]
 	if !owns || !hasVote {
-		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, view.Line(rel, "explain"))
+		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, view.CommandLine(rel, "explain"))
 	}
 	return rel, slot, nil
 }
@@ -175,7 +175,7 @@ func (s *Session) RunOnce(ctx context.Context, rel *v1alpha1.Release, part strin
 	}
 	entry := cronJobs[i]
 	if !slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return p.Name == entry.Name && p.UpToDate }) {
-		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s", entry.Name, view.Line(rel, "status"))
+		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s", entry.Name, view.CommandLine(rel, "status"))
 	}
 
 	now := s.Now().Unix()

@@ -194,7 +194,7 @@ func (w *World) describeUncovered(r *revision.Revision) (says []string) {
 		}
 		pod := template.DeepCopy()
 		speccheck.UsePinned(pod, r.Images)
-		for _, c := range speccheck.Tagged(pod.Spec) {
+		for _, c := range speccheck.TaggedContainers(pod.Spec) {
 			says = append(says, fmt.Sprintf("The content of image %s, because its tag can move", c.Image))
 		}
 	}

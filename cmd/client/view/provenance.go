@@ -178,7 +178,7 @@ func keepLatestCommits(rel *v1alpha1.Release, parts []Part) []Part {
 	for i, part := range parts {
 		if more := len(part.Commits) - commitsInStatus; more > 0 {
 			parts[i].Commits = part.Commits[:commitsInStatus]
-			parts[i].Says = slices.Insert(part.Says, 0, "To see "+Plural(more, "more commit")+": "+Line(rel, "diff"))
+			parts[i].Says = slices.Insert(part.Says, 0, "To see "+Plural(more, "more commit")+": "+CommandLine(rel, "diff"))
 		}
 	}
 	return parts

@@ -542,8 +542,8 @@ func approvedHasReason(rel *v1alpha1.Release, reasons ...string) bool {
 	return c != nil && slices.Contains(reasons, c.Reason)
 }
 
-// Line returns a command of the plugin for a Release.
-func Line(rel *v1alpha1.Release, verb string, more ...string) string {
+// CommandLine returns a command of the plugin for a Release.
+func CommandLine(rel *v1alpha1.Release, verb string, more ...string) string {
 	return strings.Join(append([]string{"kubectl countersign", verb, rel.Name, "-n", rel.Namespace}, more...), " ")
 }
 
@@ -553,7 +553,7 @@ func (w *World) suggestCommands(r *Report) (commands []Command) {
 	status := w.status()
 	suggestIf := func(applies bool, verb, purpose string, flags ...string) {
 		if applies {
-			commands = append(commands, Command{Verb: verb, Line: Line(rel, verb, flags...), For: purpose})
+			commands = append(commands, Command{Verb: verb, Line: CommandLine(rel, verb, flags...), For: purpose})
 		}
 	}
 

@@ -100,8 +100,8 @@ func (w *World) Before(r v1alpha1.PendingReview) string {
 
 func (w *World) status() *v1alpha1.ReleaseStatus { return &w.Release.Status }
 
-// NotRead adds a note to Unread, unless it is already there.
-func (w *World) NotRead(note string) {
+// NoteUnread adds a note to Unread, unless it is already there.
+func (w *World) NoteUnread(note string) {
 	if !slices.Contains(w.Unread, note) {
 		w.Unread = append(w.Unread, note)
 	}

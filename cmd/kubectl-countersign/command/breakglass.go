@@ -55,11 +55,11 @@ func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *vi
 		return err
 	}
 	if id == "" {
-		if err := s.Changes(ctx, w, w.Before(r), r.Digest); err != nil {
+		if err := s.ReadChanges(ctx, w, w.Before(r), r.Digest); err != nil {
 			return err
 		}
 		p.printLine("%s\n%s", view.ReviewOf(w, r).Text(p.outputStyle()), view.Review(r))
-		advice := "Review this use of break-glass, then name its ID: " + view.Line(rel, "review", "--id", "ID")
+		advice := "Review this use of break-glass, then name its ID: " + view.CommandLine(rel, "review", "--id", "ID")
 		if err := p.askToConfirm("Confirm your review?", "--id", advice); err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func selectPendingReview(rel *v1alpha1.Release, user, id string) (v1alpha1.Pendi
 	pending := slices.DeleteFunc(slices.Clone(rel.Status.Reviews), func(r v1alpha1.PendingReview) bool { return id != "" && id != r.ID })
 	if len(pending) == 0 {
 		return v1alpha1.PendingReview{}, fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s",
-			rel.Name, user, view.Line(rel, "status"))
+			rel.Name, user, view.CommandLine(rel, "status"))
 	}
 	for _, r := range pending {
 		if r.By != user && !slices.Contains(r.Authors, user) {
@@ -85,5 +85,5 @@ func selectPendingReview(rel *v1alpha1.Release, user, id string) (v1alpha1.Pendi
 		}
 	}
 	return v1alpha1.PendingReview{}, fmt.Errorf("%s used this break-glass or is an author, so they cannot review it\n"+
-		"Ask another person to run: %s", user, view.Line(rel, "review"))
+		"Ask another person to run: %s", user, view.CommandLine(rel, "review"))
 }

@@ -77,7 +77,7 @@ func readGate(ctx context.Context, s *session.Session, operatorNamespace string,
 		return nil, err
 	}
 	w := &view.World{}
-	if err := s.Policies(ctx, w); err != nil {
+	if err := s.ReadPolicies(ctx, w); err != nil {
 		return nil, err
 	}
 	g.Policies = approval.Applicable(w.Policies, s.Namespace)

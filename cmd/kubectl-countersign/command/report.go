@@ -107,7 +107,7 @@ func (p *plugin) printStatusIfChanged(ctx context.Context, s *session.Session, n
 
 func (p *plugin) explainCommand() *cobra.Command {
 	explain := func(ctx context.Context, s *session.Session, w *view.World) error {
-		if err := s.People(ctx, w); err != nil {
+		if err := s.ReadPerson(ctx, w); err != nil {
 			return err
 		}
 		return p.printReport(view.ReportOf(w))
@@ -117,7 +117,7 @@ func (p *plugin) explainCommand() *cobra.Command {
 
 func (p *plugin) diffCommand() *cobra.Command {
 	diff := func(ctx context.Context, s *session.Session, w *view.World) error {
-		if err := s.Contents(ctx, w); err != nil {
+		if err := s.ReadCandidateChanges(ctx, w); err != nil {
 			return err
 		}
 		return p.printReport(view.DiffOf(w))

@@ -21,7 +21,7 @@ func (p *plugin) sendRequest(ctx context.Context, s *session.Session, rel *v1alp
 		return err
 	}
 	p.printLine("%s", confirmation)
-	p.printLine("Watch the progress: %s", view.Line(rel, "status", "--watch"))
+	p.printLine("Watch the progress: %s", view.CommandLine(rel, "status", "--watch"))
 	return nil
 }
 
@@ -47,7 +47,7 @@ func (p *plugin) undoCommand() *cobra.Command {
 
 func (p *plugin) undoRollback(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
 	if why := rel.Status.WhyNoUndo(s.Now()); why != "" {
-		return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", rel.Name, why, view.Line(rel, "status"))
+		return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", rel.Name, why, view.CommandLine(rel, "status"))
 	}
 	rolledBack := rel.Status.RolledBack
 	earlierUndoFailed := rolledBack.AskedBy != "" && rel.Status.Candidate.Halted != nil
@@ -77,7 +77,7 @@ func withdrawUndo(ctx context.Context, s *session.Session, rel *v1alpha1.Release
 	})
 	if wait.Interrupted(err) {
 		return fmt.Errorf("the operator has not finished with an earlier request to undo the rollback\n"+
-			"Check that it runs: %s", view.Line(rel, "doctor"))
+			"Check that it runs: %s", view.CommandLine(rel, "doctor"))
 	}
 	return err
 }
@@ -87,7 +87,7 @@ func (p *plugin) restartCommand() *cobra.Command {
 		active := rel.Status.Active
 		if active == nil {
 			return fmt.Errorf("Release %s has no active revision, so there are no Pods to restart\nSee its state: %s",
-				rel.Name, view.Line(rel, "status"))
+				rel.Name, view.CommandLine(rel, "status"))
 		}
 		confirmation := fmt.Sprintf("Requested a restart of the %s Pods.", active.Color)
 		return p.sendRequest(ctx, s, rel, v1alpha1.RestartAnnotation, active.RestartRequest(), confirmation)
@@ -116,7 +116,7 @@ func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 	return p.newReleaseCommand(verb, short, withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
 		c := rel.Status.Candidate
 		if c == nil {
-			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", rel.Name, view.Line(rel, "status"))
+			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", rel.Name, view.CommandLine(rel, "status"))
 		}
 		confirmation := fmt.Sprintf("Requested to %s candidate %s.", verb, p.outputStyle().Digest(c.Name()))
 		return p.sendRequest(ctx, s, rel, key, c.Name(), confirmation)

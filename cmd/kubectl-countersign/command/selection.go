@@ -162,7 +162,7 @@ func (c *clusterReleases) readReleases(ctx context.Context, names []string, sele
 			c.releases = append(c.releases, rel)
 		case apierrors.IsForbidden(err):
 			forbidden = err
-		case !apierrors.IsNotFound(err) || session.Uninstalled(err):
+		case !apierrors.IsNotFound(err) || session.IsUninstalled(err):
 			return s.Explain(err, "get", "releases")
 		}
 	}

@@ -50,10 +50,10 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 		}
 		p.printLine("Your vote on Release %s is withdrawn (slot %s).", name, slot)
 		if a := rel.Status.Active; a != nil && a.Digest == voted {
-			p.printLine("The revision already receives traffic. To roll it back: %s", view.Line(rel, "rollback"))
+			p.printLine("The revision already receives traffic. To roll it back: %s", view.CommandLine(rel, "rollback"))
 			return nil
 		}
-		p.printLine("See the result: %s", view.Line(rel, "explain"))
+		p.printLine("See the result: %s", view.CommandLine(rel, "explain"))
 		return nil
 	})
 	return p.acceptSeveralReleases(cmd, &batchOptions{batch: session.Batch{Verb: session.VerbWithdraw}})

@@ -110,7 +110,7 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string) (
 	}
 	if c := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled); c != nil {
 		return "", fmt.Errorf("the Release is stalled (%s): %s\nDetails: %s",
-			c.Reason, approval.OneLine(c.Message), view.Line(rel, "status"))
+			c.Reason, approval.OneLine(c.Message), view.CommandLine(rel, "status"))
 	}
 	if hasReachedState(st, state) {
 		return "", nil

@@ -128,7 +128,7 @@ func firstClaim(pod corev1.PodSpec) string {
 
 // earlyStartWarnings names an init container that runs before the approval.
 func earlyStartWarnings(spec resolved.Spec, policies []approval.Policy) []string {
-	if warning := speccheck.EarlyStart(spec); warning != "" && approval.StartsEarly(policies) {
+	if warning := speccheck.EarlyStartWarning(spec); warning != "" && approval.StartsEarly(policies) {
 		return []string{warning}
 	}
 	return nil
@@ -138,7 +138,7 @@ func earlyStartWarnings(spec resolved.Spec, policies []approval.Policy) []string
 func imageTagWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []approval.Policy) []string {
 	if policy := approval.RequiresImageDigests(policies); policy != "" {
 		for template := range spec.PodTemplates() {
-			if tagged := speccheck.Tagged(template.Spec); len(tagged) > 0 {
+			if tagged := speccheck.TaggedContainers(template.Spec); len(tagged) > 0 {
 				return []string{fmt.Sprintf(
 					"Release %s cannot run image %q, because policy %s requires digests: write NAME@sha256:<64 hex digits>",
 					rel.Name, tagged[0].Image, policy)}

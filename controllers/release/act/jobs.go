@@ -148,7 +148,7 @@ func asCheck(job *batchv1.JobSpec, check *v1alpha1.JobCheck) {
 		rules = append(rules, batchv1.PodFailurePolicyRule{
 			Action: batchv1.PodFailurePolicyActionFailJob,
 			OnExitCodes: &batchv1.PodFailurePolicyOnExitCodesRequirement{
-				ContainerName: &c.Name, Operator: batchv1.PodFailurePolicyOnExitCodesOpNotIn, Values: speccheck.NoVerdict(),
+				ContainerName: &c.Name, Operator: batchv1.PodFailurePolicyOnExitCodesOpNotIn, Values: speccheck.InconclusiveExitCodes(),
 			},
 		})
 	}

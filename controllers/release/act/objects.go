@@ -80,13 +80,13 @@ func (a *Actor) orphanObject(ctx context.Context, rel *v1alpha1.Release, o effec
 		p = p.Test(o.UID, "metadata", "uid")
 	}
 	if o.Kind == effect.ConfigMap || o.Kind == effect.Secret {
-		if !o.Guarded {
+		if !o.Protected {
 			// With an empty label, the copy belongs to no Release, but the admission policies still keep people from replacing it.
 			p = p.Test(o.ResourceVersion, "metadata", "resourceVersion").Set("", "metadata", "labels", v1alpha1.ReleaseLabel)
 		}
 		return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, o.Ref), p, direct))
 	}
-	if o.Guarded {
+	if o.Protected {
 		return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, o.Ref), p))
 	}
 	p = p.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).

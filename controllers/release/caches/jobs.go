@@ -100,7 +100,7 @@ func summarizeTestContainers(p *corev1.Pod) (test testContainers) {
 			test.runningSince = slices.MaxFunc([]time.Time{test.runningSince, state.Running.StartedAt.Time}, time.Time.Compare)
 		case ended == nil:
 			test.someWait = true
-		case !isStep(p) && slices.Contains(speccheck.NoVerdict(), ended.ExitCode):
+		case !isStep(p) && slices.Contains(speccheck.InconclusiveExitCodes(), ended.ExitCode):
 			test.someWait = true
 		case ended.ExitCode == 0:
 			test.somePassed = true

@@ -123,7 +123,7 @@ func (x httpRequester) verifyAnswer(t Target, status int, body []byte) error {
 		return nil
 	}
 	// The expression is compiled for each answer, so that idle checks use no memory for it.
-	matches, err := speccheck.Expression(x.BodyMatches)
+	matches, err := speccheck.CompileExpression(x.BodyMatches)
 	if err != nil {
 		return unclearErrorf("bodyMatches is not a valid regular expression; use RE2 syntax")
 	}

@@ -79,7 +79,7 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 	adopted := &w.AdoptedDeployment
 	initial := &w.InitialRevision.Revision
 
-	tagged := speccheck.Tagged(adopted.Template.Spec)
+	tagged := speccheck.TaggedContainers(adopted.Template.Spec)
 	if len(tagged) > 0 && len(initial.Images) == 0 {
 		podLabels := labels.Merge(adopted.Template.Labels, labels.Set{servicespec.HashLabel: adopted.PodTemplateHash})
 		pods, err := o.listFirstPods(ctx, w, labels.SelectorFromSet(podLabels))
@@ -96,7 +96,7 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 
 	candidateImages := cmp.Or(w.Release.Status.Candidate, &v1alpha1.CandidateStatus{}).Images
 	for _, part := range initial.Parts() {
-		for _, container := range speccheck.Tagged(initial.Render(&part).Pod().Spec) {
+		for _, container := range speccheck.TaggedContainers(initial.Render(&part).Pod().Spec) {
 			pinsTag := func(image string) bool { return strings.HasPrefix(image, container.Image+"@") }
 			if i := slices.IndexFunc(candidateImages, pinsTag); i >= 0 {
 				initial.Images = append(slices.Clip(initial.Images), candidateImages[i])

@@ -88,12 +88,12 @@ func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision
 		return wanted
 	}
 	for _, known := range w.KnownRevisions(&w.Release.Status) {
-		rev.Config = secrets.Keep(wanted, known.Config)
+		rev.Config = secrets.KeepRotatingCopies(wanted, known.Config)
 		if slices.Equal(rev.Config, known.Config) && rev.Hash() == known.Hash {
 			return rev.Config
 		}
 	}
-	return secrets.Propose(owner, secrets.Keep(wanted, rotating))
+	return secrets.ProposeRotation(owner, secrets.KeepRotatingCopies(wanted, rotating))
 }
 
 // markRotations marks the changes in the World that are rotations, and so need no author. If people approved a Secret with

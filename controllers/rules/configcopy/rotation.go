@@ -95,9 +95,9 @@ func (s Secrets) followsOriginal(c v1alpha1.ConfigCopy) bool {
 	return known && !d.NeedsApproval()
 }
 
-// Keep prevents a rotation from causing a new revision. Resolve returns a new copy for each change of an original.
+// KeepRotatingCopies prevents a rotation from causing a new revision. Resolve returns a new copy for each change of an original.
 // If only rotations have changed the original, Keep replaces the new copy by the rotating copy of an earlier revision.
-func (s Secrets) Keep(copies, earlier []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
+func (s Secrets) KeepRotatingCopies(copies, earlier []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
 	copies = slices.Clone(copies)
 	for i, c := range copies {
 		isReusable := func(old v1alpha1.ConfigCopy) bool {
@@ -111,8 +111,8 @@ func (s Secrets) Keep(copies, earlier []v1alpha1.ConfigCopy) []v1alpha1.ConfigCo
 	return copies
 }
 
-// Propose makes the copies of a new revision rotate, if a trusted program writes their original.
-func (s Secrets) Propose(owner Owner, copies []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
+// ProposeRotation makes the copies of a new revision rotate, if a trusted program writes their original.
+func (s Secrets) ProposeRotation(owner Owner, copies []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
 	copies = slices.Clone(copies)
 	for i, c := range copies {
 		if c.Kind != v1alpha1.Secret || c.Rotates || c.Absent || !s.shouldRotate(s.Originals[c.Name]) {

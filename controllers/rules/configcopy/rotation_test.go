@@ -97,7 +97,7 @@ func TestWhichCopyASecretGets(t *testing.T) {
 	choose := func(original configcopy.Secret, earlier ...v1alpha1.ConfigCopy) v1alpha1.ConfigCopy {
 		secrets.Originals = map[string]configcopy.Secret{"db": original}
 		fresh := []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "db", Copy: "fixed", Hash: original.Hash}}
-		return secrets.Propose(configcopy.Owner{Name: "shop"}, secrets.Keep(fresh, earlier))[0]
+		return secrets.ProposeRotation(configcopy.Owner{Name: "shop"}, secrets.KeepRotatingCopies(fresh, earlier))[0]
 	}
 	if c := choose(afterWrites("", "dev: a=1")); c.Rotates {
 		t.Errorf("the Secret of a person rotates: %+v", c)

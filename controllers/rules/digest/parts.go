@@ -21,8 +21,8 @@ func ApprovedPorts(ports []corev1.ServicePort) []corev1.ServicePort {
 	return ports
 }
 
-// Ports returns a short hash of the ApprovedPorts of a Service.
-func Ports(ports []corev1.ServicePort) string {
+// PortsHash returns a short hash of the ApprovedPorts of a Service.
+func PortsHash(ports []corev1.ServicePort) string {
 	sum, err := hashContent(ApprovedPorts(ports))
 	if err != nil {
 		return "" // ports always have a canonical form

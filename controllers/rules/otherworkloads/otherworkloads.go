@@ -116,7 +116,7 @@ func (r Rules) Judge(pod *corev1.PodSpec) Verdict {
 	if r.PodSecurity == "" {
 		return Verdict{Allowed: true}
 	}
-	why := speccheck.Insecure(&corev1.PodTemplateSpec{Spec: *pod}, r.PodSecurity)
+	why := speccheck.WhyInsecure(&corev1.PodTemplateSpec{Spec: *pod}, r.PodSecurity)
 	return Verdict{Allowed: why == "", Insecure: why}
 }
 

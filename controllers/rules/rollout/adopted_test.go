@@ -100,7 +100,7 @@ func (w *model) readArrived(s *world.World) {
 		}
 	}
 	if w.adopted.ready() > 0 {
-		a.Images = speccheck.PinAll(speccheck.Tagged(spec.BlueGreenTemplate().Spec), w.adopted.images())
+		a.Images = speccheck.PinAll(speccheck.TaggedContainers(spec.BlueGreenTemplate().Spec), w.adopted.images())
 	}
 	s.InitialRevision = a
 }

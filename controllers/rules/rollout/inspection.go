@@ -59,7 +59,7 @@ func (i *inspection) specIsActive() bool {
 }
 
 func (i *inspection) warnOfEarlyStart() {
-	if warning := speccheck.EarlyStart(i.in.Spec); warning != "" && approval.StartsEarly(i.in.Policies) {
+	if warning := speccheck.EarlyStartWarning(i.in.Spec); warning != "" && approval.StartsEarly(i.in.Policies) {
 		i.out.Warn("%s", warning)
 	}
 }

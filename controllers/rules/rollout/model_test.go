@@ -274,15 +274,15 @@ func (w *model) delete(a effect.Delete) bool {
 
 func (w *model) orphan(a effect.Orphan) bool {
 	if a.Part {
-		w.partOf(a.Ref).Labeled = a.Guarded
+		w.partOf(a.Ref).Labeled = a.Protected
 		return true
 	}
 	if a.Kind == effect.ControllerRevision {
 		return true
 	}
 	if w.did = append(w.did, spell(a)); a.Kind == effect.Deployment {
-		w.colors[colorOf(a.Ref)].foreign = !a.Guarded
-	} else if !a.Guarded {
+		w.colors[colorOf(a.Ref)].foreign = !a.Protected
+	} else if !a.Protected {
 		delete(w.copies, configOf(a.Ref)) // it belongs to no Release now
 	}
 	return true
@@ -462,7 +462,7 @@ func spell(a effect.Action) string {
 		}
 		return "StartJob " + a.Check
 	case effect.Orphan:
-		verb := map[bool]string{false: "Orphan", true: "Keep"}[a.Guarded]
+		verb := map[bool]string{false: "Orphan", true: "Keep"}[a.Protected]
 		if a.Kind == effect.Deployment {
 			return verb + " " + string(colorOf(a.Ref))
 		}

@@ -177,7 +177,7 @@ func hasPortName(ports []corev1.ServicePort, p corev1.ServicePort) bool {
 
 // Hash identifies ports in any order, without their node ports.
 func Hash(ports []corev1.ServicePort) string {
-	return digest.Ports(slices.SortedFunc(slices.Values(ports), func(a, b corev1.ServicePort) int {
+	return digest.PortsHash(slices.SortedFunc(slices.Values(ports), func(a, b corev1.ServicePort) int {
 		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 	}))
 }

@@ -75,7 +75,7 @@ func checkProblems(field string, c v1alpha1.Check, pod corev1.PodSpec) []string 
 			"but no container has one with a port, or declares a TCP port; add one of these")
 	}
 	if c.HTTP != nil && c.HTTP.BodyMatches != "" {
-		if _, err := Expression(c.HTTP.BodyMatches); err != nil {
+		if _, err := CompileExpression(c.HTTP.BodyMatches); err != nil {
 			problems = append(problems, fmt.Sprintf(
 				"%s.http.bodyMatches is not a valid regular expression (%v); use RE2 syntax, or bodyContains", field, err))
 		}

@@ -79,11 +79,11 @@ func TestACheckUsesTheReadinessProbeOfThePods(t *testing.T) {
 
 func TestOnlyInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
 	spec := specOf(t, withSidecar)
-	if got := speccheck.EarlyStart(resolved.From(spec, resolved.Objects{})); !strings.Contains(got, "container wait") || !strings.Contains(got, "previewReplicas: 0") || !strings.Contains(got, "digests") {
+	if got := speccheck.EarlyStartWarning(resolved.From(spec, resolved.Objects{})); !strings.Contains(got, "container wait") || !strings.Contains(got, "previewReplicas: 0") || !strings.Contains(got, "digests") {
 		t.Errorf("the warning is %q", got)
 	}
 	spec.Template.Spec.InitContainers[0].RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
-	if got := speccheck.EarlyStart(resolved.From(spec, resolved.Objects{})) + speccheck.EarlyStart(resolved.From(specOf(t, withSidecar+"previewReplicas: 0"), resolved.Objects{})); got != "" {
+	if got := speccheck.EarlyStartWarning(resolved.From(spec, resolved.Objects{})) + speccheck.EarlyStartWarning(resolved.From(specOf(t, withSidecar+"previewReplicas: 0"), resolved.Objects{})); got != "" {
 		t.Errorf("a sidecar, or a start after the approval, gets the warning %q", got)
 	}
 }

@@ -13,10 +13,10 @@ import (
 // repetitions. An expression of size 10,000 takes seconds for each answer.
 const maxExpressionSize = 1000
 
-// Expression compiles a regular expression from a spec, if it is small enough.
+// CompileExpression compiles a regular expression from a spec, if it is small enough.
 //
 //guard:i18
-func Expression(text string) (*regexp.Regexp, error) {
+func CompileExpression(text string) (*regexp.Regexp, error) {
 	parsed, err := syntax.Parse(text, syntax.Perl)
 	if err != nil {
 		return nil, err

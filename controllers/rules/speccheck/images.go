@@ -63,8 +63,8 @@ func unpinnedImages(at string, pod corev1.PodSpec) (problems []string) {
 	return problems
 }
 
-// Tagged returns the containers whose image has no digest.
-func Tagged(pod corev1.PodSpec) []corev1.Container {
+// TaggedContainers returns the containers whose image has no digest.
+func TaggedContainers(pod corev1.PodSpec) []corev1.Container {
 	hasDigest := func(c corev1.Container) bool { return ParseImage(c.Image).HasDigest }
 	return slices.DeleteFunc(slices.Concat(pod.InitContainers, pod.Containers), hasDigest)
 }

@@ -105,9 +105,9 @@ func TargetsExist(targets string, pods []JobTarget) bool {
 	return true
 }
 
-// NoVerdict returns the exit codes that say nothing about the tested revision, in ascending order. The command is missing
+// InconclusiveExitCodes returns the exit codes that say nothing about the tested revision, in ascending order. The command is missing
 // or cannot start (126 to 128), a signal stopped it (137 and 143), or its node restarted (255).
-func NoVerdict() []int32 { return []int32{126, 127, 128, 137, 143, 255} }
+func InconclusiveExitCodes() []int32 { return []int32{126, 127, 128, 137, 143, 255} }
 
 // JobEnvironment returns the variables that every container of a Job gets. services are those of the tested revision.
 func JobEnvironment(

@@ -81,12 +81,12 @@ func MovingTags(spec resolved.Spec) (images []string) {
 	if blueGreen := spec.BlueGreen(); blueGreen != nil && blueGreen.Unread {
 		return nil
 	}
-	pinnable := Tagged(spec.BlueGreenTemplate().Spec)
+	pinnable := TaggedContainers(spec.BlueGreenTemplate().Spec)
 	for template := range spec.PodTemplates() {
 		if template.OfCheck {
 			continue
 		}
-		for _, c := range Tagged(template.Spec) {
+		for _, c := range TaggedContainers(template.Spec) {
 			getsPinned := slices.ContainsFunc(pinnable, func(other corev1.Container) bool { return other.Image == c.Image })
 			if !getsPinned && !slices.Contains(images, c.Image) {
 				images = append(images, c.Image)
@@ -96,9 +96,9 @@ func MovingTags(spec resolved.Spec) (images []string) {
 	return images
 }
 
-// EarlyStart returns a warning if a candidate runs init containers before its approval, or an empty string. Charts often
+// EarlyStartWarning returns a warning if a candidate runs init containers before its approval, or an empty string. Charts often
 // migrate a database there. The caller has to check that no policy holds the start back.
-func EarlyStart(spec resolved.Spec) string {
+func EarlyStartWarning(spec resolved.Spec) string {
 	initContainers := spec.BlueGreenTemplate().Spec.InitContainers
 	i := slices.IndexFunc(initContainers, func(c corev1.Container) bool { return c.RestartPolicy == nil }) // others are sidecars
 	if i < 0 || ptr.Deref(spec.Written.PreviewReplicas, 1) == 0 {

@@ -37,7 +37,7 @@ func TestUsePinned(t *testing.T) {
 		InitContainers: []corev1.Container{{Name: "migrate", Image: "app:v2"}, {Name: "sidecar", Image: "imported"}},
 		Containers:     []corev1.Container{{Name: "app", Image: "app:v2"}, {Name: "next", Image: "app:v20"}, {Name: "proxy", Image: "proxy" + digest}},
 	}}
-	if n := len(speccheck.Tagged(template.Spec)); n != 4 {
+	if n := len(speccheck.TaggedContainers(template.Spec)); n != 4 {
 		t.Errorf("%d containers have a tag, want 4", n)
 	}
 	speccheck.UsePinned(&template, []string{"app:v20" + digest, "app:v2" + digest})

@@ -19,7 +19,7 @@ import (
 // its Jobs start before anybody approves them.
 func InsecurePods(spec resolved.Spec, level string) (problems []string) {
 	for template := range spec.PodTemplates() {
-		if why := Insecure(&template.PodTemplateSpec, level); why != "" {
+		if why := WhyInsecure(&template.PodTemplateSpec, level); why != "" {
 			problems = append(problems, fmt.Sprintf("%s does not meet the Pod Security level %s: %s", template.Path, level, why))
 		}
 	}
@@ -28,8 +28,8 @@ func InsecurePods(spec resolved.Spec, level string) (problems []string) {
 
 var evaluator = sync.OnceValues(func() (policy.Evaluator, error) { return policy.NewEvaluator(policy.DefaultChecks(), nil) })
 
-// Insecure says how a Pod violates a level. It is empty if the Pod meets the level.
-func Insecure(t *corev1.PodTemplateSpec, level string) string {
+// WhyInsecure says how a Pod violates a level. It is empty if the Pod meets the level.
+func WhyInsecure(t *corev1.PodTemplateSpec, level string) string {
 	standards, err := evaluator()
 	if err != nil {
 		return "the operator cannot evaluate the Pod Security Standards: " + err.Error()

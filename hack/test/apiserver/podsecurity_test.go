@@ -84,7 +84,7 @@ func TestPolicyAgreesWithThePodSecurityStandards(t *testing.T) {
 		s.saysSoon(t, attempt{who: "dev", create: otherPod(dbImage, "", "hostPID: true,", "")}, "level "+level)
 		for _, patch := range securityPatches() {
 			manifest, pod := patchedPod(t, patch)
-			why := speccheck.Insecure(&corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}, level)
+			why := speccheck.WhyInsecure(&corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}, level)
 			err, _ := s.try(t, s.actors["dev"], attempt{create: manifest}, createVerbs[0])
 			if why == "" && err != nil || why != "" && !strings.Contains(text(err), "requires the Pod Security level "+level) {
 				t.Errorf("sec/711 %s, %s: Kubernetes finds %q, and the API server answers %v", level, patch, why, err)

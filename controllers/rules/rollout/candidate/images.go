@@ -93,7 +93,7 @@ func (c *State) pinAttestedImages() {
 	}
 
 	wasResolved := len(c.Status.Images) > 0 || c.Status.Digest != ""
-	hasTagsLeft := len(speccheck.Tagged(c.podSpecWithImages(pinned))) > 0
+	hasTagsLeft := len(speccheck.TaggedContainers(c.podSpecWithImages(pinned))) > 0
 	if !wasResolved && hasTagsLeft {
 		return // A first Pod has to resolve the other tags. resolveTags then adds the attested digests.
 	}
@@ -110,7 +110,7 @@ func (c *State) pinAttestedImages() {
 // resolveTags starts one Pod of the candidate, and stores the image digests that this Pod runs. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
 func (c *State) resolveTags(deployment world.Deployment) (areResolved bool) {
-	tagged := speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec)
+	tagged := speccheck.TaggedContainers(c.in.Spec.BlueGreenTemplate().Spec)
 	if len(tagged) == 0 {
 		return true
 	}
@@ -145,5 +145,5 @@ func (c *State) inheritImages(deployment world.Deployment) {
 	for _, container := range slices.Concat(deployment.Template.Spec.InitContainers, deployment.Template.Spec.Containers) {
 		imageByContainer[container.Name] = container.Image
 	}
-	c.Status.Images = speccheck.PinAll(speccheck.Tagged(c.in.Spec.BlueGreenTemplate().Spec), imageByContainer)
+	c.Status.Images = speccheck.PinAll(speccheck.TaggedContainers(c.in.Spec.BlueGreenTemplate().Spec), imageByContainer)
 }

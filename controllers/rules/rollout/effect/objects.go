@@ -40,8 +40,8 @@ type Orphan struct {
 	Owners []Ref
 	// Part is true if the object runs a worker or CronJob.
 	Part bool
-	// Guarded keeps the labels by which the admission policies protect the object. Otherwise it belongs to people from then on.
-	Guarded bool
+	// Protected keeps the labels by which the admission policies protect the object. Otherwise it belongs to people from then on.
+	Protected bool
 }
 
 // CopyRef refers to the copy of a ConfigMap or Secret, unless somebody has changed it.

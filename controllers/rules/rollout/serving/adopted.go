@@ -230,7 +230,7 @@ func (s *State) deployCopy(color v1alpha1.Color, waitsForApproval bool) {
 // AwaitsAdoptedImages reports whether the old Pods have yet to show which images their tags stand for. Approvals cover
 // these images, so the candidate waits.
 func (s *State) AwaitsAdoptedImages() bool {
-	return s.needsCopy() && len(s.firstRollbackTarget.Images) == 0 && len(speccheck.Tagged(s.in.AdoptedDeployment.Template.Spec)) > 0
+	return s.needsCopy() && len(s.firstRollbackTarget.Images) == 0 && len(speccheck.TaggedContainers(s.in.AdoptedDeployment.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is

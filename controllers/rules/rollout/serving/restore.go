@@ -198,7 +198,7 @@ func (s *State) portsInBackup(
 	// Service, so that the next diff shows the new ones.
 	for i, served := range services {
 		j := slices.IndexFunc(approved, func(svc revision.Service) bool { return svc.Name == served.Name })
-		if j >= 0 && s.returnsAfterDeletion() && s.in.RevisionOfDeletedRelease.PortHashes[served.Name] != digest.Ports(served.Ports) {
+		if j >= 0 && s.returnsAfterDeletion() && s.in.RevisionOfDeletedRelease.PortHashes[served.Name] != digest.PortsHash(served.Ports) {
 			services[i] = approved[j]
 		}
 	}

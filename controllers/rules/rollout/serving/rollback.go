@@ -114,7 +114,7 @@ func (s *State) withReplacedPorts(refs []v1alpha1.RoutedService) []v1alpha1.Rout
 //guard:i7
 func (s *State) watchUnfinishedPromotion(sw *v1alpha1.SwitchStatus) {
 	target := s.targetOfUnfinishedPromotion()
-	if target == nil || !s.traffic.HasMoved(s.Routes()) {
+	if target == nil || !s.traffic.SomeServicesHaveSwitched(s.Routes()) {
 		return
 	}
 	abortedBy := ""

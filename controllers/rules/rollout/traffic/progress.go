@@ -68,8 +68,8 @@ func (t *State) awaitsNoService(sw *v1alpha1.SwitchStatus) bool {
 	return !sw.Reason.Promotes() && !slices.ContainsFunc(sw.To.Services, isAwaited)
 }
 
-// HasMoved reports whether some Services already select the target of the switch in progress.
-func (t *State) HasMoved(routes effect.Routes) bool {
+// SomeServicesHaveSwitched reports whether some Services already select the target of the switch in progress.
+func (t *State) SomeServicesHaveSwitched(routes effect.Routes) bool {
 	withRoutes := *t
 	withRoutes.active = routes.Active
 	_, some := withRoutes.switchedServices(t.Switch)

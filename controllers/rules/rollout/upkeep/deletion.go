@@ -166,7 +166,7 @@ func (u *State) leaveColors(protected bool) (staying []v1alpha1.Color, protected
 				protectedDeployments = append(protectedDeployments, ref)
 				how = "and stays protected"
 			}
-			u.out.Do(effect.Orphan{Ref: ref, Owners: services, Guarded: protected})
+			u.out.Do(effect.Orphan{Ref: ref, Owners: services, Protected: protected})
 			u.out.RecordWarningEvent(effect.EventApplicationKept,
 				fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", deployment.Name, how, services[0].Name))
 		default:
@@ -232,7 +232,7 @@ func (u *State) leaveCopies(colors []v1alpha1.Color, parts []world.Part, protect
 		switch {
 		case have.Foreign:
 		case len(owners) > 0:
-			u.out.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: owners, Guarded: protected})
+			u.out.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: owners, Protected: protected})
 		default:
 			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "somebody deleted the Release, and no Pod keeps using this copy"})
 		}
@@ -250,7 +250,7 @@ func (u *State) leaveRevisions(owners []effect.Ref) {
 		isTargetOfSwitch := sw != nil && stores(sw.To.Digest)
 		keepsRunning := active == nil || stores(active.Digest) || isTargetOfSwitch
 		if len(owners) > 0 && keepsRunning {
-			u.out.Do(effect.Orphan{Ref: ref, Owners: owners, Guarded: true})
+			u.out.Do(effect.Orphan{Ref: ref, Owners: owners, Protected: true})
 		} else {
 			u.out.Do(effect.Delete{Ref: ref, Because: "somebody deleted the Release, and this revision does not keep running"})
 		}
@@ -269,13 +269,13 @@ func Reclaim(in *world.World) (actions []effect.Action) {
 	}
 	for _, have := range in.Config.Copies {
 		if !have.Foreign {
-			actions = append(actions, effect.Orphan{Ref: effect.CopyRef(have), Guarded: true})
+			actions = append(actions, effect.Orphan{Ref: effect.CopyRef(have), Protected: true})
 		}
 	}
 	for _, color := range []v1alpha1.Color{in.Restore.Color.Other(), in.Restore.Color} {
 		if deployment := in.Deployment(color); deployment.OwnedByServices && !deployment.Foreign {
 			ref := effect.Ref{Kind: effect.Deployment, Name: deployment.Name, UID: deployment.UID}
-			actions = append(actions, effect.Orphan{Ref: ref, Guarded: true})
+			actions = append(actions, effect.Orphan{Ref: ref, Protected: true})
 		}
 	}
 	return actions

@@ -40,7 +40,7 @@ func (u *State) leaveParts(protected bool) (staying []world.Part) {
 	}
 
 	for _, have := range u.in.Parts {
-		orphan := effect.Orphan{Ref: refOf(have), Part: true, Guarded: protected}
+		orphan := effect.Orphan{Ref: refOf(have), Part: true, Protected: protected}
 		if color != "" && have.Hash != "" {
 			orphan.Owners = u.servicesOf(color)
 			if source := u.in.SourceOfPart(have.ID.Name); u.in.HasNoServices() && source.Name != "" {

@@ -50,7 +50,7 @@ func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigCha
 		promotedPorts := active.PromotedPorts()[svc.Name]
 		wasCreatedAgain := promotedPorts != "" && svc.Exists && !active.Routes(svc.Name)
 		switch {
-		case wasCreatedAgain && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && promotedPorts != digest.Ports(svc.Ports):
+		case wasCreatedAgain && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && promotedPorts != digest.PortsHash(svc.Ports):
 			changed = append(changed, ConfigChange{ConfigRef: ref, Unrecorded: true})
 		case w.AwaitsPorts(svc):
 			changed = append(changed, ConfigChange{ConfigRef: ref, ActiveHash: servicespec.Hash(svc.Ports)})

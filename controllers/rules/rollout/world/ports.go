@@ -85,7 +85,7 @@ func (w *World) PortHashes(refs []v1alpha1.RoutedService) map[string]string {
 	hashes := map[string]string{}
 	for _, ref := range refs {
 		if svc := w.Service(ref.Name); svc != nil {
-			hashes[ref.Name] = digest.Ports(PortsWith(refs, svc))
+			hashes[ref.Name] = digest.PortsHash(PortsWith(refs, svc))
 		}
 	}
 	return hashes

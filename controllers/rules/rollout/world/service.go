@@ -178,7 +178,7 @@ func (w *World) MayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
 	if active == nil || slices.Contains(active.RemovedServices, svc.Name) {
 		return false
 	}
-	return active.PortHashes[svc.Name] == digest.Ports(svc.Ports)
+	return active.PortHashes[svc.Name] == digest.PortsHash(svc.Ports)
 }
 
 // IsNewService reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
