@@ -49,7 +49,7 @@ type Keeper struct {
 	People identity.Rule
 	// Bucket may be nil.
 	Bucket *bucket.Bucket
-	// OnFullChanged is called when the result of Chain.Full changes. It may be nil.
+	// OnFullChanged is called when the result of Chain.WhyFull changes. It may be nil.
 	OnFullChanged func()
 
 	// mu protects pendingPolicies.
@@ -58,7 +58,7 @@ type Keeper struct {
 	pendingPolicies []policyChange
 
 	gate gateHistory
-	// lastFullReason is the result of Chain.Full at the last call of Changed.
+	// lastFullReason is the result of Chain.WhyFull at the last call of OnFullChanged.
 	lastFullReason string
 	// pendingInventory has the content of the inventory records that are not written yet.
 	pendingInventory []*record.Inventory
@@ -218,7 +218,7 @@ func (k *Keeper) recordControl(ctx context.Context) error {
 	return k.Chain.announceCurrentKeysIfNew(ctx)
 }
 
-// reportUsage updates the metric of the size, and calls Changed if the result of Chain.Full has changed.
+// reportUsage updates the metric of the size, and calls OnFullChanged if the result of Chain.WhyFull has changed.
 func (k *Keeper) reportUsage() {
 	reason := k.Chain.WhyFull()
 	if reason != k.lastFullReason && k.OnFullChanged != nil {

@@ -47,7 +47,7 @@ const maxBackoff = 10 * time.Second
 // Reporter reports committed decisions as events, metrics and traces.
 type Reporter interface {
 	// Report reports one committed decision.
-	Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Event)
+	Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, events []effect.Event)
 	// CountConflict counts a write that failed because the object had changed.
 	CountConflict()
 	// ForgetRelease removes the metrics of a deleted Release.

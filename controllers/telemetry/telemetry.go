@@ -4,7 +4,7 @@
 // Package telemetry reports the decisions of the operator as events, metrics, log lines, traces and
 // notifications:
 //
-//	reporter.Report(release, before, decision.Notices)
+//	reporter.Report(release, before, decision.Events)
 //
 // The write of a status can fail, and the operator then decides again. So the reconciler calls Report only after
 // that write, and no other package sends events about decisions.
@@ -48,12 +48,12 @@ type Reporter struct {
 }
 
 // Report reports one committed decision.
-func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, notices []effect.Event) {
+func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, events []effect.Event) {
 	phases := finishedPhases(&before, &rel.Status, r.Now())
 	r.updateMetrics(rel, before, phases)
 	r.Traces.sendPhases(rel, &before, phases)
 
-	for _, n := range notices {
+	for _, n := range events {
 		eventType := corev1.EventTypeNormal
 		if n.Warning {
 			eventType = corev1.EventTypeWarning

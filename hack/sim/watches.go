@@ -26,7 +26,7 @@ func (o *operator) catchUp() {
 	}
 }
 
-// notified queues the Release for the same changes as controllers.Setup does.
+// notified queues the Release for the same changes as SetupWithManager does.
 func (o *operator) notified(r record) {
 	if o.concerns(r.before) || o.concerns(r.after) {
 		o.queue.pending = true

@@ -31,7 +31,7 @@ spec:
     message: >-
       If you uninstall the whole application, you have nothing more to do. If a workload keeps running, only a new Release
       with this name can change it. To return to a plain Deployment, see docs/adoption.md
-  - expression: "!dyn(oldObject).?status.?active.?parts.hasValue()"
+  - expression: "!dyn(oldObject).?status.?parts.hasValue()"
     messageExpression: >-
       'The workers and CronJobs ' + oldObject.metadata.name + '-*-active keep running as long as the ' +
       (has(oldObject.spec.services) ? 'Services' : 'objects in their workloadRefs') + ' exist'

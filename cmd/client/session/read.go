@@ -144,7 +144,8 @@ func (s *Session) ReadPerson(ctx context.Context, w *view.World) (err error) {
 	return s.ReadRights(ctx, w)
 }
 
-// The status can have the digest of a candidate before its ControllerRevision exists. storeWait is how long Contents waits for it.
+// The status can have the digest of a candidate before its ControllerRevision exists. storeWait is how long
+// ReadCandidateChanges waits for it.
 const storeWait = 2 * time.Second
 
 // ReadCandidateChanges reads what the candidate changes.

@@ -31,8 +31,8 @@ import (
 //
 //guard:i1
 func Separate(t *corev1.PodTemplateSpec, own, other string) {
-	// An author can write rules that look like the rules that Separate adds. Approvers see only the result of Written,
-	// which lacks such rules, so the Pods must not have them either. Written needs the label to remove them.
+	// An author can write rules that look like the rules that Separate adds. Approvers see only the result of
+	// WithoutSeparation, which lacks such rules, so the Pods must not have them either. That function needs the label.
 	t.Labels = labels.Merge(t.Labels, labels.Set{v1alpha1.DeploymentLabel: own})
 	*t = WithoutSeparation(*t)
 

@@ -19,8 +19,8 @@ import (
 // Admitted is a write of a Service as the API server should store it.
 type Admitted struct {
 	*corev1.Service
-	// OldPortsHash and Now are the hashes of the manifest's ports before and after the write. Both are empty if the write does
-	// not change these ports.
+	// OldPortsHash and NewPortsHash are the hashes of the manifest's ports before and after the write. Both are empty if the
+	// write does not change these ports.
 	OldPortsHash, NewPortsHash string
 }
 
