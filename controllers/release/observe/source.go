@@ -121,7 +121,7 @@ func (o *Observer) readSource(
 //guard:i1
 func (o *Observer) describeSource(ref v1alpha1.Reference, object client.Object) (Contents, error) {
 	memoryKey := v1alpha1.ConfigRef{Kind: sourceKind + ref.Kind, Name: ref.Name}
-	if contents, known := o.Memory.get(object, memoryKey, nil); known {
+	if contents, known := o.Memory.get(object, memoryKey, nil); known && contents.scope == o.scope {
 		return contents, nil
 	}
 
@@ -133,7 +133,7 @@ func (o *Observer) describeSource(ref v1alpha1.Reference, object client.Object) 
 	if err != nil {
 		return Contents{}, err
 	}
-	contents := Contents{hash: hash, changes: o.Verifier.ConfigChanges(o.scope, ref.Kind, object, hash)}
+	contents := Contents{hash: hash, scope: o.scope, changes: o.Verifier.ConfigChanges(o.scope, ref.Kind, object, hash)}
 	// Without changes, the author is unknown. The keys may not be loaded yet, so the next Read tries again.
 	if len(contents.changes) > 0 {
 		o.Memory.put(object, memoryKey, contents)

@@ -4,13 +4,21 @@
 package observe_test
 
 import (
+	"crypto/ed25519"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/resolved"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -100,4 +108,41 @@ func TestWorkloadRef(t *testing.T) {
 			t.Errorf("it finds %+v, which it still names", former)
 		}
 	})
+}
+
+// A namespace gets a new ReleaseIndex if it was without its label for a while. Anybody could write receipts in that time.
+func TestAuthorsOfADeploymentEndWithTheReleaseIndex(t *testing.T) {
+	signer := receipt.NewSigner(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	deployment := referenced("v1", nil)
+	hash, err := digest.SourceHash(resolved.ContentOf(deployment))
+	if err != nil {
+		t.Fatal(err)
+	}
+	annotation, err := signer.AddConfigAuthors(t.Context(), "", "alice", receipt.ConfigAuthors{
+		Cluster:   receipt.Scope("c1", "first"),
+		Namespace: deployment.Namespace,
+		Kind:      "Deployment",
+		Name:      deployment.Name,
+		Change:    configcopy.Change{Hash: hash, Authors: []string{"alice"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	deployment.Annotations = map[string]string{v1alpha1.ConfigAuthorsAnnotation: annotation}
+
+	memory := &observe.Memory{}
+	changesWithIndex := func(uid types.UID) []configcopy.Change {
+		index := &v1alpha1.ReleaseIndex{ObjectMeta: meta(v1alpha1.IndexName)}
+		index.UID = uid
+		reader := newReader(t, deployment.DeepCopy(), index)
+		o := observer(reader, reader, memory, key)
+		o.Verifier = receipt.NewVerifier(signer.Public())
+		return look(t, o, referencing()).Config.Changes[v1alpha1.ConfigRef{Kind: "Deployment", Name: deployment.Name}]
+	}
+	if changes := changesWithIndex("first"); len(changes) != 1 || !slices.Equal(changes[0].Authors, []string{"alice"}) {
+		t.Fatalf("the changes are %+v, want the one by alice", changes)
+	}
+	if changes := changesWithIndex("second"); len(changes) > 0 {
+		t.Errorf("with another ReleaseIndex, the changes are %+v, want none", changes)
+	}
 }
