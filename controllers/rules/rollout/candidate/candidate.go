@@ -87,7 +87,7 @@ func FromStatus(in *world.World, services traffic.State, active serving.State) S
 		Status:         stored.Candidate,
 		revisionNumber: stored.RevisionNumber,
 		RolledBack:     stored.RolledBack.DeepCopy(),
-		Checks:         checklist.Of(stored, v1alpha1.StageBeforeSwitch),
+		Checks:         checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
 		Steps:          stored.Steps,
 	}
 	c.copyBeforeChange()

@@ -54,12 +54,12 @@ func (c *State) testAvailablePods() {
 	declared := checklist.BeforeSwitch(c.in.Spec)
 	c.out.DeclareChecks(v1alpha1.StageBeforeSwitch, cand.Digest, cand.Attempt, declared, deployment, c.DesiredReplicas(), c.Checks)
 	c.testConnections(deployment)
-	c.Checks.Record(c.in, v1alpha1.StageBeforeSwitch, cand.Digest, cand.Attempt, declared)
+	c.Checks.UpdateResults(c.in, v1alpha1.StageBeforeSwitch, cand.Digest, cand.Attempt, declared)
 	if cand.TestTime == nil {
 		c.runJobChecks(declared, deployment)
 	}
 
-	if failure := c.Checks.Failed(cand.Digest); failure != "" {
+	if failure := c.Checks.DescribeFailure(cand.Digest); failure != "" {
 		c.haltCandidate(v1alpha1.ReasonCheckFailed, text.Sentences(failure, c.howToRetry()))
 		return
 	}
@@ -120,7 +120,7 @@ func (c *State) haltIfDeadlineExceeded() {
 
 	problem := fmt.Sprintf("The candidate in %s was not ready and tested%s within %d seconds%s",
 		cand.Color, c.OnAllPodsPhrase(), seconds, c.in.TroubleOrInitSuffix(cand.Color))
-	unfinishedCheck := cmp.Or(c.Checks.Inconclusive(cand.Digest), c.describeUnfinishedJob())
+	unfinishedCheck := cmp.Or(c.Checks.DescribeInconclusive(cand.Digest), c.describeUnfinishedJob())
 	advice := c.howToRetry()
 	causeIsUnknown := unfinishedCheck == "" && c.in.TroubleSuffix(cand.Color) == ""
 	if causeIsUnknown {

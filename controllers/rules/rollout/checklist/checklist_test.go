@@ -8,11 +8,12 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 )
 
 func TestTargetsOfACheck(t *testing.T) {
-	ask := func(p *Case, _ none) any { return len(checklist.Targets(v1alpha1.Check{}, p.Blue, 2)) }
+	ask := func(p *Case, _ *none) any { return len(checklist.Targets(v1alpha1.Check{}, p.Blue, 2)) }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"all Pods", AsIs, "3"},
 		{"a Pod is not ready", func(p *Case) { p.Blue.Pods[0].Ready = false }, "2"},
@@ -23,6 +24,8 @@ func TestTargetsOfACheck(t *testing.T) {
 }
 
 // none stands for the stage. These tables only ask questions.
-type none *struct{}
+type none struct{}
 
-var tables = Tables[none](func(*Case) none { return &struct{}{} })
+func (*none) Output() effect.Output { return effect.Output{} }
+
+var tables = Tables[*none](func(*Case) *none { return &none{} })

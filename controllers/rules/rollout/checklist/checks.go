@@ -4,8 +4,8 @@
 // Package checklist has the code that the checks before a switch and the checks after it share. It chooses the
 // Pods and ports to test, and keeps the results for the status in a List:
 //
-//	list.Record(in, v1alpha1.StageAfterSwitch, digest, 0, checks)
-//	why := list.Failed(digest)
+//	list.UpdateResults(in, v1alpha1.StageAfterSwitch, digest, 0, checks)
+//	why := list.DescribeFailure(digest)
 package checklist
 
 import (
@@ -94,16 +94,16 @@ func HasPort(pod corev1.PodSpec, matches func(corev1.ContainerPort) bool) bool {
 // List has the results of the checks before or after a switch, as the status stores them. It is sorted by name.
 type List []v1alpha1.CheckStatus
 
-// Of returns the results that a status has for the checks before or after the switch.
-func Of(status *v1alpha1.ReleaseStatus, stage v1alpha1.CheckStage) List {
+// FromStatus returns the results that a status has for the checks before or after the switch.
+func FromStatus(status *v1alpha1.ReleaseStatus, stage v1alpha1.CheckStage) List {
 	return slices.DeleteFunc(slices.Clone(status.Checks), func(entry v1alpha1.CheckStatus) bool { return entry.Stage != stage })
 }
 
-// Record copies the latest results of a revision from the World to the list. It removes the entries of other revisions, and of checks
+// UpdateResults copies the latest results of a revision from the World to the list. It removes the entries of other revisions, and of checks
 // that are no longer declared. An entry stays when the operator restarts and has not repeated the check yet.
 //
 //guard:i8
-func (l *List) Record(in *world.World, stage v1alpha1.CheckStage, digest string, attempt int32, declared []v1alpha1.Check) {
+func (l *List) UpdateResults(in *world.World, stage v1alpha1.CheckStage, digest string, attempt int32, declared []v1alpha1.Check) {
 	*l = slices.DeleteFunc(*l, func(entry v1alpha1.CheckStatus) bool {
 		isDeclared := slices.ContainsFunc(declared, func(check v1alpha1.Check) bool { return check.Name == entry.Name })
 		return entry.Digest != digest || !isDeclared
@@ -169,16 +169,16 @@ func (l List) OfJob(job world.Job) *v1alpha1.CheckStatus {
 	})
 }
 
-// Failed says which check of a revision failed. It is empty if no check failed.
-func (l List) Failed(digest string) string {
+// DescribeFailure says which check of a revision failed. It is empty if no check failed.
+func (l List) DescribeFailure(digest string) string {
 	if entry := l.First(digest, v1alpha1.CheckFailed); entry != nil {
 		return fmt.Sprintf("Check %s failed: %s", entry.Name, entry.Message)
 	}
 	return ""
 }
 
-// Inconclusive says which check has no clear result, and why. It is empty if there is no such check.
-func (l List) Inconclusive(digest string) string {
+// DescribeInconclusive says which check has no clear result, and why. It is empty if there is no such check.
+func (l List) DescribeInconclusive(digest string) string {
 	if entry := l.First(digest, v1alpha1.CheckInconclusive); entry != nil {
 		return fmt.Sprintf("Check %s is inconclusive: %s", entry.Name, entry.Message)
 	}

@@ -21,7 +21,7 @@ func liveCheck(state v1alpha1.CheckState) func(*Case) {
 
 func TestRecordingResults(t *testing.T) {
 	step := func(p *Case, s *State) {
-		s.Checks.Record(p.World, v1alpha1.StageAfterSwitch, "d1", 0, p.Status.Active.AfterSwitch)
+		s.Checks.UpdateResults(p.World, v1alpha1.StageAfterSwitch, "d1", 0, p.Status.Active.AfterSwitch)
 	}
 	tables.Step(t, liveCheck(v1alpha1.CheckPassed), step, []Row{
 		{"a new result", AsIs, "+checks"},

@@ -95,7 +95,7 @@ func (s *State) observeActiveRevision() {
 		s.pauseObservation()
 		return
 	}
-	s.Checks.Record(s.in, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
+	s.Checks.UpdateResults(s.in, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
 	previous := s.watchPrevious()
 	s.runJobChecks(previous)
 
@@ -233,7 +233,7 @@ func (s *State) judgeChecks(previous previousHealth) string {
 		}
 		s.out.Report(effect.Alarm, s.UnreachableCheck).Advise(effect.UnreachableAdvice)
 	}
-	return s.Checks.Failed(s.Active.Digest)
+	return s.Checks.DescribeFailure(s.Active.Digest)
 }
 
 // An observation has about this many checkpoints, with at least minCheckpointSeconds between them. Each is a write of the
@@ -350,7 +350,7 @@ func (s *State) endIfNewerRevisionWaits() {
 		return
 	}
 	partIsStuck := s.Parts.WaitingFor != "" && !s.Parts.MayStillFail
-	cannotGetResult := partIsStuck || s.in.IsScaledToZero() || s.Checks.Inconclusive(active.Digest) != ""
+	cannotGetResult := partIsStuck || s.in.IsScaledToZero() || s.Checks.DescribeInconclusive(active.Digest) != ""
 	if !cannotGetResult {
 		return
 	}
@@ -365,7 +365,7 @@ func (s *State) endIfNewerRevisionWaits() {
 // Both colors keep running, because nothing has shown that either is better.
 func (s *State) reportOverdueObservation() {
 	active := s.Active
-	why := s.Checks.Inconclusive(active.Digest)
+	why := s.Checks.DescribeInconclusive(active.Digest)
 	if why == "" || !s.IsObserving() {
 		return
 	}

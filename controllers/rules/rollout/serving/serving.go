@@ -191,7 +191,7 @@ func FromStatus(in *world.World, services traffic.State) State {
 		Adopted:            status.Adopted,
 		UnconfirmedRestore: status.Restore,
 		Parts:              parts.State{Status: status.Parts},
-		Checks:             checklist.Of(status, v1alpha1.StageAfterSwitch),
+		Checks:             checklist.FromStatus(status, v1alpha1.StageAfterSwitch),
 		initialDigest:      status.Arrived,
 	}
 	if status.Active == nil && status.Adopted != nil && status.Adopted.RevisionHash != "" {

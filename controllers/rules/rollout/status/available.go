@@ -31,13 +31,13 @@ func (r *report) availableCondition() condition {
 	if why := r.whyServiceIsUnavailable(); why != "" {
 		return conditionFalse(v1alpha1.ReasonUnavailable, why)
 	}
-	if why := r.serving.Checks.Failed(active.Digest); why != "" {
+	if why := r.serving.Checks.DescribeFailure(active.Digest); why != "" {
 		return conditionFalse(v1alpha1.ReasonCheckFailed, why)
 	}
 	if doubt := cmp.Or(r.foreignTraffic(), r.serving.UnreachableCheck); doubt != nil {
 		return conditionUnknown(doubt.Reason, doubt.String())
 	}
-	if why := r.serving.Checks.Inconclusive(active.Digest); why != "" && active.CompletionTime != nil {
+	if why := r.serving.Checks.DescribeInconclusive(active.Digest); why != "" && active.CompletionTime != nil {
 		return conditionTrue(v1alpha1.ReasonChecksInconclusive,
 			why+". The observation ended without a result, because a newer revision waited")
 	}

@@ -151,12 +151,12 @@ func (r *report) readyConditionOfPhase() condition {
 	case v1alpha1.PhaseStable:
 		return conditionTrue(v1alpha1.ReasonServing, "The newest revision "+r.in.ServesPhrase())
 	case v1alpha1.PhaseObserving:
-		if why := r.serving.Checks.Inconclusive(r.status.Active.Digest); why != "" {
+		if why := r.serving.Checks.DescribeInconclusive(r.status.Active.Digest); why != "" {
 			return conditionTrue(v1alpha1.ReasonChecksInconclusive, why+". The observation continues until every check passes")
 		}
 		return conditionTrue(v1alpha1.ReasonServing, "The newest revision "+r.in.ServesPhrase()+" and is under observation")
 	case v1alpha1.PhaseTesting:
-		if why := r.candidate.Checks.Inconclusive(r.status.Candidate.Digest); why != "" {
+		if why := r.candidate.Checks.DescribeInconclusive(r.status.Candidate.Digest); why != "" {
 			return conditionFalse(v1alpha1.ReasonChecksInconclusive, why)
 		}
 	}
