@@ -30,6 +30,9 @@ func TestMain(m *testing.M) {
 // oldest is true if all control planes run the oldest supported Kubernetes.
 var oldest = build.SelectedKubernetes() == build.Oldest
 
+// newest is true if all control planes run the newest Kubernetes. make test uses an older release.
+var newest = build.SelectedKubernetes() == build.Newest
+
 // withOperator divides the tests, so that two processes can run them at once.
 var withOperator = flag.String("operator", "", "run only the tests with the operator (yes), or only those without it (no)")
 

@@ -105,8 +105,11 @@ func (s *stage) every(t *testing.T, a attempt, row string, check func(*testing.T
 	}
 	tried := 0
 	for _, verb := range a.verbs() {
-		if slices.Contains(a.not, verb) || s.options.Oldest && verb == "server-side apply" {
-			continue // the oldest Kubernetes does not remove all fields with server-side apply
+		if slices.Contains(a.not, verb) {
+			continue
+		}
+		if verb == "server-side apply" && !newest {
+			continue // Kubernetes 1.32 and 1.34 do not remove all fields with server-side apply
 		}
 		err, exists := s.try(t, who, a, verb)
 		if !exists {

@@ -82,7 +82,7 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	s.allow(t, s.namespace, "cluster-admin", s.people["bot"].name)
-	if !oldest {
+	if newest { // older releases lack MutatingAdmissionPolicy v1
 		s.mutateHere(t, "apps", "CREATE, UPDATE", defaultsPatch, workloadText("Deployment", "example", "{app: a}", "{app: a}"), "imagePullSecrets")
 	}
 	s.addThirdApprover(t)
