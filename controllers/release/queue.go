@@ -60,7 +60,8 @@ func (q *fairQueue) GetWithPriority() (reconcile.Request, int, bool) {
 func (q *fairQueue) Done(r reconcile.Request) {
 	q.mu.Lock()
 	q.free++
-	if q.running[r.Namespace]--; q.running[r.Namespace] == 0 {
+	q.running[r.Namespace]--
+	if q.running[r.Namespace] == 0 {
 		delete(q.running, r.Namespace)
 	}
 	q.requeue(r.Namespace)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -61,10 +62,12 @@ func (a *asker) newQuestion(ctx context.Context, release types.NamespacedName, r
 	return nil, unclearErrorf("the check has no type; set http, tcp, grpc or prometheus")
 }
 
-// targetsToAsk returns the Pods that a run sends requests to. A Prometheus check asks one question about
-// all Pods, so its first Pod stands for all of them.
+// asksAboutAllPods reports whether a check asks one question about all Pods, instead of asking each Pod.
+func asksAboutAllPods(check v1alpha1.Check) bool { return check.Prometheus != nil }
+
+// targetsToAsk returns the Pods that a run sends requests to. If there is only one question, the first Pod stands for all.
 func targetsToAsk(run Run) []Target {
-	if run.Check.Prometheus != nil {
+	if asksAboutAllPods(run.Check) {
 		return run.Targets[:min(1, len(run.Targets))]
 	}
 	return run.Targets

@@ -68,15 +68,18 @@ func combineResults(run Run, errs []error, currentTargets []Target) error {
 	}
 	var failed []podFailure
 	var otherErr error // is not a failure, and stays nil if the other Pods succeed
+	anyPodPassed := false
 	current := sets.New(currentTargets...)
 	for i, target := range targetsToAsk(run) {
 		switch {
 		case !current.Has(target):
 			otherErr = errPodsChanged
-		case isFailure(errs[i]) && run.Check.Prometheus != nil:
-			return errs[i] // it is about all Pods
+		case isFailure(errs[i]) && asksAboutAllPods(run.Check):
+			return errs[i]
 		case isFailure(errs[i]):
 			failed = append(failed, podFailure{errs[i], target.Pod})
+		case errs[i] == nil:
+			anyPodPassed = true
 		case otherErr == nil:
 			otherErr = errs[i]
 		}
@@ -91,7 +94,7 @@ func combineResults(run Run, errs []error, currentTargets []Target) error {
 	if i := slices.IndexFunc(failed, func(err podFailure) bool { return faultOf(err) == world.WrongAnswer }); i >= 0 {
 		return failed[i]
 	}
-	if isAfterSwitch(run) && slices.Contains(errs, nil) {
+	if isAfterSwitch(run) && anyPodPassed {
 		// Other Pods answer, so the operator's network works. The new error counts as a wrong answer.
 		return podFailure{errors.New(failed[0].Error()), failed[0].pod}
 	}
@@ -201,34 +204,58 @@ func (st *runState) isCandidateUnreachable(err error) bool {
 //
 //guard:i8
 func (st *runState) nextState(err error, failures int32) (state v1alpha1.CheckState, message string, changes bool) {
-	was := st.result.State
-	beforeSwitch := !isAfterSwitch(st.run)
-	needed := st.neededPasses()
-	switch {
-	case st.hasFailedBeforeSwitch():
-		// The state stays.
-	case st.passes >= needed:
-		return v1alpha1.CheckPassed, passedMessage(st.run.Check), true
-	case isFailure(err) && st.run.Stage == effect.StagePrevious:
-		return v1alpha1.CheckFailed, err.Error(), true
-	case isFailure(err) && st.unanswered >= st.failureThreshold():
-		return v1alpha1.CheckInconclusive, err.Error(), true
-	case isFailure(err) && failures >= st.failureThreshold():
-		return v1alpha1.CheckFailed, fmt.Sprintf("%d times in a row: %v", failures, err), true
-	case isUnclear(err) && st.run.Stage == v1alpha1.StageAfterSwitch && st.result.Unreachable == world.NoAnswer:
-		return v1alpha1.CheckInconclusive, err.Error(), true
-	case was == v1alpha1.CheckFailed, was == v1alpha1.CheckPassed && beforeSwitch:
-		// The state stays until a threshold is reached.
-	case err == nil:
-		return v1alpha1.CheckRunning, fmt.Sprintf("passed, but has to pass %d times in a row", needed), true
-	case isUnclear(err):
-		return v1alpha1.CheckInconclusive, err.Error(), true
-	case errors.Is(err, errNotReady):
-		return v1alpha1.CheckRunning, err.Error(), true
-	default:
-		return v1alpha1.CheckRunning, "last attempt failed: " + err.Error(), true
+	if st.hasFailedBeforeSwitch() {
+		return "", "", false
 	}
-	return "", "", false
+	if state, message := st.stateAtThreshold(err, failures); state != "" {
+		return state, message, true
+	}
+
+	// The round has reached no threshold, so an earlier result can stay.
+	staysFailed := st.result.State == v1alpha1.CheckFailed
+	staysPassed := st.result.State == v1alpha1.CheckPassed && !isAfterSwitch(st.run)
+	if staysFailed || staysPassed {
+		return "", "", false
+	}
+	state, message = st.stateBelowThreshold(err)
+	return state, message, true
+}
+
+// stateAtThreshold returns the new state and message if a round replaces any earlier result. Otherwise, the state is empty.
+//
+//guard:i8
+func (st *runState) stateAtThreshold(err error, failures int32) (v1alpha1.CheckState, string) {
+	failedForLackOfAnswer := st.run.Stage == v1alpha1.StageAfterSwitch && st.result.Unreachable == world.NoAnswer
+	switch {
+	case st.passes >= st.neededPasses():
+		return v1alpha1.CheckPassed, passedMessage(st.run.Check)
+	case isUnclear(err) && failedForLackOfAnswer:
+		return v1alpha1.CheckInconclusive, err.Error()
+	case !isFailure(err):
+		return "", ""
+	case st.run.Stage == effect.StagePrevious:
+		return v1alpha1.CheckFailed, err.Error()
+	case st.unanswered >= st.failureThreshold():
+		return v1alpha1.CheckInconclusive, err.Error()
+	case failures >= st.failureThreshold():
+		return v1alpha1.CheckFailed, fmt.Sprintf("%d times in a row: %v", failures, err)
+	}
+	return "", ""
+}
+
+// stateBelowThreshold returns the state and message of a check that has neither passed nor failed often enough.
+//
+//guard:i8
+func (st *runState) stateBelowThreshold(err error) (v1alpha1.CheckState, string) {
+	switch {
+	case err == nil:
+		return v1alpha1.CheckRunning, fmt.Sprintf("passed, but has to pass %d times in a row", st.neededPasses())
+	case isUnclear(err):
+		return v1alpha1.CheckInconclusive, err.Error()
+	case errors.Is(err, errNotReady):
+		return v1alpha1.CheckRunning, err.Error()
+	}
+	return v1alpha1.CheckRunning, "last attempt failed: " + err.Error()
 }
 
 // neededPasses is the number of successful rounds in a row after which the check passes.

@@ -66,6 +66,14 @@ func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
 	}
 }
 
+func TestAnswerOfAReplacedPodDoesNotProveThatTheNetworkWorks(t *testing.T) {
+	r := run(since, "d1", "a", "b")
+	got := combineResults(r, []error{late, nil}, r.Targets[:1])
+	if faultOf(got) != world.NoAnswer {
+		t.Errorf("got %v with fault %d, want a missing answer", got, faultOf(got))
+	}
+}
+
 func TestIgnoredFaults(t *testing.T) {
 	for _, err := range []error{late, closed, errors.New("500")} {
 		for _, ignores := range []world.CheckFault{world.NoAnswer, world.Refused, world.WrongAnswer} {

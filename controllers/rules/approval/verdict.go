@@ -142,11 +142,11 @@ type Verdict struct {
 	Reviewers []string
 	// Votes are all votes, sorted by slot.
 	Votes []ExplainedVote
-	// Missing is what the policies still need, sorted by policy and rule. It is empty exactly when
-	// the quorum is met.
+	// Missing is what the policies still need, sorted by policy and rule. Once the votes are judged,
+	// it is empty if every seat is filled. A veto does not change it.
 	Missing []Missing
-	// Filled is how many people have approved, out of the Total that the policies require. Both are
-	// equal exactly when the quorum is met. Vetoes do not change them.
+	// Filled is how many people have approved, out of the Total that the policies require. Once the
+	// votes are judged, both are equal if every seat is filled. A veto does not change them.
 	Filled, Total int
 	// Vetoes are the users whose rejections block the candidate.
 	Vetoes []string

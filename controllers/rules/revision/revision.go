@@ -36,8 +36,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Revision is everything that people approve. Its JSON is the text behind the digest. Nothing may change a Revision
-// that others can see, and its fields share their memory with the objects that it was resolved from.
+// Revision is everything that people approve. Its JSON is the text behind the digest. Treat a Revision as read-only,
+// because it shares memory with the objects that it was made from.
 type Revision struct {
 	// Kind is the version of this format. If existing revisions must be approved again, increase it.
 	Kind string `json:"kind"`

@@ -41,8 +41,8 @@ func Decide(w world.World) effect.Decision {
 func decideForRollout(in *world.World) effect.Decision {
 	faults := findFaults(in)
 
-	// 1. Look after the revision that serves. It may need a rollback, which must not wait for anything below. Stage traffic
-	// learns of that request now, because a candidate waits while traffic is about to move.
+	// 1. Look after the revision that serves. It may need a rollback, which must not wait for anything below. ManageServices
+	// gets that request before step 2, so that the candidate sees it and leaves the idle color alone.
 	services := traffic.Resume(in)
 	active := serving.Watch(in, services)
 	services = traffic.ManageServices(services, active.Routes(), active.SwitchRequest)

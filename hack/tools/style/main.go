@@ -118,7 +118,8 @@ func hidesEffect(head ast.Stmt) bool {
 		return !declaresVariables && !slices.ContainsFunc(assignment.Lhs, isErrorOrOK)
 	}
 	_, isCall := head.(*ast.ExprStmt)
-	return isCall
+	_, counts := head.(*ast.IncDecStmt)
+	return isCall || counts
 }
 
 // isErrorOrOK decides by the name of the variable, because loading the types takes much longer.

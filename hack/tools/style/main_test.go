@@ -13,6 +13,7 @@ func TestStatements(t *testing.T) {
 		"if x = f(); other {}":                   hiddenEffectMessage,
 		"if write(); done {}":                    hiddenEffectMessage,
 		"if s.count += 2; full {}":               hiddenEffectMessage,
+		"if s.count++; full {}":                  hiddenEffectMessage,
 		"if s.err = f(); s.err != nil {}":        hiddenEffectMessage,
 		"if a {} else if x, y = y, x; b {}":      hiddenEffectMessage,
 		"switch x = f(); x {}":                   hiddenEffectMessage,

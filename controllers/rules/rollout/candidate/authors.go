@@ -17,43 +17,46 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// addConfigAuthors adds the people who changed the ConfigMaps, the Secrets and the objects in workloadRefs to the authors of
+// addAuthorsOfObjects adds the people who changed the ConfigMaps, the Secrets and the objects in workloadRefs to the authors of
 // the candidate. If it is unknown who made a change, it sets UnknownAuthor. It also does so if the status cannot hold all
 // authors, so that nobody can stop the candidate with many accounts.
 //
 // replacedConfig has the objects of a candidate that this decision replaces.
 //
 //guard:i6
-func (c *State) addConfigAuthors(replacedConfig ...v1alpha1.ConfigCopy) {
-	storedUnknown := c.Status.UnknownAuthor
+func (c *State) addAuthorsOfObjects(replacedConfig ...v1alpha1.ConfigCopy) {
 	git := c.objectsFromGit()
+	active := c.serving.Active
 
-	// The status names only one unknown author. Each cause below replaces the causes above it.
-	authors, unknown := c.authorsOfChangedConfig(c.serving.Active, git)
+	// Each of these variables is one reason why an author can be unknown.
+	var tooMany, ofReset, ofEarlierReset, ofAdopted *v1alpha1.UnknownAuthor
+	authors, ofChange := c.authorsOfChangedObjects(active, git)
 	allFit := c.addAuthorsIfAllFit(authors)
 	if !allFit {
-		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
+		tooMany = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
 	}
-	if active := c.serving.Active; active != nil {
-		unknownOfReset := c.addAuthorsOfResets(withSources(active.Config, active.Sources), replacedConfig, git)
-		unknown = cmp.Or(unknownOfReset, unknown)
+	if active != nil {
+		ofReset = c.addAuthorsOfResets(withSources(active.Config, active.Sources), replacedConfig, git)
+	}
+	if stored := c.Status.UnknownAuthor; stored.Is(v1alpha1.CauseReverted) && !git.Has(stored.Kind, stored.Name) {
+		ofEarlierReset = stored // only the status remembers it
 	}
 	if source := c.sourceWithUnseenTemplate(); source != "" {
-		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: source}
-	} else if storedUnknown.Is(v1alpha1.CauseReverted) && !git.Has(storedUnknown.Kind, storedUnknown.Name) {
-		unknown = storedUnknown // An earlier decision has seen a reset, and only the status remembers it.
+		ofAdopted = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: source}
 	}
 
-	if !c.awaitsManifestAttestations() {
-		c.Status.UnknownAuthor = cmp.Or(unknown, c.programAsUnknownAuthor(git))
+	if c.awaitsManifestAttestations() {
+		return
 	}
+	// The status has room for one reason.
+	c.Status.UnknownAuthor = cmp.Or(ofAdopted, ofEarlierReset, ofReset, tooMany, ofChange, c.programAsUnknownAuthor(git))
 }
 
-// authorsOfChangedConfig returns who changed the ConfigMaps, Secrets and workloadRefs since the active revision. If an author
+// authorsOfChangedObjects returns who changed the ConfigMaps, Secrets and workloadRefs since the active revision. If an author
 // is unknown, unknown names the first such object. Data that the active revision already uses was approved with that revision.
 //
 //guard:i6
-func (c *State) authorsOfChangedConfig(
+func (c *State) authorsOfChangedObjects(
 	active *v1alpha1.ActiveStatus, git world.FromGit,
 ) (authors []string, unknown *v1alpha1.UnknownAuthor) {
 	if uncopied := c.in.Config.Live; len(uncopied) > 0 {
@@ -132,7 +135,7 @@ func withSources(config []v1alpha1.ConfigCopy, sources []v1alpha1.Source) []v1al
 }
 
 // Alice changes the image and a ConfigMap, and Bob then resets the ConfigMap to the data of the active revision. Bob has
-// changed the candidate and ended its vetoes, but authorsOfChangedConfig sees no difference in the ConfigMap.
+// changed the candidate and ended its vetoes, but authorsOfChangedObjects sees no difference in the ConfigMap.
 // addAuthorsOfResets makes Bob an author. It returns an object whose author is unknown or does not fit into the status, or nil.
 //
 //guard:i6

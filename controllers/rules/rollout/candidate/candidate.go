@@ -55,7 +55,7 @@ type State struct {
 	RolledBack *v1alpha1.RolledBackStatus
 	// Checks are the results of the beforeSwitch checks.
 	Checks checklist.List
-	// Steps belong to the latest digest that has begun a step. That digest can be older than the candidate.
+	// Steps is the next status.steps. It keeps the steps of an earlier candidate until a newer one starts its first step.
 	Steps []v1alpha1.StepStatus
 
 	// The status does not store the fields below. They describe only this decision.
@@ -72,7 +72,8 @@ type State struct {
 	replacesPrevious bool
 	// unapproved is true if the candidate starts after its approval, and the gate is closed for its Pods.
 	unapproved bool
-	// scalesWithPermit is true if the Deployment has the template of the candidate, and only startPodsIfPermitted may scale it.
+	// scalesWithPermit is true if the candidate is deployed, but its Pods need an approval to start. Only
+	// startPodsIfPermitted may then scale it.
 	scalesWithPermit bool
 }
 
@@ -144,7 +145,8 @@ type Permits struct {
 	IgnoredRequests []effect.IgnoredRequest
 }
 
-// Proceed does what the gate permits.
+// Proceed does what the gate permits. The steps come before the Pods, because the first step restarts the checks and the
+// deadline of the candidate.
 func Proceed(c State, permits Permits) State {
 	c.copyBeforeChange()
 	c.reportIgnoredRequests(permits.IgnoredRequests)
@@ -248,7 +250,7 @@ func (c *State) MayChangeIdleColor() bool {
 //guard:i2
 func (c *State) WaitForTrafficToLeave() *effect.Wait {
 	switch {
-	case !c.traffic.IsFenced():
+	case !c.traffic.AllCanceledSwitchesAreFenced():
 		return effect.WaitFor("the operator to cancel the interrupted switch on all Services")
 	case c.traffic.CanceledSwitchMayStillRoute():
 		return effect.WaitFor("the endpoints of the canceled switch to drain")

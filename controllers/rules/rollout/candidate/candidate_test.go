@@ -42,7 +42,7 @@ func TestPickingTheCandidate(t *testing.T) {
 }
 
 func TestUnknownAuthorOfTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.addConfigAuthors() }
+	step := func(p *Case, s *State) { s.addAuthorsOfObjects() }
 	tables.Step(t, WithCandidate, step, []Row{
 		{"all authors are known", AsIs, NoEffect},
 		{"a known person changed a ConfigMap", All(SettingsWanted, func(p *Case) {
@@ -71,8 +71,8 @@ func TestAuthorOfAReset(t *testing.T) {
 		earlier.Hash = "c2"
 	})
 	ask := func(p *Case, s *State) any {
-		s.addConfigAuthors(earlier)
-		s.addConfigAuthors() // the next decision
+		s.addAuthorsOfObjects(earlier)
+		s.addAuthorsOfObjects() // the next decision
 		return fmt.Sprint(p.Status.Candidate.Authors, describeUnknown(p.Status.Candidate.UnknownAuthor))
 	}
 	resetBy := func(names ...string) func(*Case) {
@@ -340,7 +340,7 @@ func TestTheDigestCoversThePortsOfTheServices(t *testing.T) {
 
 func TestUnknownAuthorOfConfig(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		_, unknown := s.authorsOfChangedConfig(p.Status.Active, world.FromGit{})
+		_, unknown := s.authorsOfChangedObjects(p.Status.Active, world.FromGit{})
 		return describeUnknown(unknown)
 	}
 	tables.Answer(t, SettingsWanted, ask, []Row{

@@ -59,7 +59,7 @@ func TestAttestedManifestsNameTheAuthorsBehindATool(t *testing.T) {
 	ask := func(p *Case, recorded *State) any {
 		s := *recorded // the table has only the outcome
 		s.copyBeforeChange()
-		s.addConfigAuthors()
+		s.addAuthorsOfObjects()
 		s.updateProvenance()
 		subject := s.in.ApprovalSubject(s.Status)
 		switch verdict := approval.Evaluate(s.in.Policies, subject, nil, s.in.Now); {

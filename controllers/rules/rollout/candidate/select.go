@@ -55,7 +55,7 @@ func (c *State) selectCandidate() {
 		c.selectRollbackTarget()
 	case c.matchesSpec():
 		c.Status.Color = c.IdleColor()
-		c.addConfigAuthors()
+		c.addAuthorsOfObjects()
 		c.refreshDigest()
 	case c.WaitsForRestOfApply():
 		c.replaceWithinApply()
@@ -107,7 +107,7 @@ func (c *State) selectNewRevision() {
 }
 
 // replaceCandidate makes a new candidate from the spec. If there is an earlier candidate, the new one contains its changes,
-// and so inherits its authors. addConfigAuthors decides whether an unknown author stays.
+// and so inherits its authors. addAuthorsOfObjects decides whether an unknown author stays.
 func (c *State) replaceCandidate() {
 	next := c.newCandidate(c.IdleColor())
 	var replacedConfig []v1alpha1.ConfigCopy
@@ -118,7 +118,7 @@ func (c *State) replaceCandidate() {
 		replacedConfig = withSources(replaced.Config, replaced.Sources)
 	}
 	c.Status = next
-	c.addConfigAuthors(replacedConfig...)
+	c.addAuthorsOfObjects(replacedConfig...)
 }
 
 // newCandidate takes the next revision number, and returns a candidate for the spec as it is now.

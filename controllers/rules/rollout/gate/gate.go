@@ -31,9 +31,6 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// maxVotesInStatus is the limit of status.votes.
-const maxVotesInStatus = 32
-
 // State is the result of the votes and break-glass requests for the candidate.
 type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
@@ -174,7 +171,7 @@ func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
 	if !vote.At.IsZero() {
 		entry.Time = world.WholeSeconds(vote.At)
 	}
-	if len(g.votes) < maxVotesInStatus {
+	if len(g.votes) < approval.MaxVotes {
 		g.votes = append(g.votes, entry)
 	}
 }

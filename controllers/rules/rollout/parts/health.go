@@ -31,7 +31,7 @@ func (s *State) judgeHealth(part *v1alpha1.Workload, object world.Part, status *
 	// Until the operator has written the new template, the Pods show whether the worker failed before.
 	status.FailedBefore = s.lastStatus(id).FailedBefore
 	if !isWritten && s.getsNewPods(part, object) {
-		allPodsKeepFailing := health.FailedRepeatedly && !health.Ready
+		allPodsKeepFailing := health.HasRepeatedFault && !health.Ready
 		status.FailedBefore = health.CrashLoops || allPodsKeepFailing
 	}
 
@@ -93,7 +93,7 @@ func (s *State) watchDeadlines(id world.PartID, health world.Health, isDown bool
 	case health.StartTimedOut:
 		fail(fmt.Sprintf("has a Pod that did not become ready within %d seconds", s.active.ProgressDeadlineSeconds))
 	}
-	if !isDown && !health.FailedRepeatedly {
+	if !isDown && !health.HasRepeatedFault {
 		return
 	}
 
@@ -102,7 +102,7 @@ func (s *State) watchDeadlines(id world.PartID, health world.Health, isDown bool
 		status.UnreadyTime = s.in.TimestampPtr()
 	}
 	limit := s.active.ProgressDeadlineSeconds
-	if health.FailedRepeatedly {
+	if health.HasRepeatedFault {
 		limit = s.active.ReadinessGraceSeconds
 	}
 	deadline := s.in.DeadlineAfter(status.UnreadyTime.Time, limit)

@@ -72,7 +72,7 @@ func (s *State) runJobChecks(previous previousHealth) {
 			result.Job.PreviousUnhealthy = true
 		}
 		previousWasUnhealthy := result.Job != nil && result.Job.PreviousUnhealthy
-		previousHasRecovered := previousWasUnhealthy && previous.problem == "" && !previous.isPending
+		previousHasRecovered := previousWasUnhealthy && previous.problem == "" && !previous.awaitsResults
 
 		plan := s.planJob(check)
 		if result.State != v1alpha1.CheckFailed {

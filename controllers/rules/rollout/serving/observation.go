@@ -88,38 +88,60 @@ func (s *State) observeActiveRevision() {
 		return
 	}
 
-	// Run the checks of both revisions.
+	// Run the checks of both revisions. DeclareChecks is first, because each later call looks for the checks in
+	// s.out.CheckRuns. That includes pauseObservation, which counts the time since the last checkpoint.
+	const (
+		attempt      = 0 // only the checks of a candidate can be repeated
+		minReadyPods = 1
+	)
 	active := s.Active
-	s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch, s.in.Deployment(active.Color), 1, s.Checks)
+	deployment := s.in.Deployment(active.Color)
+	s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, attempt, active.AfterSwitch, deployment, minReadyPods, s.Checks)
 	if s.in.IsScaledToZero() {
 		s.pauseObservation()
 		return
 	}
-	s.Checks.UpdateResults(s.in, v1alpha1.StageAfterSwitch, active.Digest, 0, active.AfterSwitch)
+	s.Checks.UpdateResults(s.in, v1alpha1.StageAfterSwitch, active.Digest, attempt, active.AfterSwitch)
 	previous := s.watchPrevious()
 	s.runJobChecks(previous)
 
-	// Look for a failure. A failure that Kubernetes reports wins over a failed check.
-	found := cmp.Or(s.watchPods(), s.failureOfParts())
-	failedCheck := s.judgeChecks(previous)
+	found, previous := s.findFailure(previous)
+	if found.why != "" {
+		s.handleFailure(found, previous)
+		return
+	}
+	active.FailureTime = nil
+	s.reportOutage()
+	s.deletePodsOfBrokenPrevious(previous)
+	s.addObservedTime()
+}
+
+// findFailure says why the active revision fails. A failure that Kubernetes reports wins over a failed check, because the
+// operator's own network cannot have caused it. findFailure also corrects the health of the previous revision by what
+// the checks of the active revision have shown.
+//
+//guard:i11
+func (s *State) findFailure(previous previousHealth) (failure, previousHealth) {
+	podFailure := s.watchPods()            // also sets status.active.unreadyTime
+	failedCheck := s.judgeChecks(previous) // also corrects s.Checks
+
+	found := cmp.Or(podFailure, s.failureOfParts())
 	if found.why == "" && failedCheck != "" {
 		found = failure{why: failedCheck}
-		previous.isPending = previous.isPending || s.awaitsFreshResultsOfPrevious()
+		previous.awaitsResults = previous.awaitsResults || s.awaitsFreshResultsOfPrevious()
 	}
 	if s.activePodsAnswer() {
 		previous.isOnlyUnreachable = false // the operator's network works, so the fault is in the previous revision
 	}
+	return found, previous
+}
 
-	if found.why == "" {
-		active.FailureTime = nil
-		s.reportOutage()
-		s.restartPreviousIfBroken(previous)
-		s.addObservedTime()
-		return
-	}
-
+// handleFailure begins the count of the observation again, and rolls back if it may.
+//
+//guard:i11
+func (s *State) handleFailure(found failure, previous previousHealth) {
 	s.resetObservedTime()
-	if active.Irreversible {
+	if s.Active.Irreversible {
 		s.handleIrreversibleFailure(found.why)
 		return
 	}
@@ -167,7 +189,7 @@ func (s *State) watchPods() failure {
 	health := s.activeHealth()
 	s.out.WakeBy(health.ValidUntil) // time alone can change the health, as when a Pod has had its time to start
 
-	podIsAtFault := health.Failed || health.StartTimedOut || health.CrashLoops
+	podIsAtFault := health.HasPodAtFault || health.StartTimedOut || health.CrashLoops
 	// This reads the Pods, because the status of the Deployment can be late.
 	hasReadyPod := deployment.Exists && slices.ContainsFunc(deployment.Pods, world.Pod.IsServing)
 	if hasReadyPod && !podIsAtFault {

@@ -25,8 +25,8 @@ type previousHealth struct {
 	problem string
 	// isWatched is true if a check would notice that the revision does not answer.
 	isWatched bool
-	// isPending is true until each of its checks has a result.
-	isPending bool
+	// awaitsResults is true until each of its checks has a result.
+	awaitsResults bool
 	// isSilent is true if a check gets no answer, and no check gets a wrong one.
 	isSilent bool
 	// isOnlyUnreachable is true if that silence is its only problem.
@@ -40,7 +40,7 @@ type previousHealth struct {
 //
 //guard:i11
 func (h previousHealth) isBetterThan(found failure) bool {
-	if h.isPending {
+	if h.awaitsResults {
 		return false
 	}
 	problemIsIrrelevant := h.isOnlyUnreachable && found.seenByKubernetes
@@ -48,12 +48,13 @@ func (h previousHealth) isBetterThan(found failure) bool {
 }
 
 // networkMayHaveCaused reports whether the operator's own network can be why a check did not reach the active revision.
-// That is so if the previous revision is silent too. After a timeout, it is so until the previous revision has answered.
+// The network is suspect if neither revision answers. It is also suspect if the check timed out, and the previous revision
+// has no result to compare.
 //
 //guard:i11
 func (h previousHealth) networkMayHaveCaused(unreachable world.CheckFault) bool {
 	bothAreSilent := unreachable != 0 && h.isSilent
-	hasNoComparison := !h.isWatched || h.isPending
+	hasNoComparison := !h.isWatched || h.awaitsResults
 	timedOutWithoutComparison := unreachable == world.NoAnswer && hasNoComparison
 	return bothAreSilent || timedOutWithoutComparison
 }
@@ -87,7 +88,7 @@ func (s *State) watchPrevious() previousHealth {
 		result := run.Result(s.in)
 		noticesSilence := run.IgnoredFaults&world.NoAnswer == 0
 		health.isWatched = health.isWatched || noticesSilence
-		health.isPending = health.isPending || result.State == v1alpha1.CheckRunning
+		health.awaitsResults = health.awaitsResults || result.State == v1alpha1.CheckRunning
 		if result.State != v1alpha1.CheckFailed {
 			continue
 		}
@@ -108,14 +109,14 @@ func (s *State) watchPrevious() previousHealth {
 		s.out.RecordWarningEvent(effect.EventPreviousUnhealthy,
 			fmt.Sprintf("The previous revision in %s %s", previous.Color, health.problem))
 	}
-	if health.problem != "" || !health.isPending {
+	if health.problem != "" || !health.awaitsResults {
 		previous.Unhealthy = health.problem
 	}
 	return health
 }
 
-// whyPreviousLacksPods says why the previous revision cannot carry the traffic, or is empty. It may have a quarter fewer
-// ready Pods than the active one, as a Deployment may have during a rolling update. So against 10 active Pods, it needs 7.
+// whyPreviousLacksPods says why the previous revision cannot carry the traffic, or is empty. It may lack a quarter of
+// the active revision's ready Pods, rounded up. So against 10 active Pods, it needs 7.
 //
 //guard:i11
 func (s *State) whyPreviousLacksPods(deployment world.Deployment) string {
@@ -132,11 +133,11 @@ func (s *State) whyPreviousLacksPods(deployment world.Deployment) string {
 	return ""
 }
 
-// restartPreviousIfBroken restarts the Pods of a broken revision once, after a healthy one has replaced it. Otherwise,
+// deletePodsOfBrokenPrevious replaces the Pods of a broken revision once, after a healthy one has replaced it. Otherwise,
 // clients with open connections would not reach the fix for as long as the operator keeps the previous revision.
 //
 //guard:i2
-func (s *State) restartPreviousIfBroken(health previousHealth) {
+func (s *State) deletePodsOfBrokenPrevious(health previousHealth) {
 	previous := s.Previous
 	if !health.isBroken || previous.RestartTime != nil {
 		return

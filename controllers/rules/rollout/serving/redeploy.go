@@ -213,7 +213,7 @@ func (s *State) endOutdatedPods(idle world.Deployment, requiredPods int32) (stil
 //
 //guard:i1
 func (s *State) mayStillGetTraffic(color v1alpha1.Color) bool {
-	if !s.traffic.IsFenced() || s.traffic.CanceledSwitchMayStillRoute() {
+	if !s.traffic.AllCanceledSwitchesAreFenced() || s.traffic.CanceledSwitchMayStillRoute() {
 		return true
 	}
 	return s.traffic.HasJustLeft(color) || s.activeServiceReaches(color)

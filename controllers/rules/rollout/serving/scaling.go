@@ -82,7 +82,7 @@ func (s *State) retirePrevious() {
 //
 //guard:i2
 func (s *State) canceledSwitchIsHarmless() bool {
-	return s.traffic.IsFenced() && !s.traffic.CanceledSwitchMayStillRoute()
+	return s.traffic.AllCanceledSwitchesAreFenced() && !s.traffic.CanceledSwitchMayStillRoute()
 }
 
 // scaleDownIdleColor scales the idle color to zero when nothing needs its Pods. The Pods of a revision that failed, or

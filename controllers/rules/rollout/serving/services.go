@@ -80,7 +80,7 @@ func (s *State) routeNewServices() {
 //
 //guard:i1
 func (s *State) mayRouteNewServices() bool {
-	if s.isSwitching() || !s.traffic.IsFenced() {
+	if s.isSwitching() || !s.traffic.AllCanceledSwitchesAreFenced() {
 		return false
 	}
 	if s.traffic.IsOverlapping() || s.traffic.HasJustLeft(s.Active.Color.Other()) {
@@ -97,7 +97,7 @@ const repairLimit = 3
 
 // repairDriftedServices restores selectors and ports that somebody changed, and routes Services that somebody created again.
 func (s *State) repairDriftedServices() {
-	if s.Active == nil || !s.trafficIsSettled() || !s.traffic.IsFenced() {
+	if s.Active == nil || !s.trafficIsSettled() || !s.traffic.AllCanceledSwitchesAreFenced() {
 		return
 	}
 	drifted := s.driftedServices()

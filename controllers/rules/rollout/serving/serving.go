@@ -79,7 +79,8 @@ type State struct {
 	// RedeployingPrevious is true while the operator deploys the previous revision to the idle color for a
 	// requested rollback.
 	RedeployingPrevious bool
-	// SpecIsRollbackTarget is true while the spec is that of the rollback target. The candidate then only stands for that rollback.
+	// SpecIsRollbackTarget is true if somebody has applied the previous revision again. The operator treats that as a
+	// request for a rollback, and deploys no candidate.
 	SpecIsRollbackTarget bool
 	// UnreachableCheck says which check gets no answer, if the operator's own network can be the cause. Otherwise it is nil.
 	UnreachableCheck *effect.Wait

@@ -76,8 +76,8 @@ func (t *State) needsFence(sw *v1alpha1.SwitchStatus, svc *world.Service) bool {
 	return svc.Owner == t.in.Release.Name && svc.Epoch < sw.Epoch
 }
 
-// IsFenced reports whether a canceled switch can no longer happen.
-func (t *State) IsFenced() bool {
+// AllCanceledSwitchesAreFenced reports whether no canceled switch can still happen. It is true if none was canceled.
+func (t *State) AllCanceledSwitchesAreFenced() bool {
 	sw := t.switchToFence()
 	return sw == nil || world.Find(t.in.Services, func(svc *world.Service) bool { return t.needsFence(sw, svc) }) == nil
 }

@@ -50,15 +50,15 @@ func leaves(p *Case) {
 
 func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
 	step := func(p *Case, s *State) { s.cleanUp() }
-	const kept = "OrphanDeployment(blue Guarded), RemoveFinalizer, event ApplicationKept"
+	const kept = "OrphanDeployment(blue Protected), RemoveFinalizer, event ApplicationKept"
 	listed := func(p *Case) { p.RevisionOfDeletedRelease = v1alpha1.LeftRevision{Digest: "d1", Color: Blue} }
 	unlisted := func(p *Case) { p.RevisionOfDeletedRelease = v1alpha1.LeftRevision{} }
 	tables.Step(t, All(ReleaseDeleted, listed), step, []Row{
 		{"only the owners change", AsIs, kept},
 		{"the copies and the stored revision stay", All(blueUsesCopy, ActiveStored),
-			"OrphanDeployment(blue Guarded), OrphanConfigMap(blue Guarded), OrphanControllerRevision(blue Guarded), RemoveFinalizer, event ApplicationKept"},
+			"OrphanDeployment(blue Protected), OrphanConfigMap(blue Protected), OrphanControllerRevision(blue Protected), RemoveFinalizer, event ApplicationKept"},
 		{"a copy that only a check uses stays", All(WithCopy, func(p *Case) { p.Status.Active.Config = SettingsOnly }),
-			"OrphanDeployment(blue Guarded), OrphanConfigMap(blue Guarded), RemoveFinalizer, event ApplicationKept"},
+			"OrphanDeployment(blue Protected), OrphanConfigMap(blue Protected), RemoveFinalizer, event ApplicationKept"},
 		{"the index does not have the revision yet", unlisted, "wake 30s"},
 		{"the namespace has no index any more", All(unlisted, func(p *Case) { p.Namespace.Passed = false }), kept},
 		{"a request to leave has no person", func(p *Case) { p.Release.Annotations = map[string]string{v1alpha1.LeaveAnnotation: "true"} }, kept},
@@ -71,7 +71,7 @@ func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
 func TestReclaimingAnApplication(t *testing.T) {
 	step := func(p *Case, s *State) { s.out.Actions = Reclaim(p.World) }
 	tables.Step(t, All(WithCopy, func(p *Case) { p.Restore, p.Blue.OwnedByServices = &world.Restore{Color: Blue}, true }), step, []Row{
-		{"the restored color comes last", func(p *Case) { p.Green.OwnedByServices, p.Green.Name = true, "shop-green" }, "OrphanConfigMap(Guarded), OrphanDeployment(green Guarded), OrphanDeployment(blue Guarded)"},
+		{"the restored color comes last", func(p *Case) { p.Green.OwnedByServices, p.Green.Name = true, "shop-green" }, "OrphanConfigMap(Protected), OrphanDeployment(green Protected), OrphanDeployment(blue Protected)"},
 		{"no Service owns it", func(p *Case) { p.Blue.OwnedByServices = false }, NoEffect},
 	})
 }

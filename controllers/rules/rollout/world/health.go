@@ -21,10 +21,10 @@ const (
 type Health struct {
 	// Ready is true if any Pod is ready.
 	Ready bool
-	// Failed is true if a Pod is not ready by its own fault.
-	Failed bool
-	// FailedRepeatedly is like Failed, but ignores a Pod that has crashed exactly once.
-	FailedRepeatedly bool
+	// HasPodAtFault is true if a Pod is not ready by its own fault.
+	HasPodAtFault bool
+	// HasRepeatedFault is like HasPodAtFault, but ignores a Pod that has crashed exactly once.
+	HasRepeatedFault bool
 	// Recovering is true if a Pod has crashed a moment ago.
 	Recovering bool
 	// CrashLoops is true if a Pod is in a crash loop.
@@ -72,8 +72,8 @@ func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h 
 			}
 		}
 		if pod.Failed {
-			h.Failed = true
-			h.FailedRepeatedly = h.FailedRepeatedly || pod.Crashes != 1
+			h.HasPodAtFault = true
+			h.HasRepeatedFault = h.HasRepeatedFault || pod.Crashes != 1
 		}
 
 		isRecovering := pod.Crashes > 0 && pod.RestartTime.After(since) && !passed(pod.RestartTime.Add(recoveryTime))
@@ -89,4 +89,4 @@ func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h 
 }
 
 // IsUnsteady reports whether a Pod has yet to show that it can run.
-func (h Health) IsUnsteady() bool { return h.Failed || h.Recovering || h.StartingPod != "" }
+func (h Health) IsUnsteady() bool { return h.HasPodAtFault || h.Recovering || h.StartingPod != "" }

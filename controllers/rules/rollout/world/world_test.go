@@ -11,12 +11,13 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 func TestWarningForApprovers(t *testing.T) {
-	ask := func(p *Case, _ none) any { return p.IrreversibleWarning() != "" }
+	ask := func(p *Case, _ *none) any { return p.IrreversibleWarning() != "" }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"reversible", AsIs, "false"},
 		{"irreversible", func(p *Case) { p.Release.Spec.Irreversible = true }, "true"},
@@ -24,7 +25,7 @@ func TestWarningForApprovers(t *testing.T) {
 }
 
 func TestPodsThatRunSomethingElse(t *testing.T) {
-	ask := func(p *Case, _ none) any { return len(p.Blue.OutdatedPods()) }
+	ask := func(p *Case, _ *none) any { return len(p.Blue.OutdatedPods()) }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"none", AsIs, "0"},
 		{"a first Pod that runs", func(p *Case) { p.Blue.Pods[0].RevisionHash += world.FirstPodSuffix }, "1"},
@@ -37,7 +38,7 @@ func TestPodsThatRunSomethingElse(t *testing.T) {
 }
 
 func TestEarlierDataOfConfig(t *testing.T) {
-	ask := func(p *Case, _ none) any { return p.ChangedConfig(p.Status.Active)[0].ActiveHash }
+	ask := func(p *Case, _ *none) any { return p.ChangedConfig(p.Status.Active)[0].ActiveHash }
 	tables.Answer(t, All(SettingsWanted, func(p *Case) {
 		p.Status.Active.Config = []v1alpha1.ConfigCopy{{Kind: Settings.Kind, Name: Settings.Name, Hash: "c0"}}
 	}), ask, []Row{
@@ -47,7 +48,7 @@ func TestEarlierDataOfConfig(t *testing.T) {
 }
 
 func TestRoutingARecreatedService(t *testing.T) {
-	ask := func(p *Case, _ none) any { return p.MayRoute(p.Status.Active, &p.Services[0]) }
+	ask := func(p *Case, _ *none) any { return p.MayRoute(p.Status.Active, &p.Services[0]) }
 	tables.Answer(t, All(NoOwner, func(p *Case) { p.Status.Active.PortHashes = p.PortHashes(p.Status.Active.Services) }), ask, []Row{
 		{"the approved ports", AsIs, "true"},
 		{"other ports", PortChanged, "false"},
@@ -57,7 +58,7 @@ func TestRoutingARecreatedService(t *testing.T) {
 }
 
 func TestFindingTheContentOfARevision(t *testing.T) {
-	ask := func(p *Case, _ none) any { return p.ContentOf(p.Status.Active.Retired) != nil }
+	ask := func(p *Case, _ *none) any { return p.ContentOf(p.Status.Active.Retired) != nil }
 	tables.Answer(t, ReplacedStored, ask, []Row{
 		{"it is stored", AsIs, "true"},
 		{"its ControllerRevision is gone", NothingStored, "false"},
@@ -76,9 +77,11 @@ func TestCopyWithoutAHashIsNotUsable(t *testing.T) {
 }
 
 // none stands for the stage. These tables only ask questions.
-type none *struct{}
+type none struct{}
 
-var tables = Tables[none](func(*Case) none { return &struct{}{} })
+func (*none) Output() effect.Output { return effect.Output{} }
+
+var tables = Tables[*none](func(*Case) *none { return &none{} })
 
 func TestFailuresOfRunningPodsCountInBothColors(t *testing.T) {
 	var w world.World
@@ -102,7 +105,7 @@ func TestACrashLoopCountsAlsoWhileThePodIsReady(t *testing.T) {
 	crashed := func(n int32, seconds time.Duration) func(*Case) {
 		return func(p *Case) { p.Blue.Pods[0].Crashes, p.Blue.Pods[0].RestartTime = n, Ago(seconds).Time }
 	}
-	ask := func(p *Case, _ none) any { return p.HealthOf(p.Blue, 60, Ago(20).Time).CrashLoops }
+	ask := func(p *Case, _ *none) any { return p.HealthOf(p.Blue, 60, Ago(20).Time).CrashLoops }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"it has crashed three times", crashed(3, 5), "true"},
 		{"it has crashed twice", crashed(2, 5), "false"},
