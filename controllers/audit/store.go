@@ -50,7 +50,7 @@ func Collectors() []prometheus.Collector { return []prometheus.Collector{usageRa
 
 // UploadAndPrune uploads the new records, and deletes old ones. Start calls it periodically.
 func (k *Keeper) UploadAndPrune(ctx context.Context) error {
-	// Taking the lock loads the index, if nobody has done that yet.
+	// Taking the lock loads the index, if it is not loaded yet.
 	if err := k.Chain.withAppendLock(ctx, func() error { return nil }); err != nil {
 		return err
 	}

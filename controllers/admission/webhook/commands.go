@@ -58,7 +58,7 @@ func (w *Webhook) knownCommands() []command {
 //
 // Removing the annotation cancels the command, but does not undo its effects. If a program removes
 // the annotation of another user, admitCommands restores it. A GitOps sync removes everything that
-// is not in Git, although nobody has decided to cancel the command.
+// is not in Git, although no person wants to cancel the command.
 //
 //guard:i6
 func (w *Webhook) admitCommands(ctx context.Context, r *request) error {

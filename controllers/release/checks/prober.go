@@ -27,7 +27,7 @@ type Prober struct {
 
 	loops sync.WaitGroup
 	mu    sync.Mutex
-	// ctx is nil before Start, and again once Start has been told to stop.
+	// ctx is nil before Start, and again once the context of Start has ended.
 	ctx      context.Context
 	releases map[types.NamespacedName]map[runKey]*runState
 	// since is the end of the last break of this process.

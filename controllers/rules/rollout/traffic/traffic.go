@@ -62,7 +62,7 @@ type State struct {
 	epoch int64
 	// History has the last switches, the newest first.
 	History []v1alpha1.HistoryEntry
-	// PendingReviews are the uses of break-glass that nobody has reviewed yet.
+	// PendingReviews are the uses of break-glass that still need a review.
 	PendingReviews []v1alpha1.PendingReview
 	// CompletedSwitch is the switch that reached its last Service in this decision, or nil.
 	CompletedSwitch *v1alpha1.SwitchStatus
