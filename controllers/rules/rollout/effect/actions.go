@@ -78,7 +78,7 @@ type RestoreOriginal struct {
 	Owners []Ref
 }
 
-// EnsureConfigCopies copies a ConfigMap or Secret, if it still has the expected data.
+// CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
 type CopyConfig struct{ v1alpha1.ConfigCopy }
 
 // RotateSecret writes the values of some keys of a Secret into its copy, if the Secret still has the data with the hash From.

@@ -82,8 +82,8 @@ func (t *State) AllCanceledSwitchesAreFenced() bool {
 	return sw == nil || world.Find(t.in.Services, func(svc *world.Service) bool { return t.needsFence(sw, svc) }) == nil
 }
 
-// A slow process can patch a Service for a canceled switch before the fence arrives. CanceledSwitchMayStillRoute reports whether the
-// operator has corrected such a selector so recently that the endpoints may not be updated yet.
+// CanceledSwitchMayStillRoute reports whether endpoints may still follow a canceled switch. A slow process can patch a Service
+// for that switch before the fence arrives. The operator then corrects the selector, and the endpoints follow a moment later.
 func (t *State) CanceledSwitchMayStillRoute() bool {
 	return !t.in.HasPassed(t.canceledSwitchRoutesUntil())
 }

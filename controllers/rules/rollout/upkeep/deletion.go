@@ -257,8 +257,9 @@ func (u *State) leaveRevisions(owners []effect.Ref) {
 	}
 }
 
-// Somebody can create a deleted Release again. Reclaim returns the writes with which the new Release takes its objects from their
-// Services. Otherwise Kubernetes would delete the active Pods with a Service. The objects then have no owners, like those of a backup.
+// Reclaim is for a deleted Release that somebody has created again. It returns the writes with which that Release takes its objects
+// from their Services. Otherwise Kubernetes would delete the active Pods with a Service.
+// The objects then have no owners, like those of a backup.
 //
 // The restored color comes last, so that a crash repeats all writes. Workers and CronJobs get new owners when they follow the revision.
 //
