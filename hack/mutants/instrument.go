@@ -111,6 +111,9 @@ func (w *writer) cover(n ast.Node) {
 				}
 			}
 			return false
+		case *ast.TypeSwitchStmt:
+			w.cover(n.Body) // its head looks like a statement, but has no effect
+			return false
 		case *ast.CommClause:
 			for _, s := range n.Body {
 				w.cover(s)

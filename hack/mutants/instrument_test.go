@@ -63,3 +63,20 @@ func free(a, b bool) bool {
 		t.Errorf("a marker of nothing: %v", err)
 	}
 }
+
+func TestHeadOfATypeSwitchIsNoMutant(t *testing.T) {
+	const source = `package p
+
+//guard:i1
+func marked(v any) {
+	switch v.(type) {
+	case int:
+		drop(v)
+	}
+}
+`
+	mutants, _, err := instrument("p/p.go", source, 1)
+	if err != nil || len(mutants) != 1 || mutants[0].what != "without drop(v)" {
+		t.Errorf("it makes %v with error %v, want only the mutant without drop(v)", mutants, err)
+	}
+}
