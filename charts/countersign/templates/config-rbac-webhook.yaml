@@ -19,7 +19,7 @@ rules:
 # The webhook counts the Releases of a namespace.
 - apiGroups: [countersign.dev]
   resources: [releases]
-  verbs: [list]
+  verbs: [get, list]
 # A receipt for a ConfigMap or Secret names the ReleaseIndex of its namespace, and a new Service can be listed there.
 - apiGroups: [countersign.dev]
   resources: [releaseindexes]
