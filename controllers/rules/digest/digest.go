@@ -91,6 +91,9 @@ func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
 	spec.PreviewReplicas = nil
 	spec.AbortScaleDownDelaySeconds = nil
 	spec.Paused = false
+	if spec.WorkloadRef != nil {
+		spec.Template = corev1.PodTemplateSpec{} // nothing uses it then
+	}
 	spec.Workers = slices.Clone(spec.Workers)
 	spec.CronJobs = slices.Clone(spec.CronJobs)
 	for i := range spec.Workers {

@@ -321,3 +321,12 @@ func BenchmarkTemplateHash(b *testing.B) {
 		must(b)(digest.TemplateHash(in.Template))
 	}
 }
+
+func TestSpecHashIgnoresATemplateBesideAWorkloadRef(t *testing.T) {
+	spec := v1alpha1.ReleaseSpec{WorkloadRef: &v1alpha1.WorkloadRef{Name: "shop"}}
+	want, _ := digest.SpecHash(spec)
+	spec.Template.Labels = map[string]string{"app": "shop"}
+	if got, err := digest.SpecHash(spec); err != nil || got != want {
+		t.Errorf("got %s with error %v, want %s", got, err, want)
+	}
+}
