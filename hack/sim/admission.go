@@ -129,6 +129,9 @@ func (s *sim) admitRelease(u user, before, after *v1alpha1.Release) (client.Obje
 		return nil, apierrors.NewInternalError(fmt.Errorf("failed calling webhook"))
 	}
 	s.requests++
+	if writesReservedLabelBesideWorkloadRef(before, after) {
+		return nil, apierrors.NewForbidden(kindRelease.resource(), releaseName, fmt.Errorf("the template has a label of the operator"))
+	}
 	req := admissionRequest(s, u, before, after)
 	req.UID = types.UID(fmt.Sprintf("request-%d", s.requests))
 	response := s.handler.Handle(context.Background(), req)
@@ -136,6 +139,15 @@ func (s *sim) admitRelease(u user, before, after *v1alpha1.Release) (client.Obje
 		return nil, apierrors.NewForbidden(kindRelease.resource(), releaseName, fmt.Errorf("%s", response.Result.Message))
 	}
 	return decodeAs(kindRelease, s.patched(req.Object.Raw, response))
+}
+
+// The simulated people keep spec.template beside a workloadRef, which a real API server refuses, and the webhook ignores.
+// They write only valid templates there, because applyLegacy copies that template to the Deployment.
+func writesReservedLabelBesideWorkloadRef(before, after *v1alpha1.Release) bool {
+	if after.Spec.WorkloadRef == nil || after.Spec.Template.Labels[v1alpha1.ColorLabel] == "" {
+		return false
+	}
+	return before == nil || contentOf(before.Spec) != contentOf(after.Spec)
 }
 
 // admissionRequest returns what a webhook receives for a write of a user. before is nil for a new object.
