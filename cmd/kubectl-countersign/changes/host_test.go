@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // replay answers from a file that maps requests to answers in the host's published format. ${TITLE} stands for a commit.
@@ -178,5 +179,25 @@ func TestAReviewerCouldControlABot(t *testing.T) {
 	}
 	if got, _ := (Options{Bots: []string{"github:renamed#7"}}).acceptedReviewers(c); !slices.Equal(got, c.reviewers[:1]) {
 		t.Errorf("with a trusted bot, the reviews of %v count", got)
+	}
+}
+
+func TestWhichApprovalsAreForTheHead(t *testing.T) {
+	noon := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+	byCommit := []review{{account: "github:bob#2", commit: "head", time: noon}}
+	byTime := []review{{account: "gitlab:bob#2", time: noon}}
+	for name, tc := range map[string]struct {
+		request pullRequest
+		want    int
+	}{
+		"it names the head":                {pullRequest{reviews: byCommit}, 1},
+		"the base changed after that push": {pullRequest{reviews: byCommit, headFirstPushedAt: noon.Add(-time.Hour), baseChangedAt: noon}, 0},
+		"it follows the last push":         {pullRequest{reviews: byTime, headLastPushedAt: noon.Add(-time.Hour)}, 1},
+		"the last push is unknown":         {pullRequest{reviews: byTime}, 0},
+	} {
+		tc.request.head = "head"
+		if got := tc.request.approversOfHead(); len(got) != tc.want {
+			t.Errorf("%s: the approvers are %q, want %d", name, got, tc.want)
+		}
 	}
 }

@@ -84,3 +84,10 @@ func TestAttestationsDecideWhoCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestTheMessageSaysWhichAttestationIsMissing(t *testing.T) {
+	subject := writtenBy(v1alpha1.Provenance{Subject: "shop/api", Problem: "no key has signed it"})
+	if got := approval.Evaluate(attesting(), subject, nil, noon()).Message; !strings.Contains(got, "no key has signed it") {
+		t.Errorf("the message is %q", got)
+	}
+}

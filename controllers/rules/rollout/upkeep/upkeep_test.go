@@ -167,3 +167,12 @@ var tables = Tables[*State](func(p *Case) *State {
 	u := newState(p.World, flow, active, cand)
 	return &u
 })
+
+func TestServicesThatKeepAColorRunning(t *testing.T) {
+	ask := func(_ *Case, s *State) any { return len(s.servicesOf(Blue)) }
+	tables.Answer(t, AsIs, ask, []Row{
+		{"it selects the color", AsIs, "1"},
+		{"it belongs to the revision, and selects nothing", func(p *Case) { p.Services[0] = world.Service{Name: "shop", Exists: true} }, "1"},
+		{"another one selects nothing", func(p *Case) { p.Services[0] = world.Service{Name: "admin", Exists: true} }, "0"},
+	})
+}

@@ -133,3 +133,21 @@ func TestARevisionKeepsTheKeysOfARotatingSecret(t *testing.T) {
 		t.Errorf("after a person has changed the password, approvers see:\n%s", changes)
 	}
 }
+
+func TestCompleteDeployment(t *testing.T) {
+	ask := func(p *Case, _ *none) any { return p.Blue.IsComplete(3) }
+	tables.Answer(t, AsIs, ask, []Row{
+		{"all Pods are available", AsIs, "true"},
+		{"it is being deleted", BlueTerminating, "false"},
+		{"it belongs to somebody else", BlueForeign, "false"},
+	})
+}
+
+func TestUninstalledApplication(t *testing.T) {
+	ask := func(p *Case, _ *none) any { return p.IsUninstalled() }
+	tables.Answer(t, func(p *Case) { p.Source.Gone = true }, ask, []Row{
+		{"the Deployment and the Service are gone", ServiceGone, "true"},
+		{"the Service remains", AsIs, "false"},
+		{"another Service still selects a color", func(p *Case) { p.OrphanedServices, p.Services = p.Services, nil }, "false"},
+	})
+}

@@ -1,0 +1,38 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package evidence
+
+import (
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
+)
+
+func TestCodeThatStartsWithoutVotesHasItsRecordFirst(t *testing.T) {
+	p := stagetest.Stable()
+	stagetest.ActiveStored(p)
+	p.Status.Candidate = &v1alpha1.CandidateStatus{Digest: p.Status.Active.Digest, GateTime: stagetest.Ago(60)}
+	p.Commit()
+	start := effect.VerifyGate{Reason: v1alpha1.SwitchBreakGlass, BreakGlass: &approval.BreakGlassRequest{ID: "use"}}
+
+	actions := Track(p.World, effect.Decision{Status: p.Status, Actions: []effect.Action{start}}, receipt.NewVerifier()).Actions
+
+	store, isFirst := actions[0].(effect.Append)
+	if !isFirst || store.Err != nil || len(store.Records) != 1 {
+		t.Fatalf("the actions are %+v, want one record before the start", actions)
+	}
+	r := store.Records[0]
+	if r.Type != record.TypeStart || r.BreakGlassID != "use" {
+		t.Fatalf("the record is %+v, want the start by break-glass", r)
+	}
+	if got := r.Switch.Evidence.GateTime; !got.Equal(p.Now.Add(-time.Minute)) {
+		t.Errorf("the candidate has waited for people since %s, want one minute ago", got)
+	}
+}
