@@ -28,7 +28,7 @@ var rights = map[string][]string{
 		"cluster: get admissionregistration.k8s.io/mutatingwebhookconfigurations [countersign]",
 		"cluster: get apps/deployments",
 		"cluster: get batch/cronjobs",
-		"cluster: list countersign.dev/releases",
+		"cluster: get,list countersign.dev/releases",
 		"cluster: list,watch countersign.dev/releaseindexes",
 		"countersign-probe: create apps/deployments",
 		"countersign-probe: create batch/cronjobs",
