@@ -91,3 +91,19 @@ func TestTheMessageSaysWhichAttestationIsMissing(t *testing.T) {
 		t.Errorf("the message is %q", got)
 	}
 }
+
+func TestCodeReviewsDoNotCountWithAnUnknownAuthor(t *testing.T) {
+	policies := attesting(func(p *approval.Policy) {
+		p.Attestations.Manifests = true
+		p.Rules[0].CodeReviews = &v1alpha1.CodeReviewers{Accounts: []string{"github:carol#3"}}
+	})
+	subject := writtenBy(v1alpha1.Provenance{})
+	subject.CodeReviews = approval.CountReviews(policies, []v1alpha1.Change{{Reviewers: []string{"github:carol#3"}}}, nil)
+	if got := approval.Evaluate(policies, subject, nil, noon()).Filled; got != 1 {
+		t.Fatalf("with known authors, the review fills %d seats, want 1", got)
+	}
+	subject.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
+	if got := approval.Evaluate(policies, subject, nil, noon()).Filled; got != 0 {
+		t.Errorf("with an unknown author, the review fills %d seats, want 0", got)
+	}
+}

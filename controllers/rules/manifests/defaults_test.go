@@ -19,6 +19,7 @@ func TestAManifestEqualsTheObjectThatTheAPIServerMakesOfIt(t *testing.T) {
 		pod(`{"containers":[{"image":"shop"}]}`):            pod(`{"containers":[{"image":"shop","imagePullPolicy":"Always"}]}`),
 		pod(`{"volumes":[{"name":"tmp"}]}`):                 pod(`{"volumes":[{"name":"tmp","emptyDir":{}}]}`),
 		pod(`{"volumes":[{"azureDisk":{"diskName":"a"}}]}`): pod(`{"volumes":[{"azureDisk":{"diskName":"a","fsType":"ext4"}}]}`),
+		pod(`{"containers":[{"livenessProbe":{}}]}`):        pod(`{"containers":[{"livenessProbe":{"failureThreshold":3}}]}`),
 	} {
 		var specs [2]objectSpec
 		for i, text := range []string{written, stored} {

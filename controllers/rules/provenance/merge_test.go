@@ -18,3 +18,10 @@ func TestACommitInTwoAttestationsHasTheAuthorsOfBoth(t *testing.T) {
 		t.Errorf("got %+v, want one commit by both", merged)
 	}
 }
+
+func TestACommitIsAnImageUpdateOnlyIfBothAttestationsSaySo(t *testing.T) {
+	first := []v1alpha1.Change{{Commit: "9f2c", ImageUpdate: &v1alpha1.ImageUpdate{Images: []string{"shop"}}}}
+	if merged := mergeChanges(first, []v1alpha1.Change{{Commit: "9f2c"}}); merged[0].ImageUpdate != nil {
+		t.Errorf("got %+v, want no image update", merged[0].ImageUpdate)
+	}
+}
