@@ -79,7 +79,7 @@ step() {
 # by_name runs some tests of a layer: by_name LAYER TEST... Go would also succeed if a test had been
 # renamed or skipped, so this function looks for the result of each test.
 by_name() {
-  local layer=$1 pattern output status=0
+  local layer=$1 name pattern output status=0
   shift
   pattern=$(IFS='|' && echo "^($*)\$")
   output=$("$layer" -v -run "$pattern" 2>&1) || status=1
