@@ -100,3 +100,29 @@ func TestTheOperatorCannotInventAReview(t *testing.T) {
 		}
 	}
 }
+
+func TestTheKeyOfAnAuditorJudgesOnlyTheSelectedRecords(t *testing.T) {
+	dir := filed(standardChain(func(*record.Evidence) {}))
+	otherPipeline := Trust{AttestationKeys: []crypto.PublicKey{forgersKey.Public()}}
+	for name, tc := range map[string]struct {
+		query   Query
+		isValid bool
+	}{
+		"all namespaces":    {Query{}, false},
+		"its namespace":     {Query{Namespace: api.Namespace}, false},
+		"another namespace": {Query{Namespace: "billing"}, true},
+		"a later period":    {Query{From: start.AddDate(1, 0, 0)}, true},
+	} {
+		list := must(NewList(t.Context(), dir, otherPipeline, tc.query))
+		if got := list.Err() == nil; got != tc.isValid {
+			t.Errorf("%s: the error is %v", name, list.Err())
+		}
+		list.Close()
+	}
+	for epoch, isValid := range map[int64]bool{1: true, 2: false} {
+		sample := must(NewSample(t.Context(), dir, otherPipeline, Selector{Release: "shop/api", Epoch: epoch}))
+		if got := sample.Err() == nil; got != isValid {
+			t.Errorf("epoch %d: the error is %v", epoch, sample.Err())
+		}
+	}
+}

@@ -193,11 +193,11 @@ type archiveLine struct {
 }
 
 // checkAlone does the checks that need no other line. They verify signatures, so they run in parallel.
-func (e *archiveLine) checkAlone(trustedPipelineKeys []crypto.PublicKey) {
+func (e *archiveLine) checkAlone(trust Trust) {
 	e.hash = record.Hash(e.line)
 	e.record, e.parseErr = record.Parse(e.line)
 	if e.parseErr == nil {
-		e.signers, e.problem = checkRecord(e.record, trustedPipelineKeys)
+		e.signers, e.problem = checkRecord(e.record, trust.attestationKeysFor(e.record))
 	}
 }
 
@@ -223,12 +223,23 @@ type chainVerifier struct {
 	bytesInBatch int
 }
 
-// Trust is what an auditor knows from other sources than the archive. Both fields are optional.
+// Trust is what an auditor knows from other sources than the archive. All fields are optional.
 type Trust struct {
 	// Head is the hash of a record.
 	Head string
 	// AttestationKeys are the public keys of the pipelines. Without them, the keys in the recorded policies verify attestations.
 	AttestationKeys []crypto.PublicKey
+
+	// selects limits AttestationKeys to some records, because other teams have other pipelines. If it is nil, they apply to all.
+	selects func(*record.Record) bool
+}
+
+// attestationKeysFor returns the auditor's keys for a record. It is nil if the keys in the recorded policies apply.
+func (t Trust) attestationKeysFor(r *record.Record) []crypto.PublicKey {
+	if t.selects != nil && !t.selects(r) {
+		return nil
+	}
+	return t.AttestationKeys
 }
 
 // Verify reads an archive once. The optional function receives each record with its row, except repeated ones.
@@ -300,7 +311,7 @@ func (c *chainVerifier) checkBatch(ctx context.Context) error {
 
 	var running sync.WaitGroup
 	for i := range batch {
-		running.Go(func() { batch[i].checkAlone(c.trust.AttestationKeys) })
+		running.Go(func() { batch[i].checkAlone(c.trust) })
 	}
 	running.Wait()
 

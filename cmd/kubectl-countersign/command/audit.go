@@ -33,7 +33,8 @@ func (o *auditOptions) addFlags(cmd *cobra.Command) *cobra.Command {
 		"Hash of a record from an independent source, as export prints it. "+
 			"Without it, the plugin cannot detect that somebody rewrote the whole archive")
 	cmd.Flags().StringArrayVar(&o.keyFiles, "attestation-key", nil,
-		"File with the public key of a pipeline, in PEM format. Repeatable. Defaults to the keys in the recorded policies")
+		"File with the public key of a pipeline, in PEM format, for the selected records. Repeatable. "+
+			"Defaults to the keys in the recorded policies")
 	cmd.Flags().StringVarP(&o.format, "output", "o", "", "Output format: wide, csv, json or html. The default is a table")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if o.format != "" && !slices.Contains(archive.Formats, o.format) {
