@@ -14,7 +14,9 @@
 // tell who pushed a change, that change has an unknown author.
 //
 // A policy can accept a code review instead of a vote. So a review counts only if the reviewer approved the
-// final commit of a pull request, and the change is exactly the result of merging that pull request.
+// final commit of a pull request, and the change is exactly the result of merging that pull request. Each file of
+// the pull request must also be unchanged on the branch since the merge base. A rule by lines would accept more pull
+// requests, but it is not safe: another commit can give a reviewed line another meaning without touching that line.
 //
 // The package calls the APIs of the hosts itself, because their Go clients are large and it needs only a few
 // calls.
@@ -105,7 +107,7 @@ func Read(ctx context.Context, o Options) (r Result, err error) {
 		return r, err
 	}
 	h.repository = webAddress(cmp.Or(o.Repository, h.origin))
-	r.Predicate = attestation.Predicate{Repository: h.repository, Commit: h.head, Paths: o.Paths, Complete: h.complete}
+	r.Predicate = attestation.Predicate{Repository: h.repository, Commit: h.head, Paths: o.Paths, Bots: o.botNames(), Complete: h.complete}
 
 	// Find out who pushed, merged and reviewed each change.
 	host, kind, commitPage := hostOf(r.Repository, o.Getenv)
@@ -270,13 +272,18 @@ func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Upda
 
 // isTrustedBot reports whether --bot names the account. If the flag has the ID of an account, only that ID counts.
 func (o Options) isTrustedBot(account string) bool {
-	login, id := attestation.SplitAccount(account)
-	return slices.ContainsFunc(o.Bots, func(bot string) bool {
-		if _, botID := attestation.SplitAccount(bot); botID != "" {
-			return botID == id
+	return slices.ContainsFunc(o.botNames(), func(bot string) bool { return attestation.NamesAccount(bot, account) })
+}
+
+// botNames returns the values of --bot. If a value is the private email address of an account, it adds that account.
+func (o Options) botNames() []string {
+	names := slices.Clone(o.Bots)
+	for _, bot := range o.Bots {
+		if name := nameOfEmail(bot); name != "" {
+			names = append(names, name)
 		}
-		return strings.EqualFold(bot, login) || nameOfEmail(bot) == account
-	})
+	}
+	return sortedUnique(names)
 }
 
 // onlyPeople returns the sorted accounts, without bots and deleted accounts.

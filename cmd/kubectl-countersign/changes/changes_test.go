@@ -208,3 +208,11 @@ func TestAnEncodingReplacesNoAddress(t *testing.T) {
 	p, _ := r.read(Options{TrustCommits: true})
 	r.wantAuthors(p, map[string]string{"root": "root@example.com", "encoded": "alice@example.com"})
 }
+
+func TestTheAttestationNamesTheBots(t *testing.T) {
+	const address = "7+updater@users.noreply.github.com"
+	p, _ := newRepository(t).read(Options{Bots: []string{address}, Getenv: environment()})
+	if want := []string{address, "github:updater"}; !slices.Equal(p.Bots, want) {
+		t.Errorf("got %q, want %q", p.Bots, want)
+	}
+}

@@ -104,6 +104,23 @@ func (dir checkout) isMergeResult(ctx context.Context, base, head, result string
 	return err == nil && have == want
 }
 
+// makesShownChange reports whether the step from before to after is the change that a pull request has shown. A host shows the
+// difference from the merge base to the head. Both have to change the same files, from the same content to the same content.
+//
+// For example, values.yaml has a block for staging. A developer branches, and changes one line in that block. Meanwhile, another
+// commit adds an equal block for production. Git can then apply the line to the new block, without a conflict.
+//
+//guard:i6
+func (dir checkout) makesShownChange(ctx context.Context, head, before, after string) bool {
+	listChangedFiles := func(from, to string) (string, error) { // each line has a path with its old and new mode and content
+		return dir.git(ctx, "diff-tree", "-r", "--no-renames", "--ignore-submodules=none", "--end-of-options", from, to)
+	}
+	mergeBase, baseErr := dir.git(ctx, "merge-base", "--end-of-options", before, head)
+	shown, shownErr := listChangedFiles(mergeBase, head)
+	made, madeErr := listChangedFiles(before, after)
+	return errors.Join(baseErr, shownErr, madeErr) == nil && shown == made
+}
+
 // renderedImage finds the version of each image in rendered manifests.
 var renderedImage = regexp.MustCompile(`image"?: *["']?[\w.:/-]*?(?::(\w[\w.-]*))?(?:@(sha256:[0-9a-f]{64}))?["']?,?\r?(?m:$)`)
 

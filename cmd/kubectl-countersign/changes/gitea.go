@@ -203,6 +203,9 @@ func (g *gitea) readPullRequest(ctx context.Context, pull giteaPull) *pullReques
 		if v.State == "APPROVED" && v.Official && !v.Dismissed && v.Commit != "" {
 			r.reviews = append(r.reviews, review{account: g.rememberAccount(v.User), commit: v.Commit, time: v.Time})
 		}
+		if v.State == "REQUEST_CHANGES" && v.Official && !v.Dismissed {
+			r.objectors = append(r.objectors, g.rememberAccount(v.User))
+		}
 	}
 
 	var timeline []struct { // without a page, the answer has all events

@@ -166,6 +166,9 @@ func (pull gitHubPull) toPullRequest(listIsComplete bool) *pullRequest {
 		if v.State == "APPROVED" && v.Commit.Oid != "" && listIsComplete {
 			r.reviews = append(r.reviews, review{account: v.Author.accountName(), commit: v.Commit.Oid, time: v.SubmittedAt})
 		}
+		if v.State == "CHANGES_REQUESTED" {
+			r.objectors = append(r.objectors, v.Author.accountName())
+		}
 	}
 	for _, event := range pull.TimelineItems.Nodes {
 		r.baseChangedAt = event.CreatedAt

@@ -254,7 +254,26 @@ func (g *gitLab) readPullRequest(ctx context.Context, m gitLabRequest) *pullRequ
 			r.reviews = append(r.reviews, review{account: account, time: approval.Time})
 		}
 	}
+	r.objectors = g.findObjectors(g.detailsOf(ctx, strconv.Itoa(m.IID)), r.reviews)
 	return r
+}
+
+// findObjectors returns the members who have requested changes, and have not approved afterward. It reads the notes, because
+// the author can remove such a person from the reviewers of the merge request.
+//
+//guard:i6
+func (g *gitLab) findObjectors(details gitLabDetails, approvals []review) (accounts []string) {
+	for _, note := range details.Notes.Nodes {
+		account := note.Author.accountName()
+		if !strings.HasPrefix(note.Body, "requested changes") || !slices.Contains(g.writers, account) {
+			continue
+		}
+		isLaterApproval := func(approval review) bool { return approval.account == account && approval.time.After(note.CreatedAt) }
+		if !slices.ContainsFunc(approvals, isLaterApproval) {
+			accounts = append(accounts, account)
+		}
+	}
+	return accounts
 }
 
 // detailsOf returns the notes of a merge request. It also reads the notes for further changes, which saves most calls of the API.

@@ -42,6 +42,8 @@ type pullRequest struct {
 	merger string
 	// reviews are the approvals of people with write access.
 	reviews []review
+	// objectors are the people with write access whose last review requests changes.
+	objectors []string
 
 	// source is the repository of the branch, as the host's API names it. It is empty for a deleted fork.
 	source string
@@ -222,10 +224,12 @@ func (h *history) findReviewers(
 			if problem := h.checkBase(ctx, host, r, arrival); problem != "" {
 				return nil, problem
 			}
-			// A rebase drops merge commits, so its result can have other files. A merge queue pushes several results at once.
-			if !h.dir.isMergeResult(ctx, arrival.before, r.head, arrival.after) && !h.dir.isMergeResult(ctx, c.id+"^", r.head, c.id) {
-				return nil, "its files differ from the result of merging its pull request"
+			if problem := h.checkResult(ctx, c, r, arrival); problem != "" {
+				return nil, problem
 			}
+		}
+		if len(r.objectors) > 0 {
+			return nil, r.objectors[0] + " has requested changes in its pull request, and has not approved it since"
 		}
 		approvers := r.approversOfHead()
 		if i == 0 {
@@ -239,6 +243,27 @@ func (h *history) findReviewers(
 			"or the base of the pull request changed after the approval"
 	}
 	return accounts, note
+}
+
+// checkResult says why the merge of a pull request has made another change than its reviewers saw, or returns the empty string.
+//
+//guard:i6
+func (h *history) checkResult(ctx context.Context, c *change, r *pullRequest, arrival *push) string {
+	// A rebase drops merge commits, so its result can have other files.
+	before := arrival.before
+	after := arrival.after
+	if !h.dir.isMergeResult(ctx, before, r.head, after) { // a merge queue pushes several results at once
+		before = c.id + "^"
+		after = c.id
+	}
+	switch {
+	case !h.dir.isMergeResult(ctx, before, r.head, after):
+		return "its files differ from the result of merging its pull request"
+	case !h.dir.makesShownChange(ctx, r.head, before, after):
+		return "another commit has changed a file of its pull request, so the reviewers saw the change in another place; " +
+			"update such a branch before its review"
+	}
+	return ""
 }
 
 // checkBase says why a pull request can have shown other changes than its merge made, or returns the empty string.

@@ -201,3 +201,74 @@ func TestWhichApprovalsAreForTheHead(t *testing.T) {
 		}
 	}
 }
+
+func TestAReviewCountsOnlyWhereTheReviewerSawTheChange(t *testing.T) {
+	block := func(name, timeout, login string) string {
+		return name + ":\n  logLevel: info\n  timeout: " + timeout + "\n  currency: EUR\n  language: en\n  login: " + login +
+			"\n  retries: 3\n  cache: small\n  tax: 19\n"
+	}
+	for name, tc := range map[string]struct {
+		meanwhile func(*repository)
+		says      string
+	}{
+		"another file changes": {func(r *repository) { r.write("other", "text") }, ""},
+		"the file gets a second block": {func(r *repository) {
+			r.write("values.yaml", block("staging", "60", "on")+block("production", "30", "on"))
+		}, "in another place"},
+		"the file is renamed": {func(r *repository) { r.git("", "mv", "values.yaml", "production.yaml") }, "in another place"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRepository(t)
+			r.write("values.yaml", block("staging", "30", "on"))
+			r.git(alias, "commit", "-q", "-m", "Add staging")
+			r.git("", "checkout", "-q", "--detach")
+			r.write("values.yaml", block("staging", "30", "off"))
+			r.git(alias, "commit", "-q", "-m", "Turn the login off in staging")
+			request := &pullRequest{head: r.git("", "rev-parse", "HEAD")}
+
+			r.git("", "checkout", "-q", "main")
+			tc.meanwhile(r)
+			r.git(alias, "commit", "-q", "-m", "Meanwhile")
+			arrival := &push{before: r.git("", "rev-parse", "HEAD")}
+			r.git(alias, "merge", "-q", "--no-edit", request.head)
+			arrival.after = r.git("", "rev-parse", "HEAD")
+
+			h := &history{dir: checkout(r.dir)}
+			got := h.checkResult(t.Context(), &change{commit: commit{id: arrival.after}}, request, arrival)
+			if (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
+				t.Errorf("got %q, want %q", got, tc.says)
+			}
+		})
+	}
+}
+
+func TestGitHubNamesWhoRequestsChanges(t *testing.T) {
+	const answer = `{"latestOpinionatedReviews": {"nodes": [
+		{"state": "APPROVED", "commit": {"oid": "head"}, "author": {"login": "alice", "id": 1}},
+		{"state": "CHANGES_REQUESTED", "author": {"login": "bob", "id": 2}}]}}`
+	var pull gitHubPull
+	if err := json.Unmarshal([]byte(answer), &pull); err != nil {
+		t.Fatal(err)
+	}
+	if got := pull.toPullRequest(true).objectors; !slices.Equal(got, []string{"github:bob#2"}) {
+		t.Errorf("got %q, want only bob", got)
+	}
+}
+
+func TestGitLabNamesWhoRequestsChanges(t *testing.T) {
+	const answer = `{"notes": {"nodes": [
+		{"body": "requested changes", "createdAt": "2027-03-01T12:00:00Z", "author": {"username": "alice"}},
+		{"body": "requested changes", "createdAt": "2027-03-01T12:00:00Z", "author": {"username": "bob"}},
+		{"body": "requested changes", "createdAt": "2027-03-01T12:00:00Z", "author": {"username": "guest"}},
+		{"body": "added 1 commit", "createdAt": "2027-03-01T12:00:00Z", "author": {"username": "dana"}}]}}`
+	var details gitLabDetails
+	if err := json.Unmarshal([]byte(answer), &details); err != nil {
+		t.Fatal(err)
+	}
+	noon := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+	approvals := []review{{account: "gitlab:alice", time: noon.Add(time.Hour)}, {account: "gitlab:bob", time: noon.Add(-time.Hour)}}
+	g := &gitLab{writers: []string{"gitlab:alice", "gitlab:bob", "gitlab:dana"}}
+	if got := g.findObjectors(details, approvals); !slices.Equal(got, []string{"gitlab:bob"}) {
+		t.Errorf("got %q, want only bob, because alice has approved since", got)
+	}
+}

@@ -58,6 +58,8 @@ type Predicate struct {
 	Changes []v1alpha1.Change `json:"changes"`
 	// Teams has the reviewers who belong to teams of the Git host, by names such as github:acme/reviewers.
 	Teams map[string][]string `json:"teams,omitempty"`
+	// Bots are the accounts that the pipeline treats as bots. Their reviews count in no attestation of the same revision.
+	Bots []string `json:"bots,omitempty"`
 	// Complete is true if the repository has no earlier change.
 	Complete bool `json:"complete,omitempty"`
 	// Manifests is the content of the Release in its normal form. Only an attestation of manifests has it.
@@ -85,4 +87,15 @@ func SplitAccount(account string) (login, id string) {
 		return strings.TrimSuffix(account, number), host + number
 	}
 	return account, ""
+}
+
+// NamesAccount reports whether a name from a list of bots stands for an account. If the name has an ID, only that ID counts.
+//
+//guard:i6
+func NamesAccount(name, account string) bool {
+	login, id := SplitAccount(account)
+	if _, namedID := SplitAccount(name); namedID != "" {
+		return namedID == id
+	}
+	return strings.EqualFold(name, login)
 }

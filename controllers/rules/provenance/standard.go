@@ -58,12 +58,36 @@ func Reviews(policies []approval.Policy, c Candidate, read Attestations) *v1alph
 			teams[team] = append(teams[team], members...)
 		}
 	}
-	reviews := approval.CountReviews(policies, changes, teams)
+	reviews := approval.CountReviews(policies, withoutReviewsOfBots(changes, recorded), teams)
 	if reviews.Change != nil {
 		reviews.Change = new(shortenChange(*reviews.Change))
 		reviews.Problem = shortLine(fmt.Sprintf("commit %.12s %q %s", reviews.Change.Commit, reviews.Change.Title, reviews.Problem), 1024)
 	}
 	return reviews
+}
+
+// The pipeline of the manifests may know that an account is a bot, while the pipeline of an image takes it for a person.
+// withoutReviewsOfBots returns the changes without the reviewers that any attestation of the revision calls a bot.
+//
+//guard:i6
+func withoutReviewsOfBots(changes []v1alpha1.Change, r Result) []v1alpha1.Change {
+	var bots []string
+	for _, found := range r.Used {
+		bots = append(bots, found.Statement.Predicate.Bots...)
+	}
+	isBot := func(account string) bool {
+		return slices.ContainsFunc(bots, func(bot string) bool { return attestation.NamesAccount(bot, account) })
+	}
+
+	changes = slices.Clone(changes)
+	for i := range changes {
+		change := &changes[i]
+		if j := slices.IndexFunc(change.Reviewers, isBot); j >= 0 {
+			change.Note = "its reviewer " + change.Reviewers[j] + " is a bot"
+			change.Reviewers = slices.DeleteFunc(slices.Clone(change.Reviewers), isBot)
+		}
+	}
+	return changes
 }
 
 // changesToReview returns the new changes that need code reviews, the oldest of each subject first. It also reports

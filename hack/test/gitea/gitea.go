@@ -312,6 +312,12 @@ func (p *Pull) Approve(user string) *Pull {
 	return p
 }
 
+// RequestChanges reviews the pull request, and asks for changes.
+func (p *Pull) RequestChanges(user string) *Pull {
+	p.Call(user, "POST", p.Path+"/reviews", map[string]any{"event": "REQUEST_CHANGES", "body": "Not yet"}, nil)
+	return p
+}
+
 // Merge merges the pull request, and deletes its branch. style is merge, squash, rebase, rebase-merge or fast-forward-only.
 func (p *Pull) Merge(user, style string) {
 	p.until(func() error {

@@ -113,6 +113,28 @@ var moves = []move{
 		r.Call("guest", "POST", "repos/"+r.Name+"/pulls", map[string]any{"title": "Fix", "head": "guest:fix", "base": "main"}, &created)
 		(&Pull{Repository: r, Path: fmt.Sprint("repos/", r.Name, "/pulls/", created.Number)}).Approve(reviewer).Merge(Admin, "squash")
 	}},
+	{"a request for changes, and then an approval", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Convinced", files()).RequestChanges(reviewer).Approve(reviewer).Merge(author, style)
+	}},
+	{"an open request for changes", "has requested changes", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Disputed", files()).RequestChanges(Admin).Approve(reviewer).Merge(author, style)
+	}},
+	{"a branch from an old commit", "in another place", func(r *Repository, author, reviewer, _ string, _ func() map[string]string) {
+		values := func(blocks ...string) map[string]string {
+			return map[string]string{"values.yaml": strings.Join(blocks, "")}
+		}
+		block := func(name, timeout, login string) string {
+			return name + ":\n  logLevel: info\n  timeout: " + timeout + "\n  currency: EUR\n  language: en\n  login: " + login +
+				"\n  retries: 3\n  cache: small\n  tax: 19\n"
+		}
+		r.Open(author, "Add staging", values(block("staging", "30", "on"))).Approve(reviewer).Merge(author, "squash")
+		old := r.Git(author, "rev-parse", "HEAD")
+		both := values(block("staging", "60", "on"), block("production", "30", "on"))
+		r.Open(author, "Add production", both).Approve(reviewer).Merge(author, "squash")
+		r.Git(author, "checkout", "--quiet", old)
+		r.Commit(author, "Turn the login off in staging", values(block("staging", "30", "off")))
+		r.propose("main", author, "Turn the login off in staging").Approve(reviewer).Merge(author, "squash")
+	}},
 	{"a review against commits that a force push removes", "force-pushed", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 		r.Push(author, "Hidden", files())
 		p := r.Open(author, "Harmless", files()).Approve(reviewer)
