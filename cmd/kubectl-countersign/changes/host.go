@@ -255,11 +255,11 @@ func (h *history) checkResult(ctx context.Context, c *change, r *pullRequest, ar
 	if !h.dir.isMergeResult(ctx, before, r.head, after) { // a merge queue pushes several results at once
 		before = c.id + "^"
 		after = c.id
+		if !h.dir.isMergeResult(ctx, before, r.head, after) {
+			return "its files differ from the result of merging its pull request"
+		}
 	}
-	switch {
-	case !h.dir.isMergeResult(ctx, before, r.head, after):
-		return "its files differ from the result of merging its pull request"
-	case !h.dir.makesShownChange(ctx, r.head, before, after):
+	if !h.dir.makesShownChange(ctx, r.head, before, after) {
 		return "another commit has changed a file of its pull request, so the reviewers saw the change in another place; " +
 			"update such a branch before its review"
 	}
