@@ -10,7 +10,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // check or missing Pods. Another person must review each use afterwards.
 type BreakGlass struct {
 	// groups lists the groups whose members may use break-glass, by the names that the
-	// API server uses. Authors of the revision cannot use it.
+	// API server uses. Authors of the revision cannot use it. If an author is unknown,
+	// two of these people have to request it.
 	// +required
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -34,6 +35,9 @@ type BreakGlassUse struct {
 	ID string `json:"id"`
 	// by is the user who used break-glass, as authenticated by the API server.
 	By string `json:"by"`
+	// secondBy is the second user who requested it, because an author was unknown. Unset if one person was enough.
+	// +optional
+	SecondBy string `json:"secondBy,omitempty"`
 	// ticket is the ticket of the emergency, for example INC-123.
 	Ticket string `json:"ticket"`
 	// reason is the reason that the user gave.
@@ -60,6 +64,9 @@ type PendingReview struct {
 	Started bool `json:"started,omitempty"`
 	// by is the user who used break-glass.
 	By string `json:"by"`
+	// secondBy is the second user who requested it, because an author was unknown. Unset if one person was enough.
+	// +optional
+	SecondBy string `json:"secondBy,omitempty"`
 	// ticket is the ticket of the emergency.
 	Ticket string `json:"ticket"`
 	// reason is the reason that the user gave.
@@ -72,6 +79,27 @@ type PendingReview struct {
 	// overdue is true once the deadline has passed without a review.
 	// +optional
 	Overdue bool `json:"overdue,omitempty"`
+}
+
+// Users returns the one or two users who used break-glass. They cannot review that use.
+//
+//guard:i6
+func (r PendingReview) Users() []string {
+	if r.SecondBy == "" {
+		return []string{r.By}
+	}
+	return []string{r.By, r.SecondBy}
+}
+
+// Requesters names the users who used break-glass, for messages.
+func (r PendingReview) Requesters() string { return JoinRequesters(r.By, r.SecondBy) }
+
+// JoinRequesters names the users of one use of break-glass, such as "erin and carol". second is empty if one person was enough.
+func JoinRequesters(first, second string) string {
+	if second == "" {
+		return first
+	}
+	return first + " and " + second
 }
 
 // Promotes reports whether the switch promotes a candidate. Rollbacks and repairs do

@@ -102,6 +102,13 @@ type ReleaseStatus struct {
 	// promotion.
 	// +optional
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
+	// rolledBackChanges remembers what the last three revisions that were rolled back had changed. If a
+	// candidate repeats one of these changes, the authors of that revision are its authors too.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	RolledBackChanges []RolledBackChange `json:"rolledBackChanges,omitempty"`
 	// arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
 	// arrived. Unset if they ran nothing, and after the first promotion.
 	// Internal: a later version can change this field.
@@ -263,12 +270,12 @@ type RevisionStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Services []RoutedService `json:"services,omitempty"`
-	// removedServices lists those of these Services that the approved spec does not name, because it has removed them,
-	// or because they are newer. They route to the active revision until somebody deletes them.
+	// removedServices lists those of these Services that the approved spec has removed.
+	// They route to the active revision until somebody deletes them.
 	// Internal: a later version can change this field.
 	// +optional
 	RemovedServices []string `json:"removedServices,omitempty"`
-	// portHashes has a hash of the approved ports of each of these Services. If somebody
+	// portHashes has a hash of the ports with which the operator routed each of these Services. If somebody
 	// deletes a Service and creates it again, the operator routes it only with the same
 	// ports.
 	// Internal: a later version can change this field.
@@ -449,6 +456,18 @@ type RolledBackStatus struct {
 	AskedBy string `json:"askedBy,omitempty"`
 }
 
+// RolledBackChange is what a revision changed, before somebody rolled it back.
+type RolledBackChange struct {
+	// revisionNumber is the number of the revision.
+	RevisionNumber int64 `json:"revisionNumber"`
+	// authors lists the authors of the revision.
+	// +optional
+	Authors []string `json:"authors,omitempty"`
+	// fields has a short hash of each field that the revision changed, together with its new value.
+	// +optional
+	Fields []string `json:"fields,omitempty"`
+}
+
 // Source is a version of the Deployment or CronJob in a workloadRef.
 type Source struct {
 	ConfigRef `json:",inline"`
@@ -550,11 +569,17 @@ type CandidateStatus struct {
 	RevisionNumber int64 `json:"revisionNumber"`
 	// observedGeneration is the generation of the spec that the digest covers.
 	ObservedGeneration int64 `json:"observedGeneration"`
-	// authors lists the users whose changes since the last promotion need approval. The
-	// people who wrote the code in the images are in contributors. A list of more than 64
-	// can lack names, so nobody can approve the candidate.
+	// authors lists the users who changed the candidate, or wrote something in it that the active
+	// revision lacks. The people who wrote the code in the images are in contributors. A list of more
+	// than 64 can lack names, so nobody can approve the candidate.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
+	// changedBy names one thing that each of the first 16 authors has changed, such as Deployment shop.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	ChangedBy map[string]string `json:"changedBy,omitempty"`
 	// contributors lists the authors that attestations have named since the last promotion. They
 	// cannot approve, even if somebody deletes the attestation. A list of more than 1000 can lack
 	// names, so nobody can approve the candidate.
@@ -632,7 +657,7 @@ type CandidateStatus struct {
 type UnknownAuthor struct {
 	// cause is Changed, NotCopied, Missing, Reverted, AdoptedChanged, TooManyAuthors or Program.
 	Cause UnknownAuthorCause `json:"cause"`
-	// kind is ConfigMap, Secret or Deployment. Unset for other changes.
+	// kind is the kind of the object, such as ConfigMap, Deployment or Service. Unset for other changes.
 	// +optional
 	Kind ConfigKind `json:"kind,omitempty"`
 	// name is the name of the object, or the username of the program.
@@ -645,12 +670,12 @@ type UnknownAuthorCause string
 
 // Values of UnknownAuthorCause.
 const (
-	// CauseChanged: the webhook did not record who changed the data of a ConfigMap or Secret, or the
-	// template of a Deployment.
+	// CauseChanged: the webhook did not record who changed the data of a ConfigMap or Secret, the
+	// template of a Deployment, or the ports of a Service.
 	CauseChanged UnknownAuthorCause = "Changed"
 	// CauseNotCopied: the Pods use a ConfigMap or Secret without a copy, so anybody can change it.
 	CauseNotCopied UnknownAuthorCause = "NotCopied"
-	// CauseMissing: an optional ConfigMap or Secret does not exist, and somebody may have deleted it.
+	// CauseMissing: somebody has deleted an optional ConfigMap or Secret of the active or the previous revision.
 	CauseMissing UnknownAuthorCause = "Missing"
 	// CauseReverted: somebody changed a ConfigMap or Secret of an earlier candidate back to the active data.
 	CauseReverted UnknownAuthorCause = "Reverted"

@@ -55,7 +55,7 @@ type ReleaseIndex struct {
 	// +mapType=atomic
 	// +kubebuilder:validation:MaxProperties=2048
 	Services map[string]string `json:"services,omitempty"`
-	// promoted maps the name of each Service that a promotion has routed to the name of its
+	// promoted maps the name of each Service that the operator has routed to the name of its
 	// Release. A new Service with such a name selects nothing until the operator routes it.
 	// +optional
 	// +mapType=atomic
@@ -68,6 +68,13 @@ type ReleaseIndex struct {
 	// +mapType=atomic
 	// +kubebuilder:validation:MaxProperties=2048
 	Left map[string]LeftRevision `json:"left,omitempty"`
+	// reviews maps the name of each deleted Release to its uses of break-glass that still need a review. A
+	// new Release with this name takes them over, also if the application has ended in between.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
+	Reviews map[string][]PendingReview `json:"reviews,omitempty"`
 	// resizers lists the programs that the ApprovalPolicies trust to resize Pods.
 	// +optional
 	// +listType=atomic
@@ -128,6 +135,21 @@ type LeftRevision struct {
 	// portHashes has a hash of the approved ports of each Service.
 	// +optional
 	PortHashes map[string]string `json:"portHashes,omitempty"`
+	// memory is what the Release knew about the revision. Unset if version 0.1.0 deleted the Release.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
+	Memory *LeftMemory `json:"memory,omitempty"`
+}
+
+// LeftMemory is the part of the status that a Release needs when it returns, to finish its observation and to roll back.
+type LeftMemory struct {
+	// active is status.active. Its field retired has the previous revision, which has no Pods while the Release is deleted.
+	Active ActiveStatus `json:"active"`
+	// rolledBackChanges is status.rolledBackChanges.
+	// +optional
+	RolledBackChanges []RolledBackChange `json:"rolledBackChanges,omitempty"`
 }
 
 // ReleaseIndexList is a list of ReleaseIndexes.

@@ -18,6 +18,9 @@ const (
 	ExcludeFromBackupLabel = "velero.io/exclude-from-backup"
 )
 
+// HasOwnStatus reports whether the operator has written a complete status for this Release. A status from a backup has another UID.
+func (r *Release) HasOwnStatus() bool { return r.Status.UID == string(r.UID) && r.Status.Phase != "" }
+
 // RestoreStatus is a revision from a backup that waits for a confirmation.
 type RestoreStatus struct {
 	// digest identifies the Deployment, its copies of ConfigMaps and Secrets, and the ports of the Services.

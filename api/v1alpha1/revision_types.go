@@ -19,6 +19,27 @@ func (s *ReleaseStatus) RollbackTarget() string {
 	return ""
 }
 
+// RedeployableRevision returns the revision that the operator would deploy again for a rollback, or nil. previous can be nil.
+//
+//guard:i1
+func (a *ActiveStatus) RedeployableRevision(previous *PreviousStatus) *RevisionStatus {
+	if previous == nil || previous.Failed {
+		return a.Retired
+	}
+	target := previous.RevisionStatus
+	target.Restart = nil // a restart belongs to the current Pods, not to the revision
+	return &target
+}
+
+// SpecIsPromoted reports whether a spec is that of the active revision, and whether the candidate has it too. A promotion has
+// then covered all that people wrote in the Release itself, so they are no authors of the candidate.
+//
+//guard:i6
+func SpecIsPromoted(specHash string, active *ActiveStatus, candidate *CandidateStatus) bool {
+	candidateHasOtherSpec := candidate != nil && candidate.SpecHash != specHash
+	return active != nil && active.HasSpecHash(specHash) && !candidateHasOtherSpec
+}
+
 // PromotedRevisions returns the revisions that have the traffic, or can get it without another approval. The active revision is first.
 func (s *ReleaseStatus) PromotedRevisions() (revisions []*RevisionStatus) {
 	if s.Active != nil {

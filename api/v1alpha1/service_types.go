@@ -91,8 +91,8 @@ func (a *ActiveStatus) Routes(service string) bool {
 	return a != nil && HasService(a.Services, service)
 }
 
-// PromotedPorts maps each Service that people approved with the active revision to the hash of its ports. A name stays
-// until a promotion removes it, also if somebody deletes the Service, or creates it again with other ports.
+// PromotedPorts maps each Service that people approved with the active revision, or that has joined it since, to the hash of its
+// ports. A name stays until a promotion removes it, also if somebody deletes the Service, or creates it again with other ports.
 func (a *ActiveStatus) PromotedPorts() map[string]string {
 	if a == nil {
 		return nil

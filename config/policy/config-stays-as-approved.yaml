@@ -12,9 +12,9 @@
 #
 # The same holds for the ControllerRevisions that store the revisions. Their names have .countersign-revision.
 #
-# The webhook records who changes other ConfigMaps and Secrets, with one signed entry for each change.
-# Everybody who can connect to it can get such entries. So people can add only one entry, which has to
-# have their own name.
+# The webhook records who changes other ConfigMaps and Secrets, and the ports of Services, with one signed
+# entry for each change. Everybody who can connect to it can get such entries. So people can add only one
+# entry, which has to have their own name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -29,6 +29,11 @@ spec:
       operations: [CREATE, UPDATE, DELETE]
       resources: [configmaps, secrets]
       scope: Namespaced
+    - apiGroups: [""]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [services, services/status]
+      scope: Namespaced
     - apiGroups: [apps]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE, DELETE]
@@ -36,8 +41,11 @@ spec:
       scope: Namespaced
   matchConditions:
   # A DaemonSet copies its labels to its own ControllerRevisions, so only the name counts for these.
+  # Of a Service, this policy guards only the receipts.
   - name: is-guarded
     expression: >-
+      request.resource.resource == 'services' ? object.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('') !=
+      (oldObject == null ? '' : oldObject.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')) :
       request.resource.resource == 'controllerrevisions' ? [object, oldObject].exists(o, o != null &&
       (o.metadata.?name.orValue('') + o.metadata.?generateName.orValue('')).contains('.countersign-revision')) :
       request.operation == 'CREATE' && (object.metadata.?name.orValue('') + object.metadata.?generateName.orValue('')).contains('.countersign-copy') ||
@@ -118,7 +126,7 @@ spec:
       'receipts.countersign.dev/config-authors from your manifest'
   - expression: >-
       !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels) ||
-      request.userInfo.username == variables.operator ||
+      request.userInfo.username == variables.operator || request.resource.resource == 'services' ||
       variables.controllers.exists(c, c == request.userInfo.username) || variables.harmless
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' + variables.name + ', a copy that ' +

@@ -18,9 +18,11 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -123,6 +125,17 @@ func (r *rig) author(signer *receipt.Signer, name string) {
 		r.must(err)
 		return map[string]string{v1alpha1.AuthorsAnnotation: list, v1alpha1.AuthorsReceiptAnnotation: receipt.FormatAuthorsReceipt(envelope)}
 	})
+
+	// The same person has created the Service.
+	svc := &corev1.Service{}
+	r.must(r.Client.Get(r.Context(), shop, svc))
+	ports, err := signer.AddConfigAuthors(r.Context(), "", name, receipt.ConfigAuthors{
+		Cluster: "c1", Namespace: "prod", Kind: servicespec.Kind, Name: "shop",
+		Change: configcopy.Change{Hash: servicespec.ManifestHash(svc), Authors: []string{name}},
+	})
+	r.must(err)
+	metav1.SetMetaDataAnnotation(&svc.ObjectMeta, v1alpha1.ConfigAuthorsAnnotation, ports)
+	r.must(r.Client.Update(r.Context(), svc))
 }
 
 func (r *rig) approve(signer *receipt.Signer, user string) {

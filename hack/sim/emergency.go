@@ -5,6 +5,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 )
@@ -52,14 +53,17 @@ func (s *sim) review(u user) {
 
 // breakGlassAtEnd promotes a revision without votes, also one with steps or a late start. Then somebody reviews that.
 func (s *sim) breakGlassAtEnd() {
-	if c := s.release().Status.Candidate; c != nil && c.UnknownAuthor != nil {
-		s.promoteHealthy() // the next candidate would inherit that author, and the webhook would refuse break-glass
-	}
-	image, key := s.newImage(good), v1alpha1.BreakGlassPrefix+"slot-of-"+olga.name
+	image := s.newImage(good)
 	s.apply(image, 0)
 	s.rest("before an emergency")
+	requesters := []user{olga}
+	if c := s.release().Status.Candidate; c != nil && (c.UnknownAuthor != nil || slices.Contains(c.Authors, argocd.name)) {
+		requesters = append(requesters, oscar)
+	}
 	value := onOffer(s.release()) + ";INC-1;the shop is down"
-	s.must(s.edit(olga, func(r *v1alpha1.Release) { annotate(r, key, value) }))
+	for _, u := range requesters {
+		s.must(s.edit(u, func(r *v1alpha1.Release) { annotate(r, v1alpha1.BreakGlassPrefix+"slot-of-"+u.name, value) }))
+	}
 	s.expect("a promotion by break-glass", func(*v1alpha1.ReleaseStatus) bool { return s.serves(image) })
 	s.review(bob)
 	s.expect("the review of an emergency", func(st *v1alpha1.ReleaseStatus) bool { return len(st.Reviews) == 0 })

@@ -72,6 +72,10 @@ func (o *oracle) byBreakGlass(actor string, sw *v1alpha1.SwitchStatus, now *v1al
 		o.sim.violate("I8", "epoch %d is a break-glass promotion without a user", sw.Epoch)
 	}
 	c.by = sw.BreakGlass.By
+	c.secondBy = sw.BreakGlass.SecondBy
+	if c.secondBy != "" {
+		o.sim.seen.add("promotions by two people on call")
+	}
 	if why := o.ask(c, o.policiesSeen(actor)).breakGlassRefused(c.by, c.breakGlassRequests); why != "" {
 		o.sim.violate("I1", "epoch %d is committed by break-glass of %s, but %s", c.epoch, c.by, why)
 	}
@@ -90,6 +94,19 @@ func (o *oracle) byBreakGlass(actor string, sw *v1alpha1.SwitchStatus, now *v1al
 
 // breakGlassRefused returns why a break-glass request is not allowed, or an empty string.
 func (q question) breakGlassRefused(by string, breakGlassRequests map[string]ballot) string {
+	if why := q.requestRefused(by, breakGlassRequests); why != "" || q.suspicious() == 0 {
+		return why
+	}
+	for _, second := range breakGlassRequests {
+		if q.person(second.user) != q.person(by) && q.requestRefused(second.user, breakGlassRequests) == "" {
+			return ""
+		}
+	}
+	return "an author is unknown, and no second person requests it"
+}
+
+// requestRefused returns why the request of one user does not count, or an empty string.
+func (q question) requestRefused(by string, breakGlassRequests map[string]ballot) string {
 	said := false
 	for _, g := range breakGlassRequests {
 		said = said || g.user == by && g.digest == q.digest && q.at.Before(g.at.Add(time.Hour))
@@ -99,10 +116,8 @@ func (q question) breakGlassRefused(by string, breakGlassRequests map[string]bal
 		return "no policy with rules applies"
 	case !said:
 		return "the request is missing or expired"
-	case len(q.authors) == 0 || q.isAuthor(by):
+	case q.authors == nil || q.isAuthor(by):
 		return "the user is an author, or the authors are unknown"
-	case q.unknownAuthor:
-		return "the author of the configuration is unknown"
 	case q.veto() != "":
 		return q.veto()
 	}
@@ -132,7 +147,10 @@ func (o *oracle) reviewed(actor string, was, now *v1alpha1.ReleaseStatus) {
 			continue
 		}
 		q := question{policies: o.policiesSeen(actor), authors: c.authors}
-		if !slices.ContainsFunc(q.reviewers(o.reviews, pending.ID), func(u string) bool { return q.person(u) != q.person(c.by) && !q.isAuthor(u) }) {
+		isUninvolved := func(u string) bool {
+			return q.person(u) != q.person(c.by) && q.person(u) != q.person(c.secondBy) && !q.isAuthor(u)
+		}
+		if !slices.ContainsFunc(q.reviewers(o.reviews, pending.ID), isUninvolved) {
 			o.violateIfKnown("I1", "the break-glass promotion of epoch %d counts as reviewed, but no allowed person reviewed it", c.epoch)
 		}
 		o.sim.seen.add("reviews")

@@ -235,7 +235,7 @@ func (o *oracle) happened(c *commitment, was *v1alpha1.ReleaseStatus, at time.Ti
 			maps.DeleteFunc(o.passed, func(check string, _ int32) bool { return strings.HasPrefix(check, c.active+"/") })
 		}
 	case v1alpha1.SwitchRestore:
-		o.promoted[c.to.Digest], o.left = c, nil
+		o.hasReturned(c)
 		o.sim.seen.add("returns")
 	case v1alpha1.SwitchEndOverlap:
 		o.sim.seen.add("overlaps")

@@ -73,6 +73,8 @@ type oracle struct {
 	lostAt int64
 	// left is the promotion of the revision that a deleted Release has left protected, or nil.
 	left *commitment
+	// leftPrevious is the promotion of its previous revision, or nil. A Release that returns can roll back to it.
+	leftPrevious *commitment
 	// outdated is true if the operator did not know the newest annotations when it decided on the
 	// status that is checked.
 	outdated bool
@@ -137,8 +139,8 @@ type commitment struct {
 	votes              map[string]ballot
 	authors            map[string]bool
 	breakGlassRequests map[string]ballot
-	// by is the user who requested break-glass, or empty.
-	by string
+	// by is the user who requested break-glass, or empty. secondBy also did, if an author was unknown.
+	by, secondBy string
 	// config is the configuration of the revision.
 	config   map[string]string
 	at       time.Time
@@ -261,26 +263,25 @@ func (o *oracle) edited(actor string, before, after *v1alpha1.Release) {
 	if contentOf(before.Spec) == contentOf(after.Spec) {
 		return
 	}
-	if o.nothingPending(before) {
+	if o.specIsPromoted(before) {
 		o.authors, o.inherited = map[string]bool{}, map[string]bool{}
 	}
 	o.authors[actor] = true
 }
 
-// writers returns all authors of the spec.
+// writers returns all authors of the spec. A promotion ends the authorship of what it covered, so the active spec has no authors.
 func (o *oracle) writers() map[string]bool {
+	if rel := o.sim.release(); rel != nil && o.specIsPromoted(rel) {
+		return map[string]bool{}
+	}
 	all := maps.Clone(o.authors)
 	maps.Copy(all, o.inherited)
 	return all
 }
 
-// nothingPending reports whether the spec is the promoted one, and the operator has seen it.
-func (o *oracle) nothingPending(rel *v1alpha1.Release) bool {
-	st := rel.Status
-	if st.Candidate != nil || st.Active == nil || st.ObservedGeneration != rel.Generation {
-		return false
-	}
-	c := o.promoted[st.Active.Digest]
+// specIsPromoted reports whether the spec is that of the active revision.
+func (o *oracle) specIsPromoted(rel *v1alpha1.Release) bool {
+	c := o.promoted[activeIn(rel)]
 	return c != nil && o.offered[c.to.Digest].content == contentOf(rel.Spec)
 }
 

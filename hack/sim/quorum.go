@@ -41,7 +41,7 @@ func (q question) unmet() string {
 	if len(q.demanding()) == 0 {
 		return "no policy with rules applies"
 	}
-	if len(q.authors) == 0 {
+	if q.authors == nil {
 		return "the authors are unknown"
 	}
 	if veto := q.veto(); veto != "" {

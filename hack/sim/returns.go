@@ -101,6 +101,7 @@ func (o *oracle) deleted(rel *v1alpha1.Release) {
 		o.left = nil
 	} else if c := o.promoted[activeIn(rel)]; c != nil {
 		o.left = c
+		o.leftPrevious = o.promoted[o.free]
 	}
 }
 
@@ -124,4 +125,15 @@ func (o *oracle) returns(sw *v1alpha1.SwitchStatus) {
 	}
 	same := o.everOffered[o.left.to.Digest]
 	o.offered[sw.To.Digest], o.everOffered[sw.To.Digest] = same, same
+}
+
+// hasReturned makes the revisions of the deleted Release the active and the previous revision of the new one.
+func (o *oracle) hasReturned(c *commitment) {
+	o.promoted[c.to.Digest] = c
+	o.left = nil
+	if previous := o.leftPrevious; previous != nil {
+		o.free = previous.to.Digest
+		o.promoted[o.free] = previous
+		o.offered[o.free] = o.everOffered[o.free]
+	}
 }

@@ -77,7 +77,8 @@ spec:
                   groups:
                     description: |-
                       groups lists the groups whose members may use break-glass, by the names that the
-                      API server uses. Authors of the revision cannot use it.
+                      API server uses. Authors of the revision cannot use it. If an author is unknown,
+                      two of these people have to request it.
                     items:
                       maxLength: 253
                       minLength: 1

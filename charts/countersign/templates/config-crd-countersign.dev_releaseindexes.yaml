@@ -60,6 +60,11 @@ spec:
                   description: digest is the digest that the revision had in that
                     Release.
                   type: string
+                memory:
+                  description: memory is what the Release knew about the revision.
+                    Unset if version 0.1.0 deleted the Release.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
                 portHashes:
                   additionalProperties:
                     type: string
@@ -109,7 +114,7 @@ spec:
             additionalProperties:
               type: string
             description: |-
-              promoted maps the name of each Service that a promotion has routed to the name of its
+              promoted maps the name of each Service that the operator has routed to the name of its
               Release. A new Service with such a name selects nothing until the operator routes it.
             maxProperties: 2048
             type: object
@@ -210,6 +215,12 @@ spec:
             maxItems: 2048
             type: array
             x-kubernetes-list-type: atomic
+          reviews:
+            description: |-
+              reviews maps the name of each deleted Release to its uses of break-glass that still need a review. A
+              new Release with this name takes them over, also if the application has ended in between.
+            type: object
+            x-kubernetes-preserve-unknown-fields: true
           serviceNetworks:
             description: |-
               serviceNetworks lists the address ranges of cluster IPs, from the ServiceCIDRs of the

@@ -96,10 +96,6 @@ spec:
     expression: >-
       [object, oldObject].map(o, o == null || variables.isOperator ? [] : o.spec.?ports.orValue([]).map(p,
       [dyn(p.?name.orValue('')), dyn(p.port), dyn(p.targetPort), dyn(p.protocol), dyn(p.?appProtocol.orValue(''))]))
-  # Who changed the ports of the manifest, in the new and the old Service. ConfigMaps have the same rule.
-  - name: receipts
-    expression: >-
-      [object, oldObject].map(o, o == null ? '' : o.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue(''))
   # The approximate size of the Service in etcd, in bytes, when people change it. The API server computes all
   # messages for each request, so this is 0 for a switch.
   - name: size
@@ -138,13 +134,6 @@ spec:
     messageExpression: >-
       'You cannot give Service ' + variables.name + ' an externalName, because Release ' + variables.release +
       ' decides where its traffic goes: create another Service'
-  - expression: >-
-      request.operation != 'UPDATE' || !variables.owned || variables.receipts[0] in ['', string(variables.receipts[1])] ||
-      variables.receipts[0].startsWith('v1 ' + request.userInfo.username + ' ') &&
-      variables.receipts[1].startsWith(variables.receipts[0].contains(',') ? variables.receipts[0].substring(variables.receipts[0].indexOf(',') + 1) : '')
-    messageExpression: >-
-      'You cannot write who changed the ports of Service ' + variables.name + ': remove the annotation ' +
-      'receipts.countersign.dev/config-authors from your manifest'
   - expression: >-
       request.operation != 'UPDATE' || variables.isOperator || (variables.newEpoch == variables.oldEpoch &&
       (request.?subResource.orValue('') == '' ||
@@ -204,7 +193,7 @@ spec:
       authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).name(variables.release).check('delete').allowed()
     messageExpression: >-
       'You cannot delete Service ' + variables.name + ', because it receives the traffic of Release ' + variables.release +
-      ': remove it from spec.services and get that approved first, or ask for ClusterRole release-owner to uninstall'
+      ': get a version approved that lacks it in spec.services, or ask for ClusterRole release-owner to uninstall'
   - expression: >-
       variables.size <= 65536 || variables.size <= bytes('%s'.format([dyn(oldObject)])).size()
     messageExpression: >-

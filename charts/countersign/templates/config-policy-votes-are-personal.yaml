@@ -156,11 +156,16 @@ spec:
     expression: >-
       variables.oldAuthorsText.matches(variables.authorsPattern)
       ? variables.oldAuthorsText.substring(2, variables.oldAuthorsText.size() - 2).split('","') : []
+  # True if the candidate differs from the active revision only by other objects than the Release.
+  - name: candidateHasActiveSpec
+    expression: >-
+      variables.status.?candidate.?specHash.hasValue() &&
+      variables.status.?candidate.?specHash == variables.status.?active.?specHash
   # True if the operator has seen the old spec and has promoted all of it.
   - name: nothingPending
     expression: >-
       has(variables.status.active) &&
-      !has(variables.status.candidate) && has(variables.status.observedGeneration) &&
+      (!has(variables.status.candidate) || variables.candidateHasActiveSpec) && has(variables.status.observedGeneration) &&
       variables.status.observedGeneration == oldObject.metadata.generation
   # The user confirms a restore, or creates the Release from a backup. The webhook then signs the authors
   # in the backup again. It also refuses programs that no ApprovalPolicy names.
@@ -226,10 +231,10 @@ spec:
     messageExpression: >-
       'You cannot vote on Release ' + variables.name + ', because no ApprovalPolicy covers namespace ' + request.namespace +
       ': ask the platform team for one'
-  # Authors in the annotation, and authors of rolled-back revisions, whom only the status lists.
+  # The annotation has the authors of the spec. Only the status lists those of other objects and of rolled-back revisions.
   - expression: >-
       !variables.votes.exists(v, v in variables.newAnnotations && !variables.newAnnotations[v].startsWith('reject:')) ||
-      !(variables.oldAuthorsText.contains('"' + variables.user + '"') ||
+      !(!variables.candidateHasActiveSpec && variables.oldAuthorsText.contains('"' + variables.user + '"') ||
       variables.status.?candidate.?authors.orValue([]).exists(a, a == variables.user))
     messageExpression: >-
       'You changed Release ' + variables.name + ', so you cannot approve it (signed in as ' + variables.user + ')'

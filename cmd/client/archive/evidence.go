@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
@@ -77,7 +78,7 @@ func checkShape(r *record.Record) error {
 	switch kind {
 	case record.TypeStart:
 		kind = record.TypeSwitch
-	case record.TypeRotation, record.TypeServiceLoss:
+	case record.TypeRotation, record.TypeServiceJoin, record.TypeServiceLoss:
 		kind = record.TypeVeto
 	}
 	hasFieldOf := map[record.Type]bool{
@@ -173,19 +174,30 @@ func (rc *recordChecker) checkApprovers(s *record.Switch, accounts accountLinks,
 	return nil
 }
 
-// checkBreakGlass verifies the receipt of the break-glass request in the evidence of a switch.
+// checkBreakGlass verifies the receipts of the one or two break-glass requests in the evidence of a switch.
 func (rc *recordChecker) checkBreakGlass(s *record.Switch, accounts accountLinks, authors map[string]bool) error {
-	request := s.Evidence.BreakGlass
-	signed, err := rc.checkReceipt(receipt.BreakGlass, request.Receipt, request.User, request.Time, s.StartTime)
-	switch {
-	case err != nil:
-		return err
-	case rc.BreakGlassID != receipt.BreakGlassID(request.Receipt):
+	use := s.Evidence.BreakGlass
+	for _, request := range use.Requests() {
+		signed, err := rc.checkReceipt(receipt.BreakGlass, request.Receipt, request.User, request.Time, s.StartTime)
+		switch {
+		case err != nil:
+			return err
+		case signed.Ticket != request.Ticket || signed.Reason != request.Reason:
+			return errors.New("the receipt of the break-glass request has another ticket or reason")
+		case authors[accounts.personOf(request.User)]:
+			return fmt.Errorf("%s used break-glass, and is an author", request.User)
+		}
+	}
+
+	id := receipt.BreakGlassID(use.Receipt)
+	if second := use.Second; second != nil {
+		if accounts.personOf(second.User) == accounts.personOf(use.User) {
+			return fmt.Errorf("both break-glass requests are from %s", use.User)
+		}
+		id = approval.PairID(id, receipt.BreakGlassID(second.Receipt))
+	}
+	if rc.BreakGlassID != id {
 		return errors.New("the receipt of the break-glass request has another ID")
-	case signed.Ticket != request.Ticket || signed.Reason != request.Reason:
-		return errors.New("the receipt of the break-glass request has another ticket or reason")
-	case authors[accounts.personOf(request.User)]:
-		return fmt.Errorf("%s used break-glass, and is an author", request.User)
 	}
 	return nil
 }

@@ -118,7 +118,7 @@ func (h *history) followRecord(r *record.Record) error {
 		if e := r.Switch.Evidence; e != nil {
 			commitsErr = h.followCommits(r)
 			if e.BreakGlass != nil {
-				h.excludedReviewers[r.BreakGlassID] = append([]string{e.BreakGlass.User}, e.Authors...)
+				h.excludedReviewers[r.BreakGlassID] = append(e.BreakGlass.Users(), e.Authors...)
 			}
 		}
 		if r.Type == record.TypeSwitch {

@@ -233,14 +233,16 @@ func (d *document) describeEvidence(e *record.Evidence) {
 	d.addResults("Checks", e.Checks)
 	d.addResults("Steps", e.Steps)
 	d.addTable("Approvals", []string{"APPROVER", "TIME", "RULE"}, seatRows(e.Seats))
-	if g := e.BreakGlass; g != nil {
-		d.addFacts("Break-glass",
-			"User", g.User,
-			"Time", formatTime(g.Time),
-			"Ticket", g.Ticket,
-			"Reason", g.Reason,
-			"Review due", formatTime(g.DueTime),
-		)
+	if e.BreakGlass != nil {
+		for _, request := range e.BreakGlass.Requests() {
+			d.addFacts("Break-glass",
+				"User", request.User,
+				"Time", formatTime(request.Time),
+				"Ticket", request.Ticket,
+				"Reason", request.Reason,
+				"Review due", formatTime(e.BreakGlass.DueTime),
+			)
+		}
 	}
 	d.addKeys(e.Keys)
 	for _, policy := range e.PolicyContents {

@@ -207,7 +207,7 @@ func (l *Links) Complete(row *Row) {
 		return
 	}
 	// In the row of an undo, By is the person who asked for the undo, and that person may be the reviewer.
-	reviewerUsedBreakGlass := found.user == row.By && !row.Undo
+	reviewerUsedBreakGlass := slices.Contains(strings.Split(row.By, ", "), found.user) && !row.Undo
 	reviewerIsAuthor := slices.Contains(row.Authors, found.user)
 	if !reviewerUsedBreakGlass && !reviewerIsAuthor {
 		row.Reviewer = found.user

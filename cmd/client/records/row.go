@@ -168,7 +168,9 @@ func (row *Row) describeChanges(e *record.Evidence) {
 		}
 	}
 	if e.BreakGlass != nil {
-		row.Tickets = append(row.Tickets, e.BreakGlass.Ticket)
+		for _, request := range e.BreakGlass.Requests() {
+			row.Tickets = append(row.Tickets, request.Ticket)
+		}
 	}
 	slices.Sort(row.Tickets)
 	row.Tickets = slices.Compact(row.Tickets)
@@ -189,7 +191,7 @@ func (row *Row) describeApproval(e *record.Evidence) {
 
 	if request := e.BreakGlass; request != nil {
 		row.Emergency = true
-		row.By = request.User
+		row.By = strings.Join(request.Users(), ", ")
 		row.Message = request.Reason
 		row.DueTime = request.DueTime
 	} else if !lastVote.IsZero() && !e.GateTime.IsZero() {

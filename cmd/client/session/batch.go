@@ -262,7 +262,11 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
 	slot := SlotOf(&w.Release, user, receipt.BreakGlass)
 	request := map[string]any{v1alpha1.BreakGlassPrefix + slot: it.Digest + ";" + b.Comment}
-	effect := strings.Join(append(w.Ahead(), "Another person has to review this use of break-glass"), ". ")
+	effects := w.Ahead()
+	if w.BreakGlassNeedsTwoPeople() {
+		effects = append(effects, "An author is unknown, so two people have to request break-glass")
+	}
+	effect := strings.Join(append(effects, "Another person has to review this use of break-glass"), ". ")
 	doneMessage := user + " uses break-glass for candidate " + view.Style{}.Digest(it.Digest)
 	it.markReady(effect, doneMessage, func(ctx context.Context) error {
 		return it.session.Annotate(ctx, it.Release, request)

@@ -56,7 +56,8 @@ func Details(e v1alpha1.HistoryEntry) string {
 	switch {
 	case e.BreakGlass != nil:
 		review := cmp.Or(formatUnlessEmpty(e.BreakGlass.ReviewedBy, "reviewed by %s"), "not reviewed yet")
-		return fmt.Sprintf("break-glass by %s (%q: %q), %s", e.BreakGlass.By, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
+		by := v1alpha1.JoinRequesters(e.BreakGlass.By, e.BreakGlass.SecondBy)
+		return fmt.Sprintf("break-glass by %s (%q: %q), %s", by, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
 	case e.Reason == v1alpha1.SwitchUndo:
 		return "rollback undone by " + e.AskedBy
 	case e.Reason == v1alpha1.SwitchRestore && e.AskedBy != "":

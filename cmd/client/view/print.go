@@ -37,6 +37,7 @@ func (r Report) Text(style Style) string {
 	printList(p, "Missing approvals", r.Missing, func(m Missing) []cell {
 		return newRow(m.Rule, cell{fmt.Sprintf("%d more", m.Count), doubtful}, m.People())
 	})
+	p.printExclusions(r.Excluded)
 	if r.You != nil {
 		p.printParts([]Part{r.You.asPart()})
 	}
@@ -129,6 +130,17 @@ func (p *page) printVotes(votes []Vote, approvals string) {
 	p.printTable(rows)
 	if len(rows) == 0 {
 		p.printLine(plainCell("  No votes yet."))
+	}
+}
+
+// maxExclusions is how many authors the report lists. A candidate can have the commits of a thousand people.
+const maxExclusions = 16
+
+func (p *page) printExclusions(all []approval.Exclusion) {
+	shown := all[:min(len(all), maxExclusions)]
+	printList(p, "Cannot approve", shown, func(e approval.Exclusion) []cell { return newRow(e.User, e.Why) })
+	if len(all) > len(shown) {
+		p.printLine(plainCell("  and %d more", len(all)-len(shown)))
 	}
 }
 

@@ -48,6 +48,8 @@ type Report struct {
 	// Observed is when the checks after the switch ended, or empty if they still run.
 	Observed string `json:"observed,omitempty"`
 	Votes    []Vote `json:"votes,omitempty"`
+	// Excluded are the people who cannot approve the candidate.
+	Excluded []approval.Exclusion `json:"excluded,omitempty"`
 	// Missing, You and Policies need the Person and the policies of the World.
 	Missing  []Missing       `json:"missing,omitempty"`
 	You      *You            `json:"you,omitempty"`
@@ -162,6 +164,9 @@ func ReportOf(w *World) Report {
 	for _, vote := range status.Votes {
 		r.Votes = append(r.Votes, Vote{vote, rel.Annotations[v1alpha1.CommentPrefix+vote.Slot]})
 	}
+	if candidate := status.Candidate; candidate != nil && candidate.Halted == nil {
+		r.Excluded = approval.Exclusions(w.People, candidate)
+	}
 
 	if w.Person == nil {
 		r.Provenance = keepLatestCommits(rel, r.Provenance)
@@ -187,6 +192,9 @@ func (w *World) explainVotes(r *Report) {
 			"and the namespace had the label %s", what, r.Namespace, v1alpha1.GovernedLabel))
 	}
 	r.Notes = append(r.Notes, rotationNotes(candidate.Config)...)
+	if len(candidate.Authors) > 1 && candidate.Halted == nil && w.status().Active != nil {
+		r.Notes = append(r.Notes, "If too few people are left to approve, "+approval.HowToResetAuthors)
+	}
 	if candidate.Halted != nil || w.PoliciesHidden {
 		return
 	}
@@ -391,7 +399,7 @@ func (w *World) rollbackNotes() (notes []string) {
 func Review(r v1alpha1.PendingReview) string {
 	return fmt.Sprintf("%s used break-glass for %s (%q: %q). "+
 		"The review of this use (ID %s) is due at %s. The next release waits for that review.",
-		r.By, Style{}.Digest(r.Digest), r.Ticket, r.Reason, r.ID, formatTime(r.DueTime.Time))
+		r.Requesters(), Style{}.Digest(r.Digest), r.Ticket, r.Reason, r.ID, formatTime(r.DueTime.Time))
 }
 
 // describeColors lists the active revision, the previous revision and the candidate, as far as they exist.

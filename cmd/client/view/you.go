@@ -149,8 +149,14 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 func (w *World) approvalSubject() approval.Subject {
 	subject := approval.SubjectOf(w.status(), w.status().Candidate)
 	subject.People = w.People
-	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha1.ReasonAuthorsUnknown)
+	// The condition has the same reason if the list is complete, but a policy refuses an unknown author.
+	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha1.ReasonAuthorsUnknown) || approval.WhyTwoPeople(subject) != ""
 	return subject
+}
+
+// BreakGlassNeedsTwoPeople reports whether the candidate has an unknown author, so that one break-glass request is not enough.
+func (w *World) BreakGlassNeedsTwoPeople() bool {
+	return w.status().Candidate != nil && approval.WhyTwoPeople(w.approvalSubject()) != ""
 }
 
 // describeEffect says what would follow an approval of the user. The verdict already counts that approval.
@@ -195,9 +201,9 @@ func (w *World) confirmableReviews(policies []approval.Policy) []v1alpha1.Pendin
 	person := w.Person
 	return slices.DeleteFunc(slices.Clone(w.status().Reviews), func(review v1alpha1.PendingReview) bool {
 		subject := approval.Subject{Authors: review.Authors, People: w.People}
-		mayReview, _ := approval.MayReview(policies, subject, review.By, person.User, person.Groups, person.Permitted...)
+		mayReview, _ := approval.MayReview(policies, subject, review.Users(), person.User, person.Groups, person.Permitted...)
 		if w.PoliciesHidden {
-			mayReview = review.By != person.User && !slices.Contains(review.Authors, person.User)
+			mayReview = !slices.Contains(append(review.Users(), review.Authors...), person.User)
 		}
 		return !mayReview || person.ReadOnly || person.LoginProblem(w.Logins, w.People) != ""
 	})

@@ -68,7 +68,7 @@ func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *vi
 		return err
 	}
 	p.printLine("%s reviewed the break-glass for %s by %s (%s: %s).",
-		person.User, p.outputStyle().Digest(r.Digest), r.By, r.Ticket, r.Reason)
+		person.User, p.outputStyle().Digest(r.Digest), r.Requesters(), r.Ticket, r.Reason)
 	return nil
 }
 
@@ -80,7 +80,7 @@ func selectPendingReview(rel *v1alpha1.Release, user, id string) (v1alpha1.Pendi
 			rel.Name, user, view.CommandLine(rel, "status"))
 	}
 	for _, r := range pending {
-		if r.By != user && !slices.Contains(r.Authors, user) {
+		if !slices.Contains(append(r.Users(), r.Authors...), user) {
 			return r, nil
 		}
 	}

@@ -29,6 +29,9 @@ colors:
   role: candidate
   services:
   - shop-preview
+excluded:
+- user: dev@example.com
+  why: changed the candidate
 name: shop
 namespace: shop
 next:

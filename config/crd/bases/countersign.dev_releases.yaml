@@ -1817,7 +1817,7 @@ spec:
                     type: integer
                   portHashes:
                     description: |-
-                      portHashes has a hash of the approved ports of each of these Services. If somebody
+                      portHashes has a hash of the ports with which the operator routed each of these Services. If somebody
                       deletes a Service and creates it again, the operator routes it only with the same
                       ports.
                       Internal: a later version can change this field.
@@ -1836,8 +1836,8 @@ spec:
                     type: integer
                   removedServices:
                     description: |-
-                      removedServices lists those of these Services that the approved spec does not name, because it has removed them,
-                      or because they are newer. They route to the active revision until somebody deletes them.
+                      removedServices lists those of these Services that the approved spec has removed.
+                      They route to the active revision until somebody deletes them.
                       Internal: a later version can change this field.
                     items:
                       type: string
@@ -2023,12 +2023,17 @@ spec:
                     type: integer
                   authors:
                     description: |-
-                      authors lists the users whose changes since the last promotion need approval. The
-                      people who wrote the code in the images are in contributors. A list of more than 64
-                      can lack names, so nobody can approve the candidate.
+                      authors lists the users who changed the candidate, or wrote something in it that the active
+                      revision lacks. The people who wrote the code in the images are in contributors. A list of more
+                      than 64 can lack names, so nobody can approve the candidate.
                     items:
                       type: string
                     type: array
+                  changedBy:
+                    description: |-
+                      changedBy names one thing that each of the first 16 authors has changed, such as Deployment shop.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   codeReviews:
                     description: |-
                       codeReviews says which rules the code reviews meet, or why the candidate needs votes. Unset if
@@ -2384,6 +2389,11 @@ spec:
                           description: reviewedBy is the user who reviewed the use
                             afterwards. Unset until the review.
                           type: string
+                        secondBy:
+                          description: secondBy is the second user who requested it,
+                            because an author was unknown. Unset if one person was
+                            enough.
+                          type: string
                         ticket:
                           description: ticket is the ticket of the emergency, for
                             example INC-123.
@@ -2609,7 +2619,7 @@ spec:
                     type: integer
                   portHashes:
                     description: |-
-                      portHashes has a hash of the approved ports of each of these Services. If somebody
+                      portHashes has a hash of the ports with which the operator routed each of these Services. If somebody
                       deletes a Service and creates it again, the operator routes it only with the same
                       ports.
                       Internal: a later version can change this field.
@@ -2628,8 +2638,8 @@ spec:
                     type: integer
                   removedServices:
                     description: |-
-                      removedServices lists those of these Services that the approved spec does not name, because it has removed them,
-                      or because they are newer. They route to the active revision until somebody deletes them.
+                      removedServices lists those of these Services that the approved spec has removed.
+                      They route to the active revision until somebody deletes them.
                       Internal: a later version can change this field.
                     items:
                       type: string
@@ -2792,6 +2802,10 @@ spec:
                     reason:
                       description: reason is the reason that the user gave.
                       type: string
+                    secondBy:
+                      description: secondBy is the second user who requested it, because
+                        an author was unknown. Unset if one person was enough.
+                      type: string
                     started:
                       description: |-
                         started is true if the use started steps or Pods, or if a canceled switch may have moved traffic.
@@ -2899,7 +2913,7 @@ spec:
                     type: integer
                   portHashes:
                     description: |-
-                      portHashes has a hash of the approved ports of each of these Services. If somebody
+                      portHashes has a hash of the ports with which the operator routed each of these Services. If somebody
                       deletes a Service and creates it again, the operator routes it only with the same
                       ports.
                       Internal: a later version can change this field.
@@ -2918,8 +2932,8 @@ spec:
                     type: integer
                   removedServices:
                     description: |-
-                      removedServices lists those of these Services that the approved spec does not name, because it has removed them,
-                      or because they are newer. They route to the active revision until somebody deletes them.
+                      removedServices lists those of these Services that the approved spec has removed.
+                      They route to the active revision until somebody deletes them.
                       Internal: a later version can change this field.
                     items:
                       type: string
@@ -3012,6 +3026,12 @@ spec:
                     format: date-time
                     type: string
                 type: object
+              rolledBackChanges:
+                description: |-
+                  rolledBackChanges remembers what the last three revisions that were rolled back had changed. If a
+                  candidate repeats one of these changes, the authors of that revision are its authors too.
+                  Internal: a later version can change this field.
+                x-kubernetes-preserve-unknown-fields: true
               selector:
                 description: selector selects the Pods of the active color, for the
                   scale subresource.
@@ -3128,6 +3148,10 @@ spec:
                       reviewedBy:
                         description: reviewedBy is the user who reviewed the use afterwards.
                           Unset until the review.
+                        type: string
+                      secondBy:
+                        description: secondBy is the second user who requested it,
+                          because an author was unknown. Unset if one person was enough.
                         type: string
                       ticket:
                         description: ticket is the ticket of the emergency, for example

@@ -18,7 +18,7 @@
 //
 // A pipeline may delete Releases, so deleting a Release does not end this protection. The ReleaseIndex keeps the
 // Services and the last active revision for as long as one of the Services still selects a color. See
-// keepDeletedReleases.
+// keepDeletedReleases. It also keeps the pending reviews of break-glass, so that nobody can erase one by a deletion.
 //
 // Until a namespace has its label, anybody can create objects there that look like those of the operator. So a
 // Release starts only after all of these steps:
@@ -120,12 +120,12 @@ func requestFor(namespace string) reconcile.Request {
 	return reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}
 }
 
-// servicesChanged reports whether a Release is terminating, or has other Services or promoted ports than before.
+// servicesChanged reports whether a Release is terminating, has its first status, or has other Services or promoted ports than before.
 // Most updates change only other parts of the status.
 func servicesChanged(e event.UpdateEvent) bool {
 	before := e.ObjectOld.(*v1alpha1.Release)
 	after := e.ObjectNew.(*v1alpha1.Release)
-	return after.DeletionTimestamp != nil ||
+	return after.DeletionTimestamp != nil || before.HasOwnStatus() != after.HasOwnStatus() ||
 		!equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices()) ||
 		!maps.Equal(before.Status.Active.PromotedPorts(), after.Status.Active.PromotedPorts())
 }
@@ -182,6 +182,7 @@ func Write(
 	if err := keepDeletedReleases(ctx, c, stored, next, releases.Items); err != nil {
 		return nil, err
 	}
+	next.Reviews = keepPendingReviews(stored, releases.Items)
 	maps.Copy(next.Services, next.Promoted)
 	next.Releases = limitEntries(next.Releases, stored.Releases)
 	next.Services = limitEntries(next.Services, stored.Services)

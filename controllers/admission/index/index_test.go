@@ -147,6 +147,10 @@ func TestUnreadableIndex(t *testing.T) {
 func TestNewServicesUpdateTheIndex(t *testing.T) {
 	before, after := release("shop", "shop"), release("shop", "shop")
 	after.Status.Phase = v1alpha1.PhaseStable
+	if !servicesChanged(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
+		t.Error("the first status does not update the index, which keeps the pending reviews until then")
+	}
+	before.Status.Phase = v1alpha1.PhaseObserving
 	if servicesChanged(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
 		t.Error("another phase updates the index")
 	}

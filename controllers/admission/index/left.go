@@ -53,6 +53,7 @@ func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1a
 			Color:        active.Color,
 			TemplateHash: active.TemplateHash,
 			PortHashes:   active.PromotedPorts(),
+			Memory:       memoryOf(&rel.Status),
 		}
 		for _, ref := range rel.RoutedServices() {
 			services.Insert(ref.Name)
@@ -86,4 +87,33 @@ func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1a
 		}
 	}
 	return nil
+}
+
+// memoryOf returns what a Release with an active revision needs when it returns.
+//
+//guard:i17
+func memoryOf(status *v1alpha1.ReleaseStatus) *v1alpha1.LeftMemory {
+	memory := &v1alpha1.LeftMemory{Active: *status.Active, RolledBackChanges: status.RolledBackChanges}
+	memory.Active.Retired = status.Active.RedeployableRevision(status.Previous)
+	return memory
+}
+
+// keepPendingReviews returns the pending reviews of the deleted Releases. The finalizer of a Release waits for its entry. A new
+// Release with the same name takes the reviews over with its first status, and the entry then ends.
+//
+//guard:i17
+func keepPendingReviews(stored *v1alpha1.ReleaseIndex, releases []v1alpha1.Release) map[string][]v1alpha1.PendingReview {
+	reviews := map[string][]v1alpha1.PendingReview{}
+	maps.Copy(reviews, stored.Reviews)
+	for i := range releases {
+		rel := &releases[i]
+		switch {
+		case !rel.HasOwnStatus():
+		case rel.DeletionTimestamp != nil && len(rel.Status.Reviews) > 0:
+			reviews[rel.Name] = rel.Status.Reviews
+		default:
+			delete(reviews, rel.Name)
+		}
+	}
+	return reviews
 }

@@ -180,8 +180,9 @@ func (r *request) namedAuthors() []string {
 	return names
 }
 
-// nothingPending reports whether the previous spec is completely promoted, as far as the operator
-// knows. The admission policies check the same fields, except for the hash of the spec.
+// nothingPending reports whether the previous spec is completely promoted, as far as the operator knows. Other objects
+// can still have made a candidate, for example because Helm writes the Deployment before the Release.
+// The admission policies check the same fields, except for the hash of the spec.
 //
 //guard:i6
 func nothingPending(stored *v1alpha1.Release) bool {
@@ -190,6 +191,5 @@ func nothingPending(stored *v1alpha1.Release) bool {
 		return false
 	}
 	status := stored.Status
-	specIsActive := status.Active != nil && status.Active.HasSpecHash(specHash)
-	return specIsActive && status.Candidate == nil && status.ObservedGeneration == stored.Generation
+	return v1alpha1.SpecIsPromoted(specHash, status.Active, status.Candidate) && status.ObservedGeneration == stored.Generation
 }

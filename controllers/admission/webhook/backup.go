@@ -131,7 +131,8 @@ func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error 
 	isRunning := func(rel v1alpha1.Release) bool { return rel.Status.Active != nil || rel.Status.Switch != nil }
 	if slices.ContainsFunc(found.Items, isRunning) {
 		return refuse("Active", "You cannot restore objects of Release %s, which has an active revision.\n"+
-			"Restore the backup into another namespace.", r.new.Name)
+			"To restore only your own objects, add --selector '!%s'. Or restore the backup into another namespace.",
+			r.new.Name, v1alpha1.ReleaseLabel)
 	}
 	return nil
 }

@@ -45,7 +45,26 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 	if verdict := approval.Evaluate(policies, subject, votes, w.Now()); !verdict.BreakGlassHelps() {
 		r.warn("Your break-glass request is saved, but it does not promote the candidate now: %s", verdict.Message)
 	}
+	w.warnOfMissingPeople(r, policies, subject, s)
 	return nil
+}
+
+// warnOfMissingPeople tells the sender of a break-glass request if it needs a second person, or if nobody would be left to review it.
+// It refuses nothing, because this is an emergency.
+func (w *Webhook) warnOfMissingPeople(r *request, policies []approval.Policy, subject approval.Subject, s *receipt.Statement) {
+	own := approval.BreakGlassRequest{Digest: s.Digest, Ticket: s.Ticket, Reason: s.Reason, User: r.user, Groups: s.Groups, At: w.Now()}
+	others := slices.DeleteFunc(receipt.BreakGlassRequests(r.old, w.Cluster, w.Verifier),
+		func(other approval.BreakGlassRequest) bool { return other.Slot == s.Slot })
+	use := approval.SelectBreakGlass(policies, subject, append(others, own), w.Now()).Use
+	if use == nil {
+		r.warn("Your break-glass request is saved, but %s. So a second person has to request it too: "+
+			"kubectl countersign break-glass %s -n %s --ticket TICKET --reason REASON",
+			approval.WhyTwoPeople(subject), r.new.Name, r.new.Namespace)
+		use = &own
+	}
+	if nobody := approval.WhyNobodyCanReview(policies, subject, []string{use.User, use.SecondUser()}); nobody.Reason != "" {
+		r.warn("Your break-glass request is saved, but %s", nobody)
+	}
 }
 
 // admitReview refuses the review of a use of break-glass unless it waits for one, and the user may review it.
@@ -74,7 +93,7 @@ func (w *Webhook) admitReview(ctx context.Context, r *request, s *receipt.Statem
 	if candidate := r.old.Status.Candidate; candidate != nil && candidate.Digest == pending.Digest {
 		subject.Contributors = candidate.Contributors
 	}
-	if ok, why := approval.MayReview(policies, subject, pending.By, r.user, s.Groups, s.Permitted...); !ok {
+	if ok, why := approval.MayReview(policies, subject, pending.Users(), r.user, s.Groups, s.Permitted...); !ok {
 		refused := withExplanation(fmt.Sprintf("You cannot review break-glass %q", pending.Ticket), why)
 		return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
 	}

@@ -58,18 +58,25 @@ func blankConfig(kind string) client.Object {
 	return &corev1.ConfigMap{}
 }
 
-// patchWithReceipt adds a receipt to annotations, and returns the patch that gives an object these annotations. If signing has
-// failed with signErr, or if the annotations get too large, it removes the receipt instead, and also returns the error.
+// patchWithReceipt calls setReceipt, and returns the patch that gives an object these annotations.
 func patchWithReceipt(
 	object client.Object, annotations map[string]string, receiptText string, signErr error,
 ) ([]jsonpatch.Operation, error) {
+	err := setReceipt(annotations, receiptText, signErr)
+	return patchAnnotations(object.GetAnnotations(), annotations), err
+}
+
+// setReceipt adds a receipt to annotations. If signing has failed with signErr, or if the annotations get too large, it
+// removes the receipt instead, and returns the error.
+//
+//guard:i6
+func setReceipt(annotations map[string]string, receiptText string, signErr error) error {
 	annotations[v1alpha1.ConfigAuthorsAnnotation] = receiptText
 	err := errors.Join(signErr, validation.ValidateAnnotationsSize(annotations))
-	//guard:i6
 	if err != nil || receiptText == "" {
 		delete(annotations, v1alpha1.ConfigAuthorsAnnotation)
 	}
-	return patchAnnotations(object.GetAnnotations(), annotations), err
+	return err
 }
 
 // allowConfig counts a response, and returns it. If the webhook could not sign the change, err says why.
@@ -125,5 +132,5 @@ func (w *ConfigWebhook) receiptFor(ctx context.Context, req admission.Request, s
 	if secret, ok := sent.(*corev1.Secret); ok {
 		change.Keys, change.OtherKeys = hasher.ChangedKeys(oldSecret, secret)
 	}
-	return w.signChange(ctx, req, v1alpha1.ConfigKind(req.Kind.Kind), oldReceipt, oldHash, change)
+	return w.signChange(ctx, req, v1alpha1.ConfigKind(req.Kind.Kind), sent, oldReceipt, oldHash, change)
 }

@@ -166,7 +166,7 @@ func (w *DeploymentWebhook) receiptFor(
 	}
 
 	config := ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader}
-	receiptText, err = config.signChange(ctx, req, kind, oldReceipt, oldHash, configcopy.Change{Hash: newHash})
+	receiptText, err = config.signChange(ctx, req, kind, sent, oldReceipt, oldHash, configcopy.Change{Hash: newHash})
 	return receiptText, true, err
 }
 

@@ -33,7 +33,7 @@ func TestEligibility(t *testing.T) {
 		"AuthorInStatus": {reason: "only the status names the author", by: person(qa, "oidc:qa"), was: stored(t, func(rel *v1alpha1.Release) { rel.Status.Candidate.Authors = []string{qa} }), change: cast,
 			refused: "Ineligible", says: []string{"You changed this release"}},
 		"AuthorOnRecord": {reason: "only the annotation names the author", was: stored(t, wroteBy(t, qa)), change: cast, refused: "Ineligible"},
-		"EarlierAuthor": {reason: "the author of the active spec learns why they are still an author", change: cast, refused: "Ineligible", says: []string{"for an earlier version"},
+		"EarlierAuthor": {reason: "a promotion has covered all that the author of the active spec wrote", change: cast,
 			was: stored(t, wroteBy(t, qa), func(rel *v1alpha1.Release) {
 				rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{SpecHash: rel.Status.Candidate.SpecHash}}
 			})},

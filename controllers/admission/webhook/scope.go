@@ -39,13 +39,17 @@ func IndexMetadata() *metav1.PartialObjectMetadata {
 //
 //guard:i6
 func (w *ConfigWebhook) signChange(
-	ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, oldReceipt, oldHash string, change configcopy.Change,
+	ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, sent client.Object,
+	oldReceipt, oldHash string, change configcopy.Change,
 ) (string, error) {
 	namespaceScope, err := receiptScope(ctx, w.Reader, w.Cluster, req.Namespace)
 	if err != nil {
 		return "", err
 	}
 	change.Authors = authorsOf(req.UserInfo, w.Logins)
+	if _, isRestored := sent.GetLabels()[v1alpha1.RestoredLabel]; isRestored && oldHash == "" {
+		change.Backup = receipt.ConfigChangesInBackup(kind, sent, change.Hash)
+	}
 	return w.Signer.AddConfigAuthors(ctx, oldReceipt, req.UserInfo.Username, receipt.ConfigAuthors{
 		Cluster:      namespaceScope,
 		Namespace:    req.Namespace,

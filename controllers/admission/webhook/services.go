@@ -6,6 +6,7 @@ package webhook
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"reflect"
 
@@ -26,8 +27,9 @@ import (
 const ServicePath = "/mutate-v1-service"
 
 // ServiceWebhook lets people apply the manifest of a Service that the operator routes. It restores what the operator
-// wrote, and signs who asks for other ports. It refuses nothing: the policies only-releases-route-traffic
-// and no-foreign-endpoints check the result.
+// wrote. It refuses nothing: the policies only-releases-route-traffic and no-foreign-endpoints check the result.
+//
+// It also signs who writes the ports of each Service in a governed namespace, because a Release can list that Service later.
 type ServiceWebhook struct {
 	*ConfigWebhook
 	// Live reads the ReleaseIndex. The cache has only its metadata.
@@ -45,26 +47,42 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 		return admission.Allowed("")
 	}
 
-	release := stored.Labels[v1alpha1.ReleaseLabel]
-	selectsOtherWorkload := release == "" && len(stored.Spec.Selector) > 0 // never take the Pods from such a Service
-	if err != nil || selectsOtherWorkload {
+	if err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
+	release := stored.Labels[v1alpha1.ReleaseLabel]
 	if release == "" {
-		response, err := w.withholdSelector(ctx, req.Namespace, &sent)
-		return allowConfig(ctx, req, response, err)
+		return w.handleUnownedService(ctx, req, &stored, &sent)
 	}
 
 	var options metav1.UpdateOptions
 	_ = json.Unmarshal(req.Options.Raw, &options) // a request needs no field manager
 	admitted := servicespec.Admit(&stored, &sent, options.FieldManager)
-	err = w.signPorts(ctx, req, admitted)
+	err = w.signPorts(ctx, req, &stored, admitted)
 
 	response := admission.Patched("", patchService(&sent, admitted.Service)...)
 	if admitted.OldPortsHash != admitted.NewPortsHash && servicespec.WaitingPorts(admitted.Service) != nil {
 		response = response.WithWarnings("Service " + req.Name + " gets its new ports with the next promotion of Release " + release)
 	}
 	return allowConfig(ctx, req, response, err)
+}
+
+// handleUnownedService reviews the creation of a Service, or the change of a Service that no Release owns.
+func (w ServiceWebhook) handleUnownedService(ctx context.Context, req admission.Request, stored, sent *corev1.Service) admission.Response {
+	admitted := servicespec.Admitted{Service: sent.DeepCopy(), NewPortsHash: servicespec.ManifestHash(sent)}
+	admitted.Annotations = editableCopy(sent.Annotations)
+	if len(req.OldObject.Raw) > 0 {
+		admitted.OldPortsHash = servicespec.ManifestHash(stored)
+	}
+	signErr := w.signPorts(ctx, req, stored, admitted)
+
+	var warnings []string
+	var indexErr error
+	if len(stored.Spec.Selector) == 0 { // never take the Pods from a Service that selects another workload
+		warnings, indexErr = w.withholdSelector(ctx, req.Namespace, admitted.Service)
+	}
+	response := admission.Patched("", patchService(sent, admitted.Service)...).WithWarnings(warnings...)
+	return allowConfig(ctx, req, response, errors.Join(signErr, indexErr))
 }
 
 // patchService returns the operations that change the labels, annotations, selector and ports of a Service from have to want.
@@ -75,7 +93,11 @@ func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation)
 	if !maps.Equal(want.Annotations, have.Annotations) {
 		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/annotations", want.Annotations))
 	}
-	if !maps.Equal(want.Spec.Selector, have.Spec.Selector) {
+	switch {
+	case maps.Equal(want.Spec.Selector, have.Spec.Selector):
+	case want.Spec.Selector == nil:
+		operations = append(operations, jsonpatch.NewOperation("remove", "/spec/selector", nil))
+	default:
 		operations = append(operations, jsonpatch.NewOperation("add", "/spec/selector", want.Spec.Selector))
 	}
 	if !reflect.DeepEqual(want.Spec.Ports, have.Spec.Ports) {
@@ -88,44 +110,37 @@ func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation)
 // withholdSelector moves that selector into an annotation. The operator then routes the Service to the active color.
 //
 //guard:i1
-func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (admission.Response, error) {
+func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (warnings []string, err error) {
 	if len(svc.Spec.Selector) == 0 || svc.Labels[v1alpha1.ReleaseLabel] != "" { // only a backup may have the label
-		return admission.Allowed(""), nil
+		return nil, nil
 	}
 	var indexes v1alpha1.ReleaseIndexList
 	if err := w.Live.List(ctx, &indexes, client.InNamespace(namespace)); err != nil || len(indexes.Items) == 0 {
-		return admission.Allowed(""), err
+		return nil, err
 	}
 	release := indexes.Items[0].Promoted[svc.Name]
 	if release == "" {
-		return admission.Allowed(""), nil
+		return nil, nil
 	}
 
 	ownSelector, _ := servicespec.Split(svc.Spec.Selector)
-	metav1.SetMetaDataAnnotation(&svc.ObjectMeta, v1alpha1.SelectorAnnotation, servicespec.EncodeSelector(ownSelector))
-	response := admission.Patched("",
-		jsonpatch.NewOperation("add", "/metadata/annotations", svc.Annotations),
-		jsonpatch.NewOperation("remove", "/spec/selector", nil),
-	)
-	warning := "Service " + svc.Name + " selects no Pods until Release " + release + " routes it to its active revision"
-	return response.WithWarnings(warning), nil
+	svc.Annotations[v1alpha1.SelectorAnnotation] = servicespec.EncodeSelector(ownSelector)
+	svc.Spec.Selector = nil
+	return []string{"Service " + svc.Name + " selects no Pods until Release " + release + " routes it to its active revision"}, nil
 }
 
-// signPorts signs who changed the ports. If it cannot, it removes the earlier receipt, so that the author is unknown.
+// signPorts gives a Service the receipt that says who changed its ports. If it cannot sign a change, it removes the earlier
+// receipt, so that the author is unknown.
 //
 //guard:i6
-func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, admitted servicespec.Admitted) error {
-	if admitted.OldPortsHash == admitted.NewPortsHash || isDryRun(req) {
-		return nil
+func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, stored *corev1.Service, admitted servicespec.Admitted) error {
+	receiptText := stored.Annotations[v1alpha1.ConfigAuthorsAnnotation]
+	var err error
+	if admitted.OldPortsHash != admitted.NewPortsHash && !isDryRun(req) {
+		change := configcopy.Change{Hash: admitted.NewPortsHash}
+		receiptText, err = w.signChange(ctx, req, servicespec.Kind, admitted.Service, receiptText, admitted.OldPortsHash, change)
 	}
-	oldReceipt := admitted.Annotations[v1alpha1.ConfigAuthorsAnnotation]
-	delete(admitted.Annotations, v1alpha1.ConfigAuthorsAnnotation)
-	change := configcopy.Change{Hash: admitted.NewPortsHash}
-	receiptText, err := w.signChange(ctx, req, servicespec.Kind, oldReceipt, admitted.OldPortsHash, change)
-	if err == nil {
-		admitted.Annotations[v1alpha1.ConfigAuthorsAnnotation] = receiptText
-	}
-	return err
+	return setReceipt(admitted.Annotations, receiptText, err)
 }
 
 // checkReplacement refuses a new Release that takes the place of a running Deployment with the same name. Helm and

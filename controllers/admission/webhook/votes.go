@@ -136,8 +136,12 @@ func (w *Webhook) refuseWildcardRole(
 //guard:i6
 func (w *Webhook) approvalSubject(r *request) (subject approval.Subject, doubt string) {
 	specAuthors := w.knownAuthors(r)
-	subject = approval.SubjectOf(&r.old.Status, r.old.Status.Candidate)
-	subject.Authors = append(subject.Authors, specAuthors.Names...)
+	status := &r.old.Status
+	subject = approval.SubjectOf(status, status.Candidate)
+	// People can only vote on a candidate that has the current spec.
+	if !v1alpha1.SpecIsPromoted(status.Candidate.SpecHash, status.Active, status.Candidate) {
+		subject.Authors = append(subject.Authors, specAuthors.Names...)
+	}
 	subject.AuthorsKnown = specAuthors.Known
 	subject.People = w.People
 	return subject, specAuthors.Why
@@ -159,12 +163,6 @@ func (r *request) refuseApproval(why approval.Explanation, doubt string, verdict
 	}
 	if slices.Contains(subject.Authors, r.user) && verdict.Outcome != approval.Blocked {
 		refused = r.explainAuthorship("approve it")
-		status := r.old.Status
-		candidateHasActiveSpec := status.Active != nil && status.Candidate != nil && status.Active.HasSpecHash(status.Candidate.SpecHash)
-		if candidateHasActiveSpec && slices.Contains(r.namedAuthors(), r.user) {
-			refused += "\nYou changed the Release itself for an earlier version. " +
-				"You stay an author until another person changes it while there is no candidate."
-		}
 	}
 	if needs := verdict.Needs(); len(needs) > 0 {
 		refused += "\nStill needed:" + bulletList(needs)
@@ -174,7 +172,11 @@ func (r *request) refuseApproval(why approval.Explanation, doubt string, verdict
 
 // explainAuthorship says what an author cannot do.
 func (r *request) explainAuthorship(verb string) string {
-	return fmt.Sprintf("You changed this release, so you cannot %s (signed in as %s).", verb, r.user)
+	explanation := fmt.Sprintf("You changed this release, so you cannot %s (signed in as %s).", verb, r.user)
+	if changed := r.old.Status.Candidate.ChangedBy[r.user]; changed != "" {
+		explanation += "\nYour change is in " + changed + "."
+	}
+	return explanation
 }
 
 func (r *request) warnOfVerdict(vote approval.Vote, verdict approval.Verdict) {

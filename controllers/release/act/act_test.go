@@ -202,7 +202,7 @@ func TestTakeOwnership(t *testing.T) {
 	if _, still := shop.Labels[v1alpha1.DeletableLabel]; still {
 		t.Error("sec/128: people may delete it, because of a label from before")
 	}
-	if len(shop.Annotations) != 2 || shop.Annotations[v1alpha1.SelectorAnnotation] != `{"app":"shop","tier":"web"}` {
+	if len(shop.Annotations) != 3 || shop.Annotations[v1alpha1.ConfigAuthorsAnnotation] != "x" || shop.Annotations[v1alpha1.SelectorAnnotation] != `{"app":"shop","tier":"web"}` {
 		t.Errorf("records from before count: %v", shop.Annotations)
 	}
 	if !reflect.DeepEqual(shop.Spec.Selector, service("shop").Spec.Selector) {

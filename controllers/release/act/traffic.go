@@ -39,7 +39,7 @@ func epochAnnotation(n int64) map[string]string {
 
 // ownershipChange returns the labels and annotations of an active Service. It removes the label that lets people
 // delete the Service: somebody may have written it while no Release owned the Service.
-// For the same reason, it replaces the records of such a Service.
+// For the same reason, it replaces the saved manifest of such a Service.
 //
 //guard:i6
 func ownershipChange(release string, n int64, seen world.Seen) serviceChange {
@@ -64,7 +64,7 @@ func ownershipChange(release string, n int64, seen world.Seen) serviceChange {
 
 // withoutManifestAnnotations removes the annotations that describe the manifest of a Service.
 func withoutManifestAnnotations() map[string]string {
-	return map[string]string{v1alpha1.SelectorAnnotation: "", v1alpha1.PortsAnnotation: "", v1alpha1.ConfigAuthorsAnnotation: ""}
+	return map[string]string{v1alpha1.SelectorAnnotation: "", v1alpha1.PortsAnnotation: ""}
 }
 
 // patchService patches a Service if it is still as the operator last read it.

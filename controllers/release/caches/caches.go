@@ -113,6 +113,11 @@ func trimRelease(r *v1alpha1.Release) {
 			PortHashes:   a.PromotedPorts(),
 		}}
 	}
+	outline.Status.UID = r.Status.UID
+	outline.Status.Phase = r.Status.Phase
+	if r.DeletionTimestamp != nil { // the ReleaseIndex copies its pending reviews and its revisions
+		outline.Status = r.Status
+	}
 	trimMetadata(&outline)
 	outline.Annotations = map[string]string{outlineAnnotation: strings.Join(ConfigKeys(r), " ")}
 	*r = outline

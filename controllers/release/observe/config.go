@@ -172,7 +172,7 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 		return configcopy.Found{}, err
 	}
 
-	w.Config.Changes[ref] = o.withDataHashes(contents.changes, w, ref)
+	w.Config.Changes[ref] = o.withDataHashes(configcopy.WithBackup(contents.changes, restorersOf(w)), w, ref)
 	if !isMissing && ref.Kind == v1alpha1.Secret {
 		w.Config.Secrets.Originals[ref.Name] = contents.secret
 	}

@@ -11,13 +11,14 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/servicespec"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// readManifest returns what people wrote for a Service. If ports wait for a promotion, it adds to the World who changed them.
+// readManifest returns what people wrote for a Service. It adds to the World who changed its ports.
 func (o *Observer) readManifest(w *world.World, svc *corev1.Service) world.Manifest {
 	manifest := world.Manifest{
 		Selector:      servicespec.Selector(svc),
@@ -25,11 +26,9 @@ func (o *Observer) readManifest(w *world.World, svc *corev1.Service) world.Manif
 		OperatorEntry: servicespec.OperatorEntry(svc),
 	}
 	manifest.WantedPortsHash, manifest.ServedPortsHash = servicespec.RevisionHashes(svc)
-	if manifest.Ports != nil {
-		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
-		hash := servicespec.Hash(manifest.Ports.WithDefaults())
-		w.Config.Changes[ref] = o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, hash)
-	}
+	ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
+	changes := o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, servicespec.ManifestHash(svc))
+	w.Config.Changes[ref] = configcopy.WithBackup(changes, restorersOf(w))
 	return manifest
 }
 

@@ -78,11 +78,12 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	// Each read adds to the World, and can use what the reads before it have added.
 	reads := []func(context.Context, *world.World) error{
 		// 1. The spec, the policies and the votes. The ReleaseIndex is first, because it gives the scope for the receipts on
-		// other objects. The list of authors is signed for the SpecHash of the written spec, so verifyReceipts has to run after
-		// resolveSpec has set that hash, and before 3 can replace it.
+		// other objects. The policies say whose backups count for these receipts. The list of authors is signed for the SpecHash
+		// of the written spec, so verifyReceipts has to run after resolveSpec has set that hash, and before 3 can replace it.
 		o.readReleaseIndex,
-		o.resolveSpec,
+		inheritPendingReviews,
 		o.readPolicies,
+		o.resolveSpec,
 		o.verifyReceipts,
 
 		// 2. The running objects. The stored revisions name parts that the spec no longer has, so they come before the workloads.

@@ -26,7 +26,7 @@ func (o *Observer) readPartSource(
 	ctx context.Context, w *world.World, ref v1alpha1.Reference, objects *resolved.Objects,
 ) (problem string, err error) {
 	object := emptySource(ref.Kind)
-	source, changes, problem, err := o.readSource(ctx, &w.Release, ref, object)
+	source, changes, problem, err := o.readSource(ctx, w, ref, object)
 	if err != nil {
 		return "", err
 	}

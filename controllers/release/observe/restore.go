@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/revision"
@@ -22,8 +23,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// ownStatus returns the status of a Release. Of a status from a backup, it keeps only the counters, the history and the
-// pending reviews. All hashes in such a status are for another UID and another key.
+// ownStatus returns the status of a Release. Of a status from a backup, it keeps only the counters, the history, the
+// pending reviews and the rolled-back changes. All other hashes in such a status are for another UID and another key.
 //
 //guard:i1
 func ownStatus(rel *v1alpha1.Release) v1alpha1.ReleaseStatus {
@@ -31,7 +32,18 @@ func ownStatus(rel *v1alpha1.Release) v1alpha1.ReleaseStatus {
 	if status.UID == "" || status.UID == string(rel.UID) {
 		return status
 	}
-	return v1alpha1.ReleaseStatus{Writes: status.Writes, Epoch: status.Epoch, History: status.History, Reviews: status.Reviews}
+	return v1alpha1.ReleaseStatus{
+		Writes:            status.Writes,
+		Epoch:             status.Epoch,
+		History:           status.History,
+		Reviews:           status.Reviews,
+		RolledBackChanges: status.RolledBackChanges,
+	}
+}
+
+// restorersOf returns the programs that the policies trust to restore backups.
+func restorersOf(w *world.World) []string {
+	return approval.TrustedTo(w.Policies, v1alpha1.RestoreBackups)
 }
 
 // After a restore from a backup, the Release has no active revision, but its Services still select a color.

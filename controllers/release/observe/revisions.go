@@ -32,7 +32,11 @@ func (o *Observer) readStoredRevisions(ctx context.Context, w *world.World) erro
 		w.Revisions = append(w.Revisions, world.RevisionObject{Name: object.Name, UID: string(object.UID), Restored: restored})
 	}
 
-	for _, digest := range rel.Status.Digests() {
+	digests := rel.Status.Digests()
+	if previous := w.PreviousOfDeletedRelease(); previous != nil {
+		digests = append(digests, previous.Digest)
+	}
+	for _, digest := range digests {
 		name := revision.ObjectName(rel.Name, digest)
 		object := &appsv1.ControllerRevision{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: name}}
 		if i := slices.IndexFunc(listed, func(other appsv1.ControllerRevision) bool { return other.Name == name }); i >= 0 {

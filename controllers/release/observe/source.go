@@ -39,7 +39,7 @@ func (o *Observer) readBlueGreenSource(
 ) (problem string, err error) {
 	rel := &w.Release
 	deployment := &appsv1.Deployment{}
-	source, changes, problem, err := o.readSource(ctx, rel, ref, deployment)
+	source, changes, problem, err := o.readSource(ctx, w, ref, deployment)
 	w.Source = source
 	if problem != "" || err != nil {
 		return problem, err
@@ -79,8 +79,9 @@ func (o *Observer) readBlueGreenSource(
 //
 //guard:i1
 func (o *Observer) readSource(
-	ctx context.Context, rel *v1alpha1.Release, ref v1alpha1.Reference, object client.Object,
+	ctx context.Context, w *world.World, ref v1alpha1.Reference, object client.Object,
 ) (source world.Source, changes []configcopy.Change, problem string, err error) {
+	rel := &w.Release
 	key := client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}
 	err = o.sourceReader().Get(ctx, key, object)
 	if apierrors.IsNotFound(err) { // the cache has it once it has the label
@@ -113,7 +114,7 @@ func (o *Observer) readSource(
 	if err != nil {
 		return source, nil, fmt.Sprintf("The operator cannot use %s: %v", description, err), nil
 	}
-	return sourceOf(object, rel, contents.hash), contents.changes, "", nil
+	return sourceOf(object, rel, contents.hash), configcopy.WithBackup(contents.changes, restorersOf(w)), "", nil
 }
 
 // describeSource returns the hash and the signed changes of a source, from the Memory if it has this version.

@@ -116,12 +116,13 @@ func TestOnlyNamedUsersArePeople(t *testing.T) {
 			if got := approval.Evaluate(policies, by(tc.author), votes, noon()); got.QuorumMet != tc.want {
 				t.Errorf("the verdict is %q", got.Message)
 			}
-			if got, why := approval.MayBreakGlass(policies, by(tc.author), tc.voter, []string{"qa"}); got != tc.want {
-				t.Errorf("break-glass is allowed: %t (%s)", got, why)
+			request := approval.BreakGlassRequest{Digest: candidate, Ticket: "INC-1", Reason: "down", User: tc.voter, Groups: []string{"qa"}, At: noon()}
+			if got := approval.SelectBreakGlass(policies, by(tc.author), []approval.BreakGlassRequest{request}, noon()); (got.Use != nil) != tc.want {
+				t.Errorf("one break-glass request gives %+v", got)
 			}
 		})
 	}
-	if ok, _ := approval.MayReview(policies, by("dev"), "bob", "ci", []string{"qa"}); ok {
+	if ok, _ := approval.MayReview(policies, by("dev"), []string{"bob"}, "ci", []string{"qa"}); ok {
 		t.Error("a pipeline may review a break-glass")
 	}
 	if got := approval.Unsatisfiable([]approval.Policy{p, policy("leads", users("leads", 1, "ci"))}, by("dev")); len(got) != 1 || !strings.Contains(got[0], "leads") {

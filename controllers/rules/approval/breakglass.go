@@ -4,6 +4,9 @@
 package approval
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,6 +48,29 @@ type BreakGlassRequest struct {
 	At     time.Time
 	// Invalid says why the request proves nothing. A request with this text never counts.
 	Invalid string
+	// Second is the request of another person, if an author is unknown. ID then identifies the pair. Only SelectBreakGlass sets it.
+	Second *BreakGlassRequest
+}
+
+// SecondUser returns the user of the second request, or an empty string.
+func (g *BreakGlassRequest) SecondUser() string {
+	if g.Second == nil {
+		return ""
+	}
+	return g.Second.User
+}
+
+// Requesters names the person who uses break-glass, or both people.
+func (g *BreakGlassRequest) Requesters() string {
+	return v1alpha1.JoinRequesters(g.User, g.SecondUser())
+}
+
+// PairID returns the ID of the use that the requests with two IDs make together. Each pair needs its own review.
+//
+//guard:i6
+func PairID(first, second string) string {
+	sum := sha256.Sum256([]byte(first + " " + second))
+	return hex.EncodeToString(sum[:8])
 }
 
 // BreakGlassValue is the parsed value of a break-glass annotation.
@@ -114,7 +140,7 @@ func OneLine(s string) string {
 	}, strings.ToValidUTF8(s, " "))
 }
 
-// MayBreakGlass reports whether a user with these groups may promote the subject with break-glass.
+// MayBreakGlass reports whether a user with these groups may request break-glass for the subject.
 // Every policy has to allow it, unless it has no rules, no windows and no breakGlass.
 //
 //guard:i6
@@ -129,20 +155,11 @@ func MayBreakGlass(policies []Policy, subject Subject, user string, groups []str
 		return false, why
 	}
 
-	// The user must not be an author, so all authors have to be known.
 	e := newElectorate(policies, subject)
 	if account, isAuthor := e.findAuthorAccount(user); isAuthor {
 		return false, Explanation{
 			Reason: fmt.Sprintf("%s changed this release%s, so they cannot use break-glass", user, aliasSuffix(user, account)),
 			Advice: "ask another person",
-		}
-	}
-	// Break-glass needs no attestation, so it does not matter whether an attestation names all its authors.
-	if unknown := subject.describeUnknownAuthor(); unknown != "" {
-		return false, Explanation{
-			Reason: unknown + ", so break-glass is not possible",
-			Advice: "get the missing approvals. Or make a person the author: suspend your GitOps tool, " +
-				"apply the active revision with its ConfigMaps and Secrets by hand, and then apply the change",
 		}
 	}
 
@@ -213,8 +230,59 @@ func BreakGlassInvalid(policies []Policy, subject Subject, g BreakGlassRequest, 
 	return ""
 }
 
-// BreakGlassHelps reports whether break-glass can replace what is missing, which is approvals, attestations or an open
-// window. It never overrides a veto, a change freeze, an unknown author or a missing policy.
+// BreakGlassSelection is what the break-glass requests on a Release amount to. At most one of Use and Alone is set.
+type BreakGlassSelection struct {
+	// Use can promote the subject. It is nil if the requests are not enough.
+	Use *BreakGlassRequest
+	// Alone is a valid request that still needs the request of a second person.
+	Alone *BreakGlassRequest
+	// Ignored are the requests for the digest of the subject that are not valid. Their field Invalid says why.
+	Ignored []BreakGlassRequest
+}
+
+// SelectBreakGlass finds the first valid request, in the order of the slots.
+//
+// If an author is unknown, the requester could be that author. The use then needs the requests of two people, because at
+// least one of them has not written the change.
+//
+//guard:i6
+func SelectBreakGlass(policies []Policy, subject Subject, requests []BreakGlassRequest, now time.Time) (found BreakGlassSelection) {
+	if len(requests) == 0 {
+		return found
+	}
+	persons := indexPersons(policies)
+	for _, request := range requests {
+		request.Invalid = BreakGlassInvalid(policies, subject, request, now)
+		first := found.Alone
+		switch {
+		case request.Invalid != "":
+			if request.Digest == subject.Digest {
+				found.Ignored = append(found.Ignored, request)
+			}
+		case WhyTwoPeople(subject) == "":
+			found.Use = &request
+			return found
+		case first == nil:
+			found.Alone = &request
+		case persons.personID(first.User) != persons.personID(request.User):
+			first.Second = &request
+			first.ID = PairID(first.ID, request.ID)
+			return BreakGlassSelection{Use: first, Ignored: found.Ignored}
+		}
+	}
+	return found
+}
+
+// WhyTwoPeople describes the unknown author for whom break-glass needs a second person. It is empty if one person is enough.
+// Break-glass needs no attestation, so it does not matter whether an attestation is missing or incomplete.
+//
+//guard:i6
+func WhyTwoPeople(subject Subject) string {
+	return cmp.Or(subject.describeUnknownAuthor(), subject.describeUnknownContributor())
+}
+
+// BreakGlassHelps reports whether break-glass can replace what is missing, which is approvals, attestations, a known author
+// or an open window. It never overrides a veto, a change freeze or a missing policy.
 //
 //guard:i6
 func (v Verdict) BreakGlassHelps() bool {
@@ -225,11 +293,13 @@ func (v Verdict) BreakGlassHelps() bool {
 		v1alpha1.ReasonQuorumMet,
 		v1alpha1.ReasonAttestationMissing:
 		return len(v.Vetoes) == 0
+	case v1alpha1.ReasonAuthorsUnknown:
+		return v.refusesOnlyVotes
 	}
 	return false
 }
 
-// BreakGlassExpiry returns when a break-glass request expires.
+// BreakGlassExpiry returns when a break-glass request expires. A pair expires with its earlier request.
 //
 //guard:i6
 func BreakGlassExpiry(policies []Policy, g BreakGlassRequest) time.Time {
@@ -237,7 +307,11 @@ func BreakGlassExpiry(policies []Policy, g BreakGlassRequest) time.Time {
 	for i := range policies {
 		lifetime = min(lifetime, policies[i].ValidFor)
 	}
-	return g.At.Add(lifetime)
+	requested := g.At
+	if g.Second != nil {
+		requested = Earliest(requested, g.Second.At)
+	}
+	return requested.Add(lifetime)
 }
 
 // ReviewWithin returns the time limit for a review, which is the shortest limit of all policies.
@@ -269,12 +343,14 @@ type BreakGlassReview struct {
 	Invalid string
 }
 
-// MayReview reports whether a user may review a break-glass promotion by another user. The reviewer
-// has to match a rule, and can be neither the person who used break-glass nor an author. If the policies
+// MayReview reports whether a user may review a break-glass promotion by other users. The reviewer
+// has to match a rule, and can be neither a person who used break-glass nor an author. If the policies
 // need no approval, any other person can review.
 //
 //guard:i6
-func MayReview(policies []Policy, subject Subject, by, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
+func MayReview(
+	policies []Policy, subject Subject, by []string, user string, groups []string, permitted ...string,
+) (ok bool, why Explanation) {
 	if !slices.ContainsFunc(policies, Policy.allowsPromotions) {
 		return false, noPolicy
 	}
@@ -292,8 +368,10 @@ func MayReview(policies []Policy, subject Subject, by, user string, groups []str
 	e := newElectorate(policies, subject)
 
 	const advice = "ask another person to review it"
-	if e.persons.personID(user) == e.persons.personID(by) {
-		return false, Explanation{Reason: fmt.Sprintf("%s used break-glass%s", user, aliasSuffix(user, by)), Advice: advice}
+	for _, requester := range by {
+		if e.persons.personID(user) == e.persons.personID(requester) {
+			return false, Explanation{Reason: fmt.Sprintf("%s used break-glass%s", user, aliasSuffix(user, requester)), Advice: advice}
+		}
 	}
 	if c, found := e.findContributor(user); found && c.Commit != "" {
 		return false, Explanation{
@@ -308,4 +386,30 @@ func MayReview(policies []Policy, subject Subject, by, user string, groups []str
 		return false, e.explainNoMatchingRule(user)
 	}
 	return true, Explanation{}
+}
+
+// WhyNobodyCanReview says that no person is left to review a use of break-glass, and what to do. It is empty if somebody may be
+// left. The members of a group are not known here, so only rules that list their users can run out of people.
+func WhyNobodyCanReview(policies []Policy, subject Subject, by []string) Explanation {
+	e := newElectorate(policies, subject)
+	var users []string
+	for _, group := range e.seatGroups {
+		if len(group.rule.Groups) > 0 || group.rule.RBAC {
+			return Explanation{}
+		}
+		users = append(users, group.rule.Users...)
+	}
+	users = sortedSet(users)
+	if len(e.seatGroups) == 0 || len(users) > MaxVotes { // each user costs time, and so many are not all authors
+		return Explanation{}
+	}
+	for _, user := range users {
+		if mayReview, _ := MayReview(policies, subject, by, user, nil); mayReview {
+			return Explanation{}
+		}
+	}
+	return Explanation{
+		Reason: "nobody is left to review this break-glass, because each approver is an author or uses it",
+		Advice: "the next release waits for that review, so ask the owners of policy " + e.policies[0].Name + " to add a person to a rule",
+	}
 }

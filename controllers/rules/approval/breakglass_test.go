@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/attestation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -55,13 +56,10 @@ func TestInvalidBreakGlass(t *testing.T) {
 		"Author":          {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "dev" }, says: "dev changed this release, so they cannot use break-glass"},
 		"AuthorElsewhere": {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "dev2" }, says: "dev2 changed this release as dev, so they cannot"},
 		"AuthorsUnknown":  {subject: func(s *approval.Subject) { s.AuthorsKnown = false }, says: "it is unknown who changed this release"},
-		"sec/123 part of an unknown author": {subject: func(s *approval.Subject) {
-			s.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
-		}, says: "it is unknown who changed ConfigMap settings, so break-glass is not possible"},
-		"Program":    {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "system:serviceaccount:ci:bot" }, says: "is not a person"},
-		"NotOnCall":  {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"qa"} }, says: "only members of lead, sre can use break-glass"},
-		"NoGroup":    {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = nil }, says: "only members of"},
-		"NotAllowed": {policies: []approval.Policy{withBreakGlass("a"), policy("b", group("qa", 1, "qa"))}, says: "policy b has no breakGlass"},
+		"Program":         {breakGlass: func(g *approval.BreakGlassRequest) { g.User = "system:serviceaccount:ci:bot" }, says: "is not a person"},
+		"NotOnCall":       {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{"qa"} }, says: "only members of lead, sre can use break-glass"},
+		"NoGroup":         {breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = nil }, says: "only members of"},
+		"NotAllowed":      {policies: []approval.Policy{withBreakGlass("a"), policy("b", group("qa", 1, "qa"))}, says: "policy b has no breakGlass"},
 		"EmptyGroups": {policies: []approval.Policy{with(withBreakGlass("a"), func(p *approval.Policy) { p.BreakGlass = &approval.BreakGlass{Groups: []string{""}} })},
 			breakGlass: func(g *approval.BreakGlassRequest) { g.Groups = []string{""} }, says: "policy a has no breakGlass"},
 		"Fresh":       {breakGlass: func(g *approval.BreakGlassRequest) { g.At = noon().Add(-time.Hour + time.Second) }},
@@ -163,7 +161,7 @@ func TestMayReview(t *testing.T) {
 			if policies == nil {
 				policies = []approval.Policy{withBreakGlass("a")}
 			}
-			ok, explanation := approval.MayReview(policies, approval.Subject{Authors: []string{"dev"}}, "erin", tc.user, tc.groups, tc.permitted...)
+			ok, explanation := approval.MayReview(policies, approval.Subject{Authors: []string{"dev"}}, []string{"erin"}, tc.user, tc.groups, tc.permitted...)
 			why := explanation.String()
 			if ok != (tc.says == "") || ok != (why == "") || !strings.Contains(why, tc.says) {
 				t.Errorf("got %v, %q, want %q", ok, why, tc.says)
@@ -246,8 +244,135 @@ func TestOneLine(t *testing.T) {
 
 func TestARefusedReviewNamesTheCommit(t *testing.T) {
 	subject := approval.Subject{Authors: []string{"dev", "alice"}, Contributors: []v1alpha1.Contributor{{Account: "alice", Commit: "9f2c41d077ab"}}}
-	ok, why := approval.MayReview([]approval.Policy{withBreakGlass("shop")}, subject, "erin", "alice", nil)
+	ok, why := approval.MayReview([]approval.Policy{withBreakGlass("shop")}, subject, []string{"erin"}, "alice", nil)
 	if ok || why.Reason != "alice wrote commit 9f2c41d077ab" {
 		t.Errorf("got %t, %+v", ok, why)
+	}
+}
+
+func withUnknownAuthor() approval.Subject {
+	s := byDev()
+	s.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
+	return s
+}
+
+func requestOf(user string, age time.Duration) approval.BreakGlassRequest {
+	g := breakGlass()
+	g.Slot, g.User, g.ID, g.At = user, user, "id-of-"+user, noon().Add(-age)
+	return g
+}
+
+// If an author is unknown, the requester could be that author.
+func TestAnUnknownAuthorCostsASecondPerson(t *testing.T) {
+	erin, carol := requestOf("erin", time.Minute), requestOf("carol", 30*time.Minute)
+	byProgram, byUnknownCommit, uncut := byDev(), byDev(), byDev()
+	byProgram.Authors = []string{"system:serviceaccount:argocd:sync"}
+	byUnknownCommit.Contributors = []v1alpha1.Contributor{{Account: attestation.UnknownAuthor, Commit: "c1"}}
+	uncut.Provenance = []v1alpha1.Provenance{{Subject: "shop", Uncut: true}}
+	type requests = []approval.BreakGlassRequest
+	for name, tc := range map[string]struct {
+		subject    approval.Subject
+		requests   requests
+		use, alone string
+	}{
+		"all authors are known":             {byDev(), requests{erin, carol}, "erin", ""},
+		"an incomplete attestation":         {uncut, requests{erin}, "erin", ""},
+		"sec/123 one person":                {withUnknownAuthor(), requests{erin}, "", "erin"},
+		"one person, after a program":       {byProgram, requests{erin}, "", "erin"},
+		"one person, and an unknown commit": {byUnknownCommit, requests{erin}, "", "erin"},
+		"two people":                        {withUnknownAuthor(), requests{erin, carol}, "erin and carol", ""},
+		"two accounts of one person":        {withUnknownAuthor(), requests{erin, requestOf("erin-admin", 0)}, "", "erin"},
+		"the second is a known author":      {withUnknownAuthor(), requests{erin, requestOf("dev2", 0)}, "", "erin"},
+		"the other request has expired":     {withUnknownAuthor(), requests{requestOf("carol", time.Hour), erin}, "", "erin"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := approval.SelectBreakGlass([]approval.Policy{withBreakGlass("a")}, tc.subject, tc.requests, noon())
+			var use, alone string
+			if got.Use != nil {
+				use = got.Use.Requesters()
+			}
+			if got.Alone != nil {
+				alone = got.Alone.User
+			}
+			if use != tc.use || alone != tc.alone {
+				t.Errorf("%q can promote and %q is alone, want %q and %q", use, alone, tc.use, tc.alone)
+			}
+		})
+	}
+
+	policies := []approval.Policy{withBreakGlass("a")}
+	pair := approval.SelectBreakGlass(policies, withUnknownAuthor(), requests{erin, carol}, noon()).Use
+	if pair.ID != approval.PairID(erin.ID, carol.ID) || pair.ID == approval.PairID(erin.ID, "id-of-olga") {
+		t.Errorf("the ID %s does not depend on both requests", pair.ID)
+	}
+	if got := approval.BreakGlassExpiry(policies, *pair); !got.Equal(carol.At.Add(time.Hour)) {
+		t.Errorf("the pair expires at %s, want with the earlier request", got)
+	}
+	if ok, _ := approval.MayReview(policies, byDev(), []string{"erin", "carol"}, "carol", []string{"qa"}); ok {
+		t.Error("the second person may review the use")
+	}
+}
+
+// A policy can refuse an unknown author for votes, but not for break-glass. A veto and a change freeze still stop it.
+func TestBreakGlassUnderAPolicyThatRefusesUnknownAuthors(t *testing.T) {
+	refusing := with(withBreakGlass("a"), func(p *approval.Policy) { p.RefuseUnknownAuthor = true })
+	frozen := with(refusing, func(p *approval.Policy) { p.ChangeFreeze = "the audit" })
+	approves := approval.Vote{Slot: "alice", Decision: approval.Approve, Digest: candidate, User: "alice", Groups: []string{"qa"}, At: noon()}
+	vetoes := approval.Vote{Slot: "dev", Decision: approval.Reject, Digest: candidate, User: "dev", At: noon()}
+	incomplete := withUnknownAuthor()
+	incomplete.AuthorsKnown = false
+	for name, tc := range map[string]struct {
+		policy  approval.Policy
+		subject approval.Subject
+		votes   []approval.Vote
+		outcome approval.Outcome
+		helps   bool
+	}{
+		"only the refusal":              {refusing, withUnknownAuthor(), []approval.Vote{approves}, approval.Blocked, true},
+		"a veto":                        {refusing, withUnknownAuthor(), []approval.Vote{approves, vetoes}, approval.Rejected, false},
+		"a change freeze":               {frozen, withUnknownAuthor(), nil, approval.Blocked, false},
+		"the list of authors is broken": {refusing, incomplete, nil, approval.Blocked, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := approval.Evaluate([]approval.Policy{tc.policy}, tc.subject, tc.votes, noon())
+			if got.Outcome != tc.outcome || got.BreakGlassHelps() != tc.helps {
+				t.Errorf("break-glass helps: %t, with the verdict %q", got.BreakGlassHelps(), got.Message)
+			}
+			for _, vote := range got.Votes {
+				if vote.Why == "" || vote.Counted && vote.Decision == approval.Approve {
+					t.Errorf("the vote of %s is %+v", vote.User, vote)
+				}
+			}
+		})
+	}
+}
+
+func TestNobodyIsLeftToReview(t *testing.T) {
+	for name, tc := range map[string]struct {
+		rule   approval.Rule
+		isLeft bool
+	}{
+		"an author and both requesters": {users("team", 1, "dev", "erin", "carol"), false},
+		"one more person":               {users("team", 1, "dev", "erin", "carol", "alice"), true},
+		"a group":                       {group("team", 1, "developers"), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			why := approval.WhyNobodyCanReview([]approval.Policy{policy("shop", tc.rule)}, byDev(), []string{"erin", "carol"})
+			if (why.Reason == "") != tc.isLeft || !tc.isLeft && !strings.Contains(why.Advice, "policy shop") {
+				t.Errorf("got %q", why)
+			}
+		})
+	}
+}
+
+// The way out is to begin again with one author, but only if that leaves enough approvers.
+func TestTooFewApproversAreLeft(t *testing.T) {
+	for required, resetHelps := range map[int]bool{2: true, 3: false} {
+		subject := byDev()
+		subject.Authors = []string{"dana", "mallory"}
+		got := approval.Evaluate([]approval.Policy{policy("shop", users("team", required, "dev", "dana", "mallory"))}, subject, nil, noon())
+		if got.Reason != v1alpha1.ReasonUnsatisfiable || strings.Contains(got.Message, approval.HowToResetAuthors) != resetHelps {
+			t.Errorf("with %d approvals, the verdict is %s: %s", required, got.Reason, got.Message)
+		}
 	}
 }

@@ -57,6 +57,9 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 	}
 
 	b.classifyVotes()
+	if b.unknownAuthorRefusal.Reason != "" {
+		return b.refusedVerdict(policies)
+	}
 	b.addReviews()
 	seating := b.fillSeats(now)
 	b.explainApprovals(seating)
@@ -106,6 +109,9 @@ func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 		if unsatisfiable := b.unsatisfiableRequirements(); len(unsatisfiable) > 0 {
 			v.Reason = v1alpha1.ReasonUnsatisfiable
 			v.Message = joinAtMost(maxSentences, unsatisfiable)
+			if b.oneAuthorWouldSuffice(policies) {
+				v.Message += ", or " + HowToResetAuthors
+			}
 		}
 		v.Message += b.attestationNotes()
 	case closed.Reason != "":
@@ -162,18 +168,17 @@ func (b *ballot) whyNotReady() (outcome Outcome, reason, message string) {
 		return Pending, v1alpha1.ReasonAwaitingApproval, messageNoDigest
 	case !b.subject.authorsKnown():
 		return Blocked, v1alpha1.ReasonAuthorsUnknown, noAuthors.String()
-	case b.unknownAuthorRefusal.Reason != "":
-		return Blocked, v1alpha1.ReasonAuthorsUnknown, b.subject.explainRefusal(b.unknownAuthorRefusal)
 	}
 	return Pending, "", ""
 }
 
-// authorsKnown reports whether the list of authors is complete. Every change has an author, so an
-// empty list is not complete.
+// authorsKnown reports whether the list of authors is complete. Every change has an author. So an empty list is
+// complete only if the author counts as unknown, or if an attestation of the manifests names the authors.
 //
 //guard:i6
 func (s Subject) authorsKnown() bool {
-	return s.AuthorsKnown && !s.tooManyAuthors && len(s.Authors) > 0 && !slices.Contains(s.Authors, "")
+	hasAuthor := len(s.Authors) > 0 || s.UnknownAuthor != nil || ManifestsAttested(s.Provenance)
+	return s.AuthorsKnown && !s.tooManyAuthors && hasAuthor && !slices.Contains(s.Authors, "")
 }
 
 // unjudgedVerdict returns a verdict for votes that cannot be judged yet, and gives each of them the
@@ -183,6 +188,29 @@ func (b *ballot) unjudgedVerdict(outcome Outcome, reason, message string) Verdic
 		b.votes[i].Why = cmp.Or(b.votes[i].Invalid, "it does not count yet: "+message)
 	}
 	return Verdict{Outcome: outcome, Reason: reason, Votes: b.votes, Message: message}
+}
+
+// refusedVerdict returns the verdict if a policy refuses an unknown author. No approval counts then. But break-glass is still
+// possible, so a veto and a change freeze have their effect.
+//
+//guard:i6
+func (b *ballot) refusedVerdict(policies []Policy) Verdict {
+	refusal := b.subject.explainRefusal(b.unknownAuthorRefusal)
+	vetoes := b.vetoingUsers()
+	if len(vetoes) > 0 {
+		for _, vote := range b.approvals {
+			b.votes[vote].Why = "it does not count yet: " + refusal
+		}
+		return Verdict{Outcome: Rejected, Reason: v1alpha1.ReasonRejected, Votes: b.votes, Vetoes: vetoes, Message: b.rejectedMessage()}
+	}
+
+	verdict := b.unjudgedVerdict(Blocked, v1alpha1.ReasonAuthorsUnknown, refusal)
+	freeze := ChangeFreeze(policies)
+	verdict.refusesOnlyVotes = freeze.Reason == ""
+	if freeze.Reason != "" {
+		verdict.Message += "; also, " + freeze.String()
+	}
+	return verdict
 }
 
 // classifyVotes finds the vetoes, and the approvals that count unless they have expired. It explains why

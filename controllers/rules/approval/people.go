@@ -169,7 +169,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 	}
 
 	// Unlike e.unknownAuthor, this leaves out describeUncutAttestation, because no policy refuses such an attestation.
-	refusable := cmp.Or(subject.describeUnknownAuthor(), subject.describeUnknownContributor())
+	refusable := WhyTwoPeople(subject)
 	for _, p := range all {
 		e.allowsPromotions = e.allowsPromotions || p.allowsPromotions()
 		if p.RefuseUnknownAuthor && refusable != "" {

@@ -118,7 +118,7 @@ func TestChainOfAccounts(t *testing.T) {
 	}
 	t.Run("sec/148", func(t *testing.T) {
 		for range 50 {
-			ok, why := approval.MayReview([]approval.Policy{p}, approval.Subject{}, name(0), name(accounts-1), []string{"qa"})
+			ok, why := approval.MayReview([]approval.Policy{p}, approval.Subject{}, []string{name(0)}, name(accounts-1), []string{"qa"})
 			if ok || !strings.Contains(why.String(), "used break-glass") {
 				t.Fatalf("the last account is another person than the first: %s", why)
 			}

@@ -47,6 +47,20 @@ func (b *ballot) unsatisfiableRequirements() []string {
 	return missingSentences(missing)
 }
 
+// oneAuthorWouldSuffice reports whether enough people could approve if only one of the authors had applied all changes.
+func (b *ballot) oneAuthorWouldSuffice(policies []Policy) bool {
+	authors := sortedSet(b.subject.Authors)
+	if len(authors) < 2 {
+		return false
+	}
+	// Each try simulates a ballot, so it takes only the first few authors.
+	return slices.ContainsFunc(authors[:min(len(authors), maxListed)], func(author string) bool {
+		subject := b.subject
+		subject.Authors = []string{author}
+		return len(Unsatisfiable(policies, subject)) == 0
+	})
+}
+
 // totalSeats returns how many people have to approve at least.
 func (e *electorate) totalSeats() (seats int) {
 	for _, group := range e.seatGroups {

@@ -162,6 +162,8 @@ type Verdict struct {
 	// Message says what has to happen next, in one sentence without a full stop. It changes only
 	// when the verdict changes.
 	Message string
+	// refusesOnlyVotes is true if a policy refuses an unknown author, and neither a veto nor a change freeze stops break-glass.
+	refusesOnlyVotes bool
 }
 
 // ExpiresBeforeWindow reports whether the approvals expire before a window can open.

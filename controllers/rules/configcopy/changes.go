@@ -19,6 +19,8 @@ type Change struct {
 	Keys []string `json:"keys,omitempty"`
 	// OtherKeys is true if the change may have added or removed a key of an existing Secret.
 	OtherKeys bool `json:"otherKeys,omitempty"`
+	// Backup has the earlier changes, if this change created the object from a backup. The webhook has not verified them.
+	Backup []Change `json:"backup,omitempty"`
 	// Rotation is true if the change needs no approval, so nobody counts as its author. MarkRotations sets this
 	// field, and no receipt contains it.
 	Rotation bool `json:"-"`
@@ -30,6 +32,17 @@ func (c Change) sentBy() string {
 		return ""
 	}
 	return c.Authors[0]
+}
+
+// A backup tool creates each object again, and so becomes its only author. WithBackup replaces that first change by the
+// changes in the backup, if the tool is one of the trusted restorers. Anybody else could have invented them.
+//
+//guard:i6
+func WithBackup(changes []Change, restorers []string) []Change {
+	if len(changes) == 0 || len(changes[0].Backup) == 0 || !slices.Contains(restorers, changes[0].sentBy()) {
+		return changes
+	}
+	return slices.Concat(changes[0].Backup, changes[1:])
 }
 
 // ChangedKeys returns the fields Keys and OtherKeys of a Change. oldSecret is nil for a new Secret.

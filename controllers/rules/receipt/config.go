@@ -71,13 +71,47 @@ func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, 
 //
 //guard:i6
 func (v *Verifier) ConfigChanges(cluster string, kind v1alpha1.ConfigKind, object metav1.Object, hash string) []configcopy.Change {
+	return followEntries(kind, object, hash, func(envelope string) (c ConfigAuthors, err error) {
+		payload, err := openEnvelope(v.loadKeys().Trusted, ConfigPayloadType, envelope)
+		if err != nil {
+			return c, err
+		}
+		if err := decodeStrictly(payload, &c); err != nil {
+			return c, err
+		}
+		if c.Cluster != cluster || c.Namespace != object.GetNamespace() {
+			return c, errors.New("the entry belongs to another namespace")
+		}
+		return c, nil
+	})
+}
+
+// ConfigChangesInBackup is like ConfigChanges, for an object from a backup. Its entries can be from another namespace or cluster,
+// so it verifies no signature. The result is only as reliable as the user who restores the object.
+//
+//guard:i6
+func ConfigChangesInBackup(kind v1alpha1.ConfigKind, object metav1.Object, hash string) []configcopy.Change {
+	return followEntries(kind, object, hash, func(envelope string) (ConfigAuthors, error) {
+		var c ConfigAuthors
+		err := decodeUnverified(envelope, &c)
+		c.Change = configcopy.Change{Hash: c.Hash, Authors: c.Authors} // the rest could make the new receipt too large
+		return c, err
+	})
+}
+
+// followEntries follows the entries in the annotation of an object from its current data to the past, for as long as each entry is valid.
+//
+//guard:i6
+func followEntries(
+	kind v1alpha1.ConfigKind, object metav1.Object, hash string, open func(envelope string) (ConfigAuthors, error),
+) []configcopy.Change {
 	var changes []configcopy.Change
 	for entry := range strings.SplitSeq(object.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation], ",") {
-		c, err := v.verifyConfigEntry(entry)
+		c, err := openConfigEntry(entry, open)
 		if err != nil || c.Hash != hash {
 			break
 		}
-		if c.Cluster != cluster || c.Namespace != object.GetNamespace() || c.Kind != kind || c.Name != object.GetName() {
+		if c.Kind != kind || c.Name != object.GetName() {
 			break // The entry belongs to another object.
 		}
 		changes = append(changes, c.Change)
@@ -90,22 +124,17 @@ func (v *Verifier) ConfigChanges(cluster string, kind v1alpha1.ConfigKind, objec
 	return changes
 }
 
-// verifyConfigEntry returns the signed content of an entry with the form: v1 <user> <envelope>
+// openConfigEntry returns the content of an entry with the form: v1 <user> <envelope>
 //
 //guard:i6
-func (v *Verifier) verifyConfigEntry(entry string) (c ConfigAuthors, err error) {
+func openConfigEntry(entry string, open func(envelope string) (ConfigAuthors, error)) (c ConfigAuthors, err error) {
 	words := strings.Split(entry, " ")
 	if len(words) != 3 || words[0] != version {
 		return c, errors.New("the entry has another format")
 	}
 	user := words[1]
-	envelope := words[2]
-
-	payload, err := openEnvelope(v.loadKeys().Trusted, ConfigPayloadType, envelope)
+	c, err = open(words[2])
 	if err != nil {
-		return c, err
-	}
-	if err := decodeStrictly(payload, &c); err != nil {
 		return c, err
 	}
 	if len(c.Authors) > 0 && !slices.Contains(c.Authors, user) {

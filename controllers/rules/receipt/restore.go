@@ -6,6 +6,7 @@ package receipt
 import (
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -42,15 +43,8 @@ func Confirmation(rel *v1alpha1.Release, cluster string, v *Verifier) Statement 
 //guard:i6
 func AuthorsInBackup(rel *v1alpha1.Release, specHash string) []string {
 	text, _ := ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])
-	raw, err := base64.RawURLEncoding.DecodeString(text)
-	var envelope dsse.Envelope
-	if err != nil || len(text) > maxEnvelopeBytes || json.Unmarshal(raw, &envelope) != nil {
-		return nil
-	}
-
-	payload, err := envelope.DecodeB64Payload()
 	var unverified Authors
-	if err != nil || json.Unmarshal(payload, &unverified) != nil {
+	if err := decodeUnverified(text, &unverified); err != nil {
 		return nil
 	}
 
@@ -59,4 +53,24 @@ func AuthorsInBackup(rel *v1alpha1.Release, specHash string) []string {
 		return nil
 	}
 	return names
+}
+
+// decodeUnverified decodes the payload of an envelope, and ignores its signature.
+func decodeUnverified(text string, into any) error {
+	if len(text) > maxEnvelopeBytes {
+		return fmt.Errorf("the envelope is longer than %d bytes", maxEnvelopeBytes)
+	}
+	raw, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil {
+		return err
+	}
+	var envelope dsse.Envelope
+	if err := json.Unmarshal(raw, &envelope); err != nil {
+		return err
+	}
+	payload, err := envelope.DecodeB64Payload()
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(payload, into)
 }

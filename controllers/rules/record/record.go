@@ -39,6 +39,7 @@ const (
 
 	TypeVeto        Type = "Veto"        // Details
 	TypeRotation    Type = "Rotation"    // Details, with the name of the Secret
+	TypeServiceJoin Type = "ServiceJoin" // Details, with the name of the Service
 	TypeServiceLoss Type = "ServiceLoss" // Details, with the name of the Service
 )
 
@@ -167,6 +168,24 @@ type BreakGlass struct {
 	Time    time.Time `json:"time"`
 	DueTime time.Time `json:"dueTime,omitzero"`
 	Receipt string    `json:"receipt"`
+	// Second is the request of another person, if an author was unknown. The ID of the use then comes from both receipts.
+	Second *BreakGlass `json:"second,omitempty"`
+}
+
+// Requests returns this request and the second one, if there is one.
+func (g *BreakGlass) Requests() []*BreakGlass {
+	if g.Second == nil {
+		return []*BreakGlass{g}
+	}
+	return []*BreakGlass{g, g.Second}
+}
+
+// Users returns the users of these requests.
+func (g *BreakGlass) Users() (users []string) {
+	for _, request := range g.Requests() {
+		users = append(users, request.User)
+	}
+	return users
 }
 
 // Result is the result of a check or step.
@@ -193,7 +212,7 @@ type Deletion struct {
 	Unprotected bool `json:"unprotected,omitempty"`
 }
 
-// Details describe a veto, a rotation or a lost Service. These events take effect at once, and the operator stores their record
+// Details describe a veto, a rotation, or a new or lost Service. These events take effect at once, and the operator stores their record
 // afterward. If the event happens again with the same ID, this record also stands for the repetition.
 type Details struct {
 	// Time is when the operator saw it first.

@@ -5,6 +5,9 @@ package revision
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -20,6 +23,12 @@ type Section struct {
 	Name    string            `json:"name"`
 	Changes []jsondiff.Change `json:"changes,omitempty"`
 }
+
+// The name of a section ends with one of these suffixes if only one of the two revisions has its object.
+const (
+	suffixAdded   = " (added)"
+	suffixRemoved = " (removed)"
+)
 
 // ConfigMaps has the data of ConfigMaps by its hash, which is all that a revision keeps of it.
 type ConfigMaps map[string]*corev1.ConfigMap
@@ -46,9 +55,9 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 		if hasEarlierRevision && describesObject { // the objects of a first revision may be running already
 			switch {
 			case oldFields[name] == nil:
-				section.Name += " (added)"
+				section.Name += suffixAdded
 			case newFields[name] == nil:
-				section.Name += " (removed)"
+				section.Name += suffixRemoved
 			}
 		}
 		if hasEarlierRevision || len(section.Changes) > 0 { // without an earlier revision, nothing is unchanged
@@ -65,6 +74,29 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 		all = append(all, Section{Name: "Number and hashes", Changes: jsondiff.Compare("", before, after)})
 	}
 	return all
+}
+
+// HashChanges returns a short hash of each field that differs between two revisions, together with its new value. So two revisions
+// make the same change if they share a hash.
+//
+// Each new tag replaces the old tag, and each ConfigMap with a generated name replaces the old ConfigMap. Unrelated revisions
+// share these removals, so they get no hash.
+//
+//guard:i6
+func HashChanges(before, after *Revision) (hashes []string) {
+	for _, section := range Diff(cmp.Or(before, &Revision{}), after, nil) {
+		subject := strings.TrimSuffix(strings.TrimSuffix(section.Name, suffixAdded), suffixRemoved)
+		kind, _, _ := strings.Cut(subject, " ")
+		isReplaceable := subject == sectionImageDigests || kind == string(v1alpha1.ConfigMap) || kind == string(v1alpha1.Secret)
+		for _, change := range section.Changes {
+			if isReplaceable && change.After == "" {
+				continue
+			}
+			sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", subject, change.Path, change.After))
+			hashes = append(hashes, hex.EncodeToString(sum[:6]))
+		}
+	}
+	return hashes
 }
 
 // Lines returns the text of the sections that have changes. It can have control characters from the authors.

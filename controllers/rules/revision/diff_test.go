@@ -168,3 +168,34 @@ func TestDiffLeavesOutNothingThatTheDigestCovers(t *testing.T) {
 		}
 	})
 }
+
+func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
+	version := func(tag, configMap string) *Revision {
+		return &Revision{
+			Workloads: []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: podWith("app:" + tag)}},
+			Images:    []string{"app:" + tag + "@sha256:" + tag},
+			Config:    []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: configMap, Hash: configMap}},
+		}
+	}
+	withoutChecks := version("v1", "settings-a")
+	active := version("v1", "settings-a")
+	active.Spec.Checks = everything().Spec.Checks
+	withChecks := func(r *Revision) *Revision {
+		r.Spec.Checks = active.Spec.Checks
+		return r
+	}
+	for name, tc := range map[string]struct {
+		first, second *Revision
+		share         bool
+	}{
+		"the same image":                      {withChecks(version("v2", "settings-b")), withChecks(version("v2", "settings-c")), true},
+		"the same ConfigMap":                  {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-b")), true},
+		"both remove a check":                 {withoutChecks, version("v3", "settings-c"), true},
+		"both replace a tag, and a ConfigMap": {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-c")), false},
+	} {
+		second := HashChanges(active, tc.second)
+		if share := slices.ContainsFunc(HashChanges(active, tc.first), func(hash string) bool { return slices.Contains(second, hash) }); share != tc.share {
+			t.Errorf("%s: they share a hash: %t", name, share)
+		}
+	}
+}

@@ -370,7 +370,7 @@ func (w *model) observe() world.World {
 	w.readAdopted(&s)
 	s.Config.Changes = maps.Clone(w.parts.changes)
 	for name, svc := range w.services {
-		s.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: name}] = svc.changes
+		s.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: name}] = svc.history()
 	}
 	if w.source != nil {
 		s.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "legacy"}] = w.source.changes
@@ -400,6 +400,14 @@ func (w *model) observe() world.World {
 	w.readArrived(&s)
 	w.readRestore(&s)
 	return s
+}
+
+// history returns who changed the ports. Unless a test says otherwise, dev has created the Service.
+func (svc *service) history() []configcopy.Change {
+	if len(svc.changes) == 0 {
+		return []configcopy.Change{{Hash: servicespec.Hash(svc.ports), Authors: []string{"dev"}}}
+	}
+	return svc.changes
 }
 
 func (w *model) refs() []v1alpha1.ServiceRef {

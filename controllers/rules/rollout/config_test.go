@@ -269,10 +269,18 @@ func TestConfigAuthorIsUnknown(t *testing.T) {
 			w.rel.Spec.Template = configured("v2")
 			w.rel.Spec.Template.Spec.Volumes = volumesOf("more", false)
 		}, true, "ConfigMap more is new"},
-		"sec/196 an optional object that somebody may have deleted": {func(w *model) {
+		"an optional object that never existed": {func(w *model) {
 			w.rel.Spec.Template = configured("v2")
 			w.rel.Spec.Template.Spec.Volumes = volumesOf("more", true)
-		}, true, "ConfigMap more is new"},
+		}, false, ""},
+		"sec/196 an optional object that somebody deletes while a candidate waits": {func(w *model) {
+			more := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "more"}
+			w.config[more] = "sha256:m"
+			w.rel.Spec.Template = configured("v2")
+			w.rel.Spec.Template.Spec.Volumes = volumesOf("more", true)
+			w.run()
+			delete(w.config, more)
+		}, true, "ConfigMap more back to the active data"},
 		"sec/235 an object that somebody changes and reverts while a candidate waits": {func(w *model) {
 			w.rel.Spec.Template = configured("v2")
 			w.run()

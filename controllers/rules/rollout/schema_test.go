@@ -39,7 +39,7 @@ var longest = map[string]int{
 	"message": 1024, "failed": 1024, "ignored[]": 1024, "unhealthy": 640,
 	"why": 512, "reason": 512, "image": 512, "images[]": 512, "trouble": 384,
 	"votes": 32, "checks": 32, "services": 16, "removedServices": 16, "history": 8,
-	"ignored": 8, "replacedPorts": 8, "reviews": 4,
+	"fields": 128, "ignored": 8, "replacedPorts": 8, "reviews": 4,
 	"authors": 65, // one more than approval.MaxAuthors shows that names are missing
 }
 

@@ -42,7 +42,7 @@ func (w *model) applyPorts(name string, ports ...v1alpha1.ServicePort) {
 		}
 		admitted := servicespec.Admit(svc.stored(), &corev1.Service{Spec: corev1.ServiceSpec{Ports: served}}, "")
 		if len(svc.changes) == 0 {
-			svc.changes = []configcopy.Change{{Hash: admitted.OldPortsHash}}
+			svc.changes = []configcopy.Change{{Hash: admitted.OldPortsHash, Authors: []string{"dev"}}}
 		}
 		svc.record, svc.changes = admitted.Annotations[v1alpha1.PortsAnnotation], append(svc.changes, configcopy.Change{Hash: admitted.NewPortsHash, Authors: []string{"dev"}})
 	})

@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -454,13 +456,14 @@ func TestServiceDeletionIsAllowed(t *testing.T) {
 			w.run()
 			again := w.addService("admin")
 			again.ports[0].TargetPort = intstr.FromInt32(9090)
+			again.changes = []configcopy.Change{{Hash: servicespec.Hash(again.ports), Authors: []string{"bob"}}}
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, v1alpha1.ReasonUnavailable)
 			w.edit("v2")
 			w.run()
 			w.approve("bob")
 			w.run()
-			w.wants(v1alpha1.PhaseAwaitingApproval) // bob may have written these ports
+			w.wants(v1alpha1.PhaseAwaitingApproval) // bob has written these ports
 			w.approve("carol")
 			w.run()
 			w.wantsTraffic(green)

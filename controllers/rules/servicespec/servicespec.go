@@ -182,6 +182,16 @@ func Hash(ports []corev1.ServicePort) string {
 	}))
 }
 
+// ManifestHash identifies the ports that people wrote last, whether they wait or not. The receipts of a Service name this hash.
+//
+//guard:i6
+func ManifestHash(svc *corev1.Service) string {
+	if waiting := WaitingPorts(svc); waiting != nil {
+		return Hash(waiting.WithDefaults())
+	}
+	return Hash(svc.Spec.Ports)
+}
+
 // WaitingPorts returns the ports of the manifest if the Service has others, or nil.
 func WaitingPorts(svc *corev1.Service) v1alpha1.ServicePorts {
 	if len(trustedAnnotation(svc, v1alpha1.PortsAnnotation)) == 0 {

@@ -16,6 +16,17 @@ rules:
     outcome: the API server and the webhook refuse it, and the operator does not count it
     defense: policy votes-are-personal; webhook; controllers/rules/approval
     residual: "a second account that no policy lists: sec/31"
+  - id: sec/826
+    attacker: approver
+    attack: chooses the target port of a Service before a Release lists it, and approves that port
+    outcome: the webhook signs who writes the ports of each Service in a governed namespace
+    defense: webhook; policy config-stays-as-approved; controllers/rules/rollout/world
+  - id: sec/827
+    attacker: author
+    attack: waits until a colleague applies the author's rolled-back version again, and approves it
+    outcome: the status remembers the changes of rolled-back revisions, with their authors
+    defense: controllers/rules/rollout/candidate
+    residual: the status remembers three rollbacks, and a ConfigMap only as a whole
   - id: sec/07
     attacker: approver
     attack: votes and changes the spec in one request
@@ -116,6 +127,7 @@ rules:
     attack: deletes an optional ConfigMap that the candidate uses, and approves the candidate without it
     outcome: it is unknown who deleted it, so one more approval is required
     defense: controllers/rules/rollout
+    residual: no active, previous or waiting revision has had the ConfigMap
 
 - rule: Only people vote, each with a personal login.
   attacks:
@@ -296,7 +308,7 @@ rules:
   - id: sec/235
     attacker: on call
     attack: changes a ConfigMap and resets it, or creates an empty optional one, so that a veto ends, and then promotes the candidate with break-glass
-    outcome: a veto stays with its revision. Each change of the revision has an author, who cannot approve. If the author is unknown, break-glass is refused
+    outcome: a veto stays with its revision. Each change of the revision has an author, who cannot approve. If the author is unknown, break-glass needs two people
     defense: controllers/rules/rollout
     residual: authors can end a veto with any new revision. A vote on another candidate replaces the voter's veto
 
@@ -452,7 +464,7 @@ rules:
   - id: sec/123
     attacker: on call
     attack: changes a ConfigMap, or the spec with a GitOps tool, and then promotes it alone with break-glass
-    outcome: break-glass is refused if an author is unknown
+    outcome: if an author is unknown, break-glass needs two people
     defense: controllers/rules/approval, at the request and at the switch
 
 - rule: Nobody can forge the result of a check, or shorten an observation.
@@ -888,6 +900,16 @@ rules:
     attack: asks that the deletion ends the protection
     outcome: only a person who may delete the Release can ask for that, and the AuditRecord names the person
     defense: policy requests-name-their-sender; webhook
+  - id: sec/828
+    attacker: author
+    attack: removes a Service that has joined the active revision from the spec, deletes it, and creates it for another Pod
+    outcome: a Service is protected from the moment that the operator routes it, until a promotion removes it
+    defense: controllers/rules/rollout/serving; policy only-releases-route-traffic
+  - id: sec/829
+    attacker: pipeline that may delete the Release
+    attack: deletes the Release and creates it again, to erase the pending review of a break-glass
+    outcome: the ReleaseIndex keeps the pending reviews for the next Release with that name
+    defense: controllers/admission/index; controllers/rules/rollout/upkeep
   - id: sec/824
     attacker: pipeline that may delete the Release
     attack: names the last Service of a deleted Release in another Release, and deletes that one too
@@ -896,7 +918,7 @@ rules:
   - id: sec/825
     attacker: pipeline that may delete the Release
     attack: replaces a Service while its Release is deleted, so that the next approval covers other ports unseen
-    outcome: the Release returns to the approved ports, the diff shows the others, and their author is unknown
+    outcome: the Release returns to the approved ports, the diff shows the others, and the pipeline is their author
     defense: controllers/rules/rollout/serving; controllers/rules/rollout/world
 
 - rule: A rollback restores only approved Pods, and needs approvals for more than one step.

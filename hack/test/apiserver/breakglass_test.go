@@ -178,3 +178,54 @@ func TestReviewByRBAC(t *testing.T) {
 		}
 	})
 }
+
+// TestBreakGlassByTwoPeople promotes a change that a GitOps tool has applied, under a policy that refuses unknown authors.
+func TestBreakGlassByTwoPeople(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	policy := func(approvers string) {
+		s.setPolicy(t, "unknownAuthorPolicy: Refuse, breakGlass: {groups: [sre-oncall, qa, developers]}, "+
+			"rules: [{name: qa, requiredApprovals: 1, users: ["+approvers+"]}]")
+	}
+	policy(email("alice"))
+	s.mustApply(t, "dev", s.manifest(t, "v2"))
+	s.mustApply(t, "bot", s.manifest(t, "v3"))
+	digest := s.await(t, "the policy refuses the candidate", func(r *v1alpha1.Release) bool {
+		c := r.Status.Candidate
+		return c != nil && c.TestTime != nil && c.ObservedGeneration == r.Generation && strings.Contains(standing(r), "refuses unknown authors")
+	}).Status.Candidate.Digest
+	request := func(who, warning string) {
+		t.Helper()
+		heard := &warnings{}
+		s.people[who].hear(t, heard)
+		if err := s.breakGlass(t, who, digest+";INC-1;checkout is down"); err != nil || !strings.Contains(strings.Join(heard.all(), "\n"), warning) {
+			t.Fatalf("%s requests break-glass: %v, with the warnings %q, want %q", who, err, heard.all(), warning)
+		}
+	}
+
+	refused(t, "a known author", s.breakGlass(t, "dev", digest+";INC-1;x"), "You changed this release")
+	request("erin", "a second person has to request it too")
+	s.await(t, "it waits for the second person", func(r *v1alpha1.Release) bool {
+		return strings.Contains(r.Status.WaitingFor, "a second person to request break-glass")
+	})
+	s.neverMoves(t, "blue")
+	request("alice", "nobody is left to review this break-glass")
+
+	rel := s.awaitActive(t, digest)
+	pending := rel.Status.Reviews[0]
+	if !strings.Contains(standing(rel), "to add a person to a rule") {
+		t.Errorf("the Release does not name the way to a review: %s", standing(rel))
+	}
+	policy(email("alice") + ", " + email("erin") + ", " + email("bob"))
+	review := func(who string) error { return s.annotate(t, who, v1alpha1.ReviewPrefix+who, pending.ID) }
+	refused(t, "the review by erin", review("erin"), "used break-glass")
+	refused(t, "the review by alice", review("alice"), "used break-glass")
+	eventually(t, "bob reviews it", func() string { return text(review("bob")) })
+
+	use := s.awaitRecorded(t, "Promote BreakGlass Review")[1].Switch.Evidence.BreakGlass
+	if got := strings.Join(use.Users(), " "); got != email("alice")+" "+email("erin") {
+		t.Errorf("the AuditRecord names %s", got)
+	}
+}

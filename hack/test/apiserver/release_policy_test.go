@@ -27,6 +27,19 @@ func authorsStage(t *testing.T) *stage {
 	s.alter(t, "dana", "releases/shop", all(image("v2"), stamp(email("dana"), email("dev"))))
 	s.alter(t, "operator", "releases/shop/status", all(candidate(digestOne), set("status.candidate.observedGeneration", int64(2)),
 		set("status.candidate.authors", []any{email("mallory")})))
+
+	// dev wrote these two Releases. The candidate of only the first one has the spec of the active revision.
+	for name, specHash := range map[string]string{"same-spec": "promoted", "other-spec": "newer"} {
+		o := object(t, releaseText(name))
+		stamp(email("dev"))(o)
+		s.put(t, "dev", o)
+		s.alter(t, "operator", "releases/"+name+"/status", func(o *unstructured.Unstructured) {
+			promoted(digestTwo)(o)
+			active, _, _ := unstructured.NestedMap(o.Object, "status", "active")
+			active["specHash"] = "promoted"
+			all(candidate(digestOne), set("status.candidate.specHash", specHash), set("status.active", active))(o)
+		})
+	}
 	return s
 }
 
@@ -38,11 +51,22 @@ func authorsRules() []rule {
 		refused: []attempt{
 			{what: "an author approves", who: "dev", on: "releases/shop", change: cast("dev", dev, digestOne)},
 			{what: "another author approves", who: "dana", on: "releases/shop", change: cast("dana", dana, digestOne)},
+			{what: "the author of a changed spec approves", who: "dev", on: "releases/other-spec", change: cast("dev", dev, digestOne)},
 			{what: "an author whom only the status lists approves", who: "mallory", on: "releases/shop", change: cast("mallory", email("mallory"), digestOne)},
 		},
 		admitted: []attempt{
 			{what: "an author rejects", who: "dev", on: "releases/shop", change: cast("dev", dev, "reject:"+digestOne)},
 			{what: "another person approves", who: "alice", on: "releases/shop", change: cast("alice", alice, digestOne)},
+			{what: "the author of the promoted spec approves", who: "dev", on: "releases/same-spec", change: cast("dev", dev, digestOne)},
+		},
+	}, {
+		policy: votesPolicy,
+		says:   "The webhook countersign did not record ", row: "sec/25",
+		refused: []attempt{
+			{what: "the author of a changed spec is dropped", who: "dana", on: "releases/other-spec", change: all(image("v2"), stamp(dana))},
+		},
+		admitted: []attempt{
+			{what: "the author of the promoted spec is dropped", who: "dana", on: "releases/same-spec", change: all(image("v2"), stamp(dana))},
 		},
 	}}
 }

@@ -331,3 +331,126 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 		}
 	})
 }
+
+// TestJoinedServiceIsProtected follows a developer who wants the name of a Service that no promotion has approved yet.
+func TestJoinedServiceIsProtected(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	s.allow(t, s.namespace, "edit", email("mallory"))
+	public := func(app string) *unstructured.Unstructured {
+		o := s.serviceWith(t, app)
+		o.SetName("public")
+		return o
+	}
+	deletes := func(who string) error {
+		return s.people[who].resource("services", s.namespace).Delete(within(t), "public", metav1.DeleteOptions{DryRun: dryRun})
+	}
+	awaitRouted := func() {
+		t.Helper()
+		eventually(t, "Service public selects the active color", func() string {
+			o, err := s.admin.resource("services", s.namespace).Get(within(t), "public", metav1.GetOptions{})
+			if err != nil {
+				return err.Error()
+			}
+			if selector, _, _ := unstructured.NestedStringMap(o.Object, "spec", "selector"); selector[v1alpha1.ColorLabel] != "blue" {
+				return fmt.Sprint(selector)
+			}
+			return ""
+		})
+	}
+	s.createAsDev(t, public("shop"))
+	s.mustApply(t, "dev", s.manifest(t, "v1", listsServices(shopName, "public")))
+	awaitRouted()
+	if joined := s.awaitRecorded(t, "Promote ServiceJoin")[1]; joined.Details.Name != "public" || !slices.Equal(joined.By, []string{email("dev")}) {
+		t.Errorf("the AuditRecord is %+v, with %+v", joined, joined.Details)
+	}
+
+	s.mustApply(t, "mallory", s.manifest(t, "v1"))
+	s.awaitStable(t)
+	t.Run("sec/828", func(t *testing.T) {
+		refused(t, "the deletion by a developer", deletes("mallory"), "You cannot delete Service public")
+	})
+
+	t.Log("a pipeline may delete it, but the name stays with the Release")
+	s.trustPipeline(t)
+	s.remove(t, "bot", "services", "public")
+	s.mustApply(t, "bot", public("other"))
+	awaitRouted()
+
+	t.Log("a promotion takes it back, until the spec lists it again")
+	s.promote(t, "v2")
+	eventually(t, "the developer may delete it", func() string { return text(deletes("mallory")) })
+	s.mustApply(t, "dev", s.manifest(t, "v2", listsServices(shopName, "public")))
+	eventually(t, "the developer may not delete it", func() string {
+		if deletes("mallory") == nil {
+			return "she may"
+		}
+		return ""
+	})
+}
+
+// TestReturnForgetsNothing deletes a Release during the observation of a break-glass, and creates it again.
+func TestReturnForgetsNothing(t *testing.T) {
+	together(t)
+	observed := set("spec.observationSeconds", int64(3600))
+	returned := func(t *testing.T) (s *shop, first *v1alpha1.Release, reviewID string) {
+		t.Parallel()
+		s = onCallShop(t)
+		s.allow(t, s.namespace, "edit", email("dev"))
+		s.writeSettings(t, "dev", "one")
+		first = s.promote(t, "v1", withSettings)
+		s.awaitStable(t)
+		s.writeSettings(t, "dev", "two")
+		s.mustApply(t, "dev", s.manifest(t, "v2", withSettings, observed))
+		digest := s.awaitTested(t)
+		if err := s.breakGlass(t, "erin", digest+";INC-1;the shop is down"); err != nil {
+			t.Fatal(err)
+		}
+		reviewID = s.awaitActive(t, digest).Status.Reviews[0].ID
+
+		s.trustPipeline(t)
+		s.remove(t, "bot", "releases", shopName)
+		s.awaitGone(t, "deployments", "shop-blue")
+		s.mustApply(t, "bot", s.manifest(t, "v2", withSettings, observed))
+		s.await(t, "the observation continues, and the review waits", func(r *v1alpha1.Release) bool {
+			hasReview := len(r.Status.Reviews) == 1 && r.Status.Reviews[0].ID == reviewID
+			return hasReview && r.Status.Phase == v1alpha1.PhaseObserving && r.Status.Previous != nil && r.Status.Candidate == nil
+		})
+		s.awaitReadyPods(t, "blue", 1)
+		return s, first, reviewID
+	}
+
+	t.Run("the operator rolls back, and a person undoes that", func(t *testing.T) {
+		s, first, _ := returned(t)
+		failed := s.release(t).Status.Active.Digest
+		s.loseReadiness(t, "green")
+		s.awaitActive(t, first.Status.Active.Digest)
+		refused(t, "the undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, failed), "only break-glass promoted it")
+		s.awaitPods(t, "green", 0)
+		if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, failed); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitActive(t, failed)
+	})
+	t.Run("an apply rolls back, and a person reviews", func(t *testing.T) {
+		s, first, id := returned(t)
+		s.writeSettings(t, "dev", "one")
+		s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
+		s.awaitActive(t, first.Status.Active.Digest)
+		refused(t, "the review by the author", s.annotate(t, "dev", v1alpha1.ReviewPrefix+"dev", id), email("dev"))
+		if err := s.annotate(t, "alice", v1alpha1.ReviewPrefix+"alice", id); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitRecorded(t, "Promote BreakGlass Deletion Restore Rollback Review")
+	})
+	t.Run("sec/829 the review also outlives the application", func(t *testing.T) {
+		s, _, id := returned(t)
+		s.remove(t, "bot", "releases", shopName)
+		s.remove(t, "bot", "services", shopName)
+		s.awaitGone(t, "deployments", "shop-green")
+		s.mustApply(t, "dev", s.manifest(t, "v3"))
+		s.await(t, "the review waits", func(r *v1alpha1.Release) bool { return len(r.Status.Reviews) == 1 && r.Status.Reviews[0].ID == id })
+	})
+}

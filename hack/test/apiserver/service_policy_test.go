@@ -4,6 +4,7 @@
 package apiserver
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -97,7 +98,7 @@ func TestServicePolicy(t *testing.T) {
 func serviceRules() []rule {
 	rules := append(requesterRules(), epochRules()...)
 	for i := range rules {
-		rules[i].policy = servicePolicy
+		rules[i].policy = cmp.Or(rules[i].policy, servicePolicy)
 	}
 	return rules
 }
@@ -168,10 +169,15 @@ func requesterRules() []rule {
 			{what: "changed by the operator", who: "operator", on: "services/shop", change: set("spec.externalName", "elsewhere.example.com")},
 		},
 	}, {
-		row:  "sec/12",
-		says: " cannot write who changed the ports of Service ",
+		policy: configPolicy, row: "sec/12",
+		says: " cannot write who changed Service ",
 		refused: []attempt{
 			{what: "the receipt of another person", who: "dev", on: "services/shop", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("alice")+" x")},
+			{what: "the receipt of another person, before a Release lists the Service", who: "dev",
+				create: "apiVersion: v1\nkind: Service\nspec: {ports: [{port: 80}]}\n" +
+					"metadata: {name: later, annotations: {" + v1alpha1.ConfigAuthorsAnnotation + ": v1 " + email("alice") + " x}}"},
+			{what: "the receipt of another person, through the status", who: "admin", on: "services/shop/status",
+				change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("alice")+" x")},
 			{what: "an own receipt before that of another person", who: "dev", on: "services/shop",
 				change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("dev")+" x,v1 "+email("alice")+" x")},
 		},

@@ -42,8 +42,8 @@ func openShopIn(t testing.TB, w *world, namespace string) *shop {
 		object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: "+s.namespace+"}\n"+
 			"spec: {namespaces: ["+s.namespace+"], rules: [{name: qa, requiredApprovals: 1, groups: [qa]}, {name: security, requiredApprovals: 1, groups: [security], canVeto: true}]}"),
 		object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: bot, namespace: "+s.namespace+"}"),
-		object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+s.namespace+"}\nspec: {ports: [{name: http, port: 80, targetPort: 8080}]}"),
 	})
+	s.createAsDev(t, object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop}\nspec: {ports: [{name: http, port: 80, targetPort: 8080}]}"))
 	bot := "system:serviceaccount:" + s.namespace + ":bot"
 	s.allow(t, s.namespace, "release-author", "group:developers", bot)
 	s.allow(t, s.namespace, "release-approver", "group:qa", "group:security", bot)
@@ -61,6 +61,22 @@ func openShopIn(t testing.TB, w *world, namespace string) *shop {
 		}
 	})
 	return s
+}
+
+// createAsDev creates an object with dev as its known author. It does not give dev any rights.
+func (s *shop) createAsDev(t testing.TB, o *unstructured.Unstructured) {
+	t.Helper()
+	dev := s.impersonating(t, "admin", rest.ImpersonationConfig{
+		UserName: email("dev"), Groups: []string{"system:masters"}, Extra: map[string][]string{"authentication.kubernetes.io/credential-id": {"JTI=dev"}},
+	})
+	eventually(t, "the namespace has its ReleaseIndex, so that the webhook signs authors", func() string {
+		_, err := s.admin.resource("releaseindexes", s.namespace).Get(within(t), v1alpha1.IndexName, metav1.GetOptions{})
+		return text(err)
+	})
+	o.SetNamespace(s.namespace)
+	if _, err := dev.of(o).Apply(within(t), o.GetName(), o, metav1.ApplyOptions{FieldManager: "test", Force: true}); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // manifest returns Release shop as it would be in Git.

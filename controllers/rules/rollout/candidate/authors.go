@@ -17,7 +17,30 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// addAuthorsOfObjects adds the people who changed the ConfigMaps, the Secrets and the objects in workloadRefs to the authors of
+// An author is whoever changed the candidate, or wrote anything in it that the active revision lacks. Each input has its own
+// receipts, and a promotion ends the authorship of all that it covered. For example:
+//
+//	what happens                                          authors of the candidate
+//	dev adds the Release, and people promote it           no candidate
+//	dana changes the image in the Deployment              dana
+//	mallory changes a ConfigMap                           dana, mallory
+//	people promote that, and then roll it back            dana, mallory (the candidate is halted)
+//	dev applies the old Deployment and the old ConfigMap  no candidate
+//	dev applies dana's image again                        dev, dana, mallory (see rolledback.go)
+
+// addAuthorsOfSpec adds the people who changed the Release itself, unless a promotion has covered all that they wrote.
+// cand is the current candidate, or the one that replaces it.
+//
+//guard:i6
+func (c *State) addAuthorsOfSpec(cand *v1alpha1.CandidateStatus) {
+	if !c.in.Authors.Known || v1alpha1.SpecIsPromoted(c.in.SpecHash, c.serving.Active, c.Status) {
+		return
+	}
+	cand.Authors = mergeAuthors(cand.Authors, c.in.Authors.Names)
+	noteChange(cand, "Release "+c.in.Release.Name, c.in.Authors.Names...)
+}
+
+// addAuthorsOfObjects adds the people who changed the ConfigMaps, Secrets, Services and the objects in workloadRefs to the authors of
 // the candidate. If it is unknown who made a change, it sets UnknownAuthor. It also does so if the status cannot hold all
 // authors, so that nobody can stop the candidate with many accounts.
 //
@@ -29,44 +52,46 @@ func (c *State) addAuthorsOfObjects(replacedConfig ...v1alpha1.ConfigCopy) {
 	active := c.serving.Active
 
 	// Each of these variables is one reason why an author can be unknown.
-	var tooMany, ofReset, ofEarlierReset, ofAdopted *v1alpha1.UnknownAuthor
-	authors, ofChange := c.authorsOfChangedObjects(active, git)
-	allFit := c.addAuthorsIfAllFit(authors)
-	if !allFit {
-		tooMany = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
-	}
+	var ofEarlierReset, ofAdopted, ofNobody *v1alpha1.UnknownAuthor
+	ofChange := c.addAuthorsOfChanges(active, git)
+	var activeConfig []v1alpha1.ConfigCopy
 	if active != nil {
-		ofReset = c.addAuthorsOfResets(withSources(active.Config, active.Sources), replacedConfig, git)
+		activeConfig = withSources(active.Config, active.Sources)
 	}
+	ofReset := c.addAuthorsOfResets(activeConfig, replacedConfig, git)
 	if stored := c.Status.UnknownAuthor; stored.Is(v1alpha1.CauseReverted) && !git.Has(stored.Kind, stored.Name) {
 		ofEarlierReset = stored // only the status remembers it
 	}
 	if source := c.sourceWithUnseenTemplate(); source != "" {
 		ofAdopted = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: source}
 	}
+	if len(c.Status.Authors) == 0 && !git.Release { // each candidate comes from a change
+		ofNobody = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged, Kind: "Release", Name: c.in.Release.Name}
+	}
 
 	if c.awaitsManifestAttestations() {
 		return
 	}
 	// The status has room for one reason.
-	c.Status.UnknownAuthor = cmp.Or(ofAdopted, ofEarlierReset, ofReset, tooMany, ofChange, c.programAsUnknownAuthor(git))
+	c.Status.UnknownAuthor = cmp.Or(ofAdopted, ofEarlierReset, ofReset, ofChange, c.programAsUnknownAuthor(git), ofNobody)
 }
 
-// authorsOfChangedObjects returns who changed the ConfigMaps, Secrets and workloadRefs since the active revision. If an author
-// is unknown, unknown names the first such object. Data that the active revision already uses was approved with that revision.
+// addAuthorsOfChanges adds who changed the ConfigMaps, Secrets, Services and workloadRefs since the active revision. If an author
+// is unknown, it returns the first such object. Data that the active revision already uses was approved with that revision.
 //
 //guard:i6
-func (c *State) authorsOfChangedObjects(
-	active *v1alpha1.ActiveStatus, git world.FromGit,
-) (authors []string, unknown *v1alpha1.UnknownAuthor) {
+func (c *State) addAuthorsOfChanges(active *v1alpha1.ActiveStatus, git world.FromGit) (unknown *v1alpha1.UnknownAuthor) {
 	if uncopied := c.in.Config.Live; len(uncopied) > 0 {
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: uncopied[0].Kind, Name: uncopied[0].Name}
 	}
 	for _, change := range append(c.in.ChangedConfig(active), c.changedSources(active)...) {
 		names, isTraced := configcopy.AuthorsSince(c.in.Config.Changes[change.ConfigRef], change.ActiveHash)
-		authors = append(authors, names...)
+		allFit := c.addAuthorsIfAllFit(names, change.ConfigRef)
+		if !allFit {
+			unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
+		}
 
-		isKnown := isTraced && !change.Unrecorded
+		isKnown := isTraced
 		if git.Release {
 			// With attested manifests, package approval ignores the programs among the authors. So the change of a program
 			// has a known author only if the attestation has that object.
@@ -80,7 +105,7 @@ func (c *State) authorsOfChangedObjects(
 			}
 		}
 	}
-	return authors, unknown
+	return unknown
 }
 
 // changedSources returns the objects in workloadRefs whose content the active revision does not have.
@@ -135,24 +160,29 @@ func withSources(config []v1alpha1.ConfigCopy, sources []v1alpha1.Source) []v1al
 }
 
 // Alice changes the image and a ConfigMap, and Bob then resets the ConfigMap to the data of the active revision. Bob has
-// changed the candidate and ended its vetoes, but authorsOfChangedObjects sees no difference in the ConfigMap.
+// changed the candidate and ended its vetoes, but addAuthorsOfChanges sees no difference in the ConfigMap. The same
+// happens if Bob deletes an optional ConfigMap that only the candidate had.
 // addAuthorsOfResets makes Bob an author. It returns an object whose author is unknown or does not fit into the status, or nil.
 //
 //guard:i6
 func (c *State) addAuthorsOfResets(activeConfig, replacedConfig []v1alpha1.ConfigCopy, git world.FromGit) *v1alpha1.UnknownAuthor {
 	var unknown *v1alpha1.UnknownAuthor
 	for _, replaced := range replacedConfig {
+		isSameObject := func(other v1alpha1.ConfigCopy) bool {
+			return other.Kind == replaced.Kind && other.Name == replaced.Name
+		}
 		isReset := func(current v1alpha1.ConfigCopy) bool {
-			isSameObject := current.Kind == replaced.Kind && current.Name == replaced.Name
-			return isSameObject && current != replaced && slices.Contains(activeConfig, current)
+			bothLackIt := current.Absent && !slices.ContainsFunc(activeConfig, isSameObject)
+			isAsInActive := slices.Contains(activeConfig, current) || bothLackIt
+			return isSameObject(current) && current != replaced && isAsInActive
 		}
 		if !slices.ContainsFunc(withSources(c.in.Config.Wanted, c.in.Sources()), isReset) {
 			continue
 		}
 
-		changes := c.in.Config.Changes[v1alpha1.ConfigRef{Kind: replaced.Kind, Name: replaced.Name}]
-		names, isTraced := configcopy.AuthorsSince(changes, c.in.Config.Secrets.Synced(replaced))
-		allFit := c.addAuthorsIfAllFit(names)
+		ref := v1alpha1.ConfigRef{Kind: replaced.Kind, Name: replaced.Name}
+		names, isTraced := configcopy.AuthorsSince(c.in.Config.Changes[ref], c.in.Config.Secrets.Synced(replaced))
+		allFit := c.addAuthorsIfAllFit(names, ref)
 		isKnown := isTraced || git.Has(replaced.Kind, replaced.Name)
 		if !allFit || !isKnown {
 			unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReverted, Kind: replaced.Kind, Name: replaced.Name}
@@ -161,16 +191,33 @@ func (c *State) addAuthorsOfResets(activeConfig, replacedConfig []v1alpha1.Confi
 	return unknown
 }
 
-// addAuthorsIfAllFit adds authors to the candidate if the status can hold all of them.
+// addAuthorsIfAllFit adds the authors of an object to the candidate if the status can hold all of them.
 //
 //guard:i6
-func (c *State) addAuthorsIfAllFit(names []string) (allFit bool) {
+func (c *State) addAuthorsIfAllFit(names []string, object v1alpha1.ConfigRef) (allFit bool) {
 	all := sortedUnion(c.Status.Authors, names)
 	if len(all) > approval.MaxAuthors {
 		return false
 	}
 	c.Status.Authors = all
+	noteChange(c.Status, string(object.Kind)+" "+object.Name, names...)
 	return true
+}
+
+// maxExplainedAuthors is the limit of status.candidate.changedBy.
+const maxExplainedAuthors = 16
+
+// noteChange stores what some authors have changed, so that they can learn why they cannot approve. Each author keeps their first change.
+func noteChange(cand *v1alpha1.CandidateStatus, what string, authors ...string) {
+	for _, author := range authors {
+		if what == "" || cand.ChangedBy[author] != "" || len(cand.ChangedBy) == maxExplainedAuthors {
+			continue
+		}
+		if cand.ChangedBy == nil {
+			cand.ChangedBy = map[string]string{}
+		}
+		cand.ChangedBy[author] = what
+	}
 }
 
 // mergeAuthors is the sorted union of two lists. If there are too many authors, it keeps one more than the limit, so that

@@ -53,6 +53,8 @@ type State struct {
 	revisionNumber int64
 	// RolledBack is the revision that the last rollback replaced, or nil. The next promotion clears it.
 	RolledBack *v1alpha1.RolledBackStatus
+	// rolledBackChanges is the next status.rolledBackChanges.
+	rolledBackChanges []v1alpha1.RolledBackChange
 	// Checks are the results of the beforeSwitch checks.
 	Checks checklist.List
 	// Steps is the next status.steps. It keeps the steps of an earlier candidate until a newer one starts its first step.
@@ -81,15 +83,16 @@ type State struct {
 func FromStatus(in *world.World, services traffic.State, active serving.State) State {
 	stored := &in.Release.Status
 	c := State{
-		in:             in,
-		out:            effect.NewOutput(in),
-		traffic:        services,
-		serving:        active,
-		Status:         stored.Candidate,
-		revisionNumber: stored.RevisionNumber,
-		RolledBack:     stored.RolledBack.DeepCopy(),
-		Checks:         checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
-		Steps:          stored.Steps,
+		in:                in,
+		out:               effect.NewOutput(in),
+		traffic:           services,
+		serving:           active,
+		Status:            stored.Candidate,
+		revisionNumber:    stored.RevisionNumber,
+		RolledBack:        stored.RolledBack.DeepCopy(),
+		rolledBackChanges: stored.RolledBackChanges,
+		Checks:            checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
+		Steps:             stored.Steps,
 	}
 	c.copyBeforeChange()
 	return c
@@ -174,6 +177,7 @@ func (c *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.Candidate = c.Status
 	status.RevisionNumber = c.revisionNumber
 	status.RolledBack = c.RolledBack
+	status.RolledBackChanges = c.rolledBackChanges
 	status.Steps = c.Steps
 }
 

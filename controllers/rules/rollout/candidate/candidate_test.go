@@ -34,8 +34,9 @@ func TestPickingTheCandidate(t *testing.T) {
 		{"during a switch", All(NoCandidate, Promoting), NoEffect},
 		{"an invalid spec", All(NoCandidate, func(p *Case) { p.SpecProblems = []string{"invalid"} }), NoEffect},
 		{"a ConfigMap is missing", All(NoCandidate, func(p *Case) { p.Config.Missing = []string{"settings"} }), NoEffect},
-		{"another author", func(p *Case) { p.Authors.Names = []string{"eve"} }, "candidate.authors=[dev eve]"},
-		{"an author without a receipt", func(p *Case) { p.Authors = world.Authors{Names: []string{"eve"}} }, NoEffect},
+		{"another author", All(specDiffers, func(p *Case) { p.Authors.Names = []string{"eve"} }), "candidate.authors=[dev eve], +candidate.changedBy"},
+		{"an author of the promoted spec", func(p *Case) { p.Authors.Names = []string{"eve"} }, NoEffect},
+		{"an author without a receipt", All(specDiffers, func(p *Case) { p.Authors = world.Authors{Names: []string{"eve"}} }), NoEffect},
 		{"its color has become active", func(p *Case) { p.Status.Candidate.Color = Blue }, "candidate.color=green"},
 		{"an unknown author of a ConfigMap", SettingsWanted, "+candidate.unknownAuthor"},
 	})
@@ -49,11 +50,11 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 			ref := v1alpha1.ConfigRef{Kind: Settings.Kind, Name: Settings.Name}
 			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c1", Authors: []string{"eve"}}}}
 		}),
-			"candidate.authors=[dev eve]"},
+			"candidate.authors=[dev eve], +candidate.changedBy"},
 		{"too many authors", manyAuthors, "+candidate.unknownAuthor"},
-		{"known people wrote both templates of the Deployment", Adopting, "candidate.authors=[dana dev]"},
+		{"known people wrote both templates of the Deployment", Adopting, "candidate.authors=[dana dev], +candidate.changedBy"},
 		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.AdoptedDeployment.TemplateHash = "h9" }, Arriving),
-			"candidate.authors=[dana dev], +candidate.unknownAuthor"},
+			"candidate.authors=[dana dev], +candidate.changedBy, +candidate.unknownAuthor"},
 		{"it had old Pods before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{RevisionHash: "r0"} }, NoEffect},
 		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthor"},
 		{"the active revision has its template", All(Referencing, func(p *Case) { p.Status.Active.Sources = p.Sources() }), NoEffect},
@@ -88,7 +89,7 @@ func TestAuthorOfAReset(t *testing.T) {
 	tables.Answer(t, reset, ask, []Row{
 		{"sec/235 by an unknown author", AsIs, "[dev]ConfigMap settings back to the active data, +candidate.unknownAuthor"},
 		{"sec/235 by more people than the status holds", resetBy(crowd...), "[dev]ConfigMap settings back to the active data, +candidate.unknownAuthor"},
-		{"sec/235 by an approver", resetBy("eve"), "[dev eve], candidate.authors=[dev eve]"},
+		{"sec/235 by an approver", resetBy("eve"), "[dev eve], candidate.authors=[dev eve], +candidate.changedBy"},
 		{"the data never changed", func(*Case) { earlier = Settings }, "[dev]"},
 		{"another name", func(*Case) { earlier.Name = "other" }, "[dev]"},
 		{"another kind", func(*Case) { earlier.Kind = v1alpha1.Secret }, "[dev]"},
@@ -340,10 +341,9 @@ func TestTheDigestCoversThePortsOfTheServices(t *testing.T) {
 
 func TestUnknownAuthorOfConfig(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		_, unknown := s.authorsOfChangedObjects(p.Status.Active, world.FromGit{})
-		return describeUnknown(unknown)
+		return describeUnknown(s.addAuthorsOfChanges(p.Status.Active, world.FromGit{}))
 	}
-	tables.Answer(t, SettingsWanted, ask, []Row{
+	tables.Answer(t, All(WithCandidate, SettingsWanted), ask, []Row{
 		{"no change is recorded", AsIs, "ConfigMap settings"},
 		{"before the first promotion", NoActive, "ConfigMap settings"},
 		{"the active revision has the same data", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
@@ -353,11 +353,21 @@ func TestUnknownAuthorOfConfig(t *testing.T) {
 		}, "ConfigMap settings"},
 		{"the first unknown object is named", func(p *Case) { p.Config.Live = []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "tls"}} },
 			"Secret tls, which is not copied"},
-		{"a new object without data", func(p *Case) {
-			p.Config.Wanted = []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "tls", Absent: true}}
-		},
+		{"an optional object that never existed", wantsAbsentSecret, NoEffect},
+		{"an optional object that the active revision has", All(wantsAbsentSecret, func(p *Case) { p.Status.Active.Config = withSecret }),
 			"Secret tls, which does not exist"},
+		{"an optional object that the previous revision has", All(wantsAbsentSecret, func(p *Case) {
+			p.Status.Active.Retired = &v1alpha1.RevisionStatus{Config: withSecret}
+		}), "Secret tls, which does not exist"},
 	})
+}
+
+func specDiffers(p *Case) { p.Status.Active.SpecHash = "earlier" }
+
+var withSecret = []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "tls", Hash: "data"}}
+
+func wantsAbsentSecret(p *Case) {
+	p.Config.Wanted = []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "tls", Absent: true}}
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.

@@ -42,6 +42,9 @@ func (c *State) refreshDigest() {
 		return
 	}
 
+	if cand.Digest != sealed.Digest {
+		c.addAuthorsOfRolledBackChanges(&sealed.Revision)
+	}
 	cand.Digest = sealed.Digest
 	cand.TemplateHash = deployment.TemplateHash
 	cand.ObservedGeneration = c.in.Release.Generation

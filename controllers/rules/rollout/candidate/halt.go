@@ -60,8 +60,13 @@ func (c *State) followCompletedSwitch() {
 		if c.Status != nil && c.Status.Digest == completed.To.Digest {
 			c.Status = nil
 		}
+	case completed.Reason == v1alpha1.SwitchRestore:
+		if memory := c.in.MemoryOfDeletedRelease(&completed.To); memory != nil {
+			c.rolledBackChanges = memory.RolledBackChanges
+		}
 	case failed != nil:
 		c.rememberRolledBackRevision(failed, completed)
+		c.rememberRolledBackChange(failed)
 		c.haltRolledBackRevision(failed, completed.Message)
 	case completed.Reason == v1alpha1.SwitchRollback && c.Status != nil:
 		// The rollback came before the promotion had finished, so the candidate never became the active revision.
@@ -79,7 +84,7 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 			c.Status = c.newCandidate(failed.Color)
 		}
 		c.Status.Color = failed.Color
-		c.Status.Authors = mergeAuthors(c.Status.Authors, failed.Authors)
+		c.addAuthorsOfRolledBackRevision(failed.RevisionNumber, failed.Authors)
 		return
 	}
 
@@ -94,9 +99,9 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 		Images:             failed.Images,
 		RevisionNumber:     failed.RevisionNumber,
 		ObservedGeneration: c.in.Release.Generation,
-		Authors:            failed.Authors,
 		StartTime:          failed.StartTime,
 	}
+	c.addAuthorsOfRolledBackRevision(failed.RevisionNumber, failed.Authors)
 	advice := adviceAfterRollback
 	if c.RolledBack.Undoable(c.in.Now) {
 		advice += ". If the rollback was a mistake, a person can undo it within 24 hours: " + c.in.UndoCommand(c.RolledBack)

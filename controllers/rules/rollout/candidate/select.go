@@ -39,8 +39,8 @@ const helmRollbackDelay = 30 * time.Second
 //guard:i1
 func (c *State) selectCandidate() {
 	// The person who wrote a spec with a fault is an author too, so this comes before the first return.
-	if c.Status != nil && c.in.Authors.Known {
-		c.Status.Authors = mergeAuthors(c.Status.Authors, c.in.Authors.Names)
+	if c.Status != nil {
+		c.addAuthorsOfSpec(c.Status)
 	}
 	specIsUnusable := len(c.in.SpecProblems) > 0 || len(c.in.Config.Missing) > 0
 	if c.traffic.IsSwitching() || specIsUnusable {
@@ -113,6 +113,9 @@ func (c *State) replaceCandidate() {
 	var replacedConfig []v1alpha1.ConfigCopy
 	if replaced := c.Status; replaced != nil {
 		next.Authors = mergeAuthors(next.Authors, replaced.Authors)
+		for _, author := range replaced.Authors {
+			noteChange(next, replaced.ChangedBy[author], author)
+		}
 		next.Contributors = replaced.Contributors
 		next.UnknownAuthor = replaced.UnknownAuthor
 		replacedConfig = withSources(replaced.Config, replaced.Sources)
@@ -134,9 +137,7 @@ func (c *State) newCandidate(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          c.in.Timestamp(),
 	}
-	if c.in.Authors.Known {
-		next.Authors = mergeAuthors(nil, c.in.Authors.Names)
-	}
+	c.addAuthorsOfSpec(next)
 	return next
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // MaxWaiting is how many records wait in the status before vetoes, rotations and lost Services share one record for each type.
@@ -100,6 +101,30 @@ func (t *tracker) enqueueRotations(actions []effect.Action) {
 			t.enqueueUnlessRepeated(record.TypeRotation, nameInID+"/"+writer+"/"+t.currentHour(), writer, details)
 		}
 	}
+}
+
+// enqueueJoinedServices adds records for the Services that the operator protects from this decision on, although no promotion has
+// approved them. The record of a switch already covers the Services of its revision.
+//
+//guard:i22
+func (t *tracker) enqueueJoinedServices() {
+	known := sets.KeySet(t.before.Active.PromotedPorts())
+	if sw := t.before.Switch; sw.IsPatchingServices() {
+		known = known.Union(sets.KeySet((&v1alpha1.ActiveStatus{RevisionStatus: sw.To}).PromotedPorts()))
+	}
+	active := t.after.Active
+	for _, name := range sets.List(sets.KeySet(active.PromotedPorts()).Difference(known)) {
+		details := record.Details{Digest: active.Digest, Name: name}
+		t.enqueueUnlessRepeated(record.TypeServiceJoin, name+"/"+active.Digest, t.writerOfSpec(), details)
+	}
+}
+
+// writerOfSpec returns the user who changed the Release since its last promotion. It is empty if there are several, or if they are unknown.
+func (t *tracker) writerOfSpec() string {
+	if names := t.in.Authors.Names; len(names) == 1 {
+		return names[0]
+	}
+	return ""
 }
 
 // enqueueLostServices adds records for the Services of the active revision that somebody has deleted. The operator may never see

@@ -152,27 +152,33 @@ func (t *tracker) addResults(evidence *record.Evidence) {
 	}
 }
 
-// breakGlassUse returns the break-glass request that has opened the gate, by its ID.
+// breakGlassUse returns the break-glass requests that have opened the gate. It is nil unless their use has this ID.
 func (t *tracker) breakGlassUse(id string) *record.BreakGlass {
-	for _, request := range t.in.BreakGlassRequests {
-		if request.ID != id || request.Invalid != "" {
-			continue
-		}
-		use := &record.BreakGlass{
-			User:    request.User,
-			Ticket:  request.Ticket,
-			Reason:  request.Reason,
-			Time:    request.At,
-			Receipt: t.receiptInSlot(receipt.BreakGlass, request.Slot),
-		}
-		for _, pending := range t.after.Reviews {
-			if pending.ID == id {
-				use.DueTime = pending.DueTime.UTC()
-			}
-		}
-		return use
+	subject := t.in.ApprovalSubject(t.after.Candidate)
+	selected := approval.SelectBreakGlass(t.in.Policies, subject, t.in.BreakGlassRequests, t.in.Now).Use
+	if selected == nil || selected.ID != id {
+		return nil
 	}
-	return nil
+	use := t.breakGlassRequest(selected)
+	if selected.Second != nil {
+		use.Second = t.breakGlassRequest(selected.Second)
+	}
+	for _, pending := range t.after.Reviews {
+		if pending.ID == id {
+			use.DueTime = pending.DueTime.UTC()
+		}
+	}
+	return use
+}
+
+func (t *tracker) breakGlassRequest(request *approval.BreakGlassRequest) *record.BreakGlass {
+	return &record.BreakGlass{
+		User:    request.User,
+		Ticket:  request.Ticket,
+		Reason:  request.Reason,
+		Time:    request.At,
+		Receipt: t.receiptInSlot(receipt.BreakGlass, request.Slot),
+	}
 }
 
 // receiptInSlot returns the webhook's receipt for the vote, request or review in a slot.

@@ -97,6 +97,7 @@ func Track(in *world.World, decision effect.Decision, verifier *receipt.Verifier
 	t.enqueueRollbackOrRestore()
 	t.enqueueVetoes()
 	t.enqueueRotations(decision.Actions)
+	t.enqueueJoinedServices()
 	t.enqueueLostServices()
 
 	// 2. One record may have to exist before an action. The operator stores it there, after all records that wait.

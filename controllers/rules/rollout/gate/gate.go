@@ -53,6 +53,8 @@ type State struct {
 	Verdict approval.Verdict
 	// BreakGlass is the valid break-glass request for the candidate, or nil.
 	BreakGlass *approval.BreakGlassRequest
+	// LoneRequest is a break-glass request that still needs a second person, or nil.
+	LoneRequest *approval.BreakGlassRequest
 	// IgnoredRequests are invalid break-glass requests for the digest of the candidate.
 	IgnoredRequests []effect.IgnoredRequest
 	// SwitchRequest is the promotion that this stage asks for, or nil.
@@ -210,30 +212,19 @@ func (g *State) VoteIsForPromotedRevision(slot string) bool {
 
 // judgeBreakGlass finds the break-glass request that promotes the candidate.
 func (g *State) judgeBreakGlass(cand *v1alpha1.CandidateStatus) {
-	g.BreakGlass, g.IgnoredRequests = g.firstValidBreakGlass(cand)
-	if g.BreakGlass != nil {
-		g.out.WakeBy(approval.BreakGlassExpiry(g.in.Policies, *g.BreakGlass))
+	selection := approval.SelectBreakGlass(g.in.Policies, g.in.ApprovalSubject(cand), g.in.BreakGlassRequests, g.in.Now)
+	g.BreakGlass = selection.Use
+	g.LoneRequest = selection.Alone
+	for _, request := range selection.Ignored {
+		g.IgnoredRequests = append(g.IgnoredRequests, effect.IgnoredRequest{Slot: request.Slot, Why: request.Invalid})
+	}
+
+	if valid := cmp.Or(g.BreakGlass, g.LoneRequest); valid != nil {
+		g.out.WakeBy(approval.BreakGlassExpiry(g.in.Policies, *valid))
 	}
 	for _, request := range g.in.BreakGlassRequests {
 		g.out.WakeBy(request.At) // A request from a clock that is ahead counts later.
 	}
-}
-
-// firstValidBreakGlass returns the first valid break-glass request in the order of the slots, or nil. It also says why the
-// requests before it are not valid, if they name the digest of the candidate.
-func (g *State) firstValidBreakGlass(cand *v1alpha1.CandidateStatus) (valid *approval.BreakGlassRequest, ignored []effect.IgnoredRequest) {
-	subject := g.in.ApprovalSubject(cand)
-	for i := range g.in.BreakGlassRequests {
-		request := &g.in.BreakGlassRequests[i]
-		why := approval.BreakGlassInvalid(g.in.Policies, subject, *request, g.in.Now)
-		if why == "" {
-			return request, ignored
-		}
-		if request.Digest == cand.Digest {
-			ignored = append(ignored, effect.IgnoredRequest{Slot: request.Slot, Why: why})
-		}
-	}
-	return nil, ignored
 }
 
 // PromotionReason says how people have allowed the promotion of the candidate: by an undo, by approvals or by break-glass.

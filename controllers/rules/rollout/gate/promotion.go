@@ -148,7 +148,8 @@ func (g *State) AwaitsAttestations() bool {
 // WaitForPeople says what people still have to do.
 func (g *State) WaitForPeople() *effect.Wait {
 	if pending := g.traffic.PendingReviews; len(pending) > 0 {
-		return effect.NewWait(v1alpha1.ReasonReviewPending, "a review of the break-glass by %s (%q)", pending[0].By, pending[0].Ticket)
+		first := pending[0]
+		return effect.NewWait(v1alpha1.ReasonReviewPending, "a review of the break-glass by %s (%q)", first.Requesters(), first.Ticket)
 	}
 	return effect.NewWait(v1alpha1.ReasonAwaitingApproval, "approval")
 }

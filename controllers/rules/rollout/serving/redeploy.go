@@ -32,12 +32,7 @@ func (s *State) storeActiveRevisionIfLost() {
 //
 //guard:i1
 func (s *State) redeployableRevision() *v1alpha1.RevisionStatus {
-	if s.Previous == nil || s.Previous.Failed {
-		return s.Active.Retired
-	}
-	target := s.Previous.RevisionStatus
-	target.Restart = nil // a restart belongs to the current Pods, not to the revision
-	return &target
+	return s.Active.RedeployableRevision(s.Previous)
 }
 
 // People can request a rollback after the previous revision has lost its Pods. redeployPreviousIfRequested then deploys

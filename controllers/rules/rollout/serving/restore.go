@@ -36,6 +36,7 @@ func Restore(in *world.World, services traffic.State) State {
 	if s.returnsAfterDeletion() { // a Service that somebody has created again needs the ports that people approved
 		maps.Copy(to.PortHashes, in.RevisionOfDeletedRelease.PortHashes)
 	}
+	rememberRevision(&to, in.MemoryOfDeletedRelease(&to))
 	if source := in.Source; source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
 		s.out.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
 	}

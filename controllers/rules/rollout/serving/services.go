@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
@@ -43,8 +44,9 @@ func (s *State) forgetDeletedServices() {
 	})
 }
 
-// routeNewServices routes new Services to the active color. People have not approved them, so they count as removed from
-// the active revision: they follow each switch, and their names are free again when somebody deletes them.
+// routeNewServices routes new Services of the spec to the active color. Users rely on such a Service from this moment on, so it
+// gets the same protection as an approved one, until a promotion removes it. So does a Service that a promotion has removed, and
+// that the spec lists again.
 //
 //guard:i1
 func (s *State) routeNewServices() {
@@ -55,17 +57,18 @@ func (s *State) routeNewServices() {
 	var names []string
 	for _, ref := range s.in.Spec.Written.Services {
 		svc := s.in.Service(ref.Name)
-		if svc == nil || !svc.InIndex || !s.in.JoinsActiveRevision(active, svc) {
+		if svc == nil || !svc.InIndex {
 			continue
 		}
-		if !active.Routes(ref.Name) {
-			if len(active.Services) >= world.ServiceLimit {
-				continue
-			}
-			active.Services = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref})
-			active.RemovedServices = append(active.RemovedServices, ref.Name)
+		isListedAgain := svc.Owner == s.in.Release.Name && slices.Contains(active.RemovedServices, ref.Name)
+		hasRoom := active.Routes(ref.Name) || max(len(active.Services), len(active.PortHashes)) < world.ServiceLimit
+		switch {
+		case isListedAgain:
+			s.protectService(ref, svc)
+		case hasRoom && s.in.JoinsActiveRevision(active, svc):
+			s.protectService(ref, svc)
+			names = append(names, ref.Name)
 		}
-		names = append(names, ref.Name)
 	}
 	if len(names) > 0 {
 		s.requestSwitch(effect.SwitchRequest{
@@ -74,6 +77,22 @@ func (s *State) routeNewServices() {
 			Message: "The spec lists the new Service " + text.List(names),
 		})
 	}
+}
+
+// protectService adds a Service with its current ports to the active revision. Package evidence then adds an AuditRecord.
+//
+//guard:i1
+func (s *State) protectService(ref v1alpha1.ServiceRef, svc *world.Service) {
+	active := s.Active
+	if !active.Routes(ref.Name) {
+		active.Services = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref})
+	}
+	active.RemovedServices = slices.DeleteFunc(slices.Clone(active.RemovedServices), func(name string) bool { return name == ref.Name })
+
+	hashes := map[string]string{}
+	maps.Copy(hashes, active.PortHashes)
+	hashes[ref.Name] = digest.PortsHash(svc.Ports)
+	active.PortHashes = hashes
 }
 
 // mayRouteNewServices reports whether the last switch is over, so that a switch for new Services can begin.

@@ -40,6 +40,7 @@
 //	partsources.go  the sources of workers and CronJobs
 //	mirror.go       the Pods that a source shows in its status
 //	restore.go      a Release from a backup
+//	return.go       what a Release remembers when it returns after its deletion
 package serving
 
 import (
@@ -128,6 +129,7 @@ func Watch(in *world.World, services traffic.State) State {
 	// waits if step 4 has asked for a switch. makeRoom is last, because it must not take Pods that a rollback needs.
 	s.storeActiveRevisionIfLost()
 	s.redeployPreviousIfRequested()
+	s.startPreviousAfterReturn()
 	s.makeRoom()
 	return s
 }

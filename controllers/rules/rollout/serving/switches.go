@@ -75,7 +75,7 @@ func (s *State) followRollback(sw *v1alpha1.SwitchStatus) {
 		fmt.Sprintf("%s %s again. Reason for the rollback: %s", text.Describe(sw.To), s.in.ServesPhrase(), sw.Message))
 }
 
-// followRestore makes the revision from a backup active. It needs no observation, because the traffic has not moved.
+// followRestore makes the revision from a backup active. It needs no new observation, because the traffic has not moved.
 func (s *State) followRestore(sw *v1alpha1.SwitchStatus) {
 	s.Active = &v1alpha1.ActiveStatus{
 		RevisionStatus: *sw.To.DeepCopy(),
@@ -83,6 +83,7 @@ func (s *State) followRestore(sw *v1alpha1.SwitchStatus) {
 		StartTime:      s.in.Timestamp(),
 		CompletionTime: s.in.TimestampPtr(),
 	}
+	s.continueAfterReturn(s.in.MemoryOfDeletedRelease(&sw.To))
 }
 
 // The operator sometimes writes the approved template of the active revision again, for example at a restart. Other

@@ -10,6 +10,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
 // approvedCondition says whether the candidate may be promoted. If votes are missing, it also tells approvers how to vote.
@@ -36,7 +38,7 @@ func (r *report) approvedCondition() condition {
 	case r.gate.PromotionReason() == v1alpha1.SwitchBreakGlass:
 		request := r.gate.BreakGlass
 		return conditionTrue(v1alpha1.ReasonBreakGlass,
-			fmt.Sprintf("%s promotes the candidate with break-glass (%q: %q)", request.User, request.Ticket, request.Reason))
+			fmt.Sprintf("%s used break-glass to promote the candidate (%q: %q)", request.Requesters(), request.Ticket, request.Reason))
 	case verdict.Outcome == approval.Approved && r.gate.PromotionReason() == "" && len(r.status.Reviews) > 0:
 		return conditionFalse(v1alpha1.ReasonReviewPending,
 			"All required approvals are there, but a review is missing. "+r.reviewPendingCondition().message)
@@ -49,10 +51,18 @@ func (r *report) approvedCondition() condition {
 			r.configNote(),
 			r.in.IrreversibleWarning(),
 			r.breakGlassMessage(),
+			r.exclusionsNote(),
 			"To approve: "+r.in.AnnotateCommand(v1alpha1.VotePrefix+"YOUR-NAME="+cand.Digest),
 		))
+	case verdict.Reason == v1alpha1.ReasonUnsatisfiable:
+		return conditionFalse(verdict.Reason, text.Sentences(verdict.Message, r.breakGlassMessage(), r.exclusionsNote()))
 	}
-	return conditionFalse(verdict.Reason, r.blockedMessage())
+	return conditionFalse(verdict.Reason, text.Sentences(r.blockedMessage(), r.breakGlassMessage()))
+}
+
+// exclusionsNote names the authors of the candidate, so that the team sees who is left to approve.
+func (r *report) exclusionsNote() string {
+	return text.Clip(approval.DescribeExclusions(approval.Exclusions(r.in.People, r.status.Candidate)), 512)
 }
 
 // needsMoreVotes reports whether further votes would bring the candidate closer to its quorum. A change freeze does not matter.
@@ -102,14 +112,21 @@ func (r *report) reviewPendingCondition() condition {
 		reason = v1alpha1.ReasonReviewOverdue
 	}
 	first := r.status.Reviews[0]
+	next := "An approver who did not change the revision runs: " + r.in.ReviewCommand(first.ID)
+	subject := approval.Subject{Authors: first.Authors, People: r.in.People}
+	if nobody := approval.WhyNobodyCanReview(r.in.Policies, subject, first.Users()); nobody.Reason != "" {
+		next = "But " + nobody.String() + ". That person runs: " + r.in.ReviewCommand(first.ID)
+	}
 	return conditionTrue(reason, fmt.Sprintf(
-		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. "+
-			"An approver who did not change the revision runs: %s",
-		first.By, first.Ticket, first.Reason, r.in.ReviewCommand(first.ID)))
+		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. %s",
+		first.Requesters(), first.Ticket, first.Reason, next))
 }
 
-// breakGlassMessage says why the first break-glass request does not count.
+// breakGlassMessage says why break-glass does not promote the candidate, although somebody has requested it.
 func (r *report) breakGlassMessage() string {
+	if lone := r.gate.LoneRequest; lone != nil {
+		return lone.User + " has requested break-glass. An author is unknown, so a second person has to request it too"
+	}
 	if len(r.gate.IgnoredRequests) == 0 {
 		return ""
 	}
@@ -138,6 +155,9 @@ func (r *report) configNote() string {
 	}
 
 	changed := r.in.ChangedConfig(r.status.Active)
+	if r.status.Active == nil { // the Release lists its Services, and all of them are new
+		changed = slices.DeleteFunc(changed, func(change world.ConfigChange) bool { return change.Kind == servicespec.Kind })
+	}
 	if len(changed) == 0 {
 		return ""
 	}

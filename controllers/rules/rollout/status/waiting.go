@@ -243,6 +243,8 @@ func (r *report) gatePhrase() string {
 		return "the operator to read the ConfigMaps with the label " + v1alpha1.AttestationLabel
 	case r.gate.PromotionReason() != "" || verdict.Outcome == approval.Approved:
 		return r.gate.Obstacle().Phrase()
+	case r.gate.LoneRequest != nil && verdict.BreakGlassHelps():
+		return "a second person to request break-glass (an author is unknown)"
 	case verdict.Reason == v1alpha1.ReasonNoPolicy:
 		return "an ApprovalPolicy with rules for this namespace"
 	case verdict.Outcome == approval.Blocked:

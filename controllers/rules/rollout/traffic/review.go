@@ -20,12 +20,13 @@ import (
 func (t *State) storeBreakGlassUse(sw *v1alpha1.SwitchStatus, request *approval.BreakGlassRequest) {
 	sw.To.BreakGlassID = request.ID
 	sw.BreakGlass = &v1alpha1.BreakGlassUse{
-		ID:     request.ID,
-		By:     request.User,
-		Ticket: text.Clip(request.Ticket, 64),
-		Reason: text.Clip(request.Reason, 512),
+		ID:       request.ID,
+		By:       request.User,
+		SecondBy: request.SecondUser(),
+		Ticket:   text.Clip(request.Ticket, 64),
+		Reason:   text.Clip(request.Reason, 512),
 	}
-	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", request.User, request.Ticket, request.Reason), 1024)
+	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", request.Requesters(), request.Ticket, request.Reason), 1024)
 
 	pending := t.newPendingReview(sw.To.Digest, sw.To.Authors, request)
 	if i := t.indexOfPendingReview(request.ID); i >= 0 {
@@ -34,19 +35,20 @@ func (t *State) storeBreakGlassUse(sw *v1alpha1.SwitchStatus, request *approval.
 		t.PendingReviews = append(t.PendingReviews, pending)
 	}
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
-		"%s promotes %s with break-glass (%q: %q). Another approver has to review this: %s",
-		request.User, text.Short(sw.To.Digest), request.Ticket, request.Reason, t.in.ReviewCommand(request.ID)))
+		"%s used break-glass to promote %s (%q: %q). Another approver has to review this: %s",
+		request.Requesters(), text.Short(sw.To.Digest), request.Ticket, request.Reason, t.in.ReviewCommand(request.ID)))
 }
 
 func (t *State) newPendingReview(digest string, authors []string, request *approval.BreakGlassRequest) v1alpha1.PendingReview {
 	return v1alpha1.PendingReview{
-		ID:      request.ID,
-		Digest:  digest,
-		By:      request.User,
-		Ticket:  text.Clip(request.Ticket, 64),
-		Reason:  text.Clip(request.Reason, 512),
-		Authors: currentAuthors(t.in, digest, authors),
-		DueTime: *world.WholeSeconds(t.in.Now.Add(approval.ReviewWithin(t.in.Policies))),
+		ID:       request.ID,
+		Digest:   digest,
+		By:       request.User,
+		SecondBy: request.SecondUser(),
+		Ticket:   text.Clip(request.Ticket, 64),
+		Reason:   text.Clip(request.Reason, 512),
+		Authors:  currentAuthors(t.in, digest, authors),
+		DueTime:  *world.WholeSeconds(t.in.Now.Add(approval.ReviewWithin(t.in.Policies))),
 	}
 }
 
@@ -103,8 +105,8 @@ func RequireReviewOfStart(t State, candidate *v1alpha1.CandidateStatus, actions 
 	pending.Started = true
 	t.PendingReviews = append(t.PendingReviews, pending)
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
-		"%s starts %s with break-glass (%q: %q). Another approver has to review this: %s",
-		pending.By, text.Short(candidate.Digest), pending.Ticket, pending.Reason, t.in.ReviewCommand(pending.ID)))
+		"%s used break-glass to start %s (%q: %q). Another approver has to review this: %s",
+		pending.Requesters(), text.Short(candidate.Digest), pending.Ticket, pending.Reason, t.in.ReviewCommand(pending.ID)))
 	return t
 }
 
@@ -139,7 +141,7 @@ func (t *State) updatePendingReviews() {
 			pending.Overdue = true
 			t.out.RecordWarningEvent(effect.EventReviewOverdue, fmt.Sprintf(
 				"The review of the break-glass by %s (%q) is overdue. To review it: %s",
-				pending.By, pending.Ticket, t.in.ReviewCommand(pending.ID)))
+				pending.Requesters(), pending.Ticket, t.in.ReviewCommand(pending.ID)))
 		}
 		stillPending = append(stillPending, pending)
 	}
@@ -155,7 +157,7 @@ func ReviewOf(in *world.World, pending v1alpha1.PendingReview) *approval.BreakGl
 			continue
 		}
 		subject := approval.Subject{Authors: currentAuthors(in, pending.Digest, pending.Authors), People: in.People}
-		if ok, _ := approval.MayReview(in.Policies, subject, pending.By, review.User, review.Groups, review.Permitted...); ok {
+		if ok, _ := approval.MayReview(in.Policies, subject, pending.Users(), review.User, review.Groups, review.Permitted...); ok {
 			return &review
 		}
 	}
@@ -177,5 +179,5 @@ func (t *State) markReviewed(pending v1alpha1.PendingReview, reviewer string) {
 		mark(t.Switch.BreakGlass)
 	}
 	t.out.RecordEvent(effect.EventBreakGlassReviewed,
-		fmt.Sprintf("%s reviewed the break-glass by %s (%q)", reviewer, pending.By, pending.Ticket))
+		fmt.Sprintf("%s reviewed the break-glass by %s (%q)", reviewer, pending.Requesters(), pending.Ticket))
 }

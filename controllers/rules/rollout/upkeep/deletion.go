@@ -8,12 +8,14 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"k8s.io/utils/ptr"
 )
 
 // PlanDeletion cleans up after a Release. It leaves each Deployment with traffic to its Services: the application keeps
@@ -29,6 +31,7 @@ import (
 //	Service shop                               stays as it is
 //	Deployment shop-blue, the workers          get Service shop as their owner
 //	the copies and ControllerRevision of blue  get the workloads that use them as their owners
+//	those of the previous revision             get shop-blue as their owner, so a Release that returns can roll back
 //	shop-green, shop-preview, the Jobs         are deleted
 //
 //guard:i17
@@ -44,7 +47,7 @@ func (u *State) cleanUp() {
 		return
 	}
 
-	// 1. Wait until only one color gets traffic, and no step runs.
+	// 1. Wait until only one color gets traffic, no step runs, and the ReleaseIndex has the pending reviews.
 	if u.serving.Active != nil && u.traffic.IsOverlapping() { // the Services must not keep selecting both colors
 		u.SwitchRequest = &effect.SwitchRequest{
 			Reason:  v1alpha1.SwitchEndOverlap,
@@ -59,6 +62,10 @@ func (u *State) cleanUp() {
 	}
 	if u.candidate.UnfinishedStep("") != nil { // it needs its copies of ConfigMaps and Secrets
 		u.deleteJobs()
+		return
+	}
+	if u.awaitsCopyOfReviews() {
+		u.out.WakeBy(u.in.Now.Add(world.PollInterval))
 		return
 	}
 
@@ -143,6 +150,25 @@ func (u *State) awaitsReleaseIndex(svc *world.Service) bool {
 	return u.in.RevisionOfDeletedRelease.Digest != active.Digest && u.in.Namespace.Passed
 }
 
+// awaitsCopyOfReviews reports whether the ReleaseIndex still lacks a pending review of the Release.
+//
+//guard:i17
+func (u *State) awaitsCopyOfReviews() bool {
+	copied := approval.ReviewIDs(&v1alpha1.ReleaseStatus{Reviews: u.in.ReviewsOfDeletedRelease})
+	isMissing := func(review v1alpha1.PendingReview) bool { return !slices.Contains(copied, review.ID) }
+	return u.in.Namespace.Passed && slices.ContainsFunc(u.traffic.PendingReviews, isMissing)
+}
+
+// rollbackTarget returns the revision to which the Release can roll back if it returns. Without one, the result is empty.
+//
+//guard:i17
+func (u *State) rollbackTarget() v1alpha1.RevisionStatus {
+	if u.serving.Active == nil {
+		return v1alpha1.RevisionStatus{}
+	}
+	return ptr.Deref(u.serving.Active.RedeployableRevision(u.serving.Previous), v1alpha1.RevisionStatus{})
+}
+
 // leaveColors gives the Deployment of each color to the Services that need it, or else deletes it. It returns the colors that
 // keep running, and those of their Deployments that stay protected.
 //
@@ -212,7 +238,7 @@ func (u *State) servicesOf(color v1alpha1.Color) (services []effect.Ref) {
 }
 
 // leaveCopies gives each copy to the remaining colors and parts that use it. The active revision can have more copies, for
-// example for its checks, and those go to the protected Deployments. It deletes the others.
+// example for its checks. Those and the copies of the previous revision go to the protected Deployments. It deletes the others.
 func (u *State) leaveCopies(colors []v1alpha1.Color, parts []world.Part, protectedDeployments []effect.Ref, protected bool) {
 	active := u.serving.Active
 	for _, have := range u.in.Config.Copies {
@@ -224,7 +250,7 @@ func (u *State) leaveCopies(colors []v1alpha1.Color, parts []world.Part, protect
 			}
 		}
 		isThisCopy := func(c v1alpha1.ConfigCopy) bool { return c.Copy == have.Name }
-		revisionMayNeedIt := active == nil || slices.ContainsFunc(active.Config, isThisCopy)
+		revisionMayNeedIt := active == nil || slices.ContainsFunc(slices.Concat(active.Config, u.rollbackTarget().Config), isThisCopy)
 		if len(owners) == 0 && revisionMayNeedIt {
 			owners = protectedDeployments
 		}
@@ -239,8 +265,9 @@ func (u *State) leaveCopies(colors []v1alpha1.Color, parts []world.Part, protect
 	}
 }
 
-// leaveRevisions gives the ControllerRevision of the running revision to its Deployments, so that a new Release with the same name
-// finds it. It deletes the others. A Release without an active revision has only those that an earlier Release has left, so all stay.
+// leaveRevisions gives the ControllerRevisions of the running and the previous revision, and those that a review needs, to the
+// Deployments that stay. A new Release with the same name finds them there. It deletes the others.
+// A Release without an active revision has only those that an earlier Release has left, so all stay.
 func (u *State) leaveRevisions(owners []effect.Ref) {
 	active := u.serving.Active
 	sw := u.traffic.SwitchInFlight()
@@ -249,7 +276,9 @@ func (u *State) leaveRevisions(owners []effect.Ref) {
 		stores := func(digest string) bool { return object.Name == revision.ObjectName(u.in.Release.Name, digest) }
 		isTargetOfSwitch := sw != nil && stores(sw.To.Digest)
 		keepsRunning := active == nil || stores(active.Digest) || isTargetOfSwitch
-		if len(owners) > 0 && keepsRunning {
+		awaitsReview := slices.ContainsFunc(u.traffic.PendingReviews, func(r v1alpha1.PendingReview) bool { return stores(r.Digest) })
+		isNeeded := keepsRunning || awaitsReview || stores(u.rollbackTarget().Digest)
+		if len(owners) > 0 && isNeeded {
 			u.out.Do(effect.Orphan{Ref: ref, Owners: owners, Protected: true})
 		} else {
 			u.out.Do(effect.Delete{Ref: ref, Because: "somebody deleted the Release, and this revision does not keep running"})

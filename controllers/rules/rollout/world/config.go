@@ -33,10 +33,8 @@ type Config struct {
 type ConfigChange struct {
 	v1alpha1.ConfigRef
 	ActiveHash string
-	// Absent is true if the object is optional and does not exist. Somebody may have deleted it.
+	// Absent is true if the object is optional, and somebody has deleted it.
 	Absent bool
-	// Unrecorded is true if no receipt can name the author, because somebody has created the object again.
-	Unrecorded bool
 }
 
 // ChangedConfig returns the ConfigMaps and Secrets with other data than in the active revision. Before
@@ -56,6 +54,9 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		if before == c { // the revision covers all fields, so each difference has an author
 			continue
 		}
+		if c.Absent && !w.promotedRevisionHas(active, ref) { // nobody has written it, and nobody has deleted it
+			continue
+		}
 		change := ConfigChange{ConfigRef: ref, Absent: c.Absent}
 		if !before.Absent {
 			change.ActiveHash = w.Config.Secrets.Synced(before)
@@ -63,6 +64,18 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		changed = append(changed, change)
 	}
 	return append(changed, w.changedPorts(active)...)
+}
+
+// promotedRevisionHas reports whether the active or the previous revision has the data of a ConfigMap or Secret.
+//
+//guard:i6
+func (w *World) promotedRevisionHas(active *v1alpha1.ActiveStatus, ref v1alpha1.ConfigRef) bool {
+	revisions := w.Release.Status.PromotedRevisions()
+	if active != nil { // this decision may have promoted it
+		revisions = append(revisions, &active.RevisionStatus)
+	}
+	hasData := func(c v1alpha1.ConfigCopy) bool { return c.Kind == ref.Kind && c.Name == ref.Name && !c.Absent }
+	return slices.ContainsFunc(revisions, func(r *v1alpha1.RevisionStatus) bool { return slices.ContainsFunc(r.Config, hasData) })
 }
 
 // NewConfig returns the copies that the next approval covers: those of the spec, and those of the revision that arrived.
@@ -137,6 +150,9 @@ func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []KnownRevisio
 			at = 1
 		}
 		known = slices.Insert(known, at, KnownRevision{c.RevisionHash, c.Config})
+	}
+	if previous := w.PreviousOfDeletedRelease(); previous != nil {
+		known = append(known, KnownRevision{previous.RevisionHash, previous.Config})
 	}
 	if arrived := w.StoredRevision(st.Arrived); arrived != nil {
 		known = append(known, KnownRevision{arrived.Hash(), arrived.Config})

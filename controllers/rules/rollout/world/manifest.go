@@ -39,24 +39,38 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec.Written.Services, svc.Name)
 }
 
-// changedPorts returns the Services that await ports. The same rules find their authors as for a ConfigMap. It also
-// returns those that somebody has created again with other ports. No receipt has their earlier hash, so their author is unknown.
+// changedPorts returns the Services of the spec whose ports the active revision lacks. The same rules find their authors as for a
+// ConfigMap: the authors are those since the approved ports, or all if people have not approved this Service with its ports.
 //
 //guard:i6
 func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
-	for i := range w.Services {
-		svc := &w.Services[i]
-		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
-		promotedPorts := active.PromotedPorts()[svc.Name]
-		wasCreatedAgain := promotedPorts != "" && svc.Exists && !active.Routes(svc.Name)
+	for _, listed := range w.Spec.Written.Services {
+		svc := w.Service(listed.Name)
+		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: listed.Name}
 		switch {
-		case wasCreatedAgain && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) && promotedPorts != digest.PortsHash(svc.Ports):
-			changed = append(changed, ConfigChange{ConfigRef: ref, Unrecorded: true})
+		case svc == nil || !svc.Exists:
+		case !w.hasApprovedPorts(active, svc):
+			changed = append(changed, ConfigChange{ConfigRef: ref})
 		case w.AwaitsPorts(svc):
 			changed = append(changed, ConfigChange{ConfigRef: ref, ActiveHash: servicespec.Hash(svc.Ports)})
 		}
 	}
 	return changed
+}
+
+// hasApprovedPorts reports whether people approved a Service with the active revision. They did not if it has joined that
+// revision later, or if somebody has created it again with other ports.
+//
+//guard:i6
+func (w *World) hasApprovedPorts(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	promotedPorts := active.PromotedPorts()[svc.Name]
+	if promotedPorts == "" {
+		return false
+	}
+	if stored := w.StoredRevision(active.Digest); stored != nil && !v1alpha1.HasService(stored.Spec.Services, svc.Name) {
+		return false
+	}
+	return active.Routes(svc.Name) || promotedPorts == digest.PortsHash(svc.Ports)
 }
 
 // SelectorKeysFor returns the keys of a selector that the Pods of a color have, or nil. Labels can differ between

@@ -24,6 +24,30 @@ type Restore struct {
 	Confirmed, ConfirmedBy string
 }
 
+// MemoryOfDeletedRelease returns what a deleted Release with this name knew about a restored revision. It is nil if that
+// Release has left another revision, or none.
+//
+//guard:i17
+func (w *World) MemoryOfDeletedRelease(restored *v1alpha1.RevisionStatus) *v1alpha1.LeftMemory {
+	left := w.RevisionOfDeletedRelease
+	if left.Color != restored.Color || left.TemplateHash != restored.TemplateHash {
+		return nil
+	}
+	return left.Memory
+}
+
+// PreviousOfDeletedRelease returns the rollback target that the Release gets when it has returned. It is nil afterward, and
+// if there is no such revision.
+//
+//guard:i17
+func (w *World) PreviousOfDeletedRelease() *v1alpha1.RevisionStatus {
+	memory := w.RevisionOfDeletedRelease.Memory
+	if memory == nil || w.Release.Status.Active != nil {
+		return nil
+	}
+	return memory.Active.Retired
+}
+
 // IsFromBackup reports whether the Deployment of a color has the labels of the Release, but was made for another UID.
 //
 //guard:i1

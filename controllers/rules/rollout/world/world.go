@@ -41,6 +41,8 @@ type World struct {
 	Restore *Restore
 	// RevisionOfDeletedRelease is what the ReleaseIndex keeps of a deleted Release with this name, or the zero value.
 	RevisionOfDeletedRelease v1alpha1.LeftRevision
+	// ReviewsOfDeletedRelease are the pending reviews that the ReleaseIndex keeps for this name.
+	ReviewsOfDeletedRelease []v1alpha1.PendingReview
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
 	// People says which users are people.

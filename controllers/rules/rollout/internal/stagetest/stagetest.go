@@ -28,10 +28,12 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/servicespec"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 )
@@ -57,7 +59,22 @@ func (p *Case) Commit() *Case {
 	p.Status.Checks = slices.Concat(p.BeforeSwitch, p.AfterSwitch)
 	p.Release.Status = *p.Status.DeepCopy()
 	p.ResolveSpec()
+	p.knowPortsOfServices()
 	return p
+}
+
+// knowPortsOfServices gives each Service a known change that names nobody, unless the Case has its changes. So a table shows only the
+// authors of the objects that it is about.
+func (p *Case) knowPortsOfServices() {
+	if p.Config.Changes == nil {
+		p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	}
+	for _, svc := range p.Services {
+		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
+		if _, has := p.Config.Changes[ref]; !has {
+			p.Config.Changes[ref] = []configcopy.Change{{Rotation: true}}
+		}
+	}
 }
 
 // ResolveSpec sets the Spec of the World. With a workloadRef, the template of the Release stands for that of the Deployment.
