@@ -370,6 +370,11 @@ type CodeReviewers struct {
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MaxLength=253
 	Teams []string `json:"teams,omitempty"`
+	// allowUnlistedReviewers also counts the review of an account that no policy lists in people.
+	// Such an account could belong to a bot. By default, a review counts only if people has the
+	// reviewer's account with its numeric ID.
+	// +optional
+	AllowUnlistedReviewers bool `json:"allowUnlistedReviewers,omitempty"`
 }
 
 // Person is one human with several accounts.

@@ -382,6 +382,12 @@ spec:
                           maxItems: 256
                           type: array
                           x-kubernetes-list-type: set
+                        allowUnlistedReviewers:
+                          description: |-
+                            allowUnlistedReviewers also counts the review of an account that no policy lists in people.
+                            Such an account could belong to a bot. By default, a review counts only if people has the
+                            reviewer's account with its numeric ID.
+                          type: boolean
                         teams:
                           description: |-
                             teams lists teams of the Git host, for example github:acme/reviewers. The signing job has

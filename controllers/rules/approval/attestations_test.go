@@ -95,7 +95,7 @@ func TestTheMessageSaysWhichAttestationIsMissing(t *testing.T) {
 func TestCodeReviewsDoNotCountWithAnUnknownAuthor(t *testing.T) {
 	policies := attesting(func(p *approval.Policy) {
 		p.Attestations.Manifests = true
-		p.Rules[0].CodeReviews = &v1alpha1.CodeReviewers{Accounts: []string{"github:carol#3"}}
+		p.Rules[0].CodeReviews = &v1alpha1.CodeReviewers{Accounts: []string{"github:carol#3"}, AllowUnlistedReviewers: true}
 	})
 	subject := writtenBy(v1alpha1.Provenance{})
 	subject.CodeReviews = approval.CountReviews(policies, []v1alpha1.Change{{Reviewers: []string{"github:carol#3"}}}, nil)

@@ -154,7 +154,11 @@ func normalizePolicy(p Policy) Policy {
 		p.Rules[i].Users = sortedSet(p.Rules[i].Users)
 		p.Rules[i].Groups = sortedSet(p.Rules[i].Groups)
 		if r := p.Rules[i].CodeReviews; r != nil {
-			p.Rules[i].CodeReviews = &v1alpha1.CodeReviewers{Accounts: sortedSet(r.Accounts), Teams: sortedSet(r.Teams)}
+			p.Rules[i].CodeReviews = &v1alpha1.CodeReviewers{
+				Accounts:               sortedSet(r.Accounts),
+				Teams:                  sortedSet(r.Teams),
+				AllowUnlistedReviewers: r.AllowUnlistedReviewers,
+			}
 		}
 	}
 	slices.SortStableFunc(p.Rules, func(a, b Rule) int { return cmp.Compare(a.Name, b.Name) })

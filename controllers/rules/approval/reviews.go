@@ -95,6 +95,7 @@ func NotStandard(r *v1alpha1.CodeReviews) string {
 // team. If a change lacks reviews, Problem completes a sentence about that Change.
 //
 // A review counts for a rule if the rule names the reviewer's ID or team, and the reviewer wrote nothing of that change.
+// A team can contain bots, so by default spec.people also has to list that ID.
 // Each reviewer fills one seat. If the reviewers are too few for all rules, the rules that come first by name get them.
 //
 // For example, the rules qa and security of policy prod need one review each, and both name Bob and Carol. Bob and Carol
@@ -180,7 +181,7 @@ func (e electorate) reviewersOf(c *v1alpha1.Change, teams map[string][]string) m
 		}
 		seen[id] = true
 		for _, group := range e.seatGroups {
-			if group.rule.acceptsReviewer(id, teams) {
+			if group.rule.acceptsReviewer(id, teams) && !e.refusesAsUnlisted(group.rule, reviewer) {
 				rulesByReviewer[reviewer] = append(rulesByReviewer[reviewer], e.ruleLabel(group))
 			}
 		}
@@ -203,6 +204,14 @@ func (r Rule) acceptsReviewer(id string, teams map[string][]string) bool {
 	return slices.ContainsFunc(r.CodeReviews.Accounts, isReviewer) || slices.ContainsFunc(r.CodeReviews.Teams, includesReviewer)
 }
 
+// refusesAsUnlisted reports whether a rule with codeReviews accepts only the reviewers in spec.people, and no policy lists this one.
+//
+//guard:i6
+func (e electorate) refusesAsUnlisted(r Rule, reviewer string) bool {
+	_, id := attestation.SplitAccount(reviewer)
+	return !r.CodeReviews.AllowUnlistedReviewers && e.persons.idByAccount[id] == ""
+}
+
 // wroteChange reports whether the person behind an account is an author of one change.
 //
 //guard:i6
@@ -223,6 +232,9 @@ func (e electorate) explainMissingReviews(c *v1alpha1.Change, group seatGroup, c
 	for _, reviewer := range c.Reviewers {
 		if e.wroteChange(c, reviewer) {
 			why = "its reviewer " + reviewer + " is one of its authors"
+		} else if e.refusesAsUnlisted(group.rule, reviewer) {
+			why = cmp.Or(why, "no policy lists its reviewer "+reviewer+" in spec.people; "+
+				"if that is a person, ask the platform team to add them")
 		} else if !slices.Contains(counted.Reviewers[reviewer], rule) {
 			why = cmp.Or(why, "the rule does not name its reviewer "+reviewer)
 		}

@@ -46,6 +46,13 @@ func TestCodeReviewsMeetARule(t *testing.T) {
 		}
 	}
 	one, two := with(policy("p", peer), people), with(policy("p", peer, security), people)
+	lenient := peer
+	lenient.CodeReviews = peer.CodeReviews.DeepCopy()
+	lenient.CodeReviews.AllowUnlistedReviewers = true
+	lenientOne, lenientTwo := with(policy("p", lenient), people), with(policy("p", lenient, security), people)
+	listsDana := func(account string) approval.Policy {
+		return with(policy("p", peer), func(p *approval.Policy) { p.Persons = []approval.Person{{Name: "dana", Users: []string{account}}} })
+	}
 	frozen := with(one, func(p *approval.Policy) { p.ChangeFreeze = "an incident" })
 	const eve, standard = "github:eve#5", "this is a standard change"
 	type changes = []v1alpha1.Change
@@ -59,9 +66,12 @@ func TestCodeReviewsMeetARule(t *testing.T) {
 	}{
 		"a reviewed change":                     {one, changes{commit(eve, aliceGit)}, nil, true, standard},
 		"colleagues review each other":          {one, changes{commit(bobGit, aliceGit), commit(aliceGit, bobGit)}, nil, true, standard},
-		"a member of the team":                  {one, changes{commit(eve, danaGit)}, nil, true, standard},
+		"a member of the team":                  {listsDana(danaGit), changes{commit(eve, danaGit)}, nil, true, standard},
+		"a member who is not in people":         {one, changes{commit(eve, danaGit)}, nil, false, "no policy lists its reviewer " + danaGit + " in spec.people"},
+		"people has only that login":            {listsDana("github:dana"), changes{commit(eve, danaGit)}, nil, false, "no policy lists its reviewer"},
+		"the rule allows unlisted reviewers":    {lenientOne, changes{commit(eve, danaGit)}, nil, true, standard},
 		"a reviewer has renamed her login":      {one, changes{commit(eve, "github:other#1")}, nil, true, standard},
-		"somebody has taken a reviewer's login": {one, changes{commit(eve, "github:alice#9")}, nil, false, "does not name its reviewer"},
+		"somebody has taken a reviewer's login": {lenientOne, changes{commit(eve, "github:alice#9")}, nil, false, "does not name its reviewer"},
 		"a reviewer without an ID":              {one, changes{commit(eve, "github:alice")}, nil, false, "too few reviews"},
 		"the same ID on another host":           {one, changes{commit(eve, "gitlab:alice#1")}, nil, false, "too few reviews"},
 		"the author under an earlier login":     {one, changes{commit("github:old#4", danaGit)}, nil, false, "is one of its authors"},
@@ -77,8 +87,8 @@ func TestCodeReviewsMeetARule(t *testing.T) {
 		"another person gives that vote":        {two, changes{commit(eve, aliceGit)}, votes{yes("bob", "security")}, true, "bob, and the code reviews of " + aliceGit},
 		"the reviewer gives that vote":          {two, changes{commit(eve, aliceGit)}, votes{yes("alice", "security")}, false, "needs 1 more"},
 		"one of two reviewers gives that vote":  {two, changes{commit(eve, aliceGit, bobGit)}, votes{yes("alice", "security")}, true, "alice, and the code reviews of " + bobGit},
-		"the voter could be the reviewer":       {two, changes{commit(eve, danaGit)}, votes{yes("carol", "security")}, false, "needs 1 more"},
-		"the voter has another ID":              {two, changes{commit(eve, danaGit)}, votes{yes("bob", "security")}, true, "bob"},
+		"the voter could be the reviewer":       {lenientTwo, changes{commit(eve, danaGit)}, votes{yes("carol", "security")}, false, "needs 1 more"},
+		"the voter has another ID":              {lenientTwo, changes{commit(eve, danaGit)}, votes{yes("bob", "security")}, true, "bob"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := withReviews(c.policy, c.changes, c.votes)
@@ -121,7 +131,7 @@ func TestMistakesInCodeReviewsSayWhatToWrite(t *testing.T) {
 type reviewJudge struct {
 	seats            []approval.Rule // each rule once for each of its seats
 	authors, readers [][]int         // by change
-	voters           []int
+	voters, listed   []int
 }
 
 func (j reviewJudge) approved() bool {
@@ -140,7 +150,8 @@ func (j reviewJudge) seatable(change int, seats []approval.Rule, taken []int) bo
 	for person := range 5 {
 		votes := slices.Contains(j.voters, person) && !slices.Contains(slices.Concat(j.authors...), person)
 		reviews := seats[0].CodeReviews != nil && slices.Contains(seats[0].CodeReviews.Accounts, gitAccount("listed", person)) &&
-			slices.Contains(j.readers[change], person) && !slices.Contains(j.authors[change], person)
+			slices.Contains(j.readers[change], person) && !slices.Contains(j.authors[change], person) &&
+			(seats[0].CodeReviews.AllowUnlistedReviewers || slices.Contains(j.listed, person))
 		if (votes || reviews) && !slices.Contains(taken, person) && j.seatable(change, seats[1:], append(slices.Clip(taken), person)) {
 			return true
 		}
@@ -163,18 +174,18 @@ func TestEachChangeHasEnoughOtherPeople(t *testing.T) {
 		return all
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		p, j := approval.Policy{Name: "p", ValidFor: time.Hour}, reviewJudge{voters: some(t, 0, 3)}
+		p, j := approval.Policy{Name: "p", ValidFor: time.Hour}, reviewJudge{voters: some(t, 0, 3), listed: some(t, 0, 8)}
 		for i := range rapid.IntRange(1, 2).Draw(t, "rules") {
 			rule := group(fmt.Sprint("rule-", i), rapid.IntRange(1, 2).Draw(t, "seats"), "all")
 			if i == 0 || rapid.Bool().Draw(t, "reviews") {
-				rule.CodeReviews = &v1alpha1.CodeReviewers{}
+				rule.CodeReviews = &v1alpha1.CodeReviewers{AllowUnlistedReviewers: rapid.Bool().Draw(t, "unlisted")}
 				for _, person := range some(t, 3, 8) {
 					rule.CodeReviews.Accounts = append(rule.CodeReviews.Accounts, gitAccount("listed", person))
 				}
 			}
 			p.Rules, j.seats = append(p.Rules, rule), append(j.seats, slices.Repeat([]approval.Rule{rule}, rule.RequiredApprovals)...)
 		}
-		for _, person := range some(t, 0, 8) {
+		for _, person := range j.listed {
 			p.Persons = append(p.Persons, approval.Person{Name: fmt.Sprint(person), Users: []string{fmt.Sprint("user-", person), gitAccount("listed", person)}})
 		}
 		var changes []v1alpha1.Change

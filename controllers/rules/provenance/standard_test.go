@@ -23,6 +23,7 @@ var acceptsReviews = func() []approval.Policy {
 	p := policy("k", "")
 	p.ValidFor, p.Attestations.Manifests = time.Hour, true
 	p.Rules = []approval.Rule{{Name: "peer", RequiredApprovals: 1, Groups: []string{"dev"}, CodeReviews: &v1alpha1.CodeReviewers{Accounts: []string{reviewer}}}}
+	p.Persons = []approval.Person{{Name: "alice", Users: []string{reviewer}}}
 	return []approval.Policy{p}
 }()
 
