@@ -53,7 +53,7 @@ type Change struct {
 	// email addresses in the commits.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
-	// reviewers lists the accounts with write access that approved the final commit of the pull request.
+	// reviewers lists the accounts with write access that approved this change in its pull request.
 	// +optional
 	Reviewers []string `json:"reviewers,omitempty"`
 	// note says why the change lacks reviewers, for example because somebody pushed it directly.

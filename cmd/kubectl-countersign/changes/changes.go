@@ -13,10 +13,9 @@
 // the pull request and pushed to it. The names in the commits count as further authors. If the Git host cannot
 // tell who pushed a change, that change has an unknown author.
 //
-// A policy can accept a code review instead of a vote. So a review counts only if the reviewer approved the
-// final commit of a pull request, and the change is exactly the result of merging that pull request. Each file of
-// the pull request must also be unchanged on the branch since the merge base. A rule by lines would accept more pull
-// requests, but it is not safe: another commit can give a reviewed line another meaning without touching that line.
+// A policy can accept a code review instead of a vote. So a review counts only if the merge has changed the same files,
+// from the same content to the same content, as the pull request showed to the reviewer. A rule by lines would accept more
+// pull requests, but it is not safe: another commit can give a reviewed line another meaning without touching that line.
 //
 // The package calls the APIs of the hosts itself, because their Go clients are large and it needs only a few
 // calls.
@@ -77,6 +76,9 @@ var (
 	notATicket           = regexp.MustCompile(`^(CVE|ISO|RFC|SHA|UTF)-`)
 	// botAccount matches GitHub's apps, Gitea's Actions and deploy keys, and GitLab's access tokens and service accounts.
 	botAccount = regexp.MustCompile(`^(github|gitea):.*\[bot\](#|$)|^gitlab:((project|group)_[0-9]+_bot|service_account_)`)
+	// dependencyBots write what the configuration in the repository tells them. Renovate has an ID, because
+	// anybody can give an app that name on their own GitHub server.
+	dependencyBots = []string{"github:dependabot[bot]", "github:renovate[bot]#29139614"}
 )
 
 // Result is what Read has found.
@@ -107,7 +109,8 @@ func Read(ctx context.Context, o Options) (r Result, err error) {
 		return r, err
 	}
 	h.repository = webAddress(cmp.Or(o.Repository, h.origin))
-	r.Predicate = attestation.Predicate{Repository: h.repository, Commit: h.head, Paths: o.Paths, Bots: o.botNames(), Complete: h.complete}
+	o.Bots = o.botNames()
+	r.Predicate = attestation.Predicate{Repository: h.repository, Commit: h.head, Paths: o.Paths, Bots: o.Bots, Complete: h.complete}
 
 	// Find out who pushed, merged and reviewed each change.
 	host, kind, commitPage := hostOf(r.Repository, o.Getenv)
@@ -231,9 +234,9 @@ func (o Options) acceptedReviewers(c *change) (accounts []string, note string) {
 	if c.whyAuthorUnknown != "" {
 		return o.onlyPeople(c.reviewers), c.whyAuthorUnknown
 	}
-	// A reviewer can make a bot write anything, unless the owner of the pipeline trusts that bot.
+	// A reviewer can make a bot write anything, unless it only updates dependencies, or the owner of the pipeline trusts it.
 	for _, account := range c.accounts {
-		if botAccount.MatchString(account) && !o.isTrustedBot(account) {
+		if botAccount.MatchString(account) && !o.isIndependentBot(account) {
 			return nil, "the bot " + account + " wrote a part of it, and a reviewer could control that bot"
 		}
 	}
@@ -264,6 +267,9 @@ func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Upda
 	before, errBefore := os.ReadFile(filepath.Join(o.RenderedCommits, h.changes[i+1].id+".yaml"))
 	after, errAfter := os.ReadFile(filepath.Join(o.RenderedCommits, c.id+".yaml"))
 	u = Update{Authors: sortedUnique(slices.Concat(c.accounts, o.onlyPeople(c.mergers))), Before: before, After: after}
+	if o.isReviewedBotChange(c) {
+		u.Authors = sortedUnique(c.accounts)
+	}
 	if errBefore != nil || errAfter != nil {
 		return u, false
 	}
@@ -272,7 +278,24 @@ func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Upda
 
 // isTrustedBot reports whether --bot names the account. If the flag has the ID of an account, only that ID counts.
 func (o Options) isTrustedBot(account string) bool {
-	return slices.ContainsFunc(o.botNames(), func(bot string) bool { return attestation.NamesAccount(bot, account) })
+	return slices.ContainsFunc(o.Bots, func(bot string) bool { return attestation.NamesAccount(bot, account) })
+}
+
+// isIndependentBot reports whether a person can review what this account writes, although it is a bot.
+//
+//guard:i6
+func (o Options) isIndependentBot(account string) bool {
+	isDependencyBot := slices.ContainsFunc(dependencyBots, func(bot string) bool { return attestation.NamesAccount(bot, account) })
+	return isDependencyBot || o.isTrustedBot(account)
+}
+
+// isReviewedBotChange reports whether only independent bots wrote a change, and a person has approved it.
+//
+//guard:i6
+func (o Options) isReviewedBotChange(c *change) bool {
+	hasOtherAuthor := slices.ContainsFunc(c.accounts, func(account string) bool { return !o.isIndependentBot(account) })
+	onlyBotsWrote := len(c.accounts) > 0 && !hasOtherAuthor && !c.fromFork
+	return onlyBotsWrote && len(o.onlyPeople(c.reviewers)) > 0
 }
 
 // botNames returns the values of --bot. If a value is the private email address of an account, it adds that account.
@@ -300,6 +323,9 @@ func (o Options) resolveAuthors(c *change) []string {
 	}
 	// Only accounts decide whether bots wrote a change. A name in a commit must not clear the person who merged it.
 	authors := o.onlyPeople(c.accounts)
+	if o.isReviewedBotChange(c) {
+		authors = c.accounts // The reviewer usually also merges such a pull request.
+	}
 	if len(authors) == 0 {
 		authors = o.onlyPeople(c.mergers)
 	}
@@ -353,6 +379,11 @@ func (o Options) findTickets(c *change, pattern *regexp.Regexp) (tickets []v1alp
 
 func sortedUnique(values []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(values)))
+}
+
+// without returns the values that are not in the second list.
+func without(values, unwanted []string) []string {
+	return slices.DeleteFunc(slices.Clone(values), func(value string) bool { return slices.Contains(unwanted, value) })
 }
 
 // scpLike matches a remote such as git@github.com:acme/shop.git.

@@ -49,6 +49,8 @@ type change struct {
 	reviewers []string
 	// emailOwners are the accounts behind the names in its commits, as far as the host knows them.
 	emailOwners []string
+	// updaterNames are in its commits only because these people pressed "Update branch".
+	updaterNames []string
 	// whyAuthorUnknown says why accounts can be incomplete, or is empty.
 	whyAuthorUnknown string
 	// whyNoReviewers says why reviewers is empty.
@@ -104,21 +106,9 @@ func (dir checkout) isMergeResult(ctx context.Context, base, head, result string
 	return err == nil && have == want
 }
 
-// makesShownChange reports whether the step from before to after is the change that a pull request has shown. A host shows the
-// difference from the merge base to the head. Both have to change the same files, from the same content to the same content.
-//
-// For example, values.yaml has a block for staging. A developer branches, and changes one line in that block. Meanwhile, another
-// commit adds an equal block for production. Git can then apply the line to the new block, without a conflict.
-//
-//guard:i6
-func (dir checkout) makesShownChange(ctx context.Context, head, before, after string) bool {
-	listChangedFiles := func(from, to string) (string, error) { // each line has a path with its old and new mode and content
-		return dir.git(ctx, "diff-tree", "-r", "--no-renames", "--ignore-submodules=none", "--end-of-options", from, to)
-	}
-	mergeBase, baseErr := dir.git(ctx, "merge-base", "--end-of-options", before, head)
-	shown, shownErr := listChangedFiles(mergeBase, head)
-	made, madeErr := listChangedFiles(before, after)
-	return errors.Join(baseErr, shownErr, madeErr) == nil && shown == made
+// listChangedFiles returns a line for each file that differs between two commits, with its old and new mode and content.
+func (dir checkout) listChangedFiles(ctx context.Context, from, to string) (string, error) {
+	return dir.git(ctx, "diff-tree", "-r", "--no-renames", "--ignore-submodules=none", "--end-of-options", from, to)
 }
 
 // renderedImage finds the version of each image in rendered manifests.
@@ -350,5 +340,5 @@ func (c *change) namesInCommits() []string {
 		names = append(names, merged.authorAndCommitter()...)
 		names = append(names, merged.coAuthors()...)
 	}
-	return names
+	return without(names, c.updaterNames)
 }

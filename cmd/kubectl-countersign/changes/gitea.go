@@ -209,13 +209,14 @@ func (g *gitea) readPullRequest(ctx context.Context, pull giteaPull) *pullReques
 	}
 
 	var timeline []struct { // without a page, the answer has all events
-		Type string
-		Time time.Time `json:"created_at"`
+		Type    string
+		OldBase string    `json:"old_ref"`
+		Time    time.Time `json:"created_at"`
 	}
 	g.sendRequest(ctx, fmt.Sprint(g.server, "/api/v1/repos/", g.name, "/issues/", pull.Number, "/timeline"), nil, false, &timeline)
 	for _, event := range timeline {
 		if event.Type == "change_target_branch" {
-			r.baseChangedAt = event.Time
+			r.addBaseChange(event.OldBase, event.Time)
 		}
 	}
 	return r

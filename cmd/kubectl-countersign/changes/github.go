@@ -73,8 +73,8 @@ fragment pulls on Commit { associatedPullRequests(first: 5) { nodes {
   title url createdAt mergedAt headRefName headRefOid baseRefName headRepository { nameWithOwner } baseRepository { nameWithOwner }
   author { ...actor } mergedBy { ...actor }
   latestOpinionatedReviews(first: 20, writersOnly: true) { nodes { state submittedAt commit { oid } author { ...actor } } }
-  timelineItems(last: 1, itemTypes: [BASE_REF_CHANGED_EVENT, AUTOMATIC_BASE_CHANGE_SUCCEEDED_EVENT]) { nodes {
-    ... on BaseRefChangedEvent { createdAt } ... on AutomaticBaseChangeSucceededEvent { createdAt }
+  timelineItems(last: 2, itemTypes: [BASE_REF_CHANGED_EVENT, AUTOMATIC_BASE_CHANGE_SUCCEEDED_EVENT]) { nodes {
+    ... on BaseRefChangedEvent { createdAt oldBase: previousRefName } ... on AutomaticBaseChangeSucceededEvent { createdAt oldBase }
   } }
 } } }`
 
@@ -99,7 +99,10 @@ type gitHubPull struct {
 		Commit      struct{ Oid string }
 		Author      gitHubActor
 	}]
-	TimelineItems nodes[struct{ CreatedAt time.Time }]
+	TimelineItems nodes[struct {
+		CreatedAt time.Time
+		OldBase   string
+	}]
 }
 
 func (g *gitHub) loadRepository(ctx context.Context, h *history) (defaultBranch string) {
@@ -171,7 +174,7 @@ func (pull gitHubPull) toPullRequest(listIsComplete bool) *pullRequest {
 		}
 	}
 	for _, event := range pull.TimelineItems.Nodes {
-		r.baseChangedAt = event.CreatedAt
+		r.addBaseChange(event.OldBase, event.CreatedAt)
 	}
 	return r
 }

@@ -11,6 +11,7 @@ import (
 	"iter"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -214,6 +215,9 @@ func (g *gitLab) findPullRequests(ctx context.Context, c *change, arrival *push)
 	return requests, false
 }
 
+// gitLabBaseChange finds the earlier base in a note. GitLab itself changes the base if a merge deletes that branch.
+var gitLabBaseChange = regexp.MustCompile("target branch from `(.*)` to `|^deleted the `(.*)` branch. This merge request now targets")
+
 func (g *gitLab) readPullRequest(ctx context.Context, m gitLabRequest) *pullRequest {
 	r := &pullRequest{
 		title:    m.Title,
@@ -231,13 +235,13 @@ func (g *gitLab) readPullRequest(ctx context.Context, m gitLabRequest) *pullRequ
 		r.source = strconv.Itoa(m.Source)
 	}
 
-	notes := g.detailsOf(ctx, strconv.Itoa(m.IID)).Notes
-	for _, note := range notes.Nodes {
+	details := g.detailsOf(ctx, strconv.Itoa(m.IID))
+	for _, note := range details.Notes.Nodes {
 		if note.SystemNoteIconName == "commit" {
 			r.accounts = append(r.accounts, note.Author.accountName())
 		}
-		if strings.Contains(note.Body, "target branch from") && note.CreatedAt.After(r.baseChangedAt) {
-			r.baseChangedAt = note.CreatedAt
+		if found := gitLabBaseChange.FindStringSubmatch(note.Body); found != nil {
+			r.addBaseChange(found[1]+found[2], note.CreatedAt)
 		}
 	}
 
@@ -250,11 +254,11 @@ func (g *gitLab) readPullRequest(ctx context.Context, m gitLabRequest) *pullRequ
 	}
 	g.sendRequest(ctx, fmt.Sprint(g.ownProjectURL(), "/merge_requests/", m.IID, "/approvals"), nil, true, &approvals)
 	for _, approval := range approvals.By {
-		if account := approval.User.accountName(); slices.Contains(g.writers, account) && !notes.PageInfo.HasNextPage {
+		if account := approval.User.accountName(); slices.Contains(g.writers, account) && !details.Notes.PageInfo.HasNextPage {
 			r.reviews = append(r.reviews, review{account: account, time: approval.Time})
 		}
 	}
-	r.objectors = g.findObjectors(g.detailsOf(ctx, strconv.Itoa(m.IID)), r.reviews)
+	r.objectors = g.findObjectors(details, r.reviews)
 	return r
 }
 

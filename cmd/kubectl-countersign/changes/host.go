@@ -36,7 +36,7 @@ type push struct {
 // pullRequest is a merged pull request or merge request.
 type pullRequest struct {
 	title, url string
-	// accounts are those who opened the pull request, or pushed to it according to its own history.
+	// accounts begins with the account that opened the pull request. The others pushed to it according to its own history.
 	accounts []string
 	// merger is the account that merged it.
 	merger string
@@ -55,12 +55,21 @@ type pullRequest struct {
 	head string
 	// base is the branch that the pull request was merged into.
 	base string
+	// earlierBases are the branches that were its base before.
+	earlierBases []string
+	// pushes brought commits to its branch, latest first.
+	pushes []push
 
 	openedAt, mergedAt time.Time
 	// baseChangedAt is when the base last changed, or zero.
 	baseChangedAt time.Time
-	// headFirstPushedAt and headLastPushedAt differ if somebody pushed the head, replaced it, and pushed it again.
-	headFirstPushedAt, headLastPushedAt time.Time
+}
+
+func (r *pullRequest) addBaseChange(earlierBase string, at time.Time) {
+	r.earlierBases = append(r.earlierBases, earlierBase)
+	if at.After(r.baseChangedAt) {
+		r.baseChangedAt = at
+	}
 }
 
 // review is an approval of a pull request.
@@ -69,26 +78,6 @@ type review struct {
 	// commit is empty if the host does not say which commit the approval is for.
 	commit string
 	time   time.Time
-}
-
-// approversOfHead returns the people who saw what was merged. With another base, the same commit shows other changes, and
-// a reviewer can still have the old page open. So the commit has to be newer than the last change of the base.
-//
-//guard:i6
-func (r *pullRequest) approversOfHead() (accounts []string) {
-	headIsNewerThanBase := r.baseChangedAt.IsZero() || r.headFirstPushedAt.After(r.baseChangedAt)
-	if !headIsNewerThanBase {
-		return nil
-	}
-	for _, review := range r.reviews {
-		// If the host does not name the approved commit, the time of the approval decides.
-		followsLastPush := review.commit == "" && !r.headLastPushedAt.IsZero() && review.time.After(r.headLastPushedAt)
-		approvesHead := review.commit == r.head || followsLastPush
-		if approvesHead && review.account != "" {
-			accounts = append(accounts, review.account)
-		}
-	}
-	return accounts
 }
 
 // accountOf returns an account as attestations name it, such as github:alice#583231.
@@ -113,6 +102,8 @@ type host interface {
 	findPushers(ctx context.Context, r *pullRequest) (accounts []string, whyIncomplete string)
 	// fetchPullHeads fetches the heads of all pull requests. After a squash or a rebase, the checkout lacks them.
 	fetchPullHeads(ctx context.Context, h *history) error
+	// fetchCommits fetches commits that no branch has anymore, such as the head of a pull request before its rebase.
+	fetchCommits(ctx context.Context, h *history, ids ...string) error
 	// listTeamMembers returns the accounts in a team, which is named like acme/reviewers.
 	listTeamMembers(ctx context.Context, team string) []string
 	// accountOfEmail returns the account with an email address, if the host has named one.
@@ -187,6 +178,9 @@ func addAccountsFromHost(ctx context.Context, host host, h *history) error {
 		} else {
 			c.whyNoReviewers = "it reached the branch without a pull request, or differs from that pull request"
 		}
+		if len(c.reviewers) > 0 && len(requests) == 1 && c.whyAuthorUnknown == "" {
+			h.dropUpdaters(ctx, host, c, requests[0], arrival.before)
+		}
 	}
 	return host.requestError()
 }
@@ -209,109 +203,6 @@ func (c *change) addPullRequest(ctx context.Context, host host, r *pullRequest) 
 			c.mergedCommits[i].committer = c.mergedCommits[i].author
 		}
 	}
-}
-
-// findReviewers returns who approved a change that the host has merged, or why nobody did. If several pull
-// requests have brought it to the branch, a reviewer must have approved each of them.
-//
-//guard:i6
-func (h *history) findReviewers(
-	ctx context.Context, host host, c *change, requests []*pullRequest, arrival *push,
-) (accounts []string, note string) {
-	requests = slices.DeleteFunc(slices.Clone(requests), func(r *pullRequest) bool { return r.base != arrival.branch })
-	for i, r := range requests {
-		if len(r.reviews) > 0 {
-			if problem := h.checkBase(ctx, host, r, arrival); problem != "" {
-				return nil, problem
-			}
-			if problem := h.checkResult(ctx, c, r, arrival); problem != "" {
-				return nil, problem
-			}
-		}
-		if len(r.objectors) > 0 {
-			return nil, r.objectors[0] + " has requested changes in its pull request, and has not approved it since"
-		}
-		approvers := r.approversOfHead()
-		if i == 0 {
-			accounts = approvers
-		} else {
-			accounts = slices.DeleteFunc(accounts, func(account string) bool { return !slices.Contains(approvers, account) })
-		}
-	}
-	if len(accounts) == 0 {
-		note = "nobody with write access approved the final commit of its pull request, " +
-			"or the base of the pull request changed after the approval"
-	}
-	return accounts, note
-}
-
-// checkResult says why the merge of a pull request has made another change than its reviewers saw, or returns the empty string.
-//
-//guard:i6
-func (h *history) checkResult(ctx context.Context, c *change, r *pullRequest, arrival *push) string {
-	// A rebase drops merge commits, so its result can have other files.
-	before := arrival.before
-	after := arrival.after
-	if !h.dir.isMergeResult(ctx, before, r.head, after) { // a merge queue pushes several results at once
-		before = c.id + "^"
-		after = c.id
-		if !h.dir.isMergeResult(ctx, before, r.head, after) {
-			return "its files differ from the result of merging its pull request"
-		}
-	}
-	if !h.dir.makesShownChange(ctx, r.head, before, after) {
-		return "another commit has changed a file of its pull request, so the reviewers saw the change in another place; " +
-			"update such a branch before its review"
-	}
-	return ""
-}
-
-// checkBase says why a pull request can have shown other changes than its merge made, or returns the empty string.
-//
-// A host shows reviewers the difference from one merge base. So there must be exactly one merge base, and it must be in
-// the first-parent history. If that commit reached the branch while the pull request was open, checkBase sets baseChangedAt.
-//
-// For example, a pull request into main has the commits x and y. On Tuesday, somebody pushes x to main. The merge base is
-// now x, and the host shows only y. So approvals count only for a head that was first pushed after that time.
-//
-//guard:i6
-func (h *history) checkBase(ctx context.Context, host host, r *pullRequest, arrival *push) string {
-	findMergeBase := func() (string, error) {
-		return h.dir.git(ctx, "merge-base", "--all", "--end-of-options", arrival.before, r.head)
-	}
-	mergeBase, err := findMergeBase()
-	if err != nil && host.fetchPullHeads(ctx, h) == nil {
-		mergeBase, err = findMergeBase()
-	}
-	if err != nil {
-		return "the token cannot fetch the commits of its pull request"
-	}
-	baseAge := h.age[mergeBase] // also 0 if there are several merge bases
-	if baseAge == 0 {
-		return "its pull request builds on commits of another one, so reviewers can have seen other changes; " +
-			"update such a branch before its review"
-	}
-
-	for p := range host.listPushesTo(ctx, arrival.branch) {
-		if p.time.Before(r.openedAt) {
-			return ""
-		}
-		ageBefore := h.age[p.before]
-		ageAfter := h.age[p.after]
-		followsMerge := p.time.After(arrival.time.Add(time.Minute)) // hosts list pushes with a delay
-		if followsMerge || p.before == "" || ageAfter == 0 {
-			continue
-		}
-		if ageBefore < ageAfter {
-			// The push removed commits. The pull request did not show those commits, and can add them again.
-			return "somebody force-pushed to " + arrival.branch + " while its pull request was open"
-		}
-		broughtMergeBase := ageAfter <= baseAge && baseAge < ageBefore
-		if broughtMergeBase && p.time.After(r.openedAt) && p.time.After(r.baseChangedAt) {
-			r.baseChangedAt = p.time
-		}
-	}
-	return ""
 }
 
 // findArrival returns the push that brought a change to the branch, or nil.
@@ -339,21 +230,18 @@ func (h *history) findArrival(c *change, pushes iter.Seq[push]) *push {
 const pushesIncomplete = "the host does not list all pushes to its pull request, " +
 	"for example in a deleted or private fork, on a renamed branch, or by a user who hides their activity"
 
-// tracePushers returns who pushed to the branch of a pull request, and notes in the pull request when its head arrived.
+// tracePushers returns who pushed to the branch of a pull request, and notes these pushes in the pull request.
 // It walks from the head to the creation of the branch. Each push has to start where the previous push ended.
 //
 // For example, Alice creates the branch at x, Bob moves it from x to y, and Carol from y to the head z. The result is
 // Carol, Bob and Alice. If the host hides the push of Bob, then no push ends at y, and the list is incomplete.
 func tracePushers(r *pullRequest, pushes iter.Seq[push]) (accounts []string, whyIncomplete string) {
+	r.pushes = nil
 	expected := r.head
 	for p := range pushes {
 		isLaterWork := p.time.After(r.mergedAt) && p.after != expected
 		if p.branch != r.branch || isLaterWork {
 			continue
-		}
-		if p.after == r.head {
-			r.headFirstPushedAt = p.time
-			r.headLastPushedAt = cmp.Or(r.headLastPushedAt, p.time)
 		}
 		if p.isMerge {
 			whyIncomplete = "another pull request was merged into its branch"
@@ -363,6 +251,7 @@ func tracePushers(r *pullRequest, pushes iter.Seq[push]) (accounts []string, why
 		expected = p.before
 		if p.after != "" {
 			accounts = append(accounts, p.account)
+			r.pushes = append(r.pushes, p)
 		}
 		// If the pull request was already open, the creation of the branch has only restored it.
 		if p.before == "" && !p.time.After(r.openedAt) {
@@ -393,13 +282,17 @@ func (a *api) accountOfEmail(address string) string { return a.accountsByEmail[a
 
 const pullRefs = "refs/countersign/pull/"
 
-// fetchHeads fetches the references refs/KIND/*/head once. The token stays out of the arguments and of the checkout.
+// fetchHeads fetches the references refs/KIND/*/head once.
 func (a *api) fetchHeads(ctx context.Context, h *history, kind string) error {
 	if a.fetched {
 		return nil
 	}
 	a.fetched = true
+	return a.fetchCommits(ctx, h, "+refs/"+kind+"/*/head:"+pullRefs+"*")
+}
 
+// fetchCommits keeps the token out of the arguments and out of the checkout.
+func (a *api) fetchCommits(ctx context.Context, h *history, refspecs ...string) error {
 	remote := h.repository + ".git"
 	key := "http." + remote + ".extraHeader"
 	header := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+a.token))
@@ -409,8 +302,8 @@ func (a *api) fetchHeads(ctx context.Context, h *history, kind string) error {
 		"GIT_CONFIG_KEY_0=" + key, "GIT_CONFIG_VALUE_0=", // an empty value removes the headers that the checkout has configured
 		"GIT_CONFIG_KEY_1=" + key, "GIT_CONFIG_VALUE_1=" + header,
 	}
-	refspec := "+refs/" + kind + "/*/head:" + pullRefs + "*"
-	_, err := h.dir.gitWithEnv(ctx, env, "fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--prune", remote, refspec)
+	args := []string{"fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--prune", "--end-of-options", remote}
+	_, err := h.dir.gitWithEnv(ctx, env, append(args, refspecs...)...)
 	return err
 }
 

@@ -114,7 +114,7 @@ func TestGitHubNamesTheAccounts(t *testing.T) {
 	if got := r.change(p, "direct").URL; got != s.URL+"/acme/shop/commit/"+r.ids["direct"] {
 		t.Errorf("the commit has the page %s", got)
 	}
-	if got := s.requests.Load(); got != 7 { // the team, the pull requests, the main branch, two pages of all branches, and two forks
+	if got := s.requests.Load(); got != 8 { // the team, the pull requests, the main branch, two pages of all branches, two forks, and the commit of Carol's review
 		t.Errorf("%d requests", got)
 	}
 
@@ -159,7 +159,7 @@ func TestGitLabNamesTheAccounts(t *testing.T) {
 	if c := r.change(p, "merge"); c.Title != "SHOP-7 Add invoices" || !strings.HasSuffix(c.URL, "/-/merge_requests/1") || !slices.Equal(c.Reviewers, []string{"gitlab:bob#2"}) {
 		t.Errorf("got %+v", c)
 	}
-	if got := s.requests.Load(); got != 16 { // the project, members, merge requests, events, details, seven approvals, and four commits without a known merge
+	if got := s.requests.Load(); got != 17 { // the project, members, merge requests, events, details, seven approvals, four commits without a known merge, and the commit of Carol's review
 		t.Errorf("%d requests", got)
 	}
 }
@@ -179,66 +179,6 @@ func TestAReviewerCouldControlABot(t *testing.T) {
 	}
 	if got, _ := (Options{Bots: []string{"github:renamed#7"}}).acceptedReviewers(c); !slices.Equal(got, c.reviewers[:1]) {
 		t.Errorf("with a trusted bot, the reviews of %v count", got)
-	}
-}
-
-func TestWhichApprovalsAreForTheHead(t *testing.T) {
-	noon := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
-	byCommit := []review{{account: "github:bob#2", commit: "head", time: noon}}
-	byTime := []review{{account: "gitlab:bob#2", time: noon}}
-	for name, tc := range map[string]struct {
-		request pullRequest
-		want    int
-	}{
-		"it names the head":                {pullRequest{reviews: byCommit}, 1},
-		"the base changed after that push": {pullRequest{reviews: byCommit, headFirstPushedAt: noon.Add(-time.Hour), baseChangedAt: noon}, 0},
-		"it follows the last push":         {pullRequest{reviews: byTime, headLastPushedAt: noon.Add(-time.Hour)}, 1},
-		"the last push is unknown":         {pullRequest{reviews: byTime}, 0},
-	} {
-		tc.request.head = "head"
-		if got := tc.request.approversOfHead(); len(got) != tc.want {
-			t.Errorf("%s: the approvers are %q, want %d", name, got, tc.want)
-		}
-	}
-}
-
-func TestAReviewCountsOnlyWhereTheReviewerSawTheChange(t *testing.T) {
-	block := func(name, timeout, login string) string {
-		return name + ":\n  logLevel: info\n  timeout: " + timeout + "\n  currency: EUR\n  language: en\n  login: " + login +
-			"\n  retries: 3\n  cache: small\n  tax: 19\n"
-	}
-	for name, tc := range map[string]struct {
-		meanwhile func(*repository)
-		says      string
-	}{
-		"another file changes": {func(r *repository) { r.write("other", "text") }, ""},
-		"the file gets a second block": {func(r *repository) {
-			r.write("values.yaml", block("staging", "60", "on")+block("production", "30", "on"))
-		}, "in another place"},
-		"the file is renamed": {func(r *repository) { r.git("", "mv", "values.yaml", "production.yaml") }, "in another place"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newRepository(t)
-			r.write("values.yaml", block("staging", "30", "on"))
-			r.git(alias, "commit", "-q", "-m", "Add staging")
-			r.git("", "checkout", "-q", "--detach")
-			r.write("values.yaml", block("staging", "30", "off"))
-			r.git(alias, "commit", "-q", "-m", "Turn the login off in staging")
-			request := &pullRequest{head: r.git("", "rev-parse", "HEAD")}
-
-			r.git("", "checkout", "-q", "main")
-			tc.meanwhile(r)
-			r.git(alias, "commit", "-q", "-m", "Meanwhile")
-			arrival := &push{before: r.git("", "rev-parse", "HEAD")}
-			r.git(alias, "merge", "-q", "--no-edit", request.head)
-			arrival.after = r.git("", "rev-parse", "HEAD")
-
-			h := &history{dir: checkout(r.dir)}
-			got := h.checkResult(t.Context(), &change{commit: commit{id: arrival.after}}, request, arrival)
-			if (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
-				t.Errorf("got %q, want %q", got, tc.says)
-			}
-		})
 	}
 }
 
@@ -270,5 +210,33 @@ func TestGitLabNamesWhoRequestsChanges(t *testing.T) {
 	g := &gitLab{writers: []string{"gitlab:alice", "gitlab:bob", "gitlab:dana"}}
 	if got := g.findObjectors(details, approvals); !slices.Equal(got, []string{"gitlab:bob"}) {
 		t.Errorf("got %q, want only bob, because alice has approved since", got)
+	}
+}
+
+func TestGitLabNamesTheEarlierBase(t *testing.T) {
+	for _, note := range []string{
+		"changed target branch from `lower` to `main`",
+		"deleted the `lower` branch. This merge request now targets the `main` branch",
+	} {
+		var details gitLabDetails
+		answer := `{"notes": {"nodes": [{"body": "` + note + `", "createdAt": "2027-03-01T12:00:00Z"}]}}`
+		if err := json.Unmarshal([]byte(answer), &details); err != nil {
+			t.Fatal(err)
+		}
+		g := &gitLab{details: map[string]gitLabDetails{"1": details}}
+		r := g.readPullRequest(t.Context(), gitLabRequest{IID: 1})
+		if !slices.Equal(r.earlierBases, []string{"lower"}) || r.baseChangedAt.IsZero() {
+			t.Errorf("after the note %q, the earlier bases are %q", note, r.earlierBases)
+		}
+	}
+}
+
+func TestGitHubNamesTheEarlierBase(t *testing.T) {
+	var pull gitHubPull
+	if err := json.Unmarshal([]byte(`{"timelineItems": {"nodes": [{"createdAt": "2027-03-01T12:00:00Z", "oldBase": "lower"}]}}`), &pull); err != nil {
+		t.Fatal(err)
+	}
+	if r := pull.toPullRequest(true); !slices.Equal(r.earlierBases, []string{"lower"}) || r.baseChangedAt.IsZero() {
+		t.Errorf("the earlier bases are %q", r.earlierBases)
 	}
 }

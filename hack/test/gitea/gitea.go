@@ -195,7 +195,7 @@ type Repository struct {
 func (h *Host) Repository(name string, files map[string]string) *Repository {
 	r := &Repository{Host: h, Name: "acme/" + name, Dir: filepath.Join(filepath.Dir(h.dir), name)}
 	h.Call(Admin, "POST", "orgs/acme/repos", map[string]any{"name": name, "default_branch": "main"}, nil)
-	h.Call(Admin, "PATCH", "repos/"+r.Name, map[string]any{"has_pull_requests": true, "allow_manual_merge": true, "allow_fast_forward_only_merge": true}, nil)
+	h.Call(Admin, "PATCH", "repos/"+r.Name, map[string]any{"has_pull_requests": true, "allow_manual_merge": true, "allow_fast_forward_only_merge": true, "allow_rebase_update": true}, nil)
 	h.run(nil, "git", "init", "--quiet", "--initial-branch=main", r.Dir)
 	r.Git(Admin, "remote", "add", "origin", h.URL+"/"+r.Name+".git")
 	r.Push(Admin, "Begin", files)
@@ -297,13 +297,32 @@ func (p *Pull) Amend(user, message string, files map[string]string) *Pull {
 	p.Commit(user, message, files)
 	head := p.Git(user, "rev-parse", "HEAD")
 	p.Publish(user, p.Branch)
+	p.awaitHead(head)
+	return p
+}
+
+// Update presses the button "Update branch". style is merge or rebase.
+func (p *Pull) Update(user, style string) *Pull {
+	p.until(func() error { return p.request(user, "POST", p.Path+"/update?style="+style, nil, nil) })
+	p.checkOut(p.Branch)
+	p.awaitFeed(p.Branch)
+	p.awaitHead(p.Git(user, "rev-parse", "HEAD"))
+	p.checkOut("main")
+	return p
+}
+
+func (p *Pull) awaitHead(head string) {
 	p.until(func() error {
-		if !strings.Contains(p.Git(user, "ls-remote", "origin", "refs/pull/*"), head) {
+		if !strings.Contains(p.Git(Admin, "ls-remote", "origin", "refs/pull/*"), head) {
 			return errors.New("the pull request lacks " + head)
 		}
 		return nil
 	})
-	return p
+}
+
+// awaitNextSecond lets Gitea tell the order of two events, whose times it stores in whole seconds.
+func (h *Host) awaitNextSecond() {
+	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 }
 
 // Approve approves the pull request.

@@ -4,8 +4,10 @@
 package gitea
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -18,7 +20,11 @@ import (
 	"github.com/countersign/countersign/controllers/rules/provenance"
 )
 
-var seed = flag.Uint64("seed", 1, "seed of the history")
+var (
+	firstSeed = flag.Uint64("seed", 1, "seed of the first history")
+	seeds     = flag.Uint64("seeds", 1, "number of histories")
+	maxMoves  = flag.Int("moves", 100, "largest number of moves in each history")
+)
 
 // move changes the branch main. The author and the reviewer are different people.
 type move struct {
@@ -56,7 +62,7 @@ var moves = []move{
 	{"no review", "nobody with write access approved", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 		r.Open(author, "Unreviewed", files()).Merge(reviewer, style)
 	}},
-	{"a push after the review", "the final commit", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+	{"a push after the review", "differs from the approved one", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 		r.Open(author, "Pushed later", files()).Approve(reviewer).Amend(author, "More", files()).Merge(author, style)
 	}},
 	{"a reviewer who pushed under another name", "is one of its authors", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
@@ -84,15 +90,16 @@ var moves = []move{
 			return r.request(author, "POST", p.Path+"/merge", map[string]any{"Do": "manually-merged", "MergeCommitID": head}, nil)
 		})
 	}},
-	{"a review against another base", "the final commit", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+	{"a review against another base", "before its base moved", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 		base := "base-" + r.Git(author, "rev-parse", "HEAD")
 		r.Commit(author, "Hidden", files())
 		r.Publish(author, base)
 		p := r.OpenFor(base, author, "Harmless", files())
 		r.Call(author, "PATCH", p.Path, map[string]any{"base": "main"}, nil) // while the reviewer reads the old page
+		r.awaitNextSecond()
 		p.Approve(reviewer).Merge(author, style)
 	}},
-	{"a merge base that hides a file", "builds on commits of another one", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+	{"a branch from a commit whose file is gone", "", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
 		hidden := files()
 		r.Commit(author, "Add", hidden)
 		base := r.Git(author, "rev-parse", "HEAD")
@@ -102,6 +109,9 @@ var moves = []move{
 		r.Git(author, "checkout", "--quiet", base)
 		r.Commit(author, "Harmless too", files())
 		r.propose("main", author, "Harmless too").Approve(reviewer).Merge(author, "squash")
+		if changed := r.Git(author, "diff", "--name-only", "HEAD^", "HEAD"); len(strings.Fields(changed)) != 1 {
+			r.err = cmp.Or(r.err, fmt.Errorf("the pull request showed one file, but its merge has changed %q", changed))
+		}
 	}},
 	{"a stranger's fork", "comes from a fork", func(r *Repository, _, reviewer, _ string, files func() map[string]string) {
 		r.Call("guest", "POST", "repos/"+r.Name+"/forks", map[string]any{}, nil)
@@ -119,29 +129,139 @@ var moves = []move{
 	{"an open request for changes", "has requested changes", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 		r.Open(author, "Disputed", files()).RequestChanges(Admin).Approve(reviewer).Merge(author, style)
 	}},
-	{"a branch from an old commit", "in another place", func(r *Repository, author, reviewer, _ string, _ func() map[string]string) {
-		values := func(blocks ...string) map[string]string {
-			return map[string]string{"values.yaml": strings.Join(blocks, "")}
-		}
-		block := func(name, timeout, login string) string {
-			return name + ":\n  logLevel: info\n  timeout: " + timeout + "\n  currency: EUR\n  language: en\n  login: " + login +
-				"\n  retries: 3\n  cache: small\n  tax: 19\n"
-		}
-		r.Open(author, "Add staging", values(block("staging", "30", "on"))).Approve(reviewer).Merge(author, "squash")
-		old := r.Git(author, "rev-parse", "HEAD")
-		both := values(block("staging", "60", "on"), block("production", "30", "on"))
-		r.Open(author, "Add production", both).Approve(reviewer).Merge(author, "squash")
-		r.Git(author, "checkout", "--quiet", old)
-		r.Commit(author, "Turn the login off in staging", values(block("staging", "30", "off")))
-		r.propose("main", author, "Turn the login off in staging").Approve(reviewer).Merge(author, "squash")
+	{"a branch from an old commit", "in another place", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		r.openFromOldCommit(author, reviewer, files()).Approve(reviewer).Merge(author, "squash")
 	}},
-	{"a review against commits that a force push removes", "force-pushed", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+	{"a review against commits that a force push removes", "before its base moved", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 		r.Push(author, "Hidden", files())
 		p := r.Open(author, "Harmless", files()).Approve(reviewer)
+		r.awaitNextSecond()
 		r.Git(author, "reset", "--quiet", "--hard", "HEAD^")
 		r.Publish(author, "main")
 		p.Merge(author, style)
 	}},
+	{"an approval, and then Update branch", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Behind", files()).Approve(reviewer).fallBehind(author, reviewer, files()).Update(author, "merge").Merge(author, afterMergeCommit(style))
+	}},
+	{"an approval, and then a rebase by the reviewer", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Behind", files()).Approve(reviewer).fallBehind(author, reviewer, files()).Update(reviewer, "rebase").Merge(reviewer, style)
+	}},
+	{"Update branch by the reviewer, and then the approval", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Behind", files()).fallBehind(author, reviewer, files()).Update(reviewer, "merge").Approve(reviewer).Merge(reviewer, afterMergeCommit(style))
+	}},
+	{"Update branch by a co-author", "is one of its authors", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		p := r.Open(author, "Behind", files()).fallBehind(author, reviewer, files()).Update(reviewer, "merge")
+		p.Amend(author, "Apply a suggestion\n\nCo-authored-by: R <"+reviewer+"@example.com>", files()).Approve(reviewer).Merge(author, "merge")
+	}},
+	{"Update branch merges a file after the approval", "differs from the approved one", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		r.openFromOldCommit(author, reviewer, files()).Approve(reviewer).Update(author, "rebase").Merge(author, "squash")
+	}},
+	{"Update branch merges a file before the approval", "", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		r.openFromOldCommit(author, reviewer, files()).Update(author, "merge").Approve(reviewer).Merge(author, "squash")
+	}},
+	{"the reviewer lets Update branch move a line", "is one of its authors", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		r.openFromOldCommit(author, reviewer, files()).Update(reviewer, "merge").Approve(reviewer).Merge(reviewer, "squash")
+	}},
+	{"a stacked pull request that is approved again", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		lower := r.Open(author, "Lower", files()).Approve(reviewer)
+		upper := r.OpenFor(lower.Branch, author, "Upper", files()).Approve(reviewer)
+		lower.mergeAndKeepBranch(author, "merge")
+		upper.changeBase(author).Approve(reviewer).Merge(author, strings.Replace(style, "fast-forward-only", "merge", 1))
+	}},
+	{"a stacked pull request that is not approved again", "changed after the approval", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		lower := r.Open(author, "Lower", files()).Approve(reviewer)
+		upper := r.OpenFor(lower.Branch, author, "Upper", files()).Approve(reviewer)
+		lower.mergeAndKeepBranch(author, "merge")
+		upper.changeBase(author).Merge(author, "merge")
+	}},
+	{"a stacked pull request that is rebased after a squash", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		lower := r.Open(author, "Lower", files()).Approve(reviewer)
+		upper := r.OpenFor(lower.Branch, author, "Upper", files())
+		lower.mergeAndKeepBranch(author, "squash")
+		upper.changeBase(author).Update(author, "rebase").Approve(reviewer).Merge(author, style)
+	}},
+	{"a pull request that silently reverts its first commit", "before its base moved", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		fix := files()
+		lower := r.Open(author, "Fix", fix).Approve(reviewer)
+		r.checkOut(lower.Branch)
+		r.Commit(author, "Remove the fix", deleted(fix))
+		r.Commit(author, "Harmless", files())
+		upper := r.propose("main", author, "Harmless").Approve(reviewer)
+		r.awaitNextSecond()
+		lower.Merge(author, "merge")
+		upper.Merge(author, "merge")
+	}},
+	{"a reviewed pull request of a bot that the reviewer merges", "", func(r *Repository, _, reviewer, style string, files func() map[string]string) {
+		r.Open(namedBot, "Update a dependency", files()).Approve(reviewer).Merge(reviewer, style)
+	}},
+	{"a reviewer who pushed to the pull request of a bot", "is one of its authors", func(r *Repository, _, reviewer, style string, files func() map[string]string) {
+		r.Open(namedBot, "Update a dependency", files()).Amend(reviewer, "More", files()).Approve(reviewer).Merge(namedBot, style)
+	}},
+	{"a bot reviews", "too few reviews", func(r *Repository, author, _, style string, files func() map[string]string) {
+		r.Open(author, "Unfinished", files()).Approve(namedBot).Merge(namedBot, style)
+	}},
+	{"a bot reviews that attest takes for a person", "in spec.people", func(r *Repository, author, _, style string, files func() map[string]string) {
+		r.Open(author, "Unfinished", files()).Approve(unnamedBot).Merge(unnamedBot, style)
+	}},
+	{"a release bot commits the version", "without a pull request", func(r *Repository, _, _, _ string, files func() map[string]string) {
+		r.Push(namedBot, "Release 1.2.3", files())
+	}},
+	{"a squash that drops the name of a co-author", "", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+		p := r.Open(author, "Suggested", files())
+		p.Amend(author, "Apply a suggestion\n\nCo-authored-by: R <"+reviewer+"@example.com>", files()).Approve(reviewer).Merge(author, "squash")
+	}},
+	{"a reviewed cherry-pick", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Commit(Admin, "Fix", files())
+		fix := r.Git(author, "rev-parse", "HEAD")
+		r.checkOut("main")
+		r.Git(author, "cherry-pick", fix)
+		r.propose("main", author, "Pick the fix").Approve(reviewer).Merge(author, style)
+	}},
+}
+
+// Both bots have ordinary accounts in the team. The flag --bot names only the first one.
+const namedBot, unnamedBot = "renovate", "updater"
+
+// fallBehind merges another reviewed pull request.
+func (p *Pull) fallBehind(author, reviewer string, files map[string]string) *Pull {
+	p.Open(reviewer, "Meanwhile", files).Approve(author).Merge(author, "squash")
+	return p
+}
+
+// afterMergeCommit returns a style for a branch with a merge commit. A fast-forward would replace the first parents of main.
+func afterMergeCommit(style string) string {
+	return strings.Replace(style, "fast-forward-only", "merge", 1)
+}
+
+func (p *Pull) mergeAndKeepBranch(user, style string) {
+	p.until(func() error { return p.request(user, "POST", p.Path+"/merge", map[string]any{"Do": style}, nil) })
+	p.checkOut("main")
+	p.awaitFeed("main")
+}
+
+// changeBase makes main the base.
+func (p *Pull) changeBase(user string) *Pull {
+	p.Call(user, "PATCH", p.Path, map[string]any{"base": "main"}, nil)
+	p.awaitNextSecond()
+	return p
+}
+
+// openFromOldCommit opens a pull request that turns the login off in staging. Its branch begins before the file had a block
+// for production, and Git merges the line into that block.
+func (r *Repository) openFromOldCommit(author, reviewer string, file map[string]string) *Pull {
+	name := slices.Collect(maps.Keys(file))[0]
+	values := func(blocks ...string) map[string]string { return map[string]string{name: strings.Join(blocks, "")} }
+	block := func(name, timeout, login string) string {
+		return name + ":\n  logLevel: info\n  timeout: " + timeout + "\n  currency: EUR\n  language: en\n  login: " + login +
+			"\n  retries: 3\n  cache: small\n  tax: 19\n"
+	}
+	r.Open(author, "Add staging", values(block("staging", "30", "on"))).Approve(reviewer).Merge(author, "squash")
+	old := r.Git(author, "rev-parse", "HEAD")
+	both := values(block("staging", "60", "on"), block("production", "30", "on"))
+	r.Open(author, "Add production", both).Approve(reviewer).Merge(author, "squash")
+	r.Git(author, "checkout", "--quiet", old)
+	r.Commit(author, "Turn the login off in staging", values(block("staging", "30", "off")))
+	return r.propose("main", author, "Turn the login off in staging")
 }
 
 func deleted(files map[string]string) map[string]string {
@@ -156,31 +276,30 @@ func deleted(files map[string]string) map[string]string {
 // can be the active revision, so the builds in between never shipped.
 func TestOnlyReviewedHistoriesAreStandard(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it takes two minutes; run: make test ONLY=hosts")
+		t.Skip("it takes five minutes; run: make test ONLY=hosts")
 	}
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			playHistory(t, seed)
+		})
+	}
+}
+
+func playHistory(t *testing.T, seed uint64) {
 	people := []string{"dana", "alice", "bob"}
-	host, err := Start(t.Context(), t.TempDir(), people...)
+	host, err := Start(t.Context(), t.TempDir(), append([]string{namedBot, unnamedBot}, people...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer host.Stop()
 	host.Call(Admin, "POST", "admin/users", map[string]any{"username": "guest", "password": password, "email": "guest@example.com", "must_change_password": false}, nil)
-	r, env := host.Repository("config", map[string]string{"first": "text"}), host.Env("bob")
-	attest := func() attestation.Predicate {
-		found, err := changes.Read(t.Context(), changes.Options{Checkout: r.Dir, Teams: []string{Team}, Getenv: func(name string) string {
-			for _, variable := range env {
-				if value, is := strings.CutPrefix(variable, name+"="); is {
-					return value
-				}
-			}
-			return ""
-		}})
-		if err != nil || r.Err() != nil {
-			t.Fatal(err, r.Err())
-		}
-		return found.Predicate
+	r := host.Repository("config", map[string]string{"first": "text"})
+	listed := []v1alpha1.Person{{Name: Admin, Users: []string{"gitea:" + Admin + "#1"}}}
+	for _, name := range people {
+		listed = append(listed, v1alpha1.Person{Name: name, Users: []string{name + "@example.com", host.Account(name)}})
 	}
-	random, count := rand.New(rand.NewPCG(*seed, 0)), 0
+	random, count := rand.New(rand.NewPCG(seed, 0)), 0
 	files := func() map[string]string {
 		count++
 		return map[string]string{fmt.Sprint("file-", count): fmt.Sprint("text ", count)}
@@ -188,16 +307,18 @@ func TestOnlyReviewedHistoriesAreStandard(t *testing.T) {
 	styles := []string{"merge", "squash", "rebase", "rebase-merge", "fast-forward-only"}
 	history := slices.Concat(moves, slices.Repeat(moves[:1], len(styles)))
 	random.Shuffle(len(history), func(i, j int) { history[i], history[j] = history[j], history[i] })
-	builds, reviewed := []attestation.Predicate{attest()}, 0
+	history = history[:min(len(history), *maxMoves)]
+	builds, reviewed := []attestation.Predicate{attest(t, r)}, 0
 	for i, m := range history {
 		who, style := random.Perm(len(people)), styles[random.IntN(len(styles))]
 		if m.name == moves[0].name { // each style once
 			style, reviewed = styles[reviewed%len(styles)], reviewed+1
 		}
+		t.Logf("%s, with %s", m.name, style)
 		m.play(r, people[who[0]], people[who[1]], style, files)
-		builds = append(builds, attest())
+		builds = append(builds, attest(t, r))
 		for active := range i + 1 {
-			got := judge(builds[active], builds[i+1])
+			got := judge(listed, builds[active], builds[i+1])
 			unreviewed := slices.ContainsFunc(history[active:i+1], func(m move) bool { return m.says != "" })
 			if standard := len(got.Rules) > 0; standard == unreviewed || active == i && !strings.Contains(got.Problem, m.says) {
 				t.Errorf("from %q to %q with %s: standard is %t: %s", history[active].name, m.name, style, standard, got.Problem)
@@ -206,11 +327,51 @@ func TestOnlyReviewedHistoriesAreStandard(t *testing.T) {
 	}
 }
 
+func TestAReviewCountsOnAHotfixBranch(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs Gitea; run: make test ONLY=hosts")
+	}
+	host, err := Start(t.Context(), t.TempDir(), "dana", "alice", "bob", namedBot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer host.Stop()
+	r := host.Repository("code", map[string]string{"first": "text"})
+	r.Publish(Admin, "hotfix")
+	p := r.OpenFor("hotfix", "dana", "Fix", map[string]string{"fix": "text"}).Approve("alice")
+	p.mergeAndKeepBranch("dana", "squash")
+	r.checkOut("hotfix")
+	r.awaitFeed("hotfix")
+	got := attest(t, r).Changes[0]
+	if !slices.Equal(got.Reviewers, []string{host.Account("alice")}) || !slices.Equal(got.Authors, []string{"dana@example.com", host.Account("dana")}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+// attest reads the checkout as the signing job does.
+func attest(t *testing.T, r *Repository) attestation.Predicate {
+	t.Helper()
+	getenv := func(name string) string {
+		for _, variable := range r.Env("bob") {
+			if value, is := strings.CutPrefix(variable, name+"="); is {
+				return value
+			}
+		}
+		return ""
+	}
+	found, err := changes.Read(t.Context(), changes.Options{Checkout: r.Dir, Teams: []string{Team}, Bots: []string{r.Account(namedBot)}, Getenv: getenv})
+	if err != nil || r.Err() != nil {
+		t.Fatal(err, r.Err())
+	}
+	return found.Predicate
+}
+
 // judge asks the operator's rules about manifests of one build, while those of another one are active.
-func judge(active, candidate attestation.Predicate) *v1alpha1.CodeReviews {
+func judge(people []v1alpha1.Person, active, candidate attestation.Predicate) *v1alpha1.CodeReviews {
 	const name = v1alpha1.ManifestsSubject
 	policy := approval.FromSpec("reviews", v1alpha1.ApprovalPolicySpec{
 		Rules:        []v1alpha1.ApprovalRule{{Name: "peer", RequiredApprovals: 1, Groups: []string{"qa"}, CodeReviews: &v1alpha1.CodeReviewers{Teams: []string{"gitea:" + Team}}}},
+		People:       people,
 		Requirements: v1alpha1.Requirements{Attestations: &v1alpha1.Attestations{PublicKeys: []string{"key"}, Manifests: true}},
 	})
 	policy.ValidFor = 1

@@ -185,7 +185,7 @@ func (d *reviewDemo) play() {
 	d.Chapter("Dana pushes again after Alice's review")
 	d.config.Open("dana", "Add a comment", map[string]string{"shop/README": "The shop\n"}).Approve("alice").Amend("dana", "Fix a typo", d.raiseTax()).Merge("dana", "squash")
 	d.attestManifests()
-	d.holds("approved the final commit", "alice")
+	d.holds("differs from the approved one", "alice")
 
 	d.Chapter("Only Alice approves a pull request that she wrote with Dana")
 	d.config.Open("dana", "Raise the tax together\n\nCo-authored-by: Alice <alice@example.com>", d.raiseTax()).Approve("alice").Merge("dana", "merge")
