@@ -41,6 +41,7 @@ unit() { go test -short ./...; }
 tools() { go -C hack test -short $(go -C hack list ./... | grep -vE '/hack/(sim|test/web)$'); }
 api_server() { go -C hack test -count=1 -timeout=70m -parallel=3 ./test/apiserver/ "$@"; }
 oldest() { COUNTERSIGN_KUBERNETES=oldest api_server -run 'Policy|Policies|Platform' "$@"; }
+gitea_tests() { PATH=$PATH:$PWD/bin/gitea/bin go -C hack test -count=1 -timeout=30m ./test/gitea "$@"; }
 e2e() { COUNTERSIGN_REAL=1 go -C hack test -count=1 -timeout=70m -parallel=3 -v ./test/e2e/ "$@"; }
 
 run_layer() {
@@ -50,7 +51,7 @@ run_layer() {
   e2e) e2e ;;
   web) hack/test/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
   platforms) oldest -v && api_server -run Platform -v ;;
-  hosts) go -C hack test -count=1 -timeout=30m -v ./test/gitea && hack/test/github/schemas.sh ;;
+  hosts) install_gitea && gitea_tests -v && hack/test/github/schemas.sh ;;
   fips) go test -short -exec='env GODEBUG=fips140=on' ./... ;;
   vulnerabilities) go tool -modfile=hack/tools/workflows/go.mod govulncheck ./... ;; # asks Go's vulnerability database
   attacks) hack/run gen/attacks -test ;;
@@ -162,6 +163,11 @@ part_clients() {
   else
     echo "--- web pages: NOT RUN, because they need chromium and npm; install both, and run: make test ONLY=web"
   fi
+  if [ "$gitea" = yes ]; then
+    step "Gitea" gitea_tests
+  else
+    echo "--- Gitea: NOT RUN, because neither gitea, micromamba nor conda is on the PATH; install one, and run: make test ONLY=hosts"
+  fi
   step "upgrades" hack/run test/upgrades --changes 6 --shrink=false 3 4 29
 }
 
@@ -180,6 +186,15 @@ install_browser() {
   hack/test/web/install.sh || { [ $? = 3 ] && browser=no; } || exit 1
 }
 
+install_gitea() {
+  local installer
+  gitea=yes
+  if command -v gitea >/dev/null || [ -x bin/gitea/bin/gitea ]; then return; fi
+  installer=$(command -v micromamba || command -v conda) || { gitea=no && return; }
+  echo "--- installing Gitea from conda-forge into bin/gitea"
+  "$installer" create --yes --quiet --prefix "$PWD/bin/gitea" --override-channels --channel conda-forge gitea=1.25 >/dev/null
+}
+
 build_all_programs() {
   build_programs
   COUNTERSIGN_KUBERNETES=oldest hack/run cluster --form fake build
@@ -190,6 +205,7 @@ build_all_programs() {
 
 run_all() {
   install_browser
+  install_gitea
   build_all_programs
   part_cluster >&3 | { unit_tests; part_policies; }
   part_operator >&3 | part_clients >&3 | part_computing
@@ -200,7 +216,7 @@ run_part() {
     echo "make test-all has no part $1; choose one of: ${parts[*]}" >&2
     exit 2
   fi
-  if [ "$1" = clients ]; then install_browser; fi
+  if [ "$1" = clients ]; then install_browser && install_gitea; fi
   if [ "$1" != computing ]; then build_all_programs; fi
   "part_$1"
 }
