@@ -28,7 +28,8 @@ prose_of_go() {
 }
 
 workflows() { # without shellcheck and pyflakes, so that the result is the same on each machine
-  go -C hack/tools/workflows tool actionlint -shellcheck= -pyflakes= "$PWD"/config/samples/pipelines/github/*.yaml "$PWD"/.github/workflows/*.yaml
+  go -C hack/tools/workflows tool actionlint -shellcheck= -pyflakes= "$PWD"/config/samples/pipelines/github/*.yaml "$PWD"/.github/workflows/*.yaml \
+    "$PWD"/config/samples/directory/people.yaml
   for name in $(hack/test.sh parts); do
     grep -qx " *- make test-all ONLY=$name" .github/workflows/test.yaml ||
       { echo "GitHub would not run part $name of make test-all; add it to .github/workflows/test.yaml"; exit 1; }
@@ -91,7 +92,7 @@ hack/unless-passed.sh celcost hack/test/celcost -- go -C hack/test/celcost vet .
 
 part prose_of_docs hack/tools/prose '*.md' docs
 part prose_of_go hack/tools/prose '*.go'
-part workflows hack/tools/workflows config/samples/pipelines/github .github hack/test.sh
+part workflows hack/tools/workflows config/samples/pipelines/github config/samples/directory .github hack/test.sh
 part macos hack/test/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
 part api api config/crd docs/api.md hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/values.md

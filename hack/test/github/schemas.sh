@@ -2,14 +2,14 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Checks what attest asks GitHub against the schemas that GitHub publishes. It needs npm, and downloads 400 MB once.
+# Checks what attest and the sample job for people ask GitHub against the schemas that GitHub publishes. It needs npm, and downloads 400 MB once.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
 schemas=${XDG_CACHE_HOME:-$HOME/.cache}/countersign/github-schemas
 npm install --silent --prefix "$schemas" --ignore-scripts --no-audit --no-fund @octokit/graphql-schema@16.0.0 @octokit/openapi@24.0.0
 cd "$schemas"
-node --input-type=module - "$OLDPWD/cmd/kubectl-countersign/changes/github.go" <<'END'
+node --input-type=module - "$OLDPWD/cmd/kubectl-countersign/changes/github.go" "$OLDPWD/config/samples/directory/people.yaml" <<'END'
 import assert from "node:assert";
 import { readFileSync } from "node:fs";
 import { validate } from "@octokit/graphql-schema";
@@ -19,6 +19,7 @@ const query = `query($owner: String!, $name: String!) { repository(owner: $owner
   defaultBranchRef { name } c: object(oid: "0") { ...pulls ...authors } } }`;
 assert.deepEqual(validate(query + fragments).map(String), []);
 assert.notDeepEqual(validate(query + fragments.replace("writersOnly", "writers")), []);
+assert.deepEqual(validate(readFileSync(process.argv[3], "utf8").match(/QUERY: \|\n([^]*?)\n *run:/)[1]).map(String), []);
 
 const { paths } = JSON.parse(readFileSync("node_modules/@octokit/openapi/generated/api.github.com.deref.json"));
 function item(path, parameters, fields) {
