@@ -340,7 +340,12 @@ func (p *Pull) RequestChanges(user string) *Pull {
 // Merge merges the pull request, and deletes its branch. style is merge, squash, rebase, rebase-merge or fast-forward-only.
 func (p *Pull) Merge(user, style string) {
 	p.until(func() error {
-		return p.request(user, "POST", p.Path+"/merge", map[string]any{"Do": style, "delete_branch_after_merge": true}, nil)
+		err := p.request(user, "POST", p.Path+"/merge", map[string]any{"Do": style, "delete_branch_after_merge": true}, nil)
+		if err != nil {
+			// After two quick pushes, Gitea can lose its check for conflicts. A view of the pull request starts that check again.
+			return errors.Join(err, p.request(user, "GET", p.Path, nil, nil))
+		}
+		return nil
 	})
 	p.checkOut("main")
 	p.awaitFeed("main")
