@@ -37,6 +37,7 @@ logs=bin/test-logs
 
 # The layers
 
+signer() { go -C hack test -count=1 -timeout=40m -v ./test/signer; }
 unit() { go test -short ./...; }
 tools() { go -C hack test -short $(go -C hack list ./... | grep -vE '/hack/(sim|test/web)$'); }
 api_server() { go -C hack test -count=1 -timeout=70m -parallel=3 ./test/apiserver/ "$@"; }
@@ -53,6 +54,7 @@ run_layer() {
   hosts) go -C hack test -count=1 -timeout=30m -v ./test/gitea && hack/test/github/schemas.sh ;;
   fips) go test -short -exec='env GODEBUG=fips140=on' ./... ;;
   vulnerabilities) go tool -modfile=hack/tools/workflows/go.mod govulncheck ./... ;; # asks Go's vulnerability database
+  signer) signer ;;
   attacks) hack/run gen/attacks -test ;;
   properties) go test ./controllers/rules/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
     -run '^(TestEvaluateEqualsBruteForce|TestSeatsAreHeldByDistinctGoodVoters)$' ;;
@@ -69,7 +71,7 @@ step() {
   shift
   if "$@" </dev/null >"$log" 2>&1 3>&-; then
     echo "--- $name passed in $((SECONDS - start)) s"
-    grep -F '(FORCE=1 runs it)' "$log" | sed 's/^/    /' || true
+    grep -F -e '(FORCE=1 runs it)' -e 'NOT RUN, because' "$log" | sed 's/^/    /' || true
   else
     echo "--- $name FAILED after $((SECONDS - start)) s"
     echo "$log" >>"$logs/failed"
@@ -154,7 +156,10 @@ part_policies() {
   step "control plane" go -C hack test -count=1 -timeout=30m ./cluster/local/
 }
 
-part_operator() { step "operator on an API server" api_server -parallel=5 -args -operator=yes; }
+part_operator() {
+  step "operator on an API server" api_server -parallel=5 -args -operator=yes
+  step "signer" signer
+}
 
 part_clients() {
   if [ "$browser" = yes ]; then

@@ -69,7 +69,8 @@ func (p *plugin) attestCommand() *cobra.Command {
 		"Image that the pipeline built from the checkout, with its digest. Add its tag if the manifests use tags. Repeatable")
 	f.StringVar(&o.manifests, "manifests", "", "File with the rendered manifests of Releases. Use - for standard input")
 	f.StringArrayVar(&o.Paths, "path", nil,
-		"List only changes to this file or directory, relative to the root of the repository. Repeatable")
+		"List only changes to this file or directory, relative to the root of the repository. "+
+			"Build or render from an export of these paths. Repeatable")
 	f.StringVar(&o.Checkout, "checkout", ".", "Directory of the Git checkout")
 	f.StringVar(&o.Repository, "repository", "", "Address of the repository. Defaults to the remote origin")
 	f.StringVar(&o.TicketPattern, "ticket-pattern", "",
@@ -79,7 +80,7 @@ func (p *plugin) attestCommand() *cobra.Command {
 		"Account or email address of a bot that developers cannot control, such as github:deploy[bot]. Repeatable")
 	f.StringArrayVar(&o.Teams, "team", nil, "Team of the Git host whose reviewers a policy accepts, such as acme/reviewers. Repeatable")
 	f.StringVar(&o.RenderedCommits, "rendered-commits", "",
-		"Directory with the rendered manifests of the latest commits, as COMMIT.yaml. "+
+		"Directory with the rendered manifests of the latest commits, as COMMIT.yaml. Keep it outside of the checkout. "+
 			"A bot's commit that only updates images then needs no review")
 	f.BoolVar(&o.TrustCommits, "trust-commits", false,
 		"Without a token, trust the email addresses in commits, because the Git server verifies them")

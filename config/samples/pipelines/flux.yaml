@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Syncs the attestations of namespace shop. Your Kustomization for the Release stays as it is.
+# Syncs the attestations of namespace shop in cluster production. Your Kustomization for the Release stays as it is.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
 metadata: {name: attestations, namespace: flux-system}
@@ -16,7 +16,7 @@ kind: Kustomization
 metadata: {name: shop-attestations, namespace: flux-system}
 spec:
   sourceRef: {kind: GitRepository, name: attestations}
-  path: ./shop
+  path: ./production/shop # CLUSTER/NAMESPACE
   serviceAccountName: attestations
   prune: true
   interval: 10m

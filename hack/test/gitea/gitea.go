@@ -74,7 +74,7 @@ TYPE = channel
 [cron.update_checker]
 ENABLED = false
 [actions]
-ENABLED = false
+DEFAULT_ACTIONS_URL = self
 [log]
 LEVEL = Warn
 `

@@ -1,17 +1,14 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Save this file as .github/workflows/start.yaml in acme/shop. In acme/config, write subject=manifests.
-# Developers may change it: it has no key, and only starts the workflow in acme/signer.
-name: start
+# Save this file in .github/workflows of acme/cart. In the repository with the manifests, write subject: manifests.
+# Developers may change it, because Vault admits only the workflow in acme/signer.
 on:
   push:
-    branches: [main]
-permissions: {}
+    branches: [main] # if services share the repository, also list the attested paths under paths
 jobs:
-  start:
-    runs-on: ubuntu-latest
-    steps:
-    - env:
-        GH_TOKEN: ${{ secrets.START_TOKEN }}
-      run: gh workflow run attest.yaml --repo acme/signer --ref main --raw-field subject=image
+  attest:
+    permissions: {id-token: write, contents: read}
+    uses: acme/signer/.github/workflows/attest.yaml@main
+    with: {service: cart, subject: image}
+    secrets: inherit
