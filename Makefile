@@ -65,7 +65,7 @@ check: ## Before each commit: lint what changed, check generated files, and run 
 	go test -short -vet=off ./...
 	go -C hack test -short -vet=off -run '^TestSeeds$$' ./sim
 
-test: ## Run the main tests; FORCE=1 skips no step. For one whole layer, on the newest Kubernetes: ONLY=unit, apiserver, e2e, web, platforms, hosts, fips, vulnerabilities, attacks, properties (CHECKS), fuzz (FUZZTIME) or benchmarks.
+test: ## Run the main tests; FORCE=1 skips no step. For one whole layer, on the newest Kubernetes: ONLY=unit, apiserver, e2e, web, platforms, hosts, signer, fips, vulnerabilities, attacks, properties (CHECKS), fuzz (FUZZTIME) or benchmarks.
 	@hack/test.sh $(or $(ONLY),main)
 
 test-all: ## Run all tests and the linters, on the newest Kubernetes. ONLY=cluster, policies, operator, clients or computing runs one part.
