@@ -33,7 +33,7 @@ func (p *platform) startRunner(t *testing.T) {
 cache: {enabled: false}
 host: {workdir_parent: %s}
 runner:
-  labels: ["signer:host"]
+  labels: ["self-hosted:host"]
   fetch_interval: 300ms
   fetch_interval_max: 300ms
   envs: {ACTIONS_ID_TOKEN_REQUEST_URL: "%s/token?api-version=2.0", ACTIONS_ID_TOKEN_REQUEST_TOKEN: request}
@@ -89,7 +89,7 @@ func awaitWorkflow(t *testing.T, r *gitea.Repository) error {
 	}
 	req, err := http.NewRequestWithContext(t.Context(), "GET", fmt.Sprintf("%s/api/v1/repos/%s/actions/jobs/%d/logs", r.URL, r.Name, finished.ID), nil)
 	must(t, err)
-	req.SetBasicAuth("signer", strings.TrimPrefix(r.Env("signer")[1], "GITEA_TOKEN="))
+	req.SetBasicAuth(gitea.Admin, strings.TrimPrefix(r.Env(gitea.Admin)[1], "GITEA_TOKEN="))
 	resp, err := http.DefaultClient.Do(req)
 	must(t, err)
 	defer resp.Body.Close()

@@ -19,7 +19,7 @@ concurrency: signer-${{ inputs.service }}-${{ inputs.subject }}
 jobs:
   # Dockerfiles and templates are the developers' code. They run here, without an ID token.
   build:
-    runs-on: {group: signer, labels: [signer]} # a repository can add a runner with any label, but not to this group
+    runs-on: {group: signer, labels: [self-hosted]} # a repository can add a runner with any label, but not to this group
     permissions: {contents: read}
     outputs:
       built: ${{ steps.result.outputs.built }}
@@ -48,7 +48,7 @@ jobs:
   # This job reads the history of the caller, and runs nothing from it.
   sign:
     needs: build
-    runs-on: {group: signer, labels: [signer]}
+    runs-on: {group: signer, labels: [self-hosted]}
     permissions: {id-token: write}
     steps:
     - uses: acme/signer@main
