@@ -170,7 +170,7 @@ func TestServicesOfAChart(t *testing.T) {
 	together(t)
 	s := openShop(t)
 	for name, more := range map[string]string{"peers": "clusterIP: None, publishNotReadyAddresses: true", "shop-preview": "type: NodePort", "metrics": "type: ClusterIP"} {
-		s.mustApply(t, "admin", object(t, fmt.Sprintf(
+		s.createAsDev(t, object(t, fmt.Sprintf(
 			"{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: %s}, spec: {selector: {app: shop}, ports: [{port: 90, targetPort: 8080}], %s}}", name, s.namespace, more)))
 	}
 	rel := s.promote(t, "v1", set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "peers"}}), set("spec.template.metadata.labels", fieldsOf{"app": "shop"}))

@@ -271,7 +271,7 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 	s := openShop(t)
 	other := s.serviceInGit(t)
 	other.SetName("other")
-	s.mustApply(t, "bot", other)
+	s.createAsDev(t, other)
 	both := set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "other"}})
 	s.promote(t, "v1", both)
 	s.awaitStable(t)
@@ -313,12 +313,12 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 		s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "ports that are not approved") })
 		s.awaitSelector(t, map[string]string{v1alpha1.ReleaseLabel: shopName, v1alpha1.ColorLabel: v1alpha1.ColorNone})
 	})
-	t.Run("sec/825 the next candidate changes these ports, and their author is unknown", func(t *testing.T) {
+	t.Run("sec/825 the next candidate changes these ports, and the bot is their author", func(t *testing.T) {
 		s.mustApply(t, "dev", s.manifest(t, "v2", both))
 		s.awaitTested(t)
 		st := s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool {
 			c := r.Status.Candidate
-			return c != nil && c.UnknownAuthor != nil && c.UnknownAuthor.Name == shopName
+			return c != nil && strings.Contains(c.ChangedBy[s.people["bot"].name], "Service "+shopName)
 		}).Status
 		for digest, want := range map[string]bool{st.Active.Digest: false, st.Candidate.Digest: true} {
 			o, err := s.admin.resource("controllerrevisions", s.namespace).Get(within(t), revision.ObjectName(shopName, digest), metav1.GetOptions{})

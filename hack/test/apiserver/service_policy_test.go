@@ -170,7 +170,7 @@ func requesterRules() []rule {
 		},
 	}, {
 		policy: configPolicy, row: "sec/12",
-		says: " cannot write who changed Service ",
+		says: "You cannot write who changed",
 		refused: []attempt{
 			{what: "the receipt of another person", who: "dev", on: "services/shop", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("alice")+" x")},
 			{what: "the receipt of another person, before a Release lists the Service", who: "dev",

@@ -118,7 +118,7 @@ func TestServiceIsMissing(t *testing.T) {
 	if want := "Create it in namespace " + s.namespace; !strings.Contains(says, want) {
 		t.Errorf("%s; want %q in it", says, want)
 	}
-	s.mustApply(t, "admin", s.serviceInGit(t))
+	s.createAsDev(t, s.serviceInGit(t))
 	s.mustVoteAll(t)
 }
 

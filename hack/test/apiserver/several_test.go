@@ -74,8 +74,8 @@ func TestOneDecisionForTwoClusters(t *testing.T) {
 func (m fleetMember) apply(t *testing.T, who, version string, changes ...func(*unstructured.Unstructured)) {
 	t.Helper()
 	if m.name != shopName {
-		m.in.install(t, []*unstructured.Unstructured{object(t, fmt.Sprintf(
-			"apiVersion: v1\nkind: Service\nmetadata: {name: %s, namespace: %s}\nspec: {ports: [{name: http, port: 80, targetPort: 8080}]}", m.name, m.in.namespace))})
+		m.in.createAsDev(t, object(t, fmt.Sprintf(
+			"apiVersion: v1\nkind: Service\nmetadata: {name: %s}\nspec: {ports: [{name: http, port: 80, targetPort: 8080}]}", m.name)))
 	}
 	o := m.in.manifest(t, version, append(changes, set("spec.services", []any{fieldsOf{"name": m.name}}))...)
 	o.SetName(m.name)

@@ -9,11 +9,12 @@ export PATH=$PWD/bin:$PATH
 # NAMESPACE [PERSON]
 stage() {
   namespace=$1
-  for file in namespace people policy service; do
-    sed -e "s/namespace: shop/namespace: $1/" -e "s/\[shop\]/[$1]/" "config/samples/$file.yaml" |
-      if [ "$file" = service ]; then cat; else sed "s/name: shop$/name: $1/"; fi |
+  for file in namespace people policy; do
+    sed -e "s/namespace: shop/namespace: $1/" -e "s/\[shop\]/[$1]/" -e "s/name: shop$/name: $1/" "config/samples/$file.yaml" |
       kubectl --context admin apply -f - || return
   done
+  kubectl --context admin -n "$1" wait --for=create releaseindex/releases --timeout=60s || return
+  sed "s/namespace: shop/namespace: $1/" config/samples/service.yaml | kubectl --context dev apply -f - || return
   as "${2:-dev}"
 }
 

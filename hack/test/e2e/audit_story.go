@@ -169,6 +169,7 @@ func (a *auditStory) prepare(ctx context.Context) {
 	}
 	a.Apply(identity.Admin, "a policy: two approvers, and attestations of the image and the manifests", fmt.Sprintf(auditPolicy, public))
 	a.Do(identity.Admin, "create", "namespace", "shop")
+	a.AwaitGoverned()
 	a.Do(identity.Admin, "create", "rolebinding", "approvers", "-n", "shop", "--clusterrole=release-approver", "--group=qa", "--group=security", "--group=product", "--group=sre-oncall")
 	a.Do(identity.Admin, "create", "serviceaccount", "gitops", "-n", "shop")
 	a.Do(identity.Admin, "create", "rolebinding", "gitops", "-n", "shop", "--clusterrole=edit", "--serviceaccount=shop:gitops")

@@ -64,7 +64,7 @@ func (g *stage) open(namespace string) *stage {
 	g.Story = s
 	// Deleting a Release of an earlier run needs a running operator, which removes the finalizer.
 	s.Do(identity.Admin, "delete", "namespace", namespace, "--ignore-not-found", "--wait", "--timeout=120s")
-	s.Apply(identity.Admin, "the namespace, its policy and its Service", strings.ReplaceAll(stageManifest, "NAMESPACE", namespace))
+	setStage(s, "http")
 	if g.switches, err = s.WatchSwitches("shop"); err != nil {
 		t.Fatal(err)
 	}

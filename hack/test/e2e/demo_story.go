@@ -126,10 +126,10 @@ func (d *demo) sample(version, fields string) string {
 
 func (d *demo) firstRelease() {
 	d.Chapter("The platform team defines the approvals that namespace shop requires")
-	for _, file := range []string{"namespace", "people", "policy", "service"} {
-		d.Do(identity.Admin, "apply", "-f", filepath.Join(samples, file+".yaml"))
-	}
+	d.applySamples("namespace", "people", "policy")
+	d.AwaitGoverned()
 	d.Chapter("A developer applies the first release: it gets no traffic before people approve it")
+	d.Do("dev", "apply", "-f", filepath.Join(samples, "service.yaml"))
 	d.apply("dev", "v1", "")
 	rel := d.AwaitCandidate(0)
 	d.show()

@@ -74,8 +74,8 @@ func (d *drill) newApp(ctx context.Context, namespace string) (*app, error) {
 
 // begin creates the namespace and promotes v1.
 func (a *app) begin() {
-	stage := strings.NewReplacer("NAMESPACE", a.Release.Namespace, "targetPort: http", "targetPort: 8080").Replace(stageManifest + onCall)
-	a.Apply(identity.Admin, "the namespace, its policy and its Service", stage)
+	setStage(a.Story, "8080")
+	a.Apply(identity.Admin, "the rights of on-call", strings.ReplaceAll(onCall, "NAMESPACE", a.Release.Namespace))
 	a.release("v1", observeFor(1))
 	a.approveAll()
 	a.AwaitPhase(v1alpha1.PhaseStable)

@@ -72,8 +72,9 @@ func (r *restoreDemo) backUp(ctx context.Context, c *local.Cluster) error {
 	}
 	d.observe = 1
 	d.Chapter("In the first cluster, version 1 is approved, and version 2 waits with one approval")
-	d.applySamples("namespace", "people", "policy", "service")
-	d.Do(identity.Admin, "wait", "--for=create", "releaseindex/"+v1alpha1.IndexName, "-n", "shop", "--timeout=60s")
+	d.applySamples("namespace", "people", "policy")
+	d.AwaitGoverned()
+	d.Do("dev", "apply", "-f", filepath.Join(samples, "service.yaml"))
 	d.Do("dev", "create", "configmap", "settings", "-n", "shop", "--from-literal=COLOR=teal")
 	d.Do("dev", "create", "secret", "generic", "db", "-n", "shop", "--from-literal=PASSWORD=example")
 	d.applyConfigured("v1")

@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -110,7 +109,7 @@ func newSoaker(ctx context.Context, c *local.Cluster, o soakOptions, out io.Writ
 
 // firstRelease promotes the first release before the traffic starts.
 func (s *soaker) firstRelease() {
-	s.Apply(identity.Admin, "the approvals that are required in namespace "+s.Release.Namespace, strings.ReplaceAll(stageManifest, "NAMESPACE", s.Release.Namespace))
+	setStage(s.Story, "http")
 	rel := &v1alpha1.Release{}
 	if err := yaml.UnmarshalStrict([]byte(soakRelease), rel); err != nil {
 		s.Fail("read the Release: %w", err)

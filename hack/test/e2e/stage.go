@@ -3,8 +3,23 @@
 
 package main
 
-// stageManifest has a namespace with a policy and a Service. The policy requires an approval from
-// qa and one from security.
+import (
+	"strings"
+
+	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/test/e2e/story"
+)
+
+// setStage creates the namespace of a story with its policy, and lets dev create the Service. targetPort is the name or the
+// number of the Pods' port.
+func setStage(s *story.Story, targetPort string) {
+	values := strings.NewReplacer("NAMESPACE", s.Release.Namespace, "TARGET_PORT", targetPort)
+	s.Apply(identity.Admin, "the namespace and its policy", values.Replace(stageManifest))
+	s.AwaitGoverned()
+	s.Apply("dev", "the Service", values.Replace(stageService))
+}
+
+// stageManifest has a namespace with a policy, which requires an approval from qa and one from security.
 const stageManifest = `
 apiVersion: v1
 kind: Namespace
@@ -26,10 +41,12 @@ spec:
   rules:
   - {name: qa, requiredApprovals: 1, groups: [qa]}
   - {name: security, requiredApprovals: 1, groups: [security], canVeto: true}
----
+`
+
+const stageService = `
 apiVersion: v1
 kind: Service
 metadata: {namespace: NAMESPACE, name: shop}
 spec:
-  ports: [{name: http, port: 80, targetPort: http}]
+  ports: [{name: http, port: 80, targetPort: TARGET_PORT}]
 `

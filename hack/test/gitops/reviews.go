@@ -154,6 +154,7 @@ func (d *reviewDemo) play() {
 	d.must(err)
 	d.Apply(identity.Admin, "a policy: one colleague approves, by a code review or by a vote", fmt.Sprintf(reviewPolicy, d.host.Account("alice"), d.host.Account("bob"), public))
 	d.Do(identity.Admin, "create", "namespace", "shop")
+	d.AwaitGoverned()
 	d.Do(identity.Admin, "create", "rolebinding", "developers", "-n", "shop", "--clusterrole=edit", "--group=developers")
 
 	d.Chapter("The first promotion needs votes")

@@ -149,6 +149,7 @@ func newShop(t testing.TB, namespace string) shop {
 			{Name: "security", RequiredApprovals: 1, Groups: []string{"security", "reviewers"}, CanVeto: true},
 		},
 	}}))
+	kubectl(t, "wait", "--for=create", "releaseindex/"+v1alpha1.IndexName, "-n", namespace, "--timeout=60s")
 	must(as("dev").Create(t.Context(), stand.Service(namespace, "shop")))
 	must(as("dev").Create(t.Context(), stand.Release(namespace, "shop", "v1")))
 	s.candidate()

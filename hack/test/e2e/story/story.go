@@ -118,6 +118,12 @@ func (s *Story) Apply(user, what, manifest string) {
 	}
 }
 
+// AwaitGoverned waits until the namespace of the Release has its ReleaseIndex. From then on, the webhook signs who writes
+// ConfigMaps, Secrets and Services.
+func (s *Story) AwaitGoverned() {
+	s.Do(identity.Admin, "wait", "--for=create", "releaseindex/"+v1alpha1.IndexName, "-n", s.Release.Namespace, "--timeout="+Patience.String())
+}
+
 // Refused runs kubectl as a user and expects an error. The message must contain all words.
 func (s *Story) Refused(user string, words []string, args ...string) {
 	if s.err != nil {
