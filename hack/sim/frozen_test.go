@@ -26,24 +26,25 @@ func (frozenGate) State() world.SelfTest {
 // TestFrozenGate checks that nothing is promoted while the self-test of the admission policies
 // fails.
 func TestFrozenGate(t *testing.T) {
-	const seeds = 4
-	for name, row := range map[string]struct {
-		gate release.Gate
-		want bool
-	}{
-		"intact": {intactGate{}, true}, // proves that these seeds have promotions at all
-		"sec/53 it fails just before the promotion": {lateGate{}, false},
-		"sec/53 it failed earlier":                  {frozenGate{}, false},
-		"sec/62 there is no self-test":              {nil, false},
+	var seeds []uint64 // few seeds have a promotion before the faults end
+	for seed := uint64(0); len(seeds) < 2; seed++ {
+		if seed == 100 {
+			t.Fatal("too few seeds have a promotion while the gate is intact")
+		}
+		if promotions(t, seed, intactGate{}) > 0 {
+			seeds = append(seeds, seed)
+		}
+	}
+	for name, gate := range map[string]release.Gate{
+		"sec/53 it fails just before the promotion": lateGate{},
+		"sec/53 it failed earlier":                  frozenGate{},
+		"sec/62 there is no self-test":              nil,
 	} {
 		t.Run(name, func(t *testing.T) {
-			promoted := 0
-			for seed := range uint64(seeds) {
-				promoted += promotions(t, seed, row.gate)
-			}
-			t.Logf("%d promotions in %d simulations", promoted, seeds)
-			if (promoted > 0) != row.want {
-				t.Errorf("%d promotions in %d simulations, want some: %t", promoted, seeds, row.want)
+			for _, seed := range seeds {
+				if promoted := promotions(t, seed, gate); promoted > 0 {
+					t.Errorf("seed %d has %d promotions", seed, promoted)
+				}
 			}
 		})
 	}

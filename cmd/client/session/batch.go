@@ -263,7 +263,7 @@ func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
 	slot := SlotOf(&w.Release, user, receipt.BreakGlass)
 	request := map[string]any{v1alpha1.BreakGlassPrefix + slot: it.Digest + ";" + b.Comment}
 	effects := w.Ahead()
-	if w.BreakGlassNeedsTwoPeople() {
+	if w.BreakGlassNeedsTwoPeople(user) {
 		effects = append(effects, "An author is unknown, so two people have to request break-glass")
 	}
 	effect := strings.Join(append(effects, "Another person has to review this use of break-glass"), ". ")

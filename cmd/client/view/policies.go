@@ -117,6 +117,9 @@ func describeRule(policy string, r approval.Rule) string {
 	}
 	if who := r.CodeReviews; who != nil {
 		says += ", or as many code reviews of each commit from " + describePeople(who.Accounts, who.Teams, nil)
+		if who.AllowUnlistedReviewers {
+			says += " (also if the policy's people do not list them)"
+		}
 	}
 	return says
 }

@@ -150,13 +150,13 @@ func (w *World) approvalSubject() approval.Subject {
 	subject := approval.SubjectOf(w.status(), w.status().Candidate)
 	subject.People = w.People
 	// The condition has the same reason if the list is complete, but a policy refuses an unknown author.
-	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha1.ReasonAuthorsUnknown) || approval.WhyTwoPeople(subject) != ""
+	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha1.ReasonAuthorsUnknown) || approval.DescribeRefusableAuthor(subject) != ""
 	return subject
 }
 
-// BreakGlassNeedsTwoPeople reports whether the candidate has an unknown author, so that one break-glass request is not enough.
-func (w *World) BreakGlassNeedsTwoPeople() bool {
-	return w.status().Candidate != nil && approval.WhyTwoPeople(w.approvalSubject()) != ""
+// BreakGlassNeedsTwoPeople reports whether a user could be an unknown author, so that their break-glass request is not enough.
+func (w *World) BreakGlassNeedsTwoPeople(user string) bool {
+	return w.status().Candidate != nil && approval.WhyTwoPeople(w.Applicable(), w.approvalSubject(), user) != ""
 }
 
 // describeEffect says what would follow an approval of the user. The verdict already counts that approval.

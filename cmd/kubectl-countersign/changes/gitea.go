@@ -203,8 +203,16 @@ func (g *gitea) readPullRequest(ctx context.Context, pull giteaPull) *pullReques
 		if v.State == "APPROVED" && v.Official && !v.Dismissed && v.Commit != "" {
 			r.reviews = append(r.reviews, review{account: g.rememberAccount(v.User), commit: v.Commit, time: v.Time})
 		}
-		if v.State == "REQUEST_CHANGES" && v.Official && !v.Dismissed {
-			r.objectors = append(r.objectors, g.rememberAccount(v.User))
+
+		// Each person's last decision counts. Gitea makes a review unofficial as soon as the author asks for a new one.
+		isDecision := (v.State == "APPROVED" || v.State == "REQUEST_CHANGES") && !v.Dismissed
+		if !isDecision {
+			continue
+		}
+		account := g.rememberAccount(v.User)
+		r.objectors = slices.DeleteFunc(r.objectors, func(objector string) bool { return objector == account })
+		if v.State == "REQUEST_CHANGES" {
+			r.objectors = append(r.objectors, account)
 		}
 	}
 

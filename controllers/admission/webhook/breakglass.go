@@ -59,7 +59,7 @@ func (w *Webhook) warnOfMissingPeople(r *request, policies []approval.Policy, su
 	if use == nil {
 		r.warn("Your break-glass request is saved, but %s. So a second person has to request it too: "+
 			"kubectl countersign break-glass %s -n %s --ticket TICKET --reason REASON",
-			approval.WhyTwoPeople(subject), r.new.Name, r.new.Namespace)
+			approval.WhyTwoPeople(policies, subject, r.user), r.new.Name, r.new.Namespace)
 		use = &own
 	}
 	if nobody := approval.WhyNobodyCanReview(policies, subject, []string{use.User, use.SecondUser()}); nobody.Reason != "" {

@@ -160,6 +160,13 @@ func (e *electorate) whyExcludedByAttestation(user string) Explanation {
 			Advice: "ask another person to approve it",
 		}
 	}
+	return e.whyCouldBeUnlistedAuthor(user)
+}
+
+// whyCouldBeUnlistedAuthor says that the account of a commit author could belong to a user. It is empty if it cannot.
+//
+//guard:i6
+func (e *electorate) whyCouldBeUnlistedAuthor(user string) Explanation {
 	_, userIsListed := e.persons.idByAccount[user]
 	unlistedAuthor := e.contributors.unlistedAccount
 	if !userIsListed && unlistedAuthor != "" {
@@ -190,6 +197,22 @@ func (s Subject) describeUnknownContributor() string {
 	}
 	for _, p := range s.Provenance {
 		if p.VotesSuffice && p.Subject != v1alpha1.ManifestsSubject { // the webhook has recorded who applied the manifests
+			return "it is unknown who wrote " + ShortSubject(p.Subject)
+		}
+	}
+	return ""
+}
+
+// describeUnattestedImage describes an image that lacks its attestation, if a program has applied the candidate. An attestation of the
+// manifests names who changed the tag, but that can be a bot, which takes any image in the registry.
+//
+//guard:i6
+func (s Subject) describeUnattestedImage() string {
+	if !slices.ContainsFunc(s.Authors, func(author string) bool { return !s.People.IsPerson(author) }) {
+		return ""
+	}
+	for _, p := range s.Provenance {
+		if p.Subject != v1alpha1.ManifestsSubject && !p.Vendor && p.Commit == "" {
 			return "it is unknown who wrote " + ShortSubject(p.Subject)
 		}
 	}

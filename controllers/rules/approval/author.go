@@ -93,5 +93,13 @@ func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha1.UnknownAut
 //
 //guard:i6
 func DescribeUnknownAuthor(s Subject) string {
-	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor(), s.describeUncutAttestation())
+	return cmp.Or(DescribeRefusableAuthor(s), s.describeUncutAttestation())
+}
+
+// DescribeRefusableAuthor describes an unknown author that a policy can refuse. It is empty if there is none. No policy refuses an
+// attestation that only lacks the commit of the active revision.
+//
+//guard:i6
+func DescribeRefusableAuthor(s Subject) string {
+	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor())
 }

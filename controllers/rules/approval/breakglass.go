@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/identity"
 )
 
 // BreakGlassLifetime is how long a break-glass request is valid. If approvals expire sooner, so does the
@@ -259,7 +260,7 @@ func SelectBreakGlass(policies []Policy, subject Subject, requests []BreakGlassR
 			if request.Digest == subject.Digest {
 				found.Ignored = append(found.Ignored, request)
 			}
-		case WhyTwoPeople(subject) == "":
+		case WhyTwoPeople(policies, subject, request.User) == "":
 			found.Use = &request
 			return found
 		case first == nil:
@@ -273,12 +274,13 @@ func SelectBreakGlass(policies []Policy, subject Subject, requests []BreakGlassR
 	return found
 }
 
-// WhyTwoPeople describes the unknown author for whom break-glass needs a second person. It is empty if one person is enough.
-// Break-glass needs no attestation, so it does not matter whether an attestation is missing or incomplete.
+// WhyTwoPeople says why a user could be an author, so that their break-glass request needs a second person. It is empty if
+// this user is enough.
 //
 //guard:i6
-func WhyTwoPeople(subject Subject) string {
-	return cmp.Or(subject.describeUnknownAuthor(), subject.describeUnknownContributor())
+func WhyTwoPeople(policies []Policy, subject Subject, user string) string {
+	e := newElectorate(policies, subject)
+	return cmp.Or(DescribeRefusableAuthor(subject), subject.describeUnattestedImage(), e.whyCouldBeUnlistedAuthor(user).Reason)
 }
 
 // BreakGlassHelps reports whether break-glass can replace what is missing, which is approvals, attestations, a known author
@@ -362,7 +364,9 @@ func MayReview(
 	// The real contributors come last, because the last entry of an account wins, and only they name a commit.
 	var authors []v1alpha1.Contributor
 	for _, author := range subject.Authors {
-		authors = append(authors, v1alpha1.Contributor{Account: author})
+		if (identity.Rule{}).IsPerson(author) {
+			authors = append(authors, v1alpha1.Contributor{Account: author})
+		}
 	}
 	subject.Contributors = append(authors, subject.Contributors...)
 	e := newElectorate(policies, subject)
@@ -381,6 +385,9 @@ func MayReview(
 	}
 	if account, isAuthor := e.findAuthorAccount(user); isAuthor {
 		return false, Explanation{Reason: fmt.Sprintf("%s changed this release%s", user, aliasSuffix(user, account)), Advice: advice}
+	}
+	if why := e.whyCouldBeUnlistedAuthor(user); why.Reason != "" && RequiresAttestations(policies) {
+		return false, why
 	}
 	if len(e.seatGroups) > 0 && !slices.Contains(e.matchingSeatGroups(user, groups, permitted), true) {
 		return false, e.explainNoMatchingRule(user)

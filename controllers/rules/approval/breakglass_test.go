@@ -262,6 +262,27 @@ func requestOf(user string, age time.Duration) approval.BreakGlassRequest {
 	return g
 }
 
+// A pending review has the commit authors among its authors.
+func TestAnUnlistedCommitAuthorCannotReview(t *testing.T) {
+	attesting := withBreakGlass("a")
+	attesting.Attestations = &v1alpha1.Attestations{Images: []string{"*"}}
+	for name, tc := range map[string]struct {
+		author, reviewer string
+		want             bool
+	}{
+		"neither is listed":      {"github:q#7", "quinn", false},
+		"the reviewer is listed": {"github:q#7", "erin", true},
+		"the author is listed":   {"dev", "quinn", true},
+		"a program":              {"system:serviceaccount:argocd:sync", "quinn", true},
+	} {
+		subject := approval.Subject{Authors: []string{tc.author}}
+		got, why := approval.MayReview([]approval.Policy{attesting}, subject, []string{"carol"}, tc.reviewer, []string{"qa"})
+		if got != tc.want {
+			t.Errorf("%s: MayReview returns %t (%s), want %t", name, got, why, tc.want)
+		}
+	}
+}
+
 // If an author is unknown, the requester could be that author.
 func TestAnUnknownAuthorCostsASecondPerson(t *testing.T) {
 	erin, carol := requestOf("erin", time.Minute), requestOf("carol", 30*time.Minute)
@@ -269,21 +290,32 @@ func TestAnUnknownAuthorCostsASecondPerson(t *testing.T) {
 	byProgram.Authors = []string{"system:serviceaccount:argocd:sync"}
 	byUnknownCommit.Contributors = []v1alpha1.Contributor{{Account: attestation.UnknownAuthor, Commit: "c1"}}
 	uncut.Provenance = []v1alpha1.Provenance{{Subject: "shop", Uncut: true}}
+	manifests := v1alpha1.Provenance{Subject: v1alpha1.ManifestsSubject, Commit: "c1"}
+	attested, syncedWithoutAttestation, appliedWithoutAttestation, byUnlisted := byProgram, byProgram, byDev(), byDev()
+	attested.Provenance = []v1alpha1.Provenance{manifests, {Subject: "shop", Commit: "c2"}, {Subject: "nginx", Vendor: true}}
+	syncedWithoutAttestation.Provenance = []v1alpha1.Provenance{manifests, {Subject: "shop", Problem: "it has no attestation"}}
+	appliedWithoutAttestation.Provenance = syncedWithoutAttestation.Provenance
+	byUnlisted.Contributors = []v1alpha1.Contributor{{Account: "github:c#7", Commit: "c1"}}
 	type requests = []approval.BreakGlassRequest
 	for name, tc := range map[string]struct {
 		subject    approval.Subject
 		requests   requests
 		use, alone string
 	}{
-		"all authors are known":             {byDev(), requests{erin, carol}, "erin", ""},
-		"an incomplete attestation":         {uncut, requests{erin}, "erin", ""},
-		"sec/123 one person":                {withUnknownAuthor(), requests{erin}, "", "erin"},
-		"one person, after a program":       {byProgram, requests{erin}, "", "erin"},
-		"one person, and an unknown commit": {byUnknownCommit, requests{erin}, "", "erin"},
-		"two people":                        {withUnknownAuthor(), requests{erin, carol}, "erin and carol", ""},
-		"two accounts of one person":        {withUnknownAuthor(), requests{erin, requestOf("erin-admin", 0)}, "", "erin"},
-		"the second is a known author":      {withUnknownAuthor(), requests{erin, requestOf("dev2", 0)}, "", "erin"},
-		"the other request has expired":     {withUnknownAuthor(), requests{requestOf("carol", time.Hour), erin}, "", "erin"},
+		"all authors are known":                      {byDev(), requests{erin, carol}, "erin", ""},
+		"an incomplete attestation":                  {uncut, requests{erin}, "erin", ""},
+		"sec/123 one person":                         {withUnknownAuthor(), requests{erin}, "", "erin"},
+		"one person, after a program":                {byProgram, requests{erin}, "", "erin"},
+		"one person, and an unknown commit":          {byUnknownCommit, requests{erin}, "", "erin"},
+		"a program, and all is attested":             {attested, requests{erin}, "erin", ""},
+		"a program, and no attestation":              {syncedWithoutAttestation, requests{erin}, "", "erin"},
+		"a person, and no attestation":               {appliedWithoutAttestation, requests{erin}, "erin", ""},
+		"an unlisted author, and a listed person":    {byUnlisted, requests{erin}, "erin", ""},
+		"an unlisted author, and an unlisted person": {byUnlisted, requests{carol}, "", "carol"},
+		"two people":                    {withUnknownAuthor(), requests{erin, carol}, "erin and carol", ""},
+		"two accounts of one person":    {withUnknownAuthor(), requests{erin, requestOf("erin-admin", 0)}, "", "erin"},
+		"the second is a known author":  {withUnknownAuthor(), requests{erin, requestOf("dev2", 0)}, "", "erin"},
+		"the other request has expired": {withUnknownAuthor(), requests{requestOf("carol", time.Hour), erin}, "", "erin"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := approval.SelectBreakGlass([]approval.Policy{withBreakGlass("a")}, tc.subject, tc.requests, noon())

@@ -168,8 +168,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 		unknownAuthor: DescribeUnknownAuthor(subject),
 	}
 
-	// Unlike e.unknownAuthor, this leaves out describeUncutAttestation, because no policy refuses such an attestation.
-	refusable := WhyTwoPeople(subject)
+	refusable := DescribeRefusableAuthor(subject)
 	for _, p := range all {
 		e.allowsPromotions = e.allowsPromotions || p.allowsPromotions()
 		if p.RefuseUnknownAuthor && refusable != "" {

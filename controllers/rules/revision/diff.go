@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -76,6 +77,9 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 	return all
 }
 
+// listPosition matches the position of an item without a name. The same item can return at another position.
+var listPosition = regexp.MustCompile(`\[\d+\]`)
+
 // HashChanges returns a short hash of each field that differs between two revisions, together with its new value. So two revisions
 // make the same change if they share a hash.
 //
@@ -92,7 +96,8 @@ func HashChanges(before, after *Revision) (hashes []string) {
 			if isReplaceable && change.After == "" {
 				continue
 			}
-			sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", subject, change.Path, change.After))
+			path := listPosition.ReplaceAllString(change.Path, "[]")
+			sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", subject, path, change.After))
 			hashes = append(hashes, hex.EncodeToString(sum[:6]))
 		}
 	}

@@ -184,12 +184,22 @@ func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
 		r.Spec.Checks = active.Spec.Checks
 		return r
 	}
+	withAliases := func(addresses ...string) *Revision {
+		r := withChecks(version("v1", "settings-a"))
+		pod := &r.Workloads[0].Template.Spec
+		for _, address := range addresses {
+			pod.HostAliases = append(pod.HostAliases, corev1.HostAlias{IP: address})
+		}
+		return r
+	}
 	for name, tc := range map[string]struct {
 		first, second *Revision
 		share         bool
 	}{
 		"the same image":                      {withChecks(version("v2", "settings-b")), withChecks(version("v2", "settings-c")), true},
 		"the same ConfigMap":                  {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-b")), true},
+		"an item at another position":         {withAliases("192.0.2.1"), withAliases("192.0.2.2", "192.0.2.1"), true},
+		"another item":                        {withAliases("192.0.2.1"), withAliases("192.0.2.2"), false},
 		"both remove a check":                 {withoutChecks, version("v3", "settings-c"), true},
 		"both replace a tag, and a ConfigMap": {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-c")), false},
 	} {

@@ -337,6 +337,12 @@ func (p *Pull) RequestChanges(user string) *Pull {
 	return p
 }
 
+// RequestReview asks a reviewer for a review, also if they have already written one.
+func (p *Pull) RequestReview(user, reviewer string) *Pull {
+	p.Call(user, "POST", p.Path+"/requested_reviewers", map[string]any{"reviewers": []string{reviewer}}, nil)
+	return p
+}
+
 // Merge merges the pull request, and deletes its branch. style is merge, squash, rebase, rebase-merge or fast-forward-only.
 func (p *Pull) Merge(user, style string) {
 	p.until(func() error {

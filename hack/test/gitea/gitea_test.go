@@ -129,6 +129,9 @@ var moves = []move{
 	{"an open request for changes", "has requested changes", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 		r.Open(author, "Disputed", files()).RequestChanges(Admin).Approve(reviewer).Merge(author, style)
 	}},
+	{"a request for changes, and the author asks again", "has requested changes", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+		r.Open(author, "Asked again", files()).RequestChanges(Admin).RequestReview(author, Admin).Approve(reviewer).Merge(author, style)
+	}},
 	{"a branch from an old commit", "in another place", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
 		r.openFromOldCommit(author, reviewer, files()).Approve(reviewer).Merge(author, "squash")
 	}},

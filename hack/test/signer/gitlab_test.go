@@ -188,6 +188,17 @@ func TestGitLabRecipe(t *testing.T) {
 		pushLink(t, monorepo, "search/Dockerfile", filepath.Join(monorepo.Dir, "other/Dockerfile"))
 		wantError(t, p.trigger(t, "search", "image").build(), "the symbolic link search/Dockerfile leaves the repository")
 	})
+	step("a link cannot hide behind a path that is too long to read", func(t *testing.T) {
+		// The path in the repository has 4,090 bytes, and the limit of Linux is 4,096.
+		name := "search/" + strings.Repeat(strings.Repeat("d", 254)+"/", 16) + "out"
+		target := strings.TrimSpace(monorepo.Git("mallory", "rev-parse", "HEAD:search/Dockerfile"))
+		monorepo.Git("mallory", "update-index", "--add", "--cacheinfo", "120000,"+target+","+name)
+		monorepo.Git("mallory", "rm", "--quiet", "search/Dockerfile")
+		monorepo.Git("mallory", "commit", "--quiet", "--message", "Add a deep link")
+		monorepo.Publish("mallory", "main")
+		wantError(t, p.trigger(t, "search", "image").build(), "the path of a symbolic link is too long")
+		monorepo.Push("mallory", "Remove the link", map[string]string{"search/Dockerfile": searchCode["search/Dockerfile"]})
+	})
 	step("a chart can link to files in its paths", func(t *testing.T) {
 		must(t, os.Symlink("../../values/search.yaml", filepath.Join(monorepo.Dir, "charts/search/values.yaml")))
 		monorepo.Open("dana", "Use the values by default", nil).Approve("alice").Merge("dana", "squash")

@@ -80,6 +80,8 @@ export_paths() {
   in_source archive "$1" -- "${paths[@]}" | tar --extract --directory "$work/export"
   in_source ls-tree -r "$1" -- "${paths[@]}" | sed -n 's/^160000 [^\t]*\t/Warning: the export lacks the files of submodule /p' >&2
   find "$work/export" -type l -print0 | while IFS= read -r -d '' link; do
+    # realpath would take a link for a plain file if it cannot read the link.
+    [ -L "$link" ] || fail "the path of a symbolic link is too long. Shorten it: $(cut -c 1-200 <<<"${link#"$work/export/"}")"
     [[ $(realpath -m "$link")/ == "$work/export/"* ]] ||
       fail "the symbolic link ${link#"$work/export/"} leaves the repository. Replace it with a file."
   done
