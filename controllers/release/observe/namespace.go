@@ -6,10 +6,8 @@ package observe
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,21 +28,5 @@ func (o *Observer) readReleaseIndex(ctx context.Context, w *world.World) error {
 	w.NotInIndex = !o.index.Releases[w.Release.Name]
 	w.RevisionOfDeletedRelease = o.index.Left[w.Release.Name]
 	w.ReviewsOfDeletedRelease = o.index.Reviews[w.Release.Name]
-	return nil
-}
-
-// inheritPendingReviews gives a new Release the pending reviews of a deleted Release with the same name. Its first status has them.
-//
-//guard:i17
-func inheritPendingReviews(_ context.Context, w *world.World) error {
-	if w.Release.HasOwnStatus() {
-		return nil
-	}
-	status := &w.Release.Status
-	for _, review := range w.ReviewsOfDeletedRelease {
-		if !slices.Contains(approval.ReviewIDs(status), review.ID) { // a backup can have it too
-			status.Reviews = append(slices.Clip(status.Reviews), *review.DeepCopy())
-		}
-	}
 	return nil
 }

@@ -81,7 +81,6 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		// other objects. The policies say whose backups count for these receipts. The list of authors is signed for the SpecHash
 		// of the written spec, so verifyReceipts has to run after resolveSpec has set that hash, and before 3 can replace it.
 		o.readReleaseIndex,
-		inheritPendingReviews,
 		o.readPolicies,
 		o.resolveSpec,
 		o.verifyReceipts,

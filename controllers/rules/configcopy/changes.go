@@ -34,8 +34,8 @@ func (c Change) sentBy() string {
 	return c.Authors[0]
 }
 
-// A backup tool creates each object again, and so becomes its only author. WithBackup replaces that first change by the
-// changes in the backup, if the tool is one of the trusted restorers. Anybody else could have invented them.
+// WithBackup gives a restored object its earlier authors. A backup tool creates each object again, and so becomes its only author.
+// The changes in the backup replace that first change if the tool is one of the trusted restorers. Anybody else could have invented them.
 //
 //guard:i6
 func WithBackup(changes []Change, restorers []string) []Change {

@@ -73,6 +73,20 @@ func currentAuthors(in *world.World, digest string, authors []string) []string {
 	return withContributors(authors, provenance.Contributors(candidate.Contributors))
 }
 
+// inheritPendingReviews gives a new Release the pending reviews of a deleted Release with the same name. Its first status has them.
+//
+//guard:i17
+func (t *State) inheritPendingReviews() {
+	if t.in.Release.HasOwnStatus() {
+		return
+	}
+	for _, review := range t.in.ReviewsOfDeletedRelease {
+		if t.indexOfPendingReview(review.ID) < 0 { // a backup can have it too
+			t.PendingReviews = append(t.PendingReviews, *review.DeepCopy())
+		}
+	}
+}
+
 func withContributors(authors []string, contributors []v1alpha1.Contributor) []string {
 	authors = slices.Clone(authors)
 	for _, contributor := range contributors {

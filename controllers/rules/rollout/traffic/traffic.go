@@ -83,6 +83,7 @@ type State struct {
 func FromStatus(in *world.World) State {
 	t := State{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
 	t.copyFrom(&in.Release.Status)
+	t.inheritPendingReviews()
 	return t
 }
 

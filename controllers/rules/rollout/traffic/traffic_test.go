@@ -32,6 +32,18 @@ func TestReviewerOfABreakGlass(t *testing.T) {
 	})
 }
 
+func TestANewReleaseInheritsPendingReviews(t *testing.T) {
+	ask := func(p *Case, _ *State) any { return len(FromStatus(p.World).PendingReviews) }
+	tables.Answer(t, func(p *Case) {
+		p.Status.Phase = ""
+		p.ReviewsOfDeletedRelease = []v1alpha1.PendingReview{{ID: "a"}, {ID: "b"}}
+	}, ask, []Row{
+		{"it has no status yet", AsIs, "2, +reviews"},
+		{"its backup has one of them", func(p *Case) { p.Status.Reviews = []v1alpha1.PendingReview{{ID: "a"}} }, "2, reviews..id=b"},
+		{"it has taken them over before", func(p *Case) { p.Status.Phase, p.Status.UID = v1alpha1.PhaseStable, string(p.Release.UID) }, "0"},
+	})
+}
+
 func TestRecordingABreakGlass(t *testing.T) {
 	step := func(p *Case, s *State) { s.storeBreakGlassUse(p.Status.Switch, p.BreakGlass) }
 	tables.Step(t, All(WithCandidate, WithBreakGlass, Promoting), step, []Row{
