@@ -78,7 +78,9 @@ func TestANewServiceThatSelectsAnotherWorkloadStallsTheRelease(t *testing.T) {
 	s.run(t, spot)
 	s.addService(t, "admin")
 	s.awaitStatus(t, "It also selects deployment/spot")
-	s.awaitField(t, "services", "admin", "metadata.annotations", nil)
+	if got := s.serviceNamed(t, "admin").Annotations; len(got) != 1 || got[v1alpha1.ConfigAuthorsAnnotation] == "" {
+		t.Errorf("the Service has the annotations %v, want only the receipt for its author", got)
+	}
 }
 
 func TestANewWorkerStopsUntilItsApproval(t *testing.T) {
