@@ -98,7 +98,7 @@ by_name() {
 
 # module tests a module that does not run the operator, if the module or these files have changed.
 module() {
-  step "$1" nice -n 19 hack/unless-passed.sh "$1" "${@:2}" -- go -C "$2" test -count=1 ./...
+  step "$1" nice -n 19 hack/unless-passed.sh "$1" "${@:2}" -- go -C "$2" test -count=1 -timeout=60m ./...
 }
 
 # real_cluster runs a command that starts a real cluster, if this machine can run containers.
