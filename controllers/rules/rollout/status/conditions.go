@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -81,9 +82,23 @@ func ReportReadFailure(release *v1alpha1.Release, why string, now time.Time) eff
 	r.setCondition(v1alpha1.ConditionAvailable, conditionUnknown(v1alpha1.ReasonReadFailed, message))
 	r.setCondition(v1alpha1.ConditionStalled, conditionTrue(v1alpha1.ReasonReadFailed, message))
 	meta.RemoveStatusCondition(&r.status.Conditions, v1alpha1.ConditionReconciling)
+	r.listUncountedVotes()
 
 	event := effect.Event{Warning: true, Reason: effect.EventStalled, Message: text.Clip(message, 1024)}
 	return effect.Decision{Status: r.status, Events: []effect.Event{event}}
+}
+
+// listUncountedVotes adds the votes that have arrived since the last decision, so that no voter has to wonder where theirs is.
+//
+//guard:i16
+func (r *report) listUncountedVotes() {
+	for _, slot := range receipt.Slots(r.in.Release.Annotations, v1alpha1.VotePrefix) {
+		isListed := slices.ContainsFunc(r.status.Votes, func(vote v1alpha1.VoteStatus) bool { return vote.Slot == slot })
+		if !isListed && len(r.status.Votes) < approval.MaxVotes {
+			why := "The operator cannot judge this vote until it can read the objects of the Release"
+			r.status.Votes = append(r.status.Votes, v1alpha1.VoteStatus{Slot: slot, Why: why})
+		}
+	}
 }
 
 // setCondition writes a condition to the status. While the Release waits, the reason of Ready is also status.waitingReason.
