@@ -14,7 +14,7 @@ import (
 var reached = []string{
 	"promotions", "rollbacks", "rollbacks at the end", "repairs", "overlaps", "cancellations", "crashes", "conflicts", "timeouts", "errors",
 	"takeovers", "writes of deposed leaders", "votes", "withdrawals", "rejections", "vetoes", "expiries", "deletions",
-	"intrusions", "promotions by break-glass", "promotions by two people on call", "reviews", "selectors changed by others", "candidates halted", "releases created again", "refused by admission policies", "change freezes", "windows", "promotions under changed policies",
+	"intrusions", "promotions by break-glass", "reviews", "selectors changed by others", "candidates halted", "releases created again", "refused by admission policies", "change freezes", "windows", "promotions under changed policies",
 	"configurations changed", "copies changed by others", "requested rollbacks", "releases deleted with their workloads", "candidates aborted", "candidates retried", "requests refused",
 	"services made deletable", "rollbacks from a ControllerRevision at the end", "revision records changed by others", "restarts",
 	"candidates scaled to full size", "promotions with a checked number of Pods",
@@ -42,7 +42,7 @@ var reached = []string{
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds.
-var rare = []string{"restarts canceled"}
+var rare = []string{"restarts canceled", "promotions by two people on call"}
 
 func (c *coverage) check(t *testing.T, played uint64) {
 	t.Helper()

@@ -71,6 +71,9 @@ INSTALL_LOCK = true
 PASSWORD_HASH_ALGO = pbkdf2_v1
 [queue]
 TYPE = channel
+; Under load, a queue in memory can keep the ID of a finished check. Gitea then never merges that pull request.
+[queue.pr_patch_checker]
+TYPE = level
 [cron.update_checker]
 ENABLED = false
 [actions]
