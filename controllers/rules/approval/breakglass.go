@@ -416,7 +416,7 @@ func WhyNobodyCanReview(policies []Policy, subject Subject, by []string) Explana
 		}
 	}
 	return Explanation{
-		Reason: "nobody is left to review this break-glass, because each approver is an author or uses it",
+		Reason: "nobody can review this break-glass, because each approver is an author or uses it",
 		Advice: "the next release waits for that review, so ask the owners of policy " + e.policies[0].Name + " to add a person to a rule",
 	}
 }

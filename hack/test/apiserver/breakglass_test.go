@@ -211,7 +211,7 @@ func TestBreakGlassByTwoPeople(t *testing.T) {
 		return strings.Contains(r.Status.WaitingFor, "a second person to request break-glass")
 	})
 	s.neverMoves(t, "blue")
-	request("alice", "nobody is left to review this break-glass")
+	request("alice", "nobody can review this break-glass")
 
 	rel := s.awaitActive(t, digest)
 	pending := rel.Status.Reviews[0]

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// An author is whoever changed the candidate, or wrote anything in it that the active revision lacks. Each input has its own
+// An author is anybody who changed the candidate, or wrote anything in it that the active revision lacks. Each input has its own
 // receipts, and a promotion ends the authorship of all that it covered. For example:
 //
 //	what happens                                          authors of the candidate

@@ -17,7 +17,7 @@ import (
 //	after the return     revision 2  revision 1     Observing, for 500 more seconds
 //
 // The active revision gets a new digest, because a digest includes the UID of its Release. The previous revision keeps its
-// ControllerRevision and its digest, so the AuditRecord of a rollback leads to the original approval.
+// ControllerRevision and its digest, so the AuditRecord of a rollback reaches the original approval.
 
 // rememberRevision gives the revision to which a Release returns what the deleted Release knew about it.
 //

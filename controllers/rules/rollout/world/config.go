@@ -54,7 +54,7 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		if before == c { // the revision covers all fields, so each difference has an author
 			continue
 		}
-		if c.Absent && !w.promotedRevisionHas(active, ref) { // nobody has written it, and nobody has deleted it
+		if c.Absent && !w.promotedRevisionHas(active, ref) { // nobody wrote it, and nobody deleted it
 			continue
 		}
 		change := ConfigChange{ConfigRef: ref, Absent: c.Absent}
