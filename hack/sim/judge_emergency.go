@@ -76,7 +76,7 @@ func (o *oracle) byBreakGlass(actor string, sw *v1alpha1.SwitchStatus, now *v1al
 	if c.secondBy != "" {
 		o.sim.seen.add("promotions by two people on call")
 	}
-	if why := o.ask(c, o.policiesSeen(actor)).breakGlassRefused(c.by, c.breakGlassRequests); why != "" {
+	if why := o.ask(c, o.policiesSeen(actor)).breakGlassRefused(c.by, c.secondBy, c.breakGlassRequests); why != "" {
 		o.sim.violate("I1", "epoch %d is committed by break-glass of %s, but %s", c.epoch, c.by, why)
 	}
 	waits := slices.ContainsFunc(now.Reviews, func(r v1alpha1.PendingReview) bool {
@@ -92,17 +92,15 @@ func (o *oracle) byBreakGlass(actor string, sw *v1alpha1.SwitchStatus, now *v1al
 	o.sim.seen.add("promotions by break-glass")
 }
 
-// breakGlassRefused returns why a break-glass request is not allowed, or an empty string.
-func (q question) breakGlassRefused(by string, breakGlassRequests map[string]ballot) string {
+// breakGlassRefused returns why a use of break-glass is not allowed, or an empty string. secondBy can be empty.
+func (q question) breakGlassRefused(by, secondBy string, breakGlassRequests map[string]ballot) string {
 	if why := q.requestRefused(by, breakGlassRequests); why != "" || q.suspicious() == 0 {
 		return why
 	}
-	for _, second := range breakGlassRequests {
-		if q.person(second.user) != q.person(by) && q.requestRefused(second.user, breakGlassRequests) == "" {
-			return ""
-		}
+	if secondBy == "" || q.person(secondBy) == q.person(by) {
+		return "an author is unknown, and no second person requests it"
 	}
-	return "an author is unknown, and no second person requests it"
+	return q.requestRefused(secondBy, breakGlassRequests)
 }
 
 // requestRefused returns why the request of one user does not count, or an empty string.
@@ -116,8 +114,8 @@ func (q question) requestRefused(by string, breakGlassRequests map[string]ballot
 		return "no policy with rules applies"
 	case !said:
 		return "the request is missing or expired"
-	case q.authors == nil || q.isAuthor(by):
-		return "the user is an author, or the authors are unknown"
+	case q.isAuthor(by):
+		return "the user is an author"
 	case q.veto() != "":
 		return q.veto()
 	}

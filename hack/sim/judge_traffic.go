@@ -33,6 +33,7 @@ func (o *oracle) observeService(r record) {
 	changed := !maps.Equal(selectorIn(r.before), selectorIn(r.after))
 	switch {
 	case !isOperator(r.actor):
+		o.portsWrittenAt = r.version
 		if o.writtenAt[r.key.Name] = r.version; r.after == nil {
 			o.deletedPorts[r.key.Name] = r.before.(*corev1.Service).Spec.Ports[0]
 		}
@@ -190,7 +191,7 @@ func (o *oracle) gate(actor string, c *commitment) {
 	q.at = by.readAt
 	unmet := func() string { return q.unmet() }
 	if c.by != "" {
-		unmet = func() string { return q.breakGlassRefused(c.by, c.breakGlassRequests) }
+		unmet = func() string { return q.breakGlassRefused(c.by, c.secondBy, c.breakGlassRequests) }
 	}
 	if c.reason == v1alpha1.SwitchUndo {
 		unmet = func() string { return q.veto() }

@@ -30,6 +30,8 @@ type oracle struct {
 	// authors changed the spec since the last promotion. inherited are the authors of rolled-back
 	// revisions whose successors are not promoted yet.
 	authors, inherited map[string]bool
+	// portsWrittenAt is the version of the last write of people to a Service.
+	portsWrittenAt int64
 	// offered are the revisions that people could vote on, by digest.
 	offered map[string]offer
 	// shownUnder has the policies that the operator knew when it first showed a digest.
@@ -269,9 +271,16 @@ func (o *oracle) edited(actor string, before, after *v1alpha1.Release) {
 	o.authors[actor] = true
 }
 
+// authorOfPorts stands for the person who changed the ports of a Service. The oracle does not follow who that is.
+const authorOfPorts = "the author of the ports"
+
 // writers returns all authors of the spec. A promotion ends the authorship of what it covered, so the active spec has no authors.
+// But a person who has written a Service since then can have made a candidate with other ports.
 func (o *oracle) writers() map[string]bool {
 	if rel := o.sim.release(); rel != nil && o.specIsPromoted(rel) {
+		if o.portsWrittenAt > o.promoted[activeIn(rel)].version {
+			return map[string]bool{authorOfPorts: true}
+		}
 		return map[string]bool{}
 	}
 	all := maps.Clone(o.authors)

@@ -41,9 +41,6 @@ func (q question) unmet() string {
 	if len(q.demanding()) == 0 {
 		return "no policy with rules applies"
 	}
-	if q.authors == nil {
-		return "the authors are unknown"
-	}
 	if veto := q.veto(); veto != "" {
 		return veto
 	}
@@ -90,10 +87,10 @@ func (q question) demanding() (out []*v1alpha1.ApprovalPolicy) {
 	return out
 }
 
-// suspicious returns the number of extra approvals of each policy: one if a program changed the spec, or if the
-// author of the configuration is unknown.
+// suspicious returns the number of extra approvals of each policy: one if a program changed the spec, if the
+// author of the configuration is unknown, or if the change has no author at all.
 func (q question) suspicious() int {
-	if q.unknownAuthor {
+	if q.unknownAuthor || len(q.authors) == 0 {
 		return 1
 	}
 	for author := range q.authors {

@@ -78,9 +78,11 @@ func (p opinion) refuses(rel *v1alpha1.Release, q question) string {
 	if back := rel.Status.RolledBack; back != nil && back.Digest == q.digest && rel.Annotations[v1alpha1.UndoAnnotation] == q.digest {
 		return q.veto()
 	}
-	for _, request := range p.breakGlassRequests {
-		if q.breakGlassRefused(request.user, p.breakGlassRequests) == "" {
-			return ""
+	for _, first := range p.breakGlassRequests {
+		for _, second := range p.breakGlassRequests {
+			if q.breakGlassRefused(first.user, second.user, p.breakGlassRequests) == "" {
+				return ""
+			}
 		}
 	}
 	return q.unmet()

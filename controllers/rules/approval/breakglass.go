@@ -261,8 +261,7 @@ func SelectBreakGlass(policies []Policy, subject Subject, requests []BreakGlassR
 				found.Ignored = append(found.Ignored, request)
 			}
 		case WhyTwoPeople(policies, subject, request.User) == "":
-			found.Use = &request
-			return found
+			return BreakGlassSelection{Use: &request, Ignored: found.Ignored}
 		case first == nil:
 			found.Alone = &request
 		case persons.personID(first.User) != persons.personID(request.User):

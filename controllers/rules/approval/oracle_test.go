@@ -184,7 +184,9 @@ func (o oracle) outcome() approval.Outcome {
 		return approval.Blocked
 	case o.subject.Digest == "":
 		return approval.Pending
-	case !o.subject.AuthorsKnown || len(o.subject.Authors) == 0 || slices.Contains(o.subject.Authors, ""):
+	case !o.subject.AuthorsKnown || slices.Contains(o.subject.Authors, ""):
+		return approval.Blocked
+	case len(o.subject.Authors) == 0 && o.subject.UnknownAuthor == nil: // every change has an author, who can be unknown
 		return approval.Blocked
 	case o.refused() != "":
 		return approval.Blocked

@@ -99,7 +99,7 @@ func (j peopleJob) run(developers int) error {
 // sample policy for code reviews then counts the people in each of these policies.
 func TestAJobListsFourHundredPeople(t *testing.T) {
 	if _, err := exec.LookPath("jq"); err != nil {
-		t.Skip("the job needs jq")
+		t.Skip("NOT RUN, because the job needs jq")
 	}
 	w := whole.start(t)
 	j := peopleJob{t, t.TempDir()}
