@@ -12,6 +12,7 @@ linters:
             - &api github.com/countersign/countersign/api
             - &rules github.com/countersign/countersign/controllers/rules
             - $gostd
+            - github.com/aymanbagabas/go-udiff/lcs
             - github.com/distribution/reference
             - github.com/gowebpki/jcs
             - github.com/robfig/cron

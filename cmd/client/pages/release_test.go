@@ -109,10 +109,19 @@ func TestPagesShowCommits(t *testing.T) {
 	}
 }
 
-func TestExcerpt(t *testing.T) {
-	same := strings.Repeat("x\n", 10)
-	c := trimUnchangedLines(view.Change{Path: "file", Before: jsondiff.ValueOf(same + "a\n" + same), After: jsondiff.ValueOf(same + "b\nc\n" + same)})
-	if c.Path != "file, from line 8 (unchanged lines that only kubectl countersign diff shows: 15)" || c.Before.String() != "x\nx\nx\na\nx\nx\nx" || c.After.String() != "x\nx\nx\nb\nc\nx\nx\nx" {
-		t.Errorf("got %s", c)
+func TestATextShowsItsChangedLines(t *testing.T) {
+	same := strings.Repeat("a line that stays the same\n", 10_000)
+	diff := view.Diff{Parts: []view.Part{{Name: "ConfigMap settings", Changes: []view.Change{{
+		Path: "file", Before: jsondiff.ValueOf(same + "a: 1\n" + same), After: jsondiff.ValueOf(same + "a: <b>\n" + same),
+	}}}}}
+	shortenDiff(&diff)
+	var html strings.Builder
+	if err := templates()["release"].ExecuteTemplate(&html, "parts", diff.Parts); err != nil {
+		t.Fatal(err)
+	}
+	want := `<span class="number">10001</span><del>a: <mark>1</mark></del>` +
+		`<span class="number">10001</span><ins>a: <mark>&lt;b&gt;</mark></ins>`
+	if !strings.Contains(html.String(), want) || strings.Count(html.String(), `"context"`) != 6 {
+		t.Errorf("the page has:\n%.2000s", html.String())
 	}
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/jsondiff"
 )
 
 // frame is the data of templates/frame.html, which surrounds each page.
@@ -87,47 +86,27 @@ func (l *limitedBuffer) Write(p []byte) (int, error) {
 
 // shortenDiff cuts long texts down to their changed lines. It removes all changes if they still do not fit on a page.
 func shortenDiff(d *view.Diff) {
-	for _, part := range d.Parts {
-		for i, c := range part.Changes {
-			part.Changes[i] = trimUnchangedLines(c)
-		}
-	}
-	if footprint.Of(d.Parts) > changeBytes {
+	if !shortenChanges(d.Parts) || footprint.Of(d.Parts) > changeBytes {
 		d.Unseen = view.TooLarge
 		d.Parts = []view.Part{{Name: "NOT SHOWN", Says: []string{view.TooLarge}}}
 	}
 }
 
-// trimUnchangedLines leaves out the equal lines at the beginning and the end of a long text, except for three on each side.
+// shortenChanges stops as soon as the changed lines cannot fit on a page, because they need more memory than their text.
 //
-// For example, if only line 50 of 100 has changed, the result has lines 47 to 53. Its path says "from line 47", and counts the other 93.
-func trimUnchangedLines(c view.Change) view.Change {
-	const contextLines = 3
-	before := strings.Split(c.Before.String(), "\n")
-	after := strings.Split(c.After.String(), "\n")
-	shorter := min(len(before), len(after))
-
-	equalAtStart := 0
-	for equalAtStart < shorter && before[equalAtStart] == after[equalAtStart] {
-		equalAtStart++
+//guard:i18
+func shortenChanges(parts []view.Part) (mayFit bool) {
+	size := 0
+	for _, part := range parts {
+		for i, c := range part.Changes {
+			part.Changes[i] = c.Shorten()
+			size += footprint.Of(part.Changes[i].Hunks)
+			if size > changeBytes {
+				return false
+			}
+		}
 	}
-	equalAtEnd := 0
-	for equalAtStart+equalAtEnd < shorter && before[len(before)-1-equalAtEnd] == after[len(after)-1-equalAtEnd] {
-		equalAtEnd++
-	}
-
-	cutAtStart := max(0, equalAtStart-contextLines)
-	cutAtEnd := max(0, equalAtEnd-contextLines)
-	if cutAtStart+cutAtEnd == 0 {
-		return c
-	}
-	path := fmt.Sprintf("%s, from line %d (unchanged lines that only kubectl countersign diff shows: %d)",
-		c.Path, cutAtStart+1, cutAtStart+cutAtEnd)
-	return view.Change{
-		Path:   path,
-		Before: jsondiff.ValueOf(strings.Join(before[cutAtStart:len(before)-cutAtEnd], "\n")),
-		After:  jsondiff.ValueOf(strings.Join(after[cutAtStart:len(after)-cutAtEnd], "\n")),
-	}
+	return true
 }
 
 // releaseLink returns the path of a Release's page.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
@@ -45,9 +44,6 @@ type Part struct {
 	// Level is set if people must not overlook the notes.
 	Level Level `json:"level,omitempty"`
 }
-
-// Change is a field that differs.
-type Change = jsondiff.Change
 
 func (p Part) isEmpty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) == 0 }
 
@@ -160,7 +156,7 @@ func (w *World) Compare(from, to string) (parts []Part, unseen string) {
 	}
 
 	for _, section := range revision.Diff(before, after, configMaps) {
-		parts = append(parts, Part{Name: section.Name, Changes: section.Changes})
+		parts = append(parts, Part{Name: section.Name, Changes: changesOf(section.Changes)})
 	}
 	return parts, unseen
 }

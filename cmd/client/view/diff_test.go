@@ -182,7 +182,7 @@ func TestDiffWarns(t *testing.T) {
 		c := w.status().Candidate
 		c.Halted = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}
 		c.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: v1alpha1.Secret, Name: "live"}
-		contains(t, DiffOf(w).Text(Style{}), "It is unknown who changed Secret live, which is not copied", "NodePort", "192.0.2.1", `real: a\nb`, `false: a\\nb`, "marked irreversible", "halted (Aborted), so nobody can approve it",
+		contains(t, DiffOf(w).Text(Style{}), "It is unknown who changed Secret live, which is not copied", "NodePort", "192.0.2.1", "real:\n       1 + |a\n       2 + |b", `false: a\\nb`, "marked irreversible", "halted (Aborted), so nobody can approve it",
 			"The data of Secret live, which can change", "keys.url: hash 01")
 	})
 }

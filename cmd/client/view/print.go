@@ -189,13 +189,7 @@ func (p *page) printParts(all []Part) {
 			p.printCommit(c)
 		}
 		for _, c := range part.Changes {
-			level := doubtful
-			if c.Before == "" {
-				level = good
-			} else if c.After == "" {
-				level = bad
-			}
-			p.printMessage(c.String(), level)
+			p.printChange(c)
 		}
 		for _, says := range part.Says {
 			p.printMessage(says, part.Level)

@@ -36,7 +36,7 @@ func TestTogether(t *testing.T) {
 			[]string{"prod/b/shop has no counterpart in dr", "image: v1 -> v2"}, "Only in"},
 		{"an empty value is not a missing one", []Member{member("/a/shop", Change{Path: "A", Before: value("1"), After: value("")}), member("/a/mail", Change{Path: "A", Before: value("1")})},
 			[]string{`~ A: "1" -> ""`, `- A: "1"`}, "Differences"},
-		{"hidden characters", []Member{member("/a/shop", Change{Path: "A", After: value("\x1b[2J\n== Candidates")})}, []string{`\u001b[2J\n== Candidates`}, "\x1b"},
+		{"hidden characters", []Member{member("/a/shop", Change{Path: "A", After: value("\x1b[2J\n== Candidates")})}, []string{`1 + |\u001b[2J`, "2 + |== Candidates"}, "\x1b"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			got := TogetherOf(row.members).Text(Style{})

@@ -52,7 +52,7 @@ func TestPrintable(t *testing.T) {
 		}
 	}
 	p := &page{}
-	p.printParts([]Part{{Name: "x", Changes: jsondiff.Compare("", map[string]string{"a": "1"}, map[string]string{"a": "\x1b[8m2"})}})
+	p.printParts([]Part{{Name: "x", Changes: changesOf(jsondiff.Compare("", map[string]string{"a": "1"}, map[string]string{"a": "\x1b[8m2"}))}})
 	if strings.Contains(p.String(), "\x1b") {
 		t.Errorf("%q has an escape sequence that its author wrote", p)
 	}

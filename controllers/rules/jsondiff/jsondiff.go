@@ -64,8 +64,8 @@ func (v Value) MarshalJSON() ([]byte, error) { return []byte(v), nil }
 
 // String returns the JSON without the quotes of a text. As in YAML, a text such as "80" or "true" keeps them.
 func (v Value) String() string {
-	var text string
-	if json.Unmarshal([]byte(v), &text) != nil || text == "" {
+	text, isText := v.Text()
+	if !isText || text == "" {
 		return string(v)
 	}
 	looksLikeAnotherType := json.Valid([]byte(text)) && !strings.Contains(text, `"`)
@@ -73,6 +73,12 @@ func (v Value) String() string {
 		return string(v)
 	}
 	return text
+}
+
+// Text returns the text of a value. isText is false for an absent field, and for other types.
+func (v Value) Text() (text string, isText bool) {
+	err := json.Unmarshal([]byte(v), &text)
+	return text, err == nil
 }
 
 // Compare lists the differences between two values. All paths begin with under.

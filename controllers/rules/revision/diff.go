@@ -31,6 +31,9 @@ const (
 	suffixRemoved = " (removed)"
 )
 
+// prefixConfigMap begins the name of a ConfigMap's section.
+const prefixConfigMap = string(v1alpha1.ConfigMap) + " "
+
 // ConfigMaps has the data of ConfigMaps by its hash, which is all that a revision keeps of it.
 type ConfigMaps map[string]*corev1.ConfigMap
 
@@ -50,8 +53,19 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 	hasEarlierRevision := len(oldNames) > 0
 	removedNames := slices.DeleteFunc(oldNames, func(name string) bool { return newFields[name] != nil })
 
+	isReplaced := map[string]bool{}
 	for _, name := range slices.Concat(newNames, removedNames) {
-		section := Section{Name: name, Changes: jsondiff.Compare("", oldFields[name], newFields[name])}
+		if isReplaced[name] {
+			continue
+		}
+		if replaced := findReplacedConfigMap(name, removedNames, all); oldFields[name] == nil && replaced != "" {
+			isReplaced[replaced] = true
+			title := name + " (replaces " + strings.TrimPrefix(replaced, prefixConfigMap) + ")"
+			all = append(all, Section{Name: title, Changes: compareSections(oldFields[replaced], newFields[name])})
+			continue
+		}
+
+		section := Section{Name: name, Changes: compareSections(oldFields[name], newFields[name])}
 		describesObject := !slices.Contains([]string{sectionPodTemplate, sectionImageDigests, sectionChecks, sectionParameters}, name)
 		if hasEarlierRevision && describesObject { // the objects of a first revision may be running already
 			switch {
@@ -77,6 +91,41 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 	return all
 }
 
+// compareSections leaves out the hash of a ConfigMap if its changed data says the same.
+//
+//guard:i1
+func compareSections(before, after any) []jsondiff.Change {
+	changes := jsondiff.Compare("", before, after)
+	changesData := func(c jsondiff.Change) bool {
+		return strings.HasPrefix(c.Path, "data") || strings.HasPrefix(c.Path, "binaryData")
+	}
+	if !slices.ContainsFunc(changes, changesData) {
+		return changes
+	}
+	return slices.DeleteFunc(changes, func(c jsondiff.Change) bool { return c.Path == "hash" })
+}
+
+// Kustomize gives a ConfigMap a new name with each change. findReplacedConfigMap returns the removed section whose
+// ConfigMap had the place of a section's ConfigMap, or an empty string. earlier has the changes of all Pod templates.
+func findReplacedConfigMap(section string, removedSections []string, earlier []Section) string {
+	name, isConfigMap := strings.CutPrefix(section, prefixConfigMap)
+	if !isConfigMap {
+		return ""
+	}
+	newValue := jsondiff.ValueOf(name)
+	for _, s := range earlier {
+		for _, change := range s.Changes {
+			if change.After != newValue {
+				continue
+			}
+			if oldName, _ := change.Before.Text(); slices.Contains(removedSections, prefixConfigMap+oldName) {
+				return prefixConfigMap + oldName
+			}
+		}
+	}
+	return ""
+}
+
 // listPosition matches the position of an item without a name. The same item can return at another position.
 var listPosition = regexp.MustCompile(`\[\d+\]`)
 
@@ -89,7 +138,7 @@ var listPosition = regexp.MustCompile(`\[\d+\]`)
 //guard:i6
 func HashChanges(before, after *Revision) (hashes []string) {
 	for _, section := range Diff(cmp.Or(before, &Revision{}), after, nil) {
-		subject := strings.TrimSuffix(strings.TrimSuffix(section.Name, suffixAdded), suffixRemoved)
+		subject, _, _ := strings.Cut(section.Name, " (")
 		kind, _, _ := strings.Cut(subject, " ")
 		isReplaceable := subject == sectionImageDigests || kind == string(v1alpha1.ConfigMap) || kind == string(v1alpha1.Secret)
 		for _, change := range section.Changes {

@@ -75,7 +75,7 @@ func TestDiff(t *testing.T) {
 		{"a port", func(r *Revision) { r.Services[0].Ports[0].Port = 81 }, "Service shop|~ ports[http].port: 80 -> 81"},
 		{"a setting", func(r *Revision) { r.Spec.Irreversible = true }, "Parameters|+ irreversible: true"},
 		{"sec/173 binary data", func(r *Revision) { r.Config[0].Hash, r.Config[0].Copy = "debug", "shop-log-2" },
-			`ConfigMap log|+ binaryData["evil.conf"]: eA==|~ data.level: info -> debug|~ hash: info -> debug`},
+			`ConfigMap log|+ binaryData["evil.conf"]: eA==|~ data.level: info -> debug`},
 		{"another Secret", func(r *Revision) { r.Config[1].Name = "new" }, "Secret new (added)|+ hash: hmac:1|Secret key (removed)|- hash: hmac:1"},
 		{"sec/91 the name of a copy", func(r *Revision) {
 			c := &r.Workloads[0].Template.Spec.Containers[0]
@@ -167,6 +167,33 @@ func TestDiffLeavesOutNothingThatTheDigestCovers(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAGeneratedConfigMapIsComparedWithTheOneThatItReplaces(t *testing.T) {
+	using := func(names ...string) *Revision {
+		r := &Revision{Workloads: []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: podWith("app:v1")}}}
+		pod := &r.Workloads[0].Template.Spec
+		for _, name := range names {
+			volume, _, _ := strings.Cut(name, "-")
+			source := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "copy-" + name}}
+			pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{ConfigMap: source}})
+			r.Config = append(r.Config, v1alpha1.ConfigCopy{Kind: v1alpha1.ConfigMap, Name: name, Copy: "copy-" + name, Hash: name})
+		}
+		return r
+	}
+	data := ConfigMaps{
+		"log-a":  {Data: map[string]string{"format": "json", "level": "info"}},
+		"log-b":  {Data: map[string]string{"format": "json", "level": "debug"}},
+		"mail-a": {Data: map[string]string{"format": "json"}},
+	}
+	for after, want := range map[string]string{
+		"log-b":  "ConfigMap log-b (replaces log-a)|  ~ data.level: info -> debug",
+		"mail-a": "ConfigMap mail-a (added)|  + data.format: json|ConfigMap log-a (removed)|  - data.format: json|  - data.level: info",
+	} {
+		if got := strings.Join(Lines(Diff(using("log-a"), using(after), data)), "|"); !strings.HasSuffix(got, want) {
+			t.Errorf("got %s\nwant %s at its end", got, want)
+		}
+	}
 }
 
 func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {

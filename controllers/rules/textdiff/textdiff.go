@@ -1,0 +1,205 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package textdiff compares two texts line by line, as git diff does, and marks the words that differ.
+//
+// The algorithm is that of gopls, from the module go-udiff. It limits its search, so its time grows only with the length of
+// the texts, whatever an author writes. If it reaches that limit, it reports more lines as changed, and never fewer.
+package textdiff
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/aymanbagabas/go-udiff/lcs"
+	"k8s.io/apimachinery/pkg/util/sets"
+)
+
+// Kind says which of the two texts have a line. Its value is the sign that git diff prints.
+type Kind string
+
+// These are the kinds of lines.
+const (
+	Unchanged Kind = " "
+	Removed   Kind = "-"
+	Added     Kind = "+"
+)
+
+// Line is a line of one text, or of both.
+type Line struct {
+	Kind Kind
+	// Number begins at 1. It is the position in the old text for a removed line, and otherwise in the new text.
+	Number int
+	// Spans are the text of the line, without its line break.
+	Spans []Span
+}
+
+// Text returns the whole line.
+func (l Line) Text() string {
+	var text strings.Builder
+	for _, span := range l.Spans {
+		text.WriteString(span.Text)
+	}
+	return text.String()
+}
+
+// Span is a piece of a line.
+type Span struct {
+	Text string
+	// Marked is true for the words in which a line differs from the line that it replaces, or that replaces it.
+	Marked bool
+}
+
+// Hunk has changed lines that are close to each other, with the unchanged lines around them.
+type Hunk []Line
+
+// Compare returns the differences between two texts, with up to context unchanged lines before and after each. An empty text has no lines.
+//
+// If only one text ends with a line break, it has one more line, which is empty.
+//
+//guard:i1
+func Compare(before, after string, context int) []Hunk {
+	oldLines := splitLines(before)
+	newLines := splitLines(after)
+	if endsWithEmptyLine(oldLines) && endsWithEmptyLine(newLines) {
+		oldLines = oldLines[:max(0, len(oldLines)-1)]
+		newLines = newLines[:max(0, len(newLines)-1)]
+	}
+	return cutIntoHunks(compareLines(oldLines, newLines), context)
+}
+
+func splitLines(text string) []string {
+	if text == "" {
+		return nil
+	}
+	return strings.Split(text, "\n")
+}
+
+// endsWithEmptyLine is also true if there are no lines.
+func endsWithEmptyLine(lines []string) bool { return len(lines) == 0 || lines[len(lines)-1] == "" }
+
+// compareLines returns all lines of both texts. Removed lines come before the lines that replace them.
+//
+//guard:i1
+func compareLines(before, after []string) (lines []Line) {
+	keptBefore, keptAfter := align(before, after)
+	var i, j int // the next line of before, and of after
+	for i < len(before) || j < len(after) {
+		var removed, added []Line
+		for ; i < len(before) && !keptBefore[i]; i++ {
+			removed = append(removed, newLine(Removed, i, before[i]))
+		}
+		for ; j < len(after) && !keptAfter[j]; j++ {
+			added = append(added, newLine(Added, j, after[j]))
+		}
+		if len(removed) == len(added) { // otherwise it is not clear which line replaces which
+			for k := range removed {
+				removed[k].Spans, added[k].Spans = markWords(removed[k].Text(), added[k].Text())
+			}
+		}
+		lines = append(append(lines, removed...), added...)
+
+		if j < len(after) {
+			lines = append(lines, newLine(Unchanged, j, after[j]))
+			i++
+			j++
+		}
+	}
+	return lines
+}
+
+func newLine(kind Kind, index int, text string) Line {
+	return Line{Kind: kind, Number: index + 1, Spans: []Span{{Text: text}}}
+}
+
+// align finds a sequence of items that two lists have in common. It reports for each item whether it belongs to that sequence.
+//
+// The search is limited to about 100 differences. An item that only one list has is always a difference, so it needs no search.
+//
+//guard:i1
+func align(before, after []string) (keptBefore, keptAfter []bool) {
+	left := findSharedItems(before, after)
+	right := findSharedItems(after, before)
+	for _, difference := range lcs.DiffLines(left.items, right.items) {
+		left.drop(difference.Start, difference.End)
+		right.drop(difference.ReplStart, difference.ReplEnd)
+	}
+	return left.kept, right.kept
+}
+
+// sharedItems are the items of a list that also occur in another list.
+type sharedItems struct {
+	items []string
+	// positions has the index of each of these items in the whole list.
+	positions []int
+	// kept has an entry for each item of the whole list.
+	kept []bool
+}
+
+func findSharedItems(list, other []string) sharedItems {
+	shared := sharedItems{kept: make([]bool, len(list))}
+	inOther := sets.New(other...)
+	for i, item := range list {
+		if inOther.Has(item) {
+			shared.items = append(shared.items, item)
+			shared.positions = append(shared.positions, i)
+			shared.kept[i] = true
+		}
+	}
+	return shared
+}
+
+func (s sharedItems) drop(start, end int) {
+	for _, position := range s.positions[start:end] {
+		s.kept[position] = false
+	}
+}
+
+// word matches a run of letters and digits, or any other single character.
+var word = regexp.MustCompile(`[\pL\pN_]+|.`)
+
+// maxMarkedBytes limits the memory for the words of one line and its replacement.
+const maxMarkedBytes = 20_000
+
+// markWords divides a line and its replacement into spans.
+func markWords(before, after string) (oldSpans, newSpans []Span) {
+	if len(before)+len(after) > maxMarkedBytes {
+		return []Span{{Text: before}}, []Span{{Text: after}}
+	}
+	oldWords := word.FindAllString(before, -1)
+	newWords := word.FindAllString(after, -1)
+	keptBefore, keptAfter := align(oldWords, newWords)
+	return joinWords(oldWords, keptBefore), joinWords(newWords, keptAfter)
+}
+
+func joinWords(words []string, kept []bool) (spans []Span) {
+	start := 0
+	for end := 1; end <= len(words); end++ {
+		if end == len(words) || kept[end] != kept[start] {
+			spans = append(spans, Span{Text: strings.Join(words[start:end], ""), Marked: !kept[start]})
+			start = end
+		}
+	}
+	return spans
+}
+
+// cutIntoHunks leaves out the unchanged lines that are more than context lines away from each change.
+//
+//guard:i1
+func cutIntoHunks(lines []Line, context int) (hunks []Hunk) {
+	context = min(context, len(lines))
+	end := 0 // the index after the last line that a hunk has
+	for i, line := range lines {
+		if line.Kind == Unchanged {
+			continue
+		}
+		start := max(i-context, end)
+		if start > end || len(hunks) == 0 {
+			hunks = append(hunks, nil)
+		}
+		end = min(i+1+context, len(lines))
+		last := &hunks[len(hunks)-1]
+		*last = append(*last, lines[start:end]...)
+	}
+	return hunks
+}
