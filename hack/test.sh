@@ -182,7 +182,7 @@ part_computing() {
   simulation "simulation" -args -enough=100
   module "cost of policies" hack/test/celcost config
   module "chart" hack/gen/chart charts config docs/values.md
-  module "alerts and dashboard" hack/test/alerts controllers/release/checks/testdata config/observability docs/observability.md
+  module "alerts and dashboard" hack/test/alerts controllers/release/checks/testdata config/observability docs
 }
 
 # A step hides its output, and people have to see what gets installed. So this is not part of a step.

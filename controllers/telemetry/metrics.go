@@ -19,6 +19,8 @@ const (
 	triggerRequest = "request"
 )
 
+var rollbackTriggers = []string{triggerFailure, triggerRequest}
+
 // longBuckets are the buckets for times from seconds to days.
 var longBuckets = []float64{1, 5, 15, 60, 300, 900, 3600, 4 * 3600, 24 * 3600, 7 * 24 * 3600}
 
@@ -29,6 +31,11 @@ var (
 		Help: "1 for the current phase of a Release. Other phases have no series. " +
 			"To see what the Release waits for: kubectl get release NAME -n NAMESPACE",
 	}, []string{"namespace", "name", "phase"})
+	versionGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "countersign_release_active_info",
+		Help: "1 for the version that users get, with the number of its revision and the image of its first container. " +
+			"To see who approved it: kubectl countersign history NAME -n NAMESPACE",
+	}, []string{"namespace", "name", "revision", "image"})
 	stalledGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_release_stalled",
 		Help: "1 while a Release cannot continue until somebody acts. The label reason is that of its condition Stalled. " +
@@ -75,7 +82,7 @@ var (
 		Name: "countersign_rollbacks_total",
 		Help: "Rollbacks, by trigger: the revision failed (failure) or somebody requested it (request). " +
 			"For the cause, see the event RolledBack of the Release.",
-	}, []string{"trigger"})
+	}, []string{"namespace", "name", "trigger"})
 	breakGlass = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_break_glass_total",
 		Help: "Candidates that were promoted with break-glass. The event BreakGlassUsed of the Release says who used it and why. " +
@@ -95,11 +102,8 @@ var (
 
 // Collectors returns the metrics of the operator's decisions.
 func Collectors() []prometheus.Collector {
-	for _, trigger := range []string{triggerFailure, triggerRequest} {
-		rollbacks.WithLabelValues(trigger) // Prometheus then sees the first event as an increase
-	}
 	return []prometheus.Collector{
-		phaseGauge, stalledGauge, waitingSinceGauge, overdueReviewsGauge, outdatedSecretsGauge,
+		phaseGauge, versionGauge, stalledGauge, waitingSinceGauge, overdueReviewsGauge, outdatedSecretsGauge,
 		transitions, phaseDurations, approvalWaits, switchDurations, rollbacks, breakGlass, votes, conflicts,
 	}
 }
@@ -110,6 +114,22 @@ type seriesLabels struct {
 	phase v1alpha1.Phase
 	// stalledReason is the reason of the condition Stalled, or empty.
 	stalledReason string
+	// revision and image describe the active revision. revision is empty if there is none.
+	revision, image string
+}
+
+func seriesLabelsOf(status *v1alpha1.ReleaseStatus) seriesLabels {
+	labels := seriesLabels{phase: status.Phase}
+	if c := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionStalled); c != nil {
+		labels.stalledReason = c.Reason
+	}
+	if active := status.Active; active != nil {
+		labels.revision = fmt.Sprint(active.RevisionNumber)
+		if i := slices.IndexFunc(status.History, func(e v1alpha1.HistoryEntry) bool { return e.Digest == active.Digest }); i >= 0 {
+			labels.image = status.History[i].Image
+		}
+	}
+	return labels
 }
 
 // updateMetrics updates the metrics after a decision was committed.
@@ -130,10 +150,11 @@ func (r *Reporter) updateMetrics(rel *v1alpha1.Release, before v1alpha1.ReleaseS
 		}
 	}
 	r.updateGauges(rel)
-	measureSwitch(before.Switch, now.Switch)
+	measureSwitch(rel, before.Switch)
 }
 
-func measureSwitch(before, sw *v1alpha1.SwitchStatus) {
+func measureSwitch(rel *v1alpha1.Release, before *v1alpha1.SwitchStatus) {
+	sw := rel.Status.Switch
 	if sw == nil {
 		return
 	}
@@ -144,9 +165,9 @@ func measureSwitch(before, sw *v1alpha1.SwitchStatus) {
 		switchDurations.WithLabelValues(string(sw.Reason), "patch").Observe(sw.PatchTime.Sub(sw.StartTime.Time).Seconds())
 		switch {
 		case sw.Reason == v1alpha1.SwitchRollback && sw.AskedBy != "":
-			rollbacks.WithLabelValues(triggerRequest).Inc()
+			rollbacks.WithLabelValues(rel.Namespace, rel.Name, triggerRequest).Inc()
 		case sw.Reason == v1alpha1.SwitchRollback:
-			rollbacks.WithLabelValues(triggerFailure).Inc()
+			rollbacks.WithLabelValues(rel.Namespace, rel.Name, triggerFailure).Inc()
 		case sw.Reason == v1alpha1.SwitchBreakGlass:
 			breakGlass.Inc()
 		}
@@ -163,10 +184,7 @@ func (r *Reporter) updateGauges(rel *v1alpha1.Release) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	name := types.NamespacedName{Namespace: rel.Namespace, Name: rel.Name}
-	now := seriesLabels{phase: rel.Status.Phase}
-	if c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionStalled); c != nil {
-		now.stalledReason = c.Reason
-	}
+	now := seriesLabelsOf(&rel.Status)
 	if was := r.series[name]; was != now {
 		deleteLabeledSeries(name, was)
 	}
@@ -176,6 +194,12 @@ func (r *Reporter) updateGauges(rel *v1alpha1.Release) {
 	r.series[name] = now
 
 	phaseGauge.WithLabelValues(name.Namespace, name.Name, string(now.phase)).Set(1)
+	if now.revision != "" {
+		versionGauge.WithLabelValues(name.Namespace, name.Name, now.revision, now.image).Set(1)
+	}
+	for _, trigger := range rollbackTriggers {
+		rollbacks.WithLabelValues(name.Namespace, name.Name, trigger) // Prometheus then sees the first rollback as an increase
+	}
 	if now.stalledReason != "" {
 		stalledGauge.WithLabelValues(name.Namespace, name.Name, now.stalledReason).Set(1)
 	}
@@ -199,6 +223,7 @@ func setOrDelete(gauge *prometheus.GaugeVec, name types.NamespacedName, value fl
 
 func deleteLabeledSeries(name types.NamespacedName, was seriesLabels) {
 	phaseGauge.DeleteLabelValues(name.Namespace, name.Name, string(was.phase))
+	versionGauge.DeleteLabelValues(name.Namespace, name.Name, was.revision, was.image)
 	stalledGauge.DeleteLabelValues(name.Namespace, name.Name, was.stalledReason)
 }
 
@@ -210,6 +235,9 @@ func (r *Reporter) deleteSeries(name types.NamespacedName) {
 	defer r.mu.Unlock()
 	deleteLabeledSeries(name, r.series[name])
 	delete(r.series, name)
+	for _, trigger := range rollbackTriggers {
+		rollbacks.DeleteLabelValues(name.Namespace, name.Name, trigger)
+	}
 	setOrDelete(waitingSinceGauge, name, 0)
 	setOrDelete(overdueReviewsGauge, name, 0)
 	setOrDelete(outdatedSecretsGauge, name, 0)

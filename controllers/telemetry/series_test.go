@@ -55,6 +55,9 @@ func TestSeriesOfARelease(t *testing.T) {
 	}
 	expect := func(when, namespace string, want ...string) {
 		t.Helper()
+		if len(want) > 0 { // the counters exist before the first rollback
+			want = append(want, "rollbacks_total failure=0", "rollbacks_total request=0")
+		}
 		if got := seriesOf(t, namespace, "series"); !slices.Equal(got, want) {
 			t.Errorf("%s: the series are %q, want %q", when, got, want)
 		}
@@ -73,6 +76,15 @@ func TestSeriesOfARelease(t *testing.T) {
 	expect("halted", "a", "release_phase Halted=1", "release_stalled CheckFailed=1")
 	show("a", halted("RolledBack"), nil)
 	expect("halted otherwise", "a", "release_phase Halted=1", "release_stalled RolledBack=1")
+	serving := v1alpha1.ReleaseStatus{
+		Phase:   v1alpha1.PhaseStable,
+		History: []v1alpha1.HistoryEntry{{Digest: "d2", Image: "shop:1.5"}, {Digest: "d1", Image: "shop:1.4"}},
+	}
+	for _, active := range []v1alpha1.RevisionStatus{{Digest: "d2", RevisionNumber: 2}, {Digest: "d1", RevisionNumber: 1}} {
+		serving.Active = &v1alpha1.ActiveStatus{RevisionStatus: active}
+		show("a", serving, nil)
+	}
+	expect("another version", "a", "release_active_info shop:1.4 1=1", "release_phase Stable=1")
 	waiting.Phase = v1alpha1.PhaseDeleting
 	show("a", waiting, &metav1.Time{Time: time.Now()})
 	expect("deleting", "a", "release_phase Deleting=1")

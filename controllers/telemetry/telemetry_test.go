@@ -190,8 +190,8 @@ func TestSwitches(t *testing.T) {
 	}
 	intended, patched, settled := sw(nil, nil), sw(at(20*time.Millisecond), nil), sw(at(20*time.Millisecond), at(300*time.Millisecond))
 	for series, by := range map[string]float64{
-		`countersign_rollbacks_total{trigger="failure"}`:                             1,
-		`countersign_rollbacks_total{trigger="request"}`:                             0,
+		`countersign_rollbacks_total{name="",namespace="",trigger="failure"}`:        1,
+		`countersign_rollbacks_total{name="",namespace="",trigger="request"}`:        0,
 		`countersign_switch_duration_seconds_count{reason="Rollback",step="patch"}`:  1,
 		`countersign_switch_duration_seconds_sum{reason="Rollback",step="patch"}`:    0.02,
 		`countersign_switch_duration_seconds_count{reason="Rollback",step="settle"}`: 1,
@@ -208,11 +208,11 @@ func TestSwitches(t *testing.T) {
 	promote := settled
 	promote.Switch = settled.Switch.DeepCopy()
 	promote.Switch.Reason = v1alpha1.SwitchPromote
-	grows(t, `countersign_rollbacks_total{trigger="failure"}`, 0, func() { eventsOf(t, intended, promote) })
+	grows(t, `countersign_rollbacks_total{name="",namespace="",trigger="failure"}`, 0, func() { eventsOf(t, intended, promote) })
 	asked := settled
 	asked.Switch = settled.Switch.DeepCopy()
 	asked.Switch.AskedBy = "alice"
-	grows(t, `countersign_rollbacks_total{trigger="request"}`, 1, func() { eventsOf(t, intended, asked) })
+	grows(t, `countersign_rollbacks_total{name="",namespace="",trigger="request"}`, 1, func() { eventsOf(t, intended, asked) })
 }
 
 func TestConflicts(t *testing.T) {

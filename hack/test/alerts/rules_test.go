@@ -191,6 +191,7 @@ func TestAlerts(t *testing.T) {
 			if len(got) != 1 {
 				t.Fatalf("at minute %d it fires %d times", s.fires, len(got))
 			}
+			checkRunbookURL(t, got[0].Labels.Get("alertname"), got[0].Annotations.Get("runbook_url"))
 			for annotation, want := range map[string]string{"runbook": s.runbook, "summary": s.summary} {
 				if text := got[0].Annotations.Get(annotation); want != "" && text != want || strings.Contains(text, "<no value>") {
 					t.Errorf("its %s is %q, want %q", annotation, text, want)
@@ -265,4 +266,14 @@ func indented(series string) string {
 		text.WriteString("  " + strings.TrimSpace(line) + "\n")
 	}
 	return text.String()
+}
+
+// checkRunbookURL checks that an address names a heading of the docs.
+func checkRunbookURL(t *testing.T, alert, address string) {
+	t.Helper()
+	file, anchor, _ := strings.Cut(strings.TrimPrefix(address, "https://github.com/countersign/countersign/blob/main/"), "#")
+	page, err := os.ReadFile(filepath.Join(root, file))
+	if heading := "#-" + anchor + "\n"; err != nil || !strings.Contains(strings.ReplaceAll(strings.ToLower(string(page)), " ", "-"), heading) {
+		t.Errorf("%s links to %q, which is no section of the docs", alert, address)
+	}
 }
