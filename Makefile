@@ -49,7 +49,7 @@ cluster: ## Start a cluster with Countersign, and build the plugin into bin/. Wi
 try: ## Install Countersign, two people and a sample into your kind, k3d or minikube cluster.
 	@hack/try.sh
 
-build.plugin   = go build -o bin/kubectl-countersign ./cmd/kubectl-countersign
+build.plugin   = go build -o bin/kubectl-countersign ./cmd/kubectl-countersign && ln -sf kubectl-countersign bin/kubectl_complete-countersign
 build.operator = go build -o bin/countersign .
 build.chart    = go -C hack/gen/chart run . -package "$(CURDIR)/dist"
 build.image    = hack/run release/image

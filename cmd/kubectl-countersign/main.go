@@ -10,11 +10,14 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
 	"github.com/go-logr/logr"
+	"github.com/spf13/cobra"
 	"golang.org/x/term"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
@@ -32,9 +35,21 @@ func main() {
 		Color:       term.IsTerminal(int(os.Stdout.Fd())) && os.Getenv("NO_COLOR") == "",
 	}
 	root := command.New(streams, terminal, session.FromFlags(flags, streams))
-	flags.AddFlags(root.PersistentFlags())
+	command.AddKubectlFlags(root, flags)
+	root.SetArgs(argumentsOf(os.Args))
 	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
-		os.Exit(1)
+		os.Exit(command.ExitCode(err))
 	}
+}
+
+// completerName is the program that kubectl runs to complete the arguments of this plugin. A link with this name is enough.
+const completerName = "kubectl_complete-countersign"
+
+// argumentsOf returns the arguments for the root command. commandLine begins with the name of the program.
+func argumentsOf(commandLine []string) []string {
+	if strings.TrimSuffix(filepath.Base(commandLine[0]), ".exe") == completerName {
+		return append([]string{cobra.ShellCompRequestCmd}, commandLine[1:]...)
+	}
+	return commandLine[1:]
 }

@@ -28,10 +28,25 @@ func TestUnclearSelections(t *testing.T) {
 		"approve -l a=b":                "no Release matches",
 		"approve shop shap":             "Release shap not found",
 		"status shop shap":              "Release shap not found",
+		"diff":                          "a Release name, --selector or --all-namespaces is required",
+		"diff -l a=b":                   "no Release matches",
+		"wait shop shap":                "Release shap not found",
 		"status -A --watch":             "--watch requires the name of one Release",
 	} {
 		sit(t, scene(t, "waiting")).wants(t, nil, args, false, says)
 	}
+}
+
+func TestDiffOfSeveral(t *testing.T) {
+	s := sit(t, scene(t, "waiting"))
+	rel := s.release(t)
+	s.wants(t, nil, "diff -A --contexts a,b", true, "== Changes of a/shop/shop, b/shop/shop", "demoapp:v2", rel.Status.Candidate.Digest)
+	s.wants(t, nil, "diff -A --contexts a -o json", true, `"context": "a"`, `"candidate": "`+rel.Status.Candidate.Digest)
+	rel.Status.Candidate = nil
+	if err := s.client.Update(t.Context(), rel); err != nil {
+		t.Fatal(err)
+	}
+	s.wants(t, nil, "diff -A", true, "Without a candidate: shop/shop")
 }
 
 // TestVotesEndAtTheFirstFailure has a write that fails although its dry run passed.

@@ -4,13 +4,43 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
+
+func TestExitCodesOfWait(t *testing.T) {
+	for _, tc := range []struct {
+		scene, args string
+		want        int
+	}{
+		{"waiting", "wait shap", 1},
+		{"waiting", "wait -l team=none", 1},
+		{"waiting", "wait shop --timeout 1ms", 2},
+		{"vetoed", "wait shop", 3},
+		{"vetoed", "wait -A --contexts a,b", 3},
+		{"rolled-back", "wait shop", 4},
+	} {
+		_, err := sit(t, scene(t, tc.scene)).run(nil, strings.Fields(tc.args)...)
+		if err == nil || command.ExitCode(err) != tc.want {
+			t.Errorf("%s, when the Release is %s, ends with %v, want the exit code %d", tc.args, tc.scene, err, tc.want)
+		}
+	}
+}
+
+func TestWaitForSeveral(t *testing.T) {
+	objects := scene(t, "waiting")
+	second := sit(t, scene(t, "rolled-back")).release(t)
+	second.Name, second.ResourceVersion = "web", ""
+	sit(t, objects).wants(t, nil, "wait -A --contexts a,b --for tested", true, "a/shop/shop is tested", "b/shop/shop is tested")
+	// The first Release waits for people, and must not hide that the second has failed.
+	sit(t, append(objects, second)).wants(t, nil, "wait -A", false, "Release shop/shop waits for", "shop/web: the Release is stalled")
+}
 
 func TestWait(t *testing.T) {
 	const briefly = " --timeout 1ms"

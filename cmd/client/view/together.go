@@ -259,6 +259,35 @@ func (t Together) Text(style Style) string {
 	return p.String() + "\n"
 }
 
+// Diffs is the report of kubectl countersign diff for several Releases.
+type Diffs struct {
+	Releases []DiffInContext `json:"releases"`
+}
+
+// DiffInContext is the Diff of a Release in one context of the kubeconfig. The name of the current context is empty.
+type DiffInContext struct {
+	Context string `json:"context,omitempty"`
+	Diff
+}
+
+// Text prints each distinct change once, as before a vote on these Releases.
+func (all Diffs) Text(style Style) string {
+	var members []Member
+	var withoutCandidate []string
+	for _, d := range all.Releases {
+		member := Member{Context: d.Context, Namespace: d.Namespace, Name: d.Name, Digest: d.Candidate, Active: d.Active}
+		if d.Proposed {
+			member.Diff = &d.Diff
+		} else {
+			withoutCandidate = append(withoutCandidate, member.Label())
+		}
+		members = append(members, member)
+	}
+	p := &page{Style: style}
+	p.printUnlessEmpty(strings.Join(withoutCandidate, ", "), "Without a candidate: %s")
+	return TogetherOf(members).Text(style) + p.String()
+}
+
 // Clusters is the report of kubectl countersign status with --contexts.
 type Clusters struct {
 	Contexts []Cluster `json:"contexts"`

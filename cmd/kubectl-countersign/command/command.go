@@ -70,7 +70,8 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 			return fmt.Errorf("unknown output format %q: use json, yaml or wide", p.output)
 		},
 	}
-	root.PersistentFlags().StringVarP(&p.output, "output", "o", "", "Output format: json, yaml or wide. The format wide shows full digests")
+	root.PersistentFlags().StringVarP(&p.output, "output", "o", "",
+		"Output format: json, yaml or wide. The format wide shows full digests and whole files")
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.ErrOut)
@@ -102,6 +103,7 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),
 		p.pauseCommand("resume", "Resume a paused Release", false),
 	)
+	addExamples(root)
 	return root
 }
 

@@ -116,13 +116,32 @@ func (p *plugin) explainCommand() *cobra.Command {
 }
 
 func (p *plugin) diffCommand() *cobra.Command {
-	diff := func(ctx context.Context, s *session.Session, w *view.World) error {
-		if err := s.ReadCandidateChanges(ctx, w); err != nil {
-			return err
+	run := func(ctx context.Context, releases []chosenRelease) error {
+		var all view.Diffs
+		for _, chosen := range releases {
+			diff, err := readDiff(ctx, chosen)
+			if err != nil {
+				return chosen.explain(err)
+			}
+			if chosen.isOnlyArgument {
+				return p.printReport(diff)
+			}
+			all.Releases = append(all.Releases, view.DiffInContext{Context: chosen.context, Diff: diff})
 		}
-		return p.printReport(view.DiffOf(w))
+		return p.printReport(all)
 	}
-	return p.newReleaseCommand("diff", "Compare the candidate with the active revision, and verify its digest", withWorld(diff))
+	return p.newSelectionCommand("diff", "Compare the candidate with the active revision, and verify its digest", run)
+}
+
+func readDiff(ctx context.Context, chosen chosenRelease) (view.Diff, error) {
+	w, err := chosen.session.World(ctx, chosen.name)
+	if err != nil {
+		return view.Diff{}, err
+	}
+	if err := chosen.session.ReadCandidateChanges(ctx, w); err != nil {
+		return view.Diff{}, err
+	}
+	return view.DiffOf(w), nil
 }
 
 func (p *plugin) historyCommand() *cobra.Command {

@@ -44,6 +44,89 @@ func (p *plugin) completeNames(cmd *cobra.Command, _ []string, begun string) ([]
 	return p.completeName(cmd, nil, begun)
 }
 
+// chosenRelease is a Release that a command reads.
+type chosenRelease struct {
+	// context is the name in the kubeconfig, or empty for the current context.
+	context string
+	// session is in the namespace of the Release.
+	session *session.Session
+	name    string
+	// isOnlyArgument is true if the user has named just this Release.
+	isOnlyArgument bool
+}
+
+// label names the Release as exactly as the user needs it.
+func (c chosenRelease) label() string {
+	if c.isOnlyArgument {
+		return c.name
+	}
+	return view.Member{Context: c.context, Namespace: c.session.Namespace, Name: c.name}.Label()
+}
+
+// explain says which of several Releases an error is about.
+func (c chosenRelease) explain(err error) error {
+	if c.isOnlyArgument {
+		return err
+	}
+	return fmt.Errorf("%s: %w", c.label(), err)
+}
+
+// newSelectionCommand returns a command that reads one or more Releases. It fails unless it finds all of them.
+func (p *plugin) newSelectionCommand(use, short string, run func(context.Context, []chosenRelease) error) *cobra.Command {
+	var o selection
+	cmd := &cobra.Command{Use: use + " RELEASE...", Short: short, ValidArgsFunction: p.completeNames}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := o.requireChoice(cmd, args); err != nil {
+			return err
+		}
+		if o.namesOneRelease(args) {
+			return p.runOnRelease(cmd.Context(), args[0], func(ctx context.Context, s *session.Session, name string) error {
+				return run(ctx, []chosenRelease{{session: s, name: name, isOnlyArgument: true}})
+			})
+		}
+		releases, err := p.findAllReleases(cmd, &o, args)
+		if err != nil {
+			return err
+		}
+		return run(cmd.Context(), releases)
+	}
+	o.addFlags(cmd)
+	return cmd
+}
+
+// requireChoice refuses a command line that chooses no Release, or that has contradicting flags.
+func (o *selection) requireChoice(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 && o.labelSelector == "" && !o.allNamespaces {
+		return fmt.Errorf("a Release name, --selector or --all-namespaces is required\nUsage: kubectl countersign %s", cmd.Use)
+	}
+	_, err := o.validateFlags(cmd, args)
+	return err
+}
+
+// errNoMatch keeps a wrong namespace or label from looking like success.
+var errNoMatch = errors.New("no Release matches\nSee their namespaces and labels: kubectl get releases -A --show-labels")
+
+// findAllReleases evaluates the selection. It fails if a name is missing, or if a cluster has no such Release or does not answer.
+func (p *plugin) findAllReleases(cmd *cobra.Command, o *selection, args []string) (releases []chosenRelease, err error) {
+	clusters, failures, err := p.findReleases(cmd, o, args)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range clusters {
+		if c.err == nil && len(c.releases) == 0 {
+			c.err = errNoMatch
+		}
+		if c.err != nil && c.context != "" {
+			c.err = fmt.Errorf("context %s: %w", c.context, c.err)
+		}
+		failures = append(failures, c.err)
+		for _, rel := range c.releases {
+			releases = append(releases, chosenRelease{context: c.context, session: c.session.In(rel.Namespace), name: rel.Name})
+		}
+	}
+	return releases, errors.Join(failures...)
+}
+
 // clusterReleases has the chosen Releases of one cluster. With an error, some or all are missing.
 type clusterReleases struct {
 	// context is the name in the kubeconfig, or empty for the current context.

@@ -33,10 +33,7 @@ func (p *plugin) acceptSeveralReleases(cmd *cobra.Command, o *batchOptions) *cob
 	cmd.Args = nil
 	cmd.ValidArgsFunction = p.completeNames
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 && o.labelSelector == "" && !o.allNamespaces {
-			return fmt.Errorf("a Release name, --selector or --all-namespaces is required\nUsage: kubectl countersign %s RELEASE...", verb)
-		}
-		if _, err := o.validateFlags(cmd, args); err != nil {
+		if err := o.requireChoice(cmd, args); err != nil {
 			return err
 		}
 		if runForOne != nil && o.namesOneRelease(args) && len(o.digests) == 0 {
@@ -111,8 +108,8 @@ func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) er
 
 func (o *batchOptions) addReleases(ctx context.Context, clusters []*clusterReleases) {
 	for _, c := range clusters {
-		if c.err == nil && len(c.releases) == 0 { // a wrong namespace or label must not look like success
-			c.err = errors.New("no Release matches\nSee their namespaces and labels: kubectl get releases -A --show-labels")
+		if c.err == nil && len(c.releases) == 0 {
+			c.err = errNoMatch
 		}
 		if c.err != nil {
 			o.batch.AddFailure(c.context, c.err)

@@ -6,7 +6,10 @@ package command
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -21,55 +24,92 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// wait has an exit code for each of these errors, so that a pipeline can tell them apart.
+var (
+	errTimeout = errors.New("the time is up")
+	errVetoed  = errors.New("the candidate is vetoed")
+	errStalled = errors.New("the Release is stalled")
+)
+
+// ExitCode returns the exit code for the error of a command: 2 for a timeout of wait, 3 for a veto, 4 for a Release that is
+// stalled for another reason, and otherwise 1.
+func ExitCode(err error) int {
+	switch {
+	case errors.Is(err, errTimeout):
+		return 2
+	case errors.Is(err, errVetoed):
+		return 3
+	case errors.Is(err, errStalled):
+		return 4
+	}
+	return 1
+}
+
 // waitCommand waits where Helm and kubectl cannot. Helm 3 waits for no Release, and no Helm waits for a paused
 // Deployment. kubectl wait does not know whether the status describes the newest template of a Deployment.
 func (p *plugin) waitCommand() *cobra.Command {
 	var state string
 	var timeout time.Duration
-	run := func(ctx context.Context, s *session.Session, name string) error {
+	run := func(ctx context.Context, releases []chosenRelease) error {
 		if state != "tested" && state != "released" && state != "stable" {
 			return fmt.Errorf("unknown state %q: use tested, released or stable", state)
 		}
-		if err := p.waitForState(ctx, s, name, state, timeout); err != nil {
+		if err := p.waitForState(ctx, releases, state, timeout); err != nil {
 			return err
 		}
-		p.reportReachedState(ctx, s, name, state)
+		for _, chosen := range releases {
+			p.reportReachedState(ctx, chosen, state)
+		}
 		return nil
 	}
-	cmd := p.newReleaseCommand("wait", "Wait until the newest revision is tested, released or stable", run)
+	cmd := p.newSelectionCommand("wait", "Wait until the newest revision is tested, released or stable", run)
+	cmd.Long = cmd.Short + ".\n\n" +
+		"The exit code is 2 after the timeout, 3 after a veto, and 4 if the Release cannot continue for another reason."
 	cmd.Flags().StringVar(&state, "for", "released",
 		"State to wait for: tested (it only waits for people), released (it has the traffic) or stable (its observation has ended)")
 	cmd.Flags().DurationVar(&timeout, "timeout", 0, "Fail after this time. By default, wait without a limit")
 	return cmd
 }
 
-// waitForState polls a Release until it is in a state, and prints each new reason to wait. A timeout of 0 means no limit.
-func (p *plugin) waitForState(ctx context.Context, s *session.Session, name, state string, timeout time.Duration) error {
-	// The requests use ctx, so the timeout interrupts none of them, and the error can say what the Release waits for.
+// waitForState polls Releases until all are in a state, and prints each new reason to wait. A timeout of 0 means no limit.
+func (p *plugin) waitForState(ctx context.Context, releases []chosenRelease, state string, timeout time.Duration) error {
+	// The requests use ctx, so the timeout interrupts none of them, and the error can say what the Releases wait for.
 	pollCtx := ctx
 	if timeout > 0 {
 		var cancel context.CancelFunc
 		pollCtx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	lastReason := ""
+
+	var waiting []string // has a sentence for each Release that is not in the state
 	err := wait.PollUntilContextCancel(pollCtx, time.Second, true, func(context.Context) (bool, error) {
-		reason, err := reasonToWait(ctx, s, name, state)
-		if reason != "" && reason != lastReason {
-			p.printLine("Waiting for %s", reason)
+		printed := waiting
+		waiting = nil
+		for _, chosen := range releases {
+			reason, err := reasonToWait(ctx, chosen.session, chosen.name, state)
+			if err != nil {
+				return false, chosen.explain(err)
+			}
+			if reason == "" {
+				continue
+			}
+			sentence := fmt.Sprintf("Release %s waits for %s", chosen.label(), reason)
+			waiting = append(waiting, sentence)
+			if !slices.Contains(printed, sentence) {
+				p.printLine("%s", sentence)
+			}
 		}
-		lastReason = reason
-		return reason == "", err
+		return len(waiting) == 0, nil
 	})
-	if wait.Interrupted(err) {
-		return fmt.Errorf("the newest revision is not %s yet\nRelease %s waits for %s", state, name, lastReason)
+	if errors.Is(err, context.DeadlineExceeded) && pollCtx.Err() != nil {
+		return fmt.Errorf("%w, and the newest revision is not %s yet\n%s", errTimeout, state, strings.Join(waiting, "\n"))
 	}
 	return err
 }
 
 // reportReachedState prints the warnings of a Release, and the state that it has reached.
-func (p *plugin) reportReachedState(ctx context.Context, s *session.Session, name, state string) {
-	if rel, err := s.Release(ctx, name); err == nil {
+func (p *plugin) reportReachedState(ctx context.Context, chosen chosenRelease, state string) {
+	if rel, err := chosen.session.Release(ctx, chosen.name); err == nil {
 		for _, warning := range rel.Status.Warnings {
 			p.printLine("Warning: %s", approval.OneLine(warning))
 		}
@@ -77,7 +117,7 @@ func (p *plugin) reportReachedState(ctx context.Context, s *session.Session, nam
 			state = "ready for votes. It is not tested, because it starts after the approval"
 		}
 	}
-	p.printLine("The newest revision of Release %s is %s.", name, state)
+	p.printLine("The newest revision of Release %s is %s.", chosen.label(), state)
 }
 
 // reasonToWait says what a Release waits for. The result is empty if the Release is in the state, or in a later state.
@@ -109,8 +149,11 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string) (
 		return "the operator to finish the requested rollback", nil
 	}
 	if c := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled); c != nil {
-		return "", fmt.Errorf("the Release is stalled (%s): %s\nDetails: %s",
-			c.Reason, approval.OneLine(c.Message), view.CommandLine(rel, "status"))
+		outcome := errStalled
+		if c.Reason == v1alpha1.ReasonRejected {
+			outcome = errVetoed
+		}
+		return "", fmt.Errorf("%w (%s): %s\nDetails: %s", outcome, c.Reason, approval.OneLine(c.Message), view.CommandLine(rel, "status"))
 	}
 	if hasReachedState(st, state) {
 		return "", nil
