@@ -45,6 +45,7 @@ type options struct {
 	notifyCAFile   string
 	notifyReasons  string
 	notifyRetryFor time.Duration
+	chatFile       string
 
 	auditBucket string
 	auditSize   string
@@ -133,7 +134,9 @@ func (o *options) bindFlags(flags *flag.FlagSet) {
 	flags.StringVar(&o.notifyReasons, "notify-reasons", "",
 		"comma-separated reasons of the events to send, such as RolledBack,ReleaseHalted; empty means all")
 	flags.DurationVar(&o.notifyRetryFor, "notify-retry-for", 15*time.Minute,
-		"how long to retry a notification before it is dropped")
+		"how long to retry a notification or a chat message before it is dropped")
+	flags.StringVar(&o.chatFile, "chat-file", "",
+		"YAML file with a list of Slack or Teams channels, each like {namespaces: [shop-*], slack: URL}; empty disables chat messages")
 
 	// AuditRecords.
 	flags.StringVar(&o.auditBucket, "audit-bucket", "",

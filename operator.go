@@ -124,7 +124,24 @@ func (p *process) setUpReporter(ctx context.Context, recorder events.EventRecord
 	if reporter.Notifier, err = p.setUpNotifier(); err != nil {
 		return nil, err
 	}
+	if reporter.Chat, err = p.setUpChat(); err != nil {
+		return nil, err
+	}
 	return reporter, nil
+}
+
+// setUpChat returns the Announcer for the channels in --chat-file, and adds it to the manager. Without that flag, it returns nil.
+func (p *process) setUpChat() (telemetry.Announcer, error) {
+	if p.options.chatFile == "" {
+		return nil, nil
+	}
+	options := notify.Options{RetryFor: p.options.notifyRetryFor, Log: p.mgr.GetLogger().WithName("chat"), Now: time.Now}
+	chat, err := notify.NewChat(p.options.chatFile, p.mgr.GetAPIReader(), options)
+	if err != nil {
+		return nil, fmt.Errorf("set up the chat messages: %w", err)
+	}
+	p.closers = append(p.closers, chat.Close)
+	return chat, p.mgr.Add(chat)
 }
 
 // setUpNotifier returns the Notifier that sends events to --notify-url, and adds it to the manager. Without that

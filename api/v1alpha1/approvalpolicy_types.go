@@ -147,6 +147,22 @@ type ApprovalPolicySpec struct {
 	// +optional
 	// +kubebuilder:default=RequireExtraApproval
 	UnknownAuthorPolicy UnknownAuthorPolicy `json:"unknownAuthorPolicy,omitempty"`
+
+	// audit defines what the AuditRecord of a promotion keeps, in addition to its evidence. By default, it
+	// has the names of the changed keys of ConfigMaps, and none of their values.
+	// +optional
+	Audit Audit `json:"audit,omitzero"`
+}
+
+// Audit defines what AuditRecords keep. They never have the value of a Secret.
+type Audit struct {
+	// configMapDiffBytes is how many bytes of the changed lines of ConfigMaps an AuditRecord keeps. ConfigMaps
+	// can hold personal data, and nobody can remove it from the archive. If several policies apply, the largest
+	// value counts. Defaults to 0.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=262144
+	ConfigMapDiffBytes int32 `json:"configMapDiffBytes,omitempty"`
 }
 
 // ChangeFreeze blocks promotions.

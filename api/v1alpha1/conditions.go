@@ -286,7 +286,7 @@ const (
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: look at the Pods of the candidate. Apply a fixed template, or retry the candidate if
 	//   the cause was elsewhere.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite countersign.dev/retry="$(kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.digest}')"
+	// Run: kubectl countersign retry RELEASE -n NAMESPACE
 	ReasonProgressDeadlineExceeded = "ProgressDeadlineExceeded"
 	// ReasonCheckFailed: a check failed.
 	//
@@ -300,13 +300,13 @@ const (
 	// On: Approved=False, Ready=False, Released=False, Stalled=True.
 	// Next: ask that person for the reason. Apply a fixed template, or ask them to withdraw the
 	//   rejection.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE approvals.countersign.dev/SLOT-
+	// Run: kubectl countersign status RELEASE -n NAMESPACE
 	ReasonRejected = "Rejected"
 	// ReasonAborted: somebody aborted the candidate.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: apply a new revision, or retry this one. A retry needs new approvals.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite countersign.dev/retry="$(kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.digest}')"
+	// Run: kubectl countersign retry RELEASE -n NAMESPACE
 	ReasonAborted = "Aborted"
 	// ReasonRolledBack: the revision was rolled back, because it failed or somebody requested it.
 	//
@@ -320,7 +320,7 @@ const (
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: decide: apply a fixed template, or roll back anyway.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite countersign.dev/rollback=irreversible:"$(kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.active.digest}')"
+	// Run: kubectl countersign rollback RELEASE -n NAMESPACE --irreversible
 	ReasonIrreversible = "Irreversible"
 	// ReasonRollbackImpossible: the active revision fails, and there is no healthy previous revision. Or
 	// somebody asked to roll back or to undo a rollback, and the operator cannot do it.
@@ -380,13 +380,13 @@ const (
 	// On: Approved=False, ReviewPending=True.
 	// Next: review it, if a rule names you and you neither used break-glass nor changed the
 	//   revision.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite reviews.countersign.dev/YOU=ID
+	// Run: kubectl countersign review RELEASE -n NAMESPACE
 	ReasonReviewPending = "ReviewPending"
 	// ReasonReviewOverdue: the review of a use of break-glass is past its deadline
 	// (breakGlass.reviewWithin).
 	//
 	// On: ReviewPending=True.
 	// Next: review it now, as for ReviewPending. Until then, approvals cannot promote a candidate.
-	// Run: kubectl annotate release RELEASE -n NAMESPACE --overwrite reviews.countersign.dev/YOU=ID
+	// Run: kubectl countersign review RELEASE -n NAMESPACE
 	ReasonReviewOverdue = "ReviewOverdue"
 )

@@ -123,7 +123,7 @@ const (
 	// RollbackAnnotation requests an immediate rollback to the previous revision,
 	// without any approval. The value is the digest of the active revision, so that a
 	// late request cannot affect another one. If the previous revision no longer runs, the
-	// operator starts it in the idle color first.
+	// operator starts it in the idle color first. A semicolon and a reason can follow the digest.
 	RollbackAnnotation = "countersign.dev/rollback"
 	// UndoAnnotation requests to undo the last rollback without new votes. The value is
 	// status.rolledBack.digest. Only people can set it, once for each promotion.
@@ -188,6 +188,10 @@ func (c Color) Other() Color {
 	}
 	return Blue
 }
+
+// ChangeCauseAnnotation is Kubernetes' annotation for the reason of a change. Authors set it on the Release, or on an object
+// in one of its workloadRefs.
+const ChangeCauseAnnotation = "kubernetes.io/change-cause"
 
 // PreviewURLAnnotation is the address at which people can try the candidate. The web page links to it. It belongs
 // in the Pod template, so that approvers see each change of it, and its author.

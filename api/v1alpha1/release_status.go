@@ -6,6 +6,7 @@ package v1alpha1
 import (
 	"cmp"
 	"strconv"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -50,6 +51,11 @@ type ReleaseStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=16
 	Approvals string `json:"approvals,omitempty"`
+	// missingApprovals says whose approvals the candidate still needs, for example
+	// "1 approval from qa". Unset if it needs none.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	MissingApprovals string `json:"missingApprovals,omitempty"`
 	// waitingFor says in a few words what must happen next.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
@@ -109,6 +115,12 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	RolledBackChanges []RolledBackChange `json:"rolledBackChanges,omitempty"`
+	// usedCauses identifies the annotations kubernetes.io/change-cause that belong to the candidate or to an
+	// earlier revision. The next candidate does not get them as its cause.
+	// Internal: a later version can change this field.
+	// +optional
+	// +listType=atomic
+	UsedCauses []string `json:"usedCauses,omitempty"`
 	// arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
 	// arrived. Unset if they ran nothing, and after the first promotion.
 	// Internal: a later version can change this field.
@@ -244,6 +256,9 @@ type RevisionStatus struct {
 	Images []string `json:"images,omitempty"`
 	// revisionNumber is the number of the revision, which the digest covers.
 	RevisionNumber int64 `json:"revisionNumber"`
+	// version is the tag of the image of the first container, such as 1.4. Unset if it has no tag.
+	// +optional
+	Version string `json:"version,omitempty"`
 	// authors lists the users whose changes were promoted with the revision.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
@@ -332,6 +347,12 @@ func (r *RevisionStatus) RollbackRequest() string {
 		return IrreversiblePrefix + r.Digest
 	}
 	return r.Digest
+}
+
+// ParseRollback splits the value of RollbackAnnotation into the request and its optional reason.
+func ParseRollback(value string) (request, reason string) {
+	request, reason, _ = strings.Cut(value, ";")
+	return request, reason
 }
 
 // HasSpecHash reports whether the revision was created from the spec that the argument
@@ -441,6 +462,9 @@ type RolledBackStatus struct {
 	RevisionStatus `json:",inline"`
 	// time is when all Services selected the restored revision.
 	Time metav1.Time `json:"time"`
+	// evidence says why the revision was rolled back, and which Pods ran it.
+	// +optional
+	Evidence RollbackEvidence `json:"evidence,omitzero"`
 	// requested is true if somebody requested the rollback. The authors of the revision then cannot
 	// undo it. Unset for an automatic rollback.
 	// Internal: a later version can change this field.
@@ -454,6 +478,23 @@ type RolledBackStatus struct {
 	// there is none.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
+}
+
+// RollbackEvidence is what the operator saw when it began a rollback. The Pods end soon afterward, but people can search
+// their log system for these names.
+type RollbackEvidence struct {
+	// message says what failed, or who requested the rollback.
+	// +optional
+	Message string `json:"message,omitempty"`
+	// check is the name of the check that failed. Unset if the rollback had another cause.
+	// +optional
+	Check string `json:"check,omitempty"`
+	// pods names up to 10 Pods of the revision. Those that failed are first.
+	// +optional
+	Pods []string `json:"pods,omitempty"`
+	// crash describes a container that ended with an error, with its termination message. Unset if there was none.
+	// +optional
+	Crash string `json:"crash,omitempty"`
 }
 
 // RolledBackChange is what a revision changed, before somebody rolled it back.
@@ -567,6 +608,13 @@ type CandidateStatus struct {
 	OverwrittenTemplateHash string `json:"overwrittenTemplateHash,omitempty"`
 	// revisionNumber grows with each change that needs approval.
 	RevisionNumber int64 `json:"revisionNumber"`
+	// version is the tag of the image of the first container, such as 1.5. Unset if it has no tag.
+	// +optional
+	Version string `json:"version,omitempty"`
+	// cause is why the candidate exists, in the words of its author. It comes from the annotation
+	// kubernetes.io/change-cause, and does not change once it is set or somebody has voted. Unset without a new annotation.
+	// +optional
+	Cause string `json:"cause,omitempty"`
 	// observedGeneration is the generation of the spec that the digest covers.
 	ObservedGeneration int64 `json:"observedGeneration"`
 	// authors lists the users who changed the candidate, or wrote something in it that the active
@@ -809,6 +857,13 @@ type SwitchStatus struct {
 	// a restore. Unset without such a request, and if the webhook did not see the user.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
+	// evidence is what the operator saw when it began a rollback. Unset for other switches.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
+	Evidence RollbackEvidence `json:"evidence,omitzero"`
 	// startTime is when the operator recorded the decision.
 	StartTime metav1.MicroTime `json:"startTime"`
 	// patchTime is when the operator saw that all Services select the target.
@@ -842,6 +897,9 @@ type VoteStatus struct {
 	Rule string `json:"rule,omitempty"`
 	// why explains why the vote counts or not.
 	Why string `json:"why"`
+	// vetoReason is the comment on a rejection that counts. Unset for other votes.
+	// +optional
+	VetoReason string `json:"vetoReason,omitempty"`
 	// time is when the user voted.
 	// +optional
 	Time *metav1.Time `json:"time,omitempty"`

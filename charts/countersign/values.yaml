@@ -207,6 +207,16 @@ audit:
   # Bound for the records in the cluster, for example 500Mi. Defaults to 100Mi.
   maxSize: ""
 
+# Messages to Slack or Teams about needed votes, promotions, rollbacks, vetoes and break-glass
+# (docs/chat.md).
+chat:
+  # Channels, for example [{slack: URL}] or [{namespaces: [shop-*], teams: URL}]. A channel
+  # without namespaces gets all messages.
+  channels: []
+  # Secret in the namespace of the release that has this list in its entry channels.yaml. Use it
+  # instead of channels to keep the addresses out of Git.
+  secret: ""
+
 # Events of Releases as CloudEvents to an HTTP endpoint (docs/observability.md).
 notifications:
   # URL that receives the events. If empty, no events are sent.

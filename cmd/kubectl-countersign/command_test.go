@@ -193,7 +193,7 @@ func TestBreakGlass(t *testing.T) {
 	}
 	s.wants(t, nil, "status release/shop", true, "erin@example.com used break-glass", "The next release waits for that review")
 	s.wants(t, nil, "status -A", true, "shop/shop")
-	s.wants(t, nil, "review shop", false, "demoapp:v1 -> countersign.local/demoapp:v2", `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
+	s.wants(t, nil, "review shop", false, "shop v1 → v2", "+ |    image: countersign.local/demoapp:v2", `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
 	s.wants(t, nil, "review shop --id a1", false, "bob@example.com used this break-glass or is an author")
 	s.wants(t, nil, "review shop --id b2", true, "by erin@example.com (INC-1: down)")
 	if got := s.release(t).Annotations[v1alpha1.ReviewPrefix+"bob"]; got != "b2" {
@@ -209,11 +209,12 @@ func TestRequests(t *testing.T) {
 		key, value  string
 		says        string
 	}{
-		{"the previous revision", "waiting", previous, "rollback shop", v1alpha1.RollbackAnnotation, active, "to " + other[:19] + "."},
+		{"the previous revision", "waiting", previous, "rollback shop", v1alpha1.RollbackAnnotation, active, "from v1 to revision 0."},
 		{"irreversible", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop", "", "", "kubectl countersign rollback shop -n shop --irreversible"},
-		{"irreversible, and known", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop --irreversible", v1alpha1.RollbackAnnotation, "irreversible:" + active, "to " + other[:19] + "."},
+		{"irreversible, and known", "waiting", func(rel *v1alpha1.Release) { previous(rel); rel.Status.Active.Irreversible = true }, "rollback shop --irreversible", v1alpha1.RollbackAnnotation, "irreversible:" + active, "from v1 to revision 0."},
 		{"no previous revision", "waiting", nil, "rollback shop", "", "", "has no earlier revision to roll back to"},
-		{"from a ControllerRevision", "waiting", stored, "rollback shop", v1alpha1.RollbackAnnotation, active, "to " + other[:19] + "."},
+		{"with a reason", "waiting", previous, "rollback shop -m INC-7", v1alpha1.RollbackAnnotation, active + ";INC-7", "Requested a rollback"},
+		{"from a ControllerRevision", "waiting", stored, "rollback shop", v1alpha1.RollbackAnnotation, active, "from v1 to revision 0."},
 		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.Retired = nil }, "rollback shop", "", "", "Older revisions must pass the gate again"},
 		{"after a rollback", "waiting", undoable, "rollback shop", "", "", "undo it: kubectl countersign undo shop -n shop"},
 		{"undo", "waiting", undoable, "undo shop", v1alpha1.UndoAnnotation, other, "Requested to undo the rollback"},

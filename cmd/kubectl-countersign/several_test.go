@@ -92,5 +92,5 @@ func TestListOfSeveralSaysWhatAnApprovalStarts(t *testing.T) {
 	if err := s.client.Update(t.Context(), rel); err != nil {
 		t.Fatal(err)
 	}
-	s.wants(t, nil, "approve -A", false, "After the approval", "ready  shop/shop  The candidate has no Pods and is not tested")
+	s.wants(t, nil, "approve -A", false, "Nothing yet. It starts only after the approval", "ready  shop/shop  The candidate has no Pods and is not tested")
 }

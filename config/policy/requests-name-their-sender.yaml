@@ -114,7 +114,7 @@ spec:
     expression: variables.oldAnnotations[?'countersign.dev/authors'].orValue('')
   - name: usage
     expression: >-
-      'kubectl annotate release ' + variables.name + ' --overwrite break-glass.countersign.dev/my-name="DIGEST;TICKET;REASON"'
+      'kubectl countersign break-glass ' + variables.name + ' --ticket TICKET --reason REASON'
 
   # Variables for the other requests.
   - name: requests
@@ -165,10 +165,15 @@ spec:
       variables.newAnnotations['countersign.dev/restart'].split('/')[0] == variables.active &&
       int(variables.newAnnotations['countersign.dev/restart'].split('/')[1]) > int(variables.restarts) &&
       int(variables.newAnnotations['countersign.dev/restart'].split('/')[1]) - int(variables.restarts) <= 9999999999
+  # A semicolon and a reason can follow the request for a rollback.
+  - name: rollbackIsValid
+    expression: >-
+      variables.newAnnotations['countersign.dev/rollback'].size() <= 600 &&
+      variables.newAnnotations['countersign.dev/rollback'].split(';', 2)[0] in variables.rollbackToPrevious
   - name: mismatched
     expression: >-
       variables.requested.filter(k, k == 'countersign.dev/restart' ? !variables.restartIsValid :
-      !(variables.newAnnotations[k] in variables.validValues[k]))
+      k == 'countersign.dev/rollback' ? !variables.rollbackIsValid : !(variables.newAnnotations[k] in variables.validValues[k]))
   - name: hint
     expression: >-
       (variables.requested.exists(k, k == 'countersign.dev/rollback') ? 'older revisions must pass the gate again or need break-glass, so ' : '') +

@@ -6,6 +6,7 @@ package release
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -13,9 +14,12 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/evidence"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/summary"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
@@ -78,10 +82,14 @@ func (r *Reconciler) readAudit(w *world.World) {
 // appendNow stores the records that the next action waits for.
 //
 //guard:i22
-func (r *Reconciler) appendNow(ctx context.Context, rel *v1alpha1.Release, a effect.Append) error {
+func (r *Reconciler) appendNow(ctx context.Context, w *world.World, a effect.Append) error {
 	if a.Err != nil {
 		return a.Err
 	}
+	if err := r.addChangedKeys(ctx, w, a.Records[len(a.Records)-1].Switch); err != nil {
+		return err
+	}
+	rel := &w.Release
 	l := &r.memory.of(rel).ledger
 	err := r.storeRecords(ctx, l, a.Records)
 	if err == nil {
@@ -98,6 +106,40 @@ func (r *Reconciler) appendNow(ctx context.Context, rel *v1alpha1.Release, a eff
 		return err
 	}
 	return errors.New(err.Error()) // it is no conflict, so the operator backs off
+}
+
+// addChangedKeys adds the changed keys of ConfigMaps to the evidence of a switch, which can be nil. A World has only the hashes
+// of ConfigMaps, because their data would not fit into the operator's memory. So this reads the copies that differ.
+//
+//guard:i22
+func (r *Reconciler) addChangedKeys(ctx context.Context, w *world.World, sw *record.Switch) error {
+	if sw == nil || sw.Evidence == nil {
+		return nil
+	}
+	after := &w.StoredRevision(sw.To).Revision // the evidence has its content
+	var before *revision.Revision
+	if stored := w.StoredRevision(sw.From); stored != nil {
+		before = &stored.Revision
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, appendTime)
+	defer cancel()
+	data, err := revision.ReadConfigMaps(before, after, func(name string, into *corev1.ConfigMap) error {
+		return r.Live.Get(ctx, client.ObjectKey{Namespace: w.Release.Namespace, Name: name}, into)
+	})
+	if err != nil {
+		return fmt.Errorf("read the changed ConfigMaps for the audit record: %w", err)
+	}
+	if len(data) == 0 {
+		return nil
+	}
+
+	lineBytes := 0
+	for _, policy := range w.Policies {
+		lineBytes = max(lineBytes, int(policy.ConfigMapDiffBytes))
+	}
+	sw.Evidence.ChangedKeys = summary.KeysToRecord(summary.Compare(before, after, data), lineBytes)
+	return nil
 }
 
 func (l *ledger) retryStart(start *record.Record) {

@@ -37,7 +37,8 @@ func priorityOf(rel *v1alpha1.Release, st *v1alpha1.ReleaseStatus) int {
 	sw := st.Switch
 	active := st.Active
 	// The annotation of a finished rollback stays, but it then names a revision that is no longer active.
-	from, _, _ := strings.Cut(strings.TrimPrefix(rel.Annotations[v1alpha1.RollbackAnnotation], v1alpha1.IrreversiblePrefix), "/")
+	request, _ := v1alpha1.ParseRollback(rel.Annotations[v1alpha1.RollbackAnnotation])
+	from := strings.TrimPrefix(request, v1alpha1.IrreversiblePrefix)
 	rollbackIsRequested := active != nil && from != "" && from == active.Digest
 	trafficMovesBack := sw.InFlight() && (sw.Reason == v1alpha1.SwitchRollback || sw.Reason == v1alpha1.SwitchRepair)
 	activeIsFailing := active != nil && (active.UnreadyTime != nil || active.FailureTime != nil)

@@ -234,7 +234,7 @@ func TestPriorityOfEvents(t *testing.T) {
 		"a Pod becomes ready":                {before: unready, after: ready},
 		"a Pod stays ready":                  {before: ready, after: ready},
 		"a rollback is requested":            {before: plain, after: requested("sha256:new"), want: rollbackPriority},
-		"a confirmed rollback with a target": {before: plain, after: requested(v1alpha1.IrreversiblePrefix + "sha256:new/sha256:old"), want: rollbackPriority},
+		"a confirmed rollback with a reason": {before: plain, after: requested(v1alpha1.IrreversiblePrefix + "sha256:new;it is slow"), want: rollbackPriority},
 		"the request of a finished rollback": {before: plain, after: requested("sha256:failed/sha256:new")},
 		"a new leader finds a rollback":      {after: with(&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRollback}, nil), want: rollbackPriority},
 		"a repair":                           {after: with(&v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRepair}, nil), want: rollbackPriority},

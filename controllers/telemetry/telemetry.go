@@ -33,6 +33,11 @@ type Notifier interface {
 	Notify(*v1alpha1.Release, effect.Event)
 }
 
+// Announcer tells people in a chat what has changed in the status of a Release.
+type Announcer interface {
+	Announce(rel *v1alpha1.Release, before *v1alpha1.ReleaseStatus)
+}
+
 // Reporter reports decisions. It never blocks the reconciler.
 type Reporter struct {
 	Recorder events.EventRecorder
@@ -42,6 +47,8 @@ type Reporter struct {
 	Traces *Traces
 	// Notifier sends events to another system. It must not block. Optional.
 	Notifier Notifier
+	// Chat must not block either. Optional.
+	Chat Announcer
 
 	mu     sync.Mutex
 	series map[types.NamespacedName]seriesLabels
@@ -52,6 +59,9 @@ func (r *Reporter) Report(rel *v1alpha1.Release, before v1alpha1.ReleaseStatus, 
 	phases := finishedPhases(&before, &rel.Status, r.Now())
 	r.updateMetrics(rel, before, phases)
 	r.Traces.sendPhases(rel, &before, phases)
+	if r.Chat != nil {
+		r.Chat.Announce(rel, &before)
+	}
 
 	for _, n := range events {
 		eventType := corev1.EventTypeNormal

@@ -94,6 +94,10 @@ spec:
         {{- with .Values.traces.endpoint }}
         - --traces-endpoint={{ . }}
         {{- end }}
+        {{- $chat := or .Values.chat.channels .Values.chat.secret }}
+        {{- if $chat }}
+        - --chat-file=/etc/countersign/chat/channels.yaml
+        {{- end }}
         {{- with .Values.notifications }}
         {{- if .url }}
         - --notify-url={{ .url }}
@@ -152,8 +156,11 @@ spec:
         resources:
           {{- toYaml .Values.operator.resources | nindent 10 }}
         securityContext: {{ toJson .Values.operator.containerSecurityContext }}
-        {{- if or .Values.notifications.url .Values.operator.volumeMounts }}
+        {{- if or .Values.notifications.url $chat .Values.operator.volumeMounts }}
         volumeMounts:
+        {{- if $chat }}
+        - {name: chat, mountPath: /etc/countersign/chat, readOnly: true}
+        {{- end }}
         {{- if .Values.notifications.url }}
         - {name: notifications, mountPath: /etc/countersign/notifications, readOnly: true}
         {{- end }}
@@ -161,8 +168,11 @@ spec:
         - {{ toJson . }}
         {{- end }}
         {{- end }}
-      {{- if or .Values.notifications.url .Values.operator.volumes }}
+      {{- if or .Values.notifications.url $chat .Values.operator.volumes }}
       volumes:
+      {{- if $chat }}
+      - {name: chat, secret: {secretName: {{ quote (.Values.chat.secret | default "countersign-chat") }}}}
+      {{- end }}
       {{- if .Values.notifications.url }}
       - {name: notifications, secret: {secretName: {{ quote .Values.notifications.secret }}}}
       {{- end }}

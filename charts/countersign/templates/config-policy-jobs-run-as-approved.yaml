@@ -128,8 +128,8 @@ spec:
   - expression: "!variables.isJob || variables.ofCronJob || variables.allowed"
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' Job ' + variables.name + ', because the labels ' +
-      'countersign.dev/* mark the checks and steps of a Release: remove these labels, or retry the candidate with kubectl annotate ' +
-      'release ' + variables.release + ' countersign.dev/retry=DIGEST'
+      'countersign.dev/* mark the checks and steps of a Release: remove these labels, or retry the candidate with kubectl ' +
+      'countersign retry ' + variables.release
   - expression: >-
       variables.isJob || request.userInfo.username == variables.operator || variables.keepsMetadata && object.spec == oldObject.spec ||
       request.operation == 'UPDATE' && variables.cronJobControllers.exists(c, c == request.userInfo.username)

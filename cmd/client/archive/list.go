@@ -245,7 +245,7 @@ var csvHeader = []string{
 	"authors", "unknownAuthor", "unattested", "tests",
 	"approvers", "tickets", "waitSeconds", "by", "message",
 	"emergency", "breakGlassID", "dueTime", "reviewer", "reviewTime",
-	"keys", "problem", "standard", "codeReviewers",
+	"keys", "problem", "standard", "codeReviewers", "comments",
 }
 
 func csvCells(r records.Row) []string {
@@ -260,7 +260,7 @@ func csvCells(r records.Row) []string {
 		commaList(r.Authors), r.UnknownAuthor, strconv.FormatBool(r.Unattested), commaList(r.Tests),
 		commaList(r.Approvers), commaList(r.Tickets), wait, r.Actor(), messageOf(r),
 		strconv.FormatBool(r.Emergency), r.BreakGlassID, formatRFC3339(r.DueTime), r.Reviewer, formatRFC3339(r.ReviewTime),
-		commaList(r.Keys), r.Problem, strconv.FormatBool(r.Standard), commaList(r.Reviewers),
+		commaList(r.Keys), r.Problem, strconv.FormatBool(r.Standard), commaList(r.Reviewers), joinClauses(r.Comments...),
 	}
 }
 
@@ -313,6 +313,10 @@ func detailsOf(r records.Row) string {
 			tickets[i] = strconv.Quote(ticket)
 		}
 	}
+	var comments []string
+	for _, comment := range r.Comments {
+		comments = append(comments, strconv.Quote(comment))
+	}
 	unattested := ""
 	if r.Unattested {
 		unattested = "no attestation"
@@ -323,6 +327,7 @@ func detailsOf(r records.Row) string {
 		r.CodeReviews(),
 		unattested,
 		commaList(tickets),
+		commaList(comments),
 		withLabel("break-glass", r.BreakGlassID),
 		withLabel("by", r.Actor()),
 		message,

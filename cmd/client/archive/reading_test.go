@@ -72,8 +72,8 @@ func TestASampleListsACommitOnceWithAllItsAuthors(t *testing.T) {
 	e.Provenance = append(e.Provenance, *other)
 	lines, _ := linked(all)
 	out := shown(t, filed(lines), Selector{Record: firstAt}, "")
-	if has(t, out, "github:alice, github:erin"); strings.Count(out, "Add invoices") != 1 {
-		t.Errorf("want the commit once:\n%s", out)
+	if has(t, out, "github:alice, github:erin"); strings.Count(out, "Add invoices") != 2 {
+		t.Errorf("want the commit once in the summary, and once in the list:\n%s", out)
 	}
 }
 
@@ -94,8 +94,12 @@ func TestASampleBeginsWithWhatChanged(t *testing.T) {
 		"an archive that is short": {filed(lines, secondAt, deletionAt), secondAt, `\+ .*` + changed, "lacks the earlier revision", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			first, _, _ := strings.Cut(shown(t, c.dir, Selector{Record: c.record}, ""), "\n\n")
-			has(t, first, fmt.Sprintf("What record %d changed\n", c.record), c.note)
+			summary, rest, _ := strings.Cut(shown(t, c.dir, Selector{Record: c.record}, ""), fmt.Sprintf("What record %d changed\n", c.record))
+			if c.record != rollbackAt {
+				has(t, summary, "What changes", "“Add invoices”", "passed the check smoke", "Can it be undone", "approved by")
+			}
+			first, _, _ := strings.Cut(rest, "\n\n")
+			has(t, first, c.note)
 			if !regexp.MustCompile(c.image).MatchString(first) || strings.Contains(first, "SETTING_3") != c.all {
 				t.Errorf("want %s in:\n%s", c.image, first)
 			}

@@ -4,6 +4,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -19,6 +20,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/summary"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	"sigs.k8s.io/yaml"
 )
 
@@ -55,12 +58,15 @@ type Sample struct {
 	Rows    []records.Row    `json:"rows"`
 	Records []*record.Record `json:"records"`
 
+	// Summaries has the summary of each promotion or start, by the number of its record.
+	Summaries map[int64]summary.Summary `json:"summaries,omitempty"`
+
 	selector Selector
 }
 
 // NewSample verifies an archive, and selects records.
 func NewSample(ctx context.Context, dir fs.FS, trust Trust, selector Selector) (*Sample, error) {
-	s := &Sample{selector: selector}
+	s := &Sample{selector: selector, Summaries: map[int64]summary.Summary{}}
 	trust.selects = func(r *record.Record) bool { return selector.selectsRecord(r, nil) }
 	var err error
 	s.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
@@ -81,23 +87,60 @@ func NewSample(ctx context.Context, dir fs.FS, trust Trust, selector Selector) (
 	for i, r := range s.Records {
 		s.links.Complete(&s.Rows[i])
 		if r.Switch != nil && !r.Switch.Canceled {
-			s.Rows[i].Changes = s.diffRevisions(dir, r)
+			from := s.findRevision(dir, r, r.Switch.From)
+			to := s.findRevision(dir, r, r.Switch.To)
+			s.Rows[i].Changes = diffRevisions(r.Switch, from, to)
+			if to != nil && r.Switch.Evidence != nil {
+				s.Summaries[r.Number] = summarize(r.Switch, from, to)
+			}
 		}
 	}
 	return s, nil
 }
 
 // diffRevisions compares the two revisions of a switch or a start, with the same function that showed the changes to its approvers.
-func (s *Sample) diffRevisions(dir fs.FS, r *record.Record) (lines []string) {
-	from := s.findRevision(dir, r, r.Switch.From)
-	to := s.findRevision(dir, r, r.Switch.To)
+func diffRevisions(sw *record.Switch, from, to *revision.Revision) (lines []string) {
 	switch {
 	case to == nil:
-		return []string{"The archive has no revision " + shortDigest(r.Switch.To) + " that this program can read."}
-	case from == nil && r.Switch.From != "":
-		lines = []string{"The archive lacks the earlier revision " + shortDigest(r.Switch.From) + ", so everything appears as new."}
+		return []string{"The archive has no revision " + shortDigest(sw.To) + " that this program can read."}
+	case from == nil && sw.From != "":
+		lines = []string{"The archive lacks the earlier revision " + shortDigest(sw.From) + ", so everything appears as new."}
 	}
 	return append(lines, revision.Lines(revision.Diff(from, to, nil))...)
+}
+
+// summarize returns the summary that the approvers of a revision saw, with their decision.
+func summarize(sw *record.Switch, from, to *revision.Revision) summary.Summary {
+	e := sw.Evidence
+	facts := summary.Facts{
+		Cause:         e.Cause,
+		Provenance:    e.Provenance,
+		Authors:       e.Authors,
+		UnknownAuthor: e.UnknownAuthor,
+		Decision:      describeDecision(e),
+
+		HasEarlierRevision: sw.From != "",
+	}
+	for _, check := range e.Checks {
+		facts.Checks = append(facts.Checks, v1alpha1.CheckStatus{Name: check.Name, State: v1alpha1.CheckState(check.State)})
+	}
+	if !e.Tested && len(e.Checks) == 0 {
+		facts.Untested = "The record has no test before the approval"
+	}
+	return summary.Of(from, to, summary.WithRecordedKeys(summary.Compare(from, to, nil), e.ChangedKeys), facts)
+}
+
+func describeDecision(e *record.Evidence) string {
+	var approvers []string
+	for _, seat := range e.Seats {
+		approvers = append(approvers, seat.User)
+	}
+	breakGlass := ""
+	if e.BreakGlass != nil {
+		breakGlass = "break-glass by " + commaList(e.BreakGlass.Users())
+	}
+	decision := joinClauses(withLabel("approved by", commaList(approvers)), withLabel("code reviews for", commaList(e.Reviewed)), breakGlass)
+	return cmp.Or(decision, "the policies required no approval")
 }
 
 // findRevision returns the revision with a digest, or nil. It looks in the evidence of r, and then in the record that promoted
@@ -133,6 +176,9 @@ func (s *Sample) Print(out, aside io.Writer, format string) error {
 	}
 	d := &document{Title: "Evidence for " + s.selector.String(), Verification: s.Verification}
 	for i, r := range s.Records {
+		if found, exists := s.Summaries[r.Number]; exists {
+			d.addSummary(found)
+		}
 		d.describeRecord(s.Rows[i], r)
 	}
 	return d.print(out, aside, format)
@@ -159,6 +205,36 @@ func (d *document) addYAML(title string, value any) {
 		text, _ = json.Marshal(value) // only the content of an invalid record has no JSON
 	}
 	d.Sections = append(d.Sections, section{Title: title, Text: strings.Split(strings.TrimSpace(string(text)), "\n")})
+}
+
+func (d *document) addSummary(s summary.Summary) {
+	var answers, changes [][]string
+	for _, warning := range s.Warnings {
+		answers = append(answers, []string{"WARNING", warning})
+	}
+	for _, answer := range s.Answers {
+		answers = append(answers, []string{answer.Question, answer.Text})
+	}
+	for _, row := range s.Rows() {
+		changes = append(changes, []string{row.Label(), row.Values()})
+	}
+	d.addTable(s.Title, nil, answers)
+	d.addTable("In short", nil, changes)
+}
+
+// changedKeyRows returns one row for each changed key of a ConfigMap, followed by the lines that the record has of it.
+func changedKeyRows(keys []record.ChangedKey) (rows [][]string) {
+	for _, key := range keys {
+		rows = append(rows, []string{key.ConfigMap, cmp.Or(key.Key, "(other keys)"), key.State + ", " + wording.Plural(key.Count, "line")})
+		for _, line := range key.Lines {
+			for _, text := range []string{withLabel("-", line.Before), withLabel("+", line.After)} {
+				if text != "" {
+					rows = append(rows, []string{"", line.Position, text})
+				}
+			}
+		}
+	}
+	return rows
 }
 
 func (d *document) describeRecord(row records.Row, r *record.Record) {
@@ -222,6 +298,7 @@ func (d *document) describeEvidence(e *record.Evidence) {
 		"Requested", formatTime(e.RequestTime),
 		"Open for votes", formatTime(e.GateTime),
 		"Authors", commaList(e.Authors),
+		"Cause", e.Cause,
 		"Unknown author of", e.UnknownAuthor,
 		"Policies", commaList(e.Policies),
 		"Required approvals", strconv.Itoa(e.Required),
@@ -230,9 +307,10 @@ func (d *document) describeEvidence(e *record.Evidence) {
 	)
 	d.addTable("Sources", []string{"SUBJECT", "ATTESTATION"}, sourceRows(e.Provenance))
 	d.addTable("Commits", []string{"COMMIT", "AUTHORS", "REVIEWERS", "TITLE AND TICKETS"}, commitRows(e.Provenance))
+	d.addTable("Changed keys", []string{"CONFIGMAP", "KEY", "CHANGE"}, changedKeyRows(e.ChangedKeys))
 	d.addResults("Checks", e.Checks)
 	d.addResults("Steps", e.Steps)
-	d.addTable("Approvals", []string{"APPROVER", "TIME", "RULE"}, seatRows(e.Seats))
+	d.addTable("Approvals", []string{"APPROVER", "TIME", "RULE", "COMMENT"}, seatRows(e.Seats))
 	if e.BreakGlass != nil {
 		for _, request := range e.BreakGlass.Requests() {
 			d.addFacts("Break-glass",
@@ -273,7 +351,7 @@ func sourceRows(all []v1alpha1.Provenance) (rows [][]string) {
 
 func seatRows(seats []record.Seat) (rows [][]string) {
 	for _, seat := range seats {
-		rows = append(rows, []string{seat.User, formatTime(seat.Time), seat.Rule})
+		rows = append(rows, []string{seat.User, formatTime(seat.Time), seat.Rule, seat.Comment})
 	}
 	return rows
 }

@@ -28,8 +28,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/cmd/client/records"
-	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Damage names a bad record.
@@ -44,7 +44,7 @@ func (d Damage) Error() string {
 }
 
 // makePrintable returns a text in one line, and reveals its hidden characters.
-func makePrintable(s string) string { return strings.ReplaceAll(view.Reveal(s), "\n", `\n`) }
+func makePrintable(s string) string { return strings.ReplaceAll(wording.Reveal(s), "\n", `\n`) }
 
 // Verification is the result for an archive whose hashes are intact.
 type Verification struct {

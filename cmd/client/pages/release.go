@@ -16,6 +16,8 @@ import (
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/summary"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/wait"
 )
@@ -26,18 +28,23 @@ const countWait = 2 * time.Second
 // releasePage is the data of templates/release.html.
 type releasePage struct {
 	view.Report
-	Link    string
-	Release *v1alpha1.Release
-	Diff    view.Diff
+	Link     string
+	Release  *v1alpha1.Release
+	Versions summary.Versions
+	Diff     view.Diff
+	// IsComplete is true if the diff has each field, and the whole revision.
+	IsComplete bool
+	// IsRolledBack is true if the candidate is only what is left of a rollback.
+	IsRolledBack bool
 	// Reviewed has the changes of each review of the person.
-	Reviewed [][]view.Part
-	// Promoted is true if the newest revision was promoted with an approval of the person.
-	Promoted bool
+	Reviewed []view.Diff
+	// OffersBreakGlass is true if the person can use break-glass, and it would help.
+	OffersBreakGlass bool
 	// Preview is where people can try the candidate, or nil.
 	Preview *url.URL
-	// Refusal says why the vote was not saved, or is empty.
+	// Refusal says why the vote or request was not saved, or is empty.
 	Refusal string
-	// Comment is the comment that the person typed.
+	// Comment is the comment or reason that the person typed.
 	Comment string
 }
 
@@ -77,23 +84,32 @@ func (v *visit) readAndShowRelease(ctx context.Context, refusal, comment string)
 func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	rel := &w.Release
 	page := releasePage{
-		Report:  view.ReportOf(w),
-		Link:    v.releaseLink(rel),
-		Release: rel,
-		Diff:    view.DiffOf(w),
-		Refusal: refusal,
-		Comment: comment,
+		Report:       view.ReportOf(w),
+		Link:         v.releaseLink(rel),
+		Release:      rel,
+		Versions:     summary.VersionsOf(&rel.Status),
+		Diff:         view.DiffOf(w),
+		IsComplete:   v.r.URL.Query().Has("complete"),
+		IsRolledBack: w.IsRolledBack(),
+		Refusal:      refusal,
+		Comment:      comment,
 	}
 
-	shortenDiff(&page.Diff)
+	if page.IsComplete {
+		page.Diff = page.Diff.Complete()
+		shortenDiff(&page.Diff)
+	} else {
+		layOutDiff(&page.Diff)
+	}
+	page.OffersBreakGlass = page.Diff.Unseen == "" && slices.ContainsFunc(page.Next, func(c view.Command) bool { return c.Verb == "break-glass" })
 	if page.Diff.Unseen != "" && page.You.MayApprove {
 		page.You.MayApprove = false
 		page.You.Why = "You cannot approve what you cannot see. " + page.Diff.Unseen
 	}
 	for _, r := range page.You.Reviews {
-		changes := view.Diff{Parts: view.ReviewOf(w, r)}
-		shortenDiff(&changes)
-		page.Reviewed = append(page.Reviewed, changes.Parts)
+		changes := view.ReviewOf(w, r)
+		layOutDiff(&changes)
+		page.Reviewed = append(page.Reviewed, changes)
 	}
 
 	// The page has less room than a terminal. It leaves out the checks and the votes of earlier revisions.
@@ -103,9 +119,6 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	})
 	page.Votes = view.CandidateVotes(rel)
 
-	if rel.Status.Active != nil && rel.Status.Candidate == nil {
-		page.Promoted = slices.Contains(rel.Status.Active.Approvers, v.person.User)
-	}
 	if web := w.Revision(page.Diff.Candidate).Workload(v1alpha1.BlueGreen, ""); web != nil {
 		page.Preview = parsePreviewURL(web.Template.Annotations[v1alpha1.PreviewURLAnnotation])
 	}
@@ -113,7 +126,11 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	if refusal != "" {
 		return v.renderPage(http.StatusConflict, "release", frame{Title: rel.Name, Page: page})
 	}
-	return v.renderPage(http.StatusOK, "release", frame{Title: rel.Name, Refresh: v.releaseLink(rel), Page: page})
+	refresh := page.Link
+	if page.IsComplete {
+		refresh += "?complete"
+	}
+	return v.renderPage(http.StatusOK, "release", frame{Title: rel.Name, Refresh: refresh, Page: page})
 }
 
 // parsePreviewURL returns nil unless the text is an HTTP or HTTPS address with a host.
@@ -129,32 +146,65 @@ func parsePreviewURL(text string) *url.URL {
 }
 
 // onlyWithKubectl are the commands for which the page has no button.
-var onlyWithKubectl = []string{"rollback", "undo", "history", "retry", "resume", "break-glass", "doctor"}
+var onlyWithKubectl = []string{"resume", "doctor"}
 
-// formComment returns the comment of the form in one line, and without invisible characters.
-func (v *visit) formComment() string {
-	line := strings.Join(strings.Fields(v.r.PostFormValue("comment")), " ")
-	return string(slices.DeleteFunc([]rune(line), view.Hidden))
+// formComment returns the comment on a vote, or the reason for a request.
+func (v *visit) formComment() string { return v.formLine("comment") }
+
+// formLine returns a field of the form in one line, and without invisible characters.
+func (v *visit) formLine(name string) string {
+	line := strings.Join(strings.Fields(v.r.PostFormValue(name)), " ")
+	return string(slices.DeleteFunc([]rune(line), wording.Hidden))
 }
 
-// voteOnRelease handles the form. It reads everything again, and votes only if the person has seen exactly that.
-func (v *visit) voteOnRelease(ctx context.Context) error {
-	form := v.r.PostFormValue
-	if form("do") == "review" { // the button on the page of a problem
+// submitForm handles each form of the page.
+func (v *visit) submitForm(ctx context.Context) error {
+	switch v.r.PostFormValue("do") {
+	case "review": // the button on the page of a problem
 		return v.readAndShowRelease(ctx, "", v.formComment())
+	case "confirm", "rollback", "undo", "retry":
+		return v.sendRequest(ctx)
+	case string(session.VerbBreakGlass):
+		ticket := strings.ReplaceAll(v.formLine("ticket"), ";", ",") // a semicolon would end the ticket
+		return v.voteOnRelease(ctx, &session.Batch{Verb: session.VerbBreakGlass, Comment: ticket + ";" + v.formComment()})
 	}
-	if form("do") == "confirm" { // admission accepts only the ID of a pending review
-		rel, err := v.session.Release(ctx, v.r.PathValue("name"))
-		if err != nil {
-			return err
-		}
-		return v.showWriteResult(ctx, rel, v.session.Review(ctx, rel, v.person.User, form("id")))
-	}
-
 	batch := v.batchFromForm()
 	if batch == nil {
 		return errForm
 	}
+	return v.voteOnRelease(ctx, batch)
+}
+
+// sendRequest sends a review, a rollback, an undo or a retry. The form names the revision or the use of break-glass that the
+// person has seen, and admission refuses the request if that is no longer the current one.
+func (v *visit) sendRequest(ctx context.Context) error {
+	rel, err := v.session.Release(ctx, v.r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	seen := v.r.PostFormValue("id")
+	switch v.r.PostFormValue("do") {
+	case "confirm":
+		err = v.session.Review(ctx, rel, v.person.User, seen)
+	case "rollback":
+		err = v.session.Request(ctx, rel, v1alpha1.RollbackAnnotation, session.WithReason(seen, v.formComment()))
+	case "retry":
+		err = v.session.Request(ctx, rel, v1alpha1.RetryAnnotation, seen)
+	case "undo":
+		if err := v.session.PrepareUndo(ctx, rel); err != nil {
+			return v.readAndShowRelease(ctx, capitalize(session.OneLine(err, "")), "")
+		}
+		err = v.session.Request(ctx, rel, v1alpha1.UndoAnnotation, seen)
+	}
+	return v.showWriteResult(ctx, rel, err)
+}
+
+func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+
+// voteOnRelease reads everything again, and votes or uses break-glass only if the person has seen exactly that.
+func (v *visit) voteOnRelease(ctx context.Context, batch *session.Batch) error {
+	form := v.r.PostFormValue
+	batch.Shorten = layOutDiff
 	item := batch.AddVote(ctx, v.session, "", v.r.PathValue("name"))
 	batch.Expect(item, view.Member{
 		Digest:   form("digest"),
@@ -171,8 +221,7 @@ func (v *visit) voteOnRelease(ctx context.Context) error {
 	if item.Err == nil && alreadyDone {
 		return v.readAndShowRelease(ctx, "", "")
 	}
-	refusal := strings.ToUpper(item.Says[:1]) + item.Says[1:]
-	return v.readAndShowRelease(ctx, refusal, v.formComment())
+	return v.readAndShowRelease(ctx, capitalize(item.Says), v.formComment())
 }
 
 // batchFromForm returns the decision in the form, or nil if the form has none.

@@ -26,11 +26,11 @@ func TestPageShowsHealthAndUndo(t *testing.T) {
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
 	st.History = []v1alpha1.HistoryEntry{{Reason: v1alpha1.SwitchUndo, AskedBy: "erin"}}
 	page := httptest.NewRecorder()
-	v := &visit{Site: &Site{}, w: page, person: w.Person}
+	v := &visit{Site: &Site{}, r: httptest.NewRequest(http.MethodGet, "/", nil), w: page, person: w.Person}
 	if err := v.showRelease(w, "", ""); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"observed 150 of 600 seconds, as of 40s ago", "3 minutes ago", "check smoke fails", "a person can undo the rollback", "rollback undone by erin"} {
+	for _, want := range []string{"observed it for 2 minutes 30 seconds of 10 minutes (updated just now)", "3 minutes ago", "check smoke fails", "a person can undo the rollback", "rollback undone by erin"} {
 		if !strings.Contains(page.Body.String(), want) {
 			t.Errorf("the page lacks %q:\n%s", want, page.Body)
 		}
@@ -41,11 +41,11 @@ func TestPageShowsStepsAndParts(t *testing.T) {
 	w := &view.World{Now: time.Now(), Person: &view.Person{User: "erin@example.com"}}
 	w.Release.Spec = v1alpha1.ReleaseSpec{Services: []v1alpha1.ServiceRef{{Name: "shop"}}, Steps: []v1alpha1.Step{{Name: "migrate"}}}
 	st := &w.Release.Status
-	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green, Digest: "sha256:2", Size: v1alpha1.NoSize, Sources: []v1alpha1.Source{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "mail"}}}}
+	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green, Digest: "sha256:2", Size: v1alpha1.NoSize}
 	st.Candidate.SpecHash, _ = digest.SpecHash(w.Release.Spec)
 	st.Parts = []v1alpha1.PartStatus{{Kind: v1alpha1.PartCronJob, Name: "invoices", UpToDate: true}}
 	release, inbox := httptest.NewRecorder(), httptest.NewRecorder()
-	v := &visit{Site: &Site{}, w: release, person: w.Person}
+	v := &visit{Site: &Site{}, r: httptest.NewRequest(http.MethodGet, "/", nil), w: release, person: w.Person}
 	if err := v.showRelease(w, "", ""); err != nil {
 		t.Fatal(err)
 	}
@@ -54,9 +54,9 @@ func TestPageShowsStepsAndParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	for page, texts := range map[*httptest.ResponseRecorder][]string{
-		inbox: {"runs step migrate", "It adds Deployment mail", "not started, not tested"},
+		inbox: {"runs step migrate", "not started, not tested"},
 		release: {
-			"runs step migrate", `"note warn">Step migrate will run`, "has no Pods and is not tested", `"note bad">The content of the digest is in ControllerRevision`,
+			"The candidate is not tested", `"note bad">The content of the digest is in ControllerRevision`,
 			`CronJob invoices</b> <span class="tag good">scheduled`, `"tag warn">NotStarted`,
 		},
 	} {
@@ -83,7 +83,7 @@ func TestPagesShowCommits(t *testing.T) {
 	c.SpecHash, _ = digest.SpecHash(w.Release.Spec)
 	w.Release.Status.Candidate = c
 	release, inbox := httptest.NewRecorder(), httptest.NewRecorder()
-	v := &visit{Site: &Site{}, w: release, person: w.Person}
+	v := &visit{Site: &Site{}, r: httptest.NewRequest(http.MethodGet, "/", nil), w: release, person: w.Person}
 	if err := v.showRelease(w, "", ""); err != nil {
 		t.Fatal(err)
 	}

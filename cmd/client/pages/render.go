@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // frame is the data of templates/frame.html, which surrounds each page.
@@ -38,7 +39,7 @@ var templateFuncs = template.FuncMap{
 	"unchanged": view.Unchanged,
 	"checked":   view.CheckLevel,
 	"verified":  func() string { return view.Verified },
-	"ago":       formatAge,
+	"ago":       func(t time.Time) string { return wording.Ago(t, time.Now()) },
 	"clock":     func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") },
 	"phase":     func(p v1alpha1.Phase) string { return cmp.Or(wordStart.ReplaceAllString(string(p), " $0"), "New") },
 }
@@ -70,7 +71,7 @@ func (v *visit) renderPage(status int, name string, f frame) error {
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	v.w.WriteHeader(status)
-	_, _ = io.WriteString(v.w, view.Reveal(html.String())) // the browser may have left
+	_, _ = io.WriteString(v.w, wording.Reveal(html.String())) // the browser may have left
 	return nil
 }
 
@@ -82,6 +83,12 @@ func (l *limitedBuffer) Write(p []byte) (int, error) {
 		return 0, errTooLarge
 	}
 	return l.Builder.Write(p)
+}
+
+// layOutDiff prepares the diff of one Release for its page.
+func layOutDiff(d *view.Diff) {
+	*d = d.Readable()
+	shortenDiff(d)
 }
 
 // shortenDiff cuts long texts down to their changed lines. It removes all changes if they still do not fit on a page.
@@ -112,17 +119,4 @@ func shortenChanges(parts []view.Part) (mayFit bool) {
 // releaseLink returns the path of a Release's page.
 func (v *visit) releaseLink(rel *v1alpha1.Release) string {
 	return v.Base + "/" + rel.Namespace + "/" + rel.Name
-}
-
-func formatAge(t time.Time) string {
-	switch d := time.Since(t); {
-	case d < 2*time.Minute:
-		return "just now"
-	case d < 2*time.Hour:
-		return fmt.Sprintf("%d minutes ago", d/time.Minute)
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%d hours ago", d/time.Hour)
-	default:
-		return fmt.Sprintf("%d days ago", d/(24*time.Hour))
-	}
 }

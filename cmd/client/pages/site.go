@@ -108,7 +108,7 @@ func (s *Site) Routes() *http.ServeMux {
 		"GET /several":             (*visit).serveSeveral,
 		"POST /several":            (*visit).voteOnSeveral,
 		"GET /{namespace}/{name}":  (*visit).serveRelease,
-		"POST /{namespace}/{name}": (*visit).voteOnRelease,
+		"POST /{namespace}/{name}": (*visit).submitForm,
 	}
 	for pattern, page := range routes {
 		mux.Handle(pattern, s.limitedHandler(func(v *visit, ctx context.Context) error { return v.serveSignedIn(ctx, page) }))

@@ -43,6 +43,8 @@ type Row struct {
 	Images    []string `json:"images,omitempty"`
 	Authors   []string `json:"authors,omitempty"`
 	Approvers []string `json:"approvers,omitempty"`
+	// Comments are those of the approvers, each as USER: TEXT.
+	Comments []string `json:"comments,omitempty"`
 	// Reviewers have reviewed the commits, if code reviews met a rule.
 	Reviewers []string `json:"codeReviewers,omitempty"`
 	// Standard is true if the promotion needed no vote, because code reviews met all rules.
@@ -109,6 +111,7 @@ func RowOf(r *record.Record) Row {
 		row.Time = r.Details.Time
 		row.To = r.Details.Digest
 		row.Object = r.Details.Name
+		row.Message = r.Details.Reason
 		if r.Details.Overflow {
 			row.Message = "Too many records were waiting to be stored, so further events of this type have no record of their own"
 		}
@@ -183,6 +186,9 @@ func (row *Row) describeApproval(e *record.Evidence) {
 	var lastVote time.Time
 	for _, seat := range e.Seats {
 		row.Approvers = append(row.Approvers, seat.User)
+		if seat.Comment != "" {
+			row.Comments = append(row.Comments, seat.User+": "+seat.Comment)
+		}
 		if seat.Time.After(lastVote) {
 			lastVote = seat.Time
 		}

@@ -10,12 +10,13 @@ import (
 	"regexp"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/summary"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -161,9 +162,9 @@ func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
 func (b *Batch) skipWithoutCandidate(it *Item, rel *v1alpha1.Release) error {
 	switch {
 	case b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation:
-		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s", view.CommandLine(rel, "status", "--watch"))
+		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s", wording.PluginCommand(rel, "status", "--watch"))
 	case b.Verb == VerbReject && rel.Status.RollbackTarget() != "":
-		it.markSkipped("Its newest revision is already promoted. To roll it back: " + view.CommandLine(rel, "rollback"))
+		it.markSkipped("Its newest revision is already promoted. To roll it back: " + wording.PluginCommand(rel, "rollback"))
 	default:
 		it.markSkipped("It has no candidate that waits for votes")
 	}
@@ -189,13 +190,13 @@ func checkOpenForVotes(rel *v1alpha1.Release, isRejection bool) error {
 	switch candidate := rel.Status.Candidate; {
 	case candidate.Halted != nil:
 		return fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\n"+
-			"See the next steps: %s", rel.Name, candidate.Halted.Reason, view.CommandLine(rel, "status"))
+			"See the next steps: %s", rel.Name, candidate.Halted.Reason, wording.PluginCommand(rel, "status"))
 	case !isRejection && digest.OfCandidate(rel) != candidate.Digest:
 		return fmt.Errorf("the spec of Release %s is newer than the digest of its candidate\n"+
-			"Wait for the new digest: %s", rel.Name, view.CommandLine(rel, "status", "--watch"))
+			"Wait for the new digest: %s", rel.Name, wording.PluginCommand(rel, "status", "--watch"))
 	case candidate.Digest == "":
 		return fmt.Errorf("the candidate of Release %s has no digest yet\n"+
-			"Wait for the digest: %s", rel.Name, view.CommandLine(rel, "status", "--watch"))
+			"Wait for the digest: %s", rel.Name, wording.PluginCommand(rel, "status", "--watch"))
 	}
 	return nil
 }
@@ -234,7 +235,7 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 		b.prepareBreakGlass(it, w, you.User)
 		return nil
 	case it.Rejected: // an old page, or one answer for many Releases, must not end a veto
-		return fmt.Errorf("you have rejected this candidate\nFirst withdraw your vote: %s", view.CommandLine(rel, "withdraw"))
+		return fmt.Errorf("you have rejected this candidate\nFirst withdraw your vote: %s", wording.PluginCommand(rel, "withdraw"))
 	}
 
 	// The Release can already have the same vote.
@@ -278,18 +279,18 @@ func (b *Batch) AddRollback(s *Session, kubeContext string, rel *v1alpha1.Releas
 	it := &Item{Member: view.Member{Context: kubeContext, Namespace: rel.Namespace, Name: rel.Name}}
 	b.Items = append(b.Items, it)
 
-	request, target, err := RollbackOf(rel, irreversible, s.Now())
+	request, err := RollbackOf(rel, irreversible, s.Now())
 	switch {
 	case errors.Is(err, ErrRolledBack):
 		it.markSkipped("It was already rolled back")
 	case err != nil:
 		it.Fail(err)
 	default:
-		active := rel.Status.Active
-		since := active.StartTime.UTC().Format(time.DateTime)
-		effect := fmt.Sprintf("From %s, active since %s UTC, to %s", view.Style{}.Digest(active.Digest), since, view.Style{}.Digest(target))
+		versions := summary.VersionsOf(&rel.Status)
+		since := wording.Clock(rel.Status.Active.StartTime.Time, s.Now())
+		effect := fmt.Sprintf("From %s, active since %s, to %s", versions.Active, since, versions.Previous)
 		it.markReady(effect, effect, func(ctx context.Context) error {
-			return s.Request(ctx, rel, v1alpha1.RollbackAnnotation, request)
+			return s.Request(ctx, rel, v1alpha1.RollbackAnnotation, WithReason(request, b.Comment))
 		})
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 )
@@ -101,5 +101,5 @@ func (s *Session) releaseNotFoundError(ctx context.Context, name string) error {
 		return fmt.Errorf("Release %s %w in namespace %s\nSearch all namespaces: kubectl get releases -A", name, ErrNotFound, s.Namespace)
 	}
 	return fmt.Errorf("Release %s %w in namespace %s\n"+
-		"Releases in this namespace: %s", name, ErrNotFound, s.Namespace, view.Few(names, shown))
+		"Releases in this namespace: %s", name, ErrNotFound, s.Namespace, wording.Few(names, shown))
 }

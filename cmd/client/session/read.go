@@ -177,12 +177,7 @@ func (s *Session) ReadChanges(ctx context.Context, w *view.World, from, to strin
 		}
 	}
 
-	before := w.Revision(from)
-	after := w.Revision(to)
-	if before != nil {
-		before = &revision.Revision{Config: before.Config} // without the revision that it adopted
-	}
-	for _, changed := range append(view.ChangedConfigMaps(before, after), view.ChangedConfigMaps(after, before)...) {
+	for _, changed := range revision.ConfigMapsToCompare(w.Revision(from), w.Revision(to)) {
 		if w.ConfigMaps[changed.Hash] != nil || w.TooLarge {
 			continue
 		}

@@ -15,12 +15,13 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // fieldManager owns the fields that the plugin writes. It begins with kubectl, so that
@@ -39,6 +40,12 @@ func (s *Session) writeVote(ctx context.Context, rel *v1alpha1.Release, slot, va
 	if needsNewReceipt(rel, slot, value) {
 		// The API server ignores a change to the same value, so nobody would sign the new vote.
 		if err := s.Withdraw(ctx, rel, slot); err != nil {
+			return err
+		}
+	}
+	if comment != "" && rel.Annotations[v1alpha1.CommentPrefix+slot] == comment {
+		// The webhook would take the unchanged comment for that of the earlier vote, and remove it.
+		if err := s.Annotate(ctx, rel, map[string]any{v1alpha1.CommentPrefix + slot: nil}); err != nil {
 			return err
 		}
 	}
@@ -66,25 +73,57 @@ func needsNewReceipt(rel *v1alpha1.Release, slot, value string) bool {
 // ErrRolledBack is the error for a second rollback.
 var ErrRolledBack = errors.New("already rolled back")
 
-// RollbackOf returns the request for the only rollback that needs no approval, and the digest of its target.
-func RollbackOf(rel *v1alpha1.Release, irreversible bool, now time.Time) (request, target string, err error) {
+// RollbackOf returns the request for the only rollback that needs no approval.
+func RollbackOf(rel *v1alpha1.Release, irreversible bool, now time.Time) (request string, err error) {
 	status := &rel.Status
-	if status.Active == nil {
-		return "", "", fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\n"+
-			"See its state: %s", rel.Name, view.CommandLine(rel, "status"))
+	switch {
+	case status.Active == nil:
+		return "", fmt.Errorf("Release %s has no active revision, so there is nothing to roll back\n"+
+			"See its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
+	case status.RollbackTarget() == "":
+		return "", noRollbackTargetError(rel, now)
+	case status.Active.Irreversible && !irreversible:
+		return "", fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\n"+
+			"Roll back anyway: %s", wording.PluginCommand(rel, "rollback", "--irreversible"))
+	}
+	return status.Active.RollbackRequest(), nil
+}
+
+// WithReason adds an optional reason to the request for a rollback. It shortens a long reason, because that must not stop a rollback.
+func WithReason(request, reason string) string {
+	if reason == "" {
+		return request
+	}
+	return request + ";" + strings.ToValidUTF8(reason[:min(len(reason), receipt.MaxComment)], "")
+}
+
+// PrepareUndo returns an error unless people can undo the last rollback now. If an earlier request for that has failed, it removes
+// that request. It then waits until the operator has seen the removal, because only then does a new request count.
+func (s *Session) PrepareUndo(ctx context.Context, rel *v1alpha1.Release) error {
+	if why := rel.Status.WhyNoUndo(s.Now()); why != "" {
+		return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", rel.Name, why, wording.PluginCommand(rel, "status"))
+	}
+	earlierUndoFailed := rel.Status.RolledBack.AskedBy != "" && rel.Status.Candidate.Halted != nil
+	if !earlierUndoFailed {
+		return nil
 	}
 
-	target = status.RollbackTarget()
-	if target == "" {
-		return "", "", noRollbackTargetError(rel, now)
+	removal := map[string]any{v1alpha1.UndoAnnotation: nil, v1alpha1.UndoAnnotation + v1alpha1.RequesterSuffix: nil}
+	if err := s.Annotate(ctx, rel, removal); err != nil {
+		return err
 	}
-
-	request = status.Active.RollbackRequest()
-	if strings.HasPrefix(request, v1alpha1.IrreversiblePrefix) && !irreversible {
-		return "", "", fmt.Errorf("the active revision is marked irreversible, so a rollback can cause damage\n"+
-			"Roll back anyway: %s", view.CommandLine(rel, "rollback", "--irreversible"))
+	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, 10*time.Second, true, func(ctx context.Context) (bool, error) {
+		current, err := s.Release(ctx, rel.Name)
+		if err != nil {
+			return false, err
+		}
+		return current.Status.RolledBack == nil || current.Status.RolledBack.AskedBy == "", nil
+	})
+	if wait.Interrupted(err) {
+		return fmt.Errorf("the operator has not finished with an earlier request to undo the rollback\n"+
+			"Check that it runs: %s", wording.PluginCommand(rel, "doctor"))
 	}
-	return request, target, nil
+	return err
 }
 
 // noRollbackTargetError says why a Release with an active revision has no revision to roll back to.
@@ -95,7 +134,7 @@ func noRollbackTargetError(rel *v1alpha1.Release, now time.Time) error {
 	switch {
 	case status.RolledBack.Undoable(now):
 		return fmt.Errorf("Release %s was %w\n%s\n"+
-			"If that rollback was a mistake, undo it: %s", rel.Name, ErrRolledBack, advice, view.CommandLine(rel, "undo"))
+			"If that rollback was a mistake, undo it: %s", rel.Name, ErrRolledBack, advice, wording.PluginCommand(rel, "undo"))
 	case status.RolledBack != nil || lastSwitchWasRollback:
 		return fmt.Errorf("Release %s was %w\n%s", rel.Name, ErrRolledBack, advice)
 	}
@@ -126,7 +165,7 @@ func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha1.Release, 
 	slot, owns := receipt.Vote.SlotOf(rel, person.User)
 	_, hasVote := rel.Annotations[v1alpha1.VotePrefix+slot]
 	if !owns || !hasVote {
-		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, view.CommandLine(rel, "explain"))
+		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, wording.PluginCommand(rel, "explain"))
 	}
 	return rel, slot, nil
 }
@@ -175,7 +214,7 @@ func (s *Session) RunOnce(ctx context.Context, rel *v1alpha1.Release, part strin
 	}
 	entry := cronJobs[i]
 	if !slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return p.Name == entry.Name && p.UpToDate }) {
-		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s", entry.Name, view.CommandLine(rel, "status"))
+		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s", entry.Name, wording.PluginCommand(rel, "status"))
 	}
 
 	now := s.Now().Unix()

@@ -9,18 +9,16 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/controllers/rules/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/summary"
 	"github.com/countersign/countersign/controllers/rules/textdiff"
 )
 
-const (
-	// contextLines is how many unchanged lines surround a changed line, as in git diff.
-	contextLines = 3
-	// maxComparedLines limits the lines of both versions of a text together. Each line costs about 100 bytes of memory.
-	maxComparedLines = 100_000
-)
+// contextLines is how many unchanged lines surround a changed line, as in git diff.
+const contextLines = 3
 
 // Change is a field that differs.
 type Change struct {
+	// Path is empty if the Change has the whole content of its Part.
 	Path   string         `json:"path"`
 	Before jsondiff.Value `json:"before,omitempty"`
 	After  jsondiff.Value `json:"after,omitempty"`
@@ -35,7 +33,7 @@ func changesOf(all []jsondiff.Change) (changes []Change) {
 	return changes
 }
 
-// Shorten reduces the change of a text with several lines to its changed lines. It returns any other change as it is.
+// Shorten reduces the change of a text with several lines to its changed lines, and marks the changed words of any text.
 //
 //guard:i1
 func (c Change) Shorten() Change {
@@ -45,21 +43,12 @@ func (c Change) Shorten() Change {
 	if hunks := c.compareLines(contextLines); hunks != nil {
 		return Change{Path: c.Path, Hunks: hunks}
 	}
-	return c
+	before, after := textdiff.MarkWords(c.Before.String(), c.After.String())
+	return Change{Path: c.Path, Hunks: []textdiff.Hunk{{{Kind: textdiff.Removed, Spans: before}, {Kind: textdiff.Added, Spans: after}}}}
 }
 
-// compareLines returns nil unless the field is a text with several lines, and not too many.
-//
-//guard:i1
 func (c Change) compareLines(context int) []textdiff.Hunk {
-	before, wasText := c.Before.Text()
-	after, isText := c.After.Text()
-	areTexts := (wasText || c.Before == "") && (isText || c.After == "")
-	lineBreaks := strings.Count(before, "\n") + strings.Count(after, "\n")
-	if !areTexts || lineBreaks == 0 || lineBreaks > maxComparedLines {
-		return nil
-	}
-	return textdiff.Compare(before, after, context)
+	return summary.CompareLines(jsondiff.Change{Before: c.Before, After: c.After}, context)
 }
 
 // printChange prints a change in one line, or a text with several lines as git diff does. The wide style has all lines of the text.
@@ -85,10 +74,12 @@ func (p *page) printChange(c Change) {
 		p.printMessage(jsondiff.Change{Path: c.Path, Before: c.Before, After: c.After}.String(), level)
 		return
 	}
-	p.printMessage(sign+" "+c.Path+":", level)
+	if c.Path != "" {
+		p.printMessage(sign+" "+c.Path+":", level)
+	}
 	for i, hunk := range hunks {
-		if i > 0 {
-			p.printMessage("     ...", plain)
+		if heading := hunk.Heading(); i > 0 || (heading != "" && hunk[0].Number > 1) {
+			p.printMessage(strings.TrimRight("   ...   "+heading, " "), plain)
 		}
 		for _, line := range hunk {
 			p.printDiffLine(line)

@@ -12,7 +12,9 @@ import (
 )
 
 func printedChange(style Style, before, after any) string {
-	return Parts{{Name: "ConfigMap", Changes: []Change{{Path: "file", Before: jsondiff.ValueOf(before), After: jsondiff.ValueOf(after)}}}}.Text(style)
+	p := &page{Style: style}
+	p.printParts([]Part{{Name: "ConfigMap", Changes: []Change{{Path: "file", Before: jsondiff.ValueOf(before), After: jsondiff.ValueOf(after)}}}})
+	return p.String()
 }
 
 func TestAFileShowsItsChangedLines(t *testing.T) {
@@ -31,7 +33,7 @@ func TestAFileShowsItsChangedLines(t *testing.T) {
        6   |limit6 = 10
        7   |limit7 = 10
        8   |limit8 = 10
-       ...
+     ...
       37   |limit37 = 10
       38   |limit38 = 10
       39   |limit39 = 10
@@ -49,7 +51,7 @@ func TestOtherChangesOfTexts(t *testing.T) {
 	contains(t, printedChange(Style{}, nil, "a\nb\n"), "+ file:\n       1 + |a\n       2 + |b\n")
 	contains(t, printedChange(Style{}, "a\nb\n", nil), "- file:\n       1 - |a\n")
 	contains(t, printedChange(Style{}, 7, "a\nb"), `~ file: 7 -> a\nb`)
-	contains(t, printedChange(Style{}, nil, strings.Repeat("\n", maxComparedLines+1)), `+ file: \n\n`)
+	contains(t, printedChange(Style{}, nil, strings.Repeat("\n", 100_001)), `+ file: \n\n`)
 	for _, style := range []Style{{}, {Color: true}} {
 		contains(t, printedChange(style, "a\nb c", "a\nb\x1b[2J c"), `\u001b`)
 		contains(t, printedChange(style, "a\nb"+strings.Repeat(" ", 10)+"c", "a\nb"+strings.Repeat(" ", 20)+"c"), "b(20 spaces)c")

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/summary"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -28,9 +29,13 @@ type Diff struct {
 	// Proposed is true if there is a candidate, even without a digest.
 	Proposed bool     `json:"proposed"`
 	Authors  []string `json:"authors,omitempty"`
-	Parts    []Part   `json:"parts,omitempty"`
+	// Summary is nil if the content of the candidate is missing.
+	Summary *summary.Summary `json:"summary,omitempty"`
+	Parts   []Part           `json:"parts,omitempty"`
 	// Unseen says which content of the candidate is missing. The plugin and the pages approve only if it is empty.
 	Unseen string `json:"unseen,omitempty"`
+	// content is the stored revision of the candidate, or nil.
+	content *revision.Revision
 }
 
 // Part is a section of the diff, for example the Pod template.
@@ -43,6 +48,8 @@ type Part struct {
 	Says []string `json:"says,omitempty"`
 	// Level is set if people must not overlook the notes.
 	Level Level `json:"level,omitempty"`
+	// section is where the changes come from, or nil.
+	section *revision.Section
 }
 
 func (p Part) isEmpty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) == 0 }
@@ -62,9 +69,14 @@ func DiffOf(w *World) Diff {
 
 	changes, unseen := w.Compare(diff.Active, candidate.Digest)
 	diff.Unseen = unseen
+	diff.content = w.Revision(candidate.Digest)
+	if diff.content != nil {
+		before := w.Revision(diff.Active)
+		diff.Summary = new(summary.Of(before, diff.content, summary.Compare(before, diff.content, w.ConfigMaps), summary.FactsOf(w.status())))
+	}
 
 	// An empty part among the changes stays, because it says that this part of the revision is unchanged.
-	warnings := withoutEmptyParts([]Part{w.candidateWarnings(), afterApprovalPart(w.Ahead())})
+	warnings := withoutEmptyParts([]Part{w.candidateWarnings()})
 	notes := withoutEmptyParts(w.candidateNotes())
 	diff.Parts = slices.Concat(warnings, w.candidateProvenance(), changes, notes)
 	return diff
@@ -88,9 +100,6 @@ func (w *World) candidateWarnings() Part {
 			"You see the candidate as it was before that change. "+
 			"If you rejected it, keep your rejection, because the author can undo the change")
 	}
-	if content := w.Revision(candidate.Digest); content != nil && content.Spec.Irreversible {
-		warnings = append(warnings, "The candidate is marked irreversible, so Countersign will not roll it back automatically")
-	}
 	return Part{Name: "Warnings", Level: bad, Says: warnings}
 }
 
@@ -105,10 +114,6 @@ func (w *World) candidateNotes() (parts []Part) {
 			Part{Name: "Not covered by an approval", Says: w.describeUncovered(content)},
 		)
 	}
-	if candidate.UnknownAuthor != nil {
-		note := "It is unknown who changed " + candidate.UnknownAuthor.String()
-		parts = append(parts, Part{Name: "Unknown author", Level: doubtful, Says: []string{note}})
-	}
 	return append(parts, Part{Name: "Notes", Says: append(unprocessedSpecNotes(&w.Release), w.Unread...)})
 }
 
@@ -118,7 +123,6 @@ func (w *World) candidateNotes() (parts []Part) {
 func (w *World) Compare(from, to string) (parts []Part, unseen string) {
 	before := w.Revision(from)
 	after := w.Revision(to)
-	configMaps := w.ConfigMaps
 
 	// Find the content that is missing.
 	switch {
@@ -128,9 +132,8 @@ func (w *World) Compare(from, to string) (parts []Part, unseen string) {
 		unseen = fmt.Sprintf("The content of the digest is in ControllerRevision %s, "+
 			"which is missing, has other content, or is not readable for you", revision.ObjectName(w.Release.Name, to))
 	}
-	for _, changed := range ChangedConfigMaps(before, after) {
+	for _, changed := range revision.ChangedConfigMaps(before, after) {
 		if w.ConfigMaps[changed.Hash] == nil {
-			configMaps = nil // with only the old data, all its values would look removed
 			unseen = fmt.Sprintf("The data of ConfigMap %s is in its copy %s, "+
 				"which is missing, has other data, or is not readable for you", changed.Name, changed.Copy)
 		}
@@ -155,31 +158,14 @@ func (w *World) Compare(from, to string) (parts []Part, unseen string) {
 		parts = append(parts, Part{Name: "Adoption", Level: doubtful, Says: []string{note}})
 	}
 
-	for _, section := range revision.Diff(before, after, configMaps) {
-		parts = append(parts, Part{Name: section.Name, Changes: changesOf(section.Changes)})
+	for _, section := range revision.Diff(before, after, w.ConfigMaps) {
+		parts = append(parts, Part{Name: section.Name, Changes: changesOf(section.Changes), section: &section})
 	}
 	return parts, unseen
 }
 
 // TooLarge says why a web page does not show the changes.
 const TooLarge = "The changes are too large for this page. Review and approve them with kubectl countersign"
-
-// ChangedConfigMaps returns the ConfigMaps of rev, and of the revision that it adopted, whose data base does not have under
-// the same name. Both revisions can be nil.
-func ChangedConfigMaps(base, rev *revision.Revision) (changed []v1alpha1.ConfigCopy) {
-	if rev == nil {
-		return nil
-	}
-	for _, config := range rev.Config {
-		if config.Kind != v1alpha1.ConfigMap || config.Absent {
-			continue
-		}
-		if base == nil || !slices.Contains(base.Config, config) {
-			changed = append(changed, config)
-		}
-	}
-	return append(changed, ChangedConfigMaps(base, rev.Adopted)...)
-}
 
 // describeUncovered names the things that a revision uses, and that can change without a new digest.
 func (w *World) describeUncovered(r *revision.Revision) (says []string) {
@@ -239,32 +225,66 @@ func rotationNotes(config []v1alpha1.ConfigCopy) (notes []string) {
 // Verified says that a diff is complete.
 const Verified = "Digest verified: the changes come from the stored revision, whose hash is this digest"
 
-// Text prints the diff.
+// Text prints the summary, and then the diff. The wide style has each field, and the whole revision.
 func (d Diff) Text(style Style) string {
 	p := &page{Style: style}
 	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s", d.Name, d.Namespace), strong})
-	rows := [][]cell{
-		newRow("active", cmp.Or(d.Active, "none")),
-		newRow("candidate", cmp.Or(d.Candidate, "none")),
-		newRow("authors", strings.Join(d.Authors, ", ")),
-	}
 	if !d.Proposed {
-		p.printTable(rows[:1])
+		p.printTable([][]cell{newRow("active", cmp.Or(d.Active, "none"))})
 		p.printLine(plainCell("There is no candidate to compare with the active revision."))
 		return p.String()
 	}
-	p.printTable(rows)
-
-	unchanged := Part{Name: "Unchanged", Says: nonEmpty(strings.Join(Unchanged(d.Parts), ", "))}
-	p.printParts(append(slices.Clip(d.Parts), unchanged))
+	p.printSummary(d.Summary)
+	p.printRows(d.Summary)
+	p.printChanges(d)
 
 	p.printLine()
+	p.printTable([][]cell{newRow("active", cmp.Or(d.Active, "none")), newRow("candidate", cmp.Or(d.Candidate, "none"))})
 	if d.Unseen == "" {
 		p.printLine(cell{Verified + ".", good})
 	} else {
 		p.printLine(cell{"The plugin cannot show all the content of this candidate, so it does not approve it.", bad})
 	}
 	return p.String()
+}
+
+func (p *page) printChanges(d Diff) {
+	if p.Wide {
+		d = d.Complete()
+	} else {
+		d = d.Readable()
+	}
+	p.printParts(d.Parts)
+	p.printParts([]Part{{Name: "Unchanged", Says: nonEmpty(strings.Join(Unchanged(d.Parts), ", "))}})
+}
+
+// SummaryText prints only the summary.
+func (d Diff) SummaryText(style Style) string {
+	p := &page{Style: style}
+	p.printSummary(d.Summary)
+	return p.String()
+}
+
+// printSummary prints the title, the warnings and the answers. s can be nil.
+func (p *page) printSummary(s *summary.Summary) {
+	if s == nil {
+		return
+	}
+	p.printHeading(s.Title)
+	for _, warning := range s.Warnings {
+		p.printMessage("! "+warning, bad)
+	}
+	printList(p, "", s.Answers, func(a summary.Answer) []cell { return newRow(a.Question, a.Text) })
+}
+
+func (p *page) printRows(s *summary.Summary) {
+	if s == nil {
+		return
+	}
+	p.printHeading("In short")
+	for _, row := range s.Rows() {
+		p.printLine(cell{"  " + row.Label() + ":", strong}, cell{text: row.Values()})
+	}
 }
 
 // Unchanged returns the names of the parts without changes and notes.
@@ -278,17 +298,21 @@ func Unchanged(parts []Part) (names []string) {
 }
 
 // ReviewOf returns the changes that a use of break-glass promoted or started.
-func ReviewOf(w *World, r v1alpha1.PendingReview) Parts {
-	parts, _ := w.Compare(w.Before(r), r.Digest)
-	return parts
+func ReviewOf(w *World, r v1alpha1.PendingReview) Diff {
+	diff := Diff{content: w.Revision(r.Digest)}
+	diff.Parts, diff.Unseen = w.Compare(w.Before(r), r.Digest)
+	if diff.content != nil {
+		before := w.Revision(w.Before(r))
+		diff.Summary = new(summary.OfContent(before, diff.content, summary.Compare(before, diff.content, w.ConfigMaps)))
+	}
+	return diff
 }
 
-// Parts are changes without a heading.
-type Parts []Part
-
-// Text prints the changes.
-func (all Parts) Text(style Style) string {
+// ChangesText prints the summary and the changes, without the digests of a candidate.
+func (d Diff) ChangesText(style Style) string {
 	p := &page{Style: style}
-	p.printParts(all)
+	p.printSummary(d.Summary)
+	p.printRows(d.Summary)
+	p.printChanges(d)
 	return p.String()
 }

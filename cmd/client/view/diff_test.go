@@ -108,11 +108,12 @@ func TestDiffShowsEachPartAndStep(t *testing.T) {
 	diff := DiffOf(application(nil))
 	text := diff.Text(Style{})
 	contains(t, text,
-		"Worker mail\n  ~ template.spec.containers[app].image: app@"+one+" -> app@"+two, "Worker fresh (added)\n  + ", "Worker old (removed)",
-		"Unchanged\n  Worker steady, Step migrate", "The content of image tool:latest, because its tag can move", "Step seed\n  ~ ", "Step gone (removed)",
-		"ConfigMap log\n  ~ data.level: info -> debug", "Secret key\n  ~ hash: hmac-info -> hmac-debug", Verified)
+		"Worker mail\n", "- |      image: app@"+one, "+ |      image: app@"+two, "Worker fresh (added)\n       1 + |", "Worker old (removed)",
+		"Unchanged\n  Worker steady, Step migrate", "The content of image tool:latest, because its tag can move", "Step seed\n", "Step gone (removed)",
+		"ConfigMap log\n  ~ level: info -> debug", "Secret key\n  ~ hash: hmac-info -> hmac-debug", Verified)
 	lacks(t, text, "Pod template", "green", "Service", "NOT SHOWN", "Warnings")
-	contains(t, strings.Join(diff.Parts[0].Says, "\n"), "Steps migrate, seed will run in this order", "has no Pods and is not tested")
+	contains(t, diff.SummaryText(Style{}), "does not undo the steps migrate, seed", "Nothing yet. It starts only after the approval")
+	contains(t, diff.Text(Style{Wide: true}), "~ template.spec.containers[app].image: app@"+one+" -> app@"+two, "Everything that the digest covers")
 }
 
 // The operator keeps the digest while a newer spec has a problem. Its author can then restore the earlier spec.
@@ -122,7 +123,7 @@ func TestNothingShowsTheStepsOfANewerSpec(t *testing.T) {
 		w.Release.Spec.Steps, w.Release.Spec.Irreversible = []v1alpha1.Step{stepOf("harmless", "harmless")}, true
 		w.Release.Spec.Services, w.Release.Spec.Template = []v1alpha1.ServiceRef{{Name: "metrics"}}, podOf("harmless")
 		text := DiffOf(w).Text(Style{})
-		contains(t, text, "Somebody has changed the spec, so nobody can approve", "Steps migrate, seed will run", "Step seed\n  ~ template.spec.containers[app].image: app@"+one+" -> app@"+two)
+		contains(t, text, "Somebody has changed the spec, so nobody can approve", "the steps migrate, seed", "Step seed\n", "image: app@"+two)
 		lacks(t, text, "harmless", "metrics", "irreversible")
 		w.Revisions = nil // as in a list
 		lacks(t, ReportOf(w).Text(Style{})+fmt.Sprint(SummaryOf(w)), "harmless")
@@ -139,7 +140,7 @@ func TestDiffSaysWhatItCannotShow(t *testing.T) {
 		"a copy has other data":           {func(w *World) { delete(w.ConfigMaps, w.status().Candidate.Config[0].Hash) }, "ConfigMap log is in its copy log-debug", []string{"Worker mail"}, []string{"level"}},
 		"there is no digest yet":          {func(w *World) { w.status().Candidate.Digest = "" }, "no digest yet", nil, []string{"Worker", "level"}},
 		"the stored active revision is missing": {func(w *World) { delete(w.Revisions, w.activeDigest()) }, "",
-			[]string{"you see all fields", "Worker steady\n  + ", "+ data.level: debug"}, nil},
+			[]string{"you see all fields", "Worker steady\n       1 + |", "+ level: debug", "The earlier revision is not available"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := application(nil)
@@ -182,8 +183,8 @@ func TestDiffWarns(t *testing.T) {
 		c := w.status().Candidate
 		c.Halted = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}
 		c.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: v1alpha1.Secret, Name: "live"}
-		contains(t, DiffOf(w).Text(Style{}), "It is unknown who changed Secret live, which is not copied", "NodePort", "192.0.2.1", "real:\n       1 + |a\n       2 + |b", `false: a\\nb`, "marked irreversible", "halted (Aborted), so nobody can approve it",
-			"The data of Secret live, which can change", "keys.url: hash 01")
+		contains(t, DiffOf(w).Text(Style{}), "It is unknown who changed Secret live, which is not copied", "NodePort", "192.0.2.1", "real: |-\n", `"false": a\nb`, "marked as irreversible", "halted (Aborted), so nobody can approve it",
+			"The data of Secret live, which can change", "+ url: (a new value)")
 	})
 }
 
@@ -191,9 +192,9 @@ func TestAReviewShowsWhatTheBreakGlassChanged(t *testing.T) {
 	w := application(nil)
 	st := w.status()
 	before, use := st.Active.Digest, v1alpha1.PendingReview{Digest: st.Candidate.Digest}
-	contains(t, ReviewOf(w, use).Text(Style{}), "data.level: info -> debug") // it has only started steps
+	contains(t, ReviewOf(w, use).ChangesText(Style{}), "~ level: info -> debug") // it has only started steps
 	st.Active.Digest, st.History = "later", []v1alpha1.HistoryEntry{{Digest: "later"}, {Digest: use.Digest, BreakGlass: &v1alpha1.BreakGlassUse{}}, {Digest: before}}
-	contains(t, ReviewOf(w, use).Text(Style{}), "data.level: info -> debug")
+	contains(t, ReviewOf(w, use).ChangesText(Style{}), "~ level: info -> debug")
 }
 
 func TestStatusShowsPartsAndSteps(t *testing.T) {
@@ -205,7 +206,7 @@ func TestStatusShowsPartsAndSteps(t *testing.T) {
 		{Kind: v1alpha1.PartCronJob, Name: "invoices", UpToDate: true, Suspended: true},
 	}
 	text := ReportOf(w).Text(Style{})
-	contains(t, text, "Steps migrate, seed will run", "changes Deployment mail, adds Deployment fresh, removes Deployment old",
+	contains(t, text, "Steps migrate, seed will run",
 		"NotStarted  migrate", "shop-mail-active", "1/2 Pods available, not updated yet  a Pod crashes", "suspended")
 	lacks(t, text, "blue", "green", "[]")
 	contains(t, ReportOf(w).Text(Style{}), "Steps migrate, seed will run")

@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Gate holds what the user can read about the approval gate.
@@ -143,7 +144,7 @@ func (c *Checkup) checkProcesses(g *Gate) {
 			"Find the cause: kubectl describe deployment %s -n %s", deployment.Name, deployment.Name, deployment.Namespace)
 	}
 	if broken == 0 {
-		c.addFinding(GuardProcesses, StateIntact, "%s available", Plural(len(g.Processes), "Deployment"))
+		c.addFinding(GuardProcesses, StateIntact, "%s available", wording.Plural(len(g.Processes), "Deployment"))
 	}
 }
 

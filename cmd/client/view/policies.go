@@ -6,12 +6,14 @@ package view
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // PolicySummary has a line for each rule and each other field of a policy.
@@ -90,12 +92,17 @@ func summarizePolicies(policies []v1alpha1.ApprovalPolicy, namespace string, now
 	return all
 }
 
+var isDuration = regexp.MustCompile(`(validFor|reviewWithin|duration)$`)
+
 // describeFields returns a line with the path and the value of each field that is set.
 func describeFields(spec v1alpha1.ApprovalPolicySpec) (lines []string) {
 	for _, field := range jsondiff.Compare("", nil, spec) {
 		values := []string{field.After.String()}
 		if field.After[0] == '[' {
 			_ = json.Unmarshal([]byte(field.After), &values) // it is a list of texts
+		}
+		if duration, err := time.ParseDuration(values[0]); err == nil && isDuration.MatchString(field.Path) {
+			values[0] = wording.Duration(duration)
 		}
 		// The name of a list entry needs no line, because the paths of the other fields of that entry contain it.
 		isNameOfEntry := strings.HasSuffix(field.Path, "["+values[0]+"].name")
@@ -111,7 +118,7 @@ func describeRule(policy string, r approval.Rule) string {
 	if r.RBAC {
 		byRBAC = []string{approval.RuleID(policy, r.Name)}
 	}
-	says := fmt.Sprintf("%s: %s from %s", r.Name, Plural(r.RequiredApprovals, "approval"), describePeople(r.Users, r.Groups, byRBAC))
+	says := fmt.Sprintf("%s: %s from %s", r.Name, wording.Plural(r.RequiredApprovals, "approval"), describePeople(r.Users, r.Groups, byRBAC))
 	if r.CanVeto {
 		says += " (each can veto)"
 	}
@@ -122,9 +129,4 @@ func describeRule(policy string, r approval.Rule) string {
 		}
 	}
 	return says
-}
-
-// formatDuration omits zero minutes and seconds: 24h instead of 24h0m0s.
-func formatDuration(d time.Duration) string {
-	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
 }

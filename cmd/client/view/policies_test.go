@@ -19,6 +19,8 @@ func eachField(path string, v reflect.Value, visit func(path string, set func())
 	switch kind := v.Kind(); {
 	case v.Type() == reflect.TypeFor[metav1.Time]():
 		visit(path, func() { v.Set(reflect.ValueOf(metav1.Unix(1, 0))) })
+	case v.Type() == reflect.TypeFor[time.Duration]():
+		visit(path, func() { v.SetInt(int64(7 * time.Minute)) })
 	case kind == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		eachField(path, v.Elem(), visit)

@@ -11,19 +11,20 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Text prints the report.
 func (r Report) Text(style Style) string {
 	p := &page{Style: style}
 	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s:", r.Name, r.Namespace), strong}, cell{string(r.Phase), r.Level()})
-	p.printUnlessEmpty(r.WaitingFor, "Waiting for %s.")
+	p.printOutcome(r.Outcome)
 	p.printUnlessEmpty(r.URL, "In the browser: %s")
 	p.printLine()
 
 	p.printColors(r.Colors)
 	p.printUnlessEmpty(r.Observation, "  %s.")
-	p.printParts(append([]Part{afterApprovalPart(r.Ahead)}, r.Provenance...))
+	p.printParts(append([]Part{{Name: "After the approval", Level: doubtful, Says: r.Ahead}}, r.Provenance...))
 	printList(p, "Steps", r.Steps, func(s StepState) []cell {
 		return newRow(cell{string(s.State), s.Level()}, s.Name, p.Digest(s.Digest), formatUnlessEmpty(s.JobName, "Job %s"), s.Message)
 	})
@@ -33,7 +34,9 @@ func (r Report) Text(style Style) string {
 	p.printChecks(r.Checks, r.now)
 	p.printUnlessEmpty(r.Observed, "  The checks after the switch ended at %s, with the observation. They do not run any more.")
 
-	p.printVotes(r.Votes, r.Approvals)
+	if r.Candidate.Halted == "" || len(r.Votes) > 0 {
+		p.printVotes(r.Votes, r.Approvals)
+	}
 	printList(p, "Missing approvals", r.Missing, func(m Missing) []cell {
 		return newRow(m.Rule, cell{fmt.Sprintf("%d more", m.Count), doubtful}, m.People())
 	})
@@ -47,8 +50,10 @@ func (r Report) Text(style Style) string {
 	if r.Wrong {
 		reason.Level = bad
 	}
-	p.printParts([]Part{reason})
-	printList(p, "Next steps", r.Next, func(c Command) []cell { return newRow(c.Line, c.For) })
+	if r.Because != r.Outcome.Detail {
+		p.printParts([]Part{reason})
+	}
+	printList(p, "Next steps", r.Next, func(c Command) []cell { return newRow("To "+c.For+":", c.Line) })
 	p.printNotes(r.Notes)
 	return p.String()
 }
@@ -62,6 +67,11 @@ func (s Summary) Level() Level {
 		return doubtful
 	}
 	return good
+}
+
+// Versions names the active version and that of the candidate, such as "1.4 → 1.5".
+func (s Summary) Versions() string {
+	return strings.Join(nonEmpty(s.Version, s.Candidate.Version), " → ")
 }
 
 // CheckLevel is the weight of the result of a check.
@@ -79,7 +89,7 @@ func (p *page) printChecks(checks []v1alpha1.CheckStatus, now time.Time) {
 	stages := map[v1alpha1.CheckStage]string{v1alpha1.StageBeforeSwitch: "before the switch", v1alpha1.StageAfterSwitch: "after the switch"}
 	printList(p, "Checks", checks, func(c v1alpha1.CheckStatus) []cell {
 		state := cell{string(c.State), CheckLevel(c)}
-		return newRow(state, formatAge(c.Time.Time, now)+" ago", c.Name, stages[c.Stage], p.Digest(c.Digest), c.Message)
+		return newRow(state, wording.Ago(c.Time.Time, now), c.Name, stages[c.Stage], p.Digest(c.Digest), c.Message)
 	})
 }
 
@@ -87,32 +97,39 @@ func (p *page) printColors(colors []Color) {
 	if len(colors) == 0 {
 		p.printLine(plainCell("  No revision is active, and there is no candidate yet."))
 	}
-	printList(p, "", colors, p.colorRow)
+	var rows [][]cell
 	for _, c := range colors {
+		version := formatUnlessEmpty(c.Version, "version %s")
 		number := formatUnlessEmpty(c.RevisionNumber, "revision %d")
 		authors := formatUnlessEmpty(strings.Join(c.Authors, ", "), "by %s")
-		about := strings.Join(nonEmpty(number, authors, c.About), ", ")
-		p.printUnlessEmpty(about, "  "+cmp.Or(string(c.Color), c.Role)+": %s")
+		color := cell{formatUnlessEmpty(c.Color, "[%s]"), strong}
+		role := cell{c.Role, levelOfRole[c.Role]}
+		rows = append(rows, newRow(color, role, p.digestOf(c)))
+		for _, line := range nonEmpty(strings.Join(nonEmpty(version, number, authors, c.About), ", "), describePods(c)) {
+			rows = append(rows, newRow("", "", line))
+		}
 	}
+	p.printTable(rows)
 }
 
-func (p *page) colorRow(c Color) []cell {
-	levels := map[string]Level{RoleActive: good, RoleCandidate: doubtful}
-	role := cell{c.Role, levels[c.Role]}
-	digest := "-"
-	if c.Role != RoleIdle && c.Color != v1alpha1.Adopted {
-		digest = p.Digest(c.Digest)
-	}
-	if c.Color == "" {
-		return newRow(role, digest)
-	}
+var levelOfRole = map[string]Level{RoleActive: good, RoleCandidate: doubtful}
 
-	pods := "-"
+func (p *page) digestOf(c Color) string {
+	switch {
+	case c.Role == RoleIdle || c.Color == v1alpha1.Adopted:
+		return "-"
+	case c.Role == RoleCandidate && c.Digest != "":
+		return c.Digest // approve --digest takes only the whole digest
+	}
+	return p.Digest(c.Digest)
+}
+
+func describePods(c Color) string {
+	pods := ""
 	if c.Replicas != nil {
 		pods = fmt.Sprintf("%d/%d Pods ready", *c.Ready, *c.Replicas)
 	}
-	services := formatUnlessEmpty(strings.Join(c.Services, ", "), "<-- Service %s")
-	return newRow(cell{"[" + string(c.Color) + "]", strong}, role, digest, pods, services)
+	return strings.Join(nonEmpty(pods, formatUnlessEmpty(strings.Join(c.Services, ", "), "behind Service %s")), ", ")
 }
 
 func (p *page) printVotes(votes []Vote, approvals string) {
@@ -207,7 +224,7 @@ func (o Overview) Text(style Style) string {
 		}
 		return p.String()
 	}
-	rows := [][]cell{newRow("NAME", "PHASE", "APPROVALS", "WAITING FOR")}
+	rows := [][]cell{newRow("NAME", "VERSION", "PHASE", "APPROVALS", "WAITING FOR")}
 	for _, r := range o.Releases {
 		if o.Namespace == "" {
 			r.Name = r.Namespace + "/" + r.Name
@@ -215,7 +232,7 @@ func (o Overview) Text(style Style) string {
 		if r.Phase == v1alpha1.PhaseAwaitingApproval {
 			r.WaitingFor += formatUnlessEmpty(strings.Join(r.Candidate.Steps, ", "), ", then step %s")
 		}
-		rows = append(rows, newRow(cell{r.Name, strong}, cell{string(r.Phase), r.Level()}, r.Approvals, r.WaitingFor))
+		rows = append(rows, newRow(cell{r.Name, strong}, r.Versions(), cell{string(r.Phase), r.Level()}, r.Approvals, r.WaitingFor))
 	}
 	p.printTable(rows)
 	return p.String()

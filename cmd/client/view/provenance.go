@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/attestation"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Commit is a change in a Git repository. Developers write its texts, so each URL is an https address, or empty.
@@ -88,7 +89,7 @@ func commitsOf(p v1alpha1.Provenance) Part {
 	}
 	switch {
 	case p.Omitted > 0:
-		part.Says = []string{"The list omits " + Plural(int(p.Omitted), "earlier commit") + ", which an approval also covers. " +
+		part.Says = []string{"The list omits " + wording.Plural(int(p.Omitted), "earlier commit") + ", which an approval also covers. " +
 			"To see them, run in that repository: git log " + p.Commit}
 	case len(p.Changes) == 0:
 		part.Says = []string{"There are no new commits"}
@@ -178,7 +179,7 @@ func keepLatestCommits(rel *v1alpha1.Release, parts []Part) []Part {
 	for i, part := range parts {
 		if more := len(part.Commits) - commitsInStatus; more > 0 {
 			parts[i].Commits = part.Commits[:commitsInStatus]
-			parts[i].Says = slices.Insert(part.Says, 0, "To see "+Plural(more, "more commit")+": "+CommandLine(rel, "diff"))
+			parts[i].Says = slices.Insert(part.Says, 0, "To see "+wording.Plural(more, "more commit")+": "+wording.PluginCommand(rel, "diff"))
 		}
 	}
 	return parts

@@ -6,17 +6,16 @@ package view
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/summary"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/utils/ptr"
 )
 
@@ -32,6 +31,7 @@ const (
 // web page of a Release renders it. They differ only in how much of the World they read.
 type Report struct {
 	Summary
+	Outcome Outcome `json:"outcome"`
 	// URL is the web page of the Release, or empty.
 	URL string `json:"url,omitempty"`
 	// Colors begins with the active revision.
@@ -68,6 +68,8 @@ type Summary struct {
 	Phase      v1alpha1.Phase `json:"phase,omitempty"`
 	WaitingFor string         `json:"waitingFor,omitempty"`
 	Approvals  string         `json:"approvals,omitempty"`
+	// Version is what people call the active revision, such as 1.4. It is empty if there is none.
+	Version string `json:"version,omitempty"`
 	// Wrong is true if people have to fix a problem.
 	Wrong     bool      `json:"wrong,omitempty"`
 	Candidate Candidate `json:"candidate,omitzero"`
@@ -78,19 +80,17 @@ type Candidate struct {
 	Digest string `json:"digest,omitempty"`
 	// Halted is the reason if the candidate is halted.
 	Halted string `json:"halted,omitempty"`
-	// From is the image of the first container in the active revision.
-	From string `json:"-"`
-	// To is the image of the first container in the candidate. If that image is unknown, To has the revision number.
-	To      string    `json:"-"`
+	// Version is what people call the candidate, such as 1.5.
+	Version string `json:"version,omitempty"`
+	// Cause is the reason for the candidate in the words of its author, or empty.
+	Cause   string    `json:"cause,omitempty"`
 	Authors []string  `json:"authors,omitempty"`
 	Since   time.Time `json:"-"`
 	Tested  bool      `json:"tested"`
 	// Unstarted is true if its Pods start only after the approval.
 	Unstarted bool `json:"unstarted,omitempty"`
 	// Steps have yet to run.
-	Steps []string `json:"steps,omitempty"`
-	// Parts says which Deployments and CronJobs the candidate adds, changes or removes.
-	Parts   string            `json:"-"`
+	Steps   []string          `json:"steps,omitempty"`
 	Commits ProvenanceSummary `json:"-"`
 }
 
@@ -101,6 +101,7 @@ type Color struct {
 	Role           string         `json:"role"`
 	Digest         string         `json:"digest,omitempty"`
 	RevisionNumber int64          `json:"revisionNumber,omitempty"`
+	Version        string         `json:"version,omitempty"`
 	Authors        []string       `json:"authors,omitempty"`
 	// Ready and Replicas count Pods. They are nil if the plugin cannot read the Deployment.
 	Ready    *int32 `json:"ready,omitempty"`
@@ -143,6 +144,7 @@ func ReportOf(w *World) Report {
 	status := w.status()
 	r := Report{
 		Summary:     SummaryOf(w),
+		Outcome:     OutcomeOf(w),
 		URL:         status.URL,
 		Colors:      w.describeColors(),
 		Checks:      status.Checks,
@@ -162,7 +164,9 @@ func ReportOf(w *World) Report {
 		r.Notes = append(r.Notes, Review(review))
 	}
 	for _, vote := range status.Votes {
-		r.Votes = append(r.Votes, Vote{vote, rel.Annotations[v1alpha1.CommentPrefix+vote.Slot]})
+		if w.Person != nil || !isSpent(rel, vote) { // only explain has all votes
+			r.Votes = append(r.Votes, Vote{vote, rel.Annotations[v1alpha1.CommentPrefix+vote.Slot]})
+		}
 	}
 	if candidate := status.Candidate; candidate != nil && candidate.Halted == nil {
 		r.Excluded = approval.Exclusions(w.People, candidate)
@@ -175,6 +179,18 @@ func ReportOf(w *World) Report {
 	}
 	r.Next = w.suggestCommands(&r)
 	return r
+}
+
+// isSpent reports whether a vote is for an earlier revision, or was withdrawn.
+func isSpent(rel *v1alpha1.Release, vote v1alpha1.VoteStatus) bool {
+	candidate := rel.Status.Candidate
+	if candidate == nil || candidate.Halted != nil {
+		return true
+	}
+	annotation, exists := rel.Annotations[v1alpha1.VotePrefix+vote.Slot]
+	_, votedDigest, err := approval.ParseVote(annotation)
+	isMalformed := exists && err != nil
+	return !vote.Counted && !isMalformed && votedDigest != candidate.Digest
 }
 
 // explainVotes adds whose votes count. It uses only votes that the operator verified.
@@ -234,116 +250,49 @@ func describePeople(users, groups, byRBAC []string) string {
 // SummaryOf describes a Release for a list.
 func SummaryOf(w *World) Summary {
 	status := w.status()
-	summary := Summary{
+	versions := summary.VersionsOf(status)
+	listed := Summary{
+		Version:    versions.Active,
 		Name:       w.Release.Name,
 		Namespace:  w.Release.Namespace,
 		Phase:      status.Phase,
 		WaitingFor: status.WaitingFor,
 		Approvals:  status.Approvals,
 	}
-	_, summary.Wrong = mainReason(&w.Release)
+	_, listed.Wrong = mainReason(&w.Release)
 	candidate := status.Candidate
 	if candidate == nil {
-		return summary
+		return listed
 	}
 
-	summary.Candidate = Candidate{
+	listed.Candidate = Candidate{
 		Digest:    candidate.Digest,
 		Halted:    ptr.Deref(candidate.Halted, v1alpha1.HaltedStatus{}).Reason,
 		Authors:   candidate.Authors,
 		Since:     candidate.StartTime.Time,
 		Tested:    candidate.TestTime != nil && !w.Unstarted(),
 		Unstarted: w.Unstarted(),
-		Parts:     describeSourceChanges(status),
+		Version:   versions.Candidate,
+		Cause:     candidate.Cause,
 		Commits:   summarizeProvenance(candidate.Provenance),
 	}
 	if candidate.Halted == nil {
-		summary.Candidate.Steps = w.stepsAhead()
+		listed.Candidate.Steps = w.stepsAhead()
 	}
-	summary.Candidate.From, summary.Candidate.To = w.imageChange()
-	return summary
+	return listed
 }
-
-// imageChange returns the images of the active revision and of the candidate. It shortens them unless that would hide the change.
-func (w *World) imageChange() (from, to string) {
-	status := w.status()
-	if len(status.History) > 0 {
-		from = status.History[0].Image
-	}
-	to = w.candidateImage(from)
-	if to == "" {
-		return "", fmt.Sprintf("Revision %d", status.Candidate.RevisionNumber)
-	}
-	if mayShortenImages(from, to) {
-		from = Style{}.Image(from)
-		to = Style{}.Image(to)
-	}
-	return fmt.Sprintf("%.160s", from), fmt.Sprintf("%.160s", to)
-}
-
-// mayShortenImages reports whether a reader misses no change if two images lose their registries and image digests.
-//
-//	from                    to                      result
-//	a.io/shop:v1            a.io/shop:v2            true: the tags show the change
-//	a.io/shop:v1            b.io/shop:v2            false: the registry changes
-//	a.io/shop:v1@sha256:11  a.io/shop:v1@sha256:22  false: only the image digests show the change
-//	a.io/shop:v1@sha256:11  a.io/shop:v1            true: there is no second image digest to compare
-func mayShortenImages(from, to string) bool {
-	if from == "" {
-		return true
-	}
-	if path.Dir(from) != path.Dir(to) {
-		return false
-	}
-	shortNamesDiffer := Style{}.Image(from) != Style{}.Image(to)
-	return shortNamesDiffer || strings.HasPrefix(from, to)
-}
-
-// candidateImage returns the image of the first container in the colors of the candidate. It is empty if that is unknown.
-//
-// A list reads neither the stored revision nor the Deployment in spec.workloadRef. It has only the tags in the status, which
-// include those of sidecars and init containers. So it takes the one tag from the repository of the active image. If there
-// is no active image, the candidate must have only one tag.
-func (w *World) candidateImage(activeImage string) string {
-	spec := w.candidateSpec()
-	if spec.BlueGreen() == nil {
-		return ""
-	}
-	pinned := w.status().Candidate.Images
-	if containers := spec.BlueGreenTemplate().Spec.Containers; len(containers) > 0 {
-		if image := containers[0].Image; !slices.Contains(pinned, image) {
-			return image
-		}
-		tag, _, _ := strings.Cut(containers[0].Image, "@") // the operator has added the digest
-		return tag
-	}
-
-	var tags []string
-	for _, image := range pinned {
-		if activeImage == "" || speccheck.ParseImage(image).Name == speccheck.ParseImage(activeImage).Name {
-			tag, _, _ := strings.Cut(image, "@")
-			tags = append(tags, tag)
-		}
-	}
-	if len(tags) != 1 {
-		return ""
-	}
-	return tags[0]
-}
-
-// formatAge says how old a statement is, as kubectl does.
-func formatAge(at, now time.Time) string { return duration.HumanDuration(max(0, now.Sub(at))) }
 
 func (w *World) describeObservation() string {
 	active := w.status().Active
 	if active == nil || active.CompletionTime != nil {
 		return ""
 	}
-	observed := fmt.Sprintf("The operator has observed %d of %d seconds", active.ObservedSeconds, active.ObservationSeconds)
+	observed := fmt.Sprintf("The operator has observed it for %s of %s",
+		wording.Seconds(active.ObservedSeconds), wording.Seconds(active.ObservationSeconds))
 	if active.ObservedTime == nil {
 		return observed + ". The time does not count at the moment"
 	}
-	return observed + ", as of " + formatAge(active.ObservedTime.Time, w.Now) + " ago"
+	return observed + " (updated " + wording.Ago(active.ObservedTime.Time, w.Now) + ")"
 }
 
 // isUndoingRollback reports whether the operator works on a request to undo the last rollback.
@@ -363,7 +312,7 @@ func (w *World) undoNotes() []string {
 		return nil
 	}
 	note := fmt.Sprintf("Until %s, a person can undo the rollback of %s without new votes.",
-		formatTime(rolledBack.UndoDeadline.Time), Style{}.Digest(rolledBack.Digest))
+		formatTime(rolledBack.UndoDeadline.Time), summary.VersionsOf(status).RolledBack)
 	if status.WhyNoUndo(w.Now) != "" {
 		note += " They have to apply that revision again first."
 	}
@@ -382,7 +331,7 @@ func (w *World) rollbackNotes() (notes []string) {
 	if why := status.Previous.Unhealthy; why != "" {
 		notes = append(notes, "The operator would not roll back automatically, because the previous revision is not healthy: "+why)
 	}
-	if rel.Annotations[v1alpha1.RollbackAnnotation] == active.RollbackRequest() {
+	if request, _ := v1alpha1.ParseRollback(rel.Annotations[v1alpha1.RollbackAnnotation]); request == active.RollbackRequest() {
 		requester := cmp.Or(rel.Annotations[v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix], "Somebody")
 		notes = append(notes, requester+" requested a rollback. The operator has not finished it yet")
 	}
@@ -428,6 +377,7 @@ func (w *World) describeActive() Color {
 	color := w.describeColor(RoleActive, active.Color)
 	color.Digest = active.Digest
 	color.RevisionNumber = active.RevisionNumber
+	color.Version = active.Version
 	color.Authors = active.Authors
 
 	color.About = fmt.Sprintf("epoch %d, since %s", active.Epoch, formatTime(active.StartTime.Time))
@@ -442,6 +392,7 @@ func (w *World) describePrevious() Color {
 	color := w.describeColor(RolePrevious, previous.Color)
 	color.Digest = previous.Digest
 	color.RevisionNumber = previous.RevisionNumber
+	color.Version = previous.Version
 	color.Authors = previous.Authors
 
 	color.About = "available for a rollback during the observation"
@@ -460,6 +411,7 @@ func (w *World) describeCandidate() Color {
 	color := w.describeColor(RoleCandidate, candidate.Color)
 	color.Digest = candidate.Digest
 	color.RevisionNumber = candidate.RevisionNumber
+	color.Version = candidate.Version
 	color.Authors = candidate.Authors
 
 	colorRunsPrevious := status.Previous != nil && status.Previous.Color == candidate.Color
@@ -524,15 +476,14 @@ func mainReason(rel *v1alpha1.Release) (message string, isProblem bool) {
 		return ptr.Deref(meta.FindStatusCondition(status.Conditions, conditionType), metav1.Condition{})
 	}
 	stalled := find(v1alpha1.ConditionStalled)
-	available := find(v1alpha1.ConditionAvailable)
 	ready := find(v1alpha1.ConditionReady)
 	approved := find(v1alpha1.ConditionApproved)
 
 	switch {
 	case stalled.Status == metav1.ConditionTrue:
 		return stalled.Message, true
-	case available.Status == metav1.ConditionFalse && status.Active != nil && available.Reason != v1alpha1.ReasonScaledToZero:
-		return available.Message, true
+	case status.Active != nil && isUnavailable(status):
+		return find(v1alpha1.ConditionAvailable).Message, true
 	case ready.Status == metav1.ConditionFalse && status.Phase != v1alpha1.PhaseAwaitingApproval:
 		return ready.Message, false
 	case approved.Type != "" && status.Candidate != nil && status.Phase != v1alpha1.PhaseObserving:
@@ -550,18 +501,13 @@ func approvedHasReason(rel *v1alpha1.Release, reasons ...string) bool {
 	return c != nil && slices.Contains(reasons, c.Reason)
 }
 
-// CommandLine returns a command of the plugin for a Release.
-func CommandLine(rel *v1alpha1.Release, verb string, more ...string) string {
-	return strings.Join(append([]string{"kubectl countersign", verb, rel.Name, "-n", rel.Namespace}, more...), " ")
-}
-
 // suggestCommands suggests commands for the current state. If the user is known, it leaves out the votes that they cannot cast.
 func (w *World) suggestCommands(r *Report) (commands []Command) {
 	rel := &w.Release
 	status := w.status()
 	suggestIf := func(applies bool, verb, purpose string, flags ...string) {
 		if applies {
-			commands = append(commands, Command{Verb: verb, Line: CommandLine(rel, verb, flags...), For: purpose})
+			commands = append(commands, Command{Verb: verb, Line: wording.PluginCommand(rel, verb, flags...), For: purpose})
 		}
 	}
 
@@ -578,9 +524,9 @@ func (w *World) suggestCommands(r *Report) (commands []Command) {
 	suggestIf(approvedHasReason(rel, v1alpha1.ReasonGateBroken), "doctor", "find the broken part of the approval gate")
 	suggestIf(hasDigest && isHalted, "diff", "compare the halted candidate with the active revision")
 	suggestIf(isOpen, "diff", "review the changes")
-	suggestIf(isOpen && r.You == nil, "explain", "see why each vote counts or not, and who can still approve")
+	suggestIf(isOpen && r.You == nil, "explain", "see who can still approve")
 	suggestIf(isOpen && isVetoed, "withdraw", "withdraw the rejection (only its voter can)")
-	suggestIf(needsVotes && you.MayApprove, "approve", "approve the candidate")
+	suggestIf(needsVotes && you.MayApprove, "approve", "approve exactly this candidate", "--digest", r.Candidate.Digest)
 	suggestIf(needsVotes && you.MayReject, "reject", "reject the candidate")
 	suggestIf(len(status.Reviews) > 0, "review", "review the use of break-glass")
 	suggestIf(isHalted && status.Candidate.Halted.Retryable(), "retry", "retry the candidate without changes")

@@ -4,7 +4,6 @@
 package view
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -80,9 +79,6 @@ func (w *World) Ahead() (says []string) {
 	if names := w.stepsAhead(); len(names) > 0 {
 		says = append(says, describeStepsAhead(names))
 	}
-	if summary := describeSourceChanges(status); summary != "" {
-		says = append(says, "The promotion "+summary)
-	}
 	if !w.Unstarted() {
 		return says
 	}
@@ -102,11 +98,6 @@ func describeStepsAhead(steps []string) string {
 		return "Step " + steps[0] + " will run before the promotion. A rollback does not undo it"
 	}
 	return "Steps " + strings.Join(steps, ", ") + " will run in this order before the promotion. A rollback does not undo them"
-}
-
-// afterApprovalPart is the section that approvers read first.
-func afterApprovalPart(says []string) Part {
-	return Part{Name: "After the approval", Level: doubtful, Says: says}
 }
 
 // PartState is the state of a worker or CronJob of the active revision.
@@ -147,29 +138,4 @@ func (w *World) partStates() (all []PartState) {
 		})
 	}
 	return all
-}
-
-// describeSourceChanges says which Deployments and CronJobs the candidate adds, changes or removes. It needs only the status.
-func describeSourceChanges(status *v1alpha1.ReleaseStatus) string {
-	before := cmp.Or(status.Active, &v1alpha1.ActiveStatus{}).Sources
-	after := status.Candidate.Sources
-	namesObjectOf := func(sources []v1alpha1.Source, source v1alpha1.Source) bool {
-		return slices.ContainsFunc(sources, func(other v1alpha1.Source) bool { return other.ConfigRef == source.ConfigRef })
-	}
-
-	var changes []string
-	for _, source := range after {
-		switch {
-		case !namesObjectOf(before, source):
-			changes = append(changes, fmt.Sprintf("adds %s %s", source.Kind, source.Name))
-		case !slices.Contains(before, source):
-			changes = append(changes, fmt.Sprintf("changes %s %s", source.Kind, source.Name))
-		}
-	}
-	for _, source := range before {
-		if !namesObjectOf(after, source) {
-			changes = append(changes, fmt.Sprintf("removes %s %s", source.Kind, source.Name))
-		}
-	}
-	return strings.Join(changes, ", ")
 }

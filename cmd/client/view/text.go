@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 	"unicode/utf8"
+
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Style controls the text output.
@@ -149,30 +150,7 @@ var longRunOfSpaces = regexp.MustCompile(`[^ ] {16,}`)
 func makePrintable(s string) string {
 	// A long run of spaces could wrap into a line that looks like one of the plugin.
 	s = longRunOfSpaces.ReplaceAllStringFunc(s, func(run string) string { return fmt.Sprintf("%c(%d spaces)", run[0], len(run)-1) })
-	return strings.ReplaceAll(Reveal(s), "\n", `\n`)
-}
-
-// Hidden reports whether a character is invisible, only looks like a space, or changes the direction of text.
-func Hidden(r rune) bool {
-	const blankBraille = '\u2800'
-	if unicode.IsControl(r) || r == blankBraille {
-		return true
-	}
-	return r > unicode.MaxASCII &&
-		unicode.In(r, unicode.Cf, unicode.Z, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
-}
-
-// Reveal replaces hidden characters by their codes. It keeps line breaks.
-func Reveal(s string) string {
-	var b strings.Builder
-	for _, r := range s {
-		if r != '\n' && Hidden(r) {
-			fmt.Fprintf(&b, `\u%04x`, r)
-		} else {
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
+	return strings.ReplaceAll(wording.Reveal(s), "\n", `\n`)
 }
 
 const shortDigestLength = len("sha256:") + 12
@@ -193,20 +171,4 @@ func formatTime(t time.Time) string {
 		return ""
 	}
 	return t.UTC().Format("2006-01-02 15:04:05 UTC")
-}
-
-// Few joins the first names, and counts the rest.
-func Few(names []string, most int) string {
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
-}
-
-// Plural returns a number with its noun, for example 1 Release or 2 Releases.
-func Plural(n int, what string) string {
-	if n == 1 {
-		return fmt.Sprintf("1 %s", what)
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

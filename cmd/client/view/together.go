@@ -174,7 +174,7 @@ func groupByOwners(facts []*sharedFact) (groups []*sharedParts) {
 
 // factsOf splits everything that a diff tells an approver into parts with one commit, change or note each.
 func factsOf(d *Diff) (all []Part) {
-	for _, p := range append([]Part{{Name: "Authors", Says: d.Authors}}, d.Parts...) {
+	for _, p := range d.Parts {
 		for _, c := range p.Commits {
 			all = append(all, Part{Name: p.Name, Level: p.Level, Commits: []Commit{c}})
 		}
@@ -235,12 +235,16 @@ func findCounterparts(members []Member) (counterparts [][]int, absent []string) 
 	return counterparts, absent
 }
 
-// Text prints the changes, and then the full digests that they belong to.
+// Text prints the summary of each Release, their changes, and then the full digests that they belong to.
 func (t Together) Text(style Style) string {
 	if len(t.reviewed) == 0 {
 		return ""
 	}
 	p := &page{Style: style}
+	for _, m := range t.reviewed {
+		p.printHeading("== " + m.Label())
+		p.printSummary(m.Diff.Summary)
+	}
 	printGroups := func(title string, all []Group) {
 		for _, g := range all {
 			p.printHeading("== " + title + " " + strings.Join(g.Releases, ", "))

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // You says what the user can do, and what their vote would cause. It is advice: admission decides about each vote.
@@ -39,6 +40,10 @@ type You struct {
 	Veto bool `json:"veto,omitempty"`
 	// MayBreakGlass is true if the user can promote the candidate in an emergency.
 	MayBreakGlass bool `json:"mayBreakGlass,omitempty"`
+	// MayRollBack, MayUndo and MayRetry are true if that request is possible now, and the user can make it.
+	MayRollBack bool `json:"mayRollBack,omitempty"`
+	MayUndo     bool `json:"mayUndo,omitempty"`
+	MayRetry    bool `json:"mayRetry,omitempty"`
 	// Own is the vote of the user on this candidate, or nil.
 	Own *Vote `json:"own,omitempty"`
 	// Reviews are the uses of break-glass that the user can review.
@@ -64,6 +69,10 @@ func YouOf(w *World) *You {
 		}
 	}
 
+	if !w.Person.ReadOnly {
+		w.offerRequests(you, policies)
+	}
+
 	switch candidate := w.status().Candidate; {
 	case candidate == nil:
 	case candidate.Halted != nil:
@@ -78,6 +87,17 @@ func YouOf(w *World) *You {
 		}
 	}
 	return you
+}
+
+// offerRequests finds the requests that a user who may write the Release can make.
+func (w *World) offerRequests(you *You, policies []approval.Policy) {
+	status := w.status()
+	candidate := status.Candidate
+	you.MayRollBack = status.RollbackTarget() != ""
+	you.MayRetry = candidate != nil && candidate.Halted != nil && candidate.Halted.Retryable()
+	if status.WhyNoUndo(w.Now) == "" && !isUndoingRollback(status) && w.Person.LoginProblem(w.Logins, w.People) == "" {
+		you.MayUndo = approval.WhyNoUndo(policies, status.RolledBack, candidate, w.Person.User).Reason == ""
+	}
 }
 
 // predictVote finds out what a vote of the user on an open candidate would do. It evaluates the votes three times: as they
@@ -139,7 +159,7 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 	default:
 		validFor := shortestValidity(policies)
 		you.Seat = cmp.Or(ownApproval.Rule, "an additional approver")
-		you.ValidFor = formatDuration(validFor)
+		you.ValidFor = wording.Duration(validFor)
 		you.Effect = w.describeEffect(policies, withApproval, validFor)
 	}
 	you.MayApprove = you.Seat != ""
@@ -182,7 +202,7 @@ func (w *World) describeEffect(policies []approval.Policy, verdict approval.Verd
 	case closed.Reason != "" && opens.After(w.Now.Add(validFor)):
 		return "Your approval would expire before the next change window. Approve after " + formatTime(opens.Add(-validFor))
 	case !verdict.QuorumMet:
-		return "After yours, the release needs " + Plural(verdict.Total-verdict.Filled, "more approval")
+		return "After yours, the release needs " + wording.Plural(verdict.Total-verdict.Filled, "more approval")
 	case verdict.Reason == v1alpha1.ReasonAttestationMissing:
 		return lastApproval + " as soon as the missing attestation arrives"
 	case len(w.status().Reviews) > 0:

@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	"github.com/spf13/cobra"
 )
 
@@ -58,8 +59,8 @@ func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *vi
 		if err := s.ReadChanges(ctx, w, w.Before(r), r.Digest); err != nil {
 			return err
 		}
-		p.printLine("%s\n%s", view.ReviewOf(w, r).Text(p.outputStyle()), view.Review(r))
-		advice := "Review this use of break-glass, then name its ID: " + view.CommandLine(rel, "review", "--id", "ID")
+		p.printLine("%s\n%s", view.ReviewOf(w, r).ChangesText(p.outputStyle()), view.Review(r))
+		advice := "Review this use of break-glass, then name its ID: " + wording.PluginCommand(rel, "review", "--id", "ID")
 		if err := p.askToConfirm("Confirm your review?", "--id", advice); err != nil {
 			return err
 		}
@@ -77,7 +78,7 @@ func selectPendingReview(rel *v1alpha1.Release, user, id string) (v1alpha1.Pendi
 	pending := slices.DeleteFunc(slices.Clone(rel.Status.Reviews), func(r v1alpha1.PendingReview) bool { return id != "" && id != r.ID })
 	if len(pending) == 0 {
 		return v1alpha1.PendingReview{}, fmt.Errorf("Release %s has no use of break-glass that %s can review\nSee its state: %s",
-			rel.Name, user, view.CommandLine(rel, "status"))
+			rel.Name, user, wording.PluginCommand(rel, "status"))
 	}
 	for _, r := range pending {
 		if !slices.Contains(append(r.Users(), r.Authors...), user) {
@@ -85,5 +86,5 @@ func selectPendingReview(rel *v1alpha1.Release, user, id string) (v1alpha1.Pendi
 		}
 	}
 	return v1alpha1.PendingReview{}, fmt.Errorf("%s used this break-glass or is an author, so they cannot review it\n"+
-		"Ask another person to run: %s", user, view.CommandLine(rel, "review"))
+		"Ask another person to run: %s", user, wording.PluginCommand(rel, "review"))
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	"github.com/spf13/cobra"
 )
 
@@ -78,6 +79,7 @@ func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) er
 	switch {
 	case hasDigests:
 		o.expectDigests()
+		p.printSummariesOfReady(b)
 	case o.namesOneRelease(args) && b.Items[0].Diff != nil:
 		p.printLine("%s", b.Items[0].Diff.Text(p.outputStyle()))
 	default:
@@ -104,6 +106,14 @@ func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) er
 	}
 	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.outputStyle()))
 	return p.reportOutcome(b)
+}
+
+func (p *plugin) printSummariesOfReady(b *session.Batch) {
+	for _, it := range b.Items {
+		if it.State == view.StateReady && it.Diff != nil && it.Diff.Summary != nil {
+			p.printLine("%s", it.Diff.SummaryText(p.outputStyle()))
+		}
+	}
 }
 
 func (o *batchOptions) addReleases(ctx context.Context, clusters []*clusterReleases) {
@@ -153,8 +163,8 @@ func (o *batchOptions) expectDigests() {
 	}
 }
 
-// wording has the texts of each decision.
-var wording = map[session.Verb]struct {
+// phrases has the texts of each decision.
+var phrases = map[session.Verb]struct {
 	// question begins the question before the decision, and report begins the sentence after it.
 	question, report string
 	// nextStep introduces nextCommand, which the plugin suggests after a decision about one Release.
@@ -170,24 +180,24 @@ var wording = map[session.Verb]struct {
 // confirmBatch lists the Releases, and asks the only question.
 func (p *plugin) confirmBatch(b *session.Batch) error {
 	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.outputStyle()))
-	what := view.Plural(b.Count(view.StateReady), "Release")
+	what := wording.Plural(b.Count(view.StateReady), "Release")
 	if b.Verb == session.VerbRollback {
 		return p.askToConfirm("Roll back "+what+"?", "--yes", "Check the list, then add --yes")
 	}
 	if it := b.Items[0]; len(b.Items) == 1 {
 		what = fmt.Sprintf("candidate %s of Release %s in namespace %s", it.Digest, it.Name, it.Namespace)
 	}
-	question := wording[b.Verb].question + " " + what + "?"
+	question := phrases[b.Verb].question + " " + what + "?"
 	return p.askToConfirm(question, "--digest", "Review the changes, then add the full digest of each candidate: --digest DIGEST")
 }
 
 // reportOutcome says what the plugin did. It returns an error unless the decision has reached every Release.
 func (p *plugin) reportOutcome(b *session.Batch) error {
-	words := wording[b.Verb]
+	words := phrases[b.Verb]
 	done := b.Count(view.StateDone)
 	failed := b.Count(view.StateFailed)
 	if done > 0 {
-		p.printLine("%s %s.", words.report, view.Plural(done, "Release"))
+		p.printLine("%s %s.", words.report, wording.Plural(done, "Release"))
 	}
 	switch {
 	case failed > 0 && done > 0:

@@ -12,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	"github.com/spf13/cobra"
 )
 
@@ -50,10 +50,10 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 		}
 		p.printLine("Your vote on Release %s is withdrawn (slot %s).", name, slot)
 		if a := rel.Status.Active; a != nil && a.Digest == voted {
-			p.printLine("The revision already receives traffic. To roll it back: %s", view.CommandLine(rel, "rollback"))
+			p.printLine("The revision already receives traffic. To roll it back: %s", wording.PluginCommand(rel, "rollback"))
 			return nil
 		}
-		p.printLine("See the result: %s", view.CommandLine(rel, "explain"))
+		p.printLine("See the result: %s", wording.PluginCommand(rel, "explain"))
 		return nil
 	})
 	return p.acceptSeveralReleases(cmd, &batchOptions{batch: session.Batch{Verb: session.VerbWithdraw}})

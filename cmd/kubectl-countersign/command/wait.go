@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -145,7 +146,8 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string) (
 		return "the operator to see the newest change", nil
 	}
 
-	if st.Active != nil && st.Previous != nil && rel.Annotations[v1alpha1.RollbackAnnotation] == st.Active.RollbackRequest() {
+	request, _ := v1alpha1.ParseRollback(rel.Annotations[v1alpha1.RollbackAnnotation])
+	if st.Active != nil && st.Previous != nil && request == st.Active.RollbackRequest() {
 		return "the operator to finish the requested rollback", nil
 	}
 	if c := meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled); c != nil {
@@ -153,7 +155,7 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string) (
 		if c.Reason == v1alpha1.ReasonRejected {
 			outcome = errVetoed
 		}
-		return "", fmt.Errorf("%w (%s): %s\nDetails: %s", outcome, c.Reason, approval.OneLine(c.Message), view.CommandLine(rel, "status"))
+		return "", fmt.Errorf("%w (%s): %s\nDetails: %s", outcome, c.Reason, approval.OneLine(c.Message), wording.PluginCommand(rel, "status"))
 	}
 	if hasReachedState(st, state) {
 		return "", nil

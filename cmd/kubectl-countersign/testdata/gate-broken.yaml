@@ -100,6 +100,7 @@ status:
     readinessGraceSeconds: 15
     revisionHash: 29a6abda982836417afc98fb231adb77
     revisionNumber: 1
+    version: v1
     scaleDownDelaySeconds: 3600
     services:
     - name: shop
@@ -119,6 +120,7 @@ status:
     readyTime: "2026-12-27T10:39:40Z"
     revisionHash: 913fb085b1afbba5b26365e0abcfd030
     revisionNumber: 2
+    version: v2
     size: Full
     specHash: 23391d29db92a0a4587cca17dbbc2041
     startTime: "2026-12-27T10:39:38Z"

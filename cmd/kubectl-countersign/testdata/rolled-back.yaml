@@ -100,6 +100,7 @@ status:
     readinessGraceSeconds: 15
     revisionHash: 29a6abda982836417afc98fb231adb77
     revisionNumber: 1
+    version: v1
     scaleDownDelaySeconds: 3600
     services:
     - name: shop
@@ -115,8 +116,7 @@ status:
     halted:
       message: 'dev@example.com requested a rollback. To try again, apply a fixed
         template, or add an annotation to it. If the rollback was a mistake,
-        a person can undo it within 24 hours: kubectl annotate release shop -n shop
-        --overwrite countersign.dev/undo=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
+        a person can undo it within 24 hours: kubectl countersign undo shop -n shop'
       reason: RolledBack
       time: "2026-12-27T10:39:48Z"
     images:
@@ -124,6 +124,7 @@ status:
     observedGeneration: 4
     revisionHash: 913fb085b1afbba5b26365e0abcfd030
     revisionNumber: 2
+    version: v2
     specHash: 23391d29db92a0a4587cca17dbbc2041
     startTime: "2026-12-27T10:39:48Z"
     templateHash: sha256:cb3787fccc63792b3eab451804bb938e8266e6179bb924f93ed5e5fb8ed991f7
@@ -131,8 +132,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:48Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to it. If the rollback was a mistake, a person
-      can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
+      can undo it within 24 hours: kubectl countersign undo shop -n shop'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
@@ -140,8 +140,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:48Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to it. If the rollback was a mistake, a person
-      can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
+      can undo it within 24 hours: kubectl countersign undo shop -n shop'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
@@ -163,8 +162,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:48Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to it. If the rollback was a mistake, a person
-      can undo it within 24 hours: kubectl annotate release shop -n shop --overwrite
-      countersign.dev/undo=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
+      can undo it within 24 hours: kubectl countersign undo shop -n shop'
     observedGeneration: 4
     reason: RolledBack
     status: "True"
@@ -219,6 +217,7 @@ status:
     readinessGraceSeconds: 15
     revisionHash: 913fb085b1afbba5b26365e0abcfd030
     revisionNumber: 2
+    version: v2
     scaleDownDelaySeconds: 3600
     services:
     - name: shop

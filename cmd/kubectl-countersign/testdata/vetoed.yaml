@@ -99,6 +99,7 @@ status:
     readinessGraceSeconds: 15
     revisionHash: 29a6abda982836417afc98fb231adb77
     revisionNumber: 1
+    version: v1
     scaleDownDelaySeconds: 3600
     services:
     - name: shop
@@ -106,6 +107,7 @@ status:
     startTime: "2026-12-27T10:39:36Z"
     templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
   approvals: 1/2
+  missingApprovals: 1 approval from security
   candidate:
     authors:
     - dev@example.com
@@ -118,6 +120,7 @@ status:
     readyTime: "2026-12-27T10:39:40Z"
     revisionHash: 913fb085b1afbba5b26365e0abcfd030
     revisionNumber: 2
+    version: v2
     size: Full
     specHash: 23391d29db92a0a4587cca17dbbc2041
     startTime: "2026-12-27T10:39:38Z"
@@ -217,6 +220,7 @@ status:
     why: it fills a seat of shop/qa
   - counted: true
     decision: reject
+    vetoReason: the image has a known hole
     rule: shop/security
     slot: bob
     time: "2026-12-27T10:39:42Z"

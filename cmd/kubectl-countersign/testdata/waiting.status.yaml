@@ -1,11 +1,12 @@
 approvals: 1/2
-because: 'shop/security needs 1 more approval, from a member of security. To approve:
-  kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
+because: 'shop/security needs 1 more approval, from a member of security. To review
+  and approve it: kubectl countersign approve shop -n shop'
 candidate:
   authors:
   - dev@example.com
   digest: sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
   tested: true
+  version: v2
 colors:
 - about: epoch 1, since 2026-12-27 10:39:36 UTC
   authors:
@@ -18,6 +19,7 @@ colors:
   role: active
   services:
   - shop
+  version: v1
 - about: since 2026-12-27 10:39:38 UTC
   authors:
   - dev@example.com
@@ -29,6 +31,7 @@ colors:
   role: candidate
   services:
   - shop-preview
+  version: v2
 excluded:
 - user: dev@example.com
   why: changed the candidate
@@ -37,13 +40,17 @@ namespace: shop
 next:
 - for: review the changes
   line: kubectl countersign diff shop -n shop
-- for: see why each vote counts or not, and who can still approve
+- for: see who can still approve
   line: kubectl countersign explain shop -n shop
-- for: approve the candidate
-  line: kubectl countersign approve shop -n shop
+- for: approve exactly this candidate
+  line: kubectl countersign approve shop -n shop --digest sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
 - for: reject the candidate
   line: kubectl countersign reject shop -n shop
+outcome:
+  headline: Users get v1
+  next: v2 waits for 1 approval from security
 phase: AwaitingApproval
+version: v1
 votes:
 - comment: CHG-481, tested on stage
   counted: true
@@ -53,11 +60,4 @@ votes:
   time: "2026-12-27T10:39:40Z"
   user: alice@example.com
   why: it fills a seat of shop/qa
-- counted: false
-  decision: approve
-  slot: bob
-  time: "2026-12-27T10:39:36Z"
-  user: bob@example.com
-  why: The vote helped to promote the active revision (epoch 1). The current candidate
-    needs new votes
 waitingFor: 1 approval from security

@@ -98,6 +98,7 @@ status:
     readinessGraceSeconds: 15
     revisionHash: 29a6abda982836417afc98fb231adb77
     revisionNumber: 1
+    version: v1
     scaleDownDelaySeconds: 3600
     services:
     - name: shop
@@ -105,6 +106,7 @@ status:
     startTime: "2026-12-27T10:39:36Z"
     templateHash: sha256:15b0f46936013fc936f446c408606e884bc1bfc089e619fe59ad5163fca872cd
   approvals: 1/2
+  missingApprovals: 1 approval from security
   candidate:
     authors:
     - dev@example.com
@@ -117,6 +119,7 @@ status:
     readyTime: "2026-12-27T10:39:40Z"
     revisionHash: 913fb085b1afbba5b26365e0abcfd030
     revisionNumber: 2
+    version: v2
     size: Full
     specHash: 23391d29db92a0a4587cca17dbbc2041
     startTime: "2026-12-27T10:39:38Z"
@@ -125,15 +128,15 @@ status:
     testedReplicas: 1
   conditions:
   - lastTransitionTime: "2026-12-27T10:39:40Z"
-    message: 'shop/security needs 1 more approval, from a member of security. To approve:
-      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
+    message: 'shop/security needs 1 more approval, from a member of security. To review and approve it:
+      kubectl countersign approve shop -n shop'
     observedGeneration: 2
     reason: AwaitingApproval
     status: "True"
     type: Ready
   - lastTransitionTime: "2026-12-27T10:39:38Z"
-    message: 'shop/security needs 1 more approval, from a member of security. To approve:
-      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
+    message: 'shop/security needs 1 more approval, from a member of security. To review and approve it:
+      kubectl countersign approve shop -n shop'
     observedGeneration: 2
     reason: AwaitingApproval
     status: "False"
@@ -145,8 +148,8 @@ status:
     status: "True"
     type: Available
   - lastTransitionTime: "2026-12-27T10:39:38Z"
-    message: 'shop/security needs 1 more approval, from a member of security. To approve:
-      kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/YOUR-NAME=sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721'
+    message: 'shop/security needs 1 more approval, from a member of security. To review and approve it:
+      kubectl countersign approve shop -n shop'
     observedGeneration: 2
     reason: AwaitingApproval
     status: "False"

@@ -62,6 +62,21 @@ spec:
             description: spec defines the required approvals, the change windows and
               the change freeze.
             properties:
+              audit:
+                description: |-
+                  audit defines what the AuditRecord of a promotion keeps, in addition to its evidence. By default, it
+                  has the names of the changed keys of ConfigMaps, and none of their values.
+                properties:
+                  configMapDiffBytes:
+                    description: |-
+                      configMapDiffBytes is how many bytes of the changed lines of ConfigMaps an AuditRecord keeps. ConfigMaps
+                      can hold personal data, and nobody can remove it from the archive. If several policies apply, the largest
+                      value counts. Defaults to 0.
+                    format: int32
+                    maximum: 262144
+                    minimum: 0
+                    type: integer
+                type: object
               breakGlass:
                 description: |-
                   breakGlass allows people on call to promote a candidate in an emergency, without

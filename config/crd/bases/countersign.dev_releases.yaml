@@ -1965,6 +1965,10 @@ spec:
                       Internal: a later version can change this field.
                     format: date-time
                     type: string
+                  version:
+                    description: version is the tag of the image of the first container,
+                      such as 1.4. Unset if it has no tag.
+                    type: string
                 type: object
               adopted:
                 description: |-
@@ -2029,6 +2033,11 @@ spec:
                     items:
                       type: string
                     type: array
+                  cause:
+                    description: |-
+                      cause is why the candidate exists, in the words of its author. It comes from the annotation
+                      kubernetes.io/change-cause, and does not change once it is set or somebody has voted. Unset without a new annotation.
+                    type: string
                   changedBy:
                     description: |-
                       changedBy names one thing that each of the first 16 authors has changed, such as Deployment shop.
@@ -2197,6 +2206,10 @@ spec:
                       then needs one more approval. Unset if all authors are known.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
+                  version:
+                    description: version is the tag of the image of the first container,
+                      such as 1.5. Unset if it has no tag.
+                    type: string
                   vetoTime:
                     description: |-
                       vetoTime is when the operator saw a veto of the candidate. Unset without one.
@@ -2431,6 +2444,12 @@ spec:
                       type: string
                   type: object
                 type: array
+              missingApprovals:
+                description: |-
+                  missingApprovals says whose approvals the candidate still needs, for example
+                  "1 approval from qa". Unset if it needs none.
+                maxLength: 256
+                type: string
               observedGeneration:
                 description: observedGeneration is the generation of the spec that
                   this status describes.
@@ -2733,6 +2752,10 @@ spec:
                       unhealthy says why the operator would not roll back to the revision automatically. Unset
                       if it would, and after the observation.
                     type: string
+                  version:
+                    description: version is the tag of the image of the first container,
+                      such as 1.4. Unset if it has no tag.
+                    type: string
                 type: object
               rejected:
                 additionalProperties:
@@ -2874,6 +2897,30 @@ spec:
                   digest:
                     description: digest identifies everything that the approvals covered.
                     type: string
+                  evidence:
+                    description: evidence says why the revision was rolled back, and
+                      which Pods ran it.
+                    properties:
+                      check:
+                        description: check is the name of the check that failed. Unset
+                          if the rollback had another cause.
+                        type: string
+                      crash:
+                        description: crash describes a container that ended with an
+                          error, with its termination message. Unset if there was
+                          none.
+                        type: string
+                      message:
+                        description: message says what failed, or who requested the
+                          rollback.
+                        type: string
+                      pods:
+                        description: pods names up to 10 Pods of the revision. Those
+                          that failed are first.
+                        items:
+                          type: string
+                        type: array
+                    type: object
                   images:
                     description: |-
                       images lists the images that the spec names by tag, each with the digest that the
@@ -3025,6 +3072,10 @@ spec:
                       countersign.dev/undo. Unset if nobody can.
                     format: date-time
                     type: string
+                  version:
+                    description: version is the tag of the image of the first container,
+                      such as 1.4. Unset if it has no tag.
+                    type: string
                 type: object
               rolledBackChanges:
                 description: |-
@@ -3168,6 +3219,12 @@ spec:
                     description: epoch is the number of the switch.
                     format: int64
                     type: integer
+                  evidence:
+                    description: |-
+                      evidence is what the operator saw when it began a rollback. Unset for other switches.
+                      Internal: a later version can change this field.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                   firstEpoch:
                     description: |-
                       firstEpoch is the epoch in the AuditRecord of the switch. Unset unless the switch needed a
@@ -3241,6 +3298,15 @@ spec:
                   has no web pages.
                 maxLength: 512
                 type: string
+              usedCauses:
+                description: |-
+                  usedCauses identifies the annotations kubernetes.io/change-cause that belong to the candidate or to an
+                  earlier revision. The next candidate does not get them as its cause.
+                  Internal: a later version can change this field.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               votes:
                 description: votes lists every vote on the Release, and why it counts
                   or not.
@@ -3270,6 +3336,10 @@ spec:
                       description: |-
                         user is the voter, as authenticated by the API server. Empty if the vote has no
                         valid receipt.
+                      type: string
+                    vetoReason:
+                      description: vetoReason is the comment on a rejection that counts.
+                        Unset for other votes.
                       type: string
                     why:
                       description: why explains why the vote counts or not.

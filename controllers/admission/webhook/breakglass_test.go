@@ -23,8 +23,8 @@ const (
 	reviewReceipt     = v1alpha1.ReviewReceiptPrefix
 	erin              = "erin@corp"
 	inc               = candidate + ";INC-1;checkout is down"
-	breakGlassRun     = "kubectl annotate release shop -n shop --overwrite break-glass.countersign.dev/"
-	reviewRun         = "kubectl annotate release shop -n shop --overwrite reviews.countersign.dev/"
+	breakGlassRun     = "kubectl countersign break-glass shop -n shop --ticket TICKET --reason REASON"
+	reviewRun         = "kubectl countersign review shop -n shop"
 	onCallGroup       = "oidc:sre-oncall"
 )
 
@@ -133,14 +133,14 @@ func TestBreakGlass(t *testing.T) {
 		"OddName":        {reason: "sec/47: the name could forge a receipt", by: person("erin "+candidate, onCallGroup), change: cast, refused: "Username"},
 		"OtherDigest":    {reason: "sec/61: the digest has to be the candidate's", change: set(breakGlass+"erin", another+";INC-1;x"), refused: "Digest", says: []string{"You named sha256:aaaaaaaaaaaa, which is not the current candidate", diff}},
 		"NoCandidate":    {reason: "sec/61: there is no candidate", was: stored(t, func(rel *v1alpha1.Release) { rel.Status.Candidate = nil }), change: cast, refused: "NoCandidate"},
-		"NoTicket":       {reason: "sec/61: a ticket is required", change: set(breakGlass+"erin", candidate+";;x"), refused: "Malformed", says: []string{"no ticket", breakGlassRun + "erin=DIGEST;TICKET;REASON"}},
+		"NoTicket":       {reason: "sec/61: a ticket is required", change: set(breakGlass+"erin", candidate+";;x"), refused: "Malformed", says: []string{"no ticket", breakGlassRun}},
 		"NoReason":       {reason: "sec/61: a reason is required", change: set(breakGlass+"erin", candidate+";INC-1; "), refused: "Malformed", says: []string{"no reason"}},
 		"Escape":         {reason: "sec/47: the reason could forge a log message", change: set(breakGlass+"erin", inc+"\x1b[2J"), refused: "Malformed"},
 		"WithRevision":   {reason: "sec/61: a change of the image in the same request is refused", change: both(cast, image("shop:2")), refused: "WithChange", says: []string{"You cannot use break-glass and change the spec"}},
 		"WithReplicas":   {reason: "sec/61: any change of the spec in the same request is refused", change: both(cast, scaled), refused: "WithChange"},
 		"WithVote":       {reason: "a request can have only one vote or break-glass request", by: person(erin, onCallGroup, "oidc:qa"), change: both(cast, set(vote+"erin", candidate)), refused: "OneVote"},
 		"Two":            {reason: "a request can have only one vote or break-glass request", change: both(cast, set(breakGlass+"x", inc)), refused: "OneVote"},
-		"Foreign":        {reason: "sec/61: the slot belongs to another user", was: stored(t, withBreakGlass(t, "erin", "sam@corp")), change: set(breakGlass+"erin", candidate+";INC-9;x"), refused: "Slot", says: []string{"belongs to sam@corp", breakGlassRun + "erin-corp="}},
+		"Foreign":        {reason: "sec/61: the slot belongs to another user", was: stored(t, withBreakGlass(t, "erin", "sam@corp")), change: set(breakGlass+"erin", candidate+";INC-9;x"), refused: "Slot", says: []string{"belongs to sam@corp", breakGlassRun}},
 		"ForeignDrop":    {reason: "other users cannot remove the request", by: person("sam@corp", onCallGroup), was: mine(), change: drop(breakGlass + "erin"), warns: "only " + erin + " can withdraw it", want: map[string]string{breakGlass + "erin": "=", breakGlassReceipt + "erin": "="}},
 		"Sync":           {reason: "a GitOps sync does not remove the request", by: person(bot), was: mine(), change: replaced, warns: "was kept", check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"DropAs":         {reason: "an impersonated owner cannot remove the request", by: with("", erin), was: mine(), change: drop(breakGlass + "erin"), refused: "Credential"},

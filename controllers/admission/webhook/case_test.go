@@ -6,7 +6,6 @@ package webhook
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"reflect"
 	"regexp"
 	"strings"
@@ -20,7 +19,6 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/jsonpath"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
@@ -76,7 +74,7 @@ func (tc write) judge(t *testing.T, w *Webhook, req admission.Request) {
 	}
 	approvesNothing(t, warnings)
 	if !response.Allowed {
-		message := expanded(t, response.Result.Message, tc.was)
+		message := response.Result.Message
 		approvesNothing(t, message)
 		for _, part := range tc.says {
 			if !strings.Contains(message, part) {
@@ -92,30 +90,6 @@ func (tc write) judge(t *testing.T, w *Webhook, req admission.Request) {
 		tc.check(t, got)
 	}
 	reinvoked(t, w, req, got)
-}
-
-var (
-	// lookup matches the shell command that reads a field of the Release.
-	lookup = regexp.MustCompile(`\$\(kubectl get release shop -n shop -o jsonpath='([^']+)'\)`)
-	quoted = regexp.MustCompile(`="([^"]*)"`)
-)
-
-// expanded replaces the lookups in a message with their values, as a shell does. It fails if a
-// field does not exist.
-func expanded(t *testing.T, message string, was *v1alpha1.Release) string {
-	t.Helper()
-	var fields map[string]any
-	if err := json.Unmarshal(encoded(t, was), &fields); err != nil {
-		t.Fatal(err)
-	}
-	message = lookup.ReplaceAllStringFunc(message, func(found string) string {
-		path, value := jsonpath.New("field"), &strings.Builder{}
-		if err := errors.Join(path.Parse(lookup.FindStringSubmatch(found)[1]), path.Execute(value, fields)); err != nil {
-			t.Errorf("%s reads a field that does not exist: %v", found, err)
-		}
-		return value.String()
-	})
-	return quoted.ReplaceAllString(message, "=$1")
 }
 
 // approvesNothing checks that no command in a message votes on a revision, uses break-glass for it or reviews it.

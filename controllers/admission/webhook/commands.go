@@ -5,11 +5,14 @@ package webhook
 
 import (
 	"context"
-	"fmt"
+	"path"
+	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	coordinationv1 "k8s.io/api/coordination/v1"
 )
 
@@ -38,7 +41,7 @@ const oneStepHint = "Only a rollback by one step needs no approval. Older revisi
 
 func (w *Webhook) knownCommands() []command {
 	return []command{
-		{key: v1alpha1.RollbackAnnotation, validValue: rollbackRequest, formHint: "\n" + oneStepHint},
+		{key: v1alpha1.RollbackAnnotation, validValue: rollbackRequest, isAlsoValid: isRollbackWithReason, formHint: "\n" + oneStepHint},
 		{key: v1alpha1.AbortAnnotation, validValue: abortTarget},
 		{key: v1alpha1.RetryAnnotation, validValue: retryTarget},
 		{
@@ -140,8 +143,7 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 	if whyNot != "" {
 		mayMeanUndo := cmd.key == v1alpha1.RollbackAnnotation || cmd.key == v1alpha1.RetryAnnotation
 		if mayMeanUndo && r.old.Status.RolledBack.Undoable(w.Now()) {
-			undo := fmt.Sprintf("kubectl countersign undo %s -n %s", r.new.Name, r.new.Namespace)
-			return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, undo)
+			return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, wording.PluginCommand(r.new, "undo"))
 		}
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.kubectlDescribe())
 	}
@@ -158,8 +160,19 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 		return nil
 	}
 	return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\n"+
-		"Check the Release. If you still want this, run: %s",
-		r.new.Name, cmd.key, cmd.formHint, r.kubectlSetAnnotation(cmd.key, r.withDigestLookups(validValue)))
+		"Check the Release. If you still want this, run: %s", r.new.Name, cmd.key, cmd.formHint, r.commandFor(cmd.key, validValue))
+}
+
+// commandFor returns the shortest command that gives the annotation of a command its valid value.
+func (r *request) commandFor(key, validValue string) string {
+	verb := path.Base(key) // the annotations have the names of the plugin's commands
+	switch {
+	case key == v1alpha1.LeaveAnnotation: // the plugin has no such command
+		return r.kubectlAnnotate(key + "=" + validValue)
+	case strings.HasPrefix(validValue, v1alpha1.IrreversiblePrefix):
+		return wording.PluginCommand(r.new, verb, "--irreversible")
+	}
+	return wording.PluginCommand(r.new, verb)
 }
 
 // checkUndo refuses an author who would overrule a person, or serve a revision without approvals.
@@ -187,6 +200,14 @@ func rollbackRequest(rel *v1alpha1.Release) (request, whyNot string) {
 		return "", "You cannot roll back Release " + rel.Name + ", because it was already rolled back.\n" + oneStepHint
 	}
 	return "", "You cannot roll back Release " + rel.Name + ", because it has no earlier revision to restore.\n" + oneStepHint
+}
+
+// isRollbackWithReason reports whether a value is the valid request for a rollback, followed by a reason.
+//
+//guard:i6
+func isRollbackWithReason(rel *v1alpha1.Release, value string) bool {
+	request, reason := v1alpha1.ParseRollback(value)
+	return request == rel.Status.Active.RollbackRequest() && len(reason) <= receipt.MaxComment
 }
 
 // undoTarget returns the revision that the last rollback replaced, if people can undo that rollback now.

@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // keepComments allows only the voter to write the comment on a vote. It runs after signStatement, so
@@ -28,7 +29,24 @@ func (w *Webhook) keepComments(_ context.Context, r *request) error {
 			return err
 		}
 	}
+	r.removeCommentsOfEarlierVotes()
 	return nil
+}
+
+// An AuditRecord keeps the comment with the vote. So a ticket that was written for one revision must not stay for the vote on the next.
+//
+//guard:i22
+func (r *request) removeCommentsOfEarlierVotes() {
+	for _, slot := range r.changedSlots(v1alpha1.VotePrefix) {
+		key := v1alpha1.CommentPrefix + slot
+		comment, hasComment := r.annotations[key]
+		oldComment, _ := r.oldAnnotation(key)
+		if hasComment && comment == oldComment && !r.removesAnnotation(v1alpha1.VotePrefix+slot) {
+			delete(r.annotations, key)
+			r.warn("The comment on your earlier vote was removed. To comment on this vote: %s",
+				wording.PluginCommand(r.new, "comment", "-m", "TEXT"))
+		}
+	}
 }
 
 // keepCommentOfOthers restores a comment that the request removes. Only the voter can remove it, and the operator when the
@@ -56,10 +74,10 @@ func (w *Webhook) checkComment(r *request, slot, voter string) error {
 			"Remove the annotations %s* from the manifest.", v1alpha1.CommentPrefix)
 	case voter == "":
 		return refuse("Comment", "You can comment only on your own vote, and there is no vote %q.\n"+
-			"Vote first: %s", slot, r.kubectlStatement(w.voteKind(), r.slotFor(receipt.Vote)))
+			"Vote first: %s", slot, wording.PluginCommand(r.new, "approve"))
 	case voter != r.user:
 		return refuse("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
-			slot, voter, r.kubectlSetAnnotation(v1alpha1.CommentPrefix+r.slotFor(receipt.Vote), "TEXT"))
+			slot, voter, wording.PluginCommand(r.new, "comment", "-m", "TEXT"))
 	}
 	if err := r.checkPerson("vote"); err != nil {
 		return err

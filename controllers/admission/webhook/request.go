@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/identity"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	"gomodules.xyz/jsonpatch/v2"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -221,30 +222,7 @@ func (r *request) kubectlGetWide() string {
 
 // kubectlDiff returns the command that shows the changes of the candidate, with its digest.
 func (r *request) kubectlDiff() string {
-	return fmt.Sprintf("kubectl countersign diff %s -n %s", r.new.Name, r.new.Namespace)
-}
-
-// kubectlSetAnnotation returns the command that sets an annotation to a value.
-func (r *request) kubectlSetAnnotation(key, value string) string {
-	return r.kubectlAnnotate(key + `="` + value + `"`)
-}
-
-// withDigestLookups makes the shell look up the digests in the value of a request, so that the command is short
-// enough to read. Use it only for requests that approve nothing.
-func (r *request) withDigestLookups(value string) string {
-	replace := func(digest, path string) {
-		if digest != "" {
-			lookup := fmt.Sprintf("$(kubectl get release %s -n %s -o jsonpath='{%s}')", r.new.Name, r.new.Namespace, path)
-			value = strings.ReplaceAll(value, digest, lookup)
-		}
-	}
-	if active := r.old.Status.Active; active != nil {
-		replace(active.Digest, ".status.active.digest")
-	}
-	if candidate := r.old.Status.Candidate; candidate != nil {
-		replace(candidate.Digest, ".status.candidate.digest")
-	}
-	return value
+	return wording.PluginCommand(r.new, "diff")
 }
 
 // shortDigest shortens a digest for messages.

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // statementKind is a kind of statement, with the parts that only the webhook needs.
@@ -20,25 +21,21 @@ type statementKind struct {
 	receipt.Kind
 	// verb completes the sentence "You cannot ...".
 	verb string
-	// usage is the form of the annotation's value, for a shell.
-	usage string
+	// command is the command of the plugin that makes such a statement, followed by its flags.
+	command []string
 	// admit refuses a statement that the user cannot make. Otherwise it adds the user's groups and permissions.
 	admit func(context.Context, *request, *receipt.Statement) error
 }
 
-// digestPlaceholder stands for the digest in a command that makes a statement. People paste such commands,
-// so a real digest or a lookup would approve a revision that they have never seen.
-const digestPlaceholder = "DIGEST"
-
 func (w *Webhook) voteKind() statementKind {
-	return statementKind{receipt.Vote, "vote", digestPlaceholder, w.admitVote}
+	return statementKind{receipt.Vote, "vote", []string{"approve"}, w.admitVote}
 }
 
 func (w *Webhook) statementKinds() []statementKind {
 	return []statementKind{
 		w.voteKind(),
-		{receipt.BreakGlass, "use break-glass", `"` + digestPlaceholder + `;TICKET;REASON"`, w.admitBreakGlass},
-		{receipt.BreakGlassReview, "review a break-glass", "ID", w.admitReview},
+		{receipt.BreakGlass, "use break-glass", []string{"break-glass", "--ticket", "TICKET", "--reason", "REASON"}, w.admitBreakGlass},
+		{receipt.BreakGlassReview, "review a break-glass", []string{"review"}, w.admitReview},
 	}
 }
 
@@ -106,6 +103,9 @@ func (w *Webhook) keepStatements(r *request, k statementKind) (own []string) {
 
 func (r *request) explainWhoCanWithdraw(key, owner string) string {
 	command := r.kubectlAnnotate(key + "-")
+	if strings.HasPrefix(key, v1alpha1.VotePrefix) {
+		command = wording.PluginCommand(r.new, "withdraw")
+	}
 	switch owner {
 	case unknownOwner:
 		return "its receipt names no user, so nobody can withdraw it, and it does not count"
@@ -129,7 +129,7 @@ func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error 
 			r.warn("Receipt %s was kept, because only Countersign may change it", key)
 		default:
 			return refuse("Receipt", "You cannot write %s: only Countersign may.\n"+
-				"To %s, run: %s", key, k.verb, r.kubectlStatement(k, r.slotFor(k.Kind)))
+				"To %s, run: %s", key, k.verb, r.kubectlStatement(k))
 		}
 	}
 	return nil
@@ -177,7 +177,7 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 	s, parseErr := k.Parse(r.new.Annotations[k.Prefix+slot])
 	s.Slot = slot
 	if s.Decision == receipt.Reject {
-		k.usage = v1alpha1.RejectPrefix + k.usage
+		k.command = []string{"reject"}
 	}
 	if err := r.checkSlot(k, s); err != nil {
 		return err
@@ -185,7 +185,7 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 	if why, isMalformed := errors.AsType[approval.Explanation](parseErr); isMalformed {
 		advice := "Review the candidate, and use the digest that you see there: " + r.kubectlDiff()
 		if k.Prefix == receipt.BreakGlass.Prefix { // its value has more parts than the digest
-			advice = "Run: " + r.kubectlStatement(k, slot)
+			advice = "Run: " + r.kubectlStatement(k)
 		}
 		return refuse("Malformed", "%s\n%s", withExplanation("Your "+k.Noun+" is not valid", why), advice)
 	}
@@ -203,14 +203,14 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 func (r *request) checkSlot(k statementKind, s receipt.Statement) error {
 	if owner := r.slotOwner(k.Kind, s.Slot); owner != "" && owner != r.user {
 		return refuse("Slot", "The %s %q belongs to %s.\n"+
-			"Use your own name: %s", k.Noun, s.Slot, owner, r.kubectlStatement(k, r.slotFor(k.Kind)))
+			"Use your own name in the annotation, or run: %s", k.Noun, s.Slot, owner, r.kubectlStatement(k))
 	}
 	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
 	for _, other := range others {
 		otherSubject := k.SlotPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
 		if r.slotOwner(k.Kind, other) == r.user && !otherSubject {
 			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\n"+
-				"To change it, run: %s", k.Noun, other, r.kubectlStatement(k, other))
+				"To change it, run: %s", k.Noun, other, r.kubectlStatement(k))
 		}
 	}
 	if len(others) >= k.MaxSlots {
@@ -261,17 +261,10 @@ func ownerOf(receiptText string, has bool) string {
 	return unknownOwner
 }
 
-// slotFor returns the user's slot, or suggests a new one.
-func (r *request) slotFor(k receipt.Kind) string {
-	if slot, owns := k.SlotOf(r.old, r.user); owns {
-		return slot
-	}
-	return approval.SuggestSlot(r.user, func(slot string) bool { return r.slotOwner(k, slot) != "" })
-}
-
-// kubectlStatement returns the command that makes a statement, without the digest.
-func (r *request) kubectlStatement(k statementKind, slot string) string {
-	return r.kubectlAnnotate(k.Prefix + slot + "=" + k.usage)
+// kubectlStatement returns the command that makes a statement. It has no digest, because people paste such commands, and would
+// approve a revision that they have never seen. Without a digest, the plugin shows the changes first.
+func (r *request) kubectlStatement(k statementKind) string {
+	return wording.PluginCommand(r.new, k.command[0], k.command[1:]...)
 }
 
 // checkDigest refuses a statement on another digest than the candidate's. It does not name the right

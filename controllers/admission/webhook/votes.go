@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/wording"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -69,7 +70,7 @@ func (r *request) warnOfUncountedVote() {
 		return
 	}
 	key := v1alpha1.VotePrefix + slot
-	advice := "first withdraw the vote: " + r.kubectlAnnotate(key+"-")
+	advice := "first withdraw the vote: " + wording.PluginCommand(r.new, "withdraw")
 	candidate := r.old.Status.Candidate
 	if candidate != nil && candidate.Digest != "" && !strings.HasSuffix(r.old.Annotations[key], candidate.Digest) {
 		advice = "first review the current candidate: " + r.kubectlDiff()

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -24,6 +25,7 @@ const (
 	failedKey   = "failed"
 	unplacedKey = "unplaced"
 	initKey     = "init"
+	crashKey    = "crash"
 )
 
 // maxImageBytes limits cached image names. No node can run an image with a longer name.
@@ -39,6 +41,7 @@ func trimPod(p *corev1.Pod) {
 	initContainer := InitContainer(p)
 	test := encodeTest(p)
 	logs := Logs(p)
+	crash := Crash(p)
 	ofPart := partAnnotations(p, p.Spec)
 	crashes, restarted := Crashes(p)
 	conditions := p.Status.Conditions
@@ -59,6 +62,9 @@ func trimPod(p *corev1.Pod) {
 	maps.Copy(p.Annotations, ofPart)
 	if crashes > 0 {
 		p.Annotations[crashesKey] = fmt.Sprint(crashes, restarted.Unix())
+	}
+	if crash != "" {
+		p.Annotations[crashKey] = crash
 	}
 	if failed {
 		p.Annotations[failedKey] = "true"
@@ -211,14 +217,47 @@ func Trouble(p *corev1.Pod) string {
 			return fmt.Sprintf("its container %s ended with exit code %d and the message %q",
 				s.Name, ended.ExitCode, shortenToLine(ended.Message, 160))
 		case crashed:
-			return fmt.Sprintf("its container %s ended with exit code %d (kubectl logs %s -n %s -c %s)",
-				s.Name, ended.ExitCode, p.Name, p.Namespace, s.Name)
+			return fmt.Sprintf("its container %s ended with exit code %d (%s)", s.Name, ended.ExitCode, whereToFindLogs(p, s.Name))
 		case waiting != nil && waiting.Reason == "CrashLoopBackOff":
-			return fmt.Sprintf("its container %s keeps ending (kubectl describe pod %s -n %s)", s.Name, p.Name, p.Namespace)
+			return fmt.Sprintf("its container %s keeps ending (%s)", s.Name, whereToFindLogs(p, s.Name))
 		case waiting != nil && waiting.Reason != "" && waiting.Reason != "ContainerCreating" && waiting.Reason != "PodInitializing":
 			return fmt.Sprintf("its container %s cannot start with image %s (%s)",
 				s.Name, shortenToLine(s.Image, maxImageBytes), stableReason(waiting.Reason))
 		}
+	}
+	return ""
+}
+
+// whereToFindLogs has a command only for the Pod of a check or step, which stays when it fails. Other Pods end with their
+// revision, but the message stays in the status. People then need the name for their log system.
+func whereToFindLogs(p *corev1.Pod, container string) string {
+	if p.Labels[v1alpha1.JobLabel] == "" {
+		return "Pod " + p.Name
+	}
+	return fmt.Sprintf("kubectl logs %s -n %s -c %s", p.Name, p.Namespace, container)
+}
+
+// maxCrashBytes is how much of a termination message a rollback keeps.
+const maxCrashBytes = 1024
+
+// Crash describes the first container of a Pod that last ended with an error, or is empty.
+func Crash(p *corev1.Pod) string {
+	if isFromCache(p) {
+		return p.Annotations[crashKey]
+	}
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
+		if ended == nil || ended.ExitCode == 0 {
+			continue
+		}
+		crash := fmt.Sprintf("Container %s of Pod %s ended with exit code %d", s.Name, p.Name, ended.ExitCode)
+		if ended.Reason == "OOMKilled" {
+			crash += ", because it ran out of memory"
+		}
+		if ended.Message != "" {
+			crash += ": " + shortenToLine(ended.Message, maxCrashBytes)
+		}
+		return crash
 	}
 	return ""
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -56,6 +57,14 @@ func NewSourceCache(ctx context.Context, mgr ctrl.Manager, live client.Reader) (
 // SourceKinds returns an empty object of each kind that a workloadRef can name.
 func SourceKinds() []client.Object { return []client.Object{&appsv1.Deployment{}, &batchv1.CronJob{}} }
 
+// maxCauseLength is how many characters of the annotation kubernetes.io/change-cause the operator reads.
+const maxCauseLength = 512
+
+// ChangeCause returns the beginning of the annotation kubernetes.io/change-cause. It is the same for a cached object.
+func ChangeCause(o client.Object) string {
+	return strings.TrimSpace(fmt.Sprintf("%.*s", maxCauseLength, o.GetAnnotations()[v1alpha1.ChangeCauseAnnotation]))
+}
+
 // trimSource keeps the spec and the labels of a referenced object, and the annotations that the operator reads.
 func trimSource(o client.Object) {
 	inherited := o.GetLabels() // the colors inherit them
@@ -66,6 +75,9 @@ func trimSource(o client.Object) {
 		v1alpha1.RunAnnotation,
 		mirror.Annotation,
 	)
+	if cause := ChangeCause(o); cause != "" {
+		annotations = labels.Merge(annotations, labels.Set{v1alpha1.ChangeCauseAnnotation: cause})
+	}
 	trimMetadata(o)
 	o.SetLabels(inherited)
 	o.SetAnnotations(annotations)

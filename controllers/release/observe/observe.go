@@ -161,6 +161,7 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 		problems = append(problems, err.Error())
 	}
 
+	addChangeCause(w, &w.Release)
 	objects := resolved.Objects{CheckTemplates: w.CheckTemplates}
 	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
 	for _, ref := range written.References() {

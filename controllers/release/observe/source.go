@@ -22,6 +22,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/mirror"
@@ -63,6 +64,7 @@ func (o *Observer) readBlueGreenSource(
 	adopted.Name = deployment.Name
 	adopted.Exists = true
 	adopted.PodTemplateHash = serving.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
+	adopted.ChangeCause = caches.ChangeCause(serving)
 	adopted.Replicas = ptr.Deref(serving.Spec.Replicas, 1)
 	adopted.Total = serving.Status.Replicas
 	adopted.Ready = serving.Status.ReadyReplicas
@@ -114,7 +116,14 @@ func (o *Observer) readSource(
 	if err != nil {
 		return source, nil, fmt.Sprintf("The operator cannot use %s: %v", description, err), nil
 	}
+	addChangeCause(w, object)
 	return sourceOf(object, rel, contents.hash), configcopy.WithBackup(contents.changes, restorersOf(w)), "", nil
+}
+
+func addChangeCause(w *world.World, object client.Object) {
+	if cause := caches.ChangeCause(object); cause != "" && !slices.Contains(w.ChangeCauses, cause) {
+		w.ChangeCauses = append(w.ChangeCauses, cause)
+	}
 }
 
 // describeSource returns the hash and the signed changes of a source, from the Memory if it has this version.

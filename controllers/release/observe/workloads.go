@@ -210,6 +210,7 @@ func podOf(object *corev1.Pod) world.Pod {
 		Terminating:  object.DeletionTimestamp != nil,
 		Images:       caches.Images(object),
 		Ended:        hasEnded(object),
+		Crash:        caches.Crash(object),
 	}
 	pod.Crashes, pod.RestartTime = caches.Crashes(object)
 	if pod.Terminating {

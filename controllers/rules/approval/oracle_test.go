@@ -188,10 +188,10 @@ func (o oracle) outcome() approval.Outcome {
 		return approval.Blocked
 	case len(o.subject.Authors) == 0 && o.subject.UnknownAuthor == nil: // every change has an author, who can be unknown
 		return approval.Blocked
+	case o.vetoed(): // break-glass can override a refused author, but no veto
+		return approval.Rejected
 	case o.refused() != "":
 		return approval.Blocked
-	case o.vetoed():
-		return approval.Rejected
 	case filled == seats && seats > 0 && !o.frozen():
 		return approval.Approved
 	}

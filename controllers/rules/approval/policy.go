@@ -72,6 +72,8 @@ type Policy struct {
 	Attestations *v1alpha1.Attestations `json:"attestations,omitempty"`
 	// MinObservationSeconds is the shortest observation.
 	MinObservationSeconds int32 `json:"minObservationSeconds,omitempty"`
+	// ConfigMapDiffBytes is how much of the changed lines of ConfigMaps an AuditRecord keeps.
+	ConfigMapDiffBytes int32 `json:"configMapDiffBytes,omitempty"`
 	// Windows are the times at which traffic can move.
 	Windows Windows `json:"windows,omitzero"`
 	// ChangeFreeze is the reason of a change freeze, or empty if there is none.
@@ -118,6 +120,7 @@ func FromSpec(name string, spec v1alpha1.ApprovalPolicySpec) Policy {
 		Windows:             windowsOf(spec.Windows),
 		Programs:            spec.TrustedPrograms,
 		OtherWorkloads:      spec.OtherWorkloads,
+		ConfigMapDiffBytes:  spec.Audit.ConfigMapDiffBytes,
 
 		Attestations:          spec.Requirements.Attestations,
 		CheckTemplates:        spec.Requirements.CheckTemplates,

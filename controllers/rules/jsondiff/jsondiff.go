@@ -20,6 +20,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -43,6 +44,23 @@ func (c Change) String() string {
 	default:
 		return fmt.Sprintf("~ %s: %s -> %s", c.Path, before, after)
 	}
+}
+
+// OrderKey is the last key of a Change that is about the order of a list.
+const OrderKey = " in this order"
+
+var keyInPath = regexp.MustCompile(`\["(?:[^"\\]|\\.)*"\]|\[[^\]]*\]|` + OrderKey + `$|[\w-]+`)
+
+// Keys splits the path. For example, spec.containers[app].image has the keys spec, containers, app and image.
+func (c Change) Keys() []string {
+	keys := keyInPath.FindAllString(c.Path, -1)
+	for i, key := range keys {
+		keys[i] = strings.TrimSuffix(strings.TrimPrefix(key, "["), "]")
+		if unquoted, err := strconv.Unquote(keys[i]); err == nil {
+			keys[i] = unquoted
+		}
+	}
+	return keys
 }
 
 // Value is the JSON of a field. It is empty if the field is absent.
@@ -172,8 +190,8 @@ func fieldPath(path, key string) string {
 // For example, a list changes from the names A, B to A, B, C. The only Changes are the new fields under path[C]. If the
 // list changes to C, A, B instead, there is also the Change "path in this order", from "A, B" to "C, A, B".
 func appendListChanges(changes []Change, path string, before, after []any) []Change {
-	oldNames, oldItems := indexItems(before)
-	newNames, newItems := indexItems(after)
+	oldNames, oldItems := IndexItems(before)
+	newNames, newItems := IndexItems(after)
 
 	// The order is unchanged if the new list begins with the named items that both lists have, in their old order.
 	keptNames := slices.DeleteFunc(slices.Clone(oldNames), func(name string) bool {
@@ -181,7 +199,7 @@ func appendListChanges(changes []Change, path string, before, after []any) []Cha
 	})
 	if !slices.Equal(keptNames, newNames[:len(keptNames)]) {
 		changes = append(changes, Change{
-			Path:   path + " in this order",
+			Path:   path + OrderKey,
 			Before: ValueOf(strings.Join(oldNames, ", ")),
 			After:  ValueOf(strings.Join(newNames, ", ")),
 		})
@@ -199,8 +217,8 @@ func appendListChanges(changes []Change, path string, before, after []any) []Cha
 // plainName matches the names that cannot be mistaken for a position, or for another part of a path.
 var plainName = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
 
-// indexItems identifies the items of a list by name. If the names are not plain and unique, it uses the positions.
-func indexItems(list []any) (names []string, items map[string]any) {
+// IndexItems identifies the items of a list by name. If the names are not plain and unique, it uses the positions.
+func IndexItems(list []any) (names []string, items map[string]any) {
 	items = map[string]any{}
 	for _, item := range list {
 		object, _ := item.(map[string]any)

@@ -117,6 +117,10 @@ type Evidence struct {
 	RevisionNumber int64 `json:"revisionNumber"`
 	// Content is the revision, as its ControllerRevision stores it. Its SHA-256 is the digest.
 	Content string `json:"content"`
+	// Cause is the reason for the revision in the words of its author, as the approvers saw it.
+	Cause string `json:"cause,omitempty"`
+	// ChangedKeys are the keys of ConfigMaps that differ from the revision before. Content has only the hashes of ConfigMaps.
+	ChangedKeys []ChangedKey `json:"changedKeys,omitempty"`
 	// RequestTime is when the operator first saw the revision.
 	RequestTime time.Time `json:"requestTime"`
 	// GateTime is since when people could vote on the revision.
@@ -146,8 +150,31 @@ type Evidence struct {
 	Commits map[string]string `json:"commits,omitempty"`
 	// Reviewed are the rules that code reviews met, as POLICY/RULE. Without Seats, the revision was a standard change.
 	Reviewed []string `json:"reviewed,omitempty"`
-	Checks   []Result `json:"checks,omitempty"`
-	Steps    []Result `json:"steps,omitempty"`
+	// Tested is true if the Pods of the revision had become ready and passed their checks.
+	Tested bool     `json:"tested,omitempty"`
+	Checks []Result `json:"checks,omitempty"`
+	Steps  []Result `json:"steps,omitempty"`
+}
+
+// ChangedKey is a key of a ConfigMap that a revision adds, changes or removes.
+type ChangedKey struct {
+	ConfigMap string `json:"configMap"`
+	// Key is empty for an entry that stands for all further keys of the ConfigMap, because the list would be too long.
+	Key string `json:"key,omitempty"`
+	// State is new, changed or removed.
+	State string `json:"state"`
+	// Count is the number of changed lines.
+	Count int `json:"count"`
+	// Lines are the first changed lines, if a policy asks for them.
+	Lines []ChangedLine `json:"lines,omitempty"`
+}
+
+// ChangedLine is a line of a ConfigMap. Before is empty for a new line, and After for a removed one.
+type ChangedLine struct {
+	// Position is, for example, "line 36". It is empty for a value of one line.
+	Position string `json:"position,omitempty"`
+	Before   string `json:"before,omitempty"`
+	After    string `json:"after,omitempty"`
 }
 
 // Seat is an approval that counted.
@@ -156,6 +183,8 @@ type Seat struct {
 	Rule string    `json:"rule"`
 	User string    `json:"user"`
 	Time time.Time `json:"time"`
+	// Comment is what the user wrote with the vote, such as a ticket.
+	Comment string `json:"comment,omitempty"`
 	// Receipt is the value of the annotation that the webhook signed.
 	Receipt string `json:"receipt"`
 }
@@ -220,6 +249,8 @@ type Details struct {
 	// Digest is the vetoed revision, or else the active one. It is empty for a Secret that the active revision does not use.
 	Digest string `json:"digest,omitempty"`
 	Name   string `json:"name,omitempty"`
+	// Reason is the comment on a veto.
+	Reason string `json:"reason,omitempty"`
 	// Overflow is true if too many records waited for the API server. The record then stands for all further events of its type.
 	Overflow bool `json:"overflow,omitempty"`
 }

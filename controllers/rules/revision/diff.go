@@ -21,18 +21,53 @@ import (
 
 // Section has the changes of one thing in a revision, for example of Worker mail. It has none if that thing is unchanged.
 type Section struct {
+	// Name is the heading, such as "Worker mail (added)".
 	Name    string            `json:"name"`
 	Changes []jsondiff.Change `json:"changes,omitempty"`
+
+	Kind SectionKind `json:"-"`
+	// Object is the name of the worker, ConfigMap or other object. It is empty if a revision has only one section of this kind.
+	Object string `json:"-"`
+	// Replaces is the name of the ConfigMap or Secret whose place this one takes, or empty.
+	Replaces string `json:"-"`
+	// before and after are the fields in the two revisions. One is nil if that revision lacks the section.
+	before, after map[string]any
 }
 
-// The name of a section ends with one of these suffixes if only one of the two revisions has its object.
+// IsAdded reports whether only the later revision has the section.
+func (s Section) IsAdded() bool { return s.before == nil }
+
+// IsRemoved reports whether only the earlier revision has the section.
+func (s Section) IsRemoved() bool { return s.after == nil }
+
+// SectionKind says what a section describes. It begins the name of the section.
+type SectionKind string
+
+// Values of SectionKind.
 const (
-	suffixAdded   = " (added)"
-	suffixRemoved = " (removed)"
+	SectionPodTemplate  SectionKind = "Pod template"
+	SectionWorker       SectionKind = "Worker"
+	SectionCronJob      SectionKind = "CronJob"
+	SectionImageDigests SectionKind = "Image digests"
+	SectionStep         SectionKind = "Step"
+	SectionService      SectionKind = "Service"
+	SectionChecks       SectionKind = "Checks"
+	SectionConfigMap    SectionKind = "ConfigMap"
+	SectionSecret       SectionKind = "Secret"
+	SectionParameters   SectionKind = "Parameters"
+	// SectionRollbackTarget is any section of the revision that the Release has adopted.
+	SectionRollbackTarget SectionKind = "Rollback target"
+	// SectionIdentity has the fields that identify a revision. It appears only if nothing else differs.
+	SectionIdentity SectionKind = "Number and hashes"
 )
 
-// prefixConfigMap begins the name of a ConfigMap's section.
-const prefixConfigMap = string(v1alpha1.ConfigMap) + " "
+// sectionID identifies a section within a revision.
+type sectionID struct {
+	kind   SectionKind
+	object string
+}
+
+func (id sectionID) String() string { return strings.TrimSpace(string(id.kind) + " " + id.object) }
 
 // ConfigMaps has the data of ConfigMaps by its hash, which is all that a revision keeps of it.
 type ConfigMaps map[string]*corev1.ConfigMap
@@ -48,33 +83,30 @@ type ConfigMaps map[string]*corev1.ConfigMap
 //
 //guard:i1
 func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
-	oldNames, oldFields := cmp.Or(before, after.Adopted).splitIntoSections(data)
-	newNames, newFields := after.splitIntoSections(data)
-	hasEarlierRevision := len(oldNames) > 0
-	removedNames := slices.DeleteFunc(oldNames, func(name string) bool { return newFields[name] != nil })
+	oldIDs, oldFields := cmp.Or(before, after.Adopted).splitIntoSections(data)
+	newIDs, newFields := after.splitIntoSections(data)
+	hasEarlierRevision := len(oldIDs) > 0
+	removedIDs := slices.DeleteFunc(oldIDs, func(id sectionID) bool { return newFields[id] != nil })
 
-	isReplaced := map[string]bool{}
-	for _, name := range slices.Concat(newNames, removedNames) {
-		if isReplaced[name] {
+	isReplaced := map[sectionID]bool{}
+	for _, id := range slices.Concat(newIDs, removedIDs) {
+		if isReplaced[id] {
 			continue
 		}
-		if replaced := findReplacedConfigMap(name, removedNames, all); oldFields[name] == nil && replaced != "" {
+		section := Section{Name: id.String(), Kind: id.kind, Object: id.object, before: oldFields[id], after: newFields[id]}
+		switch replaced := findReplaced(id, removedIDs, all); {
+		case !hasEarlierRevision || id.object == "": // the objects of a first revision may be running already
+		case section.IsAdded() && replaced.object != "":
 			isReplaced[replaced] = true
-			title := name + " (replaces " + strings.TrimPrefix(replaced, prefixConfigMap) + ")"
-			all = append(all, Section{Name: title, Changes: compareSections(oldFields[replaced], newFields[name])})
-			continue
+			section.Name += " (replaces " + replaced.object + ")"
+			section.Replaces = replaced.object
+			section.before = oldFields[replaced]
+		case section.IsAdded():
+			section.Name += " (added)"
+		case section.IsRemoved():
+			section.Name += " (removed)"
 		}
-
-		section := Section{Name: name, Changes: compareSections(oldFields[name], newFields[name])}
-		describesObject := !slices.Contains([]string{sectionPodTemplate, sectionImageDigests, sectionChecks, sectionParameters}, name)
-		if hasEarlierRevision && describesObject { // the objects of a first revision may be running already
-			switch {
-			case oldFields[name] == nil:
-				section.Name += suffixAdded
-			case newFields[name] == nil:
-				section.Name += suffixRemoved
-			}
-		}
+		section.Changes = compareFields(section.before, section.after)
 		if hasEarlierRevision || len(section.Changes) > 0 { // without an earlier revision, nothing is unchanged
 			all = append(all, section)
 		}
@@ -82,19 +114,25 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 
 	if after.Adopted != nil {
 		for _, section := range Diff(cmp.Or(before, &Revision{}).Adopted, after.Adopted, data) {
-			all = append(all, Section{Name: "Rollback target: " + section.Name, Changes: section.Changes})
+			section.Name = string(SectionRollbackTarget) + ": " + section.Name
+			section.Kind = SectionRollbackTarget
+			all = append(all, section)
 		}
 	}
-	if len(Lines(all)) == 0 {
-		all = append(all, Section{Name: "Number and hashes", Changes: jsondiff.Compare("", before, after)})
+	if !slices.ContainsFunc(all, func(s Section) bool { return len(s.Changes) > 0 }) {
+		all = append(all, Section{Name: string(SectionIdentity), Kind: SectionIdentity, Changes: jsondiff.Compare("", before, after)})
 	}
 	return all
 }
 
-// compareSections leaves out the hash of a ConfigMap if its changed data says the same.
+// compareFields compares two versions of a section. It leaves out the hash of a ConfigMap if its changed data says the same.
 //
 //guard:i1
-func compareSections(before, after any) []jsondiff.Change {
+func compareFields(before, after map[string]any) []jsondiff.Change {
+	if lacksData(before) || lacksData(after) { // all data of the other version would look new or removed
+		before = withoutData(before)
+		after = withoutData(after)
+	}
 	changes := jsondiff.Compare("", before, after)
 	changesData := func(c jsondiff.Change) bool {
 		return strings.HasPrefix(c.Path, "data") || strings.HasPrefix(c.Path, "binaryData")
@@ -105,26 +143,48 @@ func compareSections(before, after any) []jsondiff.Change {
 	return slices.DeleteFunc(changes, func(c jsondiff.Change) bool { return c.Path == "hash" })
 }
 
-// Kustomize gives a ConfigMap a new name with each change. findReplacedConfigMap returns the removed section whose
-// ConfigMap had the place of a section's ConfigMap, or an empty string. earlier has the changes of all Pod templates.
-func findReplacedConfigMap(section string, removedSections []string, earlier []Section) string {
-	name, isConfigMap := strings.CutPrefix(section, prefixConfigMap)
-	if !isConfigMap {
-		return ""
+// lacksData reports whether a section has only the hash of a ConfigMap that exists.
+func lacksData(fields map[string]any) bool {
+	return fields["hash"] != nil && fields["absent"] == nil && fields["data"] == nil
+}
+
+func withoutData(fields map[string]any) map[string]any {
+	fields = maps.Clone(fields)
+	delete(fields, "data")
+	delete(fields, "binaryData")
+	return fields
+}
+
+// Kustomize gives a ConfigMap or Secret a new name with each change. findReplaced returns the removed section whose object had
+// the place of a section's object, or the zero value. earlier has the changes of all Pod templates.
+//
+// Nobody sees the values of a Secret. So it replaces another Secret only if their names differ in nothing but that hash.
+func findReplaced(id sectionID, removed []sectionID, earlier []Section) sectionID {
+	if id.kind != SectionConfigMap && id.kind != SectionSecret {
+		return sectionID{}
 	}
-	newValue := jsondiff.ValueOf(name)
+	newValue := jsondiff.ValueOf(id.object)
 	for _, s := range earlier {
 		for _, change := range s.Changes {
 			if change.After != newValue {
 				continue
 			}
-			if oldName, _ := change.Before.Text(); slices.Contains(removedSections, prefixConfigMap+oldName) {
-				return prefixConfigMap + oldName
+			oldName, _ := change.Before.Text()
+			old := sectionID{id.kind, oldName}
+			isComparable := id.kind == SectionConfigMap || WithoutNameHash(oldName) == WithoutNameHash(id.object)
+			if isComparable && slices.Contains(removed, old) {
+				return old
 			}
 		}
 	}
-	return ""
+	return sectionID{}
 }
+
+// nameHash matches the suffix that kustomize adds to a generated name. Its alphabet has no vowels.
+var nameHash = regexp.MustCompile(`-[24-9bcdfghkmt]{10}$`)
+
+// WithoutNameHash returns the name of a ConfigMap or Secret as people wrote it in a kustomization.
+func WithoutNameHash(name string) string { return nameHash.ReplaceAllString(name, "") }
 
 // listPosition matches the position of an item without a name. The same item can return at another position.
 var listPosition = regexp.MustCompile(`\[\d+\]`)
@@ -139,8 +199,7 @@ var listPosition = regexp.MustCompile(`\[\d+\]`)
 func HashChanges(before, after *Revision) (hashes []string) {
 	for _, section := range Diff(cmp.Or(before, &Revision{}), after, nil) {
 		subject, _, _ := strings.Cut(section.Name, " (")
-		kind, _, _ := strings.Cut(subject, " ")
-		isReplaceable := subject == sectionImageDigests || kind == string(v1alpha1.ConfigMap) || kind == string(v1alpha1.Secret)
+		isReplaceable := section.Kind == SectionImageDigests || section.Kind == SectionConfigMap || section.Kind == SectionSecret
 		for _, change := range section.Changes {
 			if isReplaceable && change.After == "" {
 				continue
@@ -166,53 +225,45 @@ func Lines(sections []Section) (lines []string) {
 	return lines
 }
 
-// These sections have fixed names. Each other section has the kind and name of an object, such as Worker mail.
-const (
-	sectionPodTemplate  = "Pod template"
-	sectionImageDigests = "Image digests"
-	sectionChecks       = "Checks"
-	sectionParameters   = "Parameters"
-)
-
-// splitIntoSections divides the JSON of a revision. It returns the names of the sections in their order, and the fields of each section.
+// splitIntoSections divides the JSON of a revision. It returns the sections in their order, and the fields of each section.
 //
 // It leaves out only the fields that identify the revision or one of its objects, and the hashes of the content that it
 // shows. These fields differ between any two revisions, and would bury the real changes.
-func (r *Revision) splitIntoSections(data ConfigMaps) (names []string, fieldsByName map[string]any) {
-	fieldsByName = map[string]any{}
+func (r *Revision) splitIntoSections(data ConfigMaps) (ids []sectionID, fieldsByID map[sectionID]map[string]any) {
+	fieldsByID = map[sectionID]map[string]any{}
 	if r == nil {
-		return nil, fieldsByName
+		return nil, fieldsByID
 	}
-	addSection := func(name string, fields map[string]any) {
-		names = append(names, name)
-		fieldsByName[name] = fields
+	addSection := func(kind SectionKind, object string, fields map[string]any) {
+		ids = append(ids, sectionID{kind, object})
+		fieldsByID[sectionID{kind, object}] = fields
 	}
 
 	for _, workload := range r.Workloads {
-		fields := fieldsExcept(r.undoRender(&workload), "kind", "name")
+		fields := fieldsExcept(r.AsWritten(&workload), "kind", "name")
 		if workload.Kind == v1alpha1.BlueGreen && workload.Name == "" {
-			addSection(sectionPodTemplate, inlineField(fields, "template"))
+			addSection(SectionPodTemplate, "", inlineField(fields, "template"))
 		} else {
-			addSection(string(workload.Kind)+" "+workload.Name, inlineField(fields, "cronJob"))
+			addSection(SectionKind(workload.Kind), workload.Name, inlineField(fields, "cronJob"))
 		}
 	}
 	if len(r.Images) > 0 {
-		addSection(sectionImageDigests, r.digestsByTag())
+		addSection(SectionImageDigests, "", r.digestsByTag())
 	}
 	for _, step := range r.Spec.Steps {
-		addSection("Step "+step.Name, inlineField(fieldsExcept(step, "name"), "job"))
+		addSection(SectionStep, step.Name, inlineField(fieldsExcept(step, "name"), "job"))
 	}
 	for _, service := range r.Services {
-		addSection("Service "+service.Name, fieldsExcept(service, "name", "portsHash"))
+		addSection(SectionService, service.Name, fieldsExcept(service, "name", "portsHash"))
 	}
 	if r.Spec.Checks != nil {
-		addSection(sectionChecks, fieldsExcept(r.Spec.Checks))
+		addSection(SectionChecks, "", fieldsExcept(r.Spec.Checks))
 	}
 	for _, c := range r.Config {
-		addSection(string(c.Kind)+" "+c.Name, r.configFields(c, data))
+		addSection(SectionKind(c.Kind), c.Name, r.configFields(c, data))
 	}
-	addSection(sectionParameters, r.remainingFields())
-	return names, fieldsByName
+	addSection(SectionParameters, "", r.remainingFields())
+	return ids, fieldsByID
 }
 
 func (r *Revision) digestsByTag() map[string]any {
@@ -264,9 +315,9 @@ func (r *Revision) remainingFields() map[string]any {
 	return fields
 }
 
-// undoRender returns a copy of a workload with the tags and the names of ConfigMaps and Secrets that its authors wrote.
+// AsWritten returns a copy of a workload with the tags and the names of ConfigMaps and Secrets that its authors wrote.
 // It replaces a name only in references, because another field can contain the same text.
-func (r *Revision) undoRender(w *v1alpha1.Workload) *v1alpha1.Workload {
+func (r *Revision) AsWritten(w *v1alpha1.Workload) *v1alpha1.Workload {
 	w = w.DeepCopy()
 
 	// With the two names swapped, Rewrite replaces each copy by its original.

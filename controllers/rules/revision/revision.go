@@ -185,6 +185,15 @@ func (r *Revision) Workload(kind v1alpha1.PartKind, name string) *v1alpha1.Workl
 	return nil
 }
 
+// Version returns the tag of the image of the first container, which people take for the version of the application. It is
+// empty if that image has no tag.
+func (r *Revision) Version() string {
+	if len(r.Workloads) == 0 || len(r.Workloads[0].Pod().Spec.Containers) == 0 {
+		return ""
+	}
+	return speccheck.ParseImage(r.Workloads[0].Pod().Spec.Containers[0].Image).Tag
+}
+
 // Parts returns the workers and CronJobs.
 func (r *Revision) Parts() []v1alpha1.Workload {
 	return slices.DeleteFunc(slices.Clone(r.Workloads), func(w v1alpha1.Workload) bool { return w.Kind == v1alpha1.BlueGreen })

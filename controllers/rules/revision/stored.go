@@ -94,6 +94,7 @@ func (s *Stored) Status() v1alpha1.RevisionStatus {
 		Digest:                  s.Digest,
 		RevisionHash:            s.Hash(),
 		RevisionNumber:          s.Number,
+		Version:                 s.Version(),
 		SpecHash:                s.SpecHash,
 		Sources:                 s.Sources,
 		Config:                  s.Config,

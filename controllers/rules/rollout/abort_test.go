@@ -41,7 +41,7 @@ func TestAbort(t *testing.T) {
 			w.wantsActions()
 			w.wantsTraffic(blue)
 			w.wantsNotice("ReleaseHalted")
-			w.wantsStalled(v1alpha1.ReasonAborted, "olga aborted the release. Apply a fixed template, or retry: kubectl annotate release shop -n prod --overwrite countersign.dev/retry=sha256:")
+			w.wantsStalled(v1alpha1.ReasonAborted, "olga aborted the release. Apply a fixed template, or retry: kubectl countersign retry shop -n prod")
 			w.wantsWaiting("a new version or a retry (aborted)")
 			w.approve("bob")
 			w.run()
@@ -54,7 +54,7 @@ func TestAbort(t *testing.T) {
 			w.run()
 			w.ask(v1alpha1.AbortAnnotation, "2", "olga")
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonAborted, "countersign.dev/retry=2")
+			w.wantsStalled(v1alpha1.ReasonAborted, "kubectl countersign retry shop -n prod")
 		},
 		"a request by revision number still applies once there is a digest": func(t *testing.T) {
 			w := awaiting(t)
@@ -159,7 +159,7 @@ func TestRetry(t *testing.T) {
 		w.edit("v2")
 		w.outcomes["smoke"] = v1alpha1.CheckFailed
 		w.run()
-		w.wantsStalled(v1alpha1.ReasonCheckFailed, "or retry: kubectl annotate release shop")
+		w.wantsStalled(v1alpha1.ReasonCheckFailed, "or retry: kubectl countersign retry shop -n prod")
 		w.outcomes["smoke"], w.did, w.reported = v1alpha1.CheckPassed, nil, nil
 		return w
 	}
@@ -212,7 +212,7 @@ func TestRetry(t *testing.T) {
 			w.edit("v2")
 			w.run()
 			w.pass(600 * time.Second)
-			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "Apply a fixed template, or retry with the annotation")
+			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "Apply a fixed template, or retry the candidate")
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
 			w.run()
 			w.wants(v1alpha1.PhasePreparing)

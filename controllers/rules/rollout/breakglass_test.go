@@ -79,7 +79,7 @@ func TestBreakGlass(t *testing.T) {
 		t.Errorf("to be reviewed are %+v", r)
 	}
 	w.wantsCondition(v1alpha1.ConditionReviewPending, metav1.ConditionTrue, v1alpha1.ReasonReviewPending)
-	if m := w.condition(v1alpha1.ConditionReviewPending).Message; !strings.Contains(m, "kubectl annotate release shop -n prod --overwrite reviews.countersign.dev/YOUR-NAME="+sw.BreakGlass.ID) {
+	if m := w.condition(v1alpha1.ConditionReviewPending).Message; !strings.Contains(m, "kubectl countersign review shop -n prod") {
 		t.Errorf("the message is %q", m)
 	}
 }

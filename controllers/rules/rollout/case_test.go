@@ -44,7 +44,8 @@ type tester interface {
 // and a clock. The scenarios make decisions, apply them to the model, and check each
 // one (examine_test.go).
 type model struct {
-	t tester
+	changeCause, operatorVersion string
+	t                            tester
 	// shown is what the Deployment in each workloadRef shows.
 	shown map[string]mirror.Pods
 	// named returns the template for an image.
@@ -362,6 +363,10 @@ func (w *model) observe() world.World {
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), BreakGlassReviews: slices.Clone(w.reviews),
 	}
 	s.SharedBudget, s.NotInIndex = w.sharedBudget, w.unlisted
+	s.OperatorVersion = w.operatorVersion
+	if w.changeCause != "" {
+		s.ChangeCauses = []string{w.changeCause}
+	}
 	if a := w.rel.Status.Active; a != nil && s.IsDeleting() {
 		s.RevisionOfDeletedRelease = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color}
 	}

@@ -67,7 +67,7 @@ func TestChecks(t *testing.T) {
 			w.wants(v1alpha1.PhaseTesting)
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseHalted)
-			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "or retry with the annotation")
+			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "or retry: kubectl countersign retry shop -n prod")
 		},
 		"a check that fails during the vote halts the candidate": func(t *testing.T) {
 			w := stable(t, withChecks)

@@ -104,7 +104,7 @@ func TestTroubledCandidate(t *testing.T) {
 	w.wantsWaiting("the Pods of green: its container app cannot start with image v2 (ImagePullBackOff)")
 	w.pass(600 * time.Second)
 	w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded,
-		"The candidate in green was not ready and tested within 600 seconds: its container app cannot start with image v2 (ImagePullBackOff). Apply a fixed template, or retry: ")
+		"The candidate in green was not ready and tested within 10 minutes: its container app cannot start with image v2 (ImagePullBackOff). Apply a fixed template, or retry: ")
 	w.wantsTraffic(blue)
 }
 

@@ -187,7 +187,7 @@ func TestFirstRelease(t *testing.T) {
 			w.wantsWaiting("the Pods of blue")
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseHalted)
-			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "kubectl describe pods")
+			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "kubectl events -n prod --for pod/shop-blue-0")
 			w.wantsNotice("ReleaseHalted")
 		},
 		"the first revision may recover from losing all Pods, because there is no rollback target": func(t *testing.T) {

@@ -175,7 +175,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w.wants(v1alpha1.PhasePreparing)
 			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseHalted)
-			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "The candidate in green was not ready and tested on all 3 Pods within 600 seconds. ")
+			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "The candidate in green was not ready and tested on all 3 Pods within 10 minutes. ")
 			w.wantsTraffic(blue)
 		},
 		"the gate is not verified": func(t *testing.T) {

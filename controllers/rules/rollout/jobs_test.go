@@ -182,7 +182,7 @@ func TestJobs(t *testing.T) {
 			w.pass(299 * time.Second)
 			w.wants(v1alpha1.PhaseTesting)
 			w.pass(time.Second)
-			w.wantsStalled(v1alpha1.ReasonCheckFailed, "did not finish within 300 seconds. Fix the cause, or increase job.timeoutSeconds")
+			w.wantsStalled(v1alpha1.ReasonCheckFailed, "did not finish within 5 minutes. Fix the cause, or increase job.timeoutSeconds")
 			if len(w.jobs) > 0 {
 				t.Errorf("it still runs: %v", w.jobs)
 			}

@@ -134,7 +134,7 @@ func TestJobAfterTheSwitch(t *testing.T) {
 			w.wantsTraffic(green)
 			w.pass(time.Second)
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "did not finish within 900 seconds. Fix the cause, or increase job.timeoutSeconds. "+effect.NetworkPolicyAdvice)
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "did not finish within 15 minutes. Fix the cause, or increase job.timeoutSeconds. "+effect.NetworkPolicyAdvice)
 			if len(w.jobs) > 0 {
 				t.Errorf("it still runs: %v", w.jobs)
 			}

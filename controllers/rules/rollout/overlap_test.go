@@ -44,7 +44,7 @@ func TestOverlap(t *testing.T) {
 			w.pass(time.Second)
 			w.wantsTraffic(green)
 			w.wantsActions("Shift green epoch 3")
-			w.wantsWaiting("600 seconds of observation")
+			w.wantsWaiting("10 minutes of observation")
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseStable)
 			if h := w.rel.Status.History; len(h) != 2 || h[0].Reason != v1alpha1.SwitchPromote {

@@ -350,7 +350,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionApproved, metav1.ConditionFalse, v1alpha1.ReasonUnsatisfiable)
 			w.wantsWaiting("more people who may approve: 3 approvals from bob or carol")
-			if m := w.condition(v1alpha1.ConditionApproved).Message; strings.Contains(m, "kubectl annotate") {
+			if m := w.condition(v1alpha1.ConditionApproved).Message; strings.Contains(m, "kubectl countersign approve") {
 				t.Errorf("it asks for votes that cannot help: %q", m)
 			}
 		},

@@ -113,6 +113,8 @@ func onlyCandidateDiffers(was, next v1alpha1.ReleaseStatus) bool {
 	same.Checks = was.Checks
 	same.Votes = was.Votes
 	same.Approvals = was.Approvals
+	same.MissingApprovals = was.MissingApprovals
+	same.UsedCauses = was.UsedCauses
 
 	// The summary for people and tools.
 	same.Conditions = was.Conditions
@@ -130,6 +132,7 @@ func onlyCandidateDiffers(was, next v1alpha1.ReleaseStatus) bool {
 // withoutProgress removes what each decision can find out again.
 func withoutProgress(c v1alpha1.CandidateStatus) v1alpha1.CandidateStatus {
 	c.Digest = ""
+	c.Cause = ""
 	c.TemplateHash = ""
 	c.ObservedGeneration = 0
 	c.Provenance = nil

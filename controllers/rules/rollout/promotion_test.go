@@ -119,7 +119,7 @@ func TestPromotion(t *testing.T) {
 			w := secondObserved(t)
 			w.edit("v3")
 			w.run()
-			w.wantsWaiting("600 seconds of observation (the next revision starts afterward, or after a rollback)")
+			w.wantsWaiting("10 minutes of observation (the next revision starts afterward, or after a rollback)")
 			w.askRollback("erin")
 			w.run()
 			w.pass(30 * time.Second) // the nodes stop sending traffic to green

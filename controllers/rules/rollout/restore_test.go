@@ -77,7 +77,7 @@ func TestRestore(t *testing.T) {
 			w.pass(24 * time.Hour)
 			w.wantsActions()
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonRestorePending, v1alpha1.RestoreAnnotation+"="+w.rel.Status.Restore.Digest)
+			w.wantsStalled(v1alpha1.ReasonRestorePending, "kubectl countersign restore shop -n prod")
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonRestorePending)
 			w.colors[blue].missing = 3
 			w.run()

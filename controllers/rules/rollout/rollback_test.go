@@ -4,6 +4,7 @@
 package rollout_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,14 @@ func TestRollback(t *testing.T) {
 			w.wantsNoNotice("ApprovalCounted")
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "Check live failed")
+
+			w.pass(time.Hour)
+			w.wantsReplicas(green, 0)
+			w.edit("v3")
+			w.run()
+			if e := w.rel.Status.RolledBack.Evidence; e.Check != "live" || len(e.Pods) != 3 || !strings.HasPrefix(e.Pods[0], "shop-green-") {
+				t.Errorf("after its Pods have ended, the evidence is %+v", e)
+			}
 		},
 		"some Pods missing for too long": func(t *testing.T) {
 			w := secondObserved(t)
@@ -193,7 +202,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "undo the rollback: kubectl annotate")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "undo the rollback: kubectl countersign undo shop -n prod")
 			w.pass(600 * time.Second)
 			w.wantsTraffic(blue)
 		},

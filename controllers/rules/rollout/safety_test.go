@@ -653,7 +653,7 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 			w.colors[green].waiting, w.colors[green].trouble = true, "its Pod cannot be scheduled"
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonUnavailable, "To roll back now: kubectl annotate")
+			w.wantsStalled(v1alpha1.ReasonUnavailable, "To roll back now: kubectl countersign rollback shop -n prod")
 		},
 		"a quota limits the active revision": func(t *testing.T) {
 			w := secondObserved(t)

@@ -41,7 +41,7 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 	cand := candidate.FromStatus(in, flow, active)
 	ruling, rest := gate.FromStatus(in, flow, active, cand), upkeep.PlanDeletion(in, flow, active, cand)
 	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
-	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase WaitingFor WaitingReason Warnings Conditions") {
+	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase MissingApprovals WaitingFor WaitingReason Warnings Conditions") {
 		owners[name] = []string{"status"}
 	}
 	for stage, fill := range map[string]func(*v1alpha1.ReleaseStatus){

@@ -130,7 +130,7 @@ func TestApprovalBeforeStart(t *testing.T) {
 			w.pass(599 * time.Second)
 			w.wants(v1alpha1.PhaseTesting)
 			w.pass(2 * time.Second)
-			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "600 seconds")
+			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "10 minutes")
 		},
 		"I21 a new policy stops a candidate that runs without an approval, and keeps its digest": func(t *testing.T) {
 			w := awaiting(t, withChecks)

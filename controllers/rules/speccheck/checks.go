@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/resolved"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // checksProblems returns the mistakes in spec.checks.
@@ -62,8 +63,8 @@ func durationProblems(field string, c v1alpha1.Check, deadline int32) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf(
-		"%s %s %d seconds (%s), but spec.progressDeadlineSeconds is %d; increase spec.progressDeadlineSeconds, or change the check",
-		field, verb, seconds, causes, deadline)}
+		"%s %s %s (%s), but spec.progressDeadlineSeconds is %d; increase spec.progressDeadlineSeconds, or change the check",
+		field, verb, wording.Plural(int(seconds), "second"), causes, deadline)}
 }
 
 // checkProblems returns the mistakes that a check can have before and after the switch.

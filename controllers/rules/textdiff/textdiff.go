@@ -32,6 +32,10 @@ type Line struct {
 	Number int
 	// Spans are the text of the line, without its line break.
 	Spans []Span
+	// Partner is the Number of the line that this line replaces, or that replaces it. It is 0 if there is none.
+	Partner int
+	// Heading says where a changed line is, such as "containers › app › env". It is empty for a line that is not indented.
+	Heading string
 }
 
 // Text returns the whole line.
@@ -52,6 +56,26 @@ type Span struct {
 
 // Hunk has changed lines that are close to each other, with the unchanged lines around them.
 type Hunk []Line
+
+// Heading says where the first change of the hunk is.
+func (h Hunk) Heading() string {
+	for _, line := range h {
+		if line.Kind != Unchanged {
+			return line.Heading
+		}
+	}
+	return ""
+}
+
+// maxLines limits the lines of both texts together. Each line costs about 100 bytes of memory.
+const maxLines = 100_000
+
+// CanCompare reports whether two texts are short enough for Compare.
+//
+//guard:i18
+func CanCompare(before, after string) bool {
+	return strings.Count(before, "\n")+strings.Count(after, "\n") <= maxLines
+}
 
 // Compare returns the differences between two texts, with up to context unchanged lines before and after each. An empty text has no lines.
 //
@@ -84,23 +108,24 @@ func endsWithEmptyLine(lines []string) bool { return len(lines) == 0 || lines[le
 func compareLines(before, after []string) (lines []Line) {
 	keptBefore, keptAfter := align(before, after)
 	var i, j int // the next line of before, and of after
+	var oldOutline, newOutline outline
 	for i < len(before) || j < len(after) {
 		var removed, added []Line
 		for ; i < len(before) && !keptBefore[i]; i++ {
-			removed = append(removed, newLine(Removed, i, before[i]))
+			oldOutline.enter(before[i])
+			removed = append(removed, newLine(Removed, i, before[i], oldOutline.heading()))
 		}
 		for ; j < len(after) && !keptAfter[j]; j++ {
-			added = append(added, newLine(Added, j, after[j]))
+			newOutline.enter(after[j])
+			added = append(added, newLine(Added, j, after[j], newOutline.heading()))
 		}
-		if len(removed) == len(added) { // otherwise it is not clear which line replaces which
-			for k := range removed {
-				removed[k].Spans, added[k].Spans = markWords(removed[k].Text(), added[k].Text())
-			}
-		}
+		pairLines(removed, added)
 		lines = append(append(lines, removed...), added...)
 
 		if j < len(after) {
-			lines = append(lines, newLine(Unchanged, j, after[j]))
+			oldOutline.enter(after[j])
+			newOutline.enter(after[j])
+			lines = append(lines, newLine(Unchanged, j, after[j], ""))
 			i++
 			j++
 		}
@@ -108,8 +133,38 @@ func compareLines(before, after []string) (lines []Line) {
 	return lines
 }
 
-func newLine(kind Kind, index int, text string) Line {
-	return Line{Kind: kind, Number: index + 1, Spans: []Span{{Text: text}}}
+// pairLines finds out which of some adjacent lines replaces which, and marks their words. If their numbers differ, it pairs
+// only lines that begin with the same key, such as "timeout: 5" and "timeout: 9".
+func pairLines(removed, added []Line) {
+	addedByKey := map[string]*Line{}
+	for i := len(added) - 1; i >= 0; i-- {
+		addedByKey[keyOf(added[i])] = &added[i]
+	}
+	for i := range removed {
+		old := &removed[i]
+		replacement := addedByKey[keyOf(*old)]
+		if len(removed) == len(added) {
+			replacement = &added[i]
+		}
+		if replacement == nil || replacement.Partner != 0 {
+			continue
+		}
+		old.Partner = replacement.Number
+		replacement.Partner = old.Number
+		old.Spans, replacement.Spans = MarkWords(old.Text(), replacement.Text())
+	}
+}
+
+func keyOf(line Line) string {
+	text := line.Text()
+	if end := strings.IndexAny(text, ":="); end >= 0 {
+		return text[:end]
+	}
+	return text
+}
+
+func newLine(kind Kind, index int, text, heading string) Line {
+	return Line{Kind: kind, Number: index + 1, Spans: []Span{{Text: text}}, Heading: heading}
 }
 
 // align finds a sequence of items that two lists have in common. It reports for each item whether it belongs to that sequence.
@@ -161,8 +216,8 @@ var word = regexp.MustCompile(`[\pL\pN_]+|.`)
 // maxMarkedBytes limits the memory for the words of one line and its replacement.
 const maxMarkedBytes = 20_000
 
-// markWords divides a line and its replacement into spans.
-func markWords(before, after string) (oldSpans, newSpans []Span) {
+// MarkWords divides a line and its replacement into spans.
+func MarkWords(before, after string) (oldSpans, newSpans []Span) {
 	if len(before)+len(after) > maxMarkedBytes {
 		return []Span{{Text: before}}, []Span{{Text: after}}
 	}

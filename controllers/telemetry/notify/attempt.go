@@ -4,11 +4,9 @@
 package notify
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 	"time"
@@ -29,27 +27,29 @@ type refusalError struct{ status string }
 func (r refusalError) Error() string { return "the endpoint answered " + r.status }
 
 // sendOnce sends a notification once.
-func (s *Sender) sendOnce(ctx context.Context, m message) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.options.URL, bytes.NewReader(m.body))
-	if err != nil {
-		return backoff.Permanent(refusalError{"nothing, because the request is invalid"})
+//
+//guard:notify
+func (s *Sender) sendOnce(ctx context.Context, id string, body []byte) error {
+	if s.gone.Load() {
+		return backoff.Permanent(errGone)
 	}
 	now := s.options.Now()
-	signature, err := signMessage(s.options.KeyFile, m, now)
+	signature, err := signMessage(s.options.KeyFile, id, body, now)
 	if err != nil {
 		return countFailure(err)
 	}
-	request.Header.Set("Content-Type", "application/cloudevents+json; charset=UTF-8")
-	request.Header.Set("User-Agent", "countersign")
-	request.Header.Set(standardwebhooks.HeaderWebhookID, m.id)
-	request.Header.Set(standardwebhooks.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
-	request.Header.Set(standardwebhooks.HeaderWebhookSignature, signature)
-	response, err := s.client.Do(request)
+	header := http.Header{}
+	header.Set("Content-Type", "application/cloudevents+json; charset=UTF-8")
+	header.Set(standardwebhooks.HeaderWebhookID, id)
+	header.Set(standardwebhooks.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
+	header.Set(standardwebhooks.HeaderWebhookSignature, signature)
+	response, err := s.post(ctx, s.options.URL, header, body) //nolint:bodyclose // post has closed it
 	if err != nil {
-		return countFailure(err)
+		return err
 	}
-	defer func() { _ = response.Body.Close() }()
-	_, _ = io.CopyN(io.Discard, response.Body, 4096) // the connection can then be reused
+	if response.StatusCode == http.StatusGone {
+		s.gone.Store(true)
+	}
 	return s.checkResponse(response)
 }
 
@@ -57,7 +57,7 @@ func (s *Sender) sendOnce(ctx context.Context, m message) error {
 // prevents retries.
 //
 //guard:notify
-func (s *Sender) checkResponse(response *http.Response) error {
+func (s *outbox) checkResponse(response *http.Response) error {
 	switch code := response.StatusCode; {
 	case code >= 200 && code < 300:
 		return nil

@@ -5,6 +5,7 @@ package notify
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -87,6 +88,7 @@ func (s *Sender) composeMessage(rel *v1alpha1.Release, n effect.Event) (message,
 	if err := cmp.Or(err, e.Validate()); err != nil {
 		return m, fmt.Errorf("compose the notification: %w", err)
 	}
-	m.body, err = json.Marshal(e)
+	body, err := json.Marshal(e)
+	m.send = func(ctx context.Context) error { return s.sendOnce(ctx, m.id, body) }
 	return m, err
 }

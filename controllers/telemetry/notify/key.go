@@ -50,14 +50,14 @@ func readKeys(file string) (keys []*standardwebhooks.Webhook, err error) {
 // signMessage signs the ID, the time and the body. It returns one signature for each key.
 //
 //guard:notify
-func signMessage(file string, m message, at time.Time) (string, error) {
+func signMessage(file, id string, body []byte, at time.Time) (string, error) {
 	keys, err := readKeys(file)
 	if err != nil {
 		return "", err
 	}
 	var signatures []string
 	for _, key := range keys {
-		signature, err := key.Sign(m.id, at, m.body)
+		signature, err := key.Sign(id, at, body)
 		if err != nil {
 			return "", fmt.Errorf("sign the notification: %w", err)
 		}

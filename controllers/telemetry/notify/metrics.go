@@ -17,7 +17,7 @@ const (
 var (
 	sent = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_notifications_sent_total",
-		Help: "Notifications that the endpoint in --notify-url accepted. " +
+		Help: "Notifications and chat messages that their endpoint accepted. " +
 			"If it stays at 0, look at countersign_notifications_dropped_total.",
 	})
 	failed = prometheus.NewCounter(prometheus.CounterOpts{
@@ -32,7 +32,7 @@ var (
 	}, []string{"reason"})
 	waiting = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_notifications_waiting",
-		Help: "Notifications that wait to be sent. If the number keeps growing, check the endpoint in --notify-url.",
+		Help: "Notifications that wait to be sent. If the number keeps growing, check the endpoint in --notify-url, and the chat channels.",
 	})
 )
 

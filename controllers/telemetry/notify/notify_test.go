@@ -201,7 +201,7 @@ func TestNotification(t *testing.T) {
 		t.Errorf("it is %s", r.body)
 	}
 	if said.Namespace != "prod" || said.Release != "shop" || said.Reason != "RolledBack" || !said.Warning || said.Digest != "sha256:c" || said.Phase != "Halted" ||
-		said.Message != "blue serves again" || said.Meaning == "" || !strings.Contains(said.Next, "-n prod -l countersign.dev/release=shop") {
+		said.Message != "blue serves again" || said.Meaning == "" || !strings.Contains(said.Next, "kubectl countersign status shop -n prod") {
 		t.Errorf("it says %+v", said)
 	}
 }
@@ -387,8 +387,8 @@ func TestGoneWhileWaiting(t *testing.T) {
 	e := newEndpoint(t, status(http.StatusGone))
 	s, gone := sender(t, e.URL), dropped.WithLabelValues(dropGone)
 	before := value(t, gone)
-	s.sendWithRetries(t.Context(), message{id: "first"})
-	s.sendWithRetries(t.Context(), message{id: "second"})
+	s.sendWithRetries(t.Context(), emptyMessage(s))
+	s.sendWithRetries(t.Context(), emptyMessage(s))
 	if n := value(t, gone) - before; n != 2 || len(e.requests) != 1 {
 		t.Errorf("it dropped %v notifications and sent %d", n, len(e.requests))
 	}
@@ -399,7 +399,7 @@ func TestRetriesAreLogged(t *testing.T) {
 	s := sender(t, newEndpoint(t, status(http.StatusBadGateway)).URL, func(o *Options) {
 		o.Log = funcr.New(func(_, args string) { logged += args }, funcr.Options{Verbosity: 1})
 	})
-	s.sendWithRetries(t.Context(), message{id: "first", created: time.Now()})
+	s.sendWithRetries(t.Context(), emptyMessage(s))
 	if !strings.Contains(logged, "Retrying a notification") || !strings.Contains(logged, "502") {
 		t.Errorf("it logs %q", logged)
 	}
@@ -504,10 +504,10 @@ func TestTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := trusted.sendOnce(t.Context(), m); err != nil {
+	if err := m.send(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if err := sender(t, e.URL).sendOnce(t.Context(), m); err == nil || len(e.requests) != 1 {
+	if err := sender(t, e.URL).sendOnce(t.Context(), m.id, nil); err == nil || len(e.requests) != 1 {
 		t.Errorf("an endpoint that nobody vouches for is trusted: %v", err)
 	}
 }
@@ -541,4 +541,8 @@ func TestOptions(t *testing.T) {
 			t.Errorf("error is %v, want one with %q", err, want)
 		}
 	}
+}
+
+func emptyMessage(s *Sender) message {
+	return message{created: time.Now(), send: func(ctx context.Context) error { return s.sendOnce(ctx, "id", nil) }}
 }

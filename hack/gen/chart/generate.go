@@ -103,10 +103,13 @@ var edits = map[string][]edit{
 // keep tells Helm not to delete an object.
 var keep = edit{from: "  annotations:\n    controller-gen", to: "  annotations:\n    helm.sh/resource-policy: keep\n    controller-gen", times: 1}
 
-// volumes mounts the Secret with the key for notifications, and the volumes of the values. The Secret is
-// mounted as a directory, so that a new key needs no restart.
-var volumes = edit{from: "      terminationGracePeriodSeconds", to: `        {{- if or .Values.notifications.url .Values.operator.volumeMounts }}
+// volumes mounts the Secrets for notifications and for chats, and the volumes of the values. Each Secret is
+// mounted as a directory, so that a new key or channel needs no restart.
+var volumes = edit{from: "      terminationGracePeriodSeconds", to: `        {{- if or .Values.notifications.url $chat .Values.operator.volumeMounts }}
         volumeMounts:
+        {{- if $chat }}
+        - {name: chat, mountPath: /etc/countersign/chat, readOnly: true}
+        {{- end }}
         {{- if .Values.notifications.url }}
         - {name: notifications, mountPath: /etc/countersign/notifications, readOnly: true}
         {{- end }}
@@ -114,8 +117,11 @@ var volumes = edit{from: "      terminationGracePeriodSeconds", to: `        {{-
         - {{ toJson . }}
         {{- end }}
         {{- end }}
-      {{- if or .Values.notifications.url .Values.operator.volumes }}
+      {{- if or .Values.notifications.url $chat .Values.operator.volumes }}
       volumes:
+      {{- if $chat }}
+      - {name: chat, secret: {secretName: {{ quote (.Values.chat.secret | default "countersign-chat") }}}}
+      {{- end }}
       {{- if .Values.notifications.url }}
       - {name: notifications, secret: {secretName: {{ quote .Values.notifications.secret }}}}
       {{- end }}
@@ -192,6 +198,10 @@ const flags = logLevel + loginsFlag + webFlag + `        {{- with .Values.operat
         {{- end }}
         {{- with .Values.traces.endpoint }}
         - --traces-endpoint={{ . }}
+        {{- end }}
+        {{- $chat := or .Values.chat.channels .Values.chat.secret }}
+        {{- if $chat }}
+        - --chat-file=/etc/countersign/chat/channels.yaml
         {{- end }}
         {{- with .Values.notifications }}
         {{- if .url }}

@@ -21,7 +21,7 @@ func TestRestart(t *testing.T) {
 	digest := s.promote(t, "v1").Status.Active.Digest
 	s.awaitStable(t)
 	before, template := s.pods(t, "blue"), s.templateOf(t, "blue")
-	refused(t, "a restart with a word as its number", s.annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/now"), "countersign.dev/restart=\"$(kubectl get release shop -n "+s.namespace+" -o jsonpath='{.status.active.digest}')/1\"")
+	refused(t, "a restart with a word as its number", s.annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/now"), "kubectl countersign restart shop -n "+s.namespace)
 	refused(t, "an annotation in spec.template",
 		s.apply(t, "dev", s.manifest(t, "v1", restarts(v1alpha1.RestartsAnnotation, "1"))), "remove it")
 	if err := s.annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/1796000000"); err != nil {

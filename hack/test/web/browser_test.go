@@ -16,6 +16,9 @@ import (
 
 const screenshots = "../../../dist/screenshots"
 
+// phoneHeight is the height of the page in a phone's browser, in pixels.
+const phoneHeight = 760
+
 // browser is a Chromium with an empty profile.
 type browser struct {
 	testing.TB
@@ -24,7 +27,7 @@ type browser struct {
 
 func newBrowser(t testing.TB) browser {
 	t.Helper()
-	if os.Getenv("COUNTERSIGN_AXE") == "" {
+	if os.Getenv("COUNTERSIGN_NODE_MODULES") == "" {
 		t.Skip("needs a browser: make test ONLY=web")
 	}
 	ctx, cancel := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
@@ -81,6 +84,12 @@ func (b browser) click(selector string) {
 	b.leave(chromedp.Click(chromedp.CSS(selector)))
 }
 
+// unfold opens a section of the page.
+func (b browser) unfold(selector string) {
+	b.Helper()
+	run(b, chromedp.Click(chromedp.CSS(selector)))
+}
+
 func (b browser) comment(text string) {
 	b.Helper()
 	run(b, chromedp.SendKeys(chromedp.CSS("#comment"), text))
@@ -101,7 +110,7 @@ func (b browser) shows(parts ...string) {
 
 func (b browser) emulate(width int64, feature, value string) {
 	b.Helper()
-	run(b, chromedp.EmulateViewport(width, 700))
+	run(b, chromedp.EmulateViewport(width, phoneHeight))
 	check(chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: feature, Value: value}}}))
 }
 
@@ -110,7 +119,7 @@ func (b browser) inspect(name string) {
 	b.Helper()
 	counts.pages++
 	must(os.MkdirAll(screenshots, 0o755))
-	evaluate[bool](b, string(check(os.ReadFile(os.Getenv("COUNTERSIGN_AXE"))))+"; true")
+	b.loadScript("axe-core/axe.min.js")
 	for _, view := range []struct {
 		name           string
 		width, text    int64
@@ -131,4 +140,20 @@ func (b browser) inspect(name string) {
 		}
 		must(os.WriteFile(filepath.Join(screenshots, name+"-"+view.name+".png"), run(b, chromedp.FullScreenshot(100)), 0o644))
 	}
+}
+
+func nodeModule(path string) string {
+	return filepath.Join(os.Getenv("COUNTERSIGN_NODE_MODULES"), path)
+}
+
+func (b browser) loadScript(path string) {
+	b.Helper()
+	evaluate[bool](b, string(check(os.ReadFile(nodeModule(path))))+"\n; true")
+}
+
+// photograph saves what the browser shows without scrolling.
+func (b browser) photograph(name string) {
+	b.Helper()
+	must(os.MkdirAll(screenshots, 0o755))
+	must(os.WriteFile(filepath.Join(screenshots, name+".png"), run(b, chromedp.CaptureScreenshot()), 0o644))
 }

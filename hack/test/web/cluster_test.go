@@ -43,6 +43,8 @@ var (
 	front *httptest.Server
 	// health is the URL of the probes and metrics of one of them.
 	health string
+	// chat gets the messages for Slack and Teams.
+	chat *chatServer
 )
 
 // counts are printed at the end.
@@ -64,7 +66,10 @@ func TestMain(m *testing.M) {
 	defer front.Close()
 
 	program := check(harness.Build(context.Background(), dir))
-	cluster = check(stand.Start(context.Background(), stand.Options{Program: program, Args: []string{"--web-url=" + front.URL}, Unlimited: true, Progress: io.Discard}))
+	chat = startChat(dir)
+	defer chat.Close()
+	args := []string{"--web-url=" + front.URL, "--chat-file=" + chat.file}
+	cluster = check(stand.Start(context.Background(), stand.Options{Program: program, Args: args, Unlimited: true, Progress: io.Discard}))
 	defer func() { must(cluster.Stop()) }()
 	for name, content := range map[string]string{"cookie-key": strings.Repeat("k", 32), "client-secret": secret + "\n", "ca.crt": string(cluster.Plane.CA())} {
 		must(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
@@ -140,6 +145,16 @@ type shop struct {
 
 func newShop(t testing.TB, namespace string) shop {
 	t.Helper()
+	s := newNamespace(t, namespace)
+	must(as("dev").Create(t.Context(), stand.Service(namespace, "shop")))
+	must(as("dev").Create(t.Context(), stand.Release(namespace, "shop", "v1")))
+	s.candidate()
+	return s
+}
+
+// newNamespace creates the namespace of a shop, with its policy.
+func newNamespace(t testing.TB, namespace string) shop {
+	t.Helper()
 	s := shop{t, namespace, "/" + namespace + "/shop"}
 	kubectl(t, "create", "namespace", namespace)
 	kubectl(t, "create", "rolebinding", "approvers", "-n", namespace, "--clusterrole=release-approver", "--group=security", "--group=reviewers")
@@ -150,9 +165,6 @@ func newShop(t testing.TB, namespace string) shop {
 		},
 	}}))
 	kubectl(t, "wait", "--for=create", "releaseindex/"+v1alpha1.IndexName, "-n", namespace, "--timeout=60s")
-	must(as("dev").Create(t.Context(), stand.Service(namespace, "shop")))
-	must(as("dev").Create(t.Context(), stand.Release(namespace, "shop", "v1")))
-	s.candidate()
 	return s
 }
 

@@ -33,11 +33,11 @@ func TestBobApproves(t *testing.T) {
 	b.signIn("bob", "/?namespace=prod").shows("No release waits for you", "1 other release")
 	s.update("v2")
 	s.approve("alice", "CHG-481, tested on the preview")
-	b.shows("1 release waits for you", "your vote: prod/security", "demoapp:v1 → demoapp:v2", "by dev@example.com", "1/2 approvals") // without a reload
+	b.shows("1 release waits for you", "your vote: prod/security", "v1 → v2", "by dev@example.com", "1/2 approvals") // without a reload
 	b.inspect("inbox")
 
 	b.click(".row a")
-	b.shows("It waits for you: prod/security", "Digest verified", "Yours is the last approval",
+	b.shows("v2 waits for your approval", "Digest verified", "Yours is the last approval",
 		"Try the candidate at preview.example.com", "CHG-481", "Service shop", "1/1 Pods ready", "bob@example.com approves revision 3")
 	b.inspect("release")
 	if n := b.weight(); n > 30_000 {
@@ -45,7 +45,7 @@ func TestBobApproves(t *testing.T) {
 	}
 	began := time.Now()
 	b.click("#approve")
-	b.shows("You approved revision 3, and it now has the traffic")
+	b.shows("Users get v2", "approved by alice@example.com, bob@example.com")
 	kubectl(t, "wait", "service/shop", "-n", "prod", `--for=jsonpath={.spec.selector.countersign\.dev/color}=green`)
 	var writers []string
 	for _, r := range check(story.Requests(cluster.Plane.AuditLog())) {
@@ -83,7 +83,7 @@ func TestCandidateChangesWhileBobReads(t *testing.T) {
 	b.shows("The release changed while you were reading", "!demoapp:v5")
 	b.comment("looks good")
 	b.click("#approve")
-	b.shows("Your vote was not saved", "The candidate changed", "demoapp:v5", "looks good")
+	b.shows("Nothing was saved", "The candidate changed", "demoapp:v5", "looks good")
 	b.inspect("changed")
 	s.wantVote("")
 }
@@ -184,7 +184,7 @@ func TestCommentSurvivesTheLogin(t *testing.T) {
 	b.inspect("expired")
 	b.click("#sign-in")
 	b.click("#bob")
-	b.shows("It waits for you", "CHG-7")
+	b.shows("waits for your approval", "CHG-7")
 	s.wantVote("")
 }
 
@@ -249,13 +249,13 @@ func TestReviewOfBreakGlass(t *testing.T) {
 	b, s := newBrowser(t), newShop(t, "emergency")
 	kubectl(t, "patch", "approvalpolicy", s.namespace, "--type=merge", "-p", `{"spec": {"breakGlass": {"groups": ["security"]}}}`)
 	bob := newAgent(t, front.URL)
-	bob.signIn("bob", s.path).has("kubectl countersign break-glass shop")
+	bob.signIn("bob", s.path).has("Is this an emergency?")
 	s.annotate("bob", v1alpha1.BreakGlassPrefix+"bob="+s.candidate()+";INC-1;checkout is down")
 	s.phase(v1alpha1.PhaseStable)
 	bob.get(s.path).has("!Confirm my review")
 	b.signIn("alice", "/?namespace=emergency").shows("1 release waits for you", "review of a break-glass")
 	b.click(".row a")
-	b.shows("Review an emergency", "spec.containers[app].image", "demoapp:v1")
+	b.shows("Review an emergency", "shop v1", "What changes")
 	b.inspect("emergency")
 	b.click("[value=confirm]")
 	b.shows("reviewed by alice@example.com", "!Confirm my review")

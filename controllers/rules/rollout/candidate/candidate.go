@@ -55,6 +55,8 @@ type State struct {
 	RolledBack *v1alpha1.RolledBackStatus
 	// rolledBackChanges is the next status.rolledBackChanges.
 	rolledBackChanges []v1alpha1.RolledBackChange
+	// usedCauses is the next status.usedCauses.
+	usedCauses []string
 	// Checks are the results of the beforeSwitch checks.
 	Checks checklist.List
 	// Steps is the next status.steps. It keeps the steps of an earlier candidate until a newer one starts its first step.
@@ -91,6 +93,7 @@ func FromStatus(in *world.World, services traffic.State, active serving.State) S
 		revisionNumber:    stored.RevisionNumber,
 		RolledBack:        stored.RolledBack.DeepCopy(),
 		rolledBackChanges: stored.RolledBackChanges,
+		usedCauses:        stored.UsedCauses,
 		Checks:            checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
 		Steps:             stored.Steps,
 	}
@@ -115,6 +118,7 @@ func Advance(in *world.World, fault *effect.Wait, services traffic.State, active
 	c := FollowSwitch(in, services, active)
 	c.releaseHasFault = fault != nil
 	c.selectCandidate()
+	c.takeNewCause()
 
 	// 2. What do people request? Each request names a revision, so these calls follow the selection.
 	c.abortIfRequested()
@@ -178,6 +182,7 @@ func (c *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.RevisionNumber = c.revisionNumber
 	status.RolledBack = c.RolledBack
 	status.RolledBackChanges = c.rolledBackChanges
+	status.UsedCauses = c.usedCauses
 	status.Steps = c.Steps
 }
 

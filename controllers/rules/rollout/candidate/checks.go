@@ -12,6 +12,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // RunChecks runs the beforeSwitch checks when all Pods of the candidate are available, until the candidate is
@@ -118,14 +120,14 @@ func (c *State) haltIfDeadlineExceeded() {
 		return
 	}
 
-	problem := fmt.Sprintf("The candidate in %s was not ready and tested%s within %d seconds%s",
-		cand.Color, c.OnAllPodsPhrase(), seconds, c.in.TroubleOrInitSuffix(cand.Color))
+	problem := fmt.Sprintf("The candidate in %s was not ready and tested%s within %s%s",
+		cand.Color, c.OnAllPodsPhrase(), wording.Seconds(seconds), c.in.TroubleOrInitSuffix(cand.Color))
 	unfinishedCheck := cmp.Or(c.Checks.DescribeInconclusive(cand.Digest), c.describeUnfinishedJob())
 	advice := c.howToRetry()
 	causeIsUnknown := unfinishedCheck == "" && c.in.TroubleSuffix(cand.Color) == ""
-	if causeIsUnknown {
-		advice = adviceToRetry + fmt.Sprintf(". To see what is wrong: kubectl describe pods -n %s -l %s",
-			c.in.Release.Namespace, c.in.SelectorOf(cand.Color))
+	unready := world.Find(c.deployment().Pods, func(pod *world.Pod) bool { return !pod.Ready })
+	if causeIsUnknown && unready != nil { // the Pod is about to end, but its events stay
+		advice = adviceToRetry + fmt.Sprintf(". To see what was wrong: kubectl events -n %s --for pod/%s", c.in.Release.Namespace, unready.Name)
 	}
 	c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, unfinishedCheck, advice))
 }

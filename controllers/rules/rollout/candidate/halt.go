@@ -22,7 +22,7 @@ import (
 const adviceAfterRollback = "To try again, apply a fixed template, or add an annotation to it"
 
 // adviceToRetry is for a message that already has a command, and so cannot have the command for the retry.
-const adviceToRetry = "Apply a fixed template, or retry with the annotation " + v1alpha1.RetryAnnotation
+const adviceToRetry = "Apply a fixed template, or retry the candidate"
 
 // haltCandidate halts the candidate, and sends the message as a warning.
 func (c *State) haltCandidate(reason, message string) {
@@ -44,7 +44,7 @@ func (c *State) howToRetry() string {
 
 // retryCommand is the kubectl command that requests a retry of the candidate.
 func (c *State) retryCommand() string {
-	return c.in.AnnotateCommand(v1alpha1.RetryAnnotation + "=" + c.Status.Name())
+	return c.in.PluginCommand("retry")
 }
 
 // followCompletedSwitch ends a candidate that was promoted, and halts one that was rolled back.
@@ -98,13 +98,14 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 		Config:             failed.Config,
 		Images:             failed.Images,
 		RevisionNumber:     failed.RevisionNumber,
+		Version:            failed.Version,
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          failed.StartTime,
 	}
 	c.addAuthorsOfRolledBackRevision(failed.RevisionNumber, failed.Authors)
 	advice := adviceAfterRollback
 	if c.RolledBack.Undoable(c.in.Now) {
-		advice += ". If the rollback was a mistake, a person can undo it within 24 hours: " + c.in.UndoCommand(c.RolledBack)
+		advice += ". If the rollback was a mistake, a person can undo it within 24 hours: " + c.in.PluginCommand("undo")
 	}
 	c.haltCandidate(v1alpha1.ReasonRolledBack, text.Sentences(text.Clip(why, 600), advice))
 }
@@ -143,6 +144,7 @@ func (c *State) retryIfRequested() {
 	c.replaceCandidate()
 	c.Status.TemplateHash = halted.TemplateHash // detects changes to the Deployment since then
 	c.Status.Images = halted.Images
+	c.Status.Cause = halted.Cause
 	c.out.RecordEvent(effect.EventCandidateRetried, fmt.Sprintf(
 		"%s requested a retry of revision %d. It is now revision %d, and earlier votes do not count",
 		requester, halted.RevisionNumber, c.Status.RevisionNumber))

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // runJobChecks creates, starts or reads the Job of each check that is a Job and has no final result.
@@ -58,7 +59,7 @@ func (c *State) waitBeforeJob(check v1alpha1.Check, pods []speccheck.JobTarget) 
 		endOfDelay := c.Status.ReadyTime.Add(world.Seconds(check.InitialDelaySeconds))
 		if !c.in.HasPassed(endOfDelay) {
 			c.out.WakeBy(endOfDelay)
-			return fmt.Sprintf("The Job starts %d seconds after the Pods are ready", check.InitialDelaySeconds)
+			return fmt.Sprintf("The Job starts %s after the Pods are ready", wording.Seconds(check.InitialDelaySeconds))
 		}
 	}
 	switch {

@@ -127,8 +127,10 @@ func (c *State) replaceCandidate() {
 // newCandidate takes the next revision number, and returns a candidate for the spec as it is now.
 func (c *State) newCandidate(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 	c.revisionNumber++
+	content := c.in.NewestRevision()
 	next := &v1alpha1.CandidateStatus{
 		Color:              color,
+		Version:            content.Version(),
 		RevisionHash:       c.in.RevisionHash,
 		SpecHash:           c.in.SpecHash,
 		Sources:            c.in.Sources(),

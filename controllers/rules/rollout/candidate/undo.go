@@ -29,6 +29,7 @@ func (c *State) rememberRolledBackRevision(failed *v1alpha1.ActiveStatus, rollba
 	c.RolledBack = &v1alpha1.RolledBackStatus{
 		RevisionStatus: failed.RevisionStatus,
 		Time:           c.in.Timestamp(),
+		Evidence:       rollback.Evidence,
 		Requested:      rollback.Request != "",
 	}
 	if !failed.Restored {

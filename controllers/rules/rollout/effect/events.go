@@ -108,8 +108,7 @@ func EventExplanations() []Explanation {
 		{
 			Reason: EventCandidateRetried,
 			Means:  "Somebody requested a retry of a halted candidate. The same revision is now a new candidate.",
-			Next: "Vote again, because the digest has changed: " +
-				"kubectl get release NAME -n NAMESPACE -o jsonpath='{.status.candidate.digest}'",
+			Next:   "Vote again, because the digest has changed: kubectl countersign approve NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventApprovalRequested,
@@ -149,7 +148,7 @@ func EventExplanations() []Explanation {
 			Reason: EventApprovalIgnored,
 			Means:  "A vote does not count. The message says why.",
 			Next: "The voter follows the message. Usually that means to vote again on the current digest: " +
-				"kubectl get release NAME -n NAMESPACE -o jsonpath='{.status.candidate.digest}'",
+				"kubectl countersign approve NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventReleaseApproved,
@@ -235,8 +234,8 @@ func EventExplanations() []Explanation {
 		{
 			Reason: EventRolledBack,
 			Means:  "The earlier revision serves traffic again.",
-			Next: "Find the cause in the message and in the logs of the failed Pods: " +
-				"kubectl logs -n NAMESPACE -l countersign.dev/release=NAME --prefix. Then apply a fixed template.",
+			Next: "Find the cause, and apply a fixed template. The failed Pods end soon, so search your log system for their names. " +
+				"To see them, with the failed check and the last words of a crashed container: kubectl countersign status NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventPreviousUnhealthy,

@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Each Job, of a check or of a step, starts with two decisions:
@@ -244,8 +245,8 @@ func (o *Output) readCheck(plan JobPlan, job *world.Job, check *v1alpha1.CheckSt
 		setResult(check, v1alpha1.CheckFailed, fmt.Sprintf("Job %s failed%s (%s)", job.Name, because, logs))
 	case timedOut:
 		setResult(check, v1alpha1.CheckFailed, fmt.Sprintf(
-			"Job %s did not finish within %d seconds. Fix the cause, or increase job.timeoutSeconds. %s",
-			job.Name, plan.Spec.TimeoutSeconds, NetworkPolicyAdvice))
+			"Job %s did not finish within %s. Fix the cause, or increase job.timeoutSeconds. %s",
+			job.Name, wording.Seconds(plan.Spec.TimeoutSeconds), NetworkPolicyAdvice))
 	case job.Done:
 		o.RepeatCheck(plan, check, "could not run its test"+because)
 	case !job.Started && (job.Trouble != "" || o.in.HasPassed(startDeadline)):

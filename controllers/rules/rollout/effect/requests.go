@@ -18,9 +18,10 @@ type SwitchRequest struct {
 	Message string
 	// NewPods is true if the target has had no traffic since its Pods were replaced (see Decision.ColorToReread).
 	NewPods bool
-	// Request and AskedBy are as in the status.
-	Request v1alpha1.RollbackRequest
-	AskedBy string
+	// Request, AskedBy and Evidence are as in the status.
+	Request  v1alpha1.RollbackRequest
+	AskedBy  string
+	Evidence v1alpha1.RollbackEvidence
 	// BreakGlass is the break-glass request that allows a promotion, or nil.
 	BreakGlass *approval.BreakGlassRequest
 }

@@ -54,7 +54,8 @@ func (t *tracker) currentHour() string {
 }
 
 // enqueueVetoes adds records for the rejections that block a digest from this decision on. An author can make any number
-// of revisions and veto each of them, so the vetoes of an author are merged by the hour.
+// of revisions and veto each of them, so the vetoes of an author are merged by the hour. A veto that gets its reason later has a
+// second record.
 func (t *tracker) enqueueVetoes() {
 	cand := t.after.Candidate
 	if cand == nil {
@@ -68,14 +69,18 @@ func (t *tracker) enqueueVetoes() {
 		isSameVeto := func(earlier v1alpha1.VoteStatus) bool {
 			return earlier.Counted && earlier.Decision == vote.Decision && earlier.User == vote.User
 		}
-		if digestIsUnchanged && slices.ContainsFunc(t.before.Votes, isSameVeto) {
-			continue
-		}
 		id := cand.Digest
 		if vote.Rule == "" { // The veto of an author needs no rule.
 			id = t.currentHour()
 		}
-		t.enqueueUnlessRepeated(record.TypeVeto, vote.User+"/"+id, vote.User, record.Details{Digest: cand.Digest})
+		if i := slices.IndexFunc(t.before.Votes, isSameVeto); digestIsUnchanged && i >= 0 {
+			addsReason := t.before.Votes[i].VetoReason == "" && vote.VetoReason != ""
+			if !addsReason {
+				continue
+			}
+			id += "/reason"
+		}
+		t.enqueueUnlessRepeated(record.TypeVeto, vote.User+"/"+id, vote.User, record.Details{Digest: cand.Digest, Reason: vote.VetoReason})
 	}
 }
 

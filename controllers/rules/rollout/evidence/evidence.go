@@ -36,6 +36,7 @@ func (t *tracker) collectEvidence(reason v1alpha1.SwitchReason, breakGlassID str
 	evidence := &record.Evidence{
 		RevisionNumber: cand.RevisionNumber,
 		Content:        stored.Content,
+		Cause:          cand.Cause,
 		RequestTime:    cand.StartTime.UTC(),
 		Required:       verdict.Total,
 		Authors:        authorsAndContributors(cand),
@@ -57,8 +58,13 @@ func (t *tracker) collectEvidence(reason v1alpha1.SwitchReason, breakGlassID str
 	}
 	for _, vote := range verdict.Votes {
 		if vote.Counted && vote.Decision == approval.Approve {
-			seat := record.Seat{Rule: vote.Rule, User: vote.User, Time: vote.At, Receipt: t.receiptInSlot(receipt.Vote, vote.Slot)}
-			evidence.Seats = append(evidence.Seats, seat)
+			evidence.Seats = append(evidence.Seats, record.Seat{
+				Rule:    vote.Rule,
+				User:    vote.User,
+				Time:    vote.At,
+				Comment: t.in.CommentInSlot(vote.Slot),
+				Receipt: t.receiptInSlot(receipt.Vote, vote.Slot),
+			})
 		}
 	}
 	if reason == v1alpha1.SwitchBreakGlass {
@@ -134,6 +140,7 @@ func HasOutdatedPolicies(r *record.Record, policies []approval.Policy) bool {
 // addResults adds the results of the checks and steps of the candidate. It leaves out the messages of Jobs, because logs can hold secrets.
 func (t *tracker) addResults(evidence *record.Evidence) {
 	digest := t.after.Candidate.Digest
+	evidence.Tested = t.after.Candidate.TestTime != nil && !t.in.HasNoServices()
 	for _, check := range t.after.Checks {
 		if check.Digest != digest || check.Stage != v1alpha1.StageBeforeSwitch {
 			continue

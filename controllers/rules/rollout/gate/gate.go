@@ -170,6 +170,9 @@ func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
 		Rule:     text.Clip(vote.Rule, 320),
 		Why:      text.Clip(vote.Why, 512),
 	}
+	if vote.Counted && vote.Decision == approval.Reject {
+		entry.VetoReason = g.in.CommentInSlot(vote.Slot)
+	}
 	if !vote.At.IsZero() {
 		entry.Time = world.WholeSeconds(vote.At)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 func (s *State) isObserving() bool { return s.active.CompletionTime == nil }
@@ -69,6 +70,9 @@ func (s *State) judgeHealth(part *v1alpha1.Workload, object world.Part, status *
 		isDown = true
 	}
 	s.watchDeadlines(id, health, isDown, status)
+	if s.Failure != "" && s.FailedPods == nil {
+		s.FailedPods = object.Pods
+	}
 }
 
 // getsNewPods reports whether a part is a worker whose Deployment has another Pod template than the active revision.
@@ -91,7 +95,7 @@ func (s *State) watchDeadlines(id world.PartID, health world.Health, isDown bool
 	case health.CrashLoops:
 		fail("is in a crash loop")
 	case health.StartTimedOut:
-		fail(fmt.Sprintf("has a Pod that did not become ready within %d seconds", s.active.ProgressDeadlineSeconds))
+		fail(fmt.Sprintf("has a Pod that did not become ready within %s", wording.Seconds(s.active.ProgressDeadlineSeconds)))
 	}
 	if !isDown && !health.HasRepeatedFault {
 		return
@@ -108,7 +112,7 @@ func (s *State) watchDeadlines(id world.PartID, health world.Health, isDown bool
 	deadline := s.in.DeadlineAfter(status.UnreadyTime.Time, limit)
 	s.out.WakeBy(deadline)
 	if s.in.HasPassed(deadline) {
-		fail(fmt.Sprintf("was not ready for %d seconds", limit))
+		fail(fmt.Sprintf("was not ready for %s", wording.Seconds(limit)))
 	}
 }
 

@@ -56,6 +56,8 @@ type State struct {
 	Status []v1alpha1.PartStatus
 	// Failure says why a part fails the active revision, or is empty.
 	Failure string
+	// FailedPods are the Pods of that part.
+	FailedPods []world.Pod
 	// WaitingFor says what the observation waits for, after the words "waiting for". It is empty if all parts are available.
 	WaitingFor string
 	// MayStillFail is true while a part that the promotion has changed can still fail the revision.

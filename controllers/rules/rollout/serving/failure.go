@@ -12,6 +12,10 @@ import (
 // failure is why the active revision fails. The zero value means that it does not.
 type failure struct {
 	why string
+	// check is the name of the check that has failed, or empty.
+	check string
+	// isInPart is true if a worker or CronJob has failed.
+	isInPart bool
 	// seenByKubernetes is true if Kubernetes reports the failure, and not a check. The failure then does not depend on
 	// the operator's network.
 	seenByKubernetes bool
@@ -30,7 +34,12 @@ func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 	active := s.Active
 	previous := s.Previous
 	if previous != nil && health.isBetterThan(found) {
-		s.startRollback(previous.RevisionStatus, found.why, "")
+		rollback := s.announceRollback(previous.RevisionStatus, found.why, "")
+		if found.isInPart {
+			rollback.Evidence = collectEvidence(found.why, s.Parts.FailedPods)
+		}
+		rollback.Evidence.Check = found.check
+		s.requestSwitch(rollback)
 		return
 	}
 	if active.FailureTime == nil {
@@ -67,7 +76,7 @@ func (s *State) reportFailureWithoutPrevious(why string) {
 	if rolledBack := s.in.Release.Status.RolledBack; rolledBack.Undoable(s.in.Now) {
 		s.out.WakeBy(rolledBack.UndoDeadline.Time) // the advice changes
 		alarm.Advise("The operator never undoes a rollback by itself. If the other revision was better, undo the rollback: %s",
-			s.in.UndoCommand(rolledBack))
+			s.in.PluginCommand("undo"))
 		return
 	}
 	alarm.Advise("The operator cannot roll back, because there is no previous revision. Check the active Pods: %s",

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 const noPodToTest = "The Job starts when a Pod to test is ready"
@@ -111,7 +112,7 @@ func (s *State) planJob(check v1alpha1.Check) effect.JobPlan {
 	s.out.WakeBy(start)
 	switch {
 	case !s.in.HasPassed(start):
-		plan.WaitingFor = fmt.Sprintf("The Job starts %d seconds after the switch", check.InitialDelaySeconds)
+		plan.WaitingFor = fmt.Sprintf("The Job starts %s after the switch", wording.Seconds(check.InitialDelaySeconds))
 	case len(pods) == 0:
 		plan.WaitingFor = noPodToTest
 	case !s.trafficIsSettled() || s.traffic.IsOverlapping() || len(s.driftedServices()) > 0:

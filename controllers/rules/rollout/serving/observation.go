@@ -60,6 +60,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // IsObserving reports whether the active revision is under observation.
@@ -127,7 +128,7 @@ func (s *State) findFailure(previous previousHealth) (failure, previousHealth) {
 
 	found := cmp.Or(podFailure, s.failureOfParts())
 	if found.why == "" && failedCheck != "" {
-		found = failure{why: failedCheck}
+		found = failure{why: failedCheck, check: s.Checks.First(s.Active.Digest, v1alpha1.CheckFailed).Name}
 		previous.awaitsResults = previous.awaitsResults || s.awaitsFreshResultsOfPrevious()
 	}
 	if s.activePodsAnswer() {
@@ -211,7 +212,7 @@ func (s *State) watchPods() failure {
 
 	endOfGrace := active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
 	if s.in.HasPassed(endOfGrace) {
-		why := fmt.Sprintf("Some Pods of %s were not ready for %d seconds", active.Color, active.ReadinessGraceSeconds)
+		why := fmt.Sprintf("Some Pods of %s were not ready for %s", active.Color, wording.Seconds(active.ReadinessGraceSeconds))
 		return failure{why: why, seenByKubernetes: true}
 	}
 	s.out.WakeBy(endOfGrace)
@@ -230,7 +231,10 @@ func (s *State) StartingPod() string { return s.activeHealth().StartingPod }
 //
 //guard:i11
 func (s *State) failureOfParts() failure {
-	return failure{why: s.Parts.Failure, seenByKubernetes: s.Parts.Failure != ""}
+	if s.Parts.Failure == "" {
+		return failure{}
+	}
+	return failure{why: s.Parts.Failure, isInPart: true, seenByKubernetes: true}
 }
 
 // judgeChecks says which check of the active revision fails, or is empty. A check without an answer fails only if the
@@ -304,7 +308,7 @@ func (s *State) addObservedTime() {
 	if s.StartingPod() == "" && s.JobCheckInState(v1alpha1.CheckRunning) == "" {
 		s.endObservation()
 		s.out.RecordEvent(effect.EventReleaseFinished,
-			fmt.Sprintf("%s passed %d seconds of observation", text.Short(active.Digest), active.ObservationSeconds))
+			fmt.Sprintf("%s passed %s of observation", text.Short(active.Digest), wording.Seconds(active.ObservationSeconds)))
 	}
 }
 
@@ -409,8 +413,8 @@ func (s *State) reportOutage() {
 	trouble := s.in.TroubleSuffix(active.Color) // the cause that Kubernetes gives, such as a full quota
 	if trouble != "" && s.RollbackTarget() != nil {
 		s.out.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, trouble).
-			Advise("The revision has not failed, so the operator waits for up to %d seconds. To roll back now: %s",
-				active.ProgressDeadlineSeconds, s.rollbackCommand())
+			Advise("The revision has not failed, so the operator waits for up to %s. To roll back now: %s",
+				wording.Seconds(active.ProgressDeadlineSeconds), s.rollbackCommand())
 	}
 }
 

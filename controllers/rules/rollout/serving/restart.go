@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // trackRestart adds a requested restart of the active Pods to the status, and reports when all Pods are new. The status
@@ -69,7 +70,7 @@ func (s *State) watchRestart(deployment world.Deployment) {
 	s.out.WakeBy(deadline)
 	if active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
 		s.out.Alarm(v1alpha1.ReasonRestartStuck,
-			"The restart that %s requested is not finished after %d seconds", restart.AskedBy, active.ProgressDeadlineSeconds).
+			"The restart that %s requested is not finished after %s", restart.AskedBy, wording.Seconds(active.ProgressDeadlineSeconds)).
 			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, s.in.PodsCommand(active.Color))
 	}
 }

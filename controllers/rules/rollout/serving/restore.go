@@ -113,7 +113,7 @@ func (s *State) reportPendingRestore(to v1alpha1.RevisionStatus, isConfirmed, ha
 		if missing := s.in.Restore.Missing; missing.Name != "" {
 			pending.Advise("%s %s is missing, so new Pods cannot start", missing.Kind, missing.Name)
 		}
-		pending.Advise("If these objects come from your backup, run: %s", s.in.AnnotateCommand(v1alpha1.RestoreAnnotation+"="+to.Digest))
+		pending.Advise("If these objects come from your backup, run: %s", s.in.PluginCommand("restore"))
 	}
 }
 

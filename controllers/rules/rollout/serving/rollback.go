@@ -4,6 +4,7 @@
 package serving
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // RollbackTarget returns the previous revision if it can take the traffic now, or nil. Its Deployment must be unchanged
@@ -32,11 +34,16 @@ func (s *State) RollbackTarget() *v1alpha1.RevisionStatus {
 	return &previous.RevisionStatus
 }
 
-// startRollback asks for a rollback, which replaces a switch that is still in progress. request is empty for an automatic
-// rollback. A rollback needs no approval, so it must not allow people to delete any further Service.
+// startRollback asks for a rollback, which replaces a switch that is still in progress. request is empty for an automatic rollback.
+func (s *State) startRollback(to v1alpha1.RevisionStatus, why string, request v1alpha1.RollbackRequest) {
+	s.requestSwitch(s.announceRollback(to, why, request))
+}
+
+// announceRollback sends the event of a rollback, and returns the request for its switch. A rollback needs no approval, so it
+// must not allow people to delete any further Service.
 //
 //guard:i14
-func (s *State) startRollback(to v1alpha1.RevisionStatus, why string, request v1alpha1.RollbackRequest) {
+func (s *State) announceRollback(to v1alpha1.RevisionStatus, why string, request v1alpha1.RollbackRequest) effect.SwitchRequest {
 	if active := s.Active; active != nil {
 		approved := to.Services
 		isNeededAgain := func(name string) bool {
@@ -60,13 +67,36 @@ func (s *State) startRollback(to v1alpha1.RevisionStatus, why string, request v1
 		v1alpha1.ByRollback: v1alpha1.RollbackAnnotation,
 		v1alpha1.ByAbort:    v1alpha1.AbortAnnotation,
 	}
-	s.requestSwitch(effect.SwitchRequest{
-		Reason:  v1alpha1.SwitchRollback,
-		To:      to,
-		Message: why,
-		Request: request,
-		AskedBy: s.in.AnnotationWriter(annotationOf[request]),
-	})
+	return effect.SwitchRequest{
+		Reason:   v1alpha1.SwitchRollback,
+		To:       to,
+		Message:  why,
+		Request:  request,
+		AskedBy:  s.in.AnnotationWriter(annotationOf[request]),
+		Evidence: collectEvidence(why, s.in.Deployment(to.Color.Other()).Pods),
+	}
+}
+
+// maxEvidencePods is how many Pods the evidence of a rollback names.
+const maxEvidencePods = 10
+
+// collectEvidence describes the Pods that a rollback is about to end.
+func collectEvidence(why string, pods []world.Pod) v1alpha1.RollbackEvidence {
+	var failed, others []world.Pod
+	for _, pod := range pods {
+		if pod.Crash != "" || pod.Failed {
+			failed = append(failed, pod)
+		} else {
+			others = append(others, pod)
+		}
+	}
+
+	evidence := v1alpha1.RollbackEvidence{Message: text.Clip(why, 1024)}
+	for _, pod := range slices.Concat(failed, others)[:min(len(pods), maxEvidencePods)] {
+		evidence.Pods = append(evidence.Pods, pod.Name)
+		evidence.Crash = cmp.Or(evidence.Crash, text.Clip(pod.Crash, 1536))
+	}
+	return evidence
 }
 
 // rollbackServices returns the Services that a rollback switches: those of the active revision. If the target has another
@@ -131,7 +161,7 @@ func (s *State) watchUnfinishedPromotion(sw *v1alpha1.SwitchStatus) {
 	case !s.in.HasPassed(deadline):
 		s.out.WakeBy(deadline)
 	case limit > 0:
-		s.startRollback(*target, fmt.Sprintf("The operator could not switch all Services within %d seconds", limit), "")
+		s.startRollback(*target, fmt.Sprintf("The operator could not switch all Services within %s", wording.Seconds(limit)), "")
 	}
 }
 
@@ -187,7 +217,11 @@ func (s *State) rollbackRequester() string {
 // the last of several changes, so the message of an apply names all authors.
 func (s *State) startRequestedRollback(to v1alpha1.RevisionStatus) {
 	if !s.applyRequestsRollback {
-		s.startRollback(to, s.rollbackRequester()+" requested a rollback", v1alpha1.ByRollback)
+		why := s.rollbackRequester() + " requested a rollback"
+		if _, reason := v1alpha1.ParseRollback(s.in.Release.Annotations[v1alpha1.RollbackAnnotation]); reason != "" {
+			why += fmt.Sprintf(": %q", reason)
+		}
+		s.startRollback(to, why, v1alpha1.ByRollback)
 		return
 	}
 	candidate := s.in.Release.Status.Candidate
@@ -209,7 +243,10 @@ func (s *State) reportImpossibleRollback(requester, digest, because string) *eff
 
 // rollbackCommand returns the command that requests a rollback.
 func (s *State) rollbackCommand() string {
-	return s.in.AnnotateCommand(v1alpha1.RollbackAnnotation + "=" + s.Active.RollbackRequest())
+	if s.Active.Irreversible {
+		return s.in.PluginCommand("rollback", "--irreversible")
+	}
+	return s.in.PluginCommand("rollback")
 }
 
 // howToWithdrawRequest says how to withdraw the request for a rollback.

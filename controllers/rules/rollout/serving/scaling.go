@@ -9,6 +9,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // ReadyPods is the number of ready Pods of the active revision.
@@ -64,7 +65,7 @@ func (s *State) retirePreviousIfDue() {
 	if s.in.HasPassed(previous.ScaleDownTime.Time) {
 		s.retirePrevious()
 		s.out.RecordEvent(effect.EventColorRetired,
-			fmt.Sprintf("The operator scales %s to zero, because its %d seconds as a rollback target are over", previous.Color, delay))
+			fmt.Sprintf("The operator scales %s to zero, because it has been a rollback target for %s", previous.Color, wording.Seconds(delay)))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // forgetDeletedServices removes a Service from the active revision if people deleted it with approval, or created it again
@@ -206,6 +207,6 @@ func (s *State) endOverlapIfDue() {
 	s.requestSwitch(effect.SwitchRequest{
 		Reason:  v1alpha1.SwitchEndOverlap,
 		To:      s.Active.RevisionStatus,
-		Message: fmt.Sprintf("The Services selected both colors for %d seconds (spec.overlapSeconds)", sw.OverlapSeconds),
+		Message: fmt.Sprintf("The Services selected both colors for %s (spec.overlapSeconds)", wording.Seconds(sw.OverlapSeconds)),
 	})
 }

@@ -52,7 +52,7 @@ func (r *report) approvedCondition() condition {
 			r.in.IrreversibleWarning(),
 			r.breakGlassMessage(),
 			r.exclusionsNote(),
-			"To approve: "+r.in.AnnotateCommand(v1alpha1.VotePrefix+"YOUR-NAME="+cand.Digest),
+			"To review and approve it: "+r.in.PluginCommand("approve"),
 		))
 	case verdict.Reason == v1alpha1.ReasonUnsatisfiable:
 		return conditionFalse(verdict.Reason, text.Sentences(verdict.Message, r.breakGlassMessage(), r.exclusionsNote()))
@@ -112,10 +112,10 @@ func (r *report) reviewPendingCondition() condition {
 		reason = v1alpha1.ReasonReviewOverdue
 	}
 	first := r.status.Reviews[0]
-	next := "An approver who did not change the revision runs: " + r.in.ReviewCommand(first.ID)
+	next := "An approver who did not change the revision runs: " + r.in.PluginCommand("review")
 	subject := approval.Subject{Authors: first.Authors, People: r.in.People}
 	if nobody := approval.WhyNobodyCanReview(r.in.Policies, subject, first.Users()); nobody.Reason != "" {
-		next = "But " + nobody.String() + ". That person runs: " + r.in.ReviewCommand(first.ID)
+		next = "But " + nobody.String() + ". That person runs: " + r.in.PluginCommand("review")
 	}
 	return conditionTrue(reason, fmt.Sprintf(
 		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. %s",

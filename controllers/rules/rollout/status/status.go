@@ -134,6 +134,7 @@ func (r *report) fillSummary() {
 	// WaitingFor depends on the phase, and the conditions depend on both.
 	status.Phase = r.currentPhase()
 	status.WaitingFor = text.Clip(r.waitingFor(), 256)
+	status.MissingApprovals = text.Clip(r.missingSeatsPhrase(), 256)
 	status.Conditions = slices.Clone(before.Conditions)
 	r.setConditions()
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // waitingFor returns the text of the column WAITING-FOR. Each phrase in it completes the words "waiting for". The conditions say what
@@ -94,7 +95,7 @@ func (r *report) progressPhrase() string {
 // observingPhrase says what the Release waits for in the phase Observing.
 func (r *report) observingPhrase() string {
 	if sw := r.status.Switch; sw != nil && r.traffic.IsOverlapping() {
-		return fmt.Sprintf("%d seconds in which the Services select both colors", sw.OverlapSeconds)
+		return fmt.Sprintf("%s in which the Services select both colors", wording.Seconds(sw.OverlapSeconds))
 	}
 	phrase := r.endOfObservationPhrase()
 	if r.candidate.MayContinue() && r.serving.RollbackTarget() != nil && !r.status.Active.Irreversible {
@@ -118,14 +119,14 @@ func (r *report) endOfObservationPhrase() string {
 	case r.serving.Parts.WaitingFor != "":
 		return r.serving.Parts.WaitingFor
 	case r.lacksSomePods(active.Color):
-		return fmt.Sprintf("%d seconds of observation, and more Pods of %s%s",
-			active.ObservationSeconds, active.Color, r.in.TroubleSuffix(active.Color))
+		return fmt.Sprintf("%s of observation, and more Pods of %s%s",
+			wording.Seconds(active.ObservationSeconds), active.Color, r.in.TroubleSuffix(active.Color))
 	case timeIsOver && r.serving.JobCheckInState(v1alpha1.CheckRunning) != "":
 		return "the Job of check " + r.serving.JobCheckInState(v1alpha1.CheckRunning)
 	case timeIsOver && r.serving.StartingPod() != "":
 		return fmt.Sprintf("Pod %s to become ready", r.serving.StartingPod())
 	}
-	return fmt.Sprintf("%d seconds of observation", active.ObservationSeconds)
+	return fmt.Sprintf("%s of observation", wording.Seconds(active.ObservationSeconds))
 }
 
 // lacksSomePods reports whether a color has a ready Pod, while other Pods have trouble.

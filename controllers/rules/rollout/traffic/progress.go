@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // updateSwitch updates status.switch from the state of the Services. If no case applies, RunSwitch patches the remaining Services.
@@ -97,7 +98,7 @@ func (t *State) completeSwitch(sw *v1alpha1.SwitchStatus) {
 func (t *State) recordSwitchEvents(sw *v1alpha1.SwitchStatus) {
 	selected := string(sw.To.Color)
 	if sw.OverlapSeconds > 0 {
-		selected = fmt.Sprintf("both colors for %d seconds, and then %s", sw.OverlapSeconds, selected)
+		selected = fmt.Sprintf("both colors for %s, and then %s", wording.Seconds(sw.OverlapSeconds), selected)
 	}
 	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
 	if t.in.HasNoServices() {

@@ -36,7 +36,7 @@ func (t *State) storeBreakGlassUse(sw *v1alpha1.SwitchStatus, request *approval.
 	}
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
 		"%s used break-glass to promote %s (%q: %q). Another approver has to review this: %s",
-		request.Requesters(), text.Short(sw.To.Digest), request.Ticket, request.Reason, t.in.ReviewCommand(request.ID)))
+		request.Requesters(), text.Short(sw.To.Digest), request.Ticket, request.Reason, t.in.PluginCommand("review")))
 }
 
 func (t *State) newPendingReview(digest string, authors []string, request *approval.BreakGlassRequest) v1alpha1.PendingReview {
@@ -120,7 +120,7 @@ func RequireReviewOfStart(t State, candidate *v1alpha1.CandidateStatus, actions 
 	t.PendingReviews = append(t.PendingReviews, pending)
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
 		"%s used break-glass to start %s (%q: %q). Another approver has to review this: %s",
-		pending.Requesters(), text.Short(candidate.Digest), pending.Ticket, pending.Reason, t.in.ReviewCommand(pending.ID)))
+		pending.Requesters(), text.Short(candidate.Digest), pending.Ticket, pending.Reason, t.in.PluginCommand("review")))
 	return t
 }
 
@@ -155,7 +155,7 @@ func (t *State) updatePendingReviews() {
 			pending.Overdue = true
 			t.out.RecordWarningEvent(effect.EventReviewOverdue, fmt.Sprintf(
 				"The review of the break-glass by %s (%q) is overdue. To review it: %s",
-				pending.Requesters(), pending.Ticket, t.in.ReviewCommand(pending.ID)))
+				pending.Requesters(), pending.Ticket, t.in.PluginCommand("review")))
 		}
 		stillPending = append(stillPending, pending)
 	}

@@ -34,6 +34,7 @@ func (t *State) beginSwitch(request effect.SwitchRequest) {
 		Message:        text.Clip(request.Message, 1024),
 		Request:        request.Request,
 		AskedBy:        request.AskedBy,
+		Evidence:       request.Evidence,
 		StartTime:      *t.in.MicroTimestamp(),
 		OverlapSeconds: t.overlapSeconds(request),
 	}

@@ -66,6 +66,8 @@ type AdoptedDeployment struct {
 	Deployment
 	// PodTemplateHash is the label pod-template-hash of its Pods. Template does not have that label.
 	PodTemplateHash string
+	// ChangeCause is its annotation kubernetes.io/change-cause, which Kubernetes copies from the Deployment.
+	ChangeCause string
 	// OtherWorkload names another workload with Pods that a Service of the Release selects too, or is empty.
 	OtherWorkload string
 }
@@ -98,6 +100,8 @@ type Pod struct {
 	RestartTime time.Time
 	// Trouble is why it is not ready, or empty if unknown. InitContainer names the one that still runs, which is no trouble.
 	Trouble, InitContainer string
+	// Crash describes a container that ended with an error, with its termination message. It is empty if there is none.
+	Crash string
 	// Images that its containers run, by container: as the Pod names them if that has a
 	// digest, or else as the kubelet reports them. Empty before a container starts.
 	Images map[string]string

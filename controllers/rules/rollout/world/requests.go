@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Requester is the user who set an annotation to this value, as admission recorded it. It is
@@ -17,7 +18,11 @@ import (
 //
 //guard:i1
 func (w *World) Requester(key, value string) string {
-	if strings.TrimPrefix(value, v1alpha1.IrreversiblePrefix) == "" || w.Release.Annotations[key] != value {
+	request := w.Release.Annotations[key]
+	if key == v1alpha1.RollbackAnnotation {
+		request, _ = v1alpha1.ParseRollback(request)
+	}
+	if strings.TrimPrefix(value, v1alpha1.IrreversiblePrefix) == "" || request != value {
 		return ""
 	}
 	return cmp.Or(w.AnnotationWriter(key), "an unknown user")
@@ -28,6 +33,11 @@ func (w *World) AnnotationWriter(key string) string {
 	return text.Clip(w.Release.Annotations[key+v1alpha1.RequesterSuffix], 253)
 }
 
+// CommentInSlot returns the comment on a vote. Admission lets only the voter write it.
+func (w *World) CommentInSlot(slot string) string {
+	return text.Clip(w.Release.Annotations[v1alpha1.CommentPrefix+slot], 512)
+}
+
 // RequesterOf is the user who requests something for a candidate. The request may name the
 // revision number, because it can be older than the digest.
 //
@@ -36,7 +46,12 @@ func (w *World) RequesterOf(c *v1alpha1.CandidateStatus, key string) string {
 	return cmp.Or(w.Requester(key, c.Digest), w.Requester(key, fmt.Sprint(c.RevisionNumber)))
 }
 
-// AnnotateCommand is the command that sets or removes an annotation of the Release.
+// PluginCommand is a command of the plugin for the Release, such as kubectl countersign undo shop -n prod.
+func (w *World) PluginCommand(verb string, flags ...string) string {
+	return wording.PluginCommand(&w.Release, verb, flags...)
+}
+
+// AnnotateCommand is the command that sets or removes an annotation of the Release, for which the plugin has no command.
 func (w *World) AnnotateCommand(assignment string) string {
 	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", w.Release.Name, w.Release.Namespace, assignment)
 }
@@ -49,16 +64,6 @@ func (w *World) PodsCommand(c v1alpha1.Color) string {
 // SelectorOf is the label selector for the Pods of a color, as kubectl reads it.
 func (w *World) SelectorOf(c v1alpha1.Color) string {
 	return fmt.Sprintf("%s=%s,%s=%s", v1alpha1.ReleaseLabel, w.Release.Name, v1alpha1.ColorLabel, c)
-}
-
-// ReviewCommand is the command that reviews a use of break-glass.
-func (w *World) ReviewCommand(id string) string {
-	return w.AnnotateCommand(v1alpha1.ReviewPrefix + "YOUR-NAME=" + id)
-}
-
-// UndoCommand is the command that undoes a rollback.
-func (w *World) UndoCommand(back *v1alpha1.RolledBackStatus) string {
-	return w.AnnotateCommand(v1alpha1.UndoAnnotation + "=" + back.Digest)
 }
 
 // IrreversibleWarning warns approvers about an irreversible candidate. It is empty for others.

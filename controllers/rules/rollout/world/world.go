@@ -66,6 +66,8 @@ type World struct {
 	Config Config
 	// Authors of the revision as the webhook recorded them.
 	Authors Authors
+	// ChangeCauses are the distinct annotations kubernetes.io/change-cause of the Release, and of the objects in its workloadRefs.
+	ChangeCauses []string
 	// Attestations are those of the namespace. They are read only if a policy requires some, and the spec is not active.
 	Attestations provenance.Attestations
 	// Blue and Green are the two workloads.

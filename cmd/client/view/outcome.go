@@ -1,0 +1,195 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/summary"
+	"github.com/countersign/countersign/controllers/rules/wording"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Outcome says in plain words what users get, what has happened, and who has to do what. Its sentences have no final period.
+type Outcome struct {
+	// Headline is, for example, "Users get 1.4 again".
+	Headline string `json:"headline"`
+	// Detail says what has happened. It can be empty.
+	Detail string `json:"detail,omitempty"`
+	// Next says who has to do what. It is empty if nothing is left to do.
+	Next string `json:"next,omitempty"`
+	// Evidence describes the Pods of the revision that was rolled back, until the next promotion.
+	Evidence []string `json:"evidence,omitempty"`
+	// Level is good if users get what they should, and bad if they do not.
+	Level Level `json:"-"`
+}
+
+// OutcomeOf describes the state of a Release. It needs only the Release.
+func OutcomeOf(w *World) Outcome {
+	status := w.status()
+	versions := summary.VersionsOf(status)
+	outcome, hasTrouble := w.describeTraffic(versions)
+	switch {
+	case hasTrouble:
+	case w.IsRolledBack():
+		outcome = w.describeRollback(versions)
+	case status.Candidate != nil:
+		outcome = w.describeProgress(versions)
+	default:
+		outcome = w.describeActiveRevision(versions)
+	}
+	if status.RolledBack != nil {
+		outcome.Evidence = describeEvidence(versions.RolledBack, status.RolledBack.Evidence)
+	}
+	return outcome
+}
+
+// IsRolledBack reports whether the last thing that happened is a rollback: nobody has applied a new version or begun an undo since.
+func (w *World) IsRolledBack() bool {
+	status := w.status()
+	candidate := status.Candidate
+	if status.RolledBack == nil {
+		return false
+	}
+	return candidate == nil || (candidate.Halted != nil && candidate.Digest == status.RolledBack.Digest)
+}
+
+// usersGet returns "Users get 1.4". A Release without Services has no users, so the result is then "1.4 runs".
+func (w *World) usersGet(version string) string {
+	switch {
+	case version == "" && w.status().Adopted != nil:
+		return "Users get the version that ran before"
+	case version == "":
+		return "No version is released yet"
+	case !w.Release.Spec.HasServices():
+		return "The workers run " + version
+	}
+	return "Users get " + version
+}
+
+// describeTraffic describes a switch in progress, or a problem of the active revision. Both matter more than any candidate.
+func (w *World) describeTraffic(versions summary.Versions) (outcome Outcome, found bool) {
+	status := w.status()
+	reason, isProblem := mainReason(&w.Release)
+	active := status.Active
+	switch {
+	case status.Phase == "":
+		return Outcome{Headline: "Nothing has happened yet", Detail: reason, Level: doubtful}, true
+	case status.Phase == v1alpha1.PhaseDeleting:
+		return Outcome{Headline: "The Release is being deleted", Next: formatUnlessEmpty(status.WaitingFor, "It waits for %s")}, true
+	case status.Switch.InFlight() && (status.Phase == v1alpha1.PhaseRollingBack || status.Phase == v1alpha1.PhaseSwitching):
+		target := summary.NameVersion(status.Switch.To.Version, status.Switch.To.RevisionNumber)
+		return Outcome{Headline: "The traffic is moving to " + target, Detail: status.Switch.Message, Level: doubtful}, true
+	case active == nil:
+		return Outcome{}, false
+	case isUnavailable(status):
+		return Outcome{Headline: versions.Active + " is not available", Detail: reason, Level: bad}, true
+	case active.FailureTime != nil:
+		return Outcome{Headline: w.usersGet(versions.Active) + ", and it is failing", Detail: reason, Level: bad}, true
+	case isProblem && status.Candidate == nil:
+		return Outcome{Headline: w.usersGet(versions.Active) + ", but there is a problem", Detail: reason, Level: bad}, true
+	}
+	return Outcome{}, false
+}
+
+func isUnavailable(status *v1alpha1.ReleaseStatus) bool {
+	available := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAvailable)
+	return available != nil && available.Status == metav1.ConditionFalse && available.Reason != v1alpha1.ReasonScaledToZero
+}
+
+func (w *World) describeRollback(versions summary.Versions) Outcome {
+	status := w.status()
+	outcome := Outcome{Headline: w.usersGet(versions.Active) + " again", Detail: summary.DescribeRollback(status, w.Now), Level: good}
+	if status.Candidate != nil {
+		outcome.Next = nameAuthors(status.RolledBack.Authors) + " can now find the cause, and deploy a fixed version"
+	}
+	return outcome
+}
+
+func nameAuthors(authors []string) string { return cmp.Or(wording.Few(authors, 3), "The team") }
+
+func describeEvidence(version string, evidence v1alpha1.RollbackEvidence) (sentences []string) {
+	if evidence.Check != "" { // otherwise the outcome has this message
+		sentences = append(sentences, evidence.Message)
+	}
+	if len(evidence.Pods) > 0 {
+		pods := strings.Join(evidence.Pods, ", ")
+		sentences = append(sentences, fmt.Sprintf("To find the logs of %s, search your log system for its Pods: %s", version, pods))
+	}
+	return nonEmpty(append(sentences, evidence.Crash)...)
+}
+
+// describeProgress describes a Release with a candidate.
+func (w *World) describeProgress(versions summary.Versions) Outcome {
+	status := w.status()
+	candidate := status.Candidate
+	unchanged := w.usersGet(versions.Active)
+	reason, isProblem := mainReason(&w.Release)
+	veto := slices.IndexFunc(status.Votes, func(v v1alpha1.VoteStatus) bool { return v.Counted && v.Decision == string(approval.Reject) })
+	switch {
+	case candidate.Halted != nil:
+		return Outcome{Headline: unchanged + ", because " + versions.Candidate + " was stopped", Detail: candidate.Halted.Message, Level: doubtful}
+	case veto >= 0:
+		vote := status.Votes[veto]
+		outcome := Outcome{
+			Headline: fmt.Sprintf("%s, because %s rejected %s", unchanged, vote.User, versions.Candidate),
+			Detail:   "They gave no reason",
+			Next:     fmt.Sprintf("%s can deploy a fixed version, or %s can withdraw the rejection", nameAuthors(candidate.Authors), vote.User),
+			Level:    doubtful,
+		}
+		if vote.VetoReason != "" {
+			outcome.Detail = "Their reason: " + summary.Quote(vote.VetoReason)
+		}
+		return outcome
+	case isProblem:
+		return Outcome{Headline: unchanged + ", and " + versions.Candidate + " cannot continue", Detail: reason, Level: bad}
+	}
+	waitsFor := cmp.Or(status.WaitingFor, "the operator")
+	if status.Phase == v1alpha1.PhaseObserving {
+		waitsFor = "the end of the observation of " + versions.Active
+	}
+	return Outcome{Headline: unchanged, Next: versions.Candidate + " waits for " + waitsFor}
+}
+
+// describeActiveRevision describes a Release whose newest revision is active.
+func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
+	status := w.status()
+	outcome := Outcome{Headline: w.usersGet(versions.Active), Level: good}
+	active := status.Active
+	if active == nil {
+		return Outcome{Headline: outcome.Headline, Next: formatUnlessEmpty(status.WaitingFor, "The Release waits for %s")}
+	}
+
+	since := wording.Clock(active.StartTime.Time, w.Now)
+	outcome.Detail = "It was released at " + since + formatUnlessEmpty(wording.Few(active.Approvers, 3), ", approved by %s")
+	if active.CompletionTime == nil && status.Previous != nil && !active.Irreversible {
+		outcome.Detail += ". It is rolled back automatically if it fails within " + wording.Seconds(active.ObservationSeconds)
+	}
+	for _, review := range status.Reviews {
+		if review.Digest == active.Digest {
+			outcome.Level = doubtful
+			outcome.Detail = fmt.Sprintf("%s released it at %s in an emergency, without the usual approvals. Their reason: %s, ticket %s",
+				review.Requesters(), since, summary.Quote(review.Reason), summary.Quote(review.Ticket))
+		}
+	}
+	if len(status.Reviews) > 0 {
+		outcome.Next = fmt.Sprintf("An approver who had no part in the emergency release has to review it by %s. The next release waits for that",
+			wording.Clock(status.Reviews[0].DueTime.Time, w.Now))
+	}
+	return outcome
+}
+
+func (p *page) printOutcome(o Outcome) {
+	p.printLine(cell{strings.Join(nonEmpty(o.Headline, o.Detail), ". "), o.Level})
+	p.printUnlessEmpty(o.Next, "Next: %s")
+	for _, sentence := range o.Evidence {
+		p.printMessage(sentence, plain)
+	}
+}

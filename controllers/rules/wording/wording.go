@@ -1,0 +1,97 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package wording writes numbers, durations and the text of authors for people. The operator, the plugin, the web pages
+// and the chat messages all use it, so they say the same thing in the same way:
+//
+//	wording.Plural(1, "Pod")  // 1 Pod
+//	wording.Seconds(600)      // 10 minutes
+package wording
+
+import (
+	"fmt"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// PluginCommand returns a command of the plugin for a Release, such as kubectl countersign undo shop -n prod.
+func PluginCommand(rel *v1alpha1.Release, verb string, flags ...string) string {
+	return strings.Join(append([]string{"kubectl countersign", verb, rel.Name, "-n", rel.Namespace}, flags...), " ")
+}
+
+// Plural returns a number with its noun, for example 1 Release or 2 Releases.
+func Plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// Few joins the first names, and counts the rest.
+func Few(names []string, most int) string {
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+// Shorten cuts a text after a number of characters, and then ends it with an ellipsis.
+func Shorten(text string, most int) string {
+	if utf8.RuneCountInString(text) <= most {
+		return text
+	}
+	return fmt.Sprintf("%.*s…", most, text)
+}
+
+// Seconds is Duration for a field of the API.
+func Seconds(n int32) string { return Duration(time.Duration(n) * time.Second) }
+
+// Duration writes whole seconds in words, without rounding: 90 seconds, 10 minutes, 24 hours, 1 hour 30 minutes, 7 days.
+func Duration(d time.Duration) string {
+	const day = 24 * time.Hour
+	d = max(0, d.Truncate(time.Second))
+	switch {
+	case d < 2*time.Minute && d != time.Minute:
+		return Plural(int(d/time.Second), "second")
+	case d > day && d%day == 0:
+		return Plural(int(d/day), "day")
+	}
+
+	var parts []string
+	if hours := int(d / time.Hour); hours > 0 {
+		parts = append(parts, Plural(hours, "hour"))
+	}
+	if minutes := int(d % time.Hour / time.Minute); minutes > 0 {
+		parts = append(parts, Plural(minutes, "minute"))
+	}
+	if seconds := int(d % time.Minute / time.Second); seconds > 0 {
+		parts = append(parts, Plural(seconds, "second"))
+	}
+	return strings.Join(parts, " ")
+}
+
+// Ago says roughly how long ago something happened, such as 3 minutes ago.
+func Ago(at, now time.Time) string {
+	switch age := now.Sub(at); {
+	case age < time.Minute:
+		return "just now"
+	case age < 2*time.Hour:
+		return Plural(int(age/time.Minute), "minute") + " ago"
+	case age < 48*time.Hour:
+		return Plural(int(age/time.Hour), "hour") + " ago"
+	default:
+		return Plural(int(age/(24*time.Hour)), "day") + " ago"
+	}
+}
+
+// Clock writes a time to the minute, such as 14:02 UTC. It adds the date unless that is today.
+func Clock(at, now time.Time) string {
+	at = at.UTC()
+	if at.Format(time.DateOnly) == now.UTC().Format(time.DateOnly) {
+		return at.Format("15:04 UTC")
+	}
+	return at.Format("15:04 UTC on Jan 2")
+}
