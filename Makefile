@@ -22,7 +22,7 @@ export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell PATH="$(PAT
 demo demo-helm demo-app demo-audit demo-reviews cluster test: export COUNTERSIGN_KUBERNETES ?= packaged
 
 .DEFAULT_GOAL := help
-.PHONY: demo demo-helm demo-app demo-audit demo-reviews cluster try build check test test-all verify generate sim mutants upgrades test-gitops docs-test picture soak outage flood bench publish help
+.PHONY: demo demo-helm demo-app demo-audit demo-reviews cluster try build check test test-all verify generate sim mutants upgrades test-gitops docs-test picture screenshots soak outage flood bench publish help
 
 ##@ Try it
 
@@ -105,6 +105,11 @@ docs-test: ## Run the commands of README.md and docs/ on a real cluster (root on
 
 picture: ## Play hack/test/docs/picture.md on a real cluster, and draw the README's picture from it (root on Linux).
 	hack/run test/docs -only hack/test/docs/picture.md -record
+
+screenshots: ## Take the pictures of the web pages in README.md and docs/ again. It needs Chromium and npm.
+	hack/test/web/test.sh -run TestPeopleDecideAndAuditorsReadWhy
+	cp dist/screenshots/readme.png docs/images/page.png
+	cp dist/screenshots/readme-phone.png docs/images/page-phone.png
 
 soak: ## Play PROMOTIONS (default 100) and ROLLBACKS (20) on a real cluster, and fail if a request is lost.
 	hack/run test/e2e soak --promotions $(PROMOTIONS) --rollbacks $(ROLLBACKS)

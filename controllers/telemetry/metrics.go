@@ -54,7 +54,7 @@ var (
 	outdatedSecretsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_outdated_secrets",
 		Help: "Secrets whose new values the active revision does not use yet, because they need an approval. " +
-			"status.outdatedSecrets lists them. Approve the candidate before the old values expire.",
+			"status.outdatedSecrets lists them. Release a version with the new values before the old ones expire.",
 	}, []string{"namespace", "name"})
 	transitions = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_phase_transitions_total",

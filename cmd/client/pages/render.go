@@ -33,9 +33,9 @@ type frame struct {
 var templateFuncs = template.FuncMap{
 	"join":      func(all []string) string { return strings.Join(all, ", ") },
 	"digest":    view.Style{}.Digest,
-	"image":     view.Style{}.Image,
 	"host":      view.LinkHost,
 	"details":   view.Details,
+	"switched":  view.DescribeSwitch,
 	"unchanged": view.Unchanged,
 	"checked":   view.CheckLevel,
 	"verified":  func() string { return view.Verified },

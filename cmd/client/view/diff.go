@@ -223,7 +223,7 @@ func rotationNotes(config []v1alpha1.ConfigCopy) (notes []string) {
 }
 
 // Verified says that a diff is complete.
-const Verified = "Digest verified: the changes come from the stored revision, whose hash is this digest"
+const Verified = "Digest verified: these are exactly the changes that an approval covers"
 
 // Text prints the summary, and then the diff. The wide style has each field, and the whole revision.
 func (d Diff) Text(style Style) string {

@@ -184,7 +184,7 @@ func TestDiffWarns(t *testing.T) {
 		c.Halted = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}
 		c.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: v1alpha1.Secret, Name: "live"}
 		contains(t, DiffOf(w).Text(Style{}), "It is unknown who changed Secret live, which is not copied", "NodePort", "192.0.2.1", "real: |-\n", `"false": a\nb`, "marked as irreversible", "halted (Aborted), so nobody can approve it",
-			"The data of Secret live, which can change", "+ url: (a new value)")
+			"The data of Secret live, which can change", "+ url: (new value)")
 	})
 }
 

@@ -51,6 +51,24 @@ func (h History) Text(style Style) string {
 	return p.String()
 }
 
+// DescribeSwitch says what a switch did, for people who do not know the reasons of the API.
+func DescribeSwitch(e v1alpha1.HistoryEntry) string {
+	image := Style{}.Image(e.Image)
+	switch e.Reason {
+	case v1alpha1.SwitchPromote:
+		return "Released " + image
+	case v1alpha1.SwitchBreakGlass:
+		return "Released " + image + " in an emergency"
+	case v1alpha1.SwitchUndo:
+		return "Released " + image + " again"
+	case v1alpha1.SwitchRollback:
+		return "Rolled back to " + image
+	case v1alpha1.SwitchRestore:
+		return "Restored " + image
+	}
+	return fmt.Sprintf("%s: %s", e.Reason, image)
+}
+
 // Details says who caused a switch.
 func Details(e v1alpha1.HistoryEntry) string {
 	switch {

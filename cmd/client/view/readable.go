@@ -81,7 +81,7 @@ func readableKeys(section revision.Section) (changes []Change) {
 		case len(keys) == 2 && keys[0] == "data":
 			change.Path = keys[1]
 		case len(keys) == 2 && keys[0] == "keys":
-			change = Change{Path: keys[1], Before: replaceValue(c.Before, "(the old value)"), After: replaceValue(c.After, "(a new value)")}
+			change = Change{Path: keys[1], Before: replaceValue(c.Before, "(old value)"), After: replaceValue(c.After, "(new value)")}
 		}
 		changes = append(changes, change)
 	}

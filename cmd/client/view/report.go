@@ -244,7 +244,7 @@ func describePeople(users, groups, byRBAC []string) string {
 	for _, id := range byRBAC {
 		who = append(who, "users with RBAC verb approve on approvalrules/"+id)
 	}
-	return strings.Join(who, ", ")
+	return strings.Join(who, " or ")
 }
 
 // SummaryOf describes a Release for a list.
@@ -287,7 +287,7 @@ func (w *World) describeObservation() string {
 	if active == nil || active.CompletionTime != nil {
 		return ""
 	}
-	observed := fmt.Sprintf("The operator has observed it for %s of %s",
+	observed := fmt.Sprintf("Countersign has watched %s for %s of %s", summary.VersionsOf(w.status()).Active,
 		wording.Seconds(active.ObservedSeconds), wording.Seconds(active.ObservationSeconds))
 	if active.ObservedTime == nil {
 		return observed + ". The time does not count at the moment"

@@ -136,7 +136,7 @@ func (f field) findSubject(section revision.Section) (found subject, position st
 	case section.Kind == revision.SectionChecks && len(f.keys) > 1:
 		return subject{Other, "check " + f.keys[1], f.keys[0]}, within(f.keys, 2)
 	case f.containerState == Added || f.containerState == Removed:
-		return subject{Other, container, place}, within(f.inPod, 3)
+		return subject{Image, container, place}, within(f.inPod, 3)
 	case f.containerField() == "env" && len(f.inPod) > 4:
 		position = within(f.inPod, 5)
 		if position == "value" {

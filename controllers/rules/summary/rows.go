@@ -55,7 +55,7 @@ func (s Summary) Rows() []Row {
 //guard:i1
 func (s Summary) RowsWithoutValues() []Row {
 	return s.listRows(func(change Change) []Row {
-		if change.Kind == Image && len(change.Edits) == 1 {
+		if change.Kind == Image && change.State == Changed && len(change.Edits) == 1 {
 			return []Row{change.rowOf(change.Edits[0])}
 		}
 		return []Row{change.rowWithoutValues()}

@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/hack/cluster/build"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -121,6 +122,7 @@ func TestTenCandidates(t *testing.T) {
 		evaluate[bool](b, `scrollBy(0, document.querySelector(".bar").getBoundingClientRect().top); true`)
 		b.photograph(name + "screen-2")
 		if i == 1 || i == 7 {
+			b.open(s.path)
 			b.inspect(name + "page")
 			b.emulate(390, "prefers-color-scheme", "light")
 		}
@@ -138,8 +140,10 @@ func (s shop) crash(color v1alpha1.Color, message string) {
 	must(as("admin").List(s.Context(), &pods, client.InNamespace(s.namespace), client.MatchingLabels{v1alpha1.ColorLabel: string(color)}))
 	status := fmt.Appendf(nil, `{"status": {"conditions": [{"type": "Ready", "status": "False"}, {"type": "ContainersReady", "status": "False"}],
 		"containerStatuses": [{"name": "app", "state": {"terminated": {"exitCode": 1, "message": %q}}}]}}`, message)
+	kubelet := config("admin")
+	kubelet.Impersonate = rest.ImpersonationConfig{UserName: "kubelet", Groups: []string{"system:masters", "system:nodes"}}
 	for _, pod := range pods.Items {
-		must(as("admin").Status().Patch(s.Context(), &pod, client.RawPatch(types.MergePatchType, status)))
+		must(check(cluster.ClientFor(kubelet)).Status().Patch(s.Context(), &pod, client.RawPatch(types.MergePatchType, status)))
 	}
 }
 

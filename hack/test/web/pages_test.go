@@ -59,7 +59,7 @@ func TestBobApproves(t *testing.T) {
 
 	s.phase(v1alpha1.PhaseStable)
 	for _, page := range [][]string{
-		{"history", s.path, "Promote: demoapp:v1", "Promote: demoapp:v2", "approved by alice@example.com, bob@example.com"},
+		{"history", s.path, "Released demoapp:v1", "Released demoapp:v2", "approved by alice@example.com, bob@example.com"},
 		{"me", "/me", "You signed in personally", "prod/security", "!prod/qa"},
 		{"releases", "/releases", "Stable"},
 		{"gone", "/prod/gone", "This release does not exist"},
@@ -105,7 +105,7 @@ func TestVetoWithKeyboardAndWithoutJavaScript(t *testing.T) {
 	press("bob")
 	press("reject")
 	s.wantVote(v1alpha1.RejectPrefix + digest)
-	b.shows("Withdraw your vote before you approve it", "!#approve")
+	b.shows("You rejected this candidate", "#withdraw", "!#approve")
 	press("withdraw")
 	s.wantVote("")
 	s.candidate()
@@ -255,7 +255,7 @@ func TestReviewOfBreakGlass(t *testing.T) {
 	bob.get(s.path).has("!Confirm my review")
 	b.signIn("alice", "/?namespace=emergency").shows("1 release waits for you", "review of a break-glass")
 	b.click(".row a")
-	b.shows("Review an emergency", "shop v1", "What changes")
+	b.shows("You can review this emergency", "shop v1", "What changes")
 	b.inspect("emergency")
 	b.click("[value=confirm]")
 	b.shows("reviewed by alice@example.com", "!Confirm my review")

@@ -126,7 +126,7 @@ func TestVotes(t *testing.T) {
 	t.Run("admission decides", func(t *testing.T) {
 		dev := newAgent(t, front.URL)
 		dev.signIn("dev", "/me")
-		dev.send("POST", s.path, form).has("Your vote was not saved", "cannot approve it (signed in as dev@example.com)", "CHG-9", "!admission webhook")
+		dev.send("POST", s.path, form).has("Nothing was saved", "cannot approve it (signed in as dev@example.com)", "CHG-9", "!admission webhook")
 	})
 	t.Run("sec/228 the vote is for the changes that the page showed", func(t *testing.T) {
 		bob.TB, s.TB = t, t
@@ -146,7 +146,7 @@ func TestVotes(t *testing.T) {
 		}
 		for _, n := range []int{1, 5} { // too large to show, and too large to read
 			s.update("v3", env[:n]...)
-			bob.send("POST", s.path, "do=approve&digest="+s.candidate()).has("not saved", "too large for this page", `id="reject"`, `!id="approve"`)
+			bob.send("POST", s.path, "do=approve&digest="+s.candidate()).has("Nothing was saved", "too large for this page", `id="reject"`, `!id="approve"`)
 		}
 		s.wantVote("")
 	})
@@ -279,9 +279,9 @@ func TestPagesVerifyWhatTheyRead(t *testing.T) {
 		},
 	})
 	a := newAgent(t, serveLocally(t, bob))
-	a.send("POST", s.path, "do=approve&digest="+active).has("You approved revision 1", "!not saved") // sent twice
+	a.send("POST", s.path, "do=approve&digest="+active).has("Users get v1", "!Nothing was saved") // sent twice
 	s.update("v2")
-	a.send("POST", s.path, "do=approve&active="+active+"&digest="+s.candidate()).has("not saved", "has other content", "!harmless", `!id="approve"`)
+	a.send("POST", s.path, "do=approve&active="+active+"&digest="+s.candidate()).has("Nothing was saved", "has other content", "!harmless", `!id="approve"`)
 	s.wantVote(active)
 }
 
@@ -298,7 +298,7 @@ func TestApproverOfOneNamespace(t *testing.T) {
 	issue(front.URL, func(c *identity.Claims) { c.Groups = []string{"reviewers"} })
 	a := newAgent(t, front.URL)
 	a.signIn("carol", "/").has("1 release waits for you", "only these namespaces: narrow.")
-	a.get(s.path).has("Your approval counts if a policy names you", `id="approve"`, "!You have no veto", "Digest verified", "<del>countersign.local/demoapp:v1</del>", "approved by alice@example.com")
+	a.get(s.path).has("Your approval counts if a policy names you", `id="approve"`, "!You have no veto", "Digest verified", "shop v1 → v2", "approved by alice@example.com")
 	a.get("/default/shop").has("You do not have access")
 	a.send("POST", s.path, form).has("You approved this candidate")
 	s.await(func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })

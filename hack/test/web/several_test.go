@@ -26,6 +26,11 @@ func TestSeveralWithoutJavaScript(t *testing.T) {
 	b.signIn("bob", "/?namespace=several").shows("2 releases wait for you", "Decide on several at once")
 	b.inspect("inbox-several")
 	scripts(false)
+	if evaluate[bool](b, `!!document.querySelector(":checked")`) {
+		t.Error("a release is preselected")
+	}
+	b.unfold("#choice-0")
+	b.unfold("#choice-1")
 	b.click("#several")
 	b.shows("Decide on 2 releases", "Changes of several/")
 	if n := strings.Count(b.text(), "spec.containers[app].image\n"); n != 1 {

@@ -8,7 +8,7 @@ cd "$(dirname "$0")"
 ./install.sh
 
 # axe-core checks the pages. The other packages have the formats of Slack and Teams, from these vendors.
-packages=(axe-core@4.14.1 adaptivecards@3.0.6 @slack/webhook@7.0.6 @slack/types@2.19.0 typescript@5.9.3)
+packages=(axe-core@4.14.1 adaptivecards@3.0.6 @slack/webhook@8.0.2 @slack/types@3.4.0 typescript@5.9.3)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/countersign/web-$(echo "${packages[*]}" | cksum | cut -d' ' -f1)
 export COUNTERSIGN_NODE_MODULES=$cache/node_modules
 [ -f "$cache/package-lock.json" ] || npm install --silent --prefix "$cache" --ignore-scripts --no-audit --no-fund "${packages[@]}"

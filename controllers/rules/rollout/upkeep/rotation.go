@@ -74,7 +74,7 @@ func (u *State) warnOfOutdatedSecrets() {
 		difference, _ := secrets.Difference(secret)
 		keys := cmp.Or(text.Clip(text.List(difference.Changed), 128), "unknown keys")
 		u.out.Warn("The active Pods use outdated values of Secret %s (%s), because the new ones need an approval", secret.Name, keys).
-			Advise("Approve the candidate before the old values expire, or restore them")
+			Advise("Developers have to release a version with the new values before the old ones expire")
 	}
 }
 
