@@ -218,7 +218,7 @@ func TestHealthHasAnAge(t *testing.T) {
 	st.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
 	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
 	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", State: v1alpha1.CheckPassed, Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
-	contains(t, ReportOf(w).Text(Style{}), "watched v1 for 2 minutes 30 seconds of 10 minutes (updated just now)", "3 minutes ago", "is not healthy: check smoke fails")
+	contains(t, ReportOf(w).Text(Style{}), "watched revision 0 for 2 minutes 30 seconds of 10 minutes (updated just now)", "3 minutes ago", "is not healthy: check smoke fails")
 	st.Active.ObservedTime = nil
 	contains(t, ReportOf(w).Text(Style{}), "The time does not count at the moment")
 }
