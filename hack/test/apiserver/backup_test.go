@@ -108,7 +108,7 @@ func (s *shop) awaitRestored(t *testing.T) string {
 	})
 	found := rel.Status.Restore
 	if !strings.Contains(found.Image, "demoapp:v1") || s.selector(t) != "blue" || rel.Status.Active != nil || rel.Status.Candidate != nil ||
-		!strings.Contains(standing(rel), v1alpha1.RestoreAnnotation+"="+found.Digest) {
+		!strings.Contains(standing(rel), "kubectl countersign restore shop") {
 		t.Fatalf("the Service selects %s, and the operator found %+v: %s", s.selector(t), found, standing(rel))
 	}
 	return found.Digest

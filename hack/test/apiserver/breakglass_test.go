@@ -40,7 +40,7 @@ func TestBreakGlass(t *testing.T) {
 	t.Run("sec/61 refused", func(t *testing.T) {
 		refused(t, "the author", s.breakGlass(t, "dev", digest+";INC-1;x"), email("dev"))
 		refused(t, "a person who is not on call", s.breakGlass(t, "alice", digest+";INC-1;x"), "You cannot use break-glass", "sre-oncall")
-		refused(t, "no ticket", s.breakGlass(t, "erin", digest+";;x"), "no ticket", "break-glass.countersign.dev/erin=")
+		refused(t, "no ticket", s.breakGlass(t, "erin", digest+";;x"), "no ticket", "kubectl countersign break-glass shop")
 		refused(t, "another digest", s.breakGlass(t, "erin", digestTwo+";INC-1;x"), "which is not the current candidate")
 		refused(t, "mallory impersonates alice", s.breakGlass(t, "mallory as alice", digest+";INC-1;x"), "--as")
 		refused(t, "a forged receipt", s.annotate(t, "erin", v1alpha1.BreakGlassReceiptPrefix+"erin", "v1 "+email("erin")+" "+digest+" x"), "only Countersign may")

@@ -168,7 +168,7 @@ func (p *pluginCommand) firstRevision(t *testing.T) string {
 func (p *pluginCommand) waiting(t *testing.T) string {
 	p.mustApply(t, "dev", p.manifest(t, "v2", set("spec.observationSeconds", int64(300)), set("spec.minReadySeconds", int64(1))))
 	digest := p.awaitTested(t)
-	p.says(t, "alice", true, words("diff shop"), "demoapp:v1 -> countersign.local/demoapp:v2", "observationSeconds: 1 -> 300", "Digest verified")
+	p.says(t, "alice", true, words("diff shop"), "image demoapp (in container app): v1 → v2", "observationSeconds (in the Release): 1 → 300", "Digest verified")
 	p.says(t, "alice", true, append(words("approve shop --digest "+digest), "-m", "CHG-481, tested on stage"), "approved")
 	p.await(t, "alice's vote is explained", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
 	p.says(t, "bob", true, words("explain shop"), "security", "1 more", "members of security", "CHG-481", "You can approve this candidate")
@@ -213,7 +213,7 @@ func (p *pluginCommand) gateNotVerified(t *testing.T, digest string) {
 
 func (p *pluginCommand) rolledBack(t *testing.T, first, second string) {
 	p.says(t, "dev", true, words("status shop"), "Observing", "kubectl countersign rollback shop")
-	p.says(t, "dev", true, words("rollback shop"), "from "+second[:19]+" to "+first[:19])
+	p.says(t, "dev", true, words("rollback shop"), "from v2 to v1")
 	p.await(t, "it is rolled back", func(r *v1alpha1.Release) bool {
 		return r.Status.Active.Digest == first && r.Status.Switch.SettleTime != nil && r.Status.Phase == v1alpha1.PhaseHalted
 	})

@@ -137,7 +137,7 @@ func TestRotatingSecret(t *testing.T) {
 			t.Errorf("the outdated Secrets are %v", got)
 		}
 		third := s.awaitNewDigest(t, second)
-		p.says(t, "alice", true, words("diff shop"), "Secret password\n", "+ keys.extra: hash ", "~ keys.url: hash ")
+		p.says(t, "alice", true, words("diff shop"), "Secret password\n", "+ extra: (new value)", "~ url: (old value) -> (new value)")
 		if st := s.release(t).Status; !slices.Contains(st.Candidate.Authors, email("dev")) || st.Approvals != "0/3" {
 			t.Errorf("the authors are %v, with %s approvals; want dev, and one more approval for the program's new key", st.Candidate.Authors, st.Approvals)
 		}
