@@ -41,7 +41,8 @@ func (o outline) heading() string {
 	var names []string
 	for _, entry := range o[max(0, len(o)-4):max(0, len(o)-1)] {
 		name := strings.TrimPrefix(strings.TrimPrefix(entry.text, "- "), "name: ")
-		if name = strings.Trim(name, ` :|"{[]`); name != "" {
+		name = strings.Trim(name, ` :|"{[]`)
+		if name != "" {
 			names = append(names, wording.Shorten(name, 30))
 		}
 	}
