@@ -16,7 +16,7 @@ const (
 	// ConditionReleased: True when the newest revision in the spec is the active one.
 	ConditionReleased = "Released"
 	// ConditionAvailable: True when the active revision has ready endpoints. Before the first
-	// promotion, it is True while the earlier Pods serve.
+	// promotion, it is True while the earlier Pods serve. It is Unknown while a check of the observation is inconclusive.
 	ConditionAvailable = "Available"
 	// ConditionApproved: True when approvals or break-glass allow the promotion of the candidate.
 	ConditionApproved = "Approved"

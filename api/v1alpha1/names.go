@@ -25,6 +25,10 @@ const (
 	// RevisionLabel identifies the revision that a Deployment and its Pods were created
 	// from (32 hex digits).
 	RevisionLabel = "countersign.dev/revision"
+	// FirstPodSuffix ends the RevisionLabel of the Pod that shows which images the tags of a spec
+	// stand for. Anybody who can push to a registry can move a tag, and Pods that start later would
+	// run an image that nobody approved. No candidate has this revision, so the Pod never gets traffic.
+	FirstPodSuffix = "-first"
 	// RoutableLabel is "true" on the Pods of both colors. A Service selects it while it
 	// routes to both (spec.overlapSeconds).
 	RoutableLabel = "countersign.dev/routable"

@@ -13,6 +13,9 @@ const ScheduledAnnotation = "countersign.dev/scheduled"
 // before its first promotion, the operator resumes the CronJob, unless somebody has changed it since.
 const SuspendedAtAnnotation = "countersign.dev/suspended-at-generation"
 
+// PausedByAnnotation names the deleted Release that has left a Deployment paused, or a CronJob suspended.
+const PausedByAnnotation = "countersign.dev/paused-by"
+
 // RunAnnotation on the CronJob in a workloadRef asks the operator to run the approved Job once. Its value is the current time,
 // in seconds since 1970.
 const RunAnnotation = "countersign.dev/run"

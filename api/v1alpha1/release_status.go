@@ -170,6 +170,17 @@ type ReleaseStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	OutdatedSecrets []string `json:"outdatedSecrets,omitempty"`
+	// requiredObjects lists what the active and the previous revision need to start a Pod, and what the
+	// operator does not copy: ServiceAccounts, PersistentVolumeClaims, pull Secrets and live configuration.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	RequiredObjects []RequiredObject `json:"requiredObjects,omitempty"`
+	// workerReplicas has the last size of each worker that a switch has removed, by its name. If a rollback
+	// restores the worker, it gets this size again.
+	// Internal: a later version can change this field.
+	// +optional
+	WorkerReplicas map[string]int32 `json:"workerReplicas,omitempty"`
 	// unrecorded lists the records that the operator still has to store as AuditRecords, earliest
 	// first. Each has the format of the archive. Promotions wait for them. Usually unset.
 	// Internal: a later version can change this field.
@@ -661,6 +672,16 @@ type CandidateStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	Size CandidateSize `json:"size,omitempty"`
+	// keepsFullSize is true if the candidate was scaled up after its approval. It then does not return to the
+	// size Preview.
+	// Internal: a later version can change this field.
+	// +optional
+	KeepsFullSize bool `json:"keepsFullSize,omitempty"`
+	// mayStartRotating is true if no policy trusted a program to rotate Secrets when the candidate began. If a
+	// policy then trusts one, a candidate whose Secrets rotate replaces this one.
+	// Internal: a later version can change this field.
+	// +optional
+	MayStartRotating bool `json:"mayStartRotating,omitempty"`
 	// attempt counts how often the beforeSwitch checks began again, from 0. They begin again
 	// when the candidate was scaled up. Results of earlier attempts do not count.
 	// Internal: a later version can change this field.
@@ -758,6 +779,20 @@ func (u *UnknownAuthor) String() string {
 	return object
 }
 
+// RequiredObject is an object in the Release's namespace without which a revision cannot start a Pod.
+type RequiredObject struct {
+	// kind is ServiceAccount, PersistentVolumeClaim, Secret or ConfigMap.
+	Kind string `json:"kind"`
+	// name is the name of the object.
+	Name string `json:"name"`
+	// onlyForRollback is true if the previous revision needs the object, and the active one does not.
+	// +optional
+	OnlyForRollback bool `json:"onlyForRollback,omitempty"`
+	// missing is true if the newest spec no longer names the object, and somebody has deleted it.
+	// +optional
+	Missing bool `json:"missing,omitempty"`
+}
+
 // CandidateSize defines how many Pods a candidate should have.
 type CandidateSize string
 
@@ -767,7 +802,7 @@ const (
 	NoSize CandidateSize = "None"
 	// PreviewSize: spec.previewReplicas, but at most spec.replicas.
 	PreviewSize CandidateSize = "Preview"
-	// FullSize: spec.replicas. The candidate does not return to PreviewSize.
+	// FullSize: spec.replicas.
 	FullSize CandidateSize = "Full"
 )
 

@@ -181,6 +181,13 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=604800
 	ScaleDownDelaySeconds *int32 `json:"scaleDownDelaySeconds,omitempty"`
 
+	// keepPreviousPods keeps the Pods of the previous revision after a promotion. By default, the
+	// operator replaces them one at a time, a minute after the switch, so that clients with open
+	// connections move to the new revision. That runs the init containers of the previous revision
+	// again. Set it if those must not run after a promotion. Defaults to false.
+	// +optional
+	KeepPreviousPods bool `json:"keepPreviousPods,omitempty"`
+
 	// abortScaleDownDelaySeconds is the number of seconds for which the Pods of a revision keep
 	// running after it failed, or was rolled back, aborted or vetoed. Open connections reach them
 	// until then, also after a rollback. Changes need no approval. Defaults to 10.

@@ -11,3 +11,4 @@ resources:
 - network.yaml
 - flowcontrol.yaml
 - deletion-warning.yaml
+- neighbor-warnings.yaml

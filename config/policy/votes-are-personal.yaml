@@ -115,6 +115,7 @@ spec:
       || object.spec.?progressDeadlineSeconds != oldObject.spec.?progressDeadlineSeconds
       || object.spec.?readinessGraceSeconds != oldObject.spec.?readinessGraceSeconds
       || object.spec.?irreversible != oldObject.spec.?irreversible
+      || object.spec.?keepPreviousPods != oldObject.spec.?keepPreviousPods
       || object.spec.?workloadRef != oldObject.spec.?workloadRef
       || object.spec.?steps != oldObject.spec.?steps
       || variables.parts[0] != variables.parts[1]

@@ -289,6 +289,64 @@ webhooks:
     operations: [UPDATE]
     resources: [deployments/status]
     scope: Namespaced
+# This webhook makes a PodDisruptionBudget leave out the idle color, which the operator names in an annotation. If it does not
+# answer, the selector stays as it was sent, and the operator tries again.
+- name: budgets.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: countersign-system
+      name: countersign-webhook
+      path: /mutate-policy-v1-poddisruptionbudget
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: Never
+  sideEffects: None
+  timeoutSeconds: 1
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  matchConditions:
+  - name: covers-a-release
+    expression: >-
+      [object, oldObject].exists(o, o != null && o.metadata.?annotations.orValue({}).exists(k, k.startsWith('idle.countersign.dev/')))
+  rules:
+  - apiGroups: [policy]
+    apiVersions: ["*"]
+    operations: [CREATE, UPDATE]
+    resources: [poddisruptionbudgets]
+    scope: Namespaced
+# This webhook warns if somebody deletes what the active or the previous revision needs to start a Pod. It refuses nothing.
+- name: deletions.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: countersign-system
+      name: countersign-webhook
+      path: /warn-of-deletion
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: Never
+  sideEffects: None
+  timeoutSeconds: 1
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  matchConditions:
+  # Controllers read no warnings, and the deletion of a namespace must not wait for the webhook.
+  - name: a-tool-or-person-deletes
+    expression: >-
+      !request.userInfo.username.startsWith('system:serviceaccount:kube-system:') &&
+      request.userInfo.username != 'system:kube-controller-manager' && !request.userInfo.username.endsWith(':countersign-operator') &&
+      (!has(oldObject.type) || oldObject.type != 'helm.sh/release.v1')
+  rules:
+  - apiGroups: [""]
+    apiVersions: ["*"]
+    operations: [DELETE]
+    resources: [serviceaccounts, persistentvolumeclaims, secrets, configmaps]
+    scope: Namespaced
 # This webhook warns about workloads that belong to no Release. It comes last, so that it sees the label
 # countersign.dev/template-of. It refuses only a change that would end running Pods without a replacement.
 - name: other-workloads.countersign.dev

@@ -203,7 +203,9 @@ func (r *Reconciler) carryOut(
 // scheduleNext returns when the operator decides again. err is the error of the actions.
 //
 //guard:i12
-func (r *Reconciler) scheduleNext(ctx context.Context, rel *v1alpha1.Release, decision effect.Decision, err error) (reconcile.Result, error) {
+func (r *Reconciler) scheduleNext(
+	ctx context.Context, rel *v1alpha1.Release, decision effect.Decision, err error,
+) (reconcile.Result, error) {
 	over := r.memory.noteActionResult(rel, err)
 	if act.IsRefused(err) {
 		log.FromContext(ctx).Error(err, "The API server refused a write")

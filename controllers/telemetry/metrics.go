@@ -56,6 +56,11 @@ var (
 		Help: "Secrets whose new values the active revision does not use yet, because they need an approval. " +
 			"status.outdatedSecrets lists them. Release a version with the new values before the old ones expire.",
 	}, []string{"namespace", "name"})
+	missingObjectsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "countersign_missing_objects",
+		Help: "Deleted objects without which the active or the previous revision cannot start a Pod. " +
+			"status.requiredObjects lists them. Create them again, unless somebody deleted them on purpose.",
+	}, []string{"namespace", "name"})
 	transitions = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_phase_transitions_total",
 		Help: "Phase changes of all Releases. If many go to Halted, candidates keep failing: look at their templates.",
@@ -103,7 +108,7 @@ var (
 // Collectors returns the metrics of the operator's decisions.
 func Collectors() []prometheus.Collector {
 	return []prometheus.Collector{
-		phaseGauge, versionGauge, stalledGauge, waitingSinceGauge, overdueReviewsGauge, outdatedSecretsGauge,
+		phaseGauge, versionGauge, stalledGauge, waitingSinceGauge, overdueReviewsGauge, outdatedSecretsGauge, missingObjectsGauge,
 		transitions, phaseDurations, approvalWaits, switchDurations, rollbacks, breakGlass, votes, conflicts,
 	}
 }
@@ -210,6 +215,7 @@ func (r *Reporter) updateGauges(rel *v1alpha1.Release) {
 	setOrDelete(waitingSinceGauge, name, since)
 	setOrDelete(overdueReviewsGauge, name, overdueReviews(rel))
 	setOrDelete(outdatedSecretsGauge, name, float64(len(rel.Status.OutdatedSecrets)))
+	setOrDelete(missingObjectsGauge, name, missingObjects(&rel.Status))
 }
 
 // setOrDelete sets a series. If the value is 0, it removes the series.
@@ -241,6 +247,18 @@ func (r *Reporter) deleteSeries(name types.NamespacedName) {
 	setOrDelete(waitingSinceGauge, name, 0)
 	setOrDelete(overdueReviewsGauge, name, 0)
 	setOrDelete(outdatedSecretsGauge, name, 0)
+	setOrDelete(missingObjectsGauge, name, 0)
+}
+
+// missingObjects leaves out what only a revision without Pods needs. People delete such objects on purpose, and the alert would
+// fire until the next promotion.
+func missingObjects(status *v1alpha1.ReleaseStatus) (n float64) {
+	for _, object := range status.RequiredObjects {
+		if object.Missing && (!object.OnlyForRollback || status.Previous != nil) {
+			n++
+		}
+	}
+	return n
 }
 
 func overdueReviews(rel *v1alpha1.Release) (n float64) {

@@ -88,6 +88,16 @@
         description: "The new values need an approval, and the old ones may expire. The warnings of the Release name the Secret and its keys."
         runbook: "kubectl get release {{ $labels.name }} -n {{ $labels.namespace }} -o jsonpath='{.status.warnings}'"
         runbook_url: "https://github.com/countersign/countersign/blob/main/docs/config.md#notice-an-outdated-secret"
+    - alert: CountersignObjectMissing
+      expr: max by (namespace, name) (countersign_missing_objects) > 0
+      for: 2m
+      labels:
+        severity: warning
+      annotations:
+        summary: "Release {{ $labels.namespace }}/{{ $labels.name }} needs an object that somebody has deleted"
+        description: "The active or the previous revision cannot start a Pod without it. The warnings of the Release name the object."
+        runbook: "kubectl get release {{ $labels.name }} -n {{ $labels.namespace }} -o jsonpath='{.status.warnings}'"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/releases.md#rename-or-remove-an-object"
     - alert: CountersignBreakGlassUsed
       expr: sum(increase(countersign_break_glass_total[15m])) > 0
       labels:

@@ -51,10 +51,14 @@ rules:
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [list]
-# To warn about PodDisruptionBudgets that count idle Pods as active ones.
+# To make the PodDisruptionBudget of a chart count only the Pods that serve.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
-  verbs: [list, watch]
+  verbs: [list, watch, patch]
+# To warn if somebody has deleted what the active or the previous revision needs.
+- apiGroups: [""]
+  resources: [serviceaccounts, persistentvolumeclaims]
+  verbs: [get]
 - apiGroups: [batch]
   resources: [cronjobs]
   verbs: [get, list, watch, create, patch, delete]

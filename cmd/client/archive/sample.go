@@ -139,7 +139,8 @@ func describeDecision(e *record.Evidence) string {
 	if e.BreakGlass != nil {
 		breakGlass = "break-glass by " + commaList(e.BreakGlass.Users())
 	}
-	decision := joinClauses(withLabel("approved by", commaList(approvers)), withLabel("code reviews for", commaList(e.Reviewed)), breakGlass)
+	decision := joinClauses(withLabel("approved by", commaList(approvers)),
+		withLabel("code reviews for", commaList(e.Reviewed)), breakGlass)
 	return cmp.Or(decision, "the policies required no approval")
 }
 

@@ -101,7 +101,8 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	} else {
 		layOutDiff(&page.Diff)
 	}
-	page.OffersBreakGlass = page.Diff.Unseen == "" && slices.ContainsFunc(page.Next, func(c view.Command) bool { return c.Verb == "break-glass" })
+	isBreakGlass := func(c view.Command) bool { return c.Verb == "break-glass" }
+	page.OffersBreakGlass = page.Diff.Unseen == "" && slices.ContainsFunc(page.Next, isBreakGlass)
 	if page.Diff.Unseen != "" && page.You.MayApprove {
 		page.You.MayApprove = false
 		page.You.Why = "You cannot approve what you cannot see. " + page.Diff.Unseen

@@ -162,7 +162,8 @@ func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
 func (b *Batch) skipWithoutCandidate(it *Item, rel *v1alpha1.Release) error {
 	switch {
 	case b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation:
-		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s", wording.PluginCommand(rel, "status", "--watch"))
+		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s",
+			wording.PluginCommand(rel, "status", "--watch"))
 	case b.Verb == VerbReject && rel.Status.RollbackTarget() != "":
 		it.markSkipped("Its newest revision is already promoted. To roll it back: " + wording.PluginCommand(rel, "rollback"))
 	default:

@@ -28,6 +28,7 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -80,6 +81,7 @@ func newRESTMapper() meta.RESTMapper {
 		corev1.SchemeGroupVersion.WithKind("Service"),
 		corev1.SchemeGroupVersion.WithKind("ConfigMap"),
 		appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
+		policyv1.SchemeGroupVersion.WithKind("PodDisruptionBudget"),
 	}
 	clusterScoped := []schema.GroupVersionKind{
 		group.WithKind("ApprovalPolicy"),

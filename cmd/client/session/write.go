@@ -101,7 +101,8 @@ func WithReason(request, reason string) string {
 // that request. It then waits until the operator has seen the removal, because only then does a new request count.
 func (s *Session) PrepareUndo(ctx context.Context, rel *v1alpha1.Release) error {
 	if why := rel.Status.WhyNoUndo(s.Now()); why != "" {
-		return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s", rel.Name, why, wording.PluginCommand(rel, "status"))
+		return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s",
+			rel.Name, why, wording.PluginCommand(rel, "status"))
 	}
 	earlierUndoFailed := rel.Status.RolledBack.AskedBy != "" && rel.Status.Candidate.Halted != nil
 	if !earlierUndoFailed {
@@ -165,7 +166,8 @@ func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha1.Release, 
 	slot, owns := receipt.Vote.SlotOf(rel, person.User)
 	_, hasVote := rel.Annotations[v1alpha1.VotePrefix+slot]
 	if !owns || !hasVote {
-		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s", person.User, name, wording.PluginCommand(rel, "explain"))
+		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s",
+			person.User, name, wording.PluginCommand(rel, "explain"))
 	}
 	return rel, slot, nil
 }
@@ -214,7 +216,8 @@ func (s *Session) RunOnce(ctx context.Context, rel *v1alpha1.Release, part strin
 	}
 	entry := cronJobs[i]
 	if !slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return p.Name == entry.Name && p.UpToDate }) {
-		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s", entry.Name, wording.PluginCommand(rel, "status"))
+		return "", fmt.Errorf("the operator does not run CronJob %s yet\nSee what it waits for: %s",
+			entry.Name, wording.PluginCommand(rel, "status"))
 	}
 
 	now := s.Now().Unix()

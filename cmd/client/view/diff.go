@@ -72,7 +72,8 @@ func DiffOf(w *World) Diff {
 	diff.content = w.Revision(candidate.Digest)
 	if diff.content != nil {
 		before := w.Revision(diff.Active)
-		diff.Summary = new(summary.Of(before, diff.content, summary.Compare(before, diff.content, w.ConfigMaps), summary.FactsOf(w.status())))
+		changes := summary.Compare(before, diff.content, w.ConfigMaps)
+		diff.Summary = new(summary.Of(before, diff.content, changes, summary.FactsOf(w.status())))
 	}
 
 	// An empty part among the changes stays, because it says that this part of the revision is unchanged.

@@ -56,6 +56,7 @@ const (
 	GuardSelfTest    = "self-test"
 	GuardPodSecurity = "pod security"
 	GuardNamespace   = "namespace"
+	GuardRelease     = "release"
 	GuardLogin       = "your login"
 	GuardProxies     = "impersonation"
 )
@@ -102,6 +103,7 @@ func CheckupOf(g *Gate) (c Checkup) {
 	c.checkNamespaceLabel(g)
 	c.checkPodSecurity(g)
 	c.checkOtherWorkloads(g.Others)
+	c.listWarnings(g.Releases)
 	c.checkRecordStore(g.Records)
 	c.checkLogin(g)
 	c.checkImpersonators(g)
@@ -110,6 +112,15 @@ func CheckupOf(g *Gate) (c Checkup) {
 
 func (c *Checkup) addFinding(guard, state, format string, args ...any) {
 	c.Findings = append(c.Findings, Finding{guard, state, fmt.Sprintf(format, args...)})
+}
+
+// listWarnings repeats status.warnings, which has the findings about each Release.
+func (c *Checkup) listWarnings(releases []v1alpha1.Release) {
+	for i := range releases {
+		for _, warning := range releases[i].Status.Warnings {
+			c.addFinding(GuardRelease, StateOpen, "Release %s: %s", releases[i].Name, warning)
+		}
+	}
 }
 
 // reportIfUnread reports a guard as unknown if the user is not allowed to read it.

@@ -33,7 +33,8 @@ func (c *Checkup) checkOtherWorkloads(o *Others) {
 	case len(o.Names) > 0:
 		refused := formatUnlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s refuses their replacements. "+
 			"See docs/application.md")
-		c.addFinding(GuardOthers, StateOpen, "Namespace %s has Pods that no Release runs: %s. %s", o.Namespace, wording.Few(o.Names, othersShown),
+		c.addFinding(GuardOthers, StateOpen, "Namespace %s has Pods that no Release runs: %s. %s",
+			o.Namespace, wording.Few(o.Names, othersShown),
 			cmp.Or(o.Unread, refused, "They can change without approval. See docs/application.md"))
 	case o.Unread != "":
 		c.addFinding(GuardOthers, StateUnknown, "%s", o.Unread)

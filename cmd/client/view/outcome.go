@@ -51,7 +51,7 @@ func OutcomeOf(w *World) Outcome {
 	return outcome
 }
 
-// IsRolledBack reports whether the last thing that happened is a rollback: nobody has applied a new version or begun an undo since.
+// IsRolledBack reports whether the last thing that happened is a rollback: no new version and no undo came after it.
 func (w *World) IsRolledBack() bool {
 	status := w.status()
 	candidate := status.Candidate
@@ -135,14 +135,16 @@ func (w *World) describeProgress(versions summary.Versions) Outcome {
 	veto := slices.IndexFunc(status.Votes, func(v v1alpha1.VoteStatus) bool { return v.Counted && v.Decision == string(approval.Reject) })
 	switch {
 	case candidate.Halted != nil:
-		return Outcome{Headline: unchanged + ", because " + versions.Candidate + " was stopped", Detail: candidate.Halted.Message, Level: doubtful}
+		headline := unchanged + ", because " + versions.Candidate + " was stopped"
+		return Outcome{Headline: headline, Detail: candidate.Halted.Message, Level: doubtful}
 	case veto >= 0:
 		vote := status.Votes[veto]
 		outcome := Outcome{
 			Headline: fmt.Sprintf("%s, because %s rejected %s", unchanged, vote.User, versions.Candidate),
 			Detail:   "They gave no reason",
-			Next:     fmt.Sprintf("%s can deploy a fixed version, or %s can withdraw the rejection", nameAuthors(candidate.Authors), vote.User),
-			Level:    doubtful,
+			Next: fmt.Sprintf("%s can deploy a fixed version, or %s can withdraw the rejection",
+				nameAuthors(candidate.Authors), vote.User),
+			Level: doubtful,
 		}
 		if vote.VetoReason != "" {
 			outcome.Detail = "Their reason: " + summary.Quote(vote.VetoReason)
@@ -180,8 +182,8 @@ func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
 		}
 	}
 	if len(status.Reviews) > 0 {
-		outcome.Next = fmt.Sprintf("An approver who had no part in the emergency release has to review it by %s. The next release waits for that",
-			wording.Clock(status.Reviews[0].DueTime.Time, w.Now))
+		outcome.Next = fmt.Sprintf("An approver who had no part in the emergency release has to review it by %s. "+
+			"The next release waits for that", wording.Clock(status.Reviews[0].DueTime.Time, w.Now))
 	}
 	return outcome
 }

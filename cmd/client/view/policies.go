@@ -118,7 +118,8 @@ func describeRule(policy string, r approval.Rule) string {
 	if r.RBAC {
 		byRBAC = []string{approval.RuleID(policy, r.Name)}
 	}
-	says := fmt.Sprintf("%s: %s from %s", r.Name, wording.Plural(r.RequiredApprovals, "approval"), describePeople(r.Users, r.Groups, byRBAC))
+	says := fmt.Sprintf("%s: %s from %s",
+		r.Name, wording.Plural(r.RequiredApprovals, "approval"), describePeople(r.Users, r.Groups, byRBAC))
 	if r.CanVeto {
 		says += " (each can veto)"
 	}

@@ -179,7 +179,8 @@ func keepLatestCommits(rel *v1alpha1.Release, parts []Part) []Part {
 	for i, part := range parts {
 		if more := len(part.Commits) - commitsInStatus; more > 0 {
 			parts[i].Commits = part.Commits[:commitsInStatus]
-			parts[i].Says = slices.Insert(part.Says, 0, "To see "+wording.Plural(more, "more commit")+": "+wording.PluginCommand(rel, "diff"))
+			hint := "To see " + wording.Plural(more, "more commit") + ": " + wording.PluginCommand(rel, "diff")
+			parts[i].Says = slices.Insert(part.Says, 0, hint)
 		}
 	}
 	return parts

@@ -82,12 +82,13 @@ func (p *plugin) waitForState(ctx context.Context, releases []chosenRelease, sta
 		defer cancel()
 	}
 
+	configIsSeenAt := time.Now().Add(configDelay)
 	var waiting []string // has a sentence for each Release that is not in the state
 	err := wait.PollUntilContextCancel(pollCtx, time.Second, true, func(context.Context) (bool, error) {
 		printed := waiting
 		waiting = nil
 		for _, chosen := range releases {
-			reason, err := reasonToWait(ctx, chosen.session, chosen.name, state)
+			reason, err := reasonToWait(ctx, chosen.session, chosen.name, state, configIsSeenAt)
 			if err != nil {
 				return false, chosen.explain(err)
 			}
@@ -121,9 +122,17 @@ func (p *plugin) reportReachedState(ctx context.Context, chosen chosenRelease, s
 	p.printLine("The newest revision of Release %s is %s.", chosen.label(), state)
 }
 
+// configDelay is how long wait lets the operator notice a changed ConfigMap or Secret. These have no generation, and a pipeline may
+// not read Secrets. So nothing shows whether the status describes their newest data.
+const configDelay = 5 * time.Second
+
+func usesConfig(st *v1alpha1.ReleaseStatus) bool {
+	return (st.Active != nil && len(st.Active.Config) > 0) || (st.Candidate != nil && len(st.Candidate.Config) > 0)
+}
+
 // reasonToWait says what a Release waits for. The result is empty if the Release is in the state, or in a later state.
 // It fails if people have to fix something.
-func reasonToWait(ctx context.Context, s *session.Session, name, state string) (string, error) {
+func reasonToWait(ctx context.Context, s *session.Session, name, state string, configIsSeenAt time.Time) (string, error) {
 	rel, err := s.Release(ctx, name)
 	if err != nil {
 		return "", err
@@ -142,7 +151,8 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string) (
 		}
 		generations += o.GetGeneration()
 	}
-	if st.ObservedGeneration != rel.Generation || st.WorkloadObservedGeneration != generations {
+	isOutdated := st.ObservedGeneration != rel.Generation || st.WorkloadObservedGeneration != generations
+	if isOutdated || (usesConfig(st) && time.Now().Before(configIsSeenAt)) {
 		return "the operator to see the newest change", nil
 	}
 
@@ -155,7 +165,8 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string) (
 		if c.Reason == v1alpha1.ReasonRejected {
 			outcome = errVetoed
 		}
-		return "", fmt.Errorf("%w (%s): %s\nDetails: %s", outcome, c.Reason, approval.OneLine(c.Message), wording.PluginCommand(rel, "status"))
+		return "", fmt.Errorf("%w (%s): %s\nDetails: %s",
+			outcome, c.Reason, approval.OneLine(c.Message), wording.PluginCommand(rel, "status"))
 	}
 	if hasReachedState(st, state) {
 		return "", nil

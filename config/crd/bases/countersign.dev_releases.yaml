@@ -1329,6 +1329,13 @@ spec:
                   route to the revision, the operator never rolls it back automatically. If it
                   fails, people decide. Changes need approval. Defaults to false.
                 type: boolean
+              keepPreviousPods:
+                description: |-
+                  keepPreviousPods keeps the Pods of the previous revision after a promotion. By default, the
+                  operator replaces them one at a time, a minute after the switch, so that clients with open
+                  connections move to the new revision. That runs the init containers of the previous revision
+                  again. Set it if those must not run after a promotion. Defaults to false.
+                type: boolean
               minReadySeconds:
                 description: |-
                   minReadySeconds is the number of seconds for which a Pod of the candidate must be
@@ -2120,6 +2127,18 @@ spec:
                     items:
                       type: string
                     type: array
+                  keepsFullSize:
+                    description: |-
+                      keepsFullSize is true if the candidate was scaled up after its approval. It then does not return to the
+                      size Preview.
+                      Internal: a later version can change this field.
+                    type: boolean
+                  mayStartRotating:
+                    description: |-
+                      mayStartRotating is true if no policy trusted a program to rotate Secrets when the candidate began. If a
+                      policy then trusts one, a candidate whose Secrets rotate replaces this one.
+                      Internal: a later version can change this field.
+                    type: boolean
                   observedGeneration:
                     description: observedGeneration is the generation of the spec
                       that the digest covers.
@@ -2771,6 +2790,33 @@ spec:
                   the scale subresource.
                 format: int32
                 type: integer
+              requiredObjects:
+                description: |-
+                  requiredObjects lists what the active and the previous revision need to start a Pod, and what the
+                  operator does not copy: ServiceAccounts, PersistentVolumeClaims, pull Secrets and live configuration.
+                items:
+                  description: RequiredObject is an object in the Release's namespace
+                    without which a revision cannot start a Pod.
+                  properties:
+                    kind:
+                      description: kind is ServiceAccount, PersistentVolumeClaim,
+                        Secret or ConfigMap.
+                      type: string
+                    missing:
+                      description: missing is true if the newest spec no longer names
+                        the object, and somebody has deleted it.
+                      type: boolean
+                    name:
+                      description: name is the name of the object.
+                      type: string
+                    onlyForRollback:
+                      description: onlyForRollback is true if the previous revision
+                        needs the object, and the active one does not.
+                      type: boolean
+                  type: object
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
               restore:
                 description: |-
                   restore is the revision from a backup that the Services select. Unset once a cluster
@@ -3365,6 +3411,15 @@ spec:
                 maxItems: 8
                 type: array
                 x-kubernetes-list-type: atomic
+              workerReplicas:
+                additionalProperties:
+                  format: int32
+                  type: integer
+                description: |-
+                  workerReplicas has the last size of each worker that a switch has removed, by its name. If a rollback
+                  restores the worker, it gets this size again.
+                  Internal: a later version can change this field.
+                type: object
               workloadObservedGeneration:
                 description: |-
                   workloadObservedGeneration is the sum of the generations that this status describes, of the

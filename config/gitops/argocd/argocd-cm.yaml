@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Generated from the Lua files in this directory. To change it, edit those files and run: make generate
-# Adds four keys to the ConfigMap of Argo CD:
+# Adds five keys to the ConfigMap of Argo CD:
 #   kubectl patch configmap argocd-cm -n argocd --type=merge --patch-file argocd-cm.yaml
 apiVersion: v1
 data:
@@ -213,6 +213,10 @@ data:
     - /spec/selector/countersign.dev~1routable
     jqPathExpressions:
     - select(.metadata.labels["countersign.dev/release"]) | .spec.selector["pod-template-hash"]
+  resource.customizations.ignoreDifferences.policy_PodDisruptionBudget: |
+    jqPathExpressions:
+    - .spec.selector.matchExpressions[]? | select(.key == "countersign.dev/deployment" or .key == "pod-template-hash")
+    - .spec.selector | select(.matchExpressions == []) | .matchExpressions
 kind: ConfigMap
 metadata:
   name: argocd-cm

@@ -17,3 +17,12 @@ spec:
   - apiVersion: countersign.dev/v1alpha1
     kind: Release
     current: "true"
+  # A paused Deployment belongs to a Release. Without this entry, Helm would wait while its candidate starts.
+  - apiVersion: apps/v1
+    kind: Deployment
+    failed: >-
+      !spec.?paused.orValue(false) &&
+      status.?conditions.orValue([]).exists(c, c.?reason.orValue('') == 'ProgressDeadlineExceeded')
+    current: >-
+      spec.?paused.orValue(false) ||
+      [status.?replicas, status.?updatedReplicas, status.?availableReplicas].all(n, n.orValue(0) == spec.replicas)

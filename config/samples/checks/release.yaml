@@ -78,7 +78,7 @@ spec:
       prometheus:
         address: http://prometheus.monitoring.svc:9090
         query: >-
-          sum(rate(http_requests_total{namespace="${namespace}",pod=~"${pods}",code=~"5.."}[1m]) or vector(0))
-          / sum(rate(http_requests_total{namespace="${namespace}",pod=~"${pods}"}[1m]))
+          sum(rate(http_requests_total{namespace="${namespace}",pod=~"${pods}",code=~"5.."}[5m]) or vector(0))
+          / sum(rate(http_requests_total{namespace="${namespace}",pod=~"${pods}"}[5m]))
         max: "0.01"
   observationSeconds: 900

@@ -30,3 +30,10 @@ spec:
         -----END PUBLIC KEY-----
       images: ["registry.example.com/shop/*"]
       manifests: true
+  # In an emergency, a member of this group can promote without the approval. A colleague reviews that afterwards.
+  breakGlass:
+    groups: [sre-oncall]
+    reviewWithin: 48h
+  # Lets cert-manager renew certificates without an approval.
+  # trustedPrograms:
+  # - {user: "system:serviceaccount:cert-manager:cert-manager", may: [RotateSecrets]}

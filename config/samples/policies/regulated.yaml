@@ -43,6 +43,9 @@ spec:
   breakGlass:
     groups: [sre-oncall]
     reviewWithin: 48h
+  # Lets cert-manager renew certificates without an approval.
+  # trustedPrograms:
+  # - {user: "system:serviceaccount:cert-manager:cert-manager", may: [RotateSecrets]}
 ---
 # The test that each Release has to name. Add one for your error rate (docs/checks.md).
 apiVersion: countersign.dev/v1alpha1

@@ -68,8 +68,8 @@ func (tc write) judge(t *testing.T, w *Webhook, req admission.Request) {
 	if again := w.Handle(t.Context(), req); !reflect.DeepEqual(again, response) {
 		t.Errorf("%s: handled again, got %+v, want %+v", tc.reason, again, response)
 	}
-	warnings := strings.Join(response.Warnings, "\n")
-	if !strings.Contains(warnings, tc.warns) || (tc.warns == "") != (len(response.Warnings) == 0) {
+	warnings := strings.Join(withoutEffect(response.Warnings), "\n")
+	if !strings.Contains(warnings, tc.warns) || (tc.warns == "") != (warnings == "") {
 		t.Errorf("%s: got warnings %q, want %q", tc.reason, warnings, tc.warns)
 	}
 	approvesNothing(t, warnings)

@@ -6,6 +6,7 @@ package webhook
 import (
 	"context"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/wording"
 	coordinationv1 "k8s.io/api/coordination/v1"
+	"k8s.io/utils/ptr"
 )
 
 // command is an order that people give with an annotation, such as a rollback. The value of the
@@ -100,13 +102,47 @@ func (w *Webhook) admitCommands(ctx context.Context, r *request) error {
 
 // applySideEffects adds the side effects of a valid command.
 func (r *request) applySideEffects(key string) {
-	previous := r.old.Status.Previous
-	switch {
-	case key == v1alpha1.UndoAnnotation: // the old request would roll the revision back again
+	switch key {
+	case v1alpha1.UndoAnnotation: // the old request would roll the revision back again
 		delete(r.annotations, v1alpha1.RollbackAnnotation)
 		delete(r.annotations, v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix)
-	case key == v1alpha1.RollbackAnnotation && previous != nil && previous.Unhealthy != "":
-		r.warn("The operator rolls back as you request, but the previous revision is not healthy: %s", approval.OneLine(previous.Unhealthy))
+	case v1alpha1.RollbackAnnotation:
+		r.warnOfRollbackRisks()
+	case v1alpha1.RestartAnnotation:
+		status := &r.old.Status
+		if status.Candidate != nil && !slices.Equal(status.Candidate.Config, status.Active.Config) {
+			r.warn("The new Pods get the approved ConfigMaps and Secrets. The changes to them take effect with the next promotion")
+		}
+	}
+}
+
+// warnOfRollbackRisks says what a valid request for a rollback does not restore, or restores although people may not want it.
+func (r *request) warnOfRollbackRisks() {
+	status := &r.old.Status
+	target := status.Active.Retired
+	switch previous := status.Previous; {
+	case previous == nil && r.old.Spec.HasServices():
+		r.warn("The previous revision has no Pods any more, so the operator starts them first. Users get the active revision until then")
+	case previous != nil:
+		target = &previous.RevisionStatus
+		if previous.Unhealthy != "" {
+			r.warn("The operator rolls back as you request, but the previous revision is not healthy: %s",
+				approval.OneLine(previous.Unhealthy))
+		}
+	}
+
+	for _, step := range status.Steps {
+		if step.Digest == status.Active.Digest {
+			r.warn("The rollback does not undo step %s, so the previous version runs on the data that it has changed", step.Name)
+		}
+	}
+	for _, old := range ptr.Deref(target, v1alpha1.RevisionStatus{}).Config {
+		hasOtherValues := func(c v1alpha1.ConfigCopy) bool {
+			return c.Kind == old.Kind && c.Name == old.Name && c.Hash != old.Hash
+		}
+		if old.Kind == v1alpha1.Secret && !old.Rotates && slices.ContainsFunc(status.Active.Config, hasOtherValues) {
+			r.warn("The rollback restores the earlier values of Secret %s. Make sure that they are not revoked", old.Name)
+		}
 	}
 }
 
@@ -167,7 +203,7 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 func (r *request) commandFor(key, validValue string) string {
 	verb := path.Base(key) // the annotations have the names of the plugin's commands
 	switch {
-	case key == v1alpha1.LeaveAnnotation: // the plugin has no such command
+	case key == v1alpha1.LeaveAnnotation: // the command of the plugin does more than this annotation
 		return r.kubectlAnnotate(key + "=" + validValue)
 	case strings.HasPrefix(validValue, v1alpha1.IrreversiblePrefix):
 		return wording.PluginCommand(r.new, verb, "--irreversible")

@@ -106,7 +106,7 @@ func TestRollbackRequest(t *testing.T) {
 			change: notes(v1alpha1.RollbackAnnotation, "irreversible:"+served), want: map[string]string{rollbackBy: qa}},
 		"nothing kept": {reason: "the message says what to do instead", was: canRollBack(t, func(rel *v1alpha1.Release) { rel.Status.Previous = nil }), change: notes(v1alpha1.RollbackAnnotation, served),
 			refused: "Request", says: []string{"has no earlier revision to restore", "kubectl describe release"}},
-		"to what is kept": {reason: "a stored revision can be restored without a running Deployment", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, served), want: map[string]string{rollbackBy: qa}},
+		"to what is kept": {warns: "has no Pods any more", reason: "a stored revision can be restored without a running Deployment", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, served), want: map[string]string{rollbackBy: qa}},
 		"with a target": {reason: "a request cannot choose its target", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, served+"/"+another),
 			refused: "Request", says: []string{"kubectl countersign rollback shop -n shop"}},
 		"two steps": {reason: "only the revision that the last promotion replaced is free", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, another),
@@ -116,7 +116,7 @@ func TestRollbackRequest(t *testing.T) {
 		"to what is kept, from other content": {reason: "a late command must not affect a newer revision", was: onlyStored(t, false), change: notes(v1alpha1.RollbackAnnotation, earlier), refused: "Request"},
 		"past what is irreversible": {reason: "the value has to say irreversible", was: onlyStored(t, true), change: notes(v1alpha1.RollbackAnnotation, served),
 			refused: "Request", says: []string{"kubectl countersign rollback shop -n shop --irreversible"}},
-		"past what is irreversible, said": {reason: "people can roll back an irreversible revision if they say so", was: onlyStored(t, true), change: notes(v1alpha1.RollbackAnnotation, "irreversible:"+served), want: map[string]string{rollbackBy: qa}},
+		"past what is irreversible, said": {warns: "has no Pods any more", reason: "people can roll back an irreversible revision if they say so", was: onlyStored(t, true), change: notes(v1alpha1.RollbackAnnotation, "irreversible:"+served), want: map[string]string{rollbackBy: qa}},
 		"nothing active": {reason: "the message says why", was: canRollBack(t, func(rel *v1alpha1.Release) { rel.Status.Active = nil }), change: notes(v1alpha1.RollbackAnnotation, served),
 			refused: "Request", says: []string{"it has no active revision"}},
 	})

@@ -35,6 +35,10 @@ type ConfigWebhook struct {
 	Key func(context.Context) ([]byte, error)
 	// OperatorUser is the username of the operator.
 	OperatorUser string
+
+	// live finds the Release that uses an object, and announcer says what a change causes. Without live, nothing is announced.
+	live      client.Reader
+	announcer announcer
 }
 
 // Handle reviews one request. If it cannot sign a change, it removes the earlier receipt. That receipt
@@ -47,7 +51,12 @@ func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admis
 	}
 	receiptText, err := w.receiptFor(ctx, req, sent, stored)
 	patch, err := patchWithReceipt(sent, editableCopy(sent.GetAnnotations()), receiptText, err)
-	return allowConfig(ctx, req, admission.Patched("", patch...), err)
+	response := admission.Patched("", patch...)
+	dataChanged := receiptText != stored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+	if err == nil && dataChanged {
+		response = response.WithWarnings(w.announceConfigChange(ctx, req, sent)...)
+	}
+	return allowConfig(ctx, req, response, err)
 }
 
 // blankConfig returns an empty Secret or ConfigMap.

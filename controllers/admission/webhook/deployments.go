@@ -11,6 +11,9 @@ import (
 	"fmt"
 	"time"
 
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/apimachinery/pkg/util/validation"
+
 	"gomodules.xyz/jsonpatch/v2"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -51,6 +54,11 @@ type DeploymentWebhook struct {
 	Cluster      string
 	OperatorUser string
 	Now          func() time.Time
+	// People says which users are people.
+	People identity.Rule
+
+	// recentApplies is that of the Webhook. It can be nil.
+	recentApplies *utilcache.LRUExpireCache
 }
 
 // Handle reviews one request. If it cannot sign a change, it removes the earlier receipt, as ConfigWebhook does.
@@ -94,18 +102,20 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	annotationsPatch, err := patchWithReceipt(sent, annotations, receiptText, err)
 	response := admission.Patched("", append(annotationsPatch, pausePatch...)...)
 	if release == "" {
+		if former := formerReleaseOf(sent.GetAnnotations(), pauseFieldOf(sent).isSet); former != "" && contentChanged {
+			response = response.WithWarnings(leftPausedWarning(ref, client.ObjectKey{Namespace: req.Namespace, Name: former}))
+		}
 		return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
 	}
 
 	// Tell the user why the request does not have its usual effect.
 	releaseKey := client.ObjectKey{Namespace: req.Namespace, Name: release}
-	field := pauseFieldOf(stored)
-	triesToResume := ref.Kind == v1alpha1.Deployment && len(pausePatch) > 0
-	if field.isSet && (contentChanged || triesToResume) {
-		response = response.WithWarnings(staysPausedWarning(ref, field.adjective, releaseKey, contentChanged))
+	triesToResume := ref.Kind == v1alpha1.Deployment && len(pausePatch) > 0 && pauseFieldOf(stored).isSet
+	if triesToResume && !contentChanged {
+		response = response.WithWarnings(staysPausedWarning(req.Name, releaseKey))
 	}
 	if contentChanged {
-		warnings, err := w.warnOfSource(ctx, releaseKey, stored, sent)
+		warnings, err := w.warnOfSource(ctx, req, releaseKey, stored, sent)
 		response = response.WithWarnings(warnings...)
 		lookupErr = errors.Join(lookupErr, err)
 	}
@@ -115,16 +125,26 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
 }
 
-// staysPausedWarning is for a user who changes or resumes the object in a workloadRef.
-//
-//guard:i6
-func staysPausedWarning(ref v1alpha1.ConfigRef, adjective string, release client.ObjectKey, contentChanged bool) string {
-	advice := "Progress: kubectl get release"
-	if !contentChanged { // kubectl rollout restart refuses a paused Deployment, and tells people to resume it
-		advice = "To restart its Pods: kubectl countersign restart"
+// staysPausedWarning is for a user who resumes the Deployment in a workloadRef. kubectl rollout restart refuses a paused
+// Deployment, and tells people to do that.
+func staysPausedWarning(deployment string, release client.ObjectKey) string {
+	return fmt.Sprintf("Deployment %s stays paused, because Release %s runs its template after approval. "+
+		"To restart its Pods: kubectl countersign restart %[2]s -n %s", deployment, release.Name, release.Namespace)
+}
+
+// formerReleaseOf returns the deleted Release because of which an object starts no Pods, or an empty string.
+func formerReleaseOf(annotations map[string]string, isPaused bool) string {
+	if name := annotations[v1alpha1.PausedByAnnotation]; isPaused && len(validation.IsDNS1123Subdomain(name)) == 0 {
+		return name
 	}
-	return fmt.Sprintf("%s %s stays %s, because Release %s runs its template after approval. %s %s -n %s",
-		ref.Kind, ref.Name, adjective, release.Name, advice, release.Name, release.Namespace)
+	return ""
+}
+
+// leftPausedWarning is for a user who changes an object whose Release somebody has deleted.
+func leftPausedWarning(ref v1alpha1.ConfigRef, release client.ObjectKey) string {
+	return fmt.Sprintf("This starts nothing, because %s %s has been stopped since somebody deleted Release %s. "+
+		"Create that Release again. To run without it, a release-owner then runs: kubectl countersign leave %[3]s -n %s",
+		ref.Kind, ref.Name, release.Name, release.Namespace)
 }
 
 // alwaysSuspendedWarning is for a user who tries to suspend the CronJob in a workloadRef with kubectl patch.

@@ -38,7 +38,7 @@ func TestFinalizer(t *testing.T) {
 func TestNewReleasesGetTheFinalizer(t *testing.T) {
 	response := webhook(t, prod()).Handle(t.Context(), creating(t, person(bot), manifest()))
 	adds := slices.ContainsFunc(response.Patches, func(p jsonpatch.Operation) bool { return p.Path == "/metadata/finalizers" })
-	if !response.Allowed || !adds || len(response.Warnings) > 0 {
+	if !response.Allowed || !adds || len(withoutEffect(response.Warnings)) > 0 {
 		t.Errorf("got %+v", response)
 	}
 }

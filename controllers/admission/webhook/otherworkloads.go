@@ -34,6 +34,8 @@ type anyWorkload struct {
 		corev1.PodSpec
 		Template    *corev1.PodTemplateSpec  `json:"template"`
 		JobTemplate *batchv1.JobTemplateSpec `json:"jobTemplate"`
+		Paused      bool                     `json:"paused"`
+		Suspend     bool                     `json:"suspend"`
 	} `json:"spec"`
 }
 
@@ -91,6 +93,9 @@ func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request
 	}
 	if canBeInWorkloadRef(req.Kind.Kind) && workload.Metadata.Labels[v1alpha1.TemplateOfLabel] != "" {
 		return allowed
+	}
+	if formerReleaseOf(workload.Metadata.Annotations, workload.Spec.Paused || workload.Spec.Suspend) != "" {
+		return allowed // it does not run, and DeploymentWebhook says so
 	}
 
 	var policies v1alpha1.ApprovalPolicyList

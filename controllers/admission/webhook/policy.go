@@ -88,6 +88,7 @@ func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request)
 	}
 
 	warnings = append(warnings, policyWarnings(policy)...)
+	warnings = append(warnings, policyChangeWarnings(&stored, &sent, others.Items)...)
 	return w.signChange(ctx, req, &stored, &sent).WithWarnings(warnings...), ""
 }
 
@@ -110,6 +111,60 @@ func policyWarnings(policy approval.Policy) []string {
 		warnings = append(warnings, freeze.String())
 	}
 	return warnings
+}
+
+// policyChangeWarnings names what a write does to the Releases and Pods that exist already. stored is empty for a new policy.
+func policyChangeWarnings(stored, sent *v1alpha1.ApprovalPolicy, all []v1alpha1.ApprovalPolicy) (warnings []string) {
+	before := approval.FromSpec(stored.Name, stored.Spec)
+	after := approval.FromSpec(sent.Name, sent.Spec)
+	if requiredApprovals(after) < requiredApprovals(before) {
+		warnings = append(warnings, "This policy now requires fewer approvals, so a candidate that waits can be promoted at once")
+	}
+	if after.OtherWorkloads.Action == v1alpha1.RefuseOthers && before.OtherWorkloads.Action != v1alpha1.RefuseOthers {
+		warnings = append(warnings, "In these namespaces, Kubernetes can no longer replace Pods that belong to no Release. "+
+			"To list them: kubectl countersign doctor -n NAMESPACE")
+	}
+
+	known := overlapWarnings(stored, all)
+	isKnown := func(warning string) bool { return slices.Contains(known, warning) }
+	return append(warnings, slices.DeleteFunc(overlapWarnings(sent, all), isKnown)...)
+}
+
+func requiredApprovals(policy approval.Policy) (n int) {
+	for _, rule := range policy.Rules {
+		n += rule.RequiredApprovals
+	}
+	return n
+}
+
+// overlapWarnings says how a policy changes the effect of the first other policy that covers one of its namespaces.
+func overlapWarnings(object *v1alpha1.ApprovalPolicy, all []v1alpha1.ApprovalPolicy) (warnings []string) {
+	policy := approval.FromSpec(object.Name, object.Spec)
+	forbidsBreakGlass := policy.BreakGlass == nil && (len(policy.Rules) > 0 || policy.Windows.Restrict())
+	for i := range all {
+		if all[i].Name == object.Name || !(coversNamespaceOf(object, &all[i]) || coversNamespaceOf(&all[i], object)) {
+			continue
+		}
+		other := approval.FromSpec(all[i].Name, all[i].Spec)
+		if forbidsBreakGlass && other.BreakGlass != nil {
+			warnings = append(warnings, "This policy has no breakGlass, so it turns off that of policy "+other.Name+
+				" where both apply. To keep it, add the same groups here")
+		}
+		if len(policy.Rules) > 0 && len(other.Rules) > 0 {
+			warnings = append(warnings, "Policy "+other.Name+" also has rules for these namespaces, so releases need the approvals of both")
+		}
+		if len(warnings) > 0 {
+			break
+		}
+	}
+	return warnings
+}
+
+// coversNamespaceOf reports whether a policy covers a name or a pattern in the namespaces of another policy.
+func coversNamespaceOf(policy, other *v1alpha1.ApprovalPolicy) bool {
+	return slices.ContainsFunc(other.Spec.Namespaces, func(namespace string) bool {
+		return len(approval.Applicable([]v1alpha1.ApprovalPolicy{*policy}, namespace)) > 0
+	})
 }
 
 // signChange adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It never refuses a write.

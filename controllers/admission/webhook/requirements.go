@@ -56,7 +56,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 	if err := checkPodSecurity(r, policies); err != nil {
 		return err
 	}
-	r.warnings = append(r.warnings, templateWarnings(r.new, inlineSpec(r.old), w.specWithNewSources(ctx, r), policies)...)
+	r.warnings = append(r.warnings, templateWarnings(r.old, r.new, inlineSpec(r.old), w.specWithNewSources(ctx, r), policies)...)
 	return w.warnIfNobodyCanApprove(r, policies)
 }
 

@@ -4,16 +4,21 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/utils/ptr"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/findings"
 	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
@@ -48,7 +53,9 @@ func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.S
 }
 
 // warnOfSource returns the warnings about a change of the Deployment or CronJob in a workloadRef.
-func (w *DeploymentWebhook) warnOfSource(ctx context.Context, release client.ObjectKey, stored, sent client.Object) ([]string, error) {
+func (w *DeploymentWebhook) warnOfSource(
+	ctx context.Context, req admission.Request, release client.ObjectKey, stored, sent client.Object,
+) ([]string, error) {
 	policies, err := policiesOf(ctx, w.Reader, release.Namespace)
 	if err != nil {
 		return nil, err
@@ -66,18 +73,27 @@ func (w *DeploymentWebhook) warnOfSource(ctx context.Context, release client.Obj
 		spec.Checks = nil
 		return spec
 	}
-	return templateWarnings(rel, resolveWith(stored), resolveWith(sent), policies), nil
+	warnings := templateWarnings(rel, rel, resolveWith(stored), resolveWith(sent), policies)
+
+	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
+	effects := announcer{policies: w.Reader, people: w.People, logins: w.Logins, recent: w.recentApplies}
+	effect, err := effects.announce(ctx, objectChange{req: req, release: rel, isPartOf: hasSource(sent, ref)})
+	return append(warnings, effect...), err
 }
 
-// templateWarnings returns the warnings about the Pod templates of a spec. before is the spec before the request.
-// People get the same warnings whether they write a template into the Release or into the object of a workloadRef.
-func templateWarnings(rel *v1alpha1.Release, before, spec resolved.Spec, policies []approval.Policy) []string {
-	return slices.Concat(
+// templateWarnings returns the warnings about a spec. old and before are the Release and its spec before the request, and old can
+// be nil. People get the same warnings whether they write a template into the Release or into the object of a workloadRef.
+func templateWarnings(old, rel *v1alpha1.Release, before, spec resolved.Spec, policies []approval.Policy) []string {
+	warnings := slices.Concat(
 		podSecurityWarnings(rel, spec, policies),
 		volumeClaimWarnings(before, spec),
-		earlyStartWarnings(spec, policies),
 		imageTagWarnings(rel, spec, policies),
 	)
+	earlier := findings.Subject{Annotations: ptr.Deref(old, v1alpha1.Release{}).Annotations, Spec: before, Policies: policies}
+	for _, finding := range findings.Introduced(earlier, findings.Subject{Annotations: rel.Annotations, Spec: spec, Policies: policies}) {
+		warnings = append(warnings, finding.String())
+	}
+	return warnings
 }
 
 // podSecurityWarnings names the Pods that violate the level of a policy. If no policy requires a level, it names the
@@ -126,15 +142,7 @@ func firstClaim(pod corev1.PodSpec) string {
 	return ""
 }
 
-// earlyStartWarnings names an init container that runs before the approval.
-func earlyStartWarnings(spec resolved.Spec, policies []approval.Policy) []string {
-	if warning := speccheck.EarlyStartWarning(spec); warning != "" && approval.StartsEarly(policies) {
-		return []string{warning}
-	}
-	return nil
-}
-
-// imageTagWarnings names a tag that a policy does not allow. If the policies allow tags, it names those that the operator cannot pin.
+// imageTagWarnings names a tag that a policy does not allow.
 func imageTagWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []approval.Policy) []string {
 	if policy := approval.RequiresImageDigests(policies); policy != "" {
 		for template := range spec.PodTemplates() {
@@ -144,11 +152,27 @@ func imageTagWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []appr
 					rel.Name, tagged[0].Image, policy)}
 			}
 		}
-		return nil
-	}
-	if images := speccheck.MovingTags(spec); len(images) > 0 {
-		return []string{"These image tags can move after the approval, because the operator pins only the tags " +
-			"that the Pods of a candidate run. Add their digests: " + strings.Join(images, ", ")}
 	}
 	return nil
+}
+
+// checkStrategy refuses a new Release whose colors would run two versions of a Deployment with the strategy Recreate. A Release
+// that returns after its deletion is not new.
+func (w *Webhook) checkStrategy(ctx context.Context, r *request) error {
+	ref := r.new.Spec.WorkloadRef
+	if !r.isCreate() || ref == nil || !r.new.Spec.HasServices() || w.Live == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	defer cancel()
+	deployment := &appsv1.Deployment{}
+	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, deployment); err != nil {
+		return nil // the operator checks it too
+	}
+	isReturning := deployment.Annotations[v1alpha1.PausedByAnnotation] == r.new.Name
+	if deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType || isReturning {
+		return nil
+	}
+	return refuse("Spec", "You cannot use Deployment %s for blue/green, because its strategy Recreate says that two versions must not "+
+		"run at the same time.\n%s.", ref.Name, findings.RecreateAdvice)
 }

@@ -76,7 +76,7 @@ func TestTemplateInAWorkloadRefGetsTheWarnings(t *testing.T) {
 			"a new Release":        webhook(t, append(policies, sourceWith(tc.change))...).Handle(t.Context(), creating(t, person(dev), releaseWithSource())),
 			"a changed Deployment": changeSource(t, policies, sourceWith(), sourceWith(tc.change)),
 		} {
-			got := strings.Join(response.Warnings, "\n")
+			got := strings.Join(withoutEffect(response.Warnings), "\n")
 			if !response.Allowed || !strings.Contains(got, tc.want) || (got == "") != (tc.want == "") {
 				t.Errorf("%s in %s: allowed is %t, and the warnings are %q; want %q", name, write, response.Allowed, got, tc.want)
 			}
@@ -86,7 +86,7 @@ func TestTemplateInAWorkloadRefGetsTheWarnings(t *testing.T) {
 
 func TestClaimThatADeploymentAlreadyHadGetsNoWarning(t *testing.T) {
 	now := sourceWith(addClaim, func(pod *corev1.PodSpec) { pod.Hostname = "other" })
-	if response := changeSource(t, []client.Object{prod()}, sourceWith(addClaim), now); len(response.Warnings) > 0 {
+	if response := changeSource(t, []client.Object{prod()}, sourceWith(addClaim), now); len(withoutEffect(response.Warnings)) > 0 {
 		t.Errorf("the warnings are %q", response.Warnings)
 	}
 }

@@ -11,7 +11,7 @@
 // Release. If not, it refuses the request and says what to do instead. Start with Webhook.stepsFor, which lists
 // the steps for a write to a Release.
 //
-// The webhook stores nothing, and does not decide on promotions. The operator verifies the receipts and counts
+// No decision of the webhook depends on an earlier request, and it does not decide on promotions. The operator verifies the receipts and counts
 // the votes again before it promotes a candidate.
 //
 // The ValidatingAdmissionPolicies in config/policy repeat the rules that must hold without the webhook, so an
@@ -30,6 +30,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/access"
@@ -77,6 +79,9 @@ type Webhook struct {
 	ConfigKey func(context.Context) ([]byte, error)
 	// Access asks what RBAC allows a user. If it is nil, RBAC allows nothing. SetupWithManager sets a default.
 	Access Permitter
+
+	// recentApplies lets the webhook say the effect of an apply only once. It can be nil.
+	recentApplies *utilcache.LRUExpireCache
 }
 
 // SetupWithManager adds all webhooks of this package to the manager's webhook server.
@@ -89,6 +94,7 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 		w.Access = authorizer
 	}
 
+	w.recentApplies = utilcache.NewLRUExpireCache(maxRecent)
 	config := &ConfigWebhook{
 		Signer:       w.Signer,
 		Logins:       w.Logins,
@@ -96,15 +102,19 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 		Reader:       w.Reader,
 		Key:          w.ConfigKey,
 		OperatorUser: w.OperatorUser,
+		live:         w.Live,
+		announcer:    w.newAnnouncer(),
 	}
 	deployments := &DeploymentWebhook{
-		Live:         w.Live,
-		Reader:       w.Reader,
-		Signer:       w.Signer,
-		Logins:       w.Logins,
-		Cluster:      w.Cluster,
-		OperatorUser: w.OperatorUser,
-		Now:          w.Now,
+		Live:          w.Live,
+		Reader:        w.Reader,
+		Signer:        w.Signer,
+		Logins:        w.Logins,
+		Cluster:       w.Cluster,
+		OperatorUser:  w.OperatorUser,
+		Now:           w.Now,
+		People:        w.People,
+		recentApplies: w.recentApplies,
 	}
 	restarts := &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}
 	services := ServiceWebhook{ConfigWebhook: config, Live: w.Live}
@@ -119,6 +129,8 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	register(ServicePath, newLimiter(4, 1), services)
 	register(DeploymentPath, newLimiter(2, 1), deployments)
 	register(OtherWorkloadsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleOtherWorkload))
+	register(BudgetPath, newLimiter(2, 1), admission.HandlerFunc(HandleBudget))
+	register(DeletionPath, newLimiter(2, 1), admission.HandlerFunc(w.handleDeletion))
 
 	shared := newLimiter(maxSmallRequests, maxLargeRequests)
 	register(Path, shared, w)
@@ -212,7 +224,9 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkTemplate,
 		w.checkParts,
 		w.checkReplacement,
+		w.checkStrategy,
 
+		w.announceEffect,
 		w.addLink,
 	}, nil
 }

@@ -100,7 +100,7 @@ func isIndependent(action effect.Action) bool {
 	case effect.Delete:
 		return action.Kind == effect.Pod
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
-		effect.RotateSecret, effect.ApplyPart, effect.ShowPods, effect.RunOnce:
+		effect.RotateSecret, effect.ApplyPart, effect.ShowPods, effect.RunOnce, effect.NarrowBudget:
 		return true
 	}
 	return false
@@ -167,6 +167,8 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha1.Release, action effe
 		return a.pauseSource(ctx, rel, action)
 	case effect.ShowPods:
 		return a.showPods(ctx, rel, action)
+	case effect.NarrowBudget:
+		return a.narrowBudget(ctx, rel, action)
 	case effect.RunOnce:
 		return a.runOnce(ctx, rel, action)
 	case effect.OrphanSource:

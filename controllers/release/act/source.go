@@ -8,11 +8,15 @@ import (
 	"fmt"
 	"strconv"
 
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/budget"
 	"github.com/countersign/countersign/controllers/rules/mirror"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -39,7 +43,10 @@ func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha1.Release, p effect
 	labeled := map[string]any{"resourceVersion": o.GetResourceVersion(), "labels": map[string]any{v1alpha1.TemplateOfLabel: rel.Name}}
 	cronJob, is := o.(*batchv1.CronJob)
 	if !is {
-		labeled["annotations"] = map[string]any{mirror.Annotation: nil} // only Kubernetes may say that it has seen the pause
+		labeled["annotations"] = map[string]any{
+			mirror.Annotation:           nil, // only Kubernetes may say that it has seen the pause
+			v1alpha1.PausedByAnnotation: nil,
+		}
 		return a.patch(ctx, o, merge{"metadata": labeled, "spec": map[string]any{"paused": true}})
 	}
 	if !ptr.Deref(cronJob.Spec.Suspend, false) {
@@ -70,10 +77,16 @@ func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha1.Release, o effec
 		p = p.Drop("metadata", "annotations", v1alpha1.SuspendedAtAnnotation)
 		pause = "suspend" // only a CronJob is Unchanged
 	}
+	object := sourceNamed(rel, o.Name, o.CronJob)
 	if o.Resume {
 		p = p.Test(o.Generation, "metadata", "generation").Drop("spec", pause)
+	} else if o.IsDeleted { // a merge patch, because the object may have no annotations
+		mark := merge{"metadata": map[string]any{"annotations": map[string]any{v1alpha1.PausedByAnnotation: rel.Name}}}
+		if err := a.patch(ctx, object, mark); err != nil {
+			return client.IgnoreNotFound(err)
+		}
 	}
-	return client.IgnoreNotFound(a.patch(ctx, sourceNamed(rel, o.Name, o.CronJob), p))
+	return client.IgnoreNotFound(a.patch(ctx, object, p))
 }
 
 // showPods uses the status subresource, so the generation of the Deployment stays the same.
@@ -85,4 +98,12 @@ func (a *Actor) showPods(ctx context.Context, rel *v1alpha1.Release, s effect.Sh
 		return fmt.Errorf("patch the status of Deployment %s/%s: %w", rel.Namespace, s.Name, err)
 	}
 	return nil
+}
+
+// narrowBudget writes only an annotation, from which the webhook computes the selector. If that annotation is right already, the
+// write still reaches the webhook.
+func (a *Actor) narrowBudget(ctx context.Context, rel *v1alpha1.Release, n effect.NarrowBudget) error {
+	object := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: n.Name}}
+	patch := merge{"metadata": map[string]any{"annotations": map[string]any{budget.AnnotationPrefix + rel.Name: n.Idle}}}
+	return client.IgnoreNotFound(a.patch(ctx, object, patch))
 }

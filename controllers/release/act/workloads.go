@@ -158,7 +158,9 @@ func (a *Actor) restartDeployment(ctx context.Context, rel *v1alpha1.Release, r 
 // changed since the decision.
 //
 //guard:i9
-func (a *Actor) replaceSpec(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment, change func(*appsv1.DeploymentSpec)) error {
+func (a *Actor) replaceSpec(
+	ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment, change func(*appsv1.DeploymentSpec),
+) error {
 	d := blankDeployment(rel, m.Color)
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {
 		return fmt.Errorf("get Deployment %s/%s: %w", d.Namespace, d.Name, err)

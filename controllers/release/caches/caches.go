@@ -19,6 +19,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/budget"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/resolved"
 	appsv1 "k8s.io/api/apps/v1"
@@ -166,6 +167,9 @@ func trimService(s *corev1.Service) {
 		v1alpha1.PortsAnnotation,
 		v1alpha1.ConfigAuthorsAnnotation,
 	)
+	if HasDirectLoadBalancer(s) {
+		annotations = labels.Merge(annotations, labels.Set{awsTargetType: "ip"})
+	}
 	trimMetadata(s)
 
 	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
@@ -238,9 +242,24 @@ func trimSlice(s *discoveryv1.EndpointSlice) {
 }
 
 func trimDisruptionBudget(b *policyv1.PodDisruptionBudget) {
+	idle := map[string]string{}
+	for key, value := range b.Annotations {
+		if strings.HasPrefix(key, budget.AnnotationPrefix) {
+			idle[key] = value
+		}
+	}
 	trimMetadata(b)
 	b.Status = policyv1.PodDisruptionBudgetStatus{}
-	if footprint.Of(b.Spec) > maxSelectorBytes {
+	if len(idle) > 0 {
+		b.Annotations = idle
+	}
+	// The operator adds to a budget, so a budget must not become too large by that alone.
+	isTooLarge := footprint.Of(b.Spec) > maxSelectorBytes
+	if len(idle) > 0 {
+		isTooLarge = footprint.Of(*b) > 4*maxSelectorBytes
+	}
+	if isTooLarge {
+		b.Annotations = nil
 		b.Spec = policyv1.PodDisruptionBudgetSpec{}
 	}
 }

@@ -32,7 +32,7 @@ func trimCronJob(c *batchv1.CronJob) {
 	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, outlineAnnotation)
 	trimMetadata(c)
 	c.Annotations = annotations
-	c.Status = batchv1.CronJobStatus{Active: make([]corev1.ObjectReference, min(len(c.Status.Active), 1))}
+	c.Status.Active = make([]corev1.ObjectReference, min(len(c.Status.Active), 1))
 	if footprint.Of(*c) > maxCachedBytes {
 		*c = batchv1.CronJob{ObjectMeta: c.ObjectMeta}
 		c.Annotations = map[string]string{outlineAnnotation: ""}

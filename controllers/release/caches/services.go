@@ -45,3 +45,12 @@ func transformService(o any) (any, error) {
 
 // maxManagers limits the memory for the managedFields of a cached Service.
 const maxManagers = 32
+
+const awsTargetType = "service.beta.kubernetes.io/aws-load-balancer-nlb-target-type"
+
+// HasDirectLoadBalancer reports whether a Service has an annotation of a load balancer that sends traffic to the addresses of Pods.
+// It is the same for a cached Service.
+func HasDirectLoadBalancer(s *corev1.Service) bool {
+	onAWS := s.Annotations[awsTargetType] == "ip" || s.Annotations["alb.ingress.kubernetes.io/target-type"] == "ip"
+	return onAWS || s.Annotations["cloud.google.com/neg-status"] != ""
+}

@@ -27,6 +27,8 @@ type prometheusRequester struct {
 	min, max float64
 	// dataQuery asks whether Prometheus has data about the tested Pods. It has no placeholders.
 	dataQuery string
+	// anyDataQuery asks the same about the last minutes, whatever the ranges of the query are.
+	anyDataQuery string
 	// query is the query of the check, without placeholders.
 	query string
 	// timeout is the time limit of a query, such as "5s".
@@ -55,7 +57,8 @@ func (a *asker) prometheusQuestion(
 		min:              lowest,
 		max:              highest,
 		timeout:          strconv.Itoa(int(max(run.Check.TimeoutSeconds, 1))) + "s",
-		dataQuery:        fillPlaceholders(dataQuery(c), release.Namespace, run.Targets),
+		dataQuery:        fillPlaceholders(dataQuery(c, true), release.Namespace, run.Targets),
+		anyDataQuery:     fillPlaceholders(dataQuery(c, false), release.Namespace, run.Targets),
 		query:            fillPlaceholders(c.Query, release.Namespace, run.Targets),
 	}
 	return m.ask, nil
@@ -95,7 +98,7 @@ func podsPattern(pods []Target) string {
 //guard:i8
 func (m prometheusRequester) ask(ctx context.Context, _ Target) error {
 	if _, err := m.runQuery(ctx, m.dataQuery); errors.Is(err, errNoResult) {
-		return unclearErrorf("Prometheus has no data about the tested Pods yet; scrape them with a PodMonitor, or set dataQuery")
+		return m.explainMissingData(ctx)
 	} else if err != nil {
 		return err
 	}
@@ -111,6 +114,17 @@ func (m prometheusRequester) ask(ctx context.Context, _ Target) error {
 		return fmt.Errorf("the result is %s, but min is %s", result, m.check.Min)
 	}
 	return fmt.Errorf("the result is %s, but max is %s", result, m.check.Max)
+}
+
+// explainMissingData tells a range that is too short from Pods that Prometheus does not scrape.
+func (m prometheusRequester) explainMissingData(ctx context.Context) error {
+	if m.anyDataQuery != m.dataQuery {
+		if _, err := m.runQuery(ctx, m.anyDataQuery); err == nil {
+			return unclearErrorf("Prometheus scrapes the tested Pods too rarely for a range in the query; " +
+				"use a range of at least four scrape intervals, such as [5m]")
+		}
+	}
+	return unclearErrorf("Prometheus has no data about the tested Pods yet; scrape them with a PodMonitor, or set dataQuery")
 }
 
 // runQuery returns the result of a query. Its errors are unclear, and repeat nothing from the request or the answer.

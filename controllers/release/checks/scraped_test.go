@@ -47,7 +47,7 @@ func TestDataQuery(t *testing.T) {
 		}
 		if rest, is := strings.CutPrefix(line, "eval instant at "); is {
 			_, want, _ := strings.Cut(rest, " ")
-			if got := fillPlaceholders(dataQuery(c), "prod", []Target{{Pod: "shop-green-1-abcde"}}); got != want {
+			if got := fillPlaceholders(dataQuery(c, true), "prod", []Target{{Pod: "shop-green-1-abcde"}}); got != want {
 				t.Errorf("for %s\n got %s\nwant %s", c.Query, got, want)
 			}
 			compared++
@@ -56,7 +56,24 @@ func TestDataQuery(t *testing.T) {
 	if compared == 0 {
 		t.Error("the script has no queries")
 	}
-	if got := dataQuery(v1alpha1.PrometheusCheck{Query: "a", DataQuery: "b # c"}); got != "count(b # c\n)" {
+	if got := dataQuery(v1alpha1.PrometheusCheck{Query: "a", DataQuery: "b # c"}, true); got != "count(b # c\n)" {
 		t.Errorf("with dataQuery, it is %q", got)
+	}
+}
+
+func TestRangeThatIsTooShort(t *testing.T) {
+	to := target(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.FormValue("query"), "_over_time(up") && strings.Contains(r.FormValue("query"), "[1m]") {
+			says(vector())(w, r)
+			return
+		}
+		says(vector("0"))(w, r)
+	})
+	c := atMostOne(to.Port)
+	c.Query = `sum(rate(errors{pod=~"${pods}"}[1m])) or vector(0)`
+	run := Run{Check: v1alpha1.Check{Prometheus: &c, TimeoutSeconds: longTimeout}, Targets: []Target{{Pod: "shop-0"}}}
+	err := putRun(t, run, run.Targets[0], monitoring(to.IP, nil))
+	if answers(t, err, "too rarely for a range in the query"); !isUnclear(err) {
+		t.Errorf("%v is a failure of the Pods", err)
 	}
 }

@@ -21,17 +21,24 @@ func TestABudgetThatCountsBothColors(t *testing.T) {
 		spec policyv1.PodDisruptionBudgetSpec
 		want string
 	}{
-		"minAvailable":        {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: app}, "team"},
-		"a percentage":        {policyv1.PodDisruptionBudgetSpec{MaxUnavailable: &half, Selector: app}, "team"},
-		"a number":            {policyv1.PodDisruptionBudgetSpec{MaxUnavailable: &one, Selector: app}, ""},
-		"one color":           {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: &metav1.LabelSelector{MatchLabels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue"}}}, ""},
+		"minAvailable": {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: app}, "team"},
+		"a percentage": {policyv1.PodDisruptionBudgetSpec{MaxUnavailable: &half, Selector: app}, "team"},
+		"a number":     {policyv1.PodDisruptionBudgetSpec{MaxUnavailable: &one, Selector: app}, "team"},
+		"one color":    {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: &metav1.LabelSelector{MatchLabels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue"}}}, ""},
+		"narrowed before": {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
+			{Key: v1alpha1.DeploymentLabel, Operator: metav1.LabelSelectorOpNotIn, Values: []string{"shop-green"}},
+		}}}, "team"},
 		"all Pods":            {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: &metav1.LabelSelector{}}, "team"},
 		"no selector":         {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one}, ""},
 		"an invalid selector": {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "?"}}}}, ""},
 		"the Pods of others":  {policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "db"}}}, ""},
 	} {
 		team := &policyv1.PodDisruptionBudget{ObjectMeta: meta("team"), Spec: tc.spec}
-		if got := see(t, team, blue.DeepCopy()).SharedBudget; got != tc.want {
+		got := ""
+		for _, shared := range see(t, team, blue.DeepCopy()).SharedBudgets {
+			got += shared.Name
+		}
+		if got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}

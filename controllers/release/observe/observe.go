@@ -110,7 +110,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		// 6. The rest. These reads use the results above, but not those of each other. So they can run in any order.
 		o.readAttestations,
 		o.readFormerSources,
-		o.findSharedBudget,
+		o.findSharedBudgets,
 		o.readBackupIfRestored,
 	}
 	for _, read := range reads {
@@ -119,9 +119,10 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		}
 	}
 
-	// These two cannot fail. They need the colors and the hash of the revision.
+	// These cannot fail. They need the colors and the hash of the revision.
 	keepReplicasIfUnknown(&w)
 	o.findIneffectiveAutoscaler(ctx, &w)
+	o.findPrunedObjects(ctx, &w)
 	return w, nil
 }
 

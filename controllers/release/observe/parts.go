@@ -137,6 +137,7 @@ func (o *Observer) readPart(ctx context.Context, w *world.World, id world.PartID
 		part.Pods = podsOfWorker(pods, id.Name)
 	case *batchv1.CronJob:
 		part.Exists = object.DeletionTimestamp == nil
+		part.LastRunFailed = lastRunFailed(&object.Status)
 		part.ResourceVersion = object.ResourceVersion
 		part.Generation = object.Generation
 		part.Template = object.Spec.JobTemplate.Spec.Template
@@ -217,4 +218,11 @@ func (o *Observer) readPartJobs(ctx context.Context, w *world.World) error {
 		}
 	}
 	return nil
+}
+
+func lastRunFailed(status *batchv1.CronJobStatus) bool {
+	if status.LastScheduleTime == nil || len(status.Active) > 0 {
+		return false
+	}
+	return status.LastSuccessfulTime == nil || status.LastSuccessfulTime.Before(status.LastScheduleTime)
 }

@@ -87,7 +87,15 @@ func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision
 	if len(secrets.Rotators)+len(rotating) == 0 {
 		return wanted
 	}
-	for _, known := range w.KnownRevisions(&w.Release.Status) {
+	status := w.Release.Status
+	if c := status.Candidate; c != nil && c.MayStartRotating && len(secrets.Rotators) > 0 {
+		// The platform team usually trusts a program only when its first renewal waits for approval. That approval should be the last.
+		// A new revision would end a veto, so a candidate that somebody has stopped stays as it is.
+		if c.Halted == nil && len(status.Rejected) == 0 {
+			status.Candidate = nil
+		}
+	}
+	for _, known := range w.KnownRevisions(&status) {
 		rev.Config = secrets.KeepRotatingCopies(wanted, known.Config)
 		if slices.Equal(rev.Config, known.Config) && rev.Hash() == known.Hash {
 			return rev.Config

@@ -145,6 +145,7 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha1.Relea
 	svc.Epoch = epochOf(object, rel.Status.Epoch)
 	svc.HasOwnerAndEpoch = svc.Owner != "" && object.Annotations[v1alpha1.EpochAnnotation] == strconv.FormatInt(svc.Epoch, 10)
 	svc.Unsupported = whyUnsupported(object)
+	svc.HasDirectLoadBalancer = caches.HasDirectLoadBalancer(object)
 	svc.Headless = object.Spec.ClusterIP == corev1.ClusterIPNone
 	svc.Ports = object.Spec.Ports
 

@@ -103,6 +103,10 @@ func (o *Observer) readSource(
 			advice = "remove this entry from the Release if a rollback or an upgrade has deleted it"
 		}
 		problem = fmt.Sprintf("%s does not exist. Create it in namespace %s, or %s", description, rel.Namespace, advice)
+		if ref.Part == "" && rel.Status.Active != nil {
+			problem = description + " does not exist. If somebody ran helm uninstall without the ClusterRole release-owner, " +
+				"a person with that role can run it again, and helm rollback undoes it. Otherwise, create the Deployment again"
+		}
 		return world.Source{Gone: true}, nil, problem, nil
 	case isPermanentError(err):
 		return source, nil, fmt.Sprintf("The operator cannot read %s: %v", description, err), nil

@@ -205,6 +205,7 @@ func podOf(object *corev1.Pod) world.Pod {
 		Name:         object.Name,
 		UID:          string(object.UID),
 		IP:           object.Status.PodIP,
+		CreationTime: object.CreationTimestamp.Time,
 		RevisionHash: object.Labels[v1alpha1.RevisionLabel],
 		Ready:        IsReady(object),
 		Terminating:  object.DeletionTimestamp != nil,

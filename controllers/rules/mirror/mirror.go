@@ -11,11 +11,15 @@
 //	operator   writes the numbers to the annotation countersign.dev/pods
 //	webhook    replaces each status that somebody writes by the result of Status
 //
+// Pipelines trust the exit code of kubectl rollout status and of Helm. So the status also shows a rollout in progress while
+// the candidate starts, and a failed rollout if it does not. It never shows that a candidate waits for people.
+//
 // The write of the Deployment controller then changes nothing, so the controller does not repeat it. While the
 // webhook is down, the Deployment can show 0/3 again.
 package mirror
 
 import (
+	"cmp"
 	"encoding/json"
 	"time"
 
@@ -40,7 +44,23 @@ type Pods struct {
 	Total     int32 `json:"total,omitempty"`
 	Ready     int32 `json:"ready,omitempty"`
 	Available int32 `json:"available,omitempty"`
+	// Rollout says how far the newest template has got.
+	Rollout Rollout `json:"rollout,omitempty"`
+	// StalledSince is since when a fault keeps that template from starting, in seconds since 1970. It is 0 without such a fault.
+	StalledSince int64 `json:"stalledSince,omitempty"`
+	// Message says which version serves, if that is not the newest template. Otherwise it is empty.
+	Message string `json:"message,omitempty"`
 }
+
+// Rollout is the state that tools read from the condition Progressing.
+type Rollout string
+
+// Values of Rollout.
+const (
+	Complete   Rollout = ""
+	InProgress Rollout = "InProgress"
+	Failed     Rollout = "Failed"
+)
 
 func (p Pods) String() string {
 	text, _ := json.Marshal(p) // numbers always have an encoding
@@ -84,19 +104,33 @@ func Status(d *appsv1.Deployment, earlier appsv1.DeploymentStatus, now time.Time
 	}
 	status.ObservedGeneration = min(status.ObservedGeneration, pods.Generation)
 	status.UpdatedReplicas = status.Replicas
-
-	status.Conditions = []appsv1.DeploymentCondition{
-		availableCondition(status.AvailableReplicas, desired),
-		// kstatus looks for this reason.
-		{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Reason: "NewReplicaSetAvailable"},
+	if pods.Rollout != Complete {
+		status.UpdatedReplicas = 0
 	}
+
+	status.Conditions = []appsv1.DeploymentCondition{availableCondition(status.AvailableReplicas, desired), pods.progressingCondition()}
 	for i := range status.Conditions {
 		condition := &status.Conditions[i]
-		condition.Message = "The status shows the Pods that serve for Release " + d.Labels[v1alpha1.TemplateOfLabel] +
-			". A newer template can wait for approval."
+		condition.Message = cmp.Or(pods.Message, "The status shows the Pods that serve for Release "+d.Labels[v1alpha1.TemplateOfLabel]+
+			". A newer template can wait for approval.")
 		setConditionTimes(condition, earlier.Conditions, now)
 	}
 	return status
+}
+
+// progressingCondition uses the reasons of Kubernetes, because kubectl and kstatus look for them.
+func (p Pods) progressingCondition() appsv1.DeploymentCondition {
+	condition := appsv1.DeploymentCondition{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue}
+	switch p.Rollout {
+	case InProgress:
+		condition.Reason = "ReplicaSetUpdated"
+	case Failed:
+		condition.Status = corev1.ConditionFalse
+		condition.Reason = "ProgressDeadlineExceeded"
+	default:
+		condition.Reason = "NewReplicaSetAvailable"
+	}
+	return condition
 }
 
 // availableCondition tolerates that a quarter of the desired Pods is unavailable, as the default of maxUnavailable does.

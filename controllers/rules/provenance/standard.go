@@ -177,7 +177,8 @@ func (c Candidate) describeSubjectGap(s Subject, p v1alpha1.Provenance, origin s
 //guard:i6
 func attestsTag(policy approval.Policy, tag, pinned string, read Attestations) bool {
 	policies := []approval.Policy{policy}
-	return len(PinAttestedTags(policies, []string{tag}, nil, read)) > 0 && PinAttestedTags(policies, []string{tag}, []string{pinned}, read)[0] == pinned
+	isAttested := len(PinAttestedTags(policies, []string{tag}, nil, read)) > 0
+	return isAttested && PinAttestedTags(policies, []string{tag}, []string{pinned}, read)[0] == pinned
 }
 
 // newerThanRollback returns how many of a subject's changes are newer than the revision that was rolled back.

@@ -41,6 +41,15 @@ type Spec struct {
 	// Replicas is the number of Pods of a color: spec.replicas, or else the replicas of the Deployment in
 	// spec.workloadRef. It is nil if neither is known.
 	Replicas *int32
+	// Unused has settings of the Deployment in spec.workloadRef that the colors do not take.
+	Unused UnusedSettings
+}
+
+// UnusedSettings say how Kubernetes would replace the Pods of a Deployment.
+type UnusedSettings struct {
+	// Recreate is true if its strategy is Recreate.
+	Recreate        bool
+	MinReadySeconds int32
 }
 
 // Workload is the blue/green workload, a worker or a CronJob.
@@ -97,6 +106,8 @@ func From(written v1alpha1.ReleaseSpec, objects Objects) Spec {
 		spec.Workloads = append(spec.Workloads, objects.blueGreenWorkload(written))
 		if deployment := objects.deploymentOf(written.WorkloadRef); deployment != nil {
 			spec.Replicas = cmp.Or(written.Replicas, deployment.Spec.Replicas)
+			spec.Unused.Recreate = deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType
+			spec.Unused.MinReadySeconds = deployment.Spec.MinReadySeconds
 		}
 	} else if hasMainWorker(written) {
 		spec.Workloads = append(spec.Workloads, objects.mainWorker(written))

@@ -158,7 +158,7 @@ func withoutData(fields map[string]any) map[string]any {
 // Kustomize gives a ConfigMap or Secret a new name with each change. findReplaced returns the removed section whose object had
 // the place of a section's object, or the zero value. earlier has the changes of all Pod templates.
 //
-// Nobody sees the values of a Secret. So it replaces another Secret only if their names differ in nothing but that hash.
+// Nobody sees the values of a Secret. So it replaces another Secret only if their names differ only in that hash.
 func findReplaced(id sectionID, removed []sectionID, earlier []Section) sectionID {
 	if id.kind != SectionConfigMap && id.kind != SectionSecret {
 		return sectionID{}

@@ -178,8 +178,17 @@ func TestTakeOver(t *testing.T) {
 			w.wantsActions()
 			w.wantsAdopted("shop")
 		},
-		"the old Pods run through the observation, and are deleted then": func(t *testing.T) {
+		"the old Pods end after a minute, because their copy is ready for a rollback": func(t *testing.T) {
 			w := observing(t, withAdopted)
+			w.pass(59 * time.Second)
+			w.wantsActions()
+			w.pass(time.Second)
+			w.wants(v1alpha1.PhaseObserving)
+			w.wantsActions("DeleteReplicaSet")
+			w.wantsReplicas(green, 3)
+		},
+		"with keepPreviousPods, the old Pods run through the observation, and are deleted then": func(t *testing.T) {
+			w := observing(t, withAdopted, func(w *model) { w.rel.Spec.KeepPreviousPods = true })
 			w.wantsTraffic(blue)
 			w.pass(599 * time.Second)
 			w.wantsActions()
@@ -195,10 +204,21 @@ func TestTakeOver(t *testing.T) {
 				t.Error("there is a copy")
 			}
 		},
-		"a Deployment that allows only one version at a time gets a warning": func(t *testing.T) {
+		"a new Release leaves a Deployment alone that allows only one version at a time": func(t *testing.T) {
 			w := newModel(t, withAdopted)
 			w.source.recreates = true
 			w.run()
+			w.wantsStalled(v1alpha1.ReasonInvalidSpec, "Deployment legacy has the strategy Recreate")
+			if w.source.held || w.colors[blue].exists {
+				t.Error("the operator has paused the Deployment, or has started a candidate")
+			}
+		},
+		"a Release that has begun only warns of such a Deployment": func(t *testing.T) {
+			w := awaiting(t, withAdopted)
+			w.source.recreates = true
+			w.approveBoth()
+			w.run()
+			w.wants(v1alpha1.PhaseObserving)
 			if got := strings.Join(w.rel.Status.Warnings, "\n"); !strings.Contains(got, "Deployment legacy has the strategy Recreate") {
 				t.Errorf("the warnings are %q", got)
 			}

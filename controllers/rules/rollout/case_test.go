@@ -109,9 +109,9 @@ type model struct {
 	statuses []v1alpha1.Phase
 	// wasZero is true once somebody has scaled the Release to zero.
 	wasZero bool
-	// room is how many Pods both colors can have together, or 0 for any number. sharedBudget counts both.
+	// room is how many Pods both colors can have together, or 0 for any number. otherService selects both.
 	room         int32
-	sharedBudget string
+	otherService string
 	// lag keeps the endpoints as they are.
 	lag bool
 	// writes is how many Services can still be written before the operator dies.
@@ -340,6 +340,9 @@ func (w *model) resolveSpec() (*v1alpha1.Release, resolved.Spec) {
 	objects := w.parts.sources()
 	if ref := rel.Spec.WorkloadRef; ref != nil {
 		objects.Deployments[ref.Name] = &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: rel.Spec.Template}}
+		if w.source != nil && w.source.recreates {
+			objects.Deployments[ref.Name].Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType
+		}
 		rel.Spec.Template = corev1.PodTemplateSpec{}
 	}
 	return rel, resolved.From(rel.Spec, objects)
@@ -362,7 +365,8 @@ func (w *model) observe() world.World {
 		Blue: w.workload(blue), Green: w.workload(green), SelfTest: world.SelfTest{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		BreakGlassRequests: slices.Clone(w.breakGlassRequests), BreakGlassReviews: slices.Clone(w.reviews),
 	}
-	s.SharedBudget, s.NotInIndex = w.sharedBudget, w.unlisted
+	s.NotInIndex = w.unlisted
+	s.OtherServices = strings.Fields(w.otherService)
 	s.OperatorVersion = w.operatorVersion
 	if w.changeCause != "" {
 		s.ChangeCauses = []string{w.changeCause}
@@ -453,7 +457,8 @@ func (w *model) asRead(m *color, name string) world.Deployment {
 	out.Ready, out.Available, out.Trouble = m.ready(), m.ready(), m.quota
 	for i := range m.replicas {
 		out.Pods = append(out.Pods, world.Pod{
-			Name: fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), RevisionHash: m.revision, Ready: i < m.ready(), Images: m.images(),
+			CreationTime: w.now, // so no Pod had traffic before a switch; stage serving and the simulation test their replacement
+			Name:         fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), RevisionHash: m.revision, Ready: i < m.ready(), Images: m.images(),
 		})
 		if pod := &out.Pods[i]; !pod.Ready {
 			pod.Trouble, pod.Failed = m.trouble, m.starting.IsZero() && !m.waiting

@@ -465,11 +465,11 @@ func TestSizeOfPreviews(t *testing.T) {
 			w.wantsReplicas(green, 3)
 			w.wantsTested(v1alpha1.FullSize, 1, 0)
 			w.outcomes["smoke"] = v1alpha1.CheckPassed
-			w.preview(1) // too late to have any effect
+			w.preview(1)
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsReplicas(green, 3)
-			w.wantsTested(v1alpha1.FullSize, 1, 3)
+			w.wantsReplicas(green, 1)
+			w.wantsTested(v1alpha1.PreviewSize, 1, 1)
 			if got := w.rel.Status.Candidate.Digest; got != digest {
 				t.Errorf("another previewReplicas is another digest")
 			}

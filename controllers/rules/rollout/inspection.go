@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/findings"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
@@ -42,10 +43,10 @@ func findFaults(in *world.World) effect.Output {
 	if !i.specIsActive() { // a policy can be newer than the active revision
 		i.findImageFaults()
 		i.findSecurityFaults()
-		i.warnOfEarlyStart()
+		i.findRecreateFault()
 		i.findMissingTests()
 	}
-	i.warnOfMovingTags()
+	i.warnOfFindings()
 	i.findNamespaceFaults()
 	i.findConfigFaults()
 	i.findPartFaults()
@@ -58,9 +59,27 @@ func (i *inspection) specIsActive() bool {
 	return i.active != nil && i.active.RevisionHash == i.in.RevisionHash
 }
 
-func (i *inspection) warnOfEarlyStart() {
-	if warning := speccheck.EarlyStartWarning(i.in.Spec); warning != "" && approval.StartsEarly(i.in.Policies) {
-		i.out.Warn("%s", warning)
+func (i *inspection) warnOfFindings() {
+	subject := findings.Subject{Annotations: i.in.Release.Annotations, Spec: i.in.Spec, Policies: i.in.Policies}
+	for _, svc := range i.in.Services {
+		if svc.HasDirectLoadBalancer {
+			subject.DirectServices = append(subject.DirectServices, svc.Name)
+		}
+	}
+	for _, finding := range findings.Of(subject) {
+		if !finding.OnlyForCandidate || !i.specIsActive() {
+			i.out.Warn("%s", finding.Problem).Advise("%s", finding.Advice)
+		}
+	}
+}
+
+// findRecreateFault finds what the webhook could not refuse, because the Release arrived before its Deployment.
+func (i *inspection) findRecreateFault() {
+	if i.in.RefusesRecreate() {
+		i.out.WakeBy(i.in.Now.Add(sourcePoll)) // no watch reports a Deployment that the operator has not paused
+		i.out.Block(v1alpha1.ReasonInvalidSpec,
+			"Deployment %s has the strategy Recreate, but blue/green runs two versions at once", i.in.Source.Name).
+			Advise(findings.RecreateAdvice)
 	}
 }
 
@@ -72,14 +91,6 @@ func (i *inspection) findMissingTests() {
 	}
 	for _, problem := range problems {
 		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
-	}
-}
-
-func (i *inspection) warnOfMovingTags() {
-	if images := speccheck.MovingTags(i.in.Spec); len(images) > 0 && approval.RequiresImageDigests(i.in.Policies) == "" {
-		i.out.Warn("The tag of image %s can move after the approval, "+
-			"because the operator pins only the tags that the Pods of a candidate run", images[0]).
-			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
 	}
 }
 

@@ -137,6 +137,7 @@ func withoutProgress(c v1alpha1.CandidateStatus) v1alpha1.CandidateStatus {
 	c.ObservedGeneration = 0
 	c.Provenance = nil
 	c.Size = ""
+	c.KeepsFullSize = false
 	c.ProgressTime = nil
 	c.ReadyTime = nil
 	c.TestedReplicas = 0

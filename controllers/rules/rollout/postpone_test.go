@@ -122,7 +122,7 @@ func TestWritesThatCannotWait(t *testing.T) {
 		"an outage":                             func(w *model) { w.colors[blue].missing = 3 },
 		"a pause":                               func(w *model) { w.rel.Spec.Paused = true },
 		"the active color is scaled":            func(w *model) { w.scale(5) },
-		"a warning":                             func(w *model) { w.sharedBudget = "team" },
+		"a warning":                             func(w *model) { w.otherService = "team" },
 		"it replaces a candidate with a digest": func(w *model) { w.run(); w.edit("v3") },
 		"it replaces the rollback target": func(w *model) {
 			w.release("v2")

@@ -126,16 +126,16 @@ func TestWarnings(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"a warning has one event, stops nothing, and ends with its cause": func(t *testing.T) {
 			w := stable(t)
-			w.sharedBudget = "team"
+			w.otherService = "team"
 			w.run()
-			w.wantsWarning("PodDisruptionBudget team", "a whole number in maxUnavailable")
+			w.wantsWarning("Service team", "Add it to spec.services")
 			w.wantsNotice(effect.EventRiskDetected)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.reported = nil
 			w.release("v2")
 			w.wantsTraffic(green)
 			w.wantsNoNotice(effect.EventRiskDetected)
-			w.sharedBudget = ""
+			w.otherService = ""
 			w.run()
 			w.wantsWarning()
 		},

@@ -64,6 +64,7 @@ func transitions() map[string]transition {
 		"workloadRef":             {func(s *v1alpha1.ReleaseSpec) { s.WorkloadRef = &v1alpha1.WorkloadRef{Name: "legacy"} }, true, released},
 		"workers":                 {func(s *v1alpha1.ReleaseSpec) { s.Workers = workers() }, true, func(w *model) bool { return w.parts.objects[mail] != nil }},
 		"cronJobs":                {func(s *v1alpha1.ReleaseSpec) { s.CronJobs = cronJobs() }, true, func(w *model) bool { return w.parts.objects[invoices] != nil }},
+		"keepPreviousPods":        {func(s *v1alpha1.ReleaseSpec) { s.KeepPreviousPods = true }, true, released},
 		"irreversible":            {func(s *v1alpha1.ReleaseSpec) { s.Irreversible = true }, true, active(func(a *v1alpha1.ActiveStatus) bool { return a.Irreversible })},
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
 			s := w.observe() // with an aborted candidate that still runs

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -74,16 +73,5 @@ func TestACheckUsesTheReadinessProbeOfThePods(t *testing.T) {
 	pod.Containers[0].Ports = nil
 	if got := strings.Join(speccheck.Problems(resolved.From(spec, resolved.Objects{})), ""); !strings.Contains(got, "uses the readiness probe") {
 		t.Errorf("without a port, the problems are %q", got)
-	}
-}
-
-func TestOnlyInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
-	spec := specOf(t, withSidecar)
-	if got := speccheck.EarlyStartWarning(resolved.From(spec, resolved.Objects{})); !strings.Contains(got, "container wait") || !strings.Contains(got, "previewReplicas: 0") || !strings.Contains(got, "digests") {
-		t.Errorf("the warning is %q", got)
-	}
-	spec.Template.Spec.InitContainers[0].RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
-	if got := speccheck.EarlyStartWarning(resolved.From(spec, resolved.Objects{})) + speccheck.EarlyStartWarning(resolved.From(specOf(t, withSidecar+"previewReplicas: 0"), resolved.Objects{})); got != "" {
-		t.Errorf("a sidecar, or a start after the approval, gets the warning %q", got)
 	}
 }

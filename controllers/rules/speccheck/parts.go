@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/resolved"
@@ -94,17 +93,4 @@ func MovingTags(spec resolved.Spec) (images []string) {
 		}
 	}
 	return images
-}
-
-// EarlyStartWarning returns a warning if a candidate runs init containers before its approval, or an empty string. Charts often
-// migrate a database there. The caller has to check that no policy holds the start back.
-func EarlyStartWarning(spec resolved.Spec) string {
-	initContainers := spec.BlueGreenTemplate().Spec.InitContainers
-	i := slices.IndexFunc(initContainers, func(c corev1.Container) bool { return c.RestartPolicy == nil }) // others are sidecars
-	if i < 0 || ptr.Deref(spec.Written.PreviewReplicas, 1) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("Init container %s runs before people approve a candidate. "+
-		"If it changes data, set spec.previewReplicas: 0 in the Release, which needs image digests",
-		initContainers[i].Name)
 }

@@ -262,8 +262,9 @@ func (c *comparison) addImageDigests(section revision.Section) {
 		tag := strings.Join(field.Keys(), "")
 		wasUsed := slices.Contains(c.oldTags, tag)
 		isUsed := slices.Contains(c.newTags, tag)
-		followsFromTag := (isUsed && !wasUsed && field.Before == "") || (wasUsed && !isUsed && field.After == "")
-		if !followsFromTag {
+		comesWithTag := isUsed && !wasUsed && field.Before == ""
+		goesWithTag := wasUsed && !isUsed && field.After == ""
+		if !comesWithTag && !goesWithTag {
 			c.changes = append(c.changes, Change{Kind: Image, Name: "the content of image " + path.Base(tag), State: Changed, Count: 1})
 		}
 	}

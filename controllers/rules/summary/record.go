@@ -45,7 +45,8 @@ func KeysToRecord(changes []Change, lineBytes int) (keys []record.ChangedKey) {
 // WithRecordedKeys replaces the ConfigMaps among some changes by the keys that an AuditRecord has of them.
 func WithRecordedKeys(changes []Change, keys []record.ChangedKey) []Change {
 	changes = slices.DeleteFunc(slices.Clone(changes), func(change Change) bool {
-		return slices.ContainsFunc(keys, func(key record.ChangedKey) bool { return change.ConfigMap != "" && key.ConfigMap == change.ConfigMap })
+		hasSameConfigMap := func(key record.ChangedKey) bool { return key.ConfigMap == change.ConfigMap }
+		return change.ConfigMap != "" && slices.ContainsFunc(keys, hasSameConfigMap)
 	})
 	for _, key := range keys {
 		change := Change{Kind: Setting, Name: key.Key, ConfigMap: key.ConfigMap, State: State(key.State), Count: key.Count}

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package summary tells an approver in a few lines what a revision changes. The web page, the plugin, the chat message and
-// the report for auditors all begin with it:
+// the report for auditors all begin with these lines:
 //
 //	shop 1.4 → 1.5
 //	! Can read a new Secret: payments-admin
@@ -14,7 +14,7 @@
 //	Who must agree    alice has approved. Still needed: 1 approval from product
 //
 // An author must not be able to keep a change out of the summary. So the package goes through each difference that
-// revision.Diff finds. What it knows gets a plain name, and everything else appears under the name of its field.
+// revision.Diff finds. A known field gets a plain name, and everything else appears under the name of its field.
 //
 // A warning that appears on every release is no warning. So only a difference from the earlier revision causes one: a new
 // migration does, and the same migration with a new image tag does not.
@@ -64,6 +64,8 @@ type Facts struct {
 	Untested string
 	// HasEarlierRevision is true unless this is the first revision. The content of the earlier revision can be missing.
 	HasEarlierRevision bool
+	// RequiredObjects is status.requiredObjects.
+	RequiredObjects []v1alpha1.RequiredObject
 	// Decision says who has agreed, and who still must.
 	Decision string
 }
@@ -74,14 +76,30 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 	if before == nil && facts.HasEarlierRevision {
 		s.Warnings = slices.Insert(s.Warnings, 0, "The earlier revision is not available, so everything appears as new")
 	}
+	undo := describeUndo(after, before != nil || facts.HasEarlierRevision)
+	for _, object := range facts.RequiredObjects {
+		if object.Missing && !object.OnlyForRollback {
+			s.Warnings = append(s.Warnings, DescribeMissingObject(object))
+			undo += ". But a rollback needs " + object.Kind + " " + object.Name + ", which is gone"
+		}
+	}
 	s.Answers = append(s.Answers,
 		Answer{"Why", facts.describeReason()},
 		Answer{"Who wrote it", facts.describeAuthors()},
 		Answer{"What was tested", facts.describeTests()},
-		Answer{"Can it be undone", describeUndo(after, before != nil || facts.HasEarlierRevision)},
+		Answer{"Can it be undone", undo},
 		Answer{"Who must agree", facts.Decision},
 	)
 	return s
+}
+
+// DescribeMissingObject describes the harm of a missing object.
+func DescribeMissingObject(object v1alpha1.RequiredObject) string {
+	harm := "the active revision cannot replace a Pod that it loses"
+	if object.OnlyForRollback {
+		harm = "a rollback cannot start Pods of the previous revision"
+	}
+	return fmt.Sprintf("%s %s is gone, so %s", object.Kind, object.Name, harm)
 }
 
 // OfContent is like Of, for a revision about which nothing else is known. It answers only what changes.
@@ -133,6 +151,7 @@ func FactsOf(status *v1alpha1.ReleaseStatus) Facts {
 		Decision:   describeVotes(status),
 
 		HasEarlierRevision: status.Active != nil,
+		RequiredObjects:    status.RequiredObjects,
 	}
 	for _, contributor := range candidate.Contributors {
 		if contributor.Account != attestation.UnknownAuthor && contributor.Account != "" {

@@ -131,7 +131,8 @@ func (w *warnings) compareSafetyNet(before, after *revision.Revision) {
 		w.add(application, "Is marked as irreversible, so there is no automatic rollback")
 	}
 	if seconds := after.Spec.ObservationSeconds; seconds < before.Spec.ObservationSeconds {
-		w.add(application, "Is watched for only %s instead of %s", wording.Seconds(seconds), wording.Seconds(before.Spec.ObservationSeconds))
+		w.add(application, "Is watched for only %s instead of %s",
+			wording.Seconds(seconds), wording.Seconds(before.Spec.ObservationSeconds))
 	}
 	_, wasLive := configcopy.Split(before.ResolvedSpec())
 	_, isLive := configcopy.Split(after.ResolvedSpec())

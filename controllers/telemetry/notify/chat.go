@@ -85,7 +85,8 @@ func (c *Chat) sendOnce(ctx context.Context, to channel, rel *v1alpha1.Release, 
 		return backoff.Permanent(err)
 	}
 
-	response, err := c.post(ctx, to.address(), http.Header{"Content-Type": {"application/json"}}, body) //nolint:bodyclose // post has closed it
+	header := http.Header{"Content-Type": {"application/json"}}
+	response, err := c.post(ctx, to.address(), header, body) //nolint:bodyclose // post has closed it
 	if err != nil {
 		return err
 	}

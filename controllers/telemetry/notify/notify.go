@@ -9,7 +9,7 @@
 //	sender.Notify(release, notice) // returns immediately
 //
 // A Chat tells people in Slack or Teams when their vote is needed, and what has happened. It writes its messages itself,
-// so nobody has to run a receiver.
+// so a team needs no receiver of its own.
 //
 // A slow endpoint must not delay a release. So notifications wait in a queue with a limited length, and the
 // package retries them for a limited time. It logs and counts the notifications that it drops. The same events

@@ -20,7 +20,7 @@ const configMapHead = `# Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
 # Generated from the Lua files in this directory. To change it, edit those files and run: make generate
-# Adds four keys to the ConfigMap of Argo CD:
+# Adds five keys to the ConfigMap of Argo CD:
 #   kubectl patch configmap argocd-cm -n argocd --type=merge --patch-file argocd-cm.yaml
 `
 
@@ -51,14 +51,21 @@ func configMap(root string) ([]byte, error) {
 	text, err := yaml.Marshal(map[string]any{
 		"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]string{"name": "argocd-cm"},
 		"data": map[string]string{
-			"resource.customizations.health.countersign.dev_Release":  string(health),
-			"resource.customizations.health.apps_Deployment":          string(ofDeployment),
-			"resource.customizations.ignoreDifferences.Service":       operatorsKeys,
-			"resource.customizations.actions.countersign.dev_Release": string(actions),
+			"resource.customizations.health.countersign.dev_Release":               string(health),
+			"resource.customizations.health.apps_Deployment":                       string(ofDeployment),
+			"resource.customizations.ignoreDifferences.Service":                    operatorsKeys,
+			"resource.customizations.ignoreDifferences.policy_PodDisruptionBudget": idleExpression,
+			"resource.customizations.actions.countersign.dev_Release":              string(actions),
 		},
 	})
 	return append([]byte(configMapHead), text...), err
 }
+
+// idleExpression hides what the webhook adds to the selector of a PodDisruptionBudget.
+const idleExpression = `jqPathExpressions:
+- .spec.selector.matchExpressions[]? | select(.key == "countersign.dev/deployment" or .key == "pod-template-hash")
+- .spec.selector | select(.matchExpressions == []) | .matchExpressions
+`
 
 // actionsIn returns the value with all actions.
 func actionsIn(directory string) ([]byte, error) {

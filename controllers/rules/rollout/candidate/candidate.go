@@ -203,6 +203,7 @@ func (c *State) IdleColorUse() effect.IdleColorUse {
 		use.Candidate = c.Status.Color
 		use.Unapproved = c.unapproved
 		use.WaitsForApprovalToStart = c.in.StartsAfterApproval() && !hasStarted
+		use.IsPreview = c.Status.Size == v1alpha1.PreviewSize
 	}
 	return use
 }

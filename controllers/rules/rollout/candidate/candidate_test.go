@@ -283,12 +283,16 @@ func TestChoosingTheSize(t *testing.T) {
 	tables.Step(t, All(WithPrevious, WithCandidate, PreviewSized, func(p *Case) {
 		p.Status.Candidate.Size, p.Status.Candidate.ReadyTime, p.Status.Candidate.TestTime = "", nil, nil
 	}), step, []Row{
-		{"its Pods run as the rollback target", AsIs, "candidate.size=Full"},
+		{"its Pods run as the rollback target", AsIs, "candidate.keepsFullSize=true, candidate.size=Full"},
 		{"the rollback target has another template", GreenChanged, "candidate.size=Preview"},
 		{"the rollback target has another color", func(p *Case) { p.Status.Previous.Color = Blue }, "candidate.size=Preview"},
 		{"no rollback target", NoPrevious, "candidate.size=Preview"},
 		{"no previewReplicas", All(NoPrevious, func(p *Case) { p.Release.Spec.PreviewReplicas = nil }), "candidate.size=Full"},
-		{"it never shrinks", All(NoPrevious, func(p *Case) { p.Status.Candidate.Size = v1alpha1.FullSize }), NoEffect},
+		{"previewReplicas is new", All(NoPrevious, func(p *Case) { p.Status.Candidate.Size = v1alpha1.FullSize }), "candidate.size=Preview"},
+		{"it has grown after its approval or its steps", All(NoPrevious, func(p *Case) {
+			p.Status.Candidate.Size = v1alpha1.FullSize
+			p.Status.Candidate.KeepsFullSize = true
+		}), NoEffect},
 	})
 }
 
@@ -296,12 +300,12 @@ func TestGrowingTheCandidate(t *testing.T) {
 	step := func(p *Case, s *State) { s.growToFullSize() }
 	tables.Step(t, All(WithCandidate, PreviewSized, func(p *Case) { p.BeforeSwitch = checklist.List{{Name: "smoke"}} }), step, []Row{
 		{"tested with fewer Pods", AsIs,
-			"event CandidateScaledUp, candidate.attempt=1, candidate.progressTime=now, -candidate.readyTime, candidate.size=Full, " +
-				"-candidate.testTime, -candidate.testedReplicas, -checks"},
-		{"tested with all Pods", func(p *Case) { p.Status.Candidate.TestedReplicas = 3 }, "candidate.size=Full"},
+			"event CandidateScaledUp, candidate.attempt=1, candidate.keepsFullSize=true, candidate.progressTime=now, " +
+				"-candidate.readyTime, candidate.size=Full, -candidate.testTime, -candidate.testedReplicas, -checks"},
+		{"tested with all Pods", func(p *Case) { p.Status.Candidate.TestedReplicas = 3 }, "candidate.keepsFullSize=true, candidate.size=Full"},
 		{"the checks are not finished", All(Untested, func(p *Case) { p.Status.Candidate.TestedReplicas = 3 }),
-			"event CandidateScaledUp, candidate.attempt=1, candidate.progressTime=now, -candidate.readyTime, candidate.size=Full, " +
-				"-candidate.testedReplicas, -checks"},
+			"event CandidateScaledUp, candidate.attempt=1, candidate.keepsFullSize=true, candidate.progressTime=now, " +
+				"-candidate.readyTime, candidate.size=Full, -candidate.testedReplicas, -checks"},
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/placement"
+	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // YieldsCapacity reports whether the candidate waits, because the active Pods need the capacity that its Pods would use.
@@ -31,12 +32,16 @@ func (c *State) warnIfCompetingWithActivePods() {
 	}
 	deployment := c.deployment()
 	missedDeadline := c.Status.Halted != nil && c.Status.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded
-	if !missedDeadline && deployment.UnschedulablePods() == 0 {
+	if !missedDeadline && deployment.PodsWithoutCapacity() == 0 {
 		return
 	}
 	if warnAt := c.Status.StartTime.Add(usualStartDelay); !c.in.HasPassed(warnAt) {
 		c.out.WakeBy(warnAt)
 		return
+	}
+
+	if deployment.PodsWithoutCapacity() > 0 {
+		c.warnOfMissingRoom()
 	}
 
 	name := active.Name
@@ -56,4 +61,16 @@ func (c *State) warnIfCompetingWithActivePods() {
 			"and the required podAntiAffinity of Deployment %s keeps them away from its Pods", name).
 			Advise("Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own")
 	}
+}
+
+// warnOfMissingRoom says how much room the promotion needs. A rolling update needs room for only a few more Pods, so a quota that
+// was enough before can be too small.
+func (c *State) warnOfMissingRoom() {
+	needed := c.FullReplicas()
+	if c.serving.FirstRollbackTarget() != nil {
+		needed += c.in.Replicas() // for the copy of the old Pods
+	}
+	c.out.Warn("The promotion needs room for %s beside those that serve, and the candidate lacks quota, a node or a volume",
+		wording.Plural(int(needed), "Pod")).
+		Advise("With spec.previewReplicas: 1, the other Pods start only after the approval")
 }

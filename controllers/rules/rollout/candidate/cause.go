@@ -49,7 +49,7 @@ func (c *State) takeNewCause() {
 	}
 }
 
-// mayGetCause reports whether the candidate has no cause yet, and nobody has decided on it. Until it has a digest, further writes
+// mayGetCause reports whether the candidate has no cause and no decision yet. Until it has a digest, further writes
 // of the same apply can replace it.
 func (c *State) mayGetCause() bool {
 	cand := c.Status

@@ -127,7 +127,8 @@ func (c *State) haltIfDeadlineExceeded() {
 	causeIsUnknown := unfinishedCheck == "" && c.in.TroubleSuffix(cand.Color) == ""
 	unready := world.Find(c.deployment().Pods, func(pod *world.Pod) bool { return !pod.Ready })
 	if causeIsUnknown && unready != nil { // the Pod is about to end, but its events stay
-		advice = adviceToRetry + fmt.Sprintf(". To see what was wrong: kubectl events -n %s --for pod/%s", c.in.Release.Namespace, unready.Name)
+		advice = adviceToRetry + fmt.Sprintf(". To see what was wrong: kubectl events -n %s --for pod/%s",
+			c.in.Release.Namespace, unready.Name)
 	}
 	c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, unfinishedCheck, advice))
 }

@@ -116,7 +116,7 @@ func (c *State) resolveTags(deployment world.Deployment) (areResolved bool) {
 	}
 
 	// The first Pod has a revision hash of its own, so its Deployment does not count as that of the candidate.
-	firstPodHash := c.Status.RevisionHash + world.FirstPodSuffix
+	firstPodHash := c.Status.RevisionHash + v1alpha1.FirstPodSuffix
 	if deployment.RevisionHash != firstPodHash || deployment.Replicas == 0 {
 		c.out.Do(c.newApplyDeployment(firstPodHash, 1))
 		return false

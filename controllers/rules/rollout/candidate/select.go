@@ -139,6 +139,8 @@ func (c *State) newCandidate(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          c.in.Timestamp(),
 	}
+	usesSecrets := len(c.in.Config.Secrets.Originals) > 0
+	next.MayStartRotating = usesSecrets && len(c.in.Config.Secrets.Rotators) == 0
 	c.addAuthorsOfSpec(next)
 	return next
 }

@@ -55,17 +55,25 @@ func (c *State) RequiredReplicas() int32 {
 //
 //guard:i1
 func (c *State) chooseSize(deployment world.Deployment) {
+	cand := c.Status
 	// The Pods of the previous revision can already be those of the candidate. A rollback needs all of them.
 	previous := c.serving.Previous
-	runsAsPrevious := previous != nil && previous.Color == c.Status.Color && IsDeployed(c.Status, deployment)
+	runsAsPrevious := previous != nil && previous.Color == cand.Color && IsDeployed(cand, deployment)
+	hasPreviews := c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval()
+	// People usually set previewReplicas only when they see that the candidate has no room, so it applies to that candidate.
+	mayShrink := hasPreviews && !cand.KeepsFullSize && !c.IsUndoingRollback()
 	switch {
-	case c.Status.Size == v1alpha1.FullSize: // It does not return to the size of a preview.
+	case cand.Size == v1alpha1.FullSize && !mayShrink:
 	case c.in.StartsAfterApproval():
 		c.resetToUnstarted()
-	case c.in.Spec.Written.PreviewReplicas == nil || runsAsPrevious:
+	case !hasPreviews || runsAsPrevious:
 		c.growToFullSize()
 	default:
-		c.Status.Size = v1alpha1.PreviewSize
+		hadFullSize := cand.Size == v1alpha1.FullSize
+		cand.Size = v1alpha1.PreviewSize
+		if hadFullSize { // The other Pods end, so those that start after the approval need a test.
+			cand.TestedReplicas = min(cand.TestedReplicas, c.DesiredReplicas())
+		}
 	}
 }
 
@@ -76,6 +84,9 @@ func (c *State) chooseSize(deployment world.Deployment) {
 func (c *State) growToFullSize() {
 	cand := c.Status
 	cand.Size = v1alpha1.FullSize
+	if c.in.Spec.Written.PreviewReplicas != nil { // It grows in spite of that field, so chooseSize must not undo it.
+		cand.KeepsFullSize = true
+	}
 	if cand.TestTime != nil && cand.TestedReplicas >= c.FullReplicas() {
 		return
 	}

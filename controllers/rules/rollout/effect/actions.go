@@ -182,6 +182,13 @@ type ShowPods struct {
 	Pods mirror.Pods
 }
 
+// NarrowBudget tells a PodDisruptionBudget which Deployments of the Release it has to leave out.
+type NarrowBudget struct {
+	Name string
+	// Idle is a result of budget.IdleValue.
+	Idle string
+}
+
 // OrphanSource removes the label of the Release, and ends ShowPods. Resume also resumes the Deployment or CronJob.
 type OrphanSource struct {
 	Name       string
@@ -190,6 +197,8 @@ type OrphanSource struct {
 	Resume     bool
 	// Unchanged is that of the world.Source. Shown is true after ShowPods.
 	Unchanged, Shown bool
+	// IsDeleted is true if somebody has deleted the Release. An object that stays paused then gets v1alpha1.PausedByAnnotation.
+	IsDeleted bool
 }
 
 // NewOrphanSource returns the action for a Deployment or CronJob that a Release no longer uses. It stays paused if it would

@@ -235,7 +235,8 @@ func EventExplanations() []Explanation {
 			Reason: EventRolledBack,
 			Means:  "The earlier revision serves traffic again.",
 			Next: "Find the cause, and apply a fixed template. The failed Pods end soon, so search your log system for their names. " +
-				"To see them, with the failed check and the last words of a crashed container: kubectl countersign status NAME -n NAMESPACE",
+				"To see them, with the failed check and the last words of a crashed container: " +
+				"kubectl countersign status NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventPreviousUnhealthy,

@@ -44,6 +44,8 @@ type IdleColorUse struct {
 	ReplacesPrevious bool
 	// WaitsForApprovalToStart is true until a candidate that starts after its approval has started.
 	WaitsForApprovalToStart bool
+	// IsPreview is true while the candidate waits with spec.previewReplicas.
+	IsPreview bool
 	// Unapproved is true while the gate is closed for such a candidate.
 	Unapproved bool
 	// StartsIrreversibleStep is true if this decision starts a step of an irreversible candidate.

@@ -61,6 +61,9 @@ func (OrphanSource) Why() string { return "the Release no longer uses this objec
 func (ShowPods) Why() string {
 	return "the Deployment in a workloadRef shows the Pods that serve in its place"
 }
+func (NarrowBudget) Why() string {
+	return "a PodDisruptionBudget has to count only the Pods that serve"
+}
 func (CreateJob) Why() string { return "a check or a step is due" }
 func (StartJob) Why() string  { return "the status has the UID of this Job, so it may start" }
 

@@ -100,7 +100,7 @@ func (g *State) obstacleBeforeSteps() *effect.Wait {
 	switch {
 	case !g.in.PreviewsComplete(g.in.Spec.Written.Services, cand.Color, g.candidate.DesiredReplicas()):
 		return effect.WaitFor("the endpoints of the preview Services")
-	case g.serving.WaitsForCopy(otherColor):
+	case cand.Size == v1alpha1.FullSize && g.serving.WaitsForCopy(otherColor): // the copy starts when the candidate is scaled up
 		waitForCopy := effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback",
 			world.DeploymentName(g.in.Release.Name, otherColor), g.serving.Adopted.Name)
 		return cmp.Or(effect.WaitForOutdatedPod(g.in.Deployment(otherColor)), waitForCopy)

@@ -21,6 +21,7 @@ package parts
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +34,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -54,6 +54,8 @@ type State struct {
 
 	// Status is status.parts.
 	Status []v1alpha1.PartStatus
+	// WorkerReplicas is status.workerReplicas.
+	WorkerReplicas map[string]int32
 	// Failure says why a part fails the active revision, or is empty.
 	Failure string
 	// FailedPods are the Pods of that part.
@@ -80,7 +82,7 @@ func (s *State) Output() effect.Output { return s.out }
 //
 //guard:i19
 func Watch(in *world.World, active *v1alpha1.ActiveStatus, previous *v1alpha1.PreviousStatus) State {
-	s := State{in: in, out: effect.NewOutput(in), active: active}
+	s := State{in: in, out: effect.NewOutput(in), active: active, WorkerReplicas: maps.Clone(in.Release.Status.WorkerReplicas)}
 	if active == nil {
 		s.keepInitialCronJobs()
 		return s
@@ -104,15 +106,19 @@ func Watch(in *world.World, active *v1alpha1.ActiveStatus, previous *v1alpha1.Pr
 //
 //guard:i19
 func (s *State) syncParts(wanted []v1alpha1.Workload, objects []world.Part) {
+	awaitsRestoredWorker := false
 	for i := range wanted {
-		s.Status = append(s.Status, s.syncPart(&wanted[i]))
+		status := s.syncPart(&wanted[i])
+		s.Status = append(s.Status, status)
+		awaitsRestoredWorker = s.isBeingRestored(&wanted[i], status) || awaitsRestoredWorker
 	}
 	for _, object := range objects {
 		isWanted := slices.ContainsFunc(wanted, func(part v1alpha1.Workload) bool { return world.IDOf(part) == object.ID })
 		if object.Exists && object.Labeled && !isWanted {
-			s.removePart(object)
+			s.removePart(object, awaitsRestoredWorker)
 		}
 	}
+	s.forgetUnneededSizes(wanted)
 }
 
 // keepInitialCronJobs runs the CronJobs as they ran before the Release existed, because the operator has suspended their
@@ -207,6 +213,11 @@ func (s *State) syncPart(part *v1alpha1.Workload) v1alpha1.PartStatus {
 	// Both calls read status.Written, which updateObject has set.
 	s.runOnceIfRequested(part, object, &status)
 	s.judgeHealth(part, object, &status)
+	if object.LastRunFailed {
+		s.out.Warn("The last Job of CronJob %s did not succeed", object.Name).
+			Advise("That causes no rollback. Look at its Pods: kubectl get pods -n %s -l %s=%s,%s=%s",
+				s.in.Release.Namespace, v1alpha1.ReleaseLabel, s.in.Release.Name, v1alpha1.PartLabel, part.Name)
+	}
 	status.Message = text.Clip(status.Message, 256)
 	return status
 }
@@ -287,8 +298,7 @@ func changesSettings(write effect.ApplyPart, object world.Part) bool {
 //
 //guard:i19
 func (s *State) awaitsOldPods(part *v1alpha1.Workload) bool {
-	usesRecreate := part.Strategy.Type == appsv1.RecreateDeploymentStrategyType
-	return usesRecreate && !s.in.Part(world.IDOf(*part)).Exists && s.in.OldPodsRemain(part)
+	return usesRecreate(part) && !s.in.Part(world.IDOf(*part)).Exists && s.in.OldPodsRemain(part)
 }
 
 // renderPart returns what a part runs in a revision. Its Pods get no label of the revision, so that an unchanged worker
@@ -325,9 +335,13 @@ func copiesOf(rendered *v1alpha1.Workload, config []v1alpha1.ConfigCopy) []v1alp
 }
 
 // desiredReplicas returns the size of a worker in the newest spec, because it needs no approval. Nil leaves it to an autoscaler.
+// If the spec has no size for a worker that a rollback restores, the worker starts with the size that it had.
 func (s *State) desiredReplicas(id world.PartID) *int32 {
-	if worker := s.in.Spec.Workload(id.Kind, id.Name); worker != nil {
+	if worker := s.in.Spec.Workload(id.Kind, id.Name); worker != nil && worker.Replicas != nil {
 		return worker.Replicas
+	}
+	if former, isKnown := s.WorkerReplicas[id.Name]; isKnown && !s.in.Part(id).Exists {
+		return &former
 	}
 	return nil
 }
@@ -350,12 +364,16 @@ func (s *State) shouldSuspend(part *v1alpha1.Workload, object world.Part) bool {
 // the operator first suspends a CronJob, and waits for its Jobs.
 //
 //guard:i19
-func (s *State) removePart(object world.Part) {
+func (s *State) removePart(object world.Part, awaitsRestoredWorker bool) {
 	status := v1alpha1.PartStatus{
 		Kind:      object.ID.Kind,
 		Name:      object.ID.Name,
 		Suspended: object.Suspended,
 		Message:   "the active revision no longer has it",
+	}
+	isWorker := object.ID.Kind == v1alpha1.PartWorker
+	if isWorker {
+		s.rememberSize(object)
 	}
 	staysWithOldEpoch := object.HasJob && object.Epoch != strconv.FormatInt(s.active.Epoch, 10)
 	switch {
@@ -363,6 +381,8 @@ func (s *State) removePart(object world.Part) {
 		s.out.Do(effect.ApplyPart{Seen: effect.SeenPartOf(object.ID, object), Epoch: s.active.Epoch, Suspend: true})
 	case object.HasJob:
 		status.Message += ", and the operator deletes it when its Jobs have finished"
+	case isWorker && awaitsRestoredWorker && !usesRecreate(&object.Content):
+		status.Message += ", and the operator deletes it when the restored workers are available"
 	default:
 		s.out.Do(effect.DeletePart(object))
 	}

@@ -27,11 +27,6 @@ const rolloutPoll = 2 * time.Second
 //
 //guard:i1
 func (s *State) pauseSources() {
-	if s.in.Source.UsesRecreate {
-		s.out.Warn("Deployment %s has the strategy Recreate, but a candidate runs beside the active Pods, "+
-			"with the same volumes and before its approval", s.in.Source.Name).
-			Advise("If two versions must not share their data, delete the Release. Otherwise, set the strategy RollingUpdate")
-	}
 	for _, former := range s.in.FormerSources {
 		s.out.DoLater(effect.NewOrphanSource(former, s.Active))
 	}
@@ -45,6 +40,8 @@ func (s *State) pauseSources() {
 		switch {
 		case isMissing:
 			s.out.WakeBy(s.in.Now.Add(world.PollInterval))
+		case s.in.RefusesRecreate():
+			// The team keeps its Deployment as it is.
 		case mayHaveTraffic && mayBeRollingOut:
 			s.out.WakeBy(s.in.Now.Add(rolloutPoll))
 		default:
@@ -185,7 +182,7 @@ func CopyAdopted(s State, idleUse effect.IdleColorUse) State {
 		// Wait.
 	case s.needsCopy():
 		s.copyStatusFields()
-		s.deployCopy(color, idleUse.WaitsForApprovalToStart)
+		s.deployCopy(color, idleUse.WaitsForApprovalToStart || idleUse.IsPreview)
 	case copyIsUseless && copyHasPods:
 		s.out.Scale(color, 0, "no rollback needs the copy of the old Pods")
 	}
@@ -193,7 +190,8 @@ func CopyAdopted(s State, idleUse effect.IdleColorUse) State {
 }
 
 // deployCopy creates, updates or scales the copy of the adopted Deployment. People have not approved its template and its
-// configuration yet. So the copy has no Pods while the candidate waits for an approval to start.
+// configuration yet. So the copy has no Pods while the candidate waits for an approval to start. A team that sets
+// previewReplicas has little room, so the copy also waits until the candidate gets its full size.
 //
 //guard:i1
 func (s *State) deployCopy(color v1alpha1.Color, waitsForApproval bool) {
@@ -230,7 +228,8 @@ func (s *State) deployCopy(color v1alpha1.Color, waitsForApproval bool) {
 // AwaitsAdoptedImages reports whether the old Pods have yet to show which images their tags stand for. Approvals cover
 // these images, so the candidate waits.
 func (s *State) AwaitsAdoptedImages() bool {
-	return s.needsCopy() && len(s.firstRollbackTarget.Images) == 0 && len(speccheck.TaggedContainers(s.in.AdoptedDeployment.Template.Spec)) > 0
+	return s.needsCopy() && len(s.firstRollbackTarget.Images) == 0 &&
+		len(speccheck.TaggedContainers(s.in.AdoptedDeployment.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
@@ -272,14 +271,18 @@ func (s *State) adoptedCopyAsPrevious(color v1alpha1.Color) *v1alpha1.PreviousSt
 }
 
 // scaleDownAdopted deletes the ReplicaSets of the Deployment in spec.workloadRef, once a revision from that
-// Deployment has passed its observation. So a wrong name in the spec stops no Pod without an approval.
+// Deployment has passed its observation. So a wrong name in the spec stops no Pod without an approval. If their copy
+// is ready for a rollback, the old Pods end earlier, so that open connections move to the active revision.
 //
 //guard:i2
 func (s *State) scaleDownAdopted() {
 	if s.Adopted == nil || s.Active == nil || !s.activeHasSource(s.Adopted.Name) {
 		return
 	}
-	if !s.trafficIsSettled() || s.IsObserving() {
+	if !s.trafficIsSettled() {
+		return
+	}
+	if s.IsObserving() && (s.RollbackTarget() == nil || !s.mayMoveConnections()) {
 		return
 	}
 	source := s.in.Source

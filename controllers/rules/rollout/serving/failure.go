@@ -4,7 +4,11 @@
 package serving
 
 import (
+	"slices"
+
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -113,4 +117,40 @@ func (s *State) reportIrreversibleFailure(why string) {
 	}
 	alarm.Advise("The revision is marked irreversible, so the operator does not roll back automatically. "+
 		"Apply a fixed template, or roll back: %s", s.rollbackCommand())
+}
+
+// Prometheus knows nothing about Pods without traffic. So if a query has caused a rollback, the operator could not compare the
+// two revisions, and a database that fails for both may have been the cause. measureAfterRollback runs that query for the
+// restored revision, as long as the failed one would have been observed. The query may not fit that revision, so only a
+// clear failure counts.
+//
+//guard:i11
+func (s *State) measureAfterRollback() {
+	rolledBack := s.in.Release.Status.RolledBack
+	if rolledBack == nil || s.Active == nil || s.Previous != nil || !s.trafficIsSettled() {
+		return
+	}
+	isFailedQuery := func(check v1alpha1.Check) bool {
+		return check.Name == rolledBack.Evidence.Check && check.Prometheus != nil
+	}
+	i := slices.IndexFunc(rolledBack.AfterSwitch, isFailedQuery)
+	observationRunsIt := s.IsObserving() && slices.ContainsFunc(s.Active.AfterSwitch, isFailedQuery)
+	if i < 0 || observationRunsIt {
+		return
+	}
+
+	run := effect.CheckRun{Stage: effect.StagePrevious, Digest: s.Active.Digest, Check: rolledBack.AfterSwitch[i]}
+	run.Targets = checklist.Targets(run.Check, s.in.Deployment(s.Active.Color), 1)
+	result := run.Result(s.in)
+	end := rolledBack.Time.Add(world.Seconds(rolledBack.ObservationSeconds))
+	if result.State != v1alpha1.CheckFailed && s.in.HasPassed(end) {
+		return
+	}
+	s.out.CheckRuns = append(s.out.CheckRuns, run)
+	s.out.WakeBy(end)
+	if result.State == v1alpha1.CheckFailed {
+		s.out.Alarm(v1alpha1.ReasonRollbackImpossible,
+			"The rollback did not help, because the restored revision also fails check %s", result.Name).
+			Advise("Look for a cause that both revisions share, such as a database")
+	}
 }

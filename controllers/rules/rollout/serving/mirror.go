@@ -5,32 +5,31 @@ package serving
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/mirror"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// mirrorPodsToSources tells each Deployment in a workloadRef which Pods serve in its place. These writes come last, because
-// nothing depends on them.
-func (s *State) mirrorPodsToSources() {
-	for _, source := range s.in.AllSources() {
-		if source.CronJob || !source.PausedByRelease() {
-			continue
-		}
-		shown, isReplaced := s.deploymentShownBy(source)
-		pods := mirror.Pods{Generation: source.Generation, Own: !isReplaced}
-		if isReplaced {
-			pods.Ready = scaleToSource(shown.Ready, shown, source)
-			pods.Available = scaleToSource(min(shown.Ready, shown.Available), shown, source)
-			pods.Total = max(scaleToSource(shown.Total, shown, source), pods.Ready)
-		}
-		if pods != source.MirroredPods || !source.StatusMatchesMirror {
-			s.out.DoLast(effect.ShowPods{Name: source.Name, Pods: pods})
-			s.out.WakeBy(s.in.Now.Add(world.PollInterval)) // without the webhook, the write changes no status
-		}
+// MirroredPods returns the Pods that serve in the place of a Deployment in a workloadRef.
+func (s *State) MirroredPods(source world.PartSource) mirror.Pods {
+	shown, isReplaced := s.deploymentShownBy(source)
+	pods := mirror.Pods{Generation: source.Generation, Own: !isReplaced}
+	if isReplaced {
+		pods.Ready = scaleToSource(shown.Ready, shown, source)
+		pods.Available = scaleToSource(min(shown.Ready, shown.Available), shown, source)
+		pods.Total = max(scaleToSource(shown.Total, shown, source), pods.Ready)
 	}
+	return pods
+}
+
+// ServesTemplateOf reports whether the Pods that serve have the newest template of a Deployment in a workloadRef.
+func (s *State) ServesTemplateOf(source world.Source) bool {
+	if s.Active == nil {
+		return s.AdoptedServes() && source.RunsItsTemplate()
+	}
+	return slices.Contains(s.Active.Sources, source.Ref())
 }
 
 // deploymentShownBy returns the Deployment whose Pods a source shows. isReplaced is false if the source shows its own Pods.

@@ -355,14 +355,25 @@ func (s *State) resetObservedTime() {
 //
 //guard:i3
 func (s *State) activeIsHealthy() bool {
-	isMissing := func(svc world.Service) bool {
-		return !svc.Exists && s.Active.Routes(svc.Name) && v1alpha1.HasService(s.in.Spec.Written.Services, svc.Name)
-	}
-	if slices.ContainsFunc(s.in.Services, isMissing) || s.in.IsScaledToZero() {
+	if s.ServiceWithoutActivePods() != "" || s.in.IsScaledToZero() {
 		return false
 	}
 	hasAllTraffic := s.trafficIsSettled() && !s.traffic.IsOverlapping() && len(s.driftedServices()) == 0
 	return hasAllTraffic && s.Active.UnreadyTime == nil && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
+}
+
+// ServiceWithoutActivePods names a Service of the active revision that is gone or selects no Pods, or is empty. The revision
+// cannot get the requests of that Service, so its checks may pass only because nobody uses it.
+//
+//guard:i3
+func (s *State) ServiceWithoutActivePods() string {
+	for _, svc := range s.in.Services {
+		belongsToRevision := s.Active.Routes(svc.Name) && v1alpha1.HasService(s.in.Spec.Written.Services, svc.Name)
+		if belongsToRevision && (!svc.Exists || svc.Unrouted) {
+			return svc.Name
+		}
+	}
+	return ""
 }
 
 // A newer revision needs the idle color, which the previous revision keeps during the observation. If the observation
@@ -376,7 +387,8 @@ func (s *State) endIfNewerRevisionWaits() {
 		return
 	}
 	partIsStuck := s.Parts.WaitingFor != "" && !s.Parts.MayStillFail
-	cannotGetResult := partIsStuck || s.in.IsScaledToZero() || s.Checks.DescribeInconclusive(active.Digest) != ""
+	getsNoRequests := s.in.IsScaledToZero() || s.ServiceWithoutActivePods() != ""
+	cannotGetResult := partIsStuck || getsNoRequests || s.Checks.DescribeInconclusive(active.Digest) != ""
 	if !cannotGetResult {
 		return
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -42,15 +41,14 @@ func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
 	broken := func(p *Case) { p.Blue.Ready, p.Green.Ready = 0, 0 }
 	shows := func(_ *Case, s *State) {
 		s.in.PartSources[0].Replicas = 2
-		s.mirrorPodsToSources()
-		s.out.Warn("%s", s.out.LastActions[len(s.out.LastActions)-1].(effect.ShowPods).Pods)
+		s.out.Warn("%s", s.MirroredPods(s.in.PartSources[0]))
 	}
 	unpromoted := func(p *Case) { p.Status.Parts = nil }
 	tables.Step(t, withPartSource, shows, []Row{
-		{"it waits for its promotion", unpromoted, `warn {"generation":0,"total":2,"ready":2,"available":2}, wake 30s`},
-		{"the application has no ready Pod", All(unpromoted, broken), `warn {"generation":0,"total":2}, wake 30s`},
-		{"its old Pods still run", All(unpromoted, runs), `warn {"generation":0,"own":true}, wake 30s`},
-		{"it is promoted, and its Deployment is missing", AsIs, `warn {"generation":0,"own":true}, wake 30s`},
+		{"it waits for its promotion", unpromoted, `warn {"generation":0,"total":2,"ready":2,"available":2}`},
+		{"the application has no ready Pod", All(unpromoted, broken), `warn {"generation":0,"total":2}`},
+		{"its old Pods still run", All(unpromoted, runs), `warn {"generation":0,"own":true}`},
+		{"it is promoted, and its Deployment is missing", AsIs, `warn {"generation":0,"own":true}`},
 	})
 }
 

@@ -145,7 +145,7 @@ func (s *State) deletePodsOfBrokenPrevious(health previousHealth) {
 	if !s.activeIsHealthy() || s.traffic.CanReach(previous.Color) {
 		return
 	}
-	if restartAt := s.Active.StartTime.Add(world.Seconds(s.in.AbortDelaySeconds())); !s.in.HasPassed(restartAt) {
+	if restartAt := s.endOfAbortDelay(s.Active.StartTime.Time); !s.in.HasPassed(restartAt) {
 		s.out.WakeBy(restartAt)
 		return
 	}

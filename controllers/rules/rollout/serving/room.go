@@ -38,7 +38,8 @@ func (s *State) makeRoom() {
 		return
 	}
 	deployment := s.in.Deployment(active.Color)
-	if deployment.PodsWithoutCapacity() == 0 || !s.idleColorMayYield() {
+	roomWouldHelp := deployment.PodsWithoutCapacity() > 0 && !s.in.ActiveLacksObject()
+	if !roomWouldHelp || !s.idleColorMayYield() {
 		active.Shortage = nil
 		return
 	}

@@ -5,6 +5,7 @@ package serving
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -65,7 +66,8 @@ func (s *State) retirePreviousIfDue() {
 	if s.in.HasPassed(previous.ScaleDownTime.Time) {
 		s.retirePrevious()
 		s.out.RecordEvent(effect.EventColorRetired,
-			fmt.Sprintf("The operator scales %s to zero, because it has been a rollback target for %s", previous.Color, wording.Seconds(delay)))
+			fmt.Sprintf("The operator scales %s to zero, because it has been a rollback target for %s",
+				previous.Color, wording.Seconds(delay)))
 	}
 }
 
@@ -101,7 +103,7 @@ func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
 
 	isUnused := idleUse.Candidate == ""
 	if !idleUse.StoppedSince.IsZero() {
-		endOfDelay := idleUse.StoppedSince.Add(world.Seconds(s.in.AbortDelaySeconds()))
+		endOfDelay := s.endOfAbortDelay(idleUse.StoppedSince)
 		s.out.WakeBy(endOfDelay)
 		isUnused = s.in.HasPassed(endOfDelay)
 	}
@@ -114,6 +116,19 @@ func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
 	if replicas < idle.Replicas && !s.traffic.CanReach(idleUse.Idle) {
 		s.out.Scale(idleUse.Idle, replicas, "these Pods of the idle color are unused or unapproved, or the active Pods need their capacity")
 	}
+}
+
+// endOfAbortDelay returns when the Pods of a revision may end that has failed at some time. Proxies need the delay to drop
+// these Pods. With an overlap, they begin only at the second switch, so the delay counts from there.
+//
+//guard:i2
+func (s *State) endOfAbortDelay(since time.Time) time.Time {
+	if sw := s.traffic.Switch; sw != nil && sw.Reason == v1alpha1.SwitchEndOverlap {
+		if sw.PatchTime != nil && sw.PatchTime.After(since) {
+			since = sw.PatchTime.Time
+		}
+	}
+	return since.Add(world.Seconds(s.in.AbortDelaySeconds()))
 }
 
 // mayScaleDownIdleColor reports whether neither a rollback nor a switch needs the Pods of the idle color.
@@ -136,7 +151,7 @@ func (s *State) mayScaleDownIdleColor(idleUse effect.IdleColorUse) bool {
 // scalePreviousDeployment gives the previous revision as many Pods as the active one, so that it can take a rollback.
 //
 //guard:i2
-func (s *State) scalePreviousDeployment() {
+func (s *State) scalePreviousDeployment(idleUse effect.IdleColorUse) {
 	previous := s.Previous
 	if s.Active == nil || previous == nil || s.in.HasNoServices() || s.isSwitching() {
 		return
@@ -146,6 +161,12 @@ func (s *State) scalePreviousDeployment() {
 		return
 	}
 	replicas := s.LimitIdleReplicas(s.in.Replicas())
+	if s.mayReplacePreviousPods(idleUse) {
+		needsSuccessor := s.replaceNextPreviousPod(deployment, replicas)
+		if needsSuccessor {
+			replicas++
+		}
+	}
 	if deployment.Paused || deployment.Replicas != replicas {
 		s.out.Scale(previous.Color, replicas, "the previous revision stays ready for a rollback")
 	}

@@ -33,6 +33,7 @@
 //	steps.go        the effect of an irreversible step on a rollback
 //	services.go     new, deleted and changed Services
 //	scaling.go      the Deployments of the two colors
+//	connections.go  the replacement of the previous Pods, which moves open connections
 //	room.go         a shortage of quota or nodes for the active Pods
 //	restart.go      restarts of the active Pods
 //	adopted.go      the sources, and the old Pods until the first promotion
@@ -85,6 +86,8 @@ type State struct {
 	SpecIsRollbackTarget bool
 	// UnreachableCheck says which check gets no answer, if the operator's own network can be the cause. Otherwise it is nil.
 	UnreachableCheck *effect.Wait
+	// KnowsPods is true if this decision has looked at the Deployments, so that MirroredPods has a current result.
+	KnowsPods bool
 
 	// initialDigest is status.arrived: the digest of the revision that ran before the Release existed.
 	initialDigest string
@@ -121,6 +124,7 @@ func Watch(in *world.World, services traffic.State) State {
 	// one way to request that rollback, so detectRollbackByApply comes before the observation.
 	s.detectRollbackByApply()
 	s.observeActiveRevision()
+	s.measureAfterRollback()
 	s.routeNewServices()
 	s.repairDriftedServices()
 	s.endOverlapIfDue()
@@ -167,11 +171,9 @@ func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.Swi
 	// 3. Keep the promoted revisions running. trackRestart only adds a restart to the status, and syncActiveDeployment
 	// then replaces the Pods.
 	s.trackRestart()
-	s.scalePreviousDeployment()
+	s.scalePreviousDeployment(idleUse)
 	s.syncActiveDeployment()
-
-	// 4. Tell Helm and the GitOps tools.
-	s.mirrorPodsToSources()
+	s.KnowsPods = true
 	return s
 }
 
@@ -193,7 +195,7 @@ func FromStatus(in *world.World, services traffic.State) State {
 		Previous:           status.Previous,
 		Adopted:            status.Adopted,
 		UnconfirmedRestore: status.Restore,
-		Parts:              parts.State{Status: status.Parts},
+		Parts:              parts.State{Status: status.Parts, WorkerReplicas: status.WorkerReplicas},
 		Checks:             checklist.FromStatus(status, v1alpha1.StageAfterSwitch),
 		initialDigest:      status.Arrived,
 	}
@@ -214,6 +216,7 @@ func (s *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.Adopted = s.Adopted
 	status.Restore = s.UnconfirmedRestore
 	status.Parts = s.Parts.Status
+	status.WorkerReplicas = s.Parts.WorkerReplicas
 	status.Arrived = s.initialDigest
 }
 

@@ -207,7 +207,7 @@ func TestRetiringTheIdleColor(t *testing.T) {
 }
 
 func TestKeepingTheDeployments(t *testing.T) {
-	step := func(p *Case, s *State) { s.scalePreviousDeployment(); s.syncActiveDeployment() }
+	step := func(p *Case, s *State) { s.scalePreviousDeployment(idleUseOf(p)); s.syncActiveDeployment() }
 	tables.Step(t, WithPrevious, step, []Row{
 		{"nothing changed", AsIs, NoEffect},
 		{"no active revision", NoActive, NoEffect},

@@ -37,7 +37,10 @@ func (r *report) availableCondition() condition {
 	if doubt := cmp.Or(r.foreignTraffic(), r.serving.UnreachableCheck); doubt != nil {
 		return conditionUnknown(doubt.Reason, doubt.String())
 	}
-	if why := r.serving.Checks.DescribeInconclusive(active.Digest); why != "" && active.CompletionTime != nil {
+	if why := r.serving.Checks.DescribeInconclusive(active.Digest); why != "" {
+		if active.CompletionTime == nil { // Only a measurement shows health.
+			return conditionUnknown(v1alpha1.ReasonChecksInconclusive, why)
+		}
 		return conditionTrue(v1alpha1.ReasonChecksInconclusive,
 			why+". The observation ended without a result, because a newer revision waited")
 	}

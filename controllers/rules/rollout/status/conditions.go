@@ -188,9 +188,10 @@ func (r *report) progressMessage() string {
 	return "Waiting for " + r.status.WaitingFor
 }
 
-// falseBeforeFirstPromotion keeps a Release without any promoted revision from being Ready.
+// falseBeforeFirstPromotion keeps a Release from being Ready while nothing serves. If the Pods of an adopted Deployment serve,
+// it is Ready. Otherwise Helm and Flux would wait for people, and then undo the upgrade or uninstall the application.
 func (r *report) falseBeforeFirstPromotion(ready condition) condition {
-	if r.status.Active == nil {
+	if r.status.Active == nil && !r.serving.AdoptedServes() {
 		return conditionFalse(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet. "+ready.message)
 	}
 	return ready

@@ -73,6 +73,7 @@ func Report(
 	r.fillSummary()
 	r.recordEvents()
 	r.collectWarnings()
+	r.reportToSources()
 
 	// The operator writes in this order, and stops at the first error. So the writes that an unapproved spec needs come
 	// late: they must not delay a rollback, or the active revision. The events have the same order.
@@ -95,7 +96,9 @@ func Report(
 		votes.Output(),
 		r.out,
 		// 8. The writes that nothing waits for, such as the Jobs of checks.
+		{Actions: cleanup.Output().LastActions},
 		{Actions: active.Output().LastActions},
+		{Actions: r.out.LastActions},
 		{Actions: cand.Output().LastActions},
 	}
 

@@ -112,6 +112,9 @@ func (r *report) endOfObservationPhrase() string {
 	switch {
 	case r.in.IsScaledToZero():
 		return "the Release to be scaled up, because time without Pods does not count as observation"
+	case r.serving.ServiceWithoutActivePods() != "":
+		return "Service " + r.serving.ServiceWithoutActivePods() +
+			" to select the active Pods, because time without requests does not count"
 	case active.FailureTime != nil:
 		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.in.InColorPhrase(active.Color))
 	case inconclusive != nil:

@@ -99,7 +99,9 @@ func (u *State) cleanUp() {
 	stayingParts := u.leaveParts(protected)
 	u.leaveCopies(stayingColors, stayingParts, protectedDeployments, protected)
 	for _, source := range u.in.FormerSources {
-		u.out.Do(effect.NewOrphanSource(source, u.serving.Active))
+		orphan := effect.NewOrphanSource(source, u.serving.Active)
+		orphan.IsDeleted = true
+		u.out.Do(orphan)
 	}
 	u.deleteJobs()
 	u.leaveRevisions(protectedDeployments)

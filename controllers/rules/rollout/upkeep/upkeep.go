@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/budget"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -23,6 +24,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/summary"
 )
 
 // State has the writes that neither move traffic nor change the template of a Deployment.
@@ -33,6 +35,8 @@ type State struct {
 
 	// outdatedSecrets are the Secrets with other values than the active revision uses.
 	outdatedSecrets []string
+	// requiredObjects is the next status.requiredObjects.
+	requiredObjects []v1alpha1.RequiredObject
 	// SwitchRequest is the switch that a deletion waits for, or nil.
 	SwitchRequest *effect.SwitchRequest
 
@@ -47,6 +51,7 @@ func newState(in *world.World, services traffic.State, active serving.State, can
 		in:              in,
 		out:             effect.NewOutput(in),
 		outdatedSecrets: in.Release.Status.OutdatedSecrets,
+		requiredObjects: in.Release.Status.RequiredObjects,
 		traffic:         services,
 		serving:         active,
 		candidate:       cand,
@@ -59,6 +64,7 @@ func (u *State) Output() effect.Output { return u.out }
 // FillStatus sets the fields of the status that this stage owns.
 func (u *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.OutdatedSecrets = u.outdatedSecrets
+	status.RequiredObjects = u.requiredObjects
 }
 
 // Plan restores what the revisions in the new status need, and deletes what none of them needs.
@@ -78,6 +84,8 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	for _, running := range u.runningRevisions() {
 		u.restoreCopies(running)
 	}
+	u.warnOfPrunedObjects(&status)
+	u.narrowBudgets()
 	u.rotateSecrets()
 	u.warnOfOutdatedSecrets()
 	u.warnOfUnapprovedRotations()
@@ -91,17 +99,54 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	u.freeSlotsIfScarce(&status, votes.BreakGlass)
 
 	u.addOutputOfParts()
-	u.warnOfSelectors()
+	u.warnOfAutoscaler()
 	return u
 }
 
-// warnOfSelectors names objects that a team wrote for one Deployment, and that now select both colors.
-func (u *State) warnOfSelectors() {
-	if u.in.SharedBudget != "" {
-		u.out.Warn("PodDisruptionBudget %s counts the Pods of both colors, so a drain can evict too many active Pods", u.in.SharedBudget).
-			Advise("Give it a whole number in maxUnavailable instead, such as 1")
+// warnOfPrunedObjects lists what the promoted revisions need, and warns of the objects that are gone. The operator does not create
+// them again, because somebody may have deleted a ServiceAccount to revoke its rights.
+func (u *State) warnOfPrunedObjects(status *v1alpha1.ReleaseStatus) {
+	u.requiredObjects = u.in.RequiredObjects(status)
+	if len(u.in.PrunedObjects) > 0 {
+		u.out.WakeBy(u.in.Now.Add(world.PollInterval)) // no watch reports these objects
 	}
+	for _, object := range u.requiredObjects {
+		if object.Missing {
+			u.out.Warn("%s", summary.DescribeMissingObject(object)).Advise("Create it again, unless somebody deleted it on purpose")
+		}
+	}
+}
 
+// narrowBudgets makes the PodDisruptionBudgets of the application count only the Pods that serve.
+func (u *State) narrowBudgets() {
+	var idle []v1alpha1.Color
+	var idleReplicaSets []string
+	switch {
+	case u.serving.Active != nil:
+		idle = []v1alpha1.Color{u.serving.Active.Color.Other()}
+		if adopted := u.serving.Adopted; adopted != nil && adopted.PodTemplateHash != "" {
+			idleReplicaSets = []string{adopted.PodTemplateHash}
+		}
+	case u.serving.AdoptedServes():
+		idle = []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green}
+	}
+	wanted := budget.IdleValue(u.in.Release.Name, idle, idleReplicaSets...)
+	for _, shared := range u.in.SharedBudgets {
+		if shared.Idle == wanted && shared.SelectorIsCurrent {
+			continue
+		}
+		u.out.DoLast(effect.NarrowBudget{Name: shared.Name, Idle: wanted})
+		u.out.WakeBy(u.in.Now.Add(world.PollInterval))
+		if shared.Idle == wanted {
+			u.out.Warn("PodDisruptionBudget %s does not count the right Pods, because the webhook has not changed its selector",
+				shared.Name).
+				Advise("Drain no node until the webhook works again")
+		}
+	}
+}
+
+// warnOfAutoscaler names an autoscaler that a team wrote for one Deployment, and that does not work with two colors.
+func (u *State) warnOfAutoscaler() {
 	hpa := u.in.Autoscaler
 	switch {
 	case hpa.Name == "":

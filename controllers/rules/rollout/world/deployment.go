@@ -85,6 +85,8 @@ type InitialRevision struct {
 type Pod struct {
 	Name, UID, IP, RevisionHash string
 	Ready, Terminating          bool
+	// CreationTime is when Kubernetes created the Pod, in whole seconds.
+	CreationTime time.Time
 	// DeletionTime is when somebody deleted the Pod, if it is Terminating.
 	DeletionTime time.Time
 	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
@@ -212,11 +214,6 @@ func (d Deployment) WhyNotReady() string {
 	return "has no ready Pod"
 }
 
-// FirstPodSuffix marks the revision of the Pod that shows which images the tags of a spec
-// stand for. Anybody who can push to a registry can move a tag, and Pods that start later would
-// run an image that nobody approved. No candidate has this revision, so the Pod never gets traffic.
-const FirstPodSuffix = "-first"
-
 // UnschedulablePods is the number of Pods that wait for a node or a volume.
 func (d Deployment) UnschedulablePods() (n int32) {
 	for _, pod := range d.Pods {
@@ -259,7 +256,7 @@ func (d Deployment) OutdatedPod(some func(Pod) bool) *Pod {
 func (d Deployment) OutdatedPods() (outdated []Pod) {
 	pinned := d.PinnedImages()
 	for _, pod := range d.Pods {
-		isEndingFirstPod := pod.Terminating && pod.RevisionHash == d.RevisionHash+FirstPodSuffix
+		isEndingFirstPod := pod.Terminating && pod.RevisionHash == d.RevisionHash+v1alpha1.FirstPodSuffix
 		hasRevision := pod.RevisionHash == d.RevisionHash || isEndingFirstPod
 		if !hasRevision || runsOtherImage(pod, pinned) {
 			outdated = append(outdated, pod)

@@ -44,6 +44,8 @@ type Part struct {
 	Content v1alpha1.Workload
 	// Suspended and HasJob describe a CronJob. HasJob is true until all its Jobs have finished.
 	Suspended, HasJob bool
+	// LastRunFailed is true if no Job of a CronJob has succeeded since Kubernetes last scheduled one, and that Job has ended.
+	LastRunFailed bool
 }
 
 // StoredHash returns a hash of the spec of a Deployment or CronJob, without what needs no approval.

@@ -52,6 +52,8 @@ type Service struct {
 	HasUnlabeledSlices bool
 	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service.
 	OtherWorkload string
+	// HasDirectLoadBalancer is true if an annotation shows that its load balancer sends traffic to the addresses of Pods.
+	HasDirectLoadBalancer bool
 	// Headless is true when it has no cluster IP.
 	Headless bool
 	Manifest Manifest

@@ -146,6 +146,15 @@ func (w *World) AwaitsAdoption() bool {
 	return !w.Source.StatusIsCurrent && !isAdopted
 }
 
+// RefusesRecreate reports whether a new Release names a Deployment whose versions must not run at the same time. A Release that has
+// begun to work keeps releasing, because its team would otherwise have no way to ship a fix.
+func (w *World) RefusesRecreate() bool {
+	status := &w.Release.Status
+	hasDigest := status.Candidate != nil && status.Candidate.Digest != ""
+	hasBegun := status.Active != nil || hasDigest || w.RevisionOfDeletedRelease.Digest != ""
+	return w.Source.UsesRecreate && !hasBegun
+}
+
 // IsUninstalled reports whether the Source and all Services are gone, as after the uninstall of a chart that does not
 // contain the Release. No request can then reach a Pod.
 //

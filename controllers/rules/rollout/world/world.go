@@ -95,9 +95,12 @@ type World struct {
 	IndexFull bool
 	// UnusedPreviews are preview Services that the Release no longer needs.
 	UnusedPreviews []Preview
-	// SharedBudget is a PodDisruptionBudget that counts idle Pods as active ones, or empty.
-	SharedBudget string
-	Autoscaler   Autoscaler
+	// SharedBudgets are the PodDisruptionBudgets that people wrote for the Pods of both colors, sorted by name.
+	SharedBudgets []Budget
+	// PrunedObjects has the objects that a promoted revision needs, but that the newest spec no longer names. The value is true
+	// if the object is gone.
+	PrunedObjects map[ObjectName]bool
+	Autoscaler    Autoscaler
 	// CheckResults of the checks.
 	CheckResults []CheckResult
 	// Revisions are the ControllerRevisions of the Release.
@@ -134,6 +137,15 @@ type NamespaceInspection struct {
 	BlockingObject string
 	// UntrustedNames are the revision hashes and the names of copies that those objects had. No candidate may use them.
 	UntrustedNames []string
+}
+
+// Budget is a PodDisruptionBudget.
+type Budget struct {
+	Name string
+	// Idle is what the operator has last asked the budget to leave out (see package budget).
+	Idle string
+	// SelectorIsCurrent is true if its selector does that.
+	SelectorIsCurrent bool
 }
 
 // Autoscaler is a HorizontalPodAutoscaler of the Source that measures both colors. Its Name is empty if there is none.

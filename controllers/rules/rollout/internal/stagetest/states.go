@@ -157,6 +157,7 @@ func Running(n string) world.Deployment {
 	w.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: PinnedImage}}
 	for _, name := range []string{"1", "2", "3"} {
 		w.Pods = append(w.Pods, world.Pod{Name: name, IP: "10.0.0." + name, RevisionHash: w.RevisionHash, Ready: true, Images: map[string]string{"app": PinnedImage}})
+		w.Pods[len(w.Pods)-1].CreationTime = Ago(0).Time // after each switch, so the operator does not replace it
 	}
 	return w
 }

@@ -1,0 +1,32 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package command
+
+import (
+	"context"
+	"time"
+
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/spf13/cobra"
+)
+
+func (p *plugin) leaveCommand() *cobra.Command {
+	var timeout time.Duration
+	leave := func(ctx context.Context, s *session.Session, name string) error {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		if err := s.Leave(ctx, name, func(step string) { p.printLine("%s", step) }); err != nil {
+			return err
+		}
+		p.printLine("The application runs without Countersign. "+
+			"Remove Release %s from your manifests, or the next apply creates it again.", name)
+		return nil
+	}
+	cmd := p.newReleaseCommand("leave", "Delete a Release, and give its traffic back to your own Deployment", leave)
+	cmd.Long = cmd.Short + ".\n\n" +
+		"You need the ClusterRole release-owner, and the right to edit the application. Auditors see your name.\n" +
+		"The active Pods serve until yours are available. If the command is interrupted, run it again."
+	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Minute, "Fail after this time")
+	return cmd
+}

@@ -1,0 +1,96 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/controllers/rules/wording"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	appsv1 "k8s.io/api/apps/v1"
+)
+
+// logsCommand chooses the Pods, and leaves the rest to kubectl logs. kubectl logs deployment/shop picks any Pod with the labels of
+// that Deployment, and both colors have them.
+func (p *plugin) logsCommand() *cobra.Command {
+	var ofCandidate bool
+	var part string
+	var cmd *cobra.Command
+	run := func(ctx context.Context, _ *session.Session, rel *v1alpha1.Release) error {
+		selector, err := selectorForLogs(rel, ofCandidate, part)
+		if err != nil {
+			return err
+		}
+		// With a selector, kubectl would show only ten lines of each Pod, and follow at most five Pods.
+		arguments := []string{
+			"logs", "--selector=" + selector, "--namespace=" + rel.Namespace, "--prefix", "--tail=-1", "--max-log-requests=100",
+		}
+		cmd.Flags().Visit(func(flag *pflag.Flag) {
+			if !slices.Contains([]string{"candidate", "part", "output"}, flag.Name) {
+				arguments = append(arguments, argumentsOf(flag)...)
+			}
+		})
+
+		kubectl := exec.CommandContext(ctx, cmp.Or(os.Getenv("KUBECTL_PATH"), "kubectl"), arguments...)
+		kubectl.Stdout = p.Out
+		kubectl.Stderr = p.ErrOut
+		if err := kubectl.Run(); err != nil && ctx.Err() == nil {
+			return fmt.Errorf("kubectl logs: %w", err)
+		}
+		return nil
+	}
+	cmd = p.newReleaseCommand("logs", "Print the logs of the Pods that have the traffic, or of the candidate", withRelease(run))
+	flags := cmd.Flags()
+	flags.BoolVar(&ofCandidate, "candidate", false, "Print the logs of the candidate")
+	flags.StringVar(&part, "part", "", "Print the logs of this worker or CronJob")
+	flags.BoolP("follow", "f", false, "Keep printing new lines")
+	flags.BoolP("previous", "p", false, "Print the logs of the containers before their last restart")
+	flags.StringP("container", "c", "", "Name of the container. By default, the first one")
+	flags.Duration("since", 0, "Print only lines that are newer than this, such as 10m")
+	flags.Int("tail", -1, "Print only this many lines of each Pod. By default, all lines")
+	cmd.MarkFlagsMutuallyExclusive("candidate", "part")
+	return cmd
+}
+
+// argumentsOf returns the arguments that give a flag of kubectl the same value.
+func argumentsOf(flag *pflag.Flag) (arguments []string) {
+	values := []string{flag.Value.String()}
+	if list, isList := flag.Value.(pflag.SliceValue); isList {
+		values = list.GetSlice()
+	}
+	for _, value := range values {
+		arguments = append(arguments, "--"+flag.Name+"="+value)
+	}
+	return arguments
+}
+
+func selectorForLogs(rel *v1alpha1.Release, ofCandidate bool, part string) (string, error) {
+	status := &rel.Status
+	ofRelease := v1alpha1.ReleaseLabel + "=" + rel.Name + ","
+	switch {
+	case part != "":
+		return ofRelease + v1alpha1.PartLabel + "=" + part, nil
+	case ofCandidate && (status.Candidate == nil || !rel.Spec.HasServices()):
+		return "", fmt.Errorf("Release %s has no candidate with Pods\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
+	case ofCandidate: // while the candidate waits for an observation, its color has the previous revision
+		hash := status.Candidate.RevisionHash
+		return fmt.Sprintf("%s%s in (%s,%s)", ofRelease, v1alpha1.RevisionLabel, hash, hash+v1alpha1.FirstPodSuffix), nil
+	case status.Active != nil && rel.Spec.HasServices():
+		return ofRelease + v1alpha1.ColorLabel + "=" + string(status.Active.Color), nil
+	case status.Active != nil:
+		return ofRelease + v1alpha1.PartLabel, nil
+	case status.Adopted != nil && status.Adopted.PodTemplateHash != "":
+		return appsv1.DefaultDeploymentUniqueLabelKey + "=" + status.Adopted.PodTemplateHash, nil
+	}
+	return "", fmt.Errorf("no Pod of Release %s has traffic yet\nFor the logs of its candidate: %s",
+		rel.Name, wording.PluginCommand(rel, "logs", "--candidate"))
+}

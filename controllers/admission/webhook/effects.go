@@ -1,0 +1,222 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/resolved"
+	"github.com/countersign/countersign/controllers/rules/summary"
+	"github.com/countersign/countersign/controllers/rules/wording"
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// Helm and kubectl report success as soon as the API server has stored an object, although users still get the old version. So a
+// write that changes a revision gets one warning, which says what the operator will do if no other write follows.
+
+// objectChange is a write to one object of a Release.
+type objectChange struct {
+	req admission.Request
+	// release is the Release with its status, as it is after the write.
+	release *v1alpha1.Release
+	// isPartOf reports whether a promoted revision has the object as it is after the write.
+	isPartOf func(*v1alpha1.RevisionStatus) bool
+}
+
+// announcer says what writes cause. The zero value works, but repeats itself for each object of an apply.
+type announcer struct {
+	// policies reads the ApprovalPolicies.
+	policies client.Reader
+	people   identity.Rule
+	logins   identity.Logins
+	// recent has the object for which a user last got a sentence. Each process of the webhook has its own, so a tool whose
+	// requests reach two processes prints the sentence twice.
+	recent *utilcache.LRUExpireCache
+}
+
+const (
+	// applyLasts is how long a tool may take from one object of an apply to the next.
+	applyLasts = 10 * time.Second
+	// maxRecent is how many applies the webhook remembers.
+	maxRecent = 256
+)
+
+// announce returns the warning for a write. It returns none if the user has just got the same one for another object.
+func (a announcer) announce(ctx context.Context, w objectChange) (warnings []string, err error) {
+	policies, err := policiesOf(ctx, a.policies, w.release.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	sentence := a.describeEffect(w, policies)
+	if a.recent == nil {
+		return []string{sentence}, nil
+	}
+
+	// After a switch, each write belongs to another apply.
+	rel := w.release
+	key := fmt.Sprintf("%.253s %s %d %t %s", w.req.UserInfo.Username, rel.Namespace, rel.Status.Epoch, isDryRun(w.req), sentence)
+	object := w.req.Kind.Kind + "/" + w.req.Name
+	if first, wasSaid := a.recent.Get(key); wasSaid && first != object {
+		return nil, nil
+	}
+	a.recent.Add(key, object, applyLasts)
+	return []string{sentence}, nil
+}
+
+func (a announcer) describeEffect(w objectChange, policies []approval.Policy) string {
+	rel := w.release
+	status := &rel.Status
+	versions := summary.VersionsOf(status)
+	active := status.Active
+	var target *v1alpha1.RevisionStatus
+	if active != nil && !active.Irreversible {
+		target = active.RedeployableRevision(status.Previous)
+	}
+
+	switch {
+	case active != nil && w.isPartOf(&active.RevisionStatus):
+		return fmt.Sprintf("This starts nothing, because Release %s already runs it in %s", rel.Name, versions.Active)
+	case target != nil && w.isPartOf(target):
+		return fmt.Sprintf("Release %s rolls back to %s now, without approval, if all its other objects are as in that version too",
+			rel.Name, versions.Previous)
+	case rel.Spec.Paused:
+		return fmt.Sprintf("This starts nothing, because Release %s is paused. To continue: %s",
+			rel.Name, wording.PluginCommand(rel, "resume"))
+	case active != nil && active.CompletionTime == nil && status.Previous != nil:
+		return fmt.Sprintf("This change waits until Release %s has observed %s, for up to %s more. If %s is broken, roll back first: %s",
+			rel.Name, versions.Active, wording.Seconds(active.ObservationSeconds-active.ObservedSeconds), versions.Active,
+			wording.PluginCommand(rel, "rollback"))
+	}
+	return fmt.Sprintf("Users do not get this change yet. Release %s makes it a candidate, which %s. Follow it: %s",
+		rel.Name, a.describeApprovals(w, policies), wording.PluginCommand(rel, "status"))
+}
+
+// describeApprovals completes "a candidate, which". It asks the code that will count the votes.
+func (a announcer) describeApprovals(w objectChange, policies []approval.Policy) string {
+	if slices.ContainsFunc(policies, func(policy approval.Policy) bool { return policy.Attestations != nil }) {
+		return "needs its attestation and approval" // the attestation names the authors, and may have code reviews
+	}
+
+	status := &w.release.Status
+	subject := approval.Subject{Digest: "the next one", AuthorsKnown: true, People: a.people, Authors: []string{w.req.UserInfo.Username}}
+	if candidate := status.Candidate; candidate != nil {
+		subject.Authors = append(subject.Authors, candidate.Authors...)
+	}
+	if !provesSender(w.req.UserInfo, a.logins) {
+		subject.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: w.req.UserInfo.Username}
+	}
+
+	verdict := approval.Evaluate(policies, subject, nil, time.Time{})
+	switch {
+	case verdict.Reason == v1alpha1.ReasonNoPolicy:
+		return "waits for an ApprovalPolicy for this namespace"
+	case verdict.Outcome == approval.Blocked:
+		return "votes cannot promote, because the policies refuse changes by an unknown author"
+	case verdict.Total == 0:
+		return "needs only its tests"
+	case status.Active == nil && approval.DescribeUnknownAuthor(subject) == "": // the other objects may be older than the policy
+		return "needs " + wording.Plural(verdict.Total, "approval") + ", or more if the author of an object is unknown"
+	}
+	return "needs " + wording.Plural(verdict.Total, "approval")
+}
+
+// announceEffect says what a change of the Release itself causes.
+func (w *Webhook) announceEffect(ctx context.Context, r *request) error {
+	if !r.revisionChanged || r.user == w.OperatorUser {
+		return nil
+	}
+	specHash, err := digest.SpecHash(r.new.Spec)
+	if err != nil {
+		return nil // checkSpec refuses what has no hash
+	}
+	rel := *r.new
+	rel.Status = ptr.Deref(r.old, v1alpha1.Release{}).Status
+	hasSpec := func(revision *v1alpha1.RevisionStatus) bool { return revision.SpecHash == specHash }
+	warnings, err := w.newAnnouncer().announce(ctx, objectChange{req: r.req, release: &rel, isPartOf: hasSpec})
+	r.warnings = append(r.warnings, warnings...)
+	return err
+}
+
+func (w *Webhook) newAnnouncer() announcer {
+	return announcer{policies: w.Reader, people: w.People, logins: w.Logins, recent: w.recentApplies}
+}
+
+// hasSource returns a test for the revisions that take a workload from an object with this content.
+func hasSource(object client.Object, ref v1alpha1.ConfigRef) func(*v1alpha1.RevisionStatus) bool {
+	hash, _ := digest.SourceHash(resolved.ContentOf(object)) // an empty hash matches no revision
+	return func(revision *v1alpha1.RevisionStatus) bool {
+		return slices.ContainsFunc(revision.Sources, func(source v1alpha1.Source) bool {
+			return source.ConfigRef == ref && (source.Hash == hash || source.Hash == digest.TemplateOfSource(hash))
+		})
+	}
+}
+
+// announceConfigChange says what the change of a ConfigMap or Secret causes. People expect that a restart gives it to their Pods.
+// Controllers change such objects all the time, and read no warnings. So the webhook looks for the Release only for people.
+func (w *ConfigWebhook) announceConfigChange(ctx context.Context, req admission.Request, sent client.Object) []string {
+	if w.live == nil || len(req.OldObject.Raw) == 0 || !w.announcer.people.IsPerson(req.UserInfo.Username) {
+		return nil
+	}
+	key, err := w.Key(ctx)
+	if err != nil {
+		return nil
+	}
+	dataHash, _ := configcopy.NewHasher(key).Of(sent) // an empty hash matches no revision
+	isThisObject := func(c v1alpha1.ConfigCopy) bool { return string(c.Kind) == req.Kind.Kind && c.Name == req.Name }
+	hasData := func(revision *v1alpha1.RevisionStatus) bool {
+		hasSameData := func(c v1alpha1.ConfigCopy) bool { return isThisObject(c) && c.Hash == dataHash }
+		return slices.ContainsFunc(revision.Config, hasSameData)
+	}
+	for rel := range releasesIn(ctx, w.live, req.Namespace) {
+		if active := rel.Status.Active; active != nil && slices.ContainsFunc(active.Config, isThisObject) {
+			warnings, _ := w.announcer.announce(ctx, objectChange{req: req, release: rel, isPartOf: hasData})
+			return warnings
+		}
+	}
+	return nil
+}
+
+// A Release can be large, so the webhook reads only a few at once. It is only for a warning, so it does not read all.
+const (
+	releasesAtOnce = 8
+	maxPages       = 8
+)
+
+// releasesIn returns the Releases of a namespace that the API server sends in time.
+//
+//guard:i18
+func releasesIn(ctx context.Context, live client.Reader, namespace string) iter.Seq[*v1alpha1.Release] {
+	return func(yield func(*v1alpha1.Release) bool) {
+		ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+		defer cancel()
+		nextPage := ""
+		for range maxPages {
+			var list v1alpha1.ReleaseList
+			if live.List(ctx, &list, client.InNamespace(namespace), client.Limit(releasesAtOnce), client.Continue(nextPage)) != nil {
+				return
+			}
+			for i := range list.Items {
+				if !yield(&list.Items[i]) {
+					return
+				}
+			}
+			nextPage = list.Continue
+			if nextPage == "" {
+				return
+			}
+		}
+	}
+}

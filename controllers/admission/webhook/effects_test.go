@@ -1,0 +1,113 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	admissionv1 "k8s.io/api/admission/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// withoutEffect removes the sentence that each change of a revision gets. TestEffectOfAWrite is about that sentence.
+func withoutEffect(warnings []string) []string {
+	return slices.DeleteFunc(slices.Clone(warnings), func(warning string) bool {
+		return regexp.MustCompile(`^(Users do not get this change yet|This starts nothing|This change waits|Release shop rolls back)`).MatchString(warning)
+	})
+}
+
+// changeTo returns a change that makes an object of Release shop equal to a version. v2 is active, and has replaced v1.
+func changeTo(version, user string, changes ...func(*v1alpha1.Release)) objectChange {
+	rel := manifest()
+	rel.Namespace = "shop"
+	rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Version: "v2", ObservationSeconds: 600}, CompletionTime: &metav1.Time{}}
+	rel.Status.Previous = &v1alpha1.PreviousStatus{RevisionStatus: v1alpha1.RevisionStatus{Version: "v1"}}
+	for _, change := range changes {
+		change(rel)
+	}
+	return objectChange{
+		req:      admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Name: "shop", UserInfo: person(user)}},
+		release:  rel,
+		isPartOf: func(revision *v1alpha1.RevisionStatus) bool { return revision.Version == version },
+	}
+}
+
+func TestEffectOfAWrite(t *testing.T) {
+	observing := func(rel *v1alpha1.Release) {
+		rel.Status.Active.CompletionTime, rel.Status.Active.ObservedSeconds = nil, 300
+	}
+	for name, c := range map[string]struct {
+		change objectChange
+		want   string
+	}{
+		"a new version":            {changeTo("v3", dev), "makes it a candidate, which needs 2 approvals. Follow it: kubectl countersign status shop -n shop"},
+		"by a pipeline":            {changeTo("v3", bot), "which needs 3 approvals."},
+		"the active version":       {changeTo("v2", dev), "This starts nothing, because Release shop already runs it in v2"},
+		"the previous version":     {changeTo("v1", dev, observing), "rolls back to v1 now, without approval"},
+		"a second rollback":        {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Previous = nil }), "needs 2 approvals"},
+		"past an irreversible one": {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Active.Irreversible = true }), "needs 2 approvals"},
+		"to one that failed":       {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Previous.Failed = true }), "needs 2 approvals"},
+		"during an observation":    {changeTo("v3", dev, observing), "for up to 5 minutes more. To start it sooner, roll back"},
+		"a paused Release":         {changeTo("v3", dev, func(rel *v1alpha1.Release) { rel.Spec.Paused = true }), "is paused. To continue"},
+	} {
+		got, err := webhook(t, prod()).newAnnouncer().announce(t.Context(), c.change)
+		if err != nil || len(got) != 1 || !strings.Contains(got[0], c.want) {
+			t.Errorf("%s: got %q and %v, want %q", name, got, err, c.want)
+		}
+	}
+}
+
+func TestAnApplyOfSeveralObjectsGetsOneLine(t *testing.T) {
+	w := webhook(t, prod())
+	w.recentApplies = utilcache.NewLRUExpireCache(maxRecent)
+	for i, step := range []struct {
+		user, object, version string
+		lines                 int
+	}{
+		{dev, "shop", "v3", 1},
+		{dev, "shop-mail", "v3", 0},
+		{dev, "shop", "v3", 1},
+		{qa, "shop-mail", "v3", 1},
+		{dev, "shop-mail", "v1", 1},
+	} {
+		change := changeTo(step.version, step.user)
+		change.req.Name = step.object
+		if got, _ := w.newAnnouncer().announce(t.Context(), change); len(got) != step.lines {
+			t.Errorf("write %d gets %q, want %d lines", i+1, got, step.lines)
+		}
+	}
+}
+
+func TestWarningsAboutAChangeOfAPolicy(t *testing.T) {
+	policy := func(name, namespace string, approvals int32, groups ...string) v1alpha1.ApprovalPolicy {
+		p := v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		p.Spec.Namespaces = []string{namespace}
+		p.Spec.Rules = []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: approvals, Groups: []string{"qa"}}}
+		if len(groups) > 0 {
+			p.Spec.BreakGlass = &v1alpha1.BreakGlass{Groups: groups}
+		}
+		return p
+	}
+	all := []v1alpha1.ApprovalPolicy{policy("all", "prod-*", 1, "sre")}
+	for name, c := range map[string]struct {
+		stored, sent v1alpha1.ApprovalPolicy
+		want         []string
+	}{
+		"another namespace": {sent: policy("new", "test", 1)},
+		"an overlap":        {sent: policy("new", "prod-shop", 1), want: []string{"turns off that of policy all", "approvals of both"}},
+		"with break-glass":  {sent: policy("new", "*", 1, "sre"), want: []string{"approvals of both"}},
+		"a known overlap":   {stored: policy("new", "prod-shop", 1), sent: policy("new", "prod-shop", 2)},
+		"fewer approvals":   {stored: policy("new", "test", 2), sent: policy("new", "test", 1), want: []string{"can be promoted at once"}},
+	} {
+		if got := policyChangeWarnings(&c.stored, &c.sent, all); !slices.EqualFunc(got, c.want, strings.Contains) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// prunedMemory is how long the operator remembers whether an object exists. A Release can have many decisions in a second.
+const prunedMemory = 5 * time.Second
+
+// findPrunedObjects looks for the objects that a promoted revision needs, and that the newest spec no longer names. Helm and the
+// GitOps tools delete such objects. A watch would cost more with each ServiceAccount of the cluster, and there is usually no such
+// object, so the operator asks the API server.
+//
+//guard:i18
+func (o *Observer) findPrunedObjects(ctx context.Context, w *world.World) {
+	stillNamed := world.ObjectsThatPodsNeed(w.Spec)
+	for _, required := range w.RequiredObjects(&w.Release.Status) {
+		name := world.ObjectName{Kind: required.Kind, Name: required.Name}
+		if slices.Contains(stillNamed, name) {
+			continue
+		}
+		if w.PrunedObjects == nil {
+			w.PrunedObjects = map[world.ObjectName]bool{}
+		}
+		w.PrunedObjects[name] = o.isGone(ctx, w, required)
+	}
+}
+
+// isGone reports whether an object is deleted. The answer is only for a warning, so after an error it stays as the status has it.
+func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha1.RequiredObject) bool {
+	memoryKey := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{
+		Namespace:       w.Release.Namespace,
+		Name:            object.Kind + "/" + object.Name,
+		ResourceVersion: w.Now.Truncate(prunedMemory).String(),
+	}}
+	answer, err := o.Memory.hashOnce("RequiredObject", memoryKey, func() (string, error) {
+		ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
+		defer cancel()
+		metadata := &metav1.PartialObjectMetadata{}
+		metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(object.Kind))
+		err := o.Live.Get(ctx, client.ObjectKey{Namespace: w.Release.Namespace, Name: object.Name}, metadata)
+		// A PersistentVolumeClaim stays while Pods use it, but no new Pod can use it after its deletion.
+		isGone := apierrors.IsNotFound(err) || metadata.DeletionTimestamp != nil
+		return strconv.FormatBool(isGone), client.IgnoreNotFound(err)
+	})
+	if err != nil {
+		object.Missing = true
+		return slices.Contains(w.Release.Status.RequiredObjects, object)
+	}
+	return answer == "true"
+}
