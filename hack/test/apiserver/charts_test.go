@@ -180,7 +180,8 @@ func TestInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
 	s.rewrite(t)
 	s.awaitStatus(t, says)
 	s.awaitField(t, "deployments", shopName, "spec.paused", true)
-	if s.mustApply(t, "dev", migrates("v2")); strings.Count(strings.Join(heard.all(), ""), says) != 2 {
+	s.mustApply(t, "dev", migrates("v2")) // It does not introduce the init container, so it gets no second warning.
+	if strings.Count(strings.Join(heard.all(), ""), says) != 1 {
 		t.Errorf("the Release and the change of its Deployment got the warnings %q", heard.all())
 	}
 }

@@ -78,11 +78,10 @@ func TestRulesOfOneDeployment(t *testing.T) {
 		s.awaitTested(t)
 	})
 	for _, limit := range []string{"minAvailable: 1", "maxUnavailable: 50%"} {
-		t.Run("a budget of the team with "+limit+" gets a warning", func(t *testing.T) {
+		t.Run("a budget of the team with "+limit+" counts only the active Pods", func(t *testing.T) {
 			budget := s.add(t, "policy/v1", "PodDisruptionBudget", "team", "spec: {"+limit+", selector: {matchLabels: {app: shop}}}")
-			s.awaitWarning(t, "PodDisruptionBudget team", "a whole number in maxUnavailable")
+			s.awaitBudget(t, "team", 2, 2)
 			s.delete(t, budget)
-			s.await(t, "the warning is gone", func(r *v1alpha1.Release) bool { return len(r.Status.Warnings) == 0 })
 		})
 	}
 }

@@ -23,20 +23,28 @@ const drainedReplicas = 3
 // TestDrainWithOneBudget has the PodDisruptionBudget of a usual chart, which selects both colors.
 func TestDrainWithOneBudget(t *testing.T) {
 	together(t)
-	s := openShop(t)
-	s.addBudget(t, "shop", "{app: shop}")
-	s.drainsDuringRelease(t, func(t *testing.T, active string, unready int64, scaleDownIdle func()) {
-		// The unready Pods of the idle color use up the budget, so the drain waits until they are gone.
-		s.awaitBudget(t, "shop", drainedReplicas+unready, drainedReplicas)
-		if err := s.evict(t, s.pods(t, active)[0]); !apierrors.IsTooManyRequests(err) {
-			t.Errorf("the eviction of an active Pod gets the answer %v; want a refusal, as docs/releases.md says", err)
-		}
-		scaleDownIdle()
-		s.drain(t, active, s.pods(t, active))
-	})
+	for _, limit := range []string{"maxUnavailable: 1", fmt.Sprint("minAvailable: ", drainedReplicas-1)} {
+		t.Run(limit, func(t *testing.T) {
+			s := openShop(t)
+			manifest := object(t, "apiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: shop, namespace: "+s.namespace+"}\n"+
+				"spec: {"+limit+", selector: {matchLabels: {app: shop}}}")
+			apply := func(t *testing.T) { // as Helm 4 does, which does not force conflicts
+				if _, err := s.admin.of(manifest).Apply(within(t), "shop", manifest, metav1.ApplyOptions{FieldManager: "helm"}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			apply(t)
+			s.drainsDuringRelease(t, func(t *testing.T, active string, _ int64, scaleDownIdle func()) {
+				apply(t)
+				s.awaitBudget(t, "shop", drainedReplicas, drainedReplicas)
+				s.drain(t, active, slices.Concat(s.pods(t, "blue"), s.pods(t, "green")))
+				scaleDownIdle()
+			})
+		})
+	}
 }
 
-// TestDrainWithABudgetForEachColor has the PodDisruptionBudgets that docs/releases.md shows.
+// TestDrainWithABudgetForEachColor has the PodDisruptionBudgets that the docs of version 0.1.0 advised.
 func TestDrainWithABudgetForEachColor(t *testing.T) {
 	together(t)
 	s := openShop(t)

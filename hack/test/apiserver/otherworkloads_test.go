@@ -301,8 +301,13 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	s.mustApply(t, "dev", object(t, "{apiVersion: countersign.dev/v1alpha1, kind: Release, metadata: {name: shop, namespace: "+s.namespace+
 		"}, spec: {workloadRef: {name: shop}, services: [{name: shop}], previewReplicas: 0}}"))
 	s.awaitCandidate(t)
-	warns(transform(otherWorkload("Deployment", "shop", "{app: shop}", pinned("2")), first("spec.template.spec.containers", "readinessProbe", fieldsOf{"tcpSocket": fieldsOf{"port": int64(8080)}})),
-		"Deployment shop stays paused")
+	heard := &warnings{}
+	s.people["dev"].hear(t, heard)
+	probed := first("spec.template.spec.containers", "readinessProbe", fieldsOf{"tcpSocket": fieldsOf{"port": int64(8080)}})
+	s.mustApply(t, "dev", object(t, transform(otherWorkload("Deployment", "shop", "{app: shop}", pinned("2")), all(probed, set("metadata.namespace", s.namespace)))))
+	if got := strings.Join(heard.all(), "\n"); strings.Contains(got, "no Release") {
+		t.Errorf("a Deployment that a Release names gets the warnings %q", got)
+	}
 	s.await(t, "the new template is the candidate", func(r *v1alpha1.Release) bool {
 		return r.Status.Candidate != nil && r.Status.Candidate.Digest != "" && r.Status.RevisionNumber > 1
 	})

@@ -96,6 +96,24 @@ func (s *shop) promoteUntilStable(t *testing.T, release *unstructured.Unstructur
 	return digest
 }
 
+// The platform team notices the program when its first renewal waits for approval.
+func TestTrustAppliesToAWaitingCandidate(t *testing.T) {
+	together(t)
+	s := openRotatingShop(t)
+	s.addThirdApprover(t)
+	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
+	s.voteConfigured(t, s.awaitTested(t))
+	s.awaitStable(t)
+	s.writeKey(t, "bot", "token", "2")
+	s.awaitTested(t)
+
+	s.trust(t, v1alpha1.RotateSecrets)
+	s.await(t, "the Secret of the candidate rotates", func(r *v1alpha1.Release) bool {
+		rotates := func(c v1alpha1.ConfigCopy) bool { return c.Name == "password" && c.Rotates }
+		return r.Status.Candidate != nil && slices.ContainsFunc(r.Status.Candidate.Config, rotates)
+	})
+}
+
 // TestRotatingSecret follows a Secret that a trusted program rotates through votes, a rollback and its undoing.
 func TestRotatingSecret(t *testing.T) {
 	together(t)
