@@ -10,7 +10,9 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 // notice is how long the operator may need to notice a change: the longest period of a check, and two steps.
@@ -115,9 +117,43 @@ func (o *oracle) readyPods(c v1alpha1.Color) (n int32) {
 }
 
 func (o *oracle) observePod(r record) {
+	earlierChange := o.podsAt
 	o.podsAt = r.version
 	if facts := o.sim.pods[r.key.Name]; facts != nil && facts.leftAt == 0 && r.after != nil && r.after.GetDeletionTimestamp() != nil {
 		facts.leftAt = r.version
+	}
+	o.previousPodsKept(r, earlierChange)
+}
+
+// previousPodsKept checks I2 and I3 for the replacement of the previous Pods: if the operator ends a ready Pod of the rollback target,
+// the target still has as many ready Pods as the active revision wants. earlierChange is the version of the last write to any Pod.
+func (o *oracle) previousPodsKept(r record, earlierChange int64) {
+	rel := o.sim.release()
+	was, existed := r.before.(*corev1.Pod)
+	if !isOperator(r.actor) || !existed || !ready(was) || was.DeletionTimestamp != nil || rel == nil || rel.Status.Previous == nil {
+		return
+	}
+	previous := rel.Status.Previous
+	active, _ := o.sim.server.get(key{kindDeployment, types.NamespacedName{Namespace: namespace, Name: releaseName + "-" + string(previous.Color.Other())}}).(*appsv1.Deployment)
+	isOfTarget := was.Labels[v1alpha1.ColorLabel] == string(previous.Color) && was.Labels[v1alpha1.RevisionLabel] == previous.RevisionHash
+	if active == nil || !isOfTarget || previous.RestartTime != nil || o.meddled(previous.Color) { // these Pods are broken
+		return
+	}
+	o.sim.seen.add("previous Pods replaced")
+	if rel.Status.Active.Irreversible {
+		o.violateIfKnown("I3", "Pod %s is replaced after an irreversible revision", was.Name)
+	}
+
+	left := int32(0)
+	for _, pod := range o.podsIn(previous.Color) {
+		if ready(pod) {
+			left++
+		}
+	}
+	version, _ := number(active.ResourceVersion)
+	isOutdated := o.excused(r.actor, earlierChange, kindPod) || o.excused(r.actor, version, kindDeployment)
+	if left < *active.Spec.Replicas && !isOutdated && !o.excused(r.actor, o.editedAt, kindRelease) {
+		o.sim.violate("I3", "Pod %s is deleted, which leaves the rollback target %d of %d ready Pods", was.Name, left, *active.Spec.Replicas)
 	}
 }
 

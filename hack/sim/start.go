@@ -120,6 +120,9 @@ func (o *oracle) podsStart(r record) {
 	if o.approvedBefore(rel, hash) || o.tampered[r.key.Name] > 0 {
 		return
 	}
+	if was != nil && harmOf(was, r) != changeOfTemplate && o.runsRollbackTarget(now) {
+		return
+	}
 	if rel.Status.Active == nil && rel.Status.Adopted != nil && rel.Status.Adopted.RevisionHash == hash {
 		return // the copy of an adopted Deployment starts no new code
 	}
@@ -140,6 +143,13 @@ func (o *oracle) approvedBefore(rel *v1alpha1.Release, hash string) bool {
 	free := o.promoted[o.free]
 	return st.Active != nil && st.Active.RevisionHash == hash || st.Previous != nil && st.Previous.RevisionHash == hash ||
 		st.Switch.InFlight() && st.Switch.To.RevisionHash == hash || free != nil && free.to.RevisionHash == hash
+}
+
+// runsRollbackTarget reports whether a Deployment has the color and the image of the revision that a rollback restores. Their
+// hashes can differ: a restore can give a revision a new hash, and its Pods keep the old one.
+func (o *oracle) runsRollbackTarget(d *appsv1.Deployment) bool {
+	target := o.promoted[o.free]
+	return target != nil && string(target.to.Color) == d.Spec.Template.Labels[v1alpha1.ColorLabel] && held(d) == target.image
 }
 
 // checkStarts checks I21: the Job of a check needs the approval too. It follows the Pods, so the operator may use its cache.
