@@ -10,15 +10,21 @@ name: app, image: "countersign.local/demoapp:{{ .Tag }}", envFrom: [{configMapRe
 {apiVersion: v1, kind: Service, metadata: {name: {{ . }}}, spec: {selector: {app: shop}, ports: [{name: http, port: {{ $.ServicePort }}, targetPort: http}]}}
 {{- end }}
 ---
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: {{ .Account }}}}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: shop}
 spec:
   replicas: {{ .Replicas }}
+  {{- if .Broken }}
+  progressDeadlineSeconds: 10
+  {{- end }}
   selector: {matchLabels: {app: shop}}
   template:
-    metadata: {labels: {app: shop}, annotations: {checksum: {{ .Setting }}}}
+    metadata: {labels: {app: shop}, annotations: {checksum: {{ .Setting }}{{ if .Broken }}, local.countersign.dev/unready: "true"{{ end }}}}
     spec:
+      serviceAccountName: {{ .Account }}
       containers:
       - { {{ template "container" . }}, ports: [{name: http, containerPort: {{ .ContainerPort }}}], readinessProbe: {tcpSocket: {port: http}}}
 {{- range .Workers }}
@@ -57,6 +63,9 @@ metadata: {name: shop}
 spec:
   workloadRef: {name: shop}
   observationSeconds: 1
+  {{- if .Broken }}
+  progressDeadlineSeconds: 10
+  {{- end }}
   services: [{name: shop}{{ range .Services }}, {name: {{ . }}}{{ end }}]
   {{- with .Workers }}
   workers: [{{ range . }}{name: {{ . }}, workloadRef: {name: {{ . }}}}, {{ end }}]

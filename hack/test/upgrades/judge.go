@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/test/harness"
 )
 
 // A failure is what a story has found. Its kind is one of the three totals.
@@ -76,7 +77,7 @@ func (s *snapshot) release() *v1alpha1.Release {
 func code(m metav1.ObjectMeta, pod corev1.PodSpec) string {
 	c := pod.Containers[0]
 	image, _, _ := strings.Cut(c.Image, "@")
-	text := fmt.Sprint(m.Labels["app"], " ", image, " ", m.Annotations["checksum"], " ", c.Args)
+	text := fmt.Sprint(m.Labels["app"], " ", image, " ", m.Annotations["checksum"], " ", c.Args, " as ", cmp.Or(pod.ServiceAccountName, "default"))
 	for _, port := range c.Ports {
 		text += fmt.Sprint(" on ", port.ContainerPort)
 	}
@@ -204,6 +205,27 @@ func (b bounds) broken(s *snapshot) *failure {
 	for _, name := range append([]string{"Service shop"}, b.workers...) {
 		if ready[name] < b.least {
 			return fail(difference, "the capacity of %s has dropped to %d Pods, want at least %d", name, ready[name], b.least)
+		}
+	}
+	return nil
+}
+
+// The results of kubectl rollout status.
+const (
+	rolloutComplete = "successfully rolled out"
+	rolloutFailed   = "exceeded its progress deadline"
+)
+
+// compareRollouts runs kubectl rollout status for the application and for its twin. Both have to end with one result.
+func (p *play) compareRollouts(ctx context.Context, want string) error {
+	for _, namespace := range []string{p.namespace, p.twin} {
+		result := rolloutComplete
+		err := harness.Kubectl(ctx, p.plane, "rollout", "status", "deployment/shop", "--namespace="+namespace, "--timeout="+patience.String())
+		if err != nil {
+			result = err.Error()
+		}
+		if !strings.Contains(result, want) {
+			return fail(difference, "kubectl rollout status in %s\n  have %q\n  want %q", namespace, result, want)
 		}
 	}
 	return nil

@@ -38,6 +38,7 @@ import (
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/test/harness"
 )
 
@@ -52,6 +53,7 @@ var (
 type lab struct {
 	as                map[string]client.Client
 	cache             cache.Cache
+	plane             *local.ControlPlane
 	programs          map[tool]string
 	chart, kubeconfig string
 	runs, replays     atomic.Int64
@@ -108,6 +110,7 @@ func (l *lab) build(ctx context.Context, dir string) (operator string, err error
 
 // connect creates the clients, the cache and the policy. The developer may also delete the Release and its Services.
 func (l *lab) connect(ctx context.Context, s *stand.Stand) (err error) {
+	l.plane = s.Plane
 	l.kubeconfig = s.Plane.Kubeconfig()
 	for _, user := range []string{identity.Admin, "dev", "alice", "bob"} {
 		if l.as[user], err = s.Client(user); err != nil {

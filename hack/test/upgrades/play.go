@@ -195,10 +195,16 @@ func (p *play) change(ctx context.Context, c change) error {
 	case !v.Release && v.content() != p.approved.content(): // the waiting candidate goes first
 		return p.release(ctx, *p.approved, true, approve)
 	case !v.Release:
-		p.previous = nil
+		p.warm = nil // The Release that returns can still roll back.
 		return cmp.Or(p.write(ctx, v, false), p.settle(ctx))
 	case back:
 		return p.release(ctx, *p.previous, true, c.verdict)
+	case c.edits[0] == breakImage:
+		return p.breakImage(ctx, c.n)
+	case c.edits[0] == renameAccount:
+		// Without its ServiceAccount, the active revision cannot scale like the twin. So this change does not stay waiting.
+		v.Account = fmt.Sprint("account", c.n)
+		return p.release(ctx, v, false, approve)
 	}
 	return p.release(ctx, v, false, c.verdict)
 }
@@ -208,6 +214,9 @@ func (p *play) release(ctx context.Context, v values, back bool, verdict verdict
 	before, err := p.snapshot(ctx, p.namespace)
 	active, waiting := *p.approved, p.written.content()
 	rollsBack := p.previous != nil && v.content() == p.previous.content()
+	if p.warm != nil { // The operator replaces the previous Pods once, a minute after the switch.
+		p.warm = p.warm.Union(before.previousPods())
+	}
 	if v.Release = true; rollsBack || v.content() == active.content() {
 		if err := cmp.Or(err, p.allow(ctx, v), p.write(ctx, v, back)); err != nil {
 			return err
@@ -229,8 +238,11 @@ func (p *play) release(ctx context.Context, v values, back bool, verdict verdict
 		return err
 	}
 	s, err := p.await(ctx, func(s, twin *snapshot) *failure {
-		return cmp.Or(p.atGate(s, twin), p.selectsCandidate(s), p.differs(s, twin))
+		return cmp.Or(p.atGate(s, twin), p.selectsCandidate(s), p.differs(s, twin), p.hidesPrunedAccount(s))
 	})
+	if err == nil {
+		err = p.compareRollouts(ctx, rolloutComplete)
+	}
 	if err != nil {
 		return err
 	}
@@ -251,6 +263,25 @@ func (p *play) release(ctx context.Context, v values, back bool, verdict verdict
 		return err
 	}
 	return p.settle(ctx)
+}
+
+// breakImage gives the application and its twin a version that never becomes ready. Both rollouts have to fail.
+func (p *play) breakImage(ctx context.Context, n int) error {
+	active := *p.approved
+	active.Release = true
+	broken := active
+	broken.Tag = fmt.Sprint("missing", n)
+	broken.Broken = true
+	plain, plainBroken := active.withoutRelease(), broken.withoutRelease()
+	if err := cmp.Or(apply(ctx, p.as["dev"], p.twin, &plain, plainBroken, nil), p.write(ctx, broken, false)); err != nil {
+		return err
+	}
+	if err := cmp.Or(p.compareRollouts(ctx, rolloutFailed), apply(ctx, p.as["dev"], p.twin, &plainBroken, plain, nil)); err != nil {
+		return err
+	}
+	p.offered = "a broken candidate"
+	p.warm = nil
+	return cmp.Or(p.release(ctx, active, true, approve), p.compareRollouts(ctx, rolloutComplete))
 }
 
 // withoutVotes waits for the result of a rollback, or of a change that needs no approval.
@@ -292,6 +323,27 @@ func (s *snapshot) selected() sets.Set[string] {
 		}
 	}
 	return names
+}
+
+// previousPods returns the Pods of the previous revision.
+func (s *snapshot) previousPods() sets.Set[string] {
+	names := sets.New[string]()
+	for _, pod := range s.pods.Items {
+		if previous := s.release().Status.Previous; previous != nil && pod.Labels[v1alpha1.RevisionLabel] == previous.RevisionHash {
+			names.Insert(pod.Name)
+		}
+	}
+	return names
+}
+
+// hidesPrunedAccount fails if the tool has deleted the ServiceAccount of the active revision, and the status does not say so.
+func (p *play) hidesPrunedAccount(s *snapshot) *failure {
+	pruned := v1alpha1.RequiredObject{Kind: "ServiceAccount", Name: p.approved.Account, Missing: true}
+	required := s.release().Status.RequiredObjects
+	if p.written.Account != p.approved.Account && !slices.Contains(required, pruned) {
+		return fail(difference, "the status does not say that ServiceAccount %s is missing: %v", pruned.Name, required)
+	}
+	return nil
 }
 
 // atGate fails until a new candidate waits for votes.

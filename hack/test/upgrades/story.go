@@ -39,10 +39,12 @@ const (
 	ignore  verdict = "leave it waiting"
 )
 
-// These two edits stand alone. The change after leave brings the Release back.
+// These edits stand alone. The change after leave brings the Release back.
 const (
-	rollback edit = "roll back"
-	leave    edit = "delete the Release"
+	rollback      edit = "roll back"
+	leave         edit = "delete the Release"
+	breakImage    edit = "deploy a broken image, and revert"
+	renameAccount edit = "rename the ServiceAccount"
 )
 
 // edits change the values of the chart.
@@ -84,11 +86,15 @@ func invent(seed uint64, length int) story {
 	all := append(slices.Sorted(maps.Keys(edits)), "image", "image", "configuration")
 	for n := range length {
 		c := change{n: n + 2, verdict: []verdict{approve, approve, approve, approve, veto, ignore}[rng.IntN(6)]}
-		switch roll := rng.IntN(16); {
+		switch roll := rng.IntN(18); {
 		case roll < 3:
 			c.edits = []edit{rollback}
 		case roll < 4:
 			c.edits = []edit{leave}
+		case roll < 5:
+			c.edits = []edit{breakImage}
+		case roll < 6:
+			c.edits = []edit{renameAccount}
 		default:
 			for range 1 + rng.IntN(3) {
 				c.edits = append(c.edits, all[rng.IntN(len(all))])

@@ -31,15 +31,21 @@ import (
 
 // values are those of the chart.
 type values struct {
-	Tag, Setting                         string
+	Tag, Setting, Account                string
 	ContainerPort, ServicePort, Replicas int
 	Hashed, Suspend, Release             bool
 	Services, Workers, CronJobs, Steps   []string
 	// SuspendInRelease is for Helm 3, which sends no request if a CronJob that is always suspended gets suspend: true.
 	SuspendInRelease bool
+	// Broken is true for an image whose Pods never become ready. The deadline is then short, so that the story does not
+	// wait for ten minutes.
+	Broken bool
 }
 
-var firstValues = values{Tag: "v1", Setting: "s1", ContainerPort: 8001, ServicePort: 80, Replicas: 2, Workers: []string{"worker0"}, CronJobs: []string{"cronjob0"}}
+var firstValues = values{
+	Tag: "v1", Setting: "s1", Account: "account1", ContainerPort: 8001, ServicePort: 80, Replicas: 2,
+	Workers: []string{"worker0"}, CronJobs: []string{"cronjob0"},
+}
 
 // ConfigMap returns the name of the ConfigMap. With a hashed name, each change prunes the earlier one.
 func (v values) ConfigMap() string {
@@ -47,6 +53,11 @@ func (v values) ConfigMap() string {
 		return "settings-" + v.Setting
 	}
 	return "settings"
+}
+
+func (v values) withoutRelease() values {
+	v.Release = false
+	return v
 }
 
 // content identifies what needs an approval.
