@@ -72,6 +72,9 @@ func outageCommand() *cobra.Command {
 			if local.BestForm() != local.Real {
 				return errNotReal
 			}
+			if err := findNeighbors(chosen); err != nil {
+				return err
+			}
 			dir, err := os.MkdirTemp("", "countersign-outage-")
 			if err != nil {
 				return err

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -61,6 +62,8 @@ type app struct {
 	log bytes.Buffer
 	// notes are measurements for the scenario's line.
 	notes []string
+	// neighbors are the programs that the scenario has started, such as Prometheus.
+	neighbors []*exec.Cmd
 	// misstated is true if the step that failed waited for a statement of the status.
 	misstated bool
 }
@@ -88,9 +91,12 @@ func (a *app) leave() {
 }
 
 // try repeats a step until it succeeds, as people do.
-func (a *app) try(what string, step func() error) {
+func (a *app) try(what string, step func() error) { a.tryFor(story.Patience, what, step) }
+
+// tryFor is try for a step that has to wait for a default of the product or of another program.
+func (a *app) tryFor(limit time.Duration, what string, step func() error) {
 	a.step(what)
-	for until := time.Now().Add(story.Patience); a.Err() == nil; a.pause(250 * time.Millisecond) {
+	for until := time.Now().Add(limit); a.Err() == nil; a.pause(250 * time.Millisecond) {
 		err := step()
 		if err == nil {
 			return

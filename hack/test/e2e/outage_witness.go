@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/hack/test/harness"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -140,6 +141,7 @@ func (a *app) dismiss() {
 		t.file.Close()
 	}
 	a.traces = nil
+	a.stopNeighbors()
 }
 
 // blame records that a version may answer with errors, and may be halted.
@@ -175,7 +177,7 @@ func (a *app) readStatus() witness.Status {
 	s := witness.Status{
 		At:        time.Now(),
 		Stale:     err != nil || time.Since(asked) > 2*leasePeriod || held.Spec.RenewTime == nil || time.Since(held.Spec.RenewTime.Time) > 4*leasePeriod,
-		Healthy:   meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionAvailable) || meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionReady),
+		Healthy:   meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionAvailable) || readyClaimsHealth(conditions),
 		Unhealthy: meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionAvailable),
 		Active:    activeVersion(rel),
 	}
@@ -183,4 +185,11 @@ func (a *app) readStatus() witness.Status {
 		s.Halted = versionOf(rel.Spec.Template.Spec.Containers[0].Image)
 	}
 	return s
+}
+
+// readyClaimsHealth reports whether Ready is True without a doubt. With the reason ChecksInconclusive it is True only so
+// that GitOps tools do not wait for a metrics server, and Available has to be Unknown.
+func readyClaimsHealth(conditions []metav1.Condition) bool {
+	ready := meta.FindStatusCondition(conditions, v1alpha1.ConditionReady)
+	return ready != nil && ready.Status == metav1.ConditionTrue && ready.Reason != v1alpha1.ReasonChecksInconclusive
 }

@@ -85,7 +85,8 @@ func (d *demo) approveOnPage(ctx context.Context, user string) {
 	for _, field := range hiddenField.FindAllStringSubmatch(d.page(ctx, http.MethodGet, address, nil, `id="approve"`), -1) {
 		form.Set(field[1], field[2])
 	}
-	d.page(ctx, http.MethodPost, address, form, "You approved")
+	// The vote is the last one, so the answer can show the candidate or its promotion. The next step waits for that promotion.
+	d.page(ctx, http.MethodPost, address, form, `aria-label="Outcome"`)
 }
 
 // page returns a page, which has to contain a text.
@@ -103,8 +104,8 @@ func (d *demo) page(ctx context.Context, method, address string, form url.Values
 	}
 	defer response.Body.Close()
 	body, _ := io.ReadAll(response.Body)
-	if !strings.Contains(string(body), want) {
-		d.Fail("the page lacks %q:\n%s", want, body)
+	if response.StatusCode != http.StatusOK || !strings.Contains(string(body), want) {
+		d.Fail("want a page with %q, got %s:\n%s", want, response.Status, body)
 	}
 	return string(body)
 }

@@ -5,6 +5,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
 	"sync"
@@ -21,6 +22,8 @@ type app struct {
 	now      func() time.Time
 	// draining is true after the server received SIGTERM.
 	draining atomic.Bool
+	// succeeded and failed count the answers, for GET /metrics.
+	succeeded, failed atomic.Int64
 
 	mu    sync.Mutex
 	from  time.Time // zero means healthy
@@ -54,6 +57,7 @@ func (a *app) handler() http.Handler {
 	mux.HandleFunc("GET /healthz", a.answer)
 	mux.HandleFunc("GET /slow", a.answerSlowly)
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { a.write(w, http.StatusOK) })
+	mux.HandleFunc("GET /metrics", a.writeMetrics)
 	mux.HandleFunc("POST /started", journal(os.Stdout, a.now))
 	mux.HandleFunc("POST /crash", crash)
 	mux.HandleFunc("POST /sick", a.fallSick)
@@ -66,10 +70,17 @@ func (a *app) handler() http.Handler {
 
 func (a *app) answer(w http.ResponseWriter, _ *http.Request) {
 	if a.sick() {
+		a.failed.Add(1)
 		a.write(w, http.StatusServiceUnavailable)
 		return
 	}
+	a.succeeded.Add(1)
 	a.write(w, http.StatusOK)
+}
+
+func (a *app) writeMetrics(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; version=0.0.4")
+	fmt.Fprintf(w, "http_requests_total{code=\"200\"} %d\nhttp_requests_total{code=\"503\"} %d\n", a.succeeded.Load(), a.failed.Load())
 }
 
 func (a *app) answerSlowly(w http.ResponseWriter, r *http.Request) {

@@ -8,6 +8,7 @@
 //	GET  /healthz     200, or 503 while unhealthy
 //	GET  /slow?for=2s the same as /, after this delay (default 2.5 s)
 //	GET  /readyz      200, also while unhealthy
+//	GET  /metrics     the counter http_requests_total, by code
 //	POST /sick?for=1m makes this Pod unhealthy for a minute; without "for" until POST /well
 //	POST /well        makes it healthy again
 //	POST /crash       ends the process, and each later start in this Pod fails
