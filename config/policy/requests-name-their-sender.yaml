@@ -168,8 +168,8 @@ spec:
   # A semicolon and a reason can follow the request for a rollback.
   - name: rollbackIsValid
     expression: >-
-      variables.newAnnotations['countersign.dev/rollback'].size() <= 600 &&
-      variables.newAnnotations['countersign.dev/rollback'].split(';', 2)[0] in variables.rollbackToPrevious
+      variables.newAnnotations[?'countersign.dev/rollback'].orValue('').size() <= 600 &&
+      variables.newAnnotations[?'countersign.dev/rollback'].orValue('').split(';', 2)[0] in variables.rollbackToPrevious
   - name: mismatched
     expression: >-
       variables.requested.filter(k, k == 'countersign.dev/restart' ? !variables.restartIsValid :

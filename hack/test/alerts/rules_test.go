@@ -141,6 +141,7 @@ countersign_release_phase{` + release + `,phase="Testing",pod="a"} 1x60`, 50, -1
 	{"Waiting", "CountersignApprovalWaiting", `countersign_approval_waiting_since_timestamp_seconds{` + release + `,pod="a"} -84600x60`, 25, 35, "kubectl get release shop -n prod", ""},
 	{"ReviewOverdue", "CountersignReviewOverdue", `countersign_review_overdue{` + release + `,pod="a"} _x4 2x60`, 3, 6, "", ""},
 	{"SecretOutdated", "CountersignSecretOutdated", `countersign_outdated_secrets{` + release + `,pod="a"} 1x90`, 55, 65, "", ""},
+	{"ObjectMissing", "CountersignObjectMissing", `countersign_missing_objects{` + release + `,pod="a"} 1x30`, 1, 3, "", ""},
 	{"BreakGlass", "CountersignBreakGlassUsed", `countersign_break_glass_total{pod="a"} 0x10 1x50`, 9, 13, "", ""},
 	{"BreakGlassIsOver", "CountersignBreakGlassUsed", `countersign_break_glass_total{pod="a"} 0x10 1x50`, 40, 13, "", ""},
 	{"Frozen", "CountersignPromotionsStopped", `countersign_promotions_stopped{pod="a"} 1x60
