@@ -54,7 +54,7 @@ func TestEffectOfAWrite(t *testing.T) {
 		"a second rollback":        {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Previous = nil }), "needs 2 approvals"},
 		"past an irreversible one": {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Active.Irreversible = true }), "needs 2 approvals"},
 		"to one that failed":       {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Previous.Failed = true }), "needs 2 approvals"},
-		"during an observation":    {changeTo("v3", dev, observing), "for up to 5 minutes more. To start it sooner, roll back"},
+		"during an observation":    {changeTo("v3", dev, observing), "for up to 5 minutes more. If v2 is broken, roll back first"},
 		"a paused Release":         {changeTo("v3", dev, func(rel *v1alpha1.Release) { rel.Spec.Paused = true }), "is paused. To continue"},
 	} {
 		got, err := webhook(t, prod()).newAnnouncer().announce(t.Context(), c.change)
