@@ -387,8 +387,7 @@ func (s *State) endIfNewerRevisionWaits() {
 		return
 	}
 	partIsStuck := s.Parts.WaitingFor != "" && !s.Parts.MayStillFail
-	getsNoRequests := s.in.IsScaledToZero() || s.ServiceWithoutActivePods() != ""
-	cannotGetResult := partIsStuck || getsNoRequests || s.Checks.DescribeInconclusive(active.Digest) != ""
+	cannotGetResult := partIsStuck || s.in.IsScaledToZero() || s.Checks.DescribeInconclusive(active.Digest) != ""
 	if !cannotGetResult {
 		return
 	}
