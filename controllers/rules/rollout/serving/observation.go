@@ -386,6 +386,9 @@ func (s *State) endIfNewerRevisionWaits() {
 	if s.Previous == nil || !specHasChanged {
 		return
 	}
+	if active.SpecHash == s.in.SpecHash && len(s.in.Config.Missing) > 0 {
+		return // A Secret that the operator cannot read changes the hash too, and no revision can start without it.
+	}
 	partIsStuck := s.Parts.WaitingFor != "" && !s.Parts.MayStillFail
 	cannotGetResult := partIsStuck || s.in.IsScaledToZero() || s.Checks.DescribeInconclusive(active.Digest) != ""
 	if !cannotGetResult {
