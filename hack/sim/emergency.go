@@ -65,7 +65,11 @@ func (s *sim) breakGlassAtEnd() {
 		s.must(s.edit(u, func(r *v1alpha1.Release) { annotate(r, v1alpha1.BreakGlassPrefix+"slot-of-"+u.name, value) }))
 	}
 	s.expect("a promotion by break-glass", func(*v1alpha1.ReleaseStatus) bool { return s.serves(image) })
-	s.review(bob)
+	reviewer := bob
+	if reviews := s.release().Status.Reviews; len(reviews) > 0 && slices.Contains(reviews[0].Authors, bob.name) {
+		reviewer = alice // a change of bob that was rolled back is still in the spec
+	}
+	s.review(reviewer)
 	s.expect("the review of an emergency", func(st *v1alpha1.ReleaseStatus) bool { return len(st.Reviews) == 0 })
 }
 

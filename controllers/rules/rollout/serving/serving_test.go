@@ -167,6 +167,11 @@ func TestCountingObservedTime(t *testing.T) {
 		{"a Pod is no longer ready", func(p *Case) { p.Status.Active.UnreadyTime = Ago(1) }, paused},
 		{"a new Pod has yet to start", All(counted(45), func(p *Case) { p.Blue.Pods[0].StartTime = Ago(1).Time }), "active.observedSeconds=60, active.observedTime=now"},
 		{"an inconclusive check", unclear, "wake 4m0s, " + paused},
+		{"an inconclusive check and a Secret that the operator cannot read", All(unclear, func(p *Case) {
+			p.Status.Active.SpecHash = p.SpecHash
+			p.RevisionHash = "without the Secret"
+			p.Config.Missing = []string{"The operator cannot read Secret password"}
+		}), "wake 4m0s, " + paused},
 		{"an inconclusive check and a new spec", All(unclear, NewSpec), "active.completionTime=now, " + paused},
 		{"the new spec has not waited long enough", All(unclear, NewSpec, func(p *Case) { p.Status.Active.StartTime = *Ago(50) }), "wake 10s, " + paused},
 		{"the new spec needs no color", All(unclear, NewSpec, NoPrevious), "wake 4m0s, " + paused},
