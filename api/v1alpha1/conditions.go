@@ -344,7 +344,7 @@ const (
 	// ReasonChecksInconclusive: a check could not reach a result. The Release stalls if its observation has not ended after
 	// observationSeconds plus progressDeadlineSeconds.
 	//
-	// On: Available=True, Ready=False, Ready=True, Released=False, Stalled=True.
+	// On: Available=True, Available=Unknown, Ready=False, Ready=True, Released=False, Stalled=True.
 	// Next: fix the source that the check reads. The message of the check says what is missing,
 	//   such as data in Prometheus.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.checks}'

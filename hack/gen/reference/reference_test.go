@@ -23,7 +23,7 @@ import (
 
 // labelsThereAre are the allowed labels. They have few values, except for namespace and name of a
 // Release.
-var labelsThereAre = []string{
+var labelsThereAre = []string{"revision", "image", 
 	"namespace", "name", "phase", "reason", "from", "to", "outcome", "step", "trigger", "counted", "guard", "kind", "stage", "result",
 	"handler", "operation", "allowed", "version", "commit", "go",
 }
