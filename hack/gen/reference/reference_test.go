@@ -22,10 +22,10 @@ import (
 )
 
 // labelsThereAre are the allowed labels. They have few values, except for namespace and name of a
-// Release.
-var labelsThereAre = []string{"revision", "image", 
+// Release. Revision and image have one value for each Release at a time.
+var labelsThereAre = []string{
 	"namespace", "name", "phase", "reason", "from", "to", "outcome", "step", "trigger", "counted", "guard", "kind", "stage", "result",
-	"handler", "operation", "allowed", "version", "commit", "go",
+	"handler", "operation", "allowed", "version", "commit", "go", "revision", "image",
 }
 
 // TestMetricsAreInOrder checks that metrics follow Prometheus' rules for names, have only allowed
