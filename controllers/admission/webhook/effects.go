@@ -60,9 +60,14 @@ func (a announcer) announce(ctx context.Context, w objectChange) (warnings []str
 	if err != nil {
 		return nil, err
 	}
+	return a.announceUnder(policies, w), nil
+}
+
+// announceUnder is announce for a caller that has read the policies.
+func (a announcer) announceUnder(policies []approval.Policy, w objectChange) []string {
 	sentence := a.describeEffect(w, policies)
 	if a.recent == nil {
-		return []string{sentence}, nil
+		return []string{sentence}
 	}
 
 	// After a switch, each write belongs to another apply.
@@ -70,10 +75,10 @@ func (a announcer) announce(ctx context.Context, w objectChange) (warnings []str
 	key := fmt.Sprintf("%.253s %s %d %t %s", w.req.UserInfo.Username, rel.Namespace, rel.Status.Epoch, isDryRun(w.req), sentence)
 	object := w.req.Kind.Kind + "/" + w.req.Name
 	if first, wasSaid := a.recent.Get(key); wasSaid && first != object {
-		return nil, nil
+		return nil
 	}
 	a.recent.Add(key, object, applyLasts)
-	return []string{sentence}, nil
+	return []string{sentence}
 }
 
 func (a announcer) describeEffect(w objectChange, policies []approval.Policy) string {

@@ -76,9 +76,9 @@ func (w *DeploymentWebhook) warnOfSource(
 	warnings := templateWarnings(rel, rel, resolveWith(stored), resolveWith(sent), policies)
 
 	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
-	effects := announcer{policies: w.Reader, people: w.People, logins: w.Logins, recent: w.recentApplies}
-	effect, err := effects.announce(ctx, objectChange{req: req, release: rel, isPartOf: hasSource(sent, ref)})
-	return append(warnings, effect...), err
+	effects := announcer{people: w.People, logins: w.Logins, recent: w.recentApplies}
+	effect := effects.announceUnder(policies, objectChange{req: req, release: rel, isPartOf: hasSource(sent, ref)})
+	return append(warnings, effect...), nil
 }
 
 // templateWarnings returns the warnings about a spec. old and before are the Release and its spec before the request, and old can
