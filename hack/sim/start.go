@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -120,7 +121,7 @@ func (o *oracle) podsStart(r record) {
 	if o.approvedBefore(rel, hash) || o.tampered[r.key.Name] > 0 {
 		return
 	}
-	if was != nil && harmOf(was, r) != changeOfTemplate && o.runsRollbackTarget(now) {
+	if was != nil && harmOf(was, r) != changeOfTemplate && o.runsRollbackTarget(rel, now) {
 		return
 	}
 	if rel.Status.Active == nil && rel.Status.Adopted != nil && rel.Status.Adopted.RevisionHash == hash {
@@ -147,7 +148,13 @@ func (o *oracle) approvedBefore(rel *v1alpha1.Release, hash string) bool {
 
 // runsRollbackTarget reports whether a Deployment has the color and the image of the revision that a rollback restores. Their
 // hashes can differ: a restore can give a revision a new hash, and its Pods keep the old one.
-func (o *oracle) runsRollbackTarget(d *appsv1.Deployment) bool {
+// A candidate can have the same color and image, if it changes only the configuration.
+func (o *oracle) runsRollbackTarget(rel *v1alpha1.Release, d *appsv1.Deployment) bool {
+	hash := strings.TrimSuffix(d.Spec.Template.Labels[v1alpha1.RevisionLabel], v1alpha1.FirstPodSuffix)
+	runsCandidate := rel.Status.Candidate != nil && rel.Status.Candidate.RevisionHash == hash
+	if rel.Status.Previous == nil || runsCandidate {
+		return false
+	}
 	target := o.promoted[o.free]
 	return target != nil && string(target.to.Color) == d.Spec.Template.Labels[v1alpha1.ColorLabel] && held(d) == target.image
 }
