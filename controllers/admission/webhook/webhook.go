@@ -226,6 +226,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkReplacement,
 		w.checkStrategy,
 
+		w.warnOfSync,
 		w.announceEffect,
 		w.addLink,
 	}, nil

@@ -36,6 +36,8 @@ type Contents struct {
 	scope string
 	// secret describes a Secret key by key.
 	secret configcopy.Secret
+	// isGone is true if the object does not exist.
+	isGone bool
 }
 
 // Memory remembers the hashes of objects by version, so that the operator does not read
@@ -77,24 +79,39 @@ func versionOf(object client.Object) string {
 //
 //guard:i1
 func (m *Memory) get(object client.Object, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, bool) {
+	contents, has := m.getVersion(objectKey{object.GetNamespace(), ref}, versionOf(object))
+	if !has {
+		return Contents{}, false
+	}
+	for _, key := range keys {
+		if _, known := contents.keys[key.Name]; !known {
+			return Contents{}, false
+		}
+	}
+	return contents, true
+}
+
+// getVersion returns what putVersion has stored for the same version. Nobody changes the result afterwards.
+//
+//guard:i1
+func (m *Memory) getVersion(key objectKey, version string) (Contents, bool) {
 	if m == nil {
 		return Contents{}, false
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	entry, has := m.known[objectKey{object.GetNamespace(), ref}]
-	if !has || entry.version != versionOf(object) {
+	entry, has := m.known[key]
+	if !has || entry.version != version {
 		return Contents{}, false
-	}
-	for _, key := range keys {
-		if _, known := entry.contents.keys[key.Name]; !known {
-			return Contents{}, false
-		}
 	}
 	return entry.contents, true
 }
 
 func (m *Memory) put(object client.Object, ref v1alpha1.ConfigRef, contents Contents) {
+	m.putVersion(objectKey{object.GetNamespace(), ref}, versionOf(object), contents)
+}
+
+func (m *Memory) putVersion(key objectKey, version string, contents Contents) {
 	if m == nil {
 		return
 	}
@@ -110,11 +127,10 @@ func (m *Memory) put(object client.Object, ref v1alpha1.ConfigRef, contents Cont
 		delete(m.known, other)
 	}
 
-	key := objectKey{object.GetNamespace(), ref}
-	if old := m.known[key]; old.version == versionOf(object) {
+	if old := m.known[key]; old.version == version {
 		maps.Copy(contents.keys, old.contents.keys) // another template can use other keys of this object
 	}
-	m.known[key] = memoryEntry{versionOf(object), contents}
+	m.known[key] = memoryEntry{version, contents}
 }
 
 // hashOnce returns the hash of this version of an object. It calls compute only for a new version.

@@ -6,7 +6,6 @@ package observe
 import (
 	"context"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -41,24 +40,25 @@ func (o *Observer) findPrunedObjects(ctx context.Context, w *world.World) {
 
 // isGone reports whether an object is deleted. The answer is only for a warning, so after an error it stays as the status has it.
 func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha1.RequiredObject) bool {
-	memoryKey := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{
-		Namespace:       w.Release.Namespace,
-		Name:            object.Kind + "/" + object.Name,
-		ResourceVersion: w.Now.Truncate(prunedMemory).String(),
-	}}
-	answer, err := o.Memory.hashOnce("RequiredObject", memoryKey, func() (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
-		defer cancel()
-		metadata := &metav1.PartialObjectMetadata{}
-		metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(object.Kind))
-		err := o.Live.Get(ctx, client.ObjectKey{Namespace: w.Release.Namespace, Name: object.Name}, metadata)
-		// A PersistentVolumeClaim stays while Pods use it, but no new Pod can use it after its deletion.
-		isGone := apierrors.IsNotFound(err) || metadata.DeletionTimestamp != nil
-		return strconv.FormatBool(isGone), client.IgnoreNotFound(err)
-	})
-	if err != nil {
+	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: object.Name}
+	memoryKey := objectKey{key.Namespace, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind("Required" + object.Kind), Name: key.Name}}
+	period := w.Now.Truncate(prunedMemory).String()
+	if known, has := o.Memory.getVersion(memoryKey, period); has {
+		return known.isGone
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
+	defer cancel()
+	metadata := &metav1.PartialObjectMetadata{}
+	metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(object.Kind))
+	err := o.Live.Get(ctx, key, metadata)
+	if client.IgnoreNotFound(err) != nil {
 		object.Missing = true
 		return slices.Contains(w.Release.Status.RequiredObjects, object)
 	}
-	return answer == "true"
+
+	// A PersistentVolumeClaim stays while Pods use it, but no new Pod can use it after its deletion.
+	isGone := apierrors.IsNotFound(err) || metadata.DeletionTimestamp != nil
+	o.Memory.putVersion(memoryKey, period, Contents{isGone: isGone})
+	return isGone
 }

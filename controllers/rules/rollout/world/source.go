@@ -152,7 +152,7 @@ func (w *World) RefusesRecreate() bool {
 	status := &w.Release.Status
 	hasDigest := status.Candidate != nil && status.Candidate.Digest != ""
 	hasBegun := status.Active != nil || hasDigest || w.RevisionOfDeletedRelease.Digest != ""
-	return w.Source.UsesRecreate && !hasBegun
+	return w.Spec.Unused.Recreate && !hasBegun
 }
 
 // IsUninstalled reports whether the Source and all Services are gone, as after the uninstall of a chart that does not

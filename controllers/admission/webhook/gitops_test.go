@@ -1,0 +1,29 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+func TestASyncThatEndsAPauseWarns(t *testing.T) {
+	paused := stored(t)
+	paused.Spec.Paused = true
+	resume := func(rel *v1alpha1.Release) { rel.Spec.Paused = false }
+
+	write{by: person(bot), was: paused, change: resume, warns: "ends the pause of Release shop"}.run(t)
+	write{by: person(dev), was: paused, change: resume}.run(t)
+}
+
+func TestANewReleaseOfArgoCDWarnsOfSyncWaves(t *testing.T) {
+	rel := manifest()
+	rel.Annotations = map[string]string{argoTrackingID: "shop:countersign.dev/Release:shop/shop"}
+	write{warns: "Put the Release into the last wave"}.judge(t, webhook(t, prod()), creating(t, person(dev), rel))
+
+	synced := stored(t)
+	synced.Annotations[argoTrackingID] = rel.Annotations[argoTrackingID]
+	write{by: person(dev), was: synced, change: func(rel *v1alpha1.Release) { rel.Spec.MinReadySeconds = 5 }}.run(t)
+}
