@@ -140,14 +140,23 @@ func (a *app) strictMTLS() {
 	a.promote()
 	a.release("v3", meshed) // so that both colors are in the mesh
 	a.promote()
-	a.blinded(strict, a.cannotSee)
-	a.observes("v3")
+	a.seesAgainAfter(strict, "v3")
 }
 
 func (a *app) networkFault() {
 	a.promote()
-	a.blinded("ip daddr "+local.Ranges()[1].String()+" tcp dport 8080 drop", a.cannotSee)
-	a.observes("v2")
+	a.seesAgainAfter("ip daddr "+local.Ranges()[1].String()+" tcp dport 8080 drop", "v2")
+}
+
+// seesAgainAfter blinds the operator for a while, and waits until it observes a version again. The leader can do so before the
+// other replica has lost its rule.
+func (a *app) seesAgainAfter(rule, version string) {
+	var stillBlind time.Time
+	a.blinded(rule, func() {
+		a.cannotSee()
+		stillBlind = time.Now()
+	})
+	a.observesSince(version, stillBlind)
 }
 
 // blinded adds an nft rule for the packets that the operator sends, while it calls during.
@@ -175,9 +184,7 @@ func (a *app) cannotSee() {
 	a.pause(witness.Grace - time.Since(since))
 }
 
-// observes waits until the operator observes a version again, and users get it.
-func (a *app) observes(version string) { a.observesSince(version, time.Now()) }
-
+// observesSince waits until the operator observes a version again, and users get it.
 func (a *app) observesSince(version string, since time.Time) {
 	a.Await("the observation of "+version+" continues", func(r *v1alpha1.Release) bool {
 		active := r.Status.Active
