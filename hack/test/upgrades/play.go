@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -22,6 +23,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/hack/cluster/identity"
 )
 
 // patience is how long a story waits for each result.
@@ -79,9 +82,28 @@ func (l *lab) run(ctx context.Context, s story) (played int, err error) {
 		st := now.release().Status
 		f.text += fmt.Sprintf("\n  the Release is %s, and waits for %q: %v", st.Phase, st.WaitingFor, meta.FindStatusCondition(st.Conditions, v1alpha1.ConditionStalled))
 		f.text += fmt.Sprintf("\n  the last change took the tool %.1f s", p.took.Seconds())
+		f.text += p.describeCandidate(ctx, st)
 		f.slowTool = p.took > operatorWaits
 	}
 	return played, err
+}
+
+// describeCandidate lists how the candidate differs from the active revision. It is empty unless both are stored.
+func (p *play) describeCandidate(ctx context.Context, status v1alpha1.ReleaseStatus) string {
+	if status.Active == nil || status.Candidate == nil {
+		return ""
+	}
+	var revisions []*revision.Revision
+	for _, digest := range []string{status.Active.Digest, status.Candidate.Digest} {
+		var object appsv1.ControllerRevision
+		_ = p.as[identity.Admin].Get(ctx, client.ObjectKey{Namespace: p.namespace, Name: revision.ObjectName("shop", digest)}, &object)
+		stored, err := revision.Decode(object.Data.Raw)
+		if err != nil {
+			return ""
+		}
+		revisions = append(revisions, &stored.Revision)
+	}
+	return "\n  the candidate changes:\n    " + strings.Join(revision.Lines(revision.Diff(revisions[0], revisions[1], nil)), "\n    ")
 }
 
 // watch judges the bounds several times a second.
@@ -126,10 +148,10 @@ func (p *play) await(ctx context.Context, test func(s, twin *snapshot) *failure)
 
 // write makes the tool of the story write some values. back is true for helm rollback.
 func (p *play) write(ctx context.Context, v values, back bool) (err error) {
-	revision := 0
+	helmRevision := 0
 	for i, was := range p.revisions {
 		if back && reflect.DeepEqual(was, v) {
-			revision = i + 1
+			helmRevision = i + 1
 		}
 	}
 	p.locked(func() { p.bounds.least = min(p.bounds.least, v.Replicas) })
@@ -137,7 +159,7 @@ func (p *play) write(ctx context.Context, v values, back bool) (err error) {
 	if p.tool == anyOrder {
 		err = apply(ctx, p.as["dev"], p.namespace, p.written, v, p.rng)
 	} else {
-		err = p.helm(ctx, p.tool, p.namespace, v, revision)
+		err = p.helm(ctx, p.tool, p.namespace, v, helmRevision)
 	}
 	if p.written, p.revisions = &v, append(p.revisions, v); err != nil {
 		return fail(difference, "%v", err)
