@@ -108,11 +108,19 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 // readRestoredRevision reads the stored revision whose label the restored Pods have. Retries of a revision have the same
 // label. It takes the last retry, because that one was promoted.
 //
+// The ReleaseIndex has the digest that a deleted Release has left. That is more reliable, because a rollback after an earlier return
+// gives the Pods another label than their stored revision has.
+//
 //guard:i1
 func (o *Observer) readRestoredRevision(ctx context.Context, w *world.World) error {
 	all, err := o.listControllerRevisions(ctx, &w.Release)
+	deployment := w.Deployment(w.Restore.Color)
+	left := w.RevisionOfDeletedRelease
 	retries := slices.DeleteFunc(all, func(object appsv1.ControllerRevision) bool {
-		return object.Labels[v1alpha1.RevisionLabel] != w.Deployment(w.Restore.Color).RevisionHash
+		if left.Color == w.Restore.Color && left.TemplateHash == deployment.TemplateHash {
+			return object.Name != revision.ObjectName(w.Release.Name, left.Digest)
+		}
+		return object.Labels[v1alpha1.RevisionLabel] != deployment.RevisionHash
 	})
 	if len(retries) == 0 {
 		return err

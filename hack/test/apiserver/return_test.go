@@ -445,6 +445,20 @@ func TestReturnForgetsNothing(t *testing.T) {
 		}
 		s.awaitRecorded(t, "Promote BreakGlass Deletion Restore Rollback Review")
 	})
+	t.Run("it returns again after a rollback", func(t *testing.T) {
+		s, first, _ := returned(t)
+		s.writeSettings(t, "dev", "one")
+		s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
+		s.awaitActive(t, first.Status.Active.Digest)
+		s.awaitStable(t)
+
+		s.remove(t, "bot", "releases", shopName)
+		s.awaitGone(t, "deployments", "shop-green")
+		s.mustApply(t, "bot", s.manifest(t, "v1", withSettings))
+		s.await(t, "the spec is that of the active revision", func(r *v1alpha1.Release) bool {
+			return r.Status.Active != nil && r.Status.Active.SpecHash == first.Status.Active.SpecHash && r.Status.Candidate == nil
+		})
+	})
 	t.Run("sec/829 the review also outlives the application", func(t *testing.T) {
 		s, _, id := returned(t)
 		s.remove(t, "bot", "releases", shopName)

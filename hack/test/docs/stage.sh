@@ -73,3 +73,8 @@ serves() {
 confirmed() {
   NO_COLOR=1 script --quiet --return --command "kubectl $*" /dev/null <<<y
 }
+
+# logged_helm runs helm, and keeps its warnings in helm.log.
+logged_helm() {
+  helm "$@" 2>helm.log
+}
