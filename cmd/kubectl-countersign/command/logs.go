@@ -41,6 +41,7 @@ func (p *plugin) logsCommand() *cobra.Command {
 		})
 
 		kubectl := exec.CommandContext(ctx, cmp.Or(os.Getenv("KUBECTL_PATH"), "kubectl"), arguments...)
+		kubectl.Args[0] = "kubectl" // With k3s, that path is a program that acts as kubectl only under this name.
 		kubectl.Stdout = p.Out
 		kubectl.Stderr = p.ErrOut
 		if err := kubectl.Run(); err != nil && ctx.Err() == nil {
