@@ -304,6 +304,10 @@ func Reclaim(in *world.World) (actions []effect.Action) {
 			actions = append(actions, effect.Orphan{Ref: effect.CopyRef(have), Protected: true})
 		}
 	}
+	for _, object := range in.Revisions { // after a rollback, their owner would be the idle color
+		ref := effect.Ref{Kind: effect.ControllerRevision, Name: object.Name, UID: object.UID}
+		actions = append(actions, effect.Orphan{Ref: ref, Protected: true})
+	}
 	for _, color := range []v1alpha1.Color{in.Restore.Color.Other(), in.Restore.Color} {
 		if deployment := in.Deployment(color); deployment.OwnedByServices && !deployment.Foreign {
 			ref := effect.Ref{Kind: effect.Deployment, Name: deployment.Name, UID: deployment.UID}
