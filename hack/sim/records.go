@@ -19,7 +19,7 @@ func newRecords(seed uint64) part { return partOf(seed, 0x7265636f7264, seed%3 =
 func (s *sim) recordKeeper() {
 	for _, r := range live[*appsv1.ControllerRevision](s, kindRecord, nil) {
 		switch {
-		case s.unowned(r):
+		case len(r.OwnerReferences) > 0 && s.unowned(r): // a Release that returns removes the owners
 			s.must(s.server.remove("garbage-collector", keyOf(r), nil))
 		case s.records.on && !s.calm && s.weather.mischief+s.weather.intrusion > 0 && s.records.rng.IntN(500) == 0:
 			s.spoilRecord(r)
