@@ -41,6 +41,7 @@ import (
 	"github.com/countersign/countersign/controllers/release"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/release/hookstore"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/telemetry"
@@ -207,6 +208,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		p.mgr.Add(tester),
 		(&policystatus.Reconciler{Client: p.mgr.GetClient()}).SetupWithManager(p.mgr),
 		(&index.OtherWorkloadsReconciler{Client: cached, Live: live}).SetupWithManager(p.mgr),
+		(&hookstore.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(ctx, p.mgr),
 		(&index.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(p.mgr),
 	); err != nil {
 		return fmt.Errorf("set up the operator: %w", err)

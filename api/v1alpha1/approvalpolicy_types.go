@@ -130,6 +130,16 @@ type ApprovalPolicySpec struct {
 	// +optional
 	OtherWorkloads OtherWorkloads `json:"otherWorkloads,omitzero"`
 
+	// adoptions lists the namespaces whose running applications are moving to Releases. Until the given time, Kubernetes can
+	// replace the Pods that ran when you added the entry, even if otherWorkloads refuses them. A first candidate with the Pod
+	// templates that already run needs one more approval if their author is unknown, even if unknownAuthorPolicy is Refuse.
+	// Defaults to none.
+	// +optional
+	// +listType=map
+	// +listMapKey=namespace
+	// +kubebuilder:validation:MaxItems=32
+	Adoptions []Adoption `json:"adoptions,omitempty"`
+
 	// trustedPrograms lists programs that may change a running revision in certain ways,
 	// without an approval. Every policy with rules that covers the namespace must list the
 	// program. A policy that only restricts can set the list to trust fewer programs. By
@@ -179,7 +189,7 @@ type ChangeFreeze struct {
 type Requirements struct {
 	// imageDigests blocks revisions with images that are not named by digest
 	// (example.com/app@sha256:...). Defaults to false. The operator then pins each tag
-	// to the digest that the first Pod of the candidate runs.
+	// to the digest that a node pulls before people vote.
 	// +optional
 	ImageDigests bool `json:"imageDigests,omitempty"`
 
@@ -202,7 +212,7 @@ type Requirements struct {
 	CheckTemplates []string `json:"checkTemplates,omitempty"`
 
 	// start is BeforeApproval or AfterApproval. AfterApproval keeps the Pods and Jobs of a candidate
-	// from starting until it is approved. All images then need a digest. Defaults to BeforeApproval.
+	// from starting until it is approved. Defaults to BeforeApproval.
 	// +optional
 	Start Start `json:"start,omitempty"`
 

@@ -19,6 +19,9 @@ const Deployment ConfigKind = "Deployment"
 // CronJobKind stands for the CronJob in a workloadRef in the same way.
 const CronJobKind ConfigKind = "CronJob"
 
+// JobKind stands for the hook Job in the workloadRef of a step in the same way.
+const JobKind ConfigKind = "Job"
+
 // ConfigSpec defines how approvals cover ConfigMaps and Secrets. The operator copies the objects
 // that the template refers to, and the Pods use the copies. So approvals cover their data, and a
 // rollback restores it.

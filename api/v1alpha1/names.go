@@ -25,7 +25,7 @@ const (
 	// RevisionLabel identifies the revision that a Deployment and its Pods were created
 	// from (32 hex digits).
 	RevisionLabel = "countersign.dev/revision"
-	// FirstPodSuffix ends the RevisionLabel of the Pod that shows which images the tags of a spec
+	// FirstPodSuffix ends the RevisionLabel of a Pod that shows which images the tags of a spec
 	// stand for. Anybody who can push to a registry can move a tag, and Pods that start later would
 	// run an image that nobody approved. No candidate has this revision, so the Pod never gets traffic.
 	FirstPodSuffix = "-first"
@@ -62,6 +62,12 @@ const (
 	CheckLabel = "countersign.dev/check"
 	// StepLabel, on a Job and its Pods, is the name of the step that they run.
 	StepLabel = "countersign.dev/step"
+	// PinLabel is "true" on a Job and its Pod that only show which images some tags stand for. That Pod runs no program.
+	PinLabel = "countersign.dev/pin"
+	// HookLabel is "true" on the Secret in which the operator stores a hook Job, and on a Release whose steps name hooks.
+	HookLabel = "countersign.dev/hook"
+	// HookAnnotation, on that Secret, describes the hook. On a hook Job, it says that the webhook keeps the Job from starting Pods.
+	HookAnnotation = "countersign.dev/hook"
 	// PartLabel is the name of a worker or CronJob. It is on the object that runs the part, and on its
 	// Jobs and Pods. These Pods have no color.
 	PartLabel = "countersign.dev/part"

@@ -3,6 +3,11 @@
 
 package v1alpha1
 
+import (
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
 // OtherWorkloads defines what happens to Pods that belong to no Release.
 type OtherWorkloads struct {
 	// action is Report or Refuse. Report warns at kubectl apply and lists the Pods. Refuse also keeps
@@ -77,3 +82,67 @@ type WorkloadRule struct {
 	// +kubebuilder:validation:MaxItems=16
 	Except []WorkloadException `json:"except,omitempty"`
 }
+
+// Adoption gives the applications that already run in a namespace the time to get their Releases.
+type Adoption struct {
+	// namespace is the name of one namespace that the policy covers.
+	// +required
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
+	Namespace string `json:"namespace"`
+
+	// until is when the adoption ends, for example 2027-01-15T18:00:00Z. It can be at most 14 days ahead.
+	// +required
+	Until metav1.Time `json:"until"`
+}
+
+// AdoptedPods are the Pods that ran when an Adoption began, as the admission policies read them.
+type AdoptedPods struct {
+	// until is when the first Adoption of the policies ends.
+	// +required
+	Until metav1.Time `json:"until"`
+
+	// pods has the fields of each Pod that decide what it runs. Unset if no Pod ran.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Pods []corev1.PodSpec `json:"pods,omitempty"`
+}
+
+// OtherWorkloadStatus is a workload of the same chart or application as a Release that runs without its approval.
+type OtherWorkloadStatus struct {
+	// kind is Deployment, StatefulSet, DaemonSet, CronJob, or Job for a hook.
+	Kind string `json:"kind"`
+
+	// name is the name of the workload.
+	Name string `json:"name"`
+
+	// state says what has happened since the last promotion: Unchanged, Changed or Added, and for a hook Ran or Skipped.
+	// Unset if that is unknown, such as before the first promotion.
+	// +optional
+	State OtherWorkloadState `json:"state,omitempty"`
+
+	// hash identifies its Pod template. Unset for a hook.
+	// Internal: a later version can change this field.
+	// +optional
+	Hash string `json:"hash,omitempty"`
+
+	// promotedHash is the hash that it had at the last promotion. Unset if that is unknown.
+	// Internal: a later version can change this field.
+	// +optional
+	PromotedHash string `json:"promotedHash,omitempty"`
+}
+
+// OtherWorkloadState is what has happened to a workload since the last promotion.
+type OtherWorkloadState string
+
+// Values of OtherWorkloadState.
+const (
+	WorkloadUnchanged OtherWorkloadState = "Unchanged"
+	WorkloadChanged   OtherWorkloadState = "Changed"
+	WorkloadAdded     OtherWorkloadState = "Added"
+	// HookRan: the hook has run without an approval.
+	HookRan OtherWorkloadState = "Ran"
+	// HookSkipped: a policy refuses the Pods of the hook, and no step names it.
+	HookSkipped OtherWorkloadState = "Skipped"
+)

@@ -121,6 +121,19 @@ type ReleaseStatus struct {
 	// +optional
 	// +listType=atomic
 	UsedCauses []string `json:"usedCauses,omitempty"`
+
+	// usedHooks identifies the last hooks that a revision has taken. A rollback with Helm sends no hooks, so these stay
+	// in the namespace, and must not make a new candidate.
+	// Internal: a later version can change this field.
+	// +optional
+	UsedHooks string `json:"usedHooks,omitempty"`
+
+	// otherWorkloads lists the workloads of the same chart or application that no approval covers, such as a StatefulSet. The
+	// operator looks for them while there is a candidate. Unset if there are none.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	OtherWorkloads []OtherWorkloadStatus `json:"otherWorkloads,omitempty"`
 	// arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
 	// arrived. Unset if they ran nothing, and after the first promotion.
 	// Internal: a later version can change this field.
@@ -260,8 +273,8 @@ type RevisionStatus struct {
 	// templateHash is the hash of the Deployment's Pod template.
 	// Internal: a later version can change this field.
 	TemplateHash string `json:"templateHash"`
-	// images lists the images that the spec names by tag, each with the digest that the
-	// first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+	// images lists the images that the spec names by tag, each with the digest that a
+	// node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
 	// if someone moves the tag. An image that was imported into the node has no digest.
 	// +optional
 	Images []string `json:"images,omitempty"`
@@ -606,8 +619,8 @@ type CandidateStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	TemplateHash string `json:"templateHash,omitempty"`
-	// images lists the images that the spec names by tag, each with the digest that the
-	// first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+	// images lists the images that the spec names by tag, each with the digest that a
+	// node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
 	// if someone moves the tag. An image that was imported into the node has no digest.
 	// +optional
 	Images []string `json:"images,omitempty"`
@@ -713,6 +726,11 @@ type CandidateStatus struct {
 	// BreakGlassIgnored.
 	// +optional
 	Ignored []string `json:"ignored,omitempty"`
+	// adoptionDeadline is until when an entry in spec.adoptions of the policies lets votes promote this candidate, although
+	// it is unknown who wrote its running workloads. Unset otherwise.
+	// +optional
+	AdoptionDeadline *metav1.Time `json:"adoptionDeadline,omitempty"`
+
 	// vetoTime is when the operator saw a veto of the candidate. Unset without one.
 	// Internal: a later version can change this field.
 	// +optional

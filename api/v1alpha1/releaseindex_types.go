@@ -86,6 +86,11 @@ type ReleaseIndex struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Refusals []WorkloadRule `json:"refusals,omitempty"`
+	// adopted lists the Pods that Kubernetes may replace in spite of refusals. It is unset unless all of these policies have the
+	// namespace in spec.adoptions.
+	// +optional
+	Adopted *AdoptedPods `json:"adopted,omitempty"`
+
 	// podSecurity is the strictest Pod Security level that the ApprovalPolicies require. Pods with an
 	// exception have to meet it. It is unset if no policy requires a level, or refuses other workloads.
 	// +optional

@@ -5,6 +5,8 @@ package v1alpha1
 
 import (
 	"iter"
+	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,8 +15,8 @@ import (
 
 // Step is a task that runs once for each revision, after the approval and before the switch. An example is
 // the migration of a database. It must be safe to repeat, because Kubernetes can start a Pod twice.
-// +kubebuilder:validation:XValidation:rule="(has(self.command) || has(self.args)) != (has(self.job) && has(self.job.template))",message="a step needs either command or args, which run in the Pod template of a workload, or job.template"
-// +kubebuilder:validation:XValidation:rule="has(self.command) || has(self.args) || !has(self.worker) && !has(self.container)",message="worker and container say where command or args run: remove them, or remove job.template"
+// +kubebuilder:validation:XValidation:rule="[has(self.command) || has(self.args), has(self.job) && has(self.job.template), has(self.workloadRef)].exists_one(is, is)",message="a step needs either command or args, which run in the Pod template of a workload, or workloadRef, which names a hook Job of your chart, or job.template"
+// +kubebuilder:validation:XValidation:rule="has(self.command) || has(self.args) || !has(self.worker) && !has(self.container) && !has(self.skipInitContainers)",message="worker, container and skipInitContainers need command or args: remove them, or remove job.template and workloadRef"
 type Step struct {
 	// name identifies the step among the others.
 	// +required
@@ -22,6 +24,12 @@ type Step struct {
 	// +kubebuilder:validation:MaxLength=40
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
+	// workloadRef names a Job that Helm or Argo CD runs as a hook. That Job then starts no Pod, and the step runs its
+	// template after the approval. Until the tool has sent the Job once, the step does not run. If unset, set command,
+	// args or job.template.
+	// +optional
+	WorkloadRef *HookRef `json:"workloadRef,omitempty"`
+
 	// command replaces the command and the arguments of a container in the Pod template of the application. So the step has
 	// the image, the configuration and the init containers of each revision. If unset, the container keeps its command.
 	// +optional
@@ -38,13 +46,49 @@ type Step struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Worker string `json:"worker,omitempty"`
-	// container names the container that runs the command. The other containers run as its sidecars. Defaults to the first one.
+	// container names the container that runs the command. The other containers run as its sidecars. Defaults to the only
+	// container, or to the one in the annotation kubectl.kubernetes.io/default-container of the template.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Container string `json:"container,omitempty"`
+	// skipInitContainers names the init containers that the command runs without, such as one that waits for this
+	// migration. Defaults to none.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=63
+	SkipInitContainers []string `json:"skipInitContainers,omitempty"`
+
 	// job has the limits of the Job, and its Pod template if the step has neither command nor args. If unset, the limits have their defaults.
 	// +optional
 	Job StepJob `json:"job,omitzero"`
+}
+
+// HookRef names a hook Job.
+type HookRef struct {
+	// name is the name of the Job. If the end of that name changes with each upgrade, write a star for it, as in shop-migrate-*.
+	// +required
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z0-9][-.a-z0-9]*\*?$`
+	Name string `json:"name"`
+}
+
+// Matches reports whether a Job has the name. It is false for a nil HookRef.
+func (r *HookRef) Matches(job string) bool {
+	if r == nil {
+		return false
+	}
+	prefix, hasStar := strings.CutSuffix(r.Name, "*")
+	return job == r.Name || (hasStar && strings.HasPrefix(job, prefix))
+}
+
+// Source identifies the hook among the sources of a revision.
+func (r *HookRef) Source() ConfigRef { return ConfigRef{Kind: JobKind, Name: r.Name} }
+
+// HookSteps returns the steps that name a hook.
+func (s *ReleaseSpec) HookSteps() []Step {
+	return slices.DeleteFunc(slices.Clone(s.Steps), func(step Step) bool { return step.WorkloadRef == nil })
 }
 
 // StepJob is the Job of a step. The step succeeds if the containers of its template succeed. Injected
@@ -132,7 +176,7 @@ func (s *ReleaseSpec) StepJobs() iter.Seq2[string, *JobCheck] {
 	return func(yield func(string, *JobCheck) bool) {
 		for i := range s.Steps {
 			step := &s.Steps[i]
-			if !step.IsCommand() && !yield("spec.steps[name="+step.Name+"].job", step.Job.Fields()) {
+			if !step.IsCommand() && step.WorkloadRef == nil && !yield("spec.steps[name="+step.Name+"].job", step.Job.Fields()) {
 				return
 			}
 		}

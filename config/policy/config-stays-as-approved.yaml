@@ -12,7 +12,9 @@
 #
 # The same holds for the ControllerRevisions that store the revisions. Their names have .countersign-revision.
 #
-# The webhook records who changes other ConfigMaps and Secrets, and the ports of Services, with one signed
+# The Secrets in which the operator stores hooks have the label of copies too.
+#
+# The webhook records who changes other ConfigMaps and Secrets, the ports of Services, and hook Jobs, with one signed
 # entry for each change. Everybody who can connect to it can get such entries. So people can add only one
 # entry, which has to have their own name.
 apiVersion: admissionregistration.k8s.io/v1
@@ -34,6 +36,11 @@ spec:
       operations: [CREATE, UPDATE]
       resources: [services, services/status]
       scope: Namespaced
+    - apiGroups: [batch]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [jobs, jobs/status]
+      scope: Namespaced
     - apiGroups: [apps]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE, DELETE]
@@ -41,10 +48,10 @@ spec:
       scope: Namespaced
   matchConditions:
   # A DaemonSet copies its labels to its own ControllerRevisions, so only the name counts for these.
-  # Of a Service, this policy guards only the receipts.
+  # Of a Service or Job, this policy guards only the receipts.
   - name: is-guarded
     expression: >-
-      request.resource.resource == 'services' ? object.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('') !=
+      request.resource.resource in ['services', 'jobs'] ? object.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('') !=
       (oldObject == null ? '' : oldObject.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')) :
       request.resource.resource == 'controllerrevisions' ? [object, oldObject].exists(o, o != null &&
       (o.metadata.?name.orValue('') + o.metadata.?generateName.orValue('')).contains('.countersign-revision')) :
@@ -126,7 +133,7 @@ spec:
       'receipts.countersign.dev/config-authors from your manifest'
   - expression: >-
       !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels) ||
-      request.userInfo.username == variables.operator || request.resource.resource == 'services' ||
+      request.userInfo.username == variables.operator || request.resource.resource in ['services', 'jobs'] ||
       variables.controllers.exists(c, c == request.userInfo.username) || variables.harmless
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' + variables.name + ', a copy that ' +

@@ -12,6 +12,9 @@
 # only by a label of the namespace, which its administrators can remove. So this policy repeats the Pod Security
 # Standards, and a test compares it with the code of Kubernetes.
 #
+# During an adoption, the ReleaseIndex lists the Pods that ran when it began. A Pod that repeats one of them starts too. The API server
+# sets the creation time of a new Pod before it asks this policy, so an adoption also ends while no operator runs.
+#
 # What a deleted Release has left stays protected, so it can replace its Pods, and people can scale its Deployments.
 #
 # The scale subresource has no labels, and the Deployment of a Release that has left for good has lost its own.
@@ -101,10 +104,25 @@ spec:
       has(s.downwardAPI) && s.downwardAPI.?items.orValue([]).all(i, i.?fieldRef.?fieldPath.orValue('') == 'metadata.namespace') ||
       s.?configMap.?items.orValue([]).size() == 1 &&
       s.configMap.name + '/' + s.configMap.items[0].path in ['kube-root-ca.crt/ca.crt', 'openshift-service-ca.crt/service-ca.crt'])).map(v, v.name)
+  # The fields are those of otherworkloads.AdoptedPod.
+  - name: adopted
+    expression: >-
+      variables.starts && request.operation == 'CREATE' && has(params.adopted) &&
+      timestamp(dyn(object).metadata.creationTimestamp) < timestamp(params.adopted.until) &&
+      params.adopted.?pods.orValue([]).exists(p, ['containers', 'initContainers'].all(list,
+      dyn(object).spec[?list].orValue([]).map(c, c.name) == p[?list].orValue([]).map(c, c.name) &&
+      dyn(object).spec[?list].orValue([]).all(c, p[list].exists(old, old.name == c.name &&
+      ['image', 'command', 'args', 'workingDir', 'ports', 'env', 'envFrom', 'startupProbe', 'readinessProbe', 'livenessProbe', 'lifecycle',
+      'securityContext'].all(k, c[?k] == old[?k]) &&
+      c.?volumeMounts.orValue([]).filter(m, m.mountPath != '/var/run/secrets/kubernetes.io/serviceaccount' ||
+      !(m.name in variables.tokens)) == old.?volumeMounts.orValue([])))) &&
+      ['serviceAccountName', 'securityContext', 'hostNetwork', 'hostPID', 'hostIPC', 'hostUsers', 'hostAliases', 'dnsConfig',
+      'runtimeClassName'].all(k, dyn(object).spec[?k] == p[?k]) &&
+      dyn(object).spec.?volumes.orValue([]).filter(v, !(v.name in variables.tokens)) == p.?volumes.orValue([]))
   # The policies that have no exception for the Pod.
   - name: refusing
     expression: >-
-      variables.exempt || !variables.starts ? [] : params.refusals.filter(r, !r.?except.orValue([]).exists(e,
+      variables.exempt || !variables.starts || variables.adopted ? [] : params.refusals.filter(r, !r.?except.orValue([]).exists(e,
       variables.containers[0].all(c, c.image in e.images &&
       ('*' in e.?commands.orValue([]) ||
       ([c.?command.orValue([]) + c.?args.orValue([])].filter(words, words.size() > 0) +
@@ -116,7 +134,9 @@ spec:
       m.mountPath == '/var/run/secrets/kubernetes.io/serviceaccount' && m.name in variables.tokens)))))
       .map(r, r.policy)
   - name: level
-    expression: "variables.exempt || !variables.starts && variables.resource != 'pods/ephemeralcontainers' ? '' : params.?podSecurity.orValue('')"
+    expression: >-
+      variables.exempt || variables.adopted || !variables.starts && variables.resource != 'pods/ephemeralcontainers' ? '' :
+      params.?podSecurity.orValue('')
   - name: pod
     expression: "variables.level == '' ? dyn({'containers': []}) : dyn(object).spec"
   - name: every

@@ -42,6 +42,10 @@ rules:
 - apiGroups: [apps]
   resources: [controllerrevisions]
   verbs: [get, list, watch, create, patch, delete]
+# To tell approvers what their chart runs outside the Release.
+- apiGroups: [apps]
+  resources: [statefulsets, daemonsets]
+  verbs: [list]
 # To warn about autoscalers that measure both colors.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
@@ -57,7 +61,7 @@ rules:
 - apiGroups: [batch]
   resources: [cronjobs]
   verbs: [get, list, watch, create, patch, delete]
-# Jobs of checks and steps. A patch starts the suspended Job of a step.
+# Jobs of checks and steps. A patch starts the suspended Job of a step, or lets a hook complete without a Pod.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [get, list, watch, create, patch, delete]
@@ -78,7 +82,7 @@ rules:
   resources: [servicecidrs]
   verbs: [list, watch]
 # The operator reads the ConfigMaps and Secrets that Releases use, and those in tls.ca of checks. It
-# watches only the metadata of the others. It writes only copies.
+# watches only the metadata of the others. It writes only copies, and the Secrets that store hooks.
 - apiGroups: [""]
   resources: [configmaps, secrets]
   verbs: [get, list, watch, create, patch, delete]

@@ -24,7 +24,11 @@ rules:
   resources: [deployments]
   verbs: [get]
 - apiGroups: [batch]
-  resources: [cronjobs]
+  resources: [cronjobs, jobs]
+  verbs: [get]
+# It refuses a hook as a step if the tool deletes the ServiceAccount of that hook.
+- apiGroups: [""]
+  resources: [serviceaccounts]
   verbs: [get]
 # To check RBAC rights to approve and to read metrics.
 - apiGroups: [authorization.k8s.io]

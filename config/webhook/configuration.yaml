@@ -347,6 +347,101 @@ webhooks:
     operations: [DELETE]
     resources: [serviceaccounts, persistentvolumeclaims, secrets, configmaps]
     scope: Namespaced
+# This webhook records who creates a hook Job, and keeps it from starting Pods if a step names it. If it does not answer, the hook
+# runs, and the status of the Release reports that.
+- name: hooks.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: countersign-system
+      name: countersign-webhook
+      path: /mutate-batch-v1-job
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: IfNeeded
+  sideEffects: None
+  timeoutSeconds: 3
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  objectSelector:
+    matchExpressions:
+    - {key: countersign.dev/release, operator: DoesNotExist}
+  matchConditions:
+  - name: a-tool-or-person-creates
+    expression: "!object.metadata.?ownerReferences.orValue([]).exists(r, r.?controller.orValue(false))"
+  rules:
+  - apiGroups: [batch]
+    apiVersions: ["*"]
+    operations: [CREATE]
+    resources: [jobs]
+    scope: Namespaced
+# This webhook delays the first Pods of a Deployment or CronJob from a chart by some seconds, because a Release of the same apply may
+# name it. If it does not answer, the Pods start at once.
+- name: first-pods.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: countersign-system
+      name: countersign-webhook
+      path: /delay-first-pods
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: Never
+  sideEffects: None
+  timeoutSeconds: 1
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  objectSelector:
+    matchExpressions:
+    - {key: countersign.dev/release, operator: DoesNotExist}
+  matchConditions:
+  - name: may-be-the-first
+    expression: >-
+      object.metadata.?ownerReferences.orValue([]).exists(r, r.?controller.orValue(false) && (r.kind == 'CronJob' ||
+      r.kind == 'Deployment' && object.metadata.?annotations[?'deployment.kubernetes.io/revision'].orValue('') == '1')) &&
+      !object.metadata.?annotations[?'cronjob.kubernetes.io/instantiate'].hasValue()
+  rules:
+  - apiGroups: [apps]
+    apiVersions: ["*"]
+    operations: [CREATE]
+    resources: [replicasets]
+    scope: Namespaced
+  - apiGroups: [batch]
+    apiVersions: ["*"]
+    operations: [CREATE]
+    resources: [jobs]
+    scope: Namespaced
+# This webhook removes injected containers from the Pod that only shows which images some tags stand for. If it does not answer,
+# pods-run-as-approved refuses such containers.
+- name: pins.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: countersign-system
+      name: countersign-webhook
+      path: /mutate-v1-pin-pod
+      port: 443
+  failurePolicy: Ignore
+  matchPolicy: Equivalent
+  reinvocationPolicy: IfNeeded
+  sideEffects: None
+  timeoutSeconds: 1
+  namespaceSelector:
+    matchLabels:
+      countersign.dev/governed: "true"
+  objectSelector:
+    matchExpressions:
+    - {key: countersign.dev/pin, operator: Exists}
+  rules:
+  - apiGroups: [""]
+    apiVersions: ["*"]
+    operations: [CREATE]
+    resources: [pods]
+    scope: Namespaced
 # This webhook warns about workloads that belong to no Release. It comes last, so that it sees the label
 # countersign.dev/template-of. It refuses only a change that would end running Pods without a replacement.
 - name: other-workloads.countersign.dev

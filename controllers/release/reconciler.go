@@ -181,6 +181,7 @@ func (r *Reconciler) carryOut(
 		Live:         r.Live,
 		Hasher:       r.Hasher,
 		Now:          r.Now,
+		HookConfig:   w.Hooks.Config,
 		Append:       func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, w, a) },
 		Written:      learned.written,
 		PartsWritten: learned.parts,

@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/go-logr/logr/funcr"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -166,18 +167,23 @@ func TestCommitComesBeforeActions(t *testing.T) {
 func TestPostponedStatus(t *testing.T) {
 	all := objects()
 	rel := all[0].(*v1alpha1.Release)
-	rel.Status, rel.Spec.Template.Spec.Containers[0].Image = v1alpha1.ReleaseStatus{}, "v1"
+	rel.Status = v1alpha1.ReleaseStatus{}
 	r := newRig(t, all...)
 	for _, want := range [][]string{
 		{"sync 0", "patch Release shop", "patch Service shop", "create shop-blue"},
-		{"sync 0"},
-		{"status shop", "sync 0", "report 1"},
+		{"sync 0", "create shop-blue"},
+		{"status shop", "sync 0", "create shop-blue", "report 1"},
 	} {
 		if _, err := r.reconcile(); err != nil {
 			t.Fatal(err)
 		}
 		r.wants(want...)
 		r.now = r.now.Add(3 * time.Second)
+
+		// With its Deployment, the candidate would get a digest, which cannot wait.
+		if err := r.Client.Delete(t.Context(), &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop-blue"}}); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

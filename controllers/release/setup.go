@@ -137,6 +137,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.ConfigMap))).
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byAttestation)).
 		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha1.Secret))).
+		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byHook)).
 		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(r.byPolicy), policySpec).
 		Watches(&v1alpha1.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.allReleases)).
 		Watches(&v1alpha1.ReleaseIndex{}, listed).
@@ -216,6 +217,14 @@ func (r *Reconciler) byConfig(kind v1alpha1.ConfigKind) handler.MapFunc {
 		users := r.listReleases(ctx, client.InNamespace(o.GetNamespace()), usesObject)
 		return append(byLabel(ctx, o), users...)
 	}
+}
+
+// byHook finds the Releases that can name a stored hook.
+func (r *Reconciler) byHook(ctx context.Context, o client.Object) []reconcile.Request {
+	if o.GetLabels()[v1alpha1.HookLabel] == "" {
+		return nil
+	}
+	return r.listReleases(ctx, client.InNamespace(o.GetNamespace()), client.MatchingFields{configIndex: caches.AnyHookKey})
 }
 
 // byAttestation finds the Releases that an attestation can be about, if a policy of its namespace requires any.

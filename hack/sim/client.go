@@ -71,8 +71,11 @@ func (c *modelClient) Get(_ context.Context, name client.ObjectKey, into client.
 
 // List implements client.Reader.
 func (c *modelClient) List(_ context.Context, into client.ObjectList, opts ...client.ListOption) error {
-	if _, is := into.(*autoscalingv2.HorizontalPodAutoscalerList); is {
-		return nil // the model's autoscaler is no object
+	switch into.(type) {
+	case *autoscalingv2.HorizontalPodAutoscalerList: // the model's autoscaler is no object
+		return nil
+	case *appsv1.StatefulSetList, *appsv1.DaemonSetList: // the model has none
+		return nil
 	}
 	var o client.ListOptions
 	o.ApplyOptions(opts)

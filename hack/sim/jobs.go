@@ -45,8 +45,8 @@ func newJobs(seed uint64) *jobs {
 // tested reports whether checks can be Jobs in this simulation.
 func (s *sim) tested() bool { return s.jobs.on && !s.starvesChecks() }
 
-// hasJobs reports whether this simulation has Jobs of checks, steps or CronJobs.
-func (s *sim) hasJobs() bool { return s.tested() || s.parts.app.on }
+// hasJobs reports whether this simulation has Jobs of checks, steps, CronJobs or tags.
+func (s *sim) hasJobs() bool { return s.tested() || s.parts.app.on || s.parts.tags.on }
 
 // systemTest is the name of the Job after the switch.
 const systemTest = "system"
@@ -69,6 +69,7 @@ func (s *sim) jobController() {
 		switch facts := s.jobs.facts[j.UID]; {
 		case s.unowned(j):
 			s.must(s.server.remove("garbage-collector", keyOf(j), nil))
+		case isPin(j):
 		case isScheduled(j):
 			s.runScheduled(j)
 		case isStep(j):

@@ -28,6 +28,10 @@ func (o *oracle) jobPassed(j *batchv1.Job, addresses []string) {
 // and ignores its result.
 func (o *oracle) observeJob(r record) {
 	j := cmp.Or(r.after, r.before).(*batchv1.Job)
+	if isPin(j) {
+		o.pinRunsNothing(j)
+		return
+	}
 	if r.before == nil && !isStep(j) && !isScheduled(j) {
 		o.createdAt[j.UID] = r.version
 		o.checkStarts(r.actor, j)

@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -226,7 +227,9 @@ func (o *oracle) observe(r record) {
 	case kindRecord:
 		o.observeStored(r)
 	case kindPod:
-		o.observePod(r)
+		if !isPin(cmp.Or(r.after, r.before)) {
+			o.observePod(r)
+		}
 	case kindJob:
 		o.observeJob(r)
 	case kindConfigMap, kindSecret:

@@ -75,7 +75,7 @@ func newParts(seed uint64) parts {
 		endpoints:   newPart(seed, 0x736c696365, 3),
 		slow:        newPart(seed, 0x736c6f77, 3),
 		late:        newPart(seed, 0x6c617465, 3),
-		tags:        tags{part: newPart(seed, 0x74616773, 3), moved: map[string]int{}},
+		tags:        tags{part: newPart(seed, 0x74616773, 3), moved: map[string]int{}, reportsUnstarted: seed%3 != 1},
 		app:         newApplication(seed),
 		start:       newStart(seed),
 	}

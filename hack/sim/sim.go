@@ -213,6 +213,7 @@ func (s *sim) controllers() {
 		s.endpointController()
 	}
 	s.jobController()
+	s.pullImages()
 	s.scheduleJobs()
 	s.recordKeeper()
 	s.keepIndex()

@@ -18,6 +18,8 @@ type tags struct {
 	part
 	// moved is the number of times that each tag was moved.
 	moved map[string]int
+	// reportsUnstarted is true if the container runtime reports the digest of a container that could not start.
+	reportsUnstarted bool
 }
 
 // named returns an image without its digest.

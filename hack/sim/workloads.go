@@ -57,6 +57,9 @@ type podFacts struct {
 func live[T client.Object](s *sim, k kind, keep func(T) bool) []T {
 	var out []T
 	for _, o := range s.server.shelves[k].sorted(nil) {
+		if k == kindPod && isPin(o) { // it runs nothing, and pullImages looks after it
+			continue
+		}
 		if t := o.(T); keep == nil || keep(t) {
 			out = append(out, t)
 		}

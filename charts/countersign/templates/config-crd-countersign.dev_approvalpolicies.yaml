@@ -67,6 +67,36 @@ spec:
             description: spec defines the required approvals, the change windows and
               the change freeze.
             properties:
+              adoptions:
+                description: |-
+                  adoptions lists the namespaces whose running applications are moving to Releases. Until the given time, Kubernetes can
+                  replace the Pods that ran when you added the entry, even if otherWorkloads refuses them. A first candidate with the Pod
+                  templates that already run needs one more approval if their author is unknown, even if unknownAuthorPolicy is Refuse.
+                  Defaults to none.
+                items:
+                  description: Adoption gives the applications that already run in
+                    a namespace the time to get their Releases.
+                  properties:
+                    namespace:
+                      description: namespace is the name of one namespace that the
+                        policy covers.
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    until:
+                      description: until is when the adoption ends, for example 2027-01-15T18:00:00Z.
+                        It can be at most 14 days ahead.
+                      format: date-time
+                      type: string
+                  required:
+                  - namespace
+                  - until
+                  type: object
+                maxItems: 32
+                type: array
+                x-kubernetes-list-map-keys:
+                - namespace
+                x-kubernetes-list-type: map
               audit:
                 description: |-
                   audit defines what the AuditRecord of a promotion keeps, in addition to its evidence. By default, it
@@ -329,7 +359,7 @@ spec:
                     description: |-
                       imageDigests blocks revisions with images that are not named by digest
                       (example.com/app@sha256:...). Defaults to false. The operator then pins each tag
-                      to the digest that the first Pod of the candidate runs.
+                      to the digest that a node pulls before people vote.
                     type: boolean
                   minObservationSeconds:
                     description: |-
@@ -353,7 +383,7 @@ spec:
                   start:
                     description: |-
                       start is BeforeApproval or AfterApproval. AfterApproval keeps the Pods and Jobs of a candidate
-                      from starting until it is approved. All images then need a digest. Defaults to BeforeApproval.
+                      from starting until it is approved. Defaults to BeforeApproval.
                     enum:
                     - BeforeApproval
                     - AfterApproval

@@ -1506,9 +1506,9 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     container:
-                      description: container names the container that runs the command.
-                        The other containers run as its sidecars. Defaults to the
-                        first one.
+                      description: |-
+                        container names the container that runs the command. The other containers run as its sidecars. Defaults to the only
+                        container, or to the one in the annotation kubectl.kubernetes.io/default-container of the template.
                       maxLength: 63
                       type: string
                     job:
@@ -1554,24 +1554,53 @@ spec:
                       minLength: 1
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    skipInitContainers:
+                      description: |-
+                        skipInitContainers names the init containers that the command runs without, such as one that waits for this
+                        migration. Defaults to none.
+                      items:
+                        maxLength: 63
+                        type: string
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-type: set
                     worker:
                       description: |-
                         worker names the worker whose Pod template runs the command. If unset, that is the template of the Release or of
                         its workloadRef.
                       maxLength: 63
                       type: string
+                    workloadRef:
+                      description: |-
+                        workloadRef names a Job that Helm or Argo CD runs as a hook. That Job then starts no Pod, and the step runs its
+                        template after the approval. Until the tool has sent the Job once, the step does not run. If unset, set command,
+                        args or job.template.
+                      properties:
+                        name:
+                          description: name is the name of the Job. If the end of
+                            that name changes with each upgrade, write a star for
+                            it, as in shop-migrate-*.
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z0-9][-.a-z0-9]*\*?$
+                          type: string
+                      required:
+                      - name
+                      type: object
                   required:
                   - name
                   type: object
                   x-kubernetes-validations:
                   - message: a step needs either command or args, which run in the
-                      Pod template of a workload, or job.template
-                    rule: (has(self.command) || has(self.args)) != (has(self.job)
-                      && has(self.job.template))
-                  - message: 'worker and container say where command or args run:
-                      remove them, or remove job.template'
+                      Pod template of a workload, or workloadRef, which names a hook
+                      Job of your chart, or job.template
+                    rule: '[has(self.command) || has(self.args), has(self.job) &&
+                      has(self.job.template), has(self.workloadRef)].exists_one(is,
+                      is)'
+                  - message: 'worker, container and skipInitContainers need command
+                      or args: remove them, or remove job.template and workloadRef'
                     rule: has(self.command) || has(self.args) || !has(self.worker)
-                      && !has(self.container)
+                      && !has(self.container) && !has(self.skipInitContainers)
                 maxItems: 8
                 type: array
                 x-kubernetes-list-map-keys:
@@ -1778,8 +1807,8 @@ spec:
                     type: string
                   images:
                     description: |-
-                      images lists the images that the spec names by tag, each with the digest that the
-                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      images lists the images that the spec names by tag, each with the digest that a
+                      node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
                       if someone moves the tag. An image that was imported into the node has no digest.
                     items:
                       type: string
@@ -2030,6 +2059,12 @@ spec:
                 description: candidate is the newest revision, if it differs from
                   the active one.
                 properties:
+                  adoptionDeadline:
+                    description: |-
+                      adoptionDeadline is until when an entry in spec.adoptions of the policies lets votes promote this candidate, although
+                      it is unknown who wrote its running workloads. Unset otherwise.
+                    format: date-time
+                    type: string
                   attempt:
                     description: |-
                       attempt counts how often the beforeSwitch checks began again, from 0. They begin again
@@ -2126,8 +2161,8 @@ spec:
                     type: array
                   images:
                     description: |-
-                      images lists the images that the spec names by tag, each with the digest that the
-                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      images lists the images that the spec names by tag, each with the digest that a
+                      node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
                       if someone moves the tag. An image that was imported into the node has no digest.
                     items:
                       type: string
@@ -2485,6 +2520,40 @@ spec:
                   own version does not fit. Unset until the operator has seen the Release.
                 maxLength: 64
                 type: string
+              otherWorkloads:
+                description: |-
+                  otherWorkloads lists the workloads of the same chart or application that no approval covers, such as a StatefulSet. The
+                  operator looks for them while there is a candidate. Unset if there are none.
+                items:
+                  description: OtherWorkloadStatus is a workload of the same chart
+                    or application as a Release that runs without its approval.
+                  properties:
+                    hash:
+                      description: |-
+                        hash identifies its Pod template. Unset for a hook.
+                        Internal: a later version can change this field.
+                      type: string
+                    kind:
+                      description: kind is Deployment, StatefulSet, DaemonSet, CronJob,
+                        or Job for a hook.
+                      type: string
+                    name:
+                      description: name is the name of the workload.
+                      type: string
+                    promotedHash:
+                      description: |-
+                        promotedHash is the hash that it had at the last promotion. Unset if that is unknown.
+                        Internal: a later version can change this field.
+                      type: string
+                    state:
+                      description: |-
+                        state says what has happened since the last promotion: Unchanged, Changed or Added, and for a hook Ran or Skipped.
+                        Unset if that is unknown, such as before the first promotion.
+                      type: string
+                  type: object
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: atomic
               outdatedSecrets:
                 description: |-
                   outdatedSecrets lists the Secrets whose values differ from those that the active
@@ -2625,8 +2694,8 @@ spec:
                     type: boolean
                   images:
                     description: |-
-                      images lists the images that the spec names by tag, each with the digest that the
-                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      images lists the images that the spec names by tag, each with the digest that a
+                      node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
                       if someone moves the tag. An image that was imported into the node has no digest.
                     items:
                       type: string
@@ -2974,8 +3043,8 @@ spec:
                     type: object
                   images:
                     description: |-
-                      images lists the images that the spec names by tag, each with the digest that the
-                      first Pod ran (example.com/app:v2@sha256:...). All Pods run these digests, even
+                      images lists the images that the spec names by tag, each with the digest that a
+                      node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
                       if someone moves the tag. An image that was imported into the node has no digest.
                     items:
                       type: string
@@ -3358,6 +3427,12 @@ spec:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
+              usedHooks:
+                description: |-
+                  usedHooks identifies the last hooks that a revision has taken. A rollback with Helm sends no hooks, so these stay
+                  in the namespace, and must not make a new candidate.
+                  Internal: a later version can change this field.
+                type: string
               votes:
                 description: votes lists every vote on the Release, and why it counts
                   or not.

@@ -115,6 +115,14 @@ spec:
     messageExpression: >-
       'You cannot change the labels countersign.dev/* and pod-template-hash of Pod ' + variables.name + ', because they ' +
       'select the Pods of a Release: to remove the Pod, run kubectl delete pod ' + variables.name
+  # This Pod pulls images before anybody has approved them, and must run nothing.
+  - expression: >-
+      request.operation != 'CREATE' || variables.binds || !('countersign.dev/pin' in variables.newLabels) ||
+      dyn(object).spec.?initContainers.orValue([]).size() == 0 &&
+      dyn(object).spec.containers.all(c, c.?command.orValue([]) == ['/dev/null/countersign'])
+    message: >-
+      You cannot add containers or commands to a Pod with the label countersign.dev/pin, because it may only pull images:
+      exclude that label in the admission controller that injects them
   # A Job that has lost a Pod never ends, and its CronJob may then start no Job of the next revision.
   - expression: >-
       !variables.withinLimits || variables.specText == '' || !oldObject.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'Job') ||

@@ -171,15 +171,8 @@ const TooLarge = "The changes are too large for this page. Review and approve th
 // describeUncovered names the things that a revision uses, and that can change without a new digest.
 func (w *World) describeUncovered(r *revision.Revision) (says []string) {
 	spec := r.ResolvedSpec()
-	for template := range spec.PodTemplates() {
-		if template.OfCheck {
-			continue
-		}
-		pod := template.DeepCopy()
-		speccheck.UsePinned(pod, r.Images)
-		for _, c := range speccheck.TaggedContainers(pod.Spec) {
-			says = append(says, fmt.Sprintf("The content of image %s, because its tag can move", c.Image))
-		}
+	for _, tag := range speccheck.MovingTags(spec, r.Images) {
+		says = append(says, fmt.Sprintf("The content of image %s, because its tag can move", tag))
 	}
 	_, live := configcopy.Split(spec)
 	for _, ref := range live {

@@ -52,7 +52,7 @@ func (w *World) stepsAhead() (names []string) {
 	if status.Candidate == nil || isUndoingRollback(status) {
 		return nil
 	}
-	for _, step := range w.candidateSpec().Written.Steps {
+	for _, step := range w.candidateSpec().Steps() {
 		hasStarted := slices.ContainsFunc(status.Steps, func(s v1alpha1.StepStatus) bool {
 			return s.Name == step.Name && s.Digest == status.Candidate.Digest
 		})

@@ -23,6 +23,22 @@ spec:
           for one Release and for a thousand. Each namespace with the label countersign.dev/governed
           has one.
         properties:
+          adopted:
+            description: |-
+              adopted lists the Pods that Kubernetes may replace in spite of refusals. It is unset unless all of these policies have the
+              namespace in spec.adoptions.
+            properties:
+              pods:
+                description: pods has the fields of each Pod that decide what it runs.
+                  Unset if no Pod ran.
+                x-kubernetes-preserve-unknown-fields: true
+              until:
+                description: until is when the first Adoption of the policies ends.
+                format: date-time
+                type: string
+            required:
+            - until
+            type: object
           apiVersion:
             description: |-
               APIVersion defines the versioned schema of this representation of an object.

@@ -19,12 +19,10 @@ spec:
     groups: [security]
     canVeto: true
   validFor: 12h
-  # Write RequireExtraApproval if Argo CD or Flux applies your Releases, and while you adopt
-  # applications that are older than this policy.
+  # Write RequireExtraApproval if Argo CD or Flux applies your Releases.
   unknownAuthorPolicy: Refuse
   requirements:
     start: AfterApproval
-    imageDigests: true
     podSecurity: restricted
     checkTemplates: [healthy]
     minObservationSeconds: 60
@@ -40,6 +38,9 @@ spec:
     #   ticketPattern: "^SHOP-[0-9]+$"
   otherWorkloads:
     action: Refuse
+  # Gives the applications that already run in a namespace the time to get their Releases (docs/regulated.md).
+  # adoptions:
+  # - {namespace: prod-shop, until: "2027-01-15T18:00:00Z"}
   breakGlass:
     groups: [sre-oncall]
     reviewWithin: 48h

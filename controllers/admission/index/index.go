@@ -146,11 +146,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 }
 
 // Write creates or updates the index of a labeled namespace, and returns it. It calls inspect
-// until that marks the index as inspected, and lists the Releases only then.
+// until that marks the index as inspected, and lists the Releases only then. adopt sets the field Adopted.
 //
 //guard:i3
 func Write(
-	ctx context.Context, c client.Client, namespace string, inspect func(*v1alpha1.ReleaseIndex) error,
+	ctx context.Context, c client.Client, namespace string,
+	inspect func(*v1alpha1.ReleaseIndex) error, adopt func(*v1alpha1.ReleaseIndex, otherworkloads.Rules) error,
 ) (*v1alpha1.ReleaseIndex, error) {
 	var releases v1alpha1.ReleaseList
 	if err := c.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
@@ -198,6 +199,9 @@ func Write(
 	workloadRules := otherworkloads.RulesOf(policies.Items, namespace)
 	next.Refusals = workloadRules.Refusals
 	next.PodSecurity = workloadRules.PodSecurity
+	if err := adopt(next, workloadRules); err != nil {
+		return nil, fmt.Errorf("list the Pods to adopt: %w", err)
+	}
 	next = next.DeepCopy() // the exceptions belong to the cache, and Update overwrites its argument
 
 	if namespace == v1alpha1.ProbeNamespace {

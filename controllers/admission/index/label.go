@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
@@ -59,9 +60,17 @@ func (r *Reconciler) reconcileNamespace(ctx context.Context, name string) (reque
 		return 0, r.addLabel(ctx, namespace, needed)
 	}
 
-	index, err := Write(ctx, r.Client, name, func(index *v1alpha1.ReleaseIndex) error { return r.inspectNamespace(ctx, index) })
-	if err == nil && index.Planted != "" {
+	inspect := func(index *v1alpha1.ReleaseIndex) error { return r.inspectNamespace(ctx, index) }
+	adopt := func(index *v1alpha1.ReleaseIndex, rules otherworkloads.Rules) error {
+		return r.adoptRunningPods(ctx, index, rules)
+	}
+	index, err := Write(ctx, r.Client, name, inspect, adopt)
+	switch {
+	case err != nil:
+	case index.Planted != "":
 		requeueAfter = inspectionPeriod
+	case index.Adopted != nil:
+		requeueAfter = max(time.Second, index.Adopted.Until.Sub(r.Now()))
 	}
 	return requeueAfter, err
 }

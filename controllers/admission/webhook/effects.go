@@ -203,14 +203,15 @@ const (
 // releasesIn returns the Releases of a namespace that the API server sends in time.
 //
 //guard:i18
-func releasesIn(ctx context.Context, live client.Reader, namespace string) iter.Seq[*v1alpha1.Release] {
+func releasesIn(ctx context.Context, live client.Reader, namespace string, filters ...client.ListOption) iter.Seq[*v1alpha1.Release] {
 	return func(yield func(*v1alpha1.Release) bool) {
 		ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
 		defer cancel()
 		nextPage := ""
 		for range maxPages {
 			var list v1alpha1.ReleaseList
-			if live.List(ctx, &list, client.InNamespace(namespace), client.Limit(releasesAtOnce), client.Continue(nextPage)) != nil {
+			page := []client.ListOption{client.InNamespace(namespace), client.Limit(releasesAtOnce), client.Continue(nextPage)}
+			if live.List(ctx, &list, append(page, filters...)...) != nil {
 				return
 			}
 			for i := range list.Items {

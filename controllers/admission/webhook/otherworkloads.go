@@ -13,11 +13,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/hook"
 	"github.com/countersign/countersign/controllers/rules/otherworkloads"
 )
 
@@ -36,6 +38,7 @@ type anyWorkload struct {
 		JobTemplate *batchv1.JobTemplateSpec `json:"jobTemplate"`
 		Paused      bool                     `json:"paused"`
 		Suspend     bool                     `json:"suspend"`
+		Parallelism *int32                   `json:"parallelism"`
 	} `json:"spec"`
 }
 
@@ -49,12 +52,9 @@ func (w *anyWorkload) podSpec() *corev1.PodSpec {
 	return &w.Spec.PodSpec
 }
 
-// isHook reports whether Helm or Argo CD runs the workload in each sync. People start the tests of a chart themselves.
-func (w *anyWorkload) isHook() bool {
-	helmHook := w.Metadata.Annotations["helm.sh/hook"]
-	isHelmHook := helmHook != "" && !strings.HasPrefix(helmHook, "test")
-	isArgoHook := w.Metadata.Annotations["argocd.argoproj.io/hook"] != ""
-	return isHelmHook || isArgoHook
+// isHeldHook reports whether handleJob keeps the workload from starting Pods.
+func (w *anyWorkload) isHeldHook() bool {
+	return w.Metadata.Annotations[v1alpha1.HookAnnotation] != "" && ptr.Deref(w.Spec.Parallelism, 1) == 0
 }
 
 // replacesPods reports whether a request changes the Pods of a StatefulSet or DaemonSet. Kubernetes ends such a Pod before
@@ -96,6 +96,9 @@ func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request
 	}
 	if formerReleaseOf(workload.Metadata.Annotations, workload.Spec.Paused || workload.Spec.Suspend) != "" {
 		return allowed // it does not run, and DeploymentWebhook says so
+	}
+	if workload.isHeldHook() {
+		return allowed
 	}
 
 	var policies v1alpha1.ApprovalPolicyList
@@ -139,9 +142,9 @@ func otherWorkloadWarning(req admission.Request, workload *anyWorkload, verdict 
 			name, result, verdict.Exception, verdict.Value, verdict.Field)
 	case canBeInWorkloadRef(req.Kind.Kind):
 		return fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in a workloadRef of a Release, or %s", name, result, ask)
-	case workload.isHook():
+	case hook.IsOfDeployment(&workload.Metadata):
 		return fmt.Sprintf("%s is a hook that belongs to no Release, so %s. "+
-			"A hook does not wait for the promotion: make it a step of a Release, or %s", name, result, ask)
+			"A hook does not wait for the promotion: name it in the workloadRef of a step, or %s", name, result, ask)
 	case req.Kind.Kind == "Job":
 		return fmt.Sprintf("%s belongs to no Release, so %s. Make it a step of a Release, or %s", name, result, ask)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/receipt"
 	"github.com/countersign/countersign/controllers/rules/record"
 	admissionv1 "k8s.io/api/admission/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -81,6 +82,9 @@ func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request)
 			invalid = append(invalid, problem)
 		}
 	}
+	if problems := approval.AdoptionProblems(&sent, w.Now()); len(problems) > 0 && adoptionsDiffer(&stored, &sent) {
+		return admission.Denied(fmt.Sprintf("ApprovalPolicy %s is not valid:%s", sent.Name, bulletList(problems))), "Unsatisfiable"
+	}
 	if len(invalid) > 0 {
 		log.FromContext(ctx).Info("Refused a policy", "policy", sent.Name, "user", req.UserInfo.Username)
 		message := fmt.Sprintf("ApprovalPolicy %s would block all promotions:%s", sent.Name, bulletList(invalid))
@@ -90,6 +94,10 @@ func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request)
 	warnings = append(warnings, policyWarnings(policy)...)
 	warnings = append(warnings, policyChangeWarnings(&stored, &sent, others.Items)...)
 	return w.signChange(ctx, req, &stored, &sent).WithWarnings(warnings...), ""
+}
+
+func adoptionsDiffer(stored, sent *v1alpha1.ApprovalPolicy) bool {
+	return !equality.Semantic.DeepEqual(stored.Spec.Adoptions, sent.Spec.Adoptions)
 }
 
 // policyWarnings names the effects of a valid policy that its owners may not expect.
@@ -121,8 +129,8 @@ func policyChangeWarnings(stored, sent *v1alpha1.ApprovalPolicy, all []v1alpha1.
 		warnings = append(warnings, "This policy now requires fewer approvals, so a candidate that waits can be promoted at once")
 	}
 	if after.OtherWorkloads.Action == v1alpha1.RefuseOthers && before.OtherWorkloads.Action != v1alpha1.RefuseOthers {
-		warnings = append(warnings, "In these namespaces, Kubernetes can no longer replace Pods that belong to no Release. "+
-			"To list them: kubectl countersign doctor -n NAMESPACE")
+		warnings = append(warnings, "In these namespaces, Kubernetes can no longer replace Pods that belong to no Release, "+
+			"except in those of spec.adoptions. To list them: kubectl countersign doctor -n NAMESPACE")
 	}
 
 	known := overlapWarnings(stored, all)

@@ -32,7 +32,8 @@ func referenceLabel(ref v1alpha1.ConfigRef) string {
 	return key
 }
 
-// labelReferences returns the patch that gives a Release the referenceLabel of each part, and removes the outdated ones.
+// labelReferences returns the patch that gives a Release the referenceLabel of each part, and removes the outdated ones. A label also
+// marks a Release whose steps name hooks.
 func labelReferences(r *request) []jsonpatch.Operation {
 	labels := editableCopy(r.new.Labels)
 	maps.DeleteFunc(labels, func(key, _ string) bool {
@@ -42,6 +43,10 @@ func labelReferences(r *request) []jsonpatch.Operation {
 		if key := referenceLabel(ref.ConfigRef); ref.Part != "" && key != "" {
 			labels[key] = "true"
 		}
+	}
+	delete(labels, v1alpha1.HookLabel)
+	if len(r.new.Spec.HookSteps()) > 0 {
+		labels[v1alpha1.HookLabel] = "true"
 	}
 	if maps.Equal(labels, r.new.Labels) {
 		return nil

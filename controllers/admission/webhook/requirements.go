@@ -29,9 +29,6 @@ type Permitter interface {
 //
 //guard:i6
 func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
-	if err := checkTagsResolve(r); err != nil {
-		return err
-	}
 	if !r.revisionChanged || r.isSelfTest(w.OperatorUser) {
 		return nil
 	}

@@ -50,8 +50,8 @@ func TestRequirementsOfPolicies(t *testing.T) {
 				s.Requirements.MinObservationSeconds = 60
 			}),
 			says: []string{"Policy prod requires more tests of Release shop", "write at least 60"}},
-		"TagWithoutPreview": {reason: "previewReplicas 0 needs digests, although it is no part of the revision", refused: "Image",
-			change: func(r *v1alpha1.Release) { r.Spec.PreviewReplicas = new(int32(0)) }, says: []string{"previewReplicas is 0", "add the digest"}},
+		"TagWithoutPreview": {reason: "the operator pins a tag without a Pod of the application",
+			change: func(r *v1alpha1.Release) { r.Spec.PreviewReplicas = new(int32(0)) }},
 		"PreviewOverridden": {reason: "a policy overrides previewReplicas", warns: "spec.previewReplicas has no effect",
 			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.Start = v1alpha1.StartAfterApproval }),
 			change:   func(r *v1alpha1.Release) { image(pinned)(r); r.Spec.PreviewReplicas = new(int32(1)) }},

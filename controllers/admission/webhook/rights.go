@@ -52,6 +52,11 @@ func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error 
 			return err
 		}
 	}
+	for _, ref := range r.newHookRefs() {
+		if err := w.checkUpdate(ctx, r, "batch", "jobs", ref.Name); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -6,24 +6,10 @@ package webhook
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 func withoutPreviews(rel *v1alpha1.Release) bool {
 	return rel != nil && rel.Spec.PreviewReplicas != nil && *rel.Spec.PreviewReplicas == 0
-}
-
-// checkTagsResolve refuses tags together with previewReplicas 0. Approvals do not cover that field, so a request
-// can set it without a change of the revision.
-func checkTagsResolve(r *request) error {
-	if !r.revisionChanged && withoutPreviews(r.old) {
-		return nil
-	}
-	if problems := speccheck.UnresolvedTags(inlineSpec(r.new)); len(problems) > 0 {
-		return refuse("Image", "You cannot use image tags in Release %s, because previewReplicas is 0, so no Pod can resolve them:%s",
-			r.new.Name, bulletList(problems))
-	}
-	return nil
 }
 
 // warnOfPreviews warns if a policy overrides spec.previewReplicas.

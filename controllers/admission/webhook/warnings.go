@@ -35,15 +35,20 @@ func inlineSpec(rel *v1alpha1.Release) resolved.Spec {
 }
 
 // specWithNewSources resolves the spec of a request with the objects that the Release begins to name. People get the warnings
-// about the other objects when they change these objects. An object that the API server does not send in time stays unread.
+// about the other objects when they change these objects.
 func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.Spec {
+	return w.specWithSources(ctx, r, r.newReferences())
+}
+
+// specWithSources resolves the spec of a request with some of its objects. One that the API server does not send in time stays unread.
+func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alpha1.Reference) resolved.Spec {
 	if w.Live == nil {
 		return inlineSpec(r.new)
 	}
 	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
 	defer cancel()
 	var objects resolved.Objects
-	for _, ref := range r.newReferences() {
+	for _, ref := range refs {
 		source := blankSource(ref.Kind)
 		if w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, source) == nil {
 			objects.AddSource(source)
@@ -74,6 +79,7 @@ func (w *DeploymentWebhook) warnOfSource(
 		return spec
 	}
 	warnings := templateWarnings(rel, rel, resolveWith(stored), resolveWith(sent), policies)
+	warnings = append(warnings, ambiguousStepWarnings(rel, sent)...)
 
 	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
 	effects := announcer{people: w.People, logins: w.Logins, recent: w.recentApplies}

@@ -67,8 +67,9 @@ func TestTemplateInAWorkloadRefGetsTheWarnings(t *testing.T) {
 			"Init container app runs before people approve"},
 		"a forbidden hostPID": {func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.PodSecurity = "baseline" }, useHostPID,
 			"Policy prod does not allow the Pods of Release shop"},
-		"a forbidden tag": {func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.Start = v1alpha1.StartAfterApproval }, useTag,
+		"a forbidden tag": {func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.ImageDigests = true }, useTag,
 			"policy prod requires digests"},
+		"a tag after the approval":     {func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.Start = v1alpha1.StartAfterApproval }, useTag, ""},
 		"a hostPID after the approval": {func(s *v1alpha1.ApprovalPolicySpec) { s.Requirements.Start = v1alpha1.StartAfterApproval }, useHostPID, ""},
 	} {
 		policies := policyWith(tc.policy)

@@ -129,6 +129,9 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	register(ServicePath, newLimiter(4, 1), services)
 	register(DeploymentPath, newLimiter(2, 1), deployments)
 	register(OtherWorkloadsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleOtherWorkload))
+	register(JobPath, newLimiter(2, 1), admission.HandlerFunc(w.handleJob))
+	register(FirstPodsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleFirstPods))
+	register(PinPath, newLimiter(2, 1), admission.HandlerFunc(handlePinPod))
 	register(BudgetPath, newLimiter(2, 1), admission.HandlerFunc(HandleBudget))
 	register(DeletionPath, newLimiter(2, 1), admission.HandlerFunc(w.handleDeletion))
 
@@ -225,6 +228,8 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkParts,
 		w.checkReplacement,
 		w.checkStrategy,
+		w.checkStepContainers,
+		w.checkHooks,
 
 		w.warnOfSync,
 		w.announceEffect,

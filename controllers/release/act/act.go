@@ -62,6 +62,8 @@ type Actor struct {
 	// Hasher hashes the data of ConfigMaps and Secrets.
 	Hasher configcopy.Hasher
 	Now    func() time.Time
+	// HookConfig is world.Hooks.Config of the decision.
+	HookConfig map[v1alpha1.ConfigRef]string
 	// Append stores records for auditors.
 	Append func(context.Context, effect.Append) error
 	// Written gets the Pod templates that Do writes. Neither it nor PartsWritten may be nil.
@@ -149,6 +151,8 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha1.Release, action effe
 		return a.startJob(ctx, rel, action)
 	case effect.CreateJob:
 		return a.createJob(ctx, rel, action)
+	case effect.CreatePinJob:
+		return a.createPinJob(ctx, rel, action)
 	case effect.Scale:
 		return a.scaleDeployment(ctx, rel, action)
 	case effect.Restart:

@@ -101,7 +101,7 @@ func copyOf(rel *v1alpha1.Release, c v1alpha1.ConfigCopy, source client.Object) 
 // counts as empty.
 func (a *Actor) readConfig(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (client.Object, string, error) {
 	object := caches.BlankConfig(namespace, ref)
-	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(object), object); client.IgnoreNotFound(err) != nil {
+	if err := caches.GetConfig(ctx, a.Live, ref, a.HookConfig[ref], object); client.IgnoreNotFound(err) != nil {
 		return nil, "", fmt.Errorf("get %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
 	}
 	hash, err := a.Hasher.Of(object)
@@ -123,7 +123,11 @@ func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1a
 			}
 			continue
 		}
-		for _, name := range []string{c.Copy, c.Name} {
+		names := []string{c.Copy, c.Name}
+		if _, isHook := a.HookConfig[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}]; isHook {
+			names = []string{c.Copy} // the original can belong to an apply that has not arrived yet
+		}
+		for _, name := range names {
 			_, hash, err := a.readConfig(ctx, namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: name})
 			if err != nil {
 				return err

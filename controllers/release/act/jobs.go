@@ -37,6 +37,8 @@ const maxFailureRules = 20
 // Istio starts its sidecar together with the test, whose first requests would then fail. This annotation makes it wait.
 const istioConfig, istioWaits = "proxy.istio.io/config", `{"holdApplicationUntilProxyStarts":true}`
 
+const istioInjects = "sidecar.istio.io/inject"
+
 // createJob creates the suspended Job of a check or step.
 //
 //guard:i20
@@ -52,6 +54,36 @@ func (a *Actor) createJob(ctx context.Context, rel *v1alpha1.Release, c effect.C
 		if job.OwnerReferences, err = a.ownersOfRelease(ctx, rel); err != nil { // a foreground deletion of the Release must not stop a step
 			return err
 		}
+	}
+	if err := a.Client.Create(ctx, job); err != nil {
+		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
+	}
+	return nil
+}
+
+// createPinJob needs no second decision to start the Job, because it makes no difference how often that Job runs.
+//
+//guard:i21
+func (a *Actor) createPinJob(ctx context.Context, rel *v1alpha1.Release, c effect.CreatePinJob) error {
+	ours := map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.PinLabel: "true"}
+	selector := map[string]string{v1alpha1.JobLabel: c.Name}
+	podLabels := labels.Merge(ours, selector)
+	podLabels[v1alpha1.RevisionLabel] = c.RevisionHash + v1alpha1.FirstPodSuffix
+	podLabels[istioInjects] = "false" // its network plugin would wait for a sidecar that the webhook removes
+
+	job := &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:       rel.Namespace,
+			Name:            c.Name,
+			Labels:          inheritedLabels(rel, nil, ours),
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
+		},
+		Spec: batchv1.JobSpec{
+			BackoffLimit:   new(int32(0)),
+			ManualSelector: new(true),
+			Selector:       &metav1.LabelSelector{MatchLabels: selector},
+			Template:       corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: podLabels}, Spec: *c.Pod.DeepCopy()},
+		},
 	}
 	if err := a.Client.Create(ctx, job); err != nil {
 		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
@@ -91,7 +123,7 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 			container := &containers[i]
 			container.Env = slices.Concat(environment, container.Env)
 			// The Pod of a step reports its last log lines, so the operator needs no right to read logs.
-			if c.Step != "" && container.TerminationMessagePolicy == "" {
+			if c.Step != "" && (container.TerminationMessagePolicy == "" || c.HasDefaults) {
 				container.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
 			}
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rules/budget"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/hook"
 	"github.com/countersign/countersign/controllers/rules/resolved"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -272,7 +273,13 @@ func transformConfig(o any) (any, error) {
 		return nil, fmt.Errorf("%T has no metadata", o)
 	}
 	isAttestation := m.GetLabels()[v1alpha1.AttestationLabel] == "true"
+	_, storesHook := hook.Describe(m)
+	description := pickKeys(m.GetAnnotations(), v1alpha1.HookAnnotation)
 	trimMetadata(m)
+	if storesHook && footprint.Of(description) <= maxCachedBytes {
+		m.SetLabels(map[string]string{v1alpha1.ReleaseLabel: "", v1alpha1.HookLabel: "true"})
+		m.SetAnnotations(description)
+	}
 	if isAttestation {
 		m.SetLabels(labels.Merge(m.GetLabels(), labels.Set{v1alpha1.AttestationLabel: "true"}))
 	}
@@ -296,6 +303,7 @@ func trimMetadata(m metav1.Object) {
 		v1alpha1.DeletableLabel,
 		v1alpha1.CheckLabel,
 		v1alpha1.StepLabel,
+		v1alpha1.PinLabel,
 		v1alpha1.UnusedLabel,
 		discoveryv1.LabelServiceName,
 		discoveryv1.LabelManagedBy,
@@ -330,7 +338,8 @@ func pickKeys(from map[string]string, keys ...string) (picked map[string]string)
 	return picked
 }
 
-// ConfigKeys returns the keys of the ConfigMaps and Secrets that the operator copies for a Release.
+// ConfigKeys returns the keys of the ConfigMaps and Secrets that the operator copies for a Release, and those of
+// the hook Jobs that its steps name.
 func ConfigKeys(rel *v1alpha1.Release) []string {
 	if listed, found := rel.Annotations[outlineAnnotation]; found {
 		return strings.Fields(listed)
@@ -341,10 +350,18 @@ func ConfigKeys(rel *v1alpha1.Release) []string {
 		keys = append(keys, ConfigKey(s.Kind, s.Name))
 	}
 
+	hookSteps := rel.Spec.HookSteps()
+	for _, step := range hookSteps {
+		keys = append(keys, ConfigKey(v1alpha1.JobKind, step.WorkloadRef.Name))
+	}
+	if len(hookSteps) > 0 {
+		keys = append(keys, AnyHookKey)
+	}
+
 	// The spec does not say what the template in a workloadRef uses, but the status does.
 	var inStatus []v1alpha1.ConfigCopy
 	switch st := rel.Status; {
-	case len(rel.Spec.References()) == 0:
+	case len(rel.Spec.References())+len(hookSteps) == 0:
 	case st.Candidate != nil:
 		inStatus = st.Candidate.Config
 	case st.Active != nil:

@@ -36,6 +36,7 @@ func AddIndexes(ctx context.Context, cache client.FieldIndexer) error {
 		},
 		discoveryv1.LabelServiceName: {&discoveryv1.EndpointSlice{}},
 		v1alpha1.AttestationLabel:    {metadataOf("ConfigMap")},
+		v1alpha1.HookLabel:           {metadataOf("Secret")},
 	}
 	for label, kinds := range kindsByLabel {
 		for _, kind := range kinds {
@@ -101,7 +102,9 @@ func withIndex(options []client.ListOption) []client.ListOption {
 	if asked.LabelSelector == nil || asked.FieldSelector != nil {
 		return options
 	}
-	indexedLabels := []string{v1alpha1.ReleaseLabel, v1alpha1.TemplateOfLabel, v1alpha1.AttestationLabel, discoveryv1.LabelServiceName}
+	indexedLabels := []string{
+		v1alpha1.ReleaseLabel, v1alpha1.TemplateOfLabel, v1alpha1.AttestationLabel, v1alpha1.HookLabel, discoveryv1.LabelServiceName,
+	}
 	for _, label := range indexedLabels {
 		if value, exact := asked.LabelSelector.RequiresExactMatch(label); exact {
 			return append(options, client.MatchingFields{label: value})

@@ -213,6 +213,7 @@ func Trouble(p *corev1.Pod) string {
 		crashed := ended != nil && ended.ExitCode != 0
 		waiting := s.State.Waiting
 		switch {
+		case ended != nil && p.Labels[v1alpha1.PinLabel] != "": // its command is meant to fail
 		case crashed && ended.Message != "" && !isStep(p): // the message of a step contains its logs
 			return fmt.Sprintf("its container %s ended with exit code %d and the message %q",
 				s.Name, ended.ExitCode, shortenToLine(ended.Message, 160))

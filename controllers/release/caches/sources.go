@@ -19,6 +19,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/application"
 	"github.com/countersign/countersign/controllers/rules/mirror"
 )
 
@@ -74,6 +75,8 @@ func trimSource(o client.Object) {
 		v1alpha1.ScheduledAnnotation,
 		v1alpha1.RunAnnotation,
 		mirror.Annotation,
+		application.HelmAnnotation,
+		application.ArgoAnnotation,
 	)
 	if cause := ChangeCause(o); cause != "" {
 		annotations = labels.Merge(annotations, labels.Set{v1alpha1.ChangeCauseAnnotation: cause})

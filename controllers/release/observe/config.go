@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/hook"
 	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -29,8 +30,11 @@ import (
 // readConfigAndHashRevision reads the ConfigMaps and Secrets that the spec uses, and so completes the newest revision. The
 // cache has only their metadata. So the operator reads the data of each version once from the API server, and remembers
 // only its hash.
-func (o *Observer) readConfigAndHashRevision(ctx context.Context, w *world.World) error {
+//
+// kept are copies that the revision has instead of the current data.
+func (o *Observer) readConfigAndHashRevision(ctx context.Context, w *world.World, kept []v1alpha1.ConfigCopy) error {
 	newest := w.NewestRevision()
+	newest.Config = kept
 	missing, _, err := o.resolveCopies(ctx, w, w.Spec, &newest)
 	w.RevisionHash = newest.Hash()
 	w.Config.Wanted = newest.Config
@@ -74,7 +78,7 @@ func (o *Observer) ignoreStepsLeftByRollback(ctx context.Context, w *world.World
 	if withOldSteps.SpecHash != to.SpecHash {
 		return nil
 	}
-	err := o.readConfigAndHashRevision(ctx, &withOldSteps)
+	err := o.readNewestRevision(ctx, &withOldSteps)
 	if withOldSteps.RevisionHash == to.Hash() {
 		*w = withOldSteps
 	}
@@ -162,6 +166,12 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 	}
 	hasNoMetadata := metadata == nil && err == nil
 	isMissing := hasNoMetadata || apierrors.IsNotFound(err)
+	hookSecret := ""
+	if stored := hook.WithConfig(w.Hooks.OfSteps, ref); isMissing && stored != nil { // the tool has deleted it with its Job
+		hookSecret = stored.SecretName()
+		contents, err = o.readContentsOfHook(ctx, namespace, *stored, source)
+		isMissing = apierrors.IsNotFound(err)
+	}
 	if isMissing {
 		contents, err = o.describeData(caches.BlankConfig(namespace, ref), nil)
 	}
@@ -173,6 +183,10 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 	}
 
 	w.Config.Changes[ref] = o.withDataHashes(configcopy.WithBackup(contents.changes, restorersOf(w)), w, ref)
+	if contents.hookUID != "" {
+		w.Hooks.Config[ref] = hookSecret
+		o.hookWrites[ref] = hookWrite{uid: contents.hookUID, hash: contents.hash, time: contents.hookTime}
+	}
 	if !isMissing && ref.Kind == v1alpha1.Secret {
 		w.Config.Secrets.Originals[ref.Name] = contents.secret
 	}
@@ -314,6 +328,10 @@ func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (Co
 		return Contents{}, fmt.Errorf("hash the data of %s/%s: %w", object.GetNamespace(), object.GetName(), err)
 	}
 	contents := Contents{hash: hash, scope: o.scope}
+	if hook.IsOfDeployment(object) {
+		contents.hookUID = string(object.GetUID())
+		contents.hookTime = object.GetCreationTimestamp().Time
+	}
 	switch object := object.(type) {
 	case *corev1.ConfigMap:
 		contents.keys = findKeys(keys, object.Data, object.BinaryData)

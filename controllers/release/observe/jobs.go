@@ -88,6 +88,7 @@ func jobOf(rel *v1alpha1.Release, object *batchv1.Job, pods []corev1.Pod) world.
 		},
 		Targets:   object.Annotations[v1alpha1.TargetsAnnotation],
 		Suspended: ptr.Deref(object.Spec.Suspend, false),
+		OnlyPins:  object.Labels[v1alpha1.PinLabel] != "",
 	}
 	lacksOwner := job.Step == "" && !metav1.IsControlledBy(object, rel) // a step outlives its owner
 	job.Foreign = object.Labels[v1alpha1.ReleaseLabel] != rel.Name || lacksOwner
@@ -113,6 +114,12 @@ func jobOf(rel *v1alpha1.Release, object *batchv1.Job, pods []corev1.Pod) world.
 	slices.SortStableFunc(ownPods, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	for _, pod := range ownPods { // the last try explains a failure
 		addTestState(&job, pod)
+		job.InitContainer = caches.InitContainer(pod)
+		if job.OnlyPins {
+			job.Images = caches.Images(pod)
+			job.Unschedulable = caches.Unplaced(pod)
+			job.PodHasEnded = hasEnded(pod)
+		}
 	}
 	return job
 }

@@ -5,6 +5,7 @@ package observe_test
 
 import (
 	"maps"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -65,7 +66,7 @@ func TestJobs(t *testing.T) {
 			rel, r := release(), newReader(t, tc.job)
 			rel.UID = "u"
 			s, err := readWorld(t, rel, r, r)
-			if err != nil || len(s.Jobs) != 1 || s.Jobs[0] != tc.want {
+			if err != nil || len(s.Jobs) != 1 || !reflect.DeepEqual(s.Jobs[0], tc.want) {
 				t.Errorf("it sees %+v, %v; want %+v", s.Jobs, err, tc.want)
 			}
 		})

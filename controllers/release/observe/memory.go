@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -36,6 +38,14 @@ type Contents struct {
 	scope string
 	// secret describes a Secret key by key.
 	secret configcopy.Secret
+	// hookUID and hookTime are the UID and the creation time of an object that is a hook. They are empty for others.
+	hookUID  string
+	hookTime time.Time
+	// job is the content of a hook Job.
+	job v1alpha1.StepJob
+	// workloads are those of a namespace that belong to no Release.
+	workloads     []world.OtherWorkload
+	listHasFailed bool
 	// isGone is true if the object does not exist.
 	isGone bool
 }
@@ -80,15 +90,18 @@ func versionOf(object client.Object) string {
 //guard:i1
 func (m *Memory) get(object client.Object, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, bool) {
 	contents, has := m.getVersion(objectKey{object.GetNamespace(), ref}, versionOf(object))
-	if !has {
+	if !has || !contents.knowsKeys(keys) {
 		return Contents{}, false
 	}
-	for _, key := range keys {
-		if _, known := contents.keys[key.Name]; !known {
-			return Contents{}, false
-		}
-	}
 	return contents, true
+}
+
+// knowsKeys reports whether the Contents say for each key whether it exists.
+func (c Contents) knowsKeys(keys []configcopy.Key) bool {
+	return !slices.ContainsFunc(keys, func(key configcopy.Key) bool {
+		_, isKnown := c.keys[key.Name]
+		return !isKnown
+	})
 }
 
 // getVersion returns what putVersion has stored for the same version. Nobody changes the result afterwards.

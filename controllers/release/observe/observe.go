@@ -28,6 +28,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/rules/application"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
@@ -65,6 +66,8 @@ type Observer struct {
 
 	// index is the ReleaseIndex of the current Read.
 	index *v1alpha1.ReleaseIndex
+	// hookWrites identifies the write of each hook that the current Read has found.
+	hookWrites map[v1alpha1.ConfigRef]hookWrite
 	// scope names the cluster and that ReleaseIndex. The receipt of a change to an object counts only if it has this scope.
 	scope string
 }
@@ -92,10 +95,10 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		o.readServices,
 
 		// 3. The revision of the spec. Its hash covers the ports of the Services above. The rotating copies are first, because
-		// they tell whether a changed Secret is a new revision. ignoreStepsLeftByRollback can replace the RevisionHash and the
+		// they tell whether a changed Secret is a new revision. The other two can replace the RevisionHash and the
 		// wanted copies, so every other read that uses them comes later.
 		o.readRotatingCopies,
-		o.readConfigAndHashRevision,
+		o.readNewestRevision,
 		o.ignoreStepsLeftByRollback,
 
 		// 4. The revision that ran before the Release existed. The search for other workloads has to know whether there is one.
@@ -123,6 +126,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	keepReplicasIfUnknown(&w)
 	o.findIneffectiveAutoscaler(ctx, &w)
 	o.findPrunedObjects(ctx, &w)
+	o.findWorkloadsOfApplication(ctx, &w)
 	return w, nil
 }
 
@@ -163,6 +167,7 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	}
 
 	addChangeCause(w, &w.Release)
+	w.Application.Name = application.Of(&w.Release)
 	objects := resolved.Objects{CheckTemplates: w.CheckTemplates}
 	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
 	for _, ref := range written.References() {
@@ -179,7 +184,11 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 		}
 	}
 
+	hookProblems, err := o.readHooks(ctx, w, &objects)
+	if err != nil {
+		return err
+	}
 	w.Spec = resolved.From(written, objects)
-	w.SpecProblems = slices.Concat(speccheck.Problems(w.Spec), problems)
+	w.SpecProblems = slices.Concat(speccheck.Problems(w.Spec), problems, hookProblems)
 	return nil
 }

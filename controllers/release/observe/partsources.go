@@ -40,6 +40,7 @@ func (o *Observer) readPartSource(
 			if object.Status.LastScheduleTime != nil {
 				source.InitialContent = new(resolved.ContentOf(object))
 				source.InitialHash = source.Hash
+				source.InitialPodsAreMissing = object.Status.LastSuccessfulTime == nil
 			}
 		}
 	}
@@ -63,6 +64,7 @@ func (o *Observer) readWorkerReplicaSets(ctx context.Context, deployment *appsv1
 		content := resolved.ContentOf(deployment)
 		content.Template = serving.Spec.Template
 		source.InitialContent = &content
+		source.InitialPodsAreMissing = serving.Status.Replicas == 0
 		source.InitialHash, _ = digest.SourceHash(content) // without a canonical form, the revision gets no digest either
 	}
 	hasNoReplicaSets := !source.HasTerminatingReplicaSet && len(source.ReplicaSets) == 0

@@ -23,6 +23,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/application"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
 	"github.com/countersign/countersign/controllers/rules/mirror"
@@ -121,6 +122,7 @@ func (o *Observer) readSource(
 		return source, nil, fmt.Sprintf("The operator cannot use %s: %v", description, err), nil
 	}
 	addChangeCause(w, object)
+	w.Application.Name = cmp.Or(w.Application.Name, application.Of(object))
 	return sourceOf(object, rel, contents.hash), configcopy.WithBackup(contents.changes, restorersOf(w)), "", nil
 }
 

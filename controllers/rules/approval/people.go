@@ -171,7 +171,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 	refusable := DescribeRefusableAuthor(subject)
 	for _, p := range all {
 		e.allowsPromotions = e.allowsPromotions || p.allowsPromotions()
-		if p.RefuseUnknownAuthor && refusable != "" {
+		if p.RefuseUnknownAuthor && refusable != "" && !subject.isExcusedBy(p) {
 			e.unknownAuthorRefusal = Explanation{
 				Reason: fmt.Sprintf("%s, and policy %s refuses unknown authors", refusable, p.Name),
 				Advice: "a person has to apply the change, or the policy has to allow an extra approval instead",

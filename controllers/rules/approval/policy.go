@@ -59,6 +59,8 @@ type Policy struct {
 	// RefuseUnknownAuthor blocks changes by an unknown author. Otherwise they need one more
 	// approval.
 	RefuseUnknownAuthor bool `json:"refuseUnknownAuthor,omitempty"`
+	// AdoptionUntil is the end of the entry in spec.adoptions for the namespace. It is zero without such an entry.
+	AdoptionUntil time.Time `json:"adoptionUntil,omitzero"`
 	// RequireImageDigests requires a digest for each image.
 	RequireImageDigests bool `json:"requireImageDigests,omitempty"`
 	// PodSecurity is the Pod Security level that Pods have to meet: baseline or restricted. If it
@@ -208,7 +210,9 @@ func Applicable(policies []v1alpha1.ApprovalPolicy, namespace string) []Policy {
 	}
 	var applicable []Policy
 	for _, p := range covering {
-		applicable = append(applicable, FromSpec(p.Name, p.Spec))
+		policy := FromSpec(p.Name, p.Spec)
+		policy.AdoptionUntil = AdoptionUntil(p, namespace)
+		applicable = append(applicable, policy)
 	}
 	return sortedByName(applicable)
 }
@@ -326,12 +330,11 @@ func RulesByRBAC(policies []Policy) []string {
 }
 
 // RequiresImageDigests returns the first policy that requires image digests, or an empty string.
-// A policy with approval before the start also requires them, because no Pod runs yet that could resolve a tag.
 //
 //guard:i6
 func RequiresImageDigests(policies []Policy) string {
 	for i := range policies {
-		if policies[i].RequireImageDigests || policies[i].ApprovalBeforeStart {
+		if policies[i].RequireImageDigests {
 			return policies[i].Name
 		}
 	}

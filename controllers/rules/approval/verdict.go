@@ -31,6 +31,10 @@ type Subject struct {
 	tooManyAuthors bool
 	// UnknownAuthor is a change of the revision whose author is unknown, or nil.
 	UnknownAuthor *v1alpha1.UnknownAuthor
+	// IsFirst is true if the Release has no active revision.
+	IsFirst bool
+	// OnlyAdopts is true while the policies allow an adoption, if the unknown authors have written no Pod template but those that run.
+	OnlyAdopts bool
 	// People says which authors and voters are people.
 	People identity.Rule
 }
@@ -53,6 +57,8 @@ func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject 
 		CodeReviews:    c.CodeReviews,
 		tooManyAuthors: len(c.Authors) > MaxAuthors,
 		UnknownAuthor:  c.UnknownAuthor,
+		IsFirst:        st.Active == nil,
+		OnlyAdopts:     c.AdoptionDeadline != nil,
 	}
 	for digest, revision := range st.Rejected {
 		if revision == c.RevisionHash {

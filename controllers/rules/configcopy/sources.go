@@ -170,6 +170,9 @@ func (s Source) findProblem(namespace string, original Found) string {
 		return fmt.Sprintf("The operator cannot read %s %s, which the template uses: %s. "+
 			"Allow it to, or add the object to spec.config.live",
 			s.Kind, s.Name, original.Denied)
+	case !original.Exists && strings.HasPrefix(s.Required, string(v1alpha1.JobKind)+" "):
+		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+
+			"If it is a hook too, the tool has deleted it early: run the upgrade or the sync again", s.Kind, s.Name, s.Required)
 	case !original.Exists && s.Required != "":
 		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+createdByPodAdvice+
 			"Otherwise set optional: true there, or create it: kubectl create %s %s -n %s",

@@ -19,8 +19,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/hook"
 	"github.com/countersign/countersign/controllers/rules/resolved"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	"k8s.io/utils/ptr"
 )
 
@@ -52,7 +52,7 @@ func Of(s Subject) []Finding {
 		s.recreateStrategy(),
 		s.missingOverlap(),
 		s.earlyInitContainer(),
-		s.movingTag(),
+		s.hookWithOtherTag(),
 		s.forcedSync(),
 		s.unusedMinReadySeconds(),
 		s.checksThatOnlyConnect(),
@@ -105,28 +105,24 @@ func (s Subject) earlyInitContainer() []Finding {
 	return []Finding{{
 		ID:               "InitContainer/" + initContainers[i].Name,
 		Problem:          "Init container " + initContainers[i].Name + " runs before people approve a candidate",
-		Advice:           "If it changes data, set spec.previewReplicas: 0 in the Release, which needs image digests",
+		Advice:           "If it changes data, set spec.previewReplicas: 0 in the Release",
 		OnlyForCandidate: true,
 	}}
 }
 
-func (s Subject) movingTag() (found []Finding) {
-	if approval.RequiresImageDigests(s.Policies) != "" { // that policy refuses all tags
+// After a rollback with Helm, the newest hook stays in the namespace. The next change without Helm takes that hook.
+func (s Subject) hookWithOtherTag() []Finding {
+	image := hook.ImageWithOtherTag(s.Spec)
+	if image == "" {
 		return nil
 	}
-	for _, image := range speccheck.MovingTags(s.Spec) {
-		found = append(found, Finding{
-			ID: "Tag/" + speccheck.ParseImage(image).Name,
-			Problem: "The tag of image " + image + " can move after the approval, " +
-				"because the operator pins only the tags that the Pods of a candidate run",
-			Advice: "Add the digest, as in NAME@sha256:<64 hex digits>",
-		})
-	}
-	return found[:min(len(found), maxTags)]
+	return []Finding{{
+		ID:               "HookTag",
+		Problem:          "A hook runs " + image + " as a step, but the application has another version of that image",
+		Advice:           "If the hook is left from another upgrade, run the upgrade or the sync again",
+		OnlyForCandidate: true,
+	}}
 }
-
-// maxTags leaves room for other findings in the status.
-const maxTags = 2
 
 func (s Subject) forcedSync() []Finding {
 	argoOptions := s.Annotations["argocd.argoproj.io/sync-options"]

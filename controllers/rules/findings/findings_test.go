@@ -58,7 +58,7 @@ func TestFindings(t *testing.T) {
 	for name, c := range map[string]struct{ release, deployment, want string }{
 		"an ordinary Release":           {"checks: {afterSwitch: [{name: live, http: {port: 80}}]}", "", ""},
 		"Recreate":                      {"", "strategy: {type: Recreate}", "Recreate"},
-		"Recreate in a worker":          {"services: []", "strategy: {type: Recreate}", "Tag/shop"},
+		"Recreate in a worker":          {"services: []", "strategy: {type: Recreate}", ""},
 		"an init container":             {"", withInit, "InitContainer/migrate"},
 		"it starts after the approval":  {"previewReplicas: 0", withInit, ""},
 		"a sidecar":                     {"", "template: {spec: {initContainers: [{name: proxy, image: 'shop:1', restartPolicy: Always}]}}", ""},

@@ -26,6 +26,11 @@ func addSpecDefaults(spec *v1alpha1.ReleaseSpec) {
 	for _, job := range jobsOf(spec) {
 		job.TTLSecondsAfterFinished = cmp.Or(job.TTLSecondsAfterFinished, 3600)
 	}
+	for i := range spec.Steps {
+		if step := &spec.Steps[i]; step.WorkloadRef != nil { // the API server adds the default only if the step has the field job
+			step.Job.TTLSecondsAfterFinished = cmp.Or(step.Job.TTLSecondsAfterFinished, 3600)
+		}
+	}
 	for _, job := range spec.Checks.Jobs() {
 		job.TimeoutSeconds = cmp.Or(job.TimeoutSeconds, 300)
 	}

@@ -51,6 +51,17 @@ func (l Live) Difference(attested json.RawMessage) string {
 			return "the attested manifests lack " + objectKey(ref.Kind, ref.Name)
 		}
 	}
+	for _, step := range l.form.Spec.HookSteps() {
+		key := objectKey(v1alpha1.JobKind, step.WorkloadRef.Name)
+		_, hasArrived := l.form.Objects[key]
+		_, isAttested := want.Objects[key]
+		if hasArrived && !isAttested {
+			return "the attested manifests lack " + key
+		}
+		if !hasArrived { // a first installation runs no pre-upgrade hook
+			delete(want.Objects, key)
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(want.Objects)) {
 		have, exists := l.form.Objects[name]
 		if !exists {

@@ -45,7 +45,7 @@ type form struct {
 	Objects map[string]object    `json:"objects,omitempty"`
 }
 
-// object is what a revision takes from a Deployment, CronJob, ConfigMap or Service.
+// object is what a revision takes from a Deployment, CronJob, hook Job, ConfigMap or Service.
 type object struct {
 	Spec objectSpec `json:"spec,omitzero"`
 	// Data is the hash of the data of a ConfigMap.
@@ -58,6 +58,9 @@ type objectSpec struct {
 	Strategy        appsv1.DeploymentStrategy `json:"strategy,omitzero"`
 	MinReadySeconds int32                     `json:"minReadySeconds,omitempty"`
 	Ports           []corev1.ServicePort      `json:"ports,omitempty"`
+	// These are the limits of a hook Job.
+	ActiveDeadlineSeconds int32 `json:"activeDeadlineSeconds,omitempty"`
+	BackoffLimit          int32 `json:"backoffLimit,omitempty"`
 	*batchv1.CronJobSpec
 }
 
@@ -82,6 +85,11 @@ func normalForm(in Input) form {
 	for _, workload := range in.Spec.Workloads {
 		if workload.Source != "" {
 			f.Objects[objectKey(workload.Kind.ObjectKind(), workload.Source)] = normalSource(workload.Workload)
+		}
+	}
+	for _, step := range in.Spec.Written.HookSteps() {
+		if job, hasArrived := in.Spec.Hooks[step.WorkloadRef.Name]; hasArrived {
+			f.Objects[objectKey(v1alpha1.JobKind, step.WorkloadRef.Name)] = normalHook(job)
 		}
 	}
 	for _, c := range in.Config {
@@ -132,6 +140,17 @@ func normalSource(workload v1alpha1.Workload) object {
 	if content.Kind == v1alpha1.PartCronJob {
 		spec = objectSpec{CronJobSpec: &content.CronJob}
 	}
+	removeDefaults(&spec)
+	return object{Spec: spec}
+}
+
+// normalHook returns the normal form of the hook Job in the workloadRef of a step.
+//
+//guard:i6
+func normalHook(job v1alpha1.StepJob) object {
+	template, _ := job.PodTemplate() // it comes from a Job
+	hideChecksums(&template)
+	spec := objectSpec{Template: template, ActiveDeadlineSeconds: job.TimeoutSeconds, BackoffLimit: job.BackoffLimit}
 	removeDefaults(&spec)
 	return object{Spec: spec}
 }

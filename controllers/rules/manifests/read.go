@@ -23,6 +23,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/attestation"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/hook"
 	"github.com/countersign/countersign/controllers/rules/resolved"
 )
 
@@ -102,8 +103,9 @@ func (r *rendered) addDocument(document json.RawMessage) error {
 		APIVersion string `json:"apiVersion"`
 		Kind       string `json:"kind"`
 		Metadata   struct {
-			Namespace string `json:"namespace"`
-			Name      string `json:"name"`
+			Namespace    string `json:"namespace"`
+			Name         string `json:"name"`
+			GenerateName string `json:"generateName"`
 		} `json:"metadata"`
 		Items []json.RawMessage `json:"items"`
 	}
@@ -116,7 +118,8 @@ func (r *rendered) addDocument(document json.RawMessage) error {
 		}
 	}
 
-	id := objectID{head.APIVersion, head.Kind, cmp.Or(head.Metadata.Namespace, r.namespace), head.Metadata.Name}
+	name := cmp.Or(head.Metadata.Name, head.Metadata.GenerateName)
+	id := objectID{head.APIVersion, head.Kind, cmp.Or(head.Metadata.Namespace, r.namespace), name}
 	isRelease := id.apiVersion == v1alpha1.GroupVersion.String() && id.kind == "Release"
 	if isRelease && r.objects[id] == nil {
 		r.releases = append(r.releases, id)
@@ -148,6 +151,9 @@ func (r *rendered) readInput(release objectID) (in Input, err error) {
 	}
 	sources, err := r.readSources(rel.Spec, release.namespace)
 	if err != nil {
+		return in, err
+	}
+	if sources.Hooks, err = r.readHooks(rel.Spec, release.namespace); err != nil {
 		return in, err
 	}
 	in.Spec = resolved.From(rel.Spec, sources)
@@ -212,4 +218,28 @@ func (r *rendered) readSources(spec v1alpha1.ReleaseSpec, namespace string) (sou
 		}
 	}
 	return sources, errors.Join(problems...)
+}
+
+// readHooks returns the Jobs that the steps of a spec name. A chart can have turned off such a Job.
+func (r *rendered) readHooks(spec v1alpha1.ReleaseSpec, namespace string) (map[string]v1alpha1.StepJob, error) {
+	hooks := map[string]v1alpha1.StepJob{}
+	for _, step := range spec.HookSteps() {
+		for id := range r.objects {
+			if id.apiVersion != "batch/v1" || id.kind != "Job" || id.namespace != namespace || !step.WorkloadRef.Matches(id.name) {
+				continue
+			}
+			if _, isAmbiguous := hooks[step.WorkloadRef.Name]; isAmbiguous {
+				return nil, fmt.Errorf("step %s names several Jobs. Make the name in its workloadRef longer", step.Name)
+			}
+			var job batchv1.Job
+			_, err := r.decodeObject(id, &job)
+			if err == nil {
+				hooks[step.WorkloadRef.Name], err = hook.Content(&job)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return hooks, nil
 }

@@ -19,6 +19,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -46,6 +47,8 @@ type Rules struct {
 	Refusals []v1alpha1.WorkloadRule
 	// PodSecurity is the level that the exceptions have to meet. It is empty if no policy refuses.
 	PodSecurity string
+	// AdoptionUntil is until when all of the Refusals let Kubernetes replace the Pods that already ran. It can be zero.
+	AdoptionUntil time.Time
 	// reportExceptions are the exceptions of the policies that only report Pods. They count only if no policy refuses.
 	reportExceptions []v1alpha1.WorkloadException
 }
@@ -57,6 +60,7 @@ func RulesOf(policies []v1alpha1.ApprovalPolicy, namespace string) (r Rules) {
 	if namespace == "kube-system" || namespace == v1alpha1.ProbeNamespace {
 		return r
 	}
+	var adoptionEnds []time.Time
 	for i := range policies {
 		p := &policies[i]
 		if !approval.Covers(p, namespace) {
@@ -65,12 +69,14 @@ func RulesOf(policies []v1alpha1.ApprovalPolicy, namespace string) (r Rules) {
 		r.Apply = true
 		if others := p.Spec.OtherWorkloads; others.Action == v1alpha1.RefuseOthers {
 			r.Refusals = append(r.Refusals, v1alpha1.WorkloadRule{Policy: p.Name, Except: others.Except})
+			adoptionEnds = append(adoptionEnds, approval.AdoptionUntil(p, namespace))
 		} else {
 			r.reportExceptions = append(r.reportExceptions, others.Except...)
 		}
 	}
 	slices.SortFunc(r.Refusals, func(a, b v1alpha1.WorkloadRule) int { return cmp.Compare(a.Policy, b.Policy) })
 	if len(r.Refusals) > 0 {
+		r.AdoptionUntil = slices.MinFunc(adoptionEnds, time.Time.Compare) // a policy without an adoption has the zero time
 		r.PodSecurity, _ = approval.RequiresPodSecurity(approval.Applicable(policies, namespace))
 	}
 	if len(r.Refusals) > maxRefusals {

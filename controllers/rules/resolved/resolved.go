@@ -31,8 +31,8 @@ import (
 // Spec is the spec of a Release with the content of the objects that it names. It shares its memory with that spec and
 // with these objects, so copy a template before you change it.
 type Spec struct {
-	// Written is the spec that people wrote. Read its Services, steps and settings here. For its Pod templates,
-	// checks and replicas, use the other fields.
+	// Written is the spec that people wrote. Read its Services and settings here. For its Pod templates, steps,
+	// checks and replicas, use the other fields and methods.
 	Written v1alpha1.ReleaseSpec
 	// Workloads begins with the workload of spec.template or spec.workloadRef. The workers and the CronJobs follow.
 	Workloads []Workload
@@ -41,6 +41,8 @@ type Spec struct {
 	// Replicas is the number of Pods of a color: spec.replicas, or else the replicas of the Deployment in
 	// spec.workloadRef. It is nil if neither is known.
 	Replicas *int32
+	// Hooks has the content of the hook Jobs that steps name, by the name in their workloadRef.
+	Hooks map[string]v1alpha1.StepJob
 	// Unused has settings of the Deployment in spec.workloadRef that the colors do not take.
 	Unused UnusedSettings
 }
@@ -69,6 +71,8 @@ type Objects struct {
 	Deployments    map[string]*appsv1.Deployment
 	CronJobs       map[string]*batchv1.CronJob
 	CheckTemplates map[string]*v1alpha1.CheckTemplate
+	// Hooks are as in Spec.
+	Hooks map[string]v1alpha1.StepJob
 }
 
 // AddSource adds a *appsv1.Deployment or a *batchv1.CronJob under its name. It ignores other types.
@@ -100,7 +104,7 @@ func (o *Objects) AddSource(object any) {
 //
 //guard:i1
 func From(written v1alpha1.ReleaseSpec, objects Objects) Spec {
-	spec := Spec{Written: written, Replicas: written.Replicas}
+	spec := Spec{Written: written, Replicas: written.Replicas, Hooks: objects.Hooks}
 
 	if written.HasServices() {
 		spec.Workloads = append(spec.Workloads, objects.blueGreenWorkload(written))
@@ -267,6 +271,26 @@ func (s Spec) Parts() []Workload {
 		return s.Workloads[1:]
 	}
 	return s.Workloads
+}
+
+// Steps returns the steps that run. A step that names a hook has the Pod template of that Job, and those of its limits that the step
+// does not set. The result lacks a step whose hook has not arrived, because a first installation runs no pre-upgrade hook either.
+//
+//guard:i20
+func (s Spec) Steps() (steps []v1alpha1.Step) {
+	for _, step := range s.Written.Steps {
+		if step.WorkloadRef != nil {
+			hook, hasArrived := s.Hooks[step.WorkloadRef.Name]
+			if !hasArrived {
+				continue
+			}
+			step.Job.Template = hook.Template
+			step.Job.TimeoutSeconds = cmp.Or(step.Job.TimeoutSeconds, hook.TimeoutSeconds)
+			step.Job.BackoffLimit = cmp.Or(step.Job.BackoffLimit, hook.BackoffLimit)
+		}
+		steps = append(steps, step)
+	}
+	return steps
 }
 
 // HasUnread reports whether the content of any workload is unknown.

@@ -19,8 +19,6 @@ type PodTemplate struct {
 	Path string
 	// Workload is the workload that has the template. It is nil for the Job of a step or of a check.
 	Workload *Workload
-	// OfCheck is true for the Job of a check.
-	OfCheck bool
 }
 
 // PodTemplates returns the Pod templates of the workloads, of the steps and of the checks, in this order. It leaves out
@@ -38,15 +36,18 @@ func (s Spec) PodTemplates() iter.Seq[PodTemplate] {
 				return
 			}
 		}
-		for path, job := range s.Written.StepJobs() {
-			template, err := job.PodTemplate()
-			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: path + ".template"}) {
+		for _, step := range s.Steps() {
+			if step.IsCommand() {
+				continue
+			}
+			template, err := step.Job.PodTemplate()
+			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: StepTemplatePath(&step)}) {
 				return
 			}
 		}
 		for path, job := range s.Checks.Jobs() {
 			template, err := job.PodTemplate()
-			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: path + ".template", OfCheck: true}) {
+			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: path + ".template"}) {
 				return
 			}
 		}
@@ -68,4 +69,12 @@ func (w *Workload) TemplatePath() string {
 		return w.SpecPath() + ".jobTemplate.spec.template"
 	}
 	return w.SpecPath() + ".template"
+}
+
+// StepTemplatePath tells people where they wrote the Pod template of a step that is no command.
+func StepTemplatePath(step *v1alpha1.Step) string {
+	if step.WorkloadRef != nil {
+		return "Job " + step.WorkloadRef.Name + ": spec.template"
+	}
+	return "spec.steps[name=" + step.Name + "].job.template"
 }

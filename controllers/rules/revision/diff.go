@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -250,8 +251,8 @@ func (r *Revision) splitIntoSections(data ConfigMaps) (ids []sectionID, fieldsBy
 	if len(r.Images) > 0 {
 		addSection(SectionImageDigests, "", r.digestsByTag())
 	}
-	for _, step := range r.Spec.Steps {
-		addSection(SectionStep, step.Name, inlineField(fieldsExcept(step, "name"), "job"))
+	for _, step := range r.Steps() {
+		addSection(SectionStep, step.Name, r.stepFields(&step))
 	}
 	for _, service := range r.Services {
 		addSection(SectionService, service.Name, fieldsExcept(service, "name", "portsHash"))
@@ -264,6 +265,21 @@ func (r *Revision) splitIntoSections(data ConfigMaps) (ids []sectionID, fieldsBy
 	}
 	addSection(SectionParameters, "", r.remainingFields())
 	return ids, fieldsByID
+}
+
+// stepFields returns the fields of a step. A command has no template of its own, so it shows the container in which it runs.
+func (r *Revision) stepFields(step *v1alpha1.Step) map[string]any {
+	fields := inlineField(fieldsExcept(step, "name"), "job")
+	workload := speccheck.StepWorkload(r.ResolvedSpec(), step)
+	if workload == nil {
+		return fields
+	}
+	template := r.AsWritten(&workload.Workload).Template
+	if i := speccheck.StepContainer(&template, step); i >= 0 {
+		container := map[string]any{"name": template.Spec.Containers[i].Name, "image": template.Spec.Containers[i].Image}
+		fields["template"] = map[string]any{"spec": map[string]any{"containers": []any{container}}}
+	}
+	return fields
 }
 
 func (r *Revision) digestsByTag() map[string]any {
@@ -292,16 +308,29 @@ func (r *Revision) configFields(c v1alpha1.ConfigCopy, data ConfigMaps) map[stri
 func (r *Revision) remainingFields() map[string]any {
 	fields := fieldsExcept(r,
 		"kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources",
-		"adopted", "workloads", "images", "services", "config", "secretKeys")
+		"adopted", "workloads", "images", "services", "config", "secretKeys", "hooks")
 	fields = inlineField(fields, "spec")
 	fields["checks"] = nil
 
 	// Each step has its own section, but the order of the steps matters too.
 	var stepNames []string
-	for _, step := range r.Spec.Steps {
+	hooksWithoutStep := maps.Clone(r.Hooks)
+	for _, step := range r.Steps() {
 		stepNames = append(stepNames, step.Name)
+		if step.WorkloadRef != nil {
+			delete(hooksWithoutStep, step.WorkloadRef.Name)
+		}
 	}
 	fields["steps"] = stepNames
+	if len(hooksWithoutStep) > 0 {
+		fields["hooks"] = hooksWithoutStep
+	}
+	isWithoutHook := func(step v1alpha1.Step) bool { return !slices.Contains(stepNames, step.Name) }
+	for _, step := range r.Spec.Steps {
+		if isWithoutHook(step) {
+			fields["step "+step.Name+", whose hook has not arrived"] = step
+		}
+	}
 
 	keysWithoutCopy := maps.Clone(r.SecretKeys)
 	for _, c := range r.Config {

@@ -51,6 +51,8 @@ type Revision struct {
 	// includes changes by admission controllers.
 	Workloads []v1alpha1.Workload `json:"workloads"`
 	Services  []Service           `json:"services"`
+	// Hooks has the content of the hook Jobs that the steps name, by the name in their workloadRef.
+	Hooks map[string]v1alpha1.StepJob `json:"hooks,omitempty"`
 	// Config are the ConfigMaps and Secrets that the operator copies.
 	Config []v1alpha1.ConfigCopy `json:"config"`
 	// SecretKeys has a keyed hash of each value, by the name of the Secret and the key. So approvers see which keys
@@ -110,6 +112,14 @@ func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revi
 	for _, workload := range spec.Workloads {
 		r.Workloads = append(r.Workloads, workload.Workload)
 	}
+	for _, step := range spec.Written.HookSteps() {
+		if hook, hasArrived := spec.Hooks[step.WorkloadRef.Name]; hasArrived {
+			if r.Hooks == nil {
+				r.Hooks = map[string]v1alpha1.StepJob{}
+			}
+			r.Hooks[step.WorkloadRef.Name] = hook
+		}
+	}
 	for i := range r.Services {
 		r.Services[i].Ports = digest.ApprovedPorts(r.Services[i].Ports)
 	}
@@ -131,7 +141,7 @@ func settingsOf(spec resolved.Spec) Settings {
 // ResolvedSpec returns the revision in the form that readers of Pod templates take. The result lacks what approvals do
 // not cover, such as the replicas.
 func (r *Revision) ResolvedSpec() resolved.Spec {
-	spec := resolved.Spec{Written: v1alpha1.ReleaseSpec(r.Spec), Checks: r.Spec.Checks}
+	spec := resolved.Spec{Written: v1alpha1.ReleaseSpec(r.Spec), Checks: r.Spec.Checks, Hooks: r.Hooks}
 	for _, workload := range r.Workloads {
 		spec.Workloads = append(spec.Workloads, resolved.Workload{Workload: workload})
 	}
@@ -193,6 +203,9 @@ func (r *Revision) Version() string {
 	}
 	return speccheck.ParseImage(r.Workloads[0].Pod().Spec.Containers[0].Image).Tag
 }
+
+// Steps returns the steps that run, with the content of their hooks.
+func (r *Revision) Steps() []v1alpha1.Step { return r.ResolvedSpec().Steps() }
 
 // Parts returns the workers and CronJobs.
 func (r *Revision) Parts() []v1alpha1.Workload {

@@ -48,6 +48,8 @@ type model struct {
 	t                            tester
 	// shown is what the Deployment in each workloadRef shows.
 	shown map[string]mirror.Pods
+	// pulls gives the Job of package pin its result. If it is nil, the node reports no digest for such a Pod.
+	pulls func(job *world.Job, pod corev1.PodSpec)
 	// named returns the template for an image.
 	named    func(image string) corev1.PodTemplateSpec
 	now      time.Time

@@ -110,6 +110,7 @@ func TestTags(t *testing.T) {
 		},
 		"a first Pod that ends slowly delays nothing": func(t *testing.T) {
 			w := byTag(t)
+			w.step() // its Job shows no digest
 			w.step()
 			first := world.Pod{Name: "first", RevisionHash: w.colors[green].revision, Ready: true, Terminating: true}
 			w.run()
@@ -120,6 +121,7 @@ func TestTags(t *testing.T) {
 		},
 		"sec/88 a first Pod that still runs keeps the traffic away": func(t *testing.T) {
 			w := byTag(t)
+			w.step() // its Job shows no digest
 			w.step()
 			first := world.Pod{Name: "first", RevisionHash: w.colors[green].revision, Ready: true}
 			w.run()

@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/findings"
+	"github.com/countersign/countersign/controllers/rules/hook"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/countersign/countersign/controllers/rules/speccheck"
@@ -45,7 +46,10 @@ func findFaults(in *world.World) effect.Output {
 		i.findSecurityFaults()
 		i.findRecreateFault()
 		i.findMissingTests()
+		i.findAmbiguousSteps()
+		i.warnOfHookSteps()
 	}
+	i.warnOfHooksAhead()
 	i.warnOfFindings()
 	i.findNamespaceFaults()
 	i.findConfigFaults()
@@ -70,6 +74,41 @@ func (i *inspection) warnOfFindings() {
 		if !finding.OnlyForCandidate || !i.specIsActive() {
 			i.out.Warn("%s", finding.Problem).Advise("%s", finding.Advice)
 		}
+	}
+}
+
+// findAmbiguousSteps spares a candidate that got its digest from version 0.1.0.
+func (i *inspection) findAmbiguousSteps() {
+	if cand := i.in.Release.Status.Candidate; cand != nil && cand.Digest != "" && cand.RevisionHash == i.in.RevisionHash {
+		return
+	}
+	for _, problem := range speccheck.AmbiguousSteps(i.in.Spec) {
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
+	}
+}
+
+// warnOfHookSteps names the steps that do not run when their authors expect it.
+func (i *inspection) warnOfHookSteps() {
+	for _, step := range i.in.Spec.Written.HookSteps() {
+		if _, hasArrived := i.in.Spec.Hooks[step.WorkloadRef.Name]; !hasArrived {
+			i.out.Warn("Step %s does not run for this candidate, because no hook Job %s has arrived", step.Name, step.WorkloadRef.Name).
+				Advise("If the chart has such a hook, compare its name, and run the upgrade or the sync again")
+		}
+	}
+	for _, stored := range i.in.Hooks.OfSteps {
+		if stored.IsAfterUpgrade {
+			i.out.Warn("%s", hook.RunsEarlier(stored.Job))
+		}
+	}
+}
+
+// warnOfHooksAhead reports an apply that has ended after its hooks.
+func (i *inspection) warnOfHooksAhead() {
+	hooks := i.in.Hooks
+	i.out.WakeBy(hooks.WaitingUntil)
+	if hooks.AreAhead && hooks.WaitingUntil.IsZero() {
+		i.out.Warn("A new hook has arrived, but the rest of its upgrade has not, so the hook does not run").
+			Advise("If that upgrade has failed, run it again")
 	}
 }
 
@@ -129,9 +168,6 @@ func (i *inspection) findForeignDeployment() {
 func (i *inspection) findImageFaults() {
 	policy := approval.RequiresImageDigests(i.in.Policies)
 	if policy == "" {
-		for _, problem := range speccheck.UnresolvedTags(i.in.Spec) {
-			i.out.Block(v1alpha1.ReasonRequirementNotMet, "With previewReplicas 0, images need digests: %s", problem)
-		}
 		return
 	}
 	for _, problem := range speccheck.UnpinnedImages(i.in.Spec) {

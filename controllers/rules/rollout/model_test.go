@@ -144,6 +144,8 @@ func (w *model) carry(a effect.Action) bool {
 		return w.delete(a)
 	case effect.Orphan:
 		return w.orphan(a)
+	case effect.CreatePinJob:
+		return w.createPinJob(a)
 	}
 	w.did = append(w.did, spell(a))
 	switch a := a.(type) {
@@ -247,6 +249,9 @@ func (w *model) delete(a effect.Delete) bool {
 	}
 	if a.Kind == effect.ControllerRevision {
 		return w.writeRecord(a)
+	}
+	if job := w.jobs[a.Name]; a.Kind == effect.Job && job != nil && job.OnlyPins {
+		return w.deleteJob(a)
 	}
 	switch w.did = append(w.did, spell(a)); a.Kind {
 	case effect.ConfigMap, effect.Secret:

@@ -82,6 +82,8 @@ func TestPostponedWrites(t *testing.T) {
 			w := postponing(t, withChecks)
 			w.rel.Spec.Template = tagged("v2")
 			w.step()
+			w.wantsWrites("Preparing") // the name of a Job depends on the number of the candidate
+			w.step()
 			w.wantsWrites("")
 			w.step()
 			w.wantsWrites("Preparing")

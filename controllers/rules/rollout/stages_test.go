@@ -35,7 +35,7 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 			f.SetInt(1)
 		}
 	}
-	in := &world.World{Release: v1alpha1.Release{Status: full}}
+	in := &world.World{Release: v1alpha1.Release{Status: full}, Hooks: world.Hooks{Used: "x"}}
 	flow := traffic.FromStatus(in)
 	active := serving.FromStatus(in, flow)
 	cand := candidate.FromStatus(in, flow, active)

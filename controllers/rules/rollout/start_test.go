@@ -4,6 +4,7 @@
 package rollout_test
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -44,7 +46,8 @@ func startedLate(t tester, changes ...func(*model)) *model {
 
 func (w *model) wantsNothingStarted(c v1alpha1.Color) {
 	w.t.Helper()
-	if w.wantsReplicas(c, 0); len(w.jobs) > 0 || len(ofSpec(w.last.Checks)) > 0 {
+	runsCode := func(job *world.Job) bool { return !job.OnlyPins }
+	if w.wantsReplicas(c, 0); slices.ContainsFunc(slices.Collect(maps.Values(w.jobs)), runsCode) || len(ofSpec(w.last.Checks)) > 0 {
 		w.t.Errorf("there are the Jobs %v and the checks %v", w.jobs, w.last.Checks)
 	}
 }
@@ -145,11 +148,11 @@ func TestApprovalBeforeStart(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"a tag stops the candidate, and the status says what to write": func(t *testing.T) {
-			for says, change := range map[string]func(*model){"Policy prod": approvalFirst, "previewReplicas 0": func(w *model) { w.preview(0) }} {
+		"a tag without a reported digest stops the candidate, and the status says what to write": func(t *testing.T) {
+			for _, change := range []func(*model){approvalFirst, func(w *model) { w.preview(0) }} {
 				w := newModel(t, change, func(w *model) { w.rel.Spec.Template = tagged("v1") })
 				w.run()
-				w.wantsStalled(v1alpha1.ReasonRequirementNotMet, says)
+				w.wantsStalled(v1alpha1.ReasonRequirementNotMet, "Add the digest")
 				w.wantsNothingStarted(blue)
 			}
 		},

@@ -30,8 +30,7 @@ func TestImagesOfAllPods(t *testing.T) {
 		part.Unread = false
 		part.Pod().Spec.Containers = []corev1.Container{{Image: image}}
 	}
-	// The Job of the check keeps its tag.
-	if got := strings.Join(speccheck.Images(all, []string{"app:1@sha256:a"}), " "); got != "app:1 app:1@sha256:a cron init step volume worker" {
+	if got := strings.Join(speccheck.Images(all, []string{"app:1@sha256:a"}), " "); got != "app:1@sha256:a cron init step volume worker" {
 		t.Errorf("the images are %s", got)
 	}
 }

@@ -37,7 +37,8 @@ func configProblems(spec resolved.Spec) (problems []string) {
 		}
 	}
 
-	if spec.Written.Config == nil || spec.HasUnread() { // an unread template may use the object
+	lacksHooks := len(spec.Steps()) < len(spec.Written.Steps)
+	if spec.Written.Config == nil || spec.HasUnread() || lacksHooks { // an unread template may use the object
 		return problems
 	}
 	for _, ref := range spec.Written.Config.Live {

@@ -11,7 +11,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/resolved"
 	"github.com/distribution/reference"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 )
 
 // UnpinnedImages returns a message for each image without a digest, including the images of parts, steps and checks.
@@ -25,16 +24,11 @@ func UnpinnedImages(spec resolved.Spec) (problems []string) {
 	return slices.Clip(problems)
 }
 
-// UnresolvedTags returns a message for each tag in the Pod template of the colors if previewReplicas is 0. No Pod can then show
-// which image the tag means.
+// MovingTags returns the images of a spec that still have no digest after UsePinned, sorted.
 //
 //guard:i21
-func UnresolvedTags(spec resolved.Spec) []string {
-	pod := spec.BlueGreenTemplate().Spec
-	if ptr.Deref(spec.Written.PreviewReplicas, 1) != 0 || len(pod.Containers) == 0 {
-		return nil
-	}
-	return unpinnedImages(spec.BlueGreen().TemplatePath(), pod)
+func MovingTags(spec resolved.Spec, pinned []string) []string {
+	return slices.DeleteFunc(Images(spec, pinned), func(image string) bool { return ParseImage(image).HasDigest })
 }
 
 //guard:i6
@@ -169,12 +163,12 @@ func ParseImage(image string) (parsed Image) {
 }
 
 // Images returns all images of a spec, sorted: those of the template, the parts, the steps and the checks. pinned are
-// the tags that the operator has resolved. The Jobs of checks do not use them.
+// the tags that the operator has resolved.
 //
 //guard:i6
 func Images(spec resolved.Spec, pinned []string) (images []string) {
 	for template := range spec.PodTemplates() {
-		if len(pinned) > 0 && !template.OfCheck {
+		if len(pinned) > 0 {
 			template.PodTemplateSpec = *template.DeepCopy()
 			UsePinned(&template.PodTemplateSpec, pinned)
 		}

@@ -40,15 +40,67 @@ func jobProblems(field string, c v1alpha1.Check) (problems []string) {
 
 // stepsProblems returns the mistakes in the Jobs of steps.
 func stepsProblems(spec resolved.Spec) (problems []string) {
-	for _, step := range spec.Written.Steps {
+	for _, step := range spec.Steps() {
 		field := fmt.Sprintf("spec.steps[name=%s]", step.Name)
-		if job, problem := StepJob(spec, &step); problem != "" {
+		switch job, problem := StepJob(spec, &step); {
+		case problem != "":
 			problems = append(problems, field+problem)
-		} else if job != nil {
+		case step.WorkloadRef != nil:
+			template, _ := job.PodTemplate() // it comes from a Job
+			problems = append(problems, jobTemplateProblems(resolved.StepTemplatePath(&step), template)...)
+		case job != nil:
 			problems = append(problems, jobPodProblems(field, job)...)
 		}
 	}
 	return problems
+}
+
+// defaultContainer is the annotation by which kubectl chooses among the containers of a Pod.
+const defaultContainer = "kubectl.kubernetes.io/default-container"
+
+// AmbiguousSteps returns a message for each command that could run in several containers. A chart can list a new sidecar first.
+// Version 0.1.0 took the first container, so these are no Problems: a revision that people have approved stays valid.
+func AmbiguousSteps(spec resolved.Spec) (problems []string) {
+	for _, step := range spec.Steps() {
+		workload := StepWorkload(spec, &step)
+		if workload == nil || step.Container != "" || len(workload.Template.Spec.Containers) < 2 {
+			continue
+		}
+		var names []string
+		for _, container := range workload.Template.Spec.Containers {
+			names = append(names, container.Name)
+		}
+		if !slices.Contains(names, workload.Template.Annotations[defaultContainer]) {
+			problems = append(problems, fmt.Sprintf("spec.steps[name=%s].container is missing, and the Pod has several containers; "+
+				"write one of: %s", step.Name, strings.Join(names, ", ")))
+		}
+	}
+	return problems
+}
+
+// StepWorkload returns the workload whose Pod template runs a command. It is nil for other steps, and if the spec lacks the worker.
+//
+//guard:i20
+func StepWorkload(spec resolved.Spec, step *v1alpha1.Step) *resolved.Workload {
+	switch {
+	case !step.IsCommand():
+		return nil
+	case step.Worker != "" || spec.BlueGreen() == nil:
+		return spec.Workload(v1alpha1.PartWorker, cmp.Or(step.Worker, v1alpha1.MainWorker))
+	}
+	return spec.BlueGreen()
+}
+
+// StepContainer returns the index of the container that runs a command, or -1 if the template lacks it.
+//
+//guard:i20
+func StepContainer(template *corev1.PodTemplateSpec, step *v1alpha1.Step) int {
+	name := cmp.Or(step.Container, template.Annotations[defaultContainer])
+	i := slices.IndexFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
+	if i < 0 && step.Container == "" && len(template.Spec.Containers) > 0 {
+		return 0
+	}
+	return i
 }
 
 // neverReady is a readiness gate that nobody sets. The Pod of a command has the labels of the application, so that
@@ -64,10 +116,7 @@ func StepJob(spec resolved.Spec, step *v1alpha1.Step) (job *v1alpha1.JobCheck, p
 	if !step.IsCommand() {
 		return job, ""
 	}
-	workload := spec.BlueGreen()
-	if step.Worker != "" || workload == nil {
-		workload = spec.Workload(v1alpha1.PartWorker, cmp.Or(step.Worker, v1alpha1.MainWorker))
-	}
+	workload := StepWorkload(spec, step)
 	if workload == nil {
 		return nil, fmt.Sprintf(".worker is %q; write the name of an entry in spec.workers", step.Worker)
 	}
@@ -77,7 +126,7 @@ func StepJob(spec resolved.Spec, step *v1alpha1.Step) (job *v1alpha1.JobCheck, p
 	if len(containers) == 0 {
 		return nil, ""
 	}
-	i := slices.IndexFunc(containers, func(c corev1.Container) bool { return step.Container == "" || step.Container == c.Name })
+	i := StepContainer(template, step)
 	if i < 0 {
 		return nil, fmt.Sprintf(".container is %q; write the name of a container, such as %s", step.Container, containers[0].Name)
 	}
@@ -100,6 +149,8 @@ func convertToStepPod(pod *corev1.PodSpec, index int, step *v1alpha1.Step) {
 	}
 	container.Lifecycle = nil
 	removePortsAndProbes(&container)
+	isSkipped := func(c corev1.Container) bool { return slices.Contains(step.SkipInitContainers, c.Name) }
+	pod.InitContainers = slices.DeleteFunc(pod.InitContainers, isSkipped)
 
 	for _, sidecar := range slices.Delete(pod.Containers, index, index+1) {
 		sidecar.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)

@@ -73,24 +73,3 @@ func reservedKeyProblems(at string, entries map[string]string) (problems []strin
 	}
 	return problems
 }
-
-// MovingTags returns the images of parts and steps whose tag the operator cannot pin. It pins only the tags that the
-// Pods of a color resolve. The result is empty if the caller has not read the Deployment in spec.workloadRef.
-func MovingTags(spec resolved.Spec) (images []string) {
-	if blueGreen := spec.BlueGreen(); blueGreen != nil && blueGreen.Unread {
-		return nil
-	}
-	pinnable := TaggedContainers(spec.BlueGreenTemplate().Spec)
-	for template := range spec.PodTemplates() {
-		if template.OfCheck {
-			continue
-		}
-		for _, c := range TaggedContainers(template.Spec) {
-			getsPinned := slices.ContainsFunc(pinnable, func(other corev1.Container) bool { return other.Image == c.Image })
-			if !getsPinned && !slices.Contains(images, c.Image) {
-				images = append(images, c.Image)
-			}
-		}
-	}
-	return images
-}

@@ -265,7 +265,11 @@ func (c *comparison) addImageDigests(section revision.Section) {
 		comesWithTag := isUsed && !wasUsed && field.Before == ""
 		goesWithTag := wasUsed && !isUsed && field.After == ""
 		if !comesWithTag && !goesWithTag {
-			c.changes = append(c.changes, Change{Kind: Image, Name: "the content of image " + path.Base(tag), State: Changed, Count: 1})
+			change := Change{Kind: Image, Name: "the content of image " + path.Base(tag), State: Changed, Count: 1}
+			if wasUsed && field.Before == "" { // nobody knows what the tag stood for
+				change = Change{Kind: Other, Name: "a fixed digest for image " + path.Base(tag), State: Added, Count: 1}
+			}
+			c.changes = append(c.changes, change)
 		}
 	}
 }

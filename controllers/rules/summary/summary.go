@@ -66,6 +66,8 @@ type Facts struct {
 	HasEarlierRevision bool
 	// RequiredObjects is status.requiredObjects.
 	RequiredObjects []v1alpha1.RequiredObject
+	// OtherWorkloads is status.otherWorkloads.
+	OtherWorkloads []v1alpha1.OtherWorkloadStatus
 	// Decision says who has agreed, and who still must.
 	Decision string
 }
@@ -82,6 +84,10 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 			s.Warnings = append(s.Warnings, DescribeMissingObject(object))
 			undo += ". But a rollback needs " + object.Kind + " " + object.Name + ", which is gone"
 		}
+	}
+	if len(facts.OtherWorkloads) > 0 {
+		s.Warnings = append(s.Warnings, warnOfOtherWorkloads(facts.OtherWorkloads)...)
+		s.Answers = append(s.Answers, Answer{"What is left out", describeOtherWorkloads(facts.OtherWorkloads)})
 	}
 	s.Answers = append(s.Answers,
 		Answer{"Why", facts.describeReason()},
@@ -152,6 +158,7 @@ func FactsOf(status *v1alpha1.ReleaseStatus) Facts {
 
 		HasEarlierRevision: status.Active != nil,
 		RequiredObjects:    status.RequiredObjects,
+		OtherWorkloads:     status.OtherWorkloads,
 	}
 	for _, contributor := range candidate.Contributors {
 		if contributor.Account != attestation.UnknownAuthor && contributor.Account != "" {
@@ -294,7 +301,7 @@ func describeUndo(after *revision.Revision, hasEarlierRevision bool) string {
 		answer = "Yes, but only by hand"
 	}
 	var steps []string
-	for _, step := range after.Spec.Steps {
+	for _, step := range after.Steps() {
 		steps = append(steps, step.Name)
 	}
 	if len(steps) > 0 {

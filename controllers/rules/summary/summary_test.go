@@ -98,7 +98,7 @@ func TestAnOrdinaryReleaseHasNoWarning(t *testing.T) {
 		s.Workloads[0].Template.Labels = map[string]string{"helm.sh/chart": "shop-1.5"}
 	})
 	want := []string{
-		"image shop (in container app, worker mail): 1.4 → 1.5",
+		"image shop (in container app, worker mail, step migrate): 1.4 → 1.5",
 		"WISHLIST (in container app): new: on",
 		"application.yaml (line 2, shipping): freeFrom: 50 → freeFrom: 35",
 		"Secret db: changed: password",

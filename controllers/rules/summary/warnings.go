@@ -71,7 +71,7 @@ func podsOf(r *revision.Revision) (pods []pod) {
 		}
 		pods = append(pods, pod{place, *r.AsWritten(&workload).Pod()})
 	}
-	for _, step := range r.Spec.Steps {
+	for _, step := range r.Steps() {
 		if template, err := step.Job.PodTemplate(); err == nil && !step.IsCommand() {
 			pods = append(pods, pod{"step " + step.Name, template})
 		}

@@ -271,6 +271,10 @@ spec:
       operator: 'In'
       values:
       - 'Job'
+  delay:
+    durationMilliseconds: 0
+    durationFrom:
+      expressionFrom: '.metadata.annotations["local.countersign.dev/runs-for"]'
   next:
     statusTemplate: |
       {{ $now := Now }}
@@ -279,6 +283,7 @@ spec:
       {{ range $index, $item := .spec.containers }}
       {{ $origin := index $root.status.containerStatuses $index }}
       - image: {{ $item.image | Quote }}
+        imageID: {{ $origin.imageID | Quote }}
         name: {{ $item.name | Quote }}
         ready: false
         restartCount: 0

@@ -85,8 +85,8 @@ func (s *shop) drainsDuringRelease(t *testing.T, withUnreadyIdle func(t *testing
 	})
 	t.Run("a candidate never becomes ready", func(t *testing.T) {
 		s.mustApply(t, "dev", s.manifest(t, "v3", sized, set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})))
-		s.awaitPods(t, "green", 1) // the others start when this Pod shows which image the tag means
-		withUnreadyIdle(t, "blue", 1, func() { abort(t) })
+		s.awaitPods(t, "green", drainedReplicas)
+		withUnreadyIdle(t, "blue", drainedReplicas, func() { abort(t) })
 	})
 	t.Run("a candidate waits with previewReplicas", func(t *testing.T) {
 		s.mustApply(t, "dev", s.manifest(t, "v4", sized, set("spec.previewReplicas", int64(1))))

@@ -116,7 +116,7 @@ func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
 func TestBreakGlassStartsNoPodWithoutItsRecord(t *testing.T) {
 	together(t)
 	s := onCallShop(t)
-	s.requires(t, fieldsOf{"start": "AfterApproval"}, s.manifest(t, "v1"), "add the digest, as in NAME@sha256:")
+	s.requires(t, fieldsOf{"start": "AfterApproval", "imageDigests": true}, s.manifest(t, "v1"), "add the digest, as in NAME@sha256:")
 	s.mustApply(t, "dev", s.manifest(t, "v1"+someDigest, set("spec.template.spec.nodeSelector", fieldsOf{"example.com/none": "yes"})))
 	digest := s.await(t, "it asks for votes", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval }).Status.Candidate.Digest
 	binding := s.refuseRecords(t)

@@ -57,7 +57,7 @@ func (s *shop) awaitOnly(t *testing.T, version string) {
 func TestApprovalBeforeStart(t *testing.T) {
 	together(t)
 	s := openShop(t)
-	s.requires(t, fieldsOf{"start": "AfterApproval"}, s.manifest(t, "v1"), "add the digest, as in NAME@sha256:")
+	s.requires(t, fieldsOf{"start": "AfterApproval", "imageDigests": true}, s.manifest(t, "v1"), "add the digest, as in NAME@sha256:")
 	hangs := tested(fieldsOf{"template": fieldsOf{"spec": fieldsOf{
 		"nodeSelector": fieldsOf{"example.com/none": "yes"}, "containers": []any{fieldsOf{"name": "test", "image": "registry/test" + someDigest}},
 	}}})

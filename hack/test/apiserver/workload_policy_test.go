@@ -61,6 +61,18 @@ spec:
 	return transform(text, controlledBy(owner))
 }
 
+const pinCommand = "command: [/dev/null/countersign],"
+
+// pinPodText returns the Pod of a Job that pins tags, with more fields of its container and of its spec.
+func pinPodText(container, spec string) string {
+	return transform(fmt.Sprintf(`
+apiVersion: v1
+kind: Pod
+metadata: {name: made, labels: {countersign.dev/release: shop, countersign.dev/pin: "true"}}
+spec: {%s automountServiceAccountToken: false, containers: [{%s name: app, image: "registry/app:v1"}]}
+`, spec, container), controlledBy("Job"))
+}
+
 func controlledBy(kind string) func(*unstructured.Unstructured) {
 	return set("metadata.ownerReferences", []any{map[string]any{
 		"apiVersion": "apps/v1", "kind": kind, "name": "shop-blue-1", "uid": "x", "controller": true,
@@ -325,6 +337,14 @@ func podRules() []rule {
 			{what: "a label that a Pod reads", who: "dev", on: "pods/foreign/binding", create: bindingText("{version: v9}")},
 		},
 		admitted: []attempt{{what: "a Binding by a user who can bind all Pods", who: "admin", on: "pods/foreign/binding", create: bindingText("{}, annotations: {version: v9}")}},
+	}, {
+		policy: podPolicy,
+		says:   "because it may only pull images",
+		refused: []attempt{
+			{what: "the command of the image", who: "job-controller", create: pinPodText("", "")},
+			{what: "an init container", who: "job-controller", create: pinPodText(pinCommand, "initContainers: [{name: mesh, image: mesh}],")},
+		},
+		admitted: []attempt{{what: "a command that cannot exist", who: "job-controller", create: pinPodText(pinCommand, "")}},
 	}, {
 		policy: podPolicy, row: "sec/15",
 		says: " cannot change the labels countersign.dev/* and pod-template-hash of Pod ",

@@ -9,7 +9,7 @@
 //
 // A decision calls the stage four times, because the candidate and the gate depend on each other:
 //
-//	Advance           selects the candidate, and deploys it          select.go, halt.go, deploy.go, digest.go
+//	Advance           selects the candidate, and deploys it          select.go, halt.go, pins.go, deploy.go, digest.go
 //	StopIfUnapproved  stops Pods that may run only when approved     start.go
 //	RunChecks         tests the Pods                                 checks.go, ports.go, jobs.go
 //	Proceed           does what the gate permits                     steps.go, start.go, size.go
@@ -129,6 +129,7 @@ func Advance(in *world.World, fault *effect.Wait, services traffic.State, active
 	// select the attestations, the attestations name authors, and the rejection of an author is a veto.
 	c.pinAttestedImages()
 	c.updateProvenance()
+	c.excuseAdoptedWorkloads()
 	c.stopIfVetoed()
 
 	// 4. Deploy it. This comes last, because each call above can replace, halt or stop the candidate.
@@ -183,6 +184,7 @@ func (c *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.RolledBack = c.RolledBack
 	status.RolledBackChanges = c.rolledBackChanges
 	status.UsedCauses = c.usedCauses
+	status.UsedHooks = c.in.Hooks.Used
 	status.Steps = c.Steps
 }
 

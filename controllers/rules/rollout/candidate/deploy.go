@@ -67,6 +67,10 @@ func (c *State) deployToIdleColor() {
 		}
 		return
 	}
+	if mayDeploy := c.pinTags(); !mayDeploy {
+		c.Status.ProgressTime = nil
+		return
+	}
 	deployment := c.deployment()
 	if deployment.NotNeeded {
 		c.prepareWithoutServices()

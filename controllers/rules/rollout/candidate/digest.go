@@ -35,6 +35,12 @@ func (c *State) refreshDigest() {
 		c.renumberCandidate()
 		c.out.RecordWarningEvent(effect.EventCandidateDetected,
 			"The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
+		if c.unresolvedTag() != "" { // A CheckTemplate has a new tag.
+			cand.Digest = ""
+			cand.Images = nil
+			cand.TemplateHash = ""
+			return
+		}
 		sealed, err = c.sealRevision(deployment) // The digest covers the new number.
 	}
 	if err != nil {
@@ -62,7 +68,7 @@ func (c *State) mayComputeDigest(deployment world.Deployment) bool {
 		return false
 	case c.IsUndoingRollback(): // It keeps the digest that people have approved.
 		return false
-	case c.containerWithLostDigest(deployment) != "":
+	case c.awaitsPins() || c.containerWithLostDigest(deployment) != "":
 		return false
 	case c.releaseHasFault || c.serving.Output().FirstWait(effect.Blocker) != nil:
 		return false

@@ -17,8 +17,8 @@ import (
 )
 
 // Somebody can move a tag such as shop:v2 after the approval. So the operator pins each tag to an image digest, and stores the
-// result in status.candidate.images. The digest comes from an attestation (pinAttestedImages), from a first Pod (resolveTags),
-// or from the Deployment of an earlier candidate (inheritImages).
+// result in status.candidate.images. The digest comes from an attestation (pinAttestedImages), or from a Job (pins.go).
+// If that Job fails, it comes from a first Pod (resolveTags), or from the Deployment of an earlier candidate (inheritImages).
 
 // WaitForApprovedImages says which Pod of the candidate does not run the approved image digests. It is nil if all do.
 //
@@ -77,7 +77,7 @@ func (c *State) haltForLostDigest(container string) {
 }
 
 // pinAttestedImages gives the tags of the candidate the digests that attestations name. If an attestation arrives late, and
-// names another digest than the first Pod ran, a new candidate replaces this one.
+// names another digest than the node pulled, a new candidate replaces this one.
 //
 //guard:i1
 func (c *State) pinAttestedImages() {
@@ -93,9 +93,9 @@ func (c *State) pinAttestedImages() {
 	}
 
 	wasResolved := len(c.Status.Images) > 0 || c.Status.Digest != ""
-	hasTagsLeft := len(speccheck.TaggedContainers(c.podSpecWithImages(pinned))) > 0
+	hasTagsLeft := len(speccheck.MovingTags(c.in.Spec, pinned)) > 0
 	if !wasResolved && hasTagsLeft {
-		return // A first Pod has to resolve the other tags. resolveTags then adds the attested digests.
+		return // A node has to resolve the other tags. pinTags then adds the attested digests.
 	}
 	if wasResolved {
 		c.replaceCandidate()

@@ -42,6 +42,7 @@ func (c *State) runJobChecks(declared []v1alpha1.Check, deployment world.Deploym
 				Services: c.in.Spec.Written.Services,
 				Targets:  pods,
 				Config:   cand.Config,
+				Images:   cand.Images,
 			},
 		}
 		c.out.RunCheck(plan, result)

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -57,18 +58,31 @@ func (c *State) readStepResults() {
 		step.Job.UID = job.UID
 		step.Job.Trouble = text.Clip(job.Trouble, 384)
 		step.Message = c.StepTrouble(job)
+		if job.InitContainer != "" {
+			c.out.WakeBy(job.CreationTime.Add(usualInitTime))
+		}
 	}
 }
+
+// usualInitTime is how long the init containers of a step may run before the status names them.
+const usualInitTime = 15 * time.Second
 
 // StepTrouble says why a started step does not run, and how to end it. A step needs no deadline, so it could otherwise
 // keep the next revision waiting forever.
 func (c *State) StepTrouble(job *world.Job) string {
+	deletePod := fmt.Sprintf("kubectl delete pod -n %s -l %s=%s", c.in.Release.Namespace, v1alpha1.JobLabel, job.Name)
 	switch {
 	case job.CannotCreatePod:
 		return fmt.Sprintf("Kubernetes cannot create its Pod. To see why: kubectl describe job %s -n %s", job.Name, c.in.Release.Namespace)
 	case job.Trouble != "" && !job.Started:
-		return fmt.Sprintf("%s. To let it fail: kubectl delete pod -n %s -l %s=%s",
-			text.Clip(job.Trouble, 384), c.in.Release.Namespace, v1alpha1.JobLabel, job.Name)
+		return fmt.Sprintf("%s. To let it fail: %s", text.Clip(job.Trouble, 384), deletePod)
+	case job.InitContainer != "" && c.in.HasPassed(job.CreationTime.Add(usualInitTime)):
+		isThisCommand := func(step v1alpha1.Step) bool { return step.Name == job.Step && step.IsCommand() }
+		advice := ""
+		if slices.ContainsFunc(c.in.Spec.Steps(), isThisCommand) {
+			advice = ". If that container waits for this step, add it to skipInitContainers of the step"
+		}
+		return fmt.Sprintf("its init container %s still runs%s. To let it fail: %s", job.InitContainer, advice, deletePod)
 	}
 	return text.Clip(job.Trouble, 384)
 }
@@ -126,7 +140,7 @@ func (c *State) nextStep() *v1alpha1.Step {
 	if c.IsUndoingRollback() {
 		return nil
 	}
-	return world.Find(c.in.Spec.Written.Steps, func(step *v1alpha1.Step) bool {
+	return world.Find(c.in.Spec.Steps(), func(step *v1alpha1.Step) bool {
 		isItsSuccess := func(result v1alpha1.StepStatus) bool {
 			return result.Name == step.Name && result.State == v1alpha1.StepSucceeded
 		}
@@ -212,12 +226,13 @@ func (c *State) runStep(step *v1alpha1.Step, permit effect.Action) {
 func (c *State) planStepJob(step *v1alpha1.Step) effect.JobPlan {
 	spec, _ := speccheck.StepJob(c.in.Spec, step) // A problem would have blocked the candidate.
 	return effect.JobPlan{CreateJob: effect.CreateJob{
-		Task:     world.Task{Step: step.Name, Digest: c.Status.Digest},
-		Spec:     spec,
-		Color:    c.Status.Color,
-		Services: c.in.Spec.Written.Services,
-		Config:   c.Status.Config,
-		Images:   c.Status.Images,
+		Task:        world.Task{Step: step.Name, Digest: c.Status.Digest},
+		Spec:        spec,
+		HasDefaults: step.IsCommand() || step.WorkloadRef != nil,
+		Color:       c.Status.Color,
+		Services:    c.in.Spec.Written.Services,
+		Config:      c.Status.Config,
+		Images:      c.Status.Images,
 	}}
 }
 

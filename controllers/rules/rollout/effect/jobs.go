@@ -11,6 +11,8 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -40,6 +42,8 @@ type CreateJob struct {
 	Name string
 	world.Task
 	Spec *v1alpha1.JobCheck
+	// HasDefaults is true if its template comes from another object, to which the API server has added its defaults.
+	HasDefaults bool
 	// Stage is empty for a step.
 	Stage v1alpha1.CheckStage
 	// Color and Services are those of the revision.
@@ -57,6 +61,13 @@ func (c CreateJob) Label() (key, value string) {
 		return v1alpha1.StepLabel, c.Step
 	}
 	return v1alpha1.CheckLabel, c.Check
+}
+
+// CreatePinJob creates a Job whose Pod shows the images behind some tags, and runs no program. See package pin.
+type CreatePinJob struct {
+	Name         string
+	RevisionHash string
+	Pod          corev1.PodSpec
 }
 
 // StartJob resumes a suspended Job, but not another Job with the same name.

@@ -65,7 +65,10 @@ func (NarrowBudget) Why() string {
 	return "a PodDisruptionBudget has to count only the Pods that serve"
 }
 func (CreateJob) Why() string { return "a check or a step is due" }
-func (StartJob) Why() string  { return "the status has the UID of this Job, so it may start" }
+func (CreatePinJob) Why() string {
+	return "people approve the images that the tags of the candidate stand for"
+}
+func (StartJob) Why() string { return "the status has the UID of this Job, so it may start" }
 
 func (a ApplyDeployment) Why() string {
 	if a.RevisionNumber != 0 {

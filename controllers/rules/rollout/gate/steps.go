@@ -10,7 +10,7 @@ import "github.com/countersign/countersign/controllers/rules/rollout/effect"
 //
 //guard:i20
 func (g *State) stepPermit() *effect.VerifyGate {
-	if len(g.in.Spec.Written.Steps) == 0 || !g.MayStart() {
+	if len(g.in.Spec.Steps()) == 0 || !g.MayStart() {
 		return nil
 	}
 	// The first step waits until the Pods have passed their checks, unless the Pods start after the steps.

@@ -36,7 +36,8 @@ func (s *State) pauseSources() {
 		}
 		isMissing := source.Name == ""
 		mayHaveTraffic := source.Part == "" && s.Active == nil
-		mayBeRollingOut := !source.Paused && (!source.StatusIsCurrent || source.RollingOut)
+		// The webhook refuses the first ReplicaSet of a chart's Deployment, and its status then stays behind.
+		mayBeRollingOut := !source.Paused && len(source.ReplicaSets) > 0 && (!source.StatusIsCurrent || source.RollingOut)
 		switch {
 		case isMissing:
 			s.out.WakeBy(s.in.Now.Add(world.PollInterval))

@@ -16,7 +16,10 @@ import (
 
 func TestPausingTheDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.pauseSources() }
-	resumed := func(p *Case) { p.Source.Labeled, p.Source.Paused = false, false }
+	resumed := func(p *Case) {
+		p.Source.Labeled, p.Source.Paused = false, false
+		p.Source.ReplicaSets = []world.ReplicaSet{{Name: "shop-1"}}
+	}
 	rollsOut := All(resumed, func(p *Case) { p.Source.RollingOut = true })
 	tables.Step(t, Adopting, step, []Row{
 		{"it is paused", AsIs, NoEffect},
@@ -24,6 +27,7 @@ func TestPausingTheDeployment(t *testing.T) {
 		{"it has lost only the label", func(p *Case) { p.Source.Labeled = false }, "PauseSource"},
 		{"it rolls out", rollsOut, "wake 2s"},
 		{"Kubernetes has not seen its spec", All(resumed, func(p *Case) { p.Source.StatusIsCurrent = false }), "wake 2s"},
+		{"it gets no ReplicaSet", All(resumed, func(p *Case) { p.Source.StatusIsCurrent, p.Source.ReplicaSets = false, nil }), "PauseSource"},
 		{"somebody paused its rollout", All(rollsOut, func(p *Case) { p.Source.Paused = true }), "PauseSource"},
 		{"it rolls out after the first promotion", All(rollsOut, func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }), "PauseSource"},
 		{"it is missing", func(p *Case) { p.Source = world.Source{} }, "wake 30s"},

@@ -105,6 +105,7 @@ func (s *State) planJob(check v1alpha1.Check) effect.JobPlan {
 			Services: slices.DeleteFunc(active.ServiceRefs(), isRemoved),
 			Targets:  pods,
 			Config:   active.Config,
+			Images:   active.Images,
 		},
 	}
 

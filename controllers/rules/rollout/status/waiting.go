@@ -188,7 +188,7 @@ func (r *report) preparingPhrase() string {
 	if cand != nil && r.candidate.HasScaledUp() && cand.ReadyTime == nil {
 		return r.candidate.WaitForScaleUp().Problem
 	}
-	if delay := r.candidate.WaitBeforeDeploying(); delay != nil {
+	if delay := cmp.Or(r.candidate.WaitBeforeDeploying(), r.candidate.WaitForPins()); delay != nil {
 		return delay.Problem
 	}
 	if cand == nil {

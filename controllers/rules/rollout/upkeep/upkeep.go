@@ -37,6 +37,8 @@ type State struct {
 	outdatedSecrets []string
 	// requiredObjects is the next status.requiredObjects.
 	requiredObjects []v1alpha1.RequiredObject
+	// otherWorkloads is the next status.otherWorkloads.
+	otherWorkloads []v1alpha1.OtherWorkloadStatus
 	// SwitchRequest is the switch that a deletion waits for, or nil.
 	SwitchRequest *effect.SwitchRequest
 
@@ -52,6 +54,7 @@ func newState(in *world.World, services traffic.State, active serving.State, can
 		out:             effect.NewOutput(in),
 		outdatedSecrets: in.Release.Status.OutdatedSecrets,
 		requiredObjects: in.Release.Status.RequiredObjects,
+		otherWorkloads:  in.Release.Status.OtherWorkloads,
 		traffic:         services,
 		serving:         active,
 		candidate:       cand,
@@ -65,6 +68,7 @@ func (u *State) Output() effect.Output { return u.out }
 func (u *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.OutdatedSecrets = u.outdatedSecrets
 	status.RequiredObjects = u.requiredObjects
+	status.OtherWorkloads = u.otherWorkloads
 }
 
 // Plan restores what the revisions in the new status need, and deletes what none of them needs.
@@ -100,6 +104,7 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 
 	u.addOutputOfParts()
 	u.warnOfAutoscaler()
+	u.listOtherWorkloads()
 	return u
 }
 
@@ -287,6 +292,10 @@ func (u *State) keepsJob(job world.Job) bool {
 	if u.in.IsDeleting() {
 		return false
 	}
+	if job.OnlyPins {
+		return u.candidate.NeedsPinJob(job.Name)
+	}
+
 	check := cmp.Or(u.candidate.Checks.OfJob(job), u.serving.Checks.OfJob(job))
 	if job.SidecarStillRuns && job.Succeeded && (check == nil || check.State == v1alpha1.CheckPassed) {
 		return false // Kubernetes would let it run until its deadline, and then call it failed

@@ -19,6 +19,13 @@ func TaskOf(step *v1alpha1.StepStatus) Task { return Task{Step: step.Name, Diges
 type Job struct {
 	Name, UID, ResourceVersion string
 	Task
+	// OnlyPins is true for a Job of package pin, which has no Task. Images are those that its Pod reports, by container.
+	OnlyPins bool
+	Images   map[string]string
+	// Unschedulable is true while its Pod fits on no node. PodHasEnded is true when that Pod has its final status.
+	Unschedulable, PodHasEnded bool
+	// InitContainer names the init container that its Pod waits for, or is empty.
+	InitContainer string
 	// Foreign is true when the Release does not own it.
 	Foreign bool
 	// Terminating is true while it is being deleted.

@@ -73,7 +73,7 @@ func (w *World) IrreversibleWarning() string {
 	if !w.Spec.Written.Irreversible {
 		return ""
 	}
-	if len(w.Spec.Written.Steps) > 0 {
+	if len(w.Spec.Steps()) > 0 {
 		return "The candidate is marked irreversible: from the start of its first step, the operator does not roll back automatically"
 	}
 	return "The candidate is marked irreversible: after the switch, the operator does not roll back automatically"

@@ -53,6 +53,8 @@ type Source struct {
 	// Deployment has no ReplicaSet, or if a CronJob has never started a Job.
 	InitialContent *v1alpha1.Workload
 	InitialHash    string
+	// InitialPodsAreMissing is true if no Pod shows that this content has run, for example because a policy refuses its Pods.
+	InitialPodsAreMissing bool
 	// HasJob is true while a Job of a CronJob runs.
 	HasJob bool
 	// Unchanged is true if a CronJob ran until the operator suspended it, and its spec is still the same.
@@ -94,12 +96,24 @@ func (w *World) AllSources() []PartSource {
 	return append([]PartSource{{Source: w.Source}}, w.PartSources...)
 }
 
-// Sources identifies these objects and their content.
+// Sources identifies these objects and the hook Jobs of the steps, with their content.
 func (w *World) Sources() (all []v1alpha1.Source) {
 	for _, s := range w.AllSources() {
 		all = append(all, s.Ref())
 	}
-	return all
+	return append(all, w.hookSources()...)
+}
+
+// AlreadyRuns reports whether the object in a workloadRef has run its current content without the Release.
+//
+//guard:i6
+func (w *World) AlreadyRuns(ref v1alpha1.ConfigRef) bool {
+	if w.Source.Name != "" && w.Source.Ref().ConfigRef == ref {
+		return w.AdoptedDeployment.Total > 0 && w.AdoptedDeployment.TemplateHash == w.Source.Hash
+	}
+	return slices.ContainsFunc(w.PartSources, func(s PartSource) bool {
+		return s.Ref().ConfigRef == ref && s.InitialHash == s.Hash && !s.InitialPodsAreMissing
+	})
 }
 
 // SourceGenerations is the sum of the generations of all sources. It grows with each change of one of them.

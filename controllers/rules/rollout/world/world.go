@@ -76,6 +76,10 @@ type World struct {
 	Source Source
 	// PartSources are the objects in the workloadRefs of workers and CronJobs. Spec has their content.
 	PartSources []PartSource
+	// Hooks are the hooks that the spec uses.
+	Hooks Hooks
+	// Application has the workloads that come with the Release, but do not belong to it.
+	Application Application
 	// FormerSources are the Deployments and CronJobs that the Release has paused, and no longer names.
 	FormerSources []Source
 	// AdoptedDeployment describes the old Pods of the Source, until the first promotion.

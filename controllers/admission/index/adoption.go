@@ -1,0 +1,61 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package index
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/otherworkloads"
+)
+
+// The API server reads the adopted Pods for each new Pod of the namespace, so they have these limits.
+const (
+	maxAdoptedPods  = 64
+	maxAdoptedBytes = 256 << 10
+)
+
+// adoptRunningPods lists the Pods that have run when an adoption begins. It looks only once, so nothing that starts later joins them.
+// It reads Pods and not their workloads, because somebody can change a template without running it.
+//
+//guard:i21
+func (r *Reconciler) adoptRunningPods(ctx context.Context, index *v1alpha1.ReleaseIndex, rules otherworkloads.Rules) error {
+	if !r.Now().Before(rules.AdoptionUntil) {
+		index.Adopted = nil
+		return nil
+	}
+	if index.Adopted != nil {
+		index.Adopted.Until = metav1.NewTime(rules.AdoptionUntil)
+		return nil
+	}
+
+	adopted := &v1alpha1.AdoptedPods{Until: metav1.NewTime(rules.AdoptionUntil)}
+	size := 0
+	addPod := func(object runtime.Object) error {
+		pod := object.(*corev1.Pod)
+		spec := otherworkloads.AdoptedPod(&pod.Spec)
+		isListed := slices.ContainsFunc(adopted.Pods, func(other corev1.PodSpec) bool { return equality.Semantic.DeepEqual(other, spec) })
+		switch {
+		case pod.Status.Phase == corev1.PodPending || isListed || rules.Judge(&pod.Spec).Allowed:
+		case len(adopted.Pods) == maxAdoptedPods || size+spec.Size() > maxAdoptedBytes:
+			log.FromContext(ctx).Info("Did not adopt a Pod, because the namespace has too many different ones", "pod", pod.Name)
+		default:
+			size += spec.Size()
+			adopted.Pods = append(adopted.Pods, spec)
+		}
+		return nil
+	}
+	withoutRelease := client.MatchingLabelsSelector{Selector: otherworkloads.Selector(slices.Collect(maps.Keys(index.Releases)))}
+	index.Adopted = adopted
+	return forEachObject(ctx, r.Live, index.Namespace, &corev1.PodList{}, addPod, withoutRelease)
+}

@@ -1,0 +1,80 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"gomodules.xyz/jsonpatch/v2"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/application"
+	"github.com/countersign/countersign/controllers/rules/pin"
+)
+
+// These are the URL paths of the webhooks for the first ReplicaSet or Job of a workload, and for the Pods of package pin.
+const (
+	FirstPodsPath = "/delay-first-pods"
+	PinPath       = "/mutate-v1-pin-pod"
+)
+
+// restOfApply is how long a new workload waits for its Release. A tool may pause for five seconds between two writes.
+const restOfApply = 8 * time.Second
+
+// Helm and the GitOps tools create a new Deployment or CronJob before the Release that names it. handleFirstPods refuses its first
+// ReplicaSet or Job until that Release has had its time. Kubernetes tries again by itself, so nothing has to end the delay, and a
+// workload also starts while Countersign is down. On a first installation, nothing shows yet whether a Release follows.
+//
+//guard:i19
+func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) admission.Response {
+	var child metav1.PartialObjectMetadata
+	if err := json.Unmarshal(req.Object.Raw, &child); err != nil {
+		return admission.Allowed("")
+	}
+	owner := metav1.GetControllerOfNoCopy(&child)
+	if owner == nil || !canBeInWorkloadRef(owner.Kind) {
+		return admission.Allowed("")
+	}
+
+	ref := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind(owner.Kind), Name: owner.Name}
+	workload := blankSource(ref.Kind)
+	err := w.Live.Get(ctx, client.ObjectKey{Namespace: req.Namespace, Name: ref.Name}, workload)
+	cronJob, isCronJob := workload.(*batchv1.CronJob)
+	hasRun := isCronJob && cronJob.Status.LastScheduleTime != nil
+	if err != nil || hasRun || application.Of(workload) == "" {
+		return admission.Allowed("")
+	}
+
+	name := owner.Kind + " " + owner.Name
+	if w.Now().Sub(workload.GetCreationTimestamp().Time) < restOfApply {
+		return admission.Denied(name + " starts in a few seconds, unless a Release of the same apply names it")
+	}
+	if release, _ := releaseOf(ctx, w.Live, req.Namespace, ref); release != "" { // the operator has not paused it yet
+		return admission.Denied(name + " starts no Pod, because Release " + release + " runs its template after approval")
+	}
+	return admission.Allowed("")
+}
+
+// handlePinPod removes what other admission controllers have injected into a Pod of package pin.
+//
+//guard:i21
+func handlePinPod(_ context.Context, req admission.Request) admission.Response {
+	var pod corev1.Pod
+	if err := json.Unmarshal(req.Object.Raw, &pod); err != nil {
+		return admission.Allowed("")
+	}
+	spec := pin.WithoutInjections(pod.Spec)
+	return admission.Patched("",
+		jsonpatch.NewOperation("add", "/spec/containers", spec.Containers),
+		jsonpatch.NewOperation("add", "/spec/initContainers", spec.InitContainers),
+		jsonpatch.NewOperation("add", "/spec/volumes", spec.Volumes),
+	)
+}

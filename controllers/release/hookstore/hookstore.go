@@ -1,0 +1,271 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package hookstore stores the hook Jobs of governed namespaces, because their tools delete them long before people approve.
+// It then lets each Job complete that the webhook holds. Package hook describes the whole way.
+//
+// It is a controller of its own, because a hook can arrive before its Release. Helm waits for it, so no fault of a Release may delay it.
+package hookstore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/application"
+	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/hook"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+)
+
+// A hook that no step names stays for keptFor, and a namespace has at most maxUnnamed of them.
+const (
+	keptFor    = time.Hour
+	maxUnnamed = 32
+)
+
+// workers is the number of namespaces that the controller handles at once.
+const workers = 4
+
+// direct keeps the client from waiting for a cache that has only the metadata of an object.
+const direct = client.DisableReadYourWritesConsistency
+
+// Reconciler stores the hooks of one namespace at a time.
+type Reconciler struct {
+	// Client reads from caches, and writes to the API server.
+	Client client.Client
+	// Live reads from the API server.
+	Live client.Reader
+	// Now returns the time.
+	Now func() time.Time
+
+	// jobs is the cache from caches.NewHookJobCache.
+	jobs client.Reader
+}
+
+// SetupWithManager adds the controller to a manager.
+func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager) error {
+	jobs, err := caches.NewHookJobCache(ctx, mgr)
+	if err != nil {
+		return err
+	}
+	r.jobs = jobs
+
+	byNamespace := handler.EnqueueRequestsFromMapFunc(func(_ context.Context, o client.Object) []reconcile.Request {
+		return []reconcile.Request{{NamespacedName: types.NamespacedName{Name: o.GetNamespace()}}}
+	})
+	storesHook := predicate.NewPredicateFuncs(func(o client.Object) bool { return o.GetLabels()[v1alpha1.HookLabel] != "" })
+	backoff := workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, 10*time.Second)
+	return ctrl.NewControllerManagedBy(mgr).
+		Named("hookstore").
+		Watches(&v1alpha1.Release{}, byNamespace, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		WatchesMetadata(&corev1.Secret{}, byNamespace, builder.WithPredicates(storesHook)).
+		WatchesRawSource(source.Kind[client.Object](jobs, caches.BlankJob(), byNamespace, predicate.NewPredicateFuncs(caches.IsHookJob))).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: backoff}).
+		Complete(r)
+}
+
+// Reconcile handles the namespace that has the name of the request.
+func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	namespace := &corev1.Namespace{}
+	if err := r.Client.Get(ctx, req.NamespacedName, namespace); err != nil || namespace.DeletionTimestamp != nil {
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	jobs := &metav1.PartialObjectMetadataList{}
+	jobs.SetGroupVersionKind(batchv1.SchemeGroupVersion.WithKind("JobList"))
+	if err := r.jobs.List(ctx, jobs, client.MatchingFields{caches.HookNamespaceIndex: req.Name}); err != nil {
+		return reconcile.Result{}, err
+	}
+	stored, err := caches.StoredHooks(ctx, r.Client, req.Name)
+	if err != nil || len(jobs.Items)+len(stored) == 0 {
+		return reconcile.Result{}, err
+	}
+	refs, err := r.readRefs(ctx, req.Name)
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+
+	wanted := selectWanted(mergeHooks(stored, jobs.Items), refs, r.Now())
+	if namespace.Labels[v1alpha1.GovernedLabel] != "true" && len(refs) == 0 {
+		wanted = nil
+	}
+	var problems []error
+	for i := range jobs.Items {
+		problems = append(problems, r.handleJob(ctx, &jobs.Items[i], stored, wanted, refs))
+	}
+	problems = append(problems, r.deleteUnwanted(ctx, req.Name, stored, wanted))
+	if err := errors.Join(problems...); err != nil || len(wanted) == 0 {
+		return reconcile.Result{}, err
+	}
+	return reconcile.Result{RequeueAfter: keptFor / 4}, nil
+}
+
+func (r *Reconciler) readRefs(ctx context.Context, namespace string) (refs []*v1alpha1.HookRef, err error) {
+	var releases v1alpha1.ReleaseList
+	err = r.Client.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	for i := range releases.Items {
+		refs = append(refs, caches.HookRefs(&releases.Items[i])...)
+	}
+	return refs, err
+}
+
+// mergeHooks adds the hook Jobs that exist to the stored hooks. A Job replaces the stored hook with its name.
+func mergeHooks(stored []hook.Stored, jobs []metav1.PartialObjectMetadata) (all []hook.Stored) {
+	for _, job := range jobs {
+		all = append(all, hook.Stored{Job: job.Name, UID: string(job.UID), Time: job.CreationTimestamp.Time})
+	}
+	for _, old := range stored {
+		if !hasJob(all, old.Job) {
+			all = append(all, old)
+		}
+	}
+	return all
+}
+
+// selectWanted returns the newest hook for each step, and the other hooks that a Release can still come for.
+//
+//guard:i18
+func selectWanted(all []hook.Stored, refs []*v1alpha1.HookRef, now time.Time) (wanted []hook.Stored) {
+	for _, ref := range refs {
+		if i := hook.Newest(all, ref); i >= 0 {
+			wanted = append(wanted, all[i])
+		}
+	}
+
+	isNamedOrOld := func(one hook.Stored) bool { return isNamed(refs, one.Job) || now.Sub(one.Time) > keptFor }
+	unnamed := slices.DeleteFunc(slices.Clone(all), isNamedOrOld)
+	slices.SortStableFunc(unnamed, func(a, b hook.Stored) int { return b.Time.Compare(a.Time) })
+	return append(wanted, unnamed[:min(len(unnamed), maxUnnamed)]...)
+}
+
+func isNamed(refs []*v1alpha1.HookRef, job string) bool {
+	return slices.ContainsFunc(refs, func(ref *v1alpha1.HookRef) bool { return ref.Matches(job) })
+}
+
+func hasJob(hooks []hook.Stored, job string) bool {
+	return slices.ContainsFunc(hooks, func(one hook.Stored) bool { return one.Job == job })
+}
+
+// handleJob stores a Job if it is wanted and new. Only then may the tool go on, and delete its hooks.
+//
+//guard:i20
+func (r *Reconciler) handleJob(
+	ctx context.Context, metadata *metav1.PartialObjectMetadata, stored, wanted []hook.Stored, refs []*v1alpha1.HookRef,
+) error {
+	isStored := slices.ContainsFunc(stored, func(one hook.Stored) bool { return one.UID == string(metadata.UID) })
+	if !isStored && hasJob(wanted, metadata.Name) {
+		job := &batchv1.Job{}
+		err := r.Live.Get(ctx, client.ObjectKeyFromObject(metadata), job)
+		if err != nil {
+			return client.IgnoreNotFound(err)
+		}
+		if err := r.storeJob(ctx, job, isNamed(refs, job.Name)); err != nil {
+			return fmt.Errorf("store hook %s/%s: %w", job.Namespace, job.Name, err)
+		}
+	}
+
+	if metadata.Annotations[v1alpha1.HookAnnotation] != hook.Held {
+		return nil
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}},"spec":{"completions":0,"parallelism":0}}`,
+		metadata.UID, v1alpha1.HookAnnotation, hook.Completed)
+	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: metadata.Namespace, Name: metadata.Name}}
+	err := r.Client.Patch(ctx, job, client.RawPatch(types.MergePatchType, patch), direct)
+	if apierrors.IsInvalid(err) { // The webhook did not write the annotation, or the tool has replaced the Job.
+		return nil
+	}
+	return client.IgnoreNotFound(err)
+}
+
+// storeJob writes the Secret of a Job, with the ConfigMaps and Secrets that the tool may delete together with that Job.
+func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed bool) error {
+	account := hook.AccountOf(job)
+	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(account), account); client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	stored := hook.Stored{
+		Job:            job.Name,
+		UID:            string(job.UID),
+		Time:           job.CreationTimestamp.Time,
+		Application:    application.Of(job),
+		Ran:            hook.MayHaveRun(job),
+		Problem:        hook.Problem(job, account),
+		IsNamed:        isNamed,
+		IsAfterUpgrade: hook.TimeOf(job) == hook.AfterUpgrade,
+	}
+
+	var config []metav1.Object
+	used := configcopy.Sources(job.Spec.Template)
+	for _, one := range used[:min(len(used), speccheck.MaxCopies)] {
+		object := caches.BlankConfig(job.Namespace, one.ConfigRef)
+		err := r.Live.Get(ctx, client.ObjectKeyFromObject(object), object)
+		if client.IgnoreNotFound(err) != nil && !apierrors.IsRequestEntityTooLargeError(err) {
+			return err
+		}
+		if err == nil && hook.IsOfDeployment(object) {
+			stored.Config = append(stored.Config, one.ConfigRef)
+			config = append(config, withoutBulkyMetadata(object))
+		}
+	}
+
+	withoutBulkyMetadata(job)
+	secret, err := hook.NewSecret(stored, job, config)
+	if err != nil {
+		return err
+	}
+	err = r.Client.Create(ctx, secret.DeepCopy(), direct)
+	if apierrors.IsAlreadyExists(err) {
+		patch, _ := json.Marshal([]map[string]any{ // these values always have an encoding
+			{"op": "add", "path": "/metadata/labels", "value": secret.Labels},
+			{"op": "add", "path": "/metadata/annotations", "value": secret.Annotations},
+			{"op": "add", "path": "/data", "value": secret.Data},
+		})
+		err = r.Client.Patch(ctx, secret, client.RawPatch(types.JSONPatchType, patch), direct)
+	}
+	return err
+}
+
+func withoutBulkyMetadata(object client.Object) client.Object {
+	object.SetManagedFields(nil)
+	delete(object.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
+	return object
+}
+
+// deleteUnwanted keeps the hook of an earlier upgrade until the cache has the Secret of its successor. Otherwise, a step would have
+// no hook for a moment.
+func (r *Reconciler) deleteUnwanted(ctx context.Context, namespace string, stored, wanted []hook.Stored) error {
+	awaitsSecret := func(one hook.Stored) bool { return !hasJob(stored, one.Job) }
+	if slices.ContainsFunc(wanted, awaitsSecret) {
+		return nil
+	}
+	for _, old := range stored {
+		if hasJob(wanted, old.Job) {
+			continue
+		}
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: old.SecretName()}}
+		if err := r.Client.Delete(ctx, secret, direct); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("delete the stored hook %s/%s: %w", namespace, old.Job, err)
+		}
+	}
+	return nil
+}

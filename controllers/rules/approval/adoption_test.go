@@ -1,0 +1,60 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+func TestAnAdoptionNeedsAllPoliciesThatRefuse(t *testing.T) {
+	early := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	policies := []Policy{{}, {RefuseUnknownAuthor: true, AdoptionUntil: early.Add(time.Hour)}, {RefuseUnknownAuthor: true, AdoptionUntil: early}}
+	if got := AdoptionDeadline(policies); !got.Equal(early) {
+		t.Errorf("the adoption ends at %s, want %s", got, early)
+	}
+	if got := AdoptionDeadline(append(policies, Policy{RefuseUnknownAuthor: true})); !got.IsZero() {
+		t.Errorf("a policy has no entry, but the adoption ends at %s", got)
+	}
+}
+
+func TestAnAdoptionExcusesOnlyOldChanges(t *testing.T) {
+	policy := Policy{RefuseUnknownAuthor: true, AdoptionUntil: time.Now()}
+	for name, c := range map[string]struct {
+		change func(*Subject)
+		want   bool
+	}{
+		"a template that runs":    {func(*Subject) {}, true},
+		"a new template":          {func(s *Subject) { s.OnlyAdopts = false }, false},
+		"a Secret without a copy": {func(s *Subject) { s.UnknownAuthor.Cause = v1alpha1.CauseNotCopied }, false},
+		"a program as an author":  {func(s *Subject) { s.Authors = []string{"system:serviceaccount:ci:deploy"} }, false},
+	} {
+		subject := Subject{OnlyAdopts: true, UnknownAuthor: &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged}}
+		c.change(&subject)
+		if got := subject.isExcusedBy(policy); got != c.want {
+			t.Errorf("%s: excused is %t", name, got)
+		}
+	}
+}
+
+func TestAdoptionProblems(t *testing.T) {
+	now := time.Now()
+	policy := &v1alpha1.ApprovalPolicy{Spec: v1alpha1.ApprovalPolicySpec{
+		Namespaces: []string{"prod-*"},
+		Adoptions: []v1alpha1.Adoption{
+			{Namespace: "prod-shop", Until: metav1.NewTime(now.Add(maxAdoption))},
+			{Namespace: "prod-cart", Until: metav1.NewTime(now.Add(maxAdoption + time.Second))},
+			{Namespace: "staging"},
+		},
+	}}
+	got := AdoptionProblems(policy, now)
+	if len(got) != 2 || !strings.Contains(got[0], "prod-cart].until") || !strings.Contains(got[1], "staging] has no effect") {
+		t.Errorf("the problems are %q", got)
+	}
+}

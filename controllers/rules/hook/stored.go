@@ -1,0 +1,127 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package hook
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// secretSuffix follows the name of the Job in the name of its Secret.
+const secretSuffix = ".countersign-hook"
+
+// jobKey is the key of the Job in that Secret. The other keys are like ConfigMap.shop-migrate.
+const jobKey = "Job"
+
+// Stored describes a hook that the operator has stored. It is an annotation of the Secret, so a cache of metadata has it.
+type Stored struct {
+	// Job is the name of the Job.
+	Job string `json:"-"`
+	// UID is that of the Job, and Time is when the tool created it.
+	UID  string    `json:"uid"`
+	Time time.Time `json:"time"`
+	// Application is the result of application.Of. Helm does not mark its hooks, so it is often empty.
+	Application string `json:"application,omitempty"`
+	// Ran is the result of MayHaveRun, and Problem is the result of the function Problem.
+	Ran     bool   `json:"ran,omitempty"`
+	Problem string `json:"problem,omitempty"`
+	// IsNamed is true if a step of any Release named the Job when the operator stored it.
+	IsNamed bool `json:"isNamed,omitempty"`
+	// IsAfterUpgrade is true for a post-upgrade hook.
+	IsAfterUpgrade bool `json:"isAfterUpgrade,omitempty"`
+	// Config are the ConfigMaps and Secrets of the Job that are hooks too.
+	Config []v1alpha1.ConfigRef `json:"config,omitempty"`
+}
+
+// SecretName is the name of the Secret that stores the hook.
+func (s Stored) SecretName() string { return s.Job + secretSuffix }
+
+// Describe reads the metadata of a Secret. It returns false unless the Secret stores a hook. The admission policies let only the
+// operator write a Secret with v1alpha1.ReleaseLabel.
+//
+//guard:i6
+func Describe(secret metav1.Object) (stored Stored, isHook bool) {
+	job, hasSuffix := strings.CutSuffix(secret.GetName(), secretSuffix)
+	_, isProtected := secret.GetLabels()[v1alpha1.ReleaseLabel]
+	if !hasSuffix || !isProtected || json.Unmarshal([]byte(secret.GetAnnotations()[v1alpha1.HookAnnotation]), &stored) != nil {
+		return Stored{}, false
+	}
+	stored.Job = job
+	return stored, true
+}
+
+// Newest returns the index of the last hook that a step names, or -1.
+func Newest(all []Stored, ref *v1alpha1.HookRef) int {
+	newest := -1
+	for i, stored := range all {
+		if ref.Matches(stored.Job) && (newest < 0 || stored.Time.After(all[newest].Time)) {
+			newest = i
+		}
+	}
+	return newest
+}
+
+// NewSecret returns the Secret that stores a Job, with the objects in stored.Config. All of them keep the receipt of their author.
+func NewSecret(stored Stored, job *batchv1.Job, config []metav1.Object) (*corev1.Secret, error) {
+	description, err := json.Marshal(stored)
+	if err != nil {
+		return nil, err
+	}
+	secret := &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:   job.Namespace,
+			Name:        stored.SecretName(),
+			Labels:      map[string]string{v1alpha1.ReleaseLabel: "", v1alpha1.HookLabel: "true"},
+			Annotations: map[string]string{v1alpha1.HookAnnotation: string(description)},
+		},
+		Data: map[string][]byte{},
+	}
+	objects := map[string]metav1.Object{jobKey: &batchv1.Job{ObjectMeta: job.ObjectMeta, Spec: job.Spec}}
+	for i, ref := range stored.Config {
+		objects[keyOf(ref)] = config[i]
+	}
+	for key, object := range objects {
+		if secret.Data[key], err = json.Marshal(object); err != nil {
+			return nil, err
+		}
+	}
+	return secret, nil
+}
+
+func keyOf(ref v1alpha1.ConfigRef) string { return string(ref.Kind) + "." + ref.Name }
+
+// ReadJob returns the Job in a Secret from NewSecret.
+func ReadJob(secret *corev1.Secret) (*batchv1.Job, error) {
+	job := &batchv1.Job{}
+	if err := json.Unmarshal(secret.Data[jobKey], job); err != nil {
+		return nil, fmt.Errorf("read the Job in Secret %s: %w", secret.Name, err)
+	}
+	return job, nil
+}
+
+// ReadConfig reads a ConfigMap or Secret from a Secret from NewSecret. It leaves the object empty if the hook has no such object.
+func ReadConfig(secret *corev1.Secret, ref v1alpha1.ConfigRef, into metav1.Object) error {
+	if data, has := secret.Data[keyOf(ref)]; has {
+		return json.Unmarshal(data, into)
+	}
+	return nil
+}
+
+// WithConfig returns the hook that has a ConfigMap or Secret, or nil.
+func WithConfig(all []Stored, ref v1alpha1.ConfigRef) *Stored {
+	i := slices.IndexFunc(all, func(stored Stored) bool { return slices.Contains(stored.Config, ref) })
+	if i < 0 {
+		return nil
+	}
+	return &all[i]
+}

@@ -1,0 +1,248 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/pin"
+	"github.com/countersign/countersign/controllers/rules/resolved"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/wording"
+)
+
+// Before people vote, the Jobs of package pin show which images the tags of a candidate stand for. A cluster can refuse their Pods,
+// and a container runtime can report no digest for them. The operator then continues without these Jobs:
+//
+//	the Pods of the candidate start  the tags of the color           the other tags
+//	before the approval              a first Pod resolves them       stay, with a warning
+//	after it, by previewReplicas 0   people have to add the digests  stay, with a warning
+//	after it, by a policy            people have to add the digests  people have to add the digests
+
+// pinPodDelay is how long Kubernetes may fail to create or to schedule the Pod of such a Job. A ServiceAccount can arrive late.
+const pinPodDelay = 15 * time.Second
+
+// pins is how far the Jobs have got. Exactly one of images, pending and failure is set.
+type pins struct {
+	// images has each tag with its digest.
+	images []string
+	// pending are the Jobs without a result.
+	pending []effect.CreatePinJob
+	// failure says why the Jobs show no digests.
+	failure string
+	// jobNames are those of all Jobs that the result depends on.
+	jobNames []string
+}
+
+// needsPins reports whether the candidate has tags, and people cannot vote on it yet.
+func (c *State) needsPins() bool {
+	isUnresolved := c.matchesSpec() && c.Status.Digest == "" && len(c.Status.Images) == 0
+	return isUnresolved && len(speccheck.MovingTags(c.in.Spec, nil)) > 0
+}
+
+// awaitsPins reports whether the digest of the candidate has to wait for the Jobs.
+//
+//guard:i1
+func (c *State) awaitsPins() bool {
+	return c.needsPins() && (c.readPins().failure == "" || c.tagThatNeedsDigest() != "")
+}
+
+// NeedsPinJob reports whether the candidate still depends on a Job.
+func (c *State) NeedsPinJob(name string) bool {
+	return c.needsPins() && c.Status.Halted == nil && slices.Contains(c.readPins().jobNames, name)
+}
+
+// WaitForPins says that the candidate waits for the Jobs, or is nil.
+func (c *State) WaitForPins() *effect.Wait {
+	if !c.needsPins() || !c.MayChangeIdleColor() {
+		return nil
+	}
+	pending := c.readPins().pending
+	if len(pending) == 0 {
+		return nil
+	}
+	return effect.WaitFor("a node to pull the images%s", c.pinTroubleSuffix(pending))
+}
+
+func (c *State) pinTroubleSuffix(pending []effect.CreatePinJob) string {
+	for _, write := range pending {
+		if job := c.in.JobNamed(write.Name); job != nil && job.Trouble != "" {
+			return ": " + text.Clip(job.Trouble, 384)
+		}
+	}
+	return ""
+}
+
+// pinTags gives the tags of the candidate their digests. It returns false while the candidate cannot be deployed.
+//
+//guard:i21
+func (c *State) pinTags() (mayDeploy bool) {
+	var result pins
+	if c.needsPins() {
+		result = c.readPins()
+		if len(result.pending) > 0 {
+			c.runPinJobs(result.pending)
+			return false
+		}
+		if len(result.images) > 0 {
+			c.Status.Images = c.in.PinAttested(result.images)
+		}
+	}
+
+	if tag := c.tagThatNeedsDigest(); tag != "" {
+		c.out.Block(v1alpha1.ReasonRequirementNotMet, "The operator cannot pin image %s before the approval%s", tag, result.failure).
+			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
+		return false
+	}
+	c.warnOfMovingTag()
+	return true
+}
+
+// tagThatNeedsDigest returns a tag without a digest that no Pod of the application may resolve, or is empty.
+//
+//guard:i21
+func (c *State) tagThatNeedsDigest() string {
+	var spec resolved.Spec
+	switch {
+	case approval.RequiresApprovalBeforeStart(c.in.Policies) != "":
+		spec = c.in.Spec
+	case c.in.StartsAfterApproval():
+		spec.Workloads = []resolved.Workload{*c.in.Spec.BlueGreen()}
+	}
+	if tags := speccheck.MovingTags(spec, c.Status.Images); len(tags) > 0 {
+		return tags[0]
+	}
+	return ""
+}
+
+// warnOfMovingTag leaves out an image that was imported into the node, because it has no digest that people could write.
+func (c *State) warnOfMovingTag() {
+	if tag := c.unresolvedTag(); tag != "" && c.Status.Digest != "" {
+		c.out.Warn("The tag of image %s can move after the approval, because no node has reported its digest", tag).
+			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
+	}
+}
+
+// unresolvedTag returns a tag of the spec that the images of the candidate lack, or is empty.
+func (c *State) unresolvedTag() string {
+	for _, tag := range speccheck.MovingTags(c.in.Spec, c.Status.Images) {
+		if !slices.Contains(c.Status.Images, tag) {
+			return tag
+		}
+	}
+	return ""
+}
+
+// runPinJobs creates the missing Jobs. If a node cannot pull an image, it halts the candidate at the progress deadline.
+func (c *State) runPinJobs(pending []effect.CreatePinJob) {
+	seconds := c.in.Spec.Written.ProgressDeadlineSeconds
+	for _, write := range pending {
+		job := c.in.JobNamed(write.Name)
+		if job == nil {
+			if !c.in.NotInIndex { // until then, a policy can refuse the Pod as one that belongs to no Release
+				c.out.Do(write)
+			}
+			continue
+		}
+
+		deadline := c.in.DeadlineAfter(job.CreationTime, seconds)
+		c.out.WakeBy(job.CreationTime.Add(pinPodDelay))
+		c.out.WakeBy(deadline)
+		if seconds > 0 && c.in.HasPassed(deadline) {
+			problem := fmt.Sprintf("No node has pulled the images of the candidate within %s%s",
+				wording.Seconds(seconds), c.pinTroubleSuffix(pending))
+			c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, c.howToRetry()))
+			return
+		}
+	}
+}
+
+// readPins reads the Jobs. Each Pod is small at first, so that it fits into a quota. If Kubernetes refuses that Pod, for example
+// because of a LimitRange, a second Job asks for the resources of the application.
+//
+//guard:i1
+func (c *State) readPins() (result pins) {
+	if c.deployment().RevisionHash == c.Status.RevisionHash+v1alpha1.FirstPodSuffix && !c.in.StartsAfterApproval() {
+		return pins{failure: ": a first Pod resolves them"}
+	}
+
+	for i, pod := range pin.Pods(c.in.Spec) {
+		write := c.newPinJob(2*i, pin.Small(pod))
+		job := c.in.JobNamed(write.Name)
+		result.jobNames = append(result.jobNames, write.Name)
+		if job != nil && job.CannotCreatePod {
+			write = c.newPinJob(2*i+1, pod)
+			job = c.in.JobNamed(write.Name)
+			result.jobNames = append(result.jobNames, write.Name)
+		}
+
+		images, failure := c.judgePinJob(job, pod)
+		if failure != "" {
+			result.failure = failure
+		} else if images == nil {
+			result.pending = append(result.pending, write)
+		}
+		result.images = append(result.images, images...)
+	}
+
+	if result.failure != "" {
+		return pins{failure: result.failure, jobNames: result.jobNames}
+	}
+	if len(result.pending) > 0 {
+		result.images = nil
+	}
+	return result
+}
+
+// judgePinJob returns the images of a Pod with their digests, or why its Job will not show them. Both are empty while the Job is
+// missing or runs. A failure continues a sentence.
+//
+//guard:i1
+func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string, failure string) {
+	if job == nil && c.in.RefusedWrite != "" {
+		return nil, ": " + c.in.RefusedWrite
+	}
+	if job == nil {
+		return nil, ""
+	}
+
+	images = speccheck.PinAll(pod.Containers, job.Images)
+	lacksDigest := func(image string) bool { return !speccheck.ParseImage(image).HasDigest }
+	hasNoPod := job.CannotCreatePod || job.Unschedulable
+	switch {
+	case job.Foreign || !job.OnlyPins:
+		return nil, ", because Job " + job.Name + " does not belong to this Release"
+	case images != nil && !slices.ContainsFunc(images, lacksDigest):
+		return images, ""
+	case images != nil || (job.Done && job.PodHasEnded):
+		return nil, ", because the node reports no digest for it"
+	case job.Done && job.Images == nil && c.in.HasPassed(job.CreationTime.Add(pinPodDelay)):
+		return nil, ", because Job " + job.Name + " has lost its Pod"
+	case hasNoPod && c.in.HasPassed(job.CreationTime.Add(pinPodDelay)):
+		return nil, fmt.Sprintf(", because Job %s gets no Pod (kubectl describe job %[1]s -n %s)", job.Name, c.in.Release.Namespace)
+	}
+	return nil, ""
+}
+
+// newPinJob names a Job after the number of the candidate, so each new candidate asks the registry again.
+func (c *State) newPinJob(number int, pod corev1.PodSpec) effect.CreatePinJob {
+	run := speccheck.JobRun{
+		Release: c.in.Release.Name,
+		UID:     string(c.in.Release.UID),
+		Check:   "images",
+		Digest:  fmt.Sprint(c.Status.RevisionHash, speccheck.MovingTags(c.in.Spec, nil)), // a CheckTemplate can add a tag
+		Epoch:   c.Status.RevisionNumber,
+		Number:  int32(number),
+	}
+	return effect.CreatePinJob{Name: run.Name(), RevisionHash: c.Status.RevisionHash, Pod: pod}
+}

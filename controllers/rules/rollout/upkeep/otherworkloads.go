@@ -1,0 +1,128 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package upkeep
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/hook"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/summary"
+)
+
+// maxOtherWorkloads is the limit of status.otherWorkloads.
+const maxOtherWorkloads = 32
+
+// No watch reports the other workloads. The operator looks again when the apply of a candidate is over, and then only if it has found any.
+const (
+	applyIsOver        = 15 * time.Second
+	otherWorkloadsPoll = time.Minute
+)
+
+// listOtherWorkloads tells approvers what their chart or application runs beside the Release, and what has happened to it since
+// the last promotion. For example:
+//
+//	what happens                                   StatefulSet records
+//	the first candidate waits                      no state
+//	people promote it                              Unchanged
+//	an upgrade changes the web Pods and records    Changed
+//	people promote that                            Unchanged
+func (u *State) listOtherWorkloads() {
+	stored := u.otherWorkloads
+	isHook := func(workload v1alpha1.OtherWorkloadStatus) bool { return workload.Kind == string(v1alpha1.JobKind) }
+	workloads := slices.DeleteFunc(slices.Clone(stored), isHook)
+	if u.in.Application.IsRead {
+		workloads = u.compareWithLastPromotion(workloads)
+	}
+
+	var hooks []v1alpha1.OtherWorkloadStatus
+	if completed := u.traffic.CompletedSwitch; completed != nil && completed.Reason.Promotes() {
+		for i := range workloads {
+			workloads[i].State = v1alpha1.WorkloadUnchanged
+			workloads[i].PromotedHash = workloads[i].Hash
+		}
+	} else {
+		hooks = u.hooksOutsideApproval()
+	}
+
+	all := slices.Concat(hooks, workloads)
+	u.otherWorkloads = all[:min(len(all), maxOtherWorkloads)]
+	for _, job := range hooks {
+		switch step := u.stepNaming(job.Name); {
+		case job.State == v1alpha1.HookSkipped:
+			u.out.Warn("%s", summary.DescribeOtherWorkload(job)).Advise("Name it in the workloadRef of a step, or turn it off")
+		case step != nil:
+			u.out.Warn("%s", summary.DescribeOtherWorkload(job)).
+				Advise("The Release did not name it yet, or the webhook was down. That run does not count for step %s", step.Name)
+		}
+	}
+}
+
+func (u *State) compareWithLastPromotion(stored []v1alpha1.OtherWorkloadStatus) (workloads []v1alpha1.OtherWorkloadStatus) {
+	for _, found := range u.in.Application.Workloads {
+		workload := v1alpha1.OtherWorkloadStatus{Kind: found.Kind, Name: found.Name, Hash: found.TemplateHash}
+		isSame := func(old *v1alpha1.OtherWorkloadStatus) bool { return old.Kind == found.Kind && old.Name == found.Name }
+		if old := world.Find(stored, isSame); old != nil {
+			workload.PromotedHash = old.PromotedHash
+		}
+		switch {
+		case workload.PromotedHash == workload.Hash:
+			workload.State = v1alpha1.WorkloadUnchanged
+		case workload.PromotedHash != "":
+			workload.State = v1alpha1.WorkloadChanged
+		case u.serving.Active != nil && found.CreationTime.After(u.serving.Active.StartTime.Time):
+			workload.State = v1alpha1.WorkloadAdded
+		}
+		workloads = append(workloads, workload)
+	}
+
+	if cand := u.candidate.Status; cand != nil && u.in.Application.Name != "" {
+		u.out.WakeBy(cand.StartTime.Add(applyIsOver))
+	}
+	if len(workloads) > 0 {
+		u.out.WakeBy(u.in.Now.Add(otherWorkloadsPoll))
+	}
+	return workloads
+}
+
+// hooksOutsideApproval lists the hook Jobs since the last switch that have run without an approval, or that will never run. The
+// operator soon forgets a hook that no step names, so its entry stays as long as there is a candidate.
+func (u *State) hooksOutsideApproval() (hooks []v1alpha1.OtherWorkloadStatus) {
+	inNamespace := u.in.Hooks.InNamespace
+	for _, stored := range inNamespace {
+		isOlderThanSwitch := u.serving.Active != nil && !stored.Time.After(u.serving.Active.StartTime.Time)
+		isOfStep := slices.ContainsFunc(u.in.Hooks.OfSteps, func(other hook.Stored) bool { return other.Job == stored.Job })
+		concernsCandidate := u.candidate.Status != nil && u.stepNaming(stored.Job) == nil && u.isOfApplication(stored)
+		entry := v1alpha1.OtherWorkloadStatus{Kind: string(v1alpha1.JobKind), Name: stored.Job, State: v1alpha1.HookRan}
+		switch {
+		case isOlderThanSwitch:
+		case stored.Ran && (isOfStep || concernsCandidate):
+			hooks = append(hooks, entry)
+		case concernsCandidate && !stored.IsNamed:
+			entry.State = v1alpha1.HookSkipped
+			hooks = append(hooks, entry)
+		}
+	}
+
+	for _, old := range u.otherWorkloads {
+		isStillStored := slices.ContainsFunc(inNamespace, func(stored hook.Stored) bool { return stored.Job == old.Name })
+		if old.Kind == string(v1alpha1.JobKind) && !isStillStored && u.candidate.Status != nil {
+			hooks = append(hooks, old)
+		}
+	}
+	return hooks
+}
+
+func (u *State) stepNaming(job string) *v1alpha1.Step {
+	return world.Find(u.in.Spec.Written.Steps, func(step *v1alpha1.Step) bool { return step.WorkloadRef.Matches(job) })
+}
+
+// isOfApplication goes by the name if a hook has no mark. Charts begin their names with that of the Helm release.
+func (u *State) isOfApplication(stored hook.Stored) bool {
+	name := u.in.Application.Name
+	return stored.Application == name || (stored.Application == "" && strings.HasPrefix(stored.Job, name))
+}

@@ -1,0 +1,72 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package sim
+
+import (
+	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// isPin reports whether a Job or Pod only shows which images some tags stand for.
+func isPin(o client.Object) bool { return o.GetLabels()[v1alpha1.PinLabel] != "" }
+
+// pullImages gives each such Job a Pod that has ended, and deletes the Pods of the Jobs that are gone. In one of three simulations,
+// the container runtime reports no digest for these Pods.
+func (s *sim) pullImages() {
+	jobs := live(s, kindJob, func(j *batchv1.Job) bool { return isPin(j) })
+	for _, pod := range s.server.shelves[kindPod].sorted(isPin) {
+		if !slices.ContainsFunc(jobs, func(j *batchv1.Job) bool { return metav1.IsControlledBy(pod, j) }) {
+			s.must(s.server.drop(jobController, keyOf(pod)))
+		}
+	}
+
+	for _, j := range jobs {
+		switch {
+		case s.unowned(j):
+			s.must(s.server.remove("garbage-collector", keyOf(j), nil))
+		case !finished(j):
+			s.endPinPod(j)
+			s.finish(j, batchv1.JobCondition{Type: batchv1.JobFailed, Status: corev1.ConditionTrue})
+		}
+	}
+}
+
+func (s *sim) endPinPod(j *batchv1.Job) {
+	pod := &corev1.Pod{ObjectMeta: *j.Spec.Template.ObjectMeta.DeepCopy(), Spec: *j.Spec.Template.Spec.DeepCopy()}
+	pod.Namespace = namespace
+	pod.Name = j.Name + "-" + string(j.UID)
+	pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(j, batchv1.SchemeGroupVersion.WithKind("Job"))}
+	created, err := s.server.create(jobController, pod)
+	s.must(err)
+
+	pod = created.DeepCopyObject().(*corev1.Pod)
+	pod.Status.Phase = corev1.PodFailed
+	for _, c := range pod.Spec.Containers {
+		status := corev1.ContainerStatus{Name: c.Name}
+		if s.parts.tags.reportsUnstarted && !imported(c.Image) {
+			status.ImageID = "docker.io/library/app@" + s.stored(c.Image)
+			s.seen.add("tags pinned without a start")
+		}
+		pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses, status)
+	}
+	_, err = s.server.updateStatus("kubelet", pod)
+	s.must(err)
+}
+
+// pinRunsNothing checks I21: the only Job that needs no approval has a command that cannot exist, and gets no data.
+func (o *oracle) pinRunsNothing(j *batchv1.Job) {
+	pod := j.Spec.Template.Spec
+	canRun := func(c corev1.Container) bool {
+		return !slices.Equal(c.Command, []string{"/dev/null/countersign"}) || len(c.Env)+len(c.EnvFrom) > 0
+	}
+	if len(pod.InitContainers)+len(pod.Volumes) > 0 || slices.ContainsFunc(pod.Containers, canRun) {
+		o.sim.violate("I21", "Job %s can run a program before the approval", j.Name)
+	}
+}
