@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 )
 
@@ -20,6 +21,7 @@ var argoCDScenarios = []scenario{
 	{argoCD, "buttons", buttons},
 	{argoCD, "restart-of-deployment", restartOfDeployment},
 	{argoCD, "hook", hook},
+	{argoCD, "presync-as-step", preSyncAsStep},
 	{argoCD, "last-wave", lastWave},
 	{argoCD, "orphans", orphans},
 	{argoCD.with(serverSide), "server-side-apply", update},
@@ -135,6 +137,33 @@ func hook(s *story) {
 	s.must(s.admin.Delete(s.ctx, s.syncer()))
 	terminate()
 	s.gone(s.syncer(), s.release())
+}
+
+// preSyncAsStep has a migration that Argo CD deletes when it has succeeded. It runs after the approval, and not for a revert.
+func preSyncAsStep(s *story) {
+	migrations := func(image string) (count int) {
+		var pods corev1.PodList
+		s.must(s.admin.List(s.ctx, &pods, client.InNamespace(s.namespace), client.MatchingLabels{"app": "migrate"}))
+		for _, pod := range pods.Items {
+			if strings.Contains(pod.Spec.Containers[0].Image, "demoapp:"+image) {
+				count++
+			}
+		}
+		return count
+	}
+	first := s.start(app{Image: "v1", Migration: true})
+	s.commit(app{Image: "v2", Migration: true})
+	digest := s.candidate()
+	if others := s.release().Status.OtherWorkloads; migrations("v2") > 0 || len(others) > 0 {
+		s.fail("the hook ran before the approval: %+v", others)
+	}
+	s.approve(digest, v2)
+	if migrations("v2") != 1 {
+		s.fail("the step has %d Pods, want 1", migrations("v2"))
+	}
+	s.revert()
+	s.serves("shop", v1)
+	s.stable(first)
 }
 
 // lastWave has the Release in the last of two sync waves. The sync then waits for nobody.

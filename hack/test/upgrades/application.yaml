@@ -2,6 +2,9 @@
 {{- define "container" -}}
 name: app, image: "countersign.local/demoapp:{{ .Tag }}", envFrom: [{configMapRef: {name: {{ .ConfigMap }}}}]
 {{- end -}}
+{{- define "hook" -}}
+helm.sh/hook: "pre-install,pre-upgrade", helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
+{{- end -}}
 {apiVersion: v1, kind: ConfigMap, metadata: {name: {{ .ConfigMap }}}, data: {SETTING: {{ .Setting }}}}
 ---
 {apiVersion: v1, kind: Service, metadata: {name: shop}, spec: {selector: {app: shop}, ports: [{name: http, port: {{ .ServicePort }}, targetPort: http}]}}
@@ -31,7 +34,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: {{ . }}}
+metadata: {name: {{ . }}, labels: {app.kubernetes.io/instance: shop}}
 spec:
   replicas: {{ $.Replicas }}
   selector: {matchLabels: {app: {{ . }}}}
@@ -55,6 +58,20 @@ spec:
         metadata: {labels: {app: {{ . }}}, annotations: {checksum: {{ $.Setting }}}}
         spec: {restartPolicy: Never, containers: [{ {{ template "container" $ }}, args: [report]}]}
 {{- end }}
+{{- if .Hook }}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: schema, annotations: { {{ template "hook" }}, helm.sh/hook-weight: "-1"}}, data: {SETTING: {{ .Setting }}}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: migrate-{{ .Tag }}, annotations: { {{ template "hook" }} }}
+spec:
+  template:
+    metadata: {labels: {app: hook}, annotations: {checksum: {{ .Setting }}, local.countersign.dev/runs-for: 3s}}
+    spec:
+      restartPolicy: Never
+      containers: [{name: app, image: "countersign.local/demoapp:{{ .Tag }}", envFrom: [{configMapRef: {name: schema}}]}]
+{{- end }}
 {{- if .Release }}
 ---
 apiVersion: countersign.dev/v1alpha1
@@ -73,7 +90,7 @@ spec:
   {{- with .CronJobs }}
   cronJobs: [{{ range . }}{name: {{ . }}, workloadRef: {name: {{ . }}}{{ if $.SuspendInRelease }}, suspend: {{ $.Suspend }}{{ end }}}, {{ end }}]
   {{- end }}
-  {{- with .Steps }}
-  steps: [{{ range . }}{name: {{ . }}, args: [migrate]}, {{ end }}]
+  {{- if or .Steps .Hook }}
+  steps: [{{ if .Hook }}{name: hook, workloadRef: {name: migrate-*}}, {{ end }}{{ range .Steps }}{name: {{ . }}, args: [migrate]}, {{ end }}]
   {{- end }}
 {{- end }}

@@ -16,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -48,7 +49,9 @@ func fail(kind, format string, args ...any) *failure {
 
 // A snapshot has the objects of one namespace, from a cache that all stories share.
 type snapshot struct {
+	// pods are those of Deployments, and hookPods those with the template of the hook.
 	pods        corev1.PodList
+	hookPods    []corev1.Pod
 	services    corev1.ServiceList
 	slices      discoveryv1.EndpointSliceList
 	configMaps  corev1.ConfigMapList
@@ -61,7 +64,10 @@ func (l *lab) snapshot(ctx context.Context, namespace string) (s snapshot, err e
 	for _, list := range []client.ObjectList{&s.releases, &s.services, &s.slices, &s.pods, &s.configMaps, &s.deployments, &s.cronJobs} {
 		err = errors.Join(err, l.cache.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy))
 	}
-	s.pods.Items = slices.DeleteFunc(s.pods.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil || p.Labels[v1alpha1.StepLabel] != "" })
+	s.hookPods = slices.DeleteFunc(slices.Clone(s.pods.Items), func(p corev1.Pod) bool { return p.Labels["app"] != "hook" })
+	s.pods.Items = slices.DeleteFunc(s.pods.Items, func(p corev1.Pod) bool {
+		return p.DeletionTimestamp != nil || p.Labels[v1alpha1.StepLabel] != "" || p.Labels[v1alpha1.PinLabel] != "" || p.Labels["app"] == "hook"
+	})
 	return s, err
 }
 
@@ -89,6 +95,18 @@ func (v values) webCode() string {
 	var d appsv1.Deployment
 	utilruntime.Must(runtime.DefaultUnstructuredConverter.FromUnstructured(v.objects("")["Deployment/shop"].Object, &d))
 	return code(d.Spec.Template.ObjectMeta, d.Spec.Template.Spec)
+}
+
+// allCode returns the code of the web Pods, the workers and the hook with these values.
+func (v values) allCode() (all []string) {
+	for _, object := range v.objects("") {
+		if fields, has, _ := unstructured.NestedMap(object.Object, "spec", "template"); has {
+			var template corev1.PodTemplateSpec
+			utilruntime.Must(runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &template))
+			all = append(all, code(template.ObjectMeta, template.Spec))
+		}
+	}
+	return all
 }
 
 // runs adds the data that a new container would read.
@@ -178,7 +196,7 @@ func (p *play) differs(s, twin *snapshot) *failure {
 
 // bounds are what must hold at every moment of a change.
 type bounds struct {
-	// code is that of all web Pods that people have approved so far.
+	// code is that of all Pods that people have approved so far.
 	code sets.Set[string]
 	// least is the number of Pods that the Service shop and each of these workers keep.
 	least   int
@@ -187,6 +205,12 @@ type bounds struct {
 
 // broken returns the first violation of the bounds, or nil.
 func (b bounds) broken(s *snapshot) *failure {
+	for _, p := range slices.Concat(s.pods.Items, s.hookPods) {
+		if runs := code(p.ObjectMeta, p.Spec); p.Labels["app"] != "shop" && !b.code.Has(runs) { // only web Pods have a preview
+			return fail(unapproved, "Pod %s has started: %s", p.Name, runs)
+		}
+	}
+
 	ready := map[string]int{}
 	for _, p := range s.pods.Items {
 		if p.Status.Phase != corev1.PodRunning {

@@ -71,7 +71,8 @@ func (l *lab) run(ctx context.Context, s story) (played int, err error) {
 	defer func() { l.remove(ctx, p.namespace, p.twin) }()
 	first := firstValues
 	first.Release, first.SuspendInRelease = !s.adopted, s.tool == helm3
-	p.bounds.code = sets.New(first.webCode())
+	first.Hook = s.hook
+	p.bounds.code = sets.New(first.allCode()...)
 	go p.watch(ctx)
 	err = p.arrive(ctx, first)
 	for ; err == nil && played < len(s.changes); played++ {
@@ -155,6 +156,10 @@ func (p *play) write(ctx context.Context, v values, back bool) (err error) {
 		}
 	}
 	p.locked(func() { p.bounds.least = min(p.bounds.least, v.Replicas) })
+	if p.written != nil && !p.written.Release { // No step names the hook when it arrives, so it runs.
+		isOther := func(code string) bool { return !strings.HasPrefix(code, "hook ") }
+		p.locked(func() { p.bounds.code.Insert(slices.DeleteFunc(v.allCode(), isOther)...) })
+	}
 	defer func(start time.Time) { p.took = time.Since(start) }(time.Now())
 	if p.tool == anyOrder {
 		err = apply(ctx, p.as["dev"], p.namespace, p.written, v, p.rng)
@@ -173,7 +178,7 @@ func (p *play) write(ctx context.Context, v values, back bool) (err error) {
 // allow gives the twin some values, and lets the Services select their Pods.
 func (p *play) allow(ctx context.Context, v values) error {
 	p.locked(func() {
-		p.bounds.code.Insert(v.webCode())
+		p.bounds.code.Insert(v.allCode()...)
 		p.bounds.workers = slices.DeleteFunc(slices.Clone(p.bounds.workers), func(name string) bool { return !slices.Contains(v.Workers, name) })
 	})
 	var was *values
@@ -400,6 +405,7 @@ func (p *play) vote(ctx context.Context, rel *v1alpha1.Release, prefix string) e
 
 // settle waits until the Release is stable or gone, and the application equals its twin.
 func (p *play) settle(ctx context.Context) error {
+	ofTwin := bounds{code: sets.New(p.approved.allCode()...), least: p.approved.Replicas, workers: p.approved.Workers}
 	_, err := p.await(ctx, func(s, twin *snapshot) *failure {
 		rel := s.release()
 		stable := rel.Status.Phase == v1alpha1.PhaseStable && rel.Status.ObservedGeneration == p.generation &&
@@ -410,7 +416,7 @@ func (p *play) settle(ctx context.Context) error {
 		if pods := strings.Join(twin.facts()["Service shop"], ""); !strings.Contains(pods, p.approved.webCode()) {
 			return fail(difference, "the twin does not run the approved values")
 		}
-		return cmp.Or(bounds{least: p.approved.Replicas, workers: p.approved.Workers}.broken(twin), p.differs(s, twin))
+		return cmp.Or(ofTwin.broken(twin), p.differs(s, twin))
 	})
 	p.locked(func() { p.bounds.least, p.bounds.workers = p.approved.Replicas, p.approved.Workers })
 	return err

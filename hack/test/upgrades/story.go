@@ -17,6 +17,8 @@ type story struct {
 	tool tool
 	// adopted is true if the chart runs without a Release at first. The first change then adds it.
 	adopted bool
+	// hook is true if the chart has a migration hook.
+	hook    bool
 	changes []change
 }
 
@@ -83,6 +85,7 @@ func init() {
 func invent(seed uint64, length int) story {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	s := story{seed: seed, tool: []tool{helm3, helm4, anyOrder}[seed%3], adopted: rng.IntN(3) == 0}
+	s.hook = s.tool != anyOrder && seed%2 == 0
 	all := append(slices.Sorted(maps.Keys(edits)), "image", "image", "configuration")
 	for n := range length {
 		c := change{n: n + 2, verdict: []verdict{approve, approve, approve, approve, veto, ignore}[rng.IntN(6)]}
@@ -106,7 +109,7 @@ func invent(seed uint64, length int) story {
 }
 
 func (s story) String() string {
-	text := fmt.Sprintf("seed %d, with %s, adopted=%t", s.seed, s.tool, s.adopted)
+	text := fmt.Sprintf("seed %d, with %s, adopted=%t hook=%t", s.seed, s.tool, s.adopted, s.hook)
 	for _, c := range s.changes {
 		text += fmt.Sprintf("\n  %2d. %q, then %s", c.n, c.edits, c.verdict)
 	}

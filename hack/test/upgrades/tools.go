@@ -35,6 +35,8 @@ type values struct {
 	ContainerPort, ServicePort, Replicas int
 	Hashed, Suspend, Release             bool
 	Services, Workers, CronJobs, Steps   []string
+	// Hook adds a hook of Helm with its own ConfigMap, and a step that names it.
+	Hook bool
 	// SuspendInRelease is for Helm 3, which sends no request if a CronJob that is always suspended gets suspend: true.
 	SuspendInRelease bool
 	// Broken is true for an image whose Pods never become ready. The deadline is then short, so that the story does not
@@ -108,7 +110,10 @@ func apply(ctx context.Context, c client.Client, namespace string, was *values, 
 	if was != nil {
 		had = was.objects(namespace)
 	}
-	keys := slices.DeleteFunc(sets.List(sets.KeySet(want).Union(sets.KeySet(had))), func(key string) bool { return reflect.DeepEqual(want[key], had[key]) })
+	keys := slices.DeleteFunc(sets.List(sets.KeySet(want).Union(sets.KeySet(had))), func(key string) bool {
+		isHook := key == "ConfigMap/schema" || strings.HasPrefix(key, "Job/") // only Helm runs them
+		return isHook || reflect.DeepEqual(want[key], had[key])
+	})
 	var pauses []time.Duration
 	if rng != nil {
 		rng.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })

@@ -79,6 +79,20 @@ spec:
       restartPolicy: Never
       containers: [{name: app, image: "countersign.local/demoapp:v1", imagePullPolicy: Never, args: [report]}]
 {{- end}}
+{{- if .Migration}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: migrate
+  annotations: {argocd.argoproj.io/hook: PreSync, argocd.argoproj.io/hook-delete-policy: HookSucceeded}
+spec:
+  template:
+    metadata: {labels: {app: migrate}}
+    spec:
+      restartPolicy: Never
+      containers: [{name: app, image: "countersign.local/demoapp:{{.Image}}", imagePullPolicy: Never, args: [report]}]
+{{- end}}
 {{- if not .NoRelease}}
 ---
 apiVersion: countersign.dev/v1alpha1
@@ -90,6 +104,9 @@ spec:
   observationSeconds: {{or .Observation 2}}
   {{- if .Checked}}
   checks: {afterSwitch: [{name: live, http: {path: /healthz, port: 8080}}]}
+  {{- end}}
+  {{- if .Migration}}
+  steps: [{name: migrate, workloadRef: {name: migrate}}]
   {{- end}}
   {{- if .Worker}}
   workers: [{name: mail, workloadRef: {name: shop-mail}}]
