@@ -40,7 +40,7 @@ func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.S
 	return w.specWithSources(ctx, r, r.newReferences())
 }
 
-// specWithSources resolves the spec of a request with some of its objects. One that the API server does not send in time stays unread.
+// specWithSources resolves the spec of a request with some of its objects. It leaves out an object that does not arrive in time.
 func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alpha1.Reference) resolved.Spec {
 	if w.Live == nil {
 		return inlineSpec(r.new)

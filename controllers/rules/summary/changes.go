@@ -266,7 +266,7 @@ func (c *comparison) addImageDigests(section revision.Section) {
 		goesWithTag := wasUsed && !isUsed && field.After == ""
 		if !comesWithTag && !goesWithTag {
 			change := Change{Kind: Image, Name: "the content of image " + path.Base(tag), State: Changed, Count: 1}
-			if wasUsed && field.Before == "" { // nobody knows what the tag stood for
+			if wasUsed && field.Before == "" { // it is unknown what the tag stood for
 				change = Change{Kind: Other, Name: "a fixed digest for image " + path.Base(tag), State: Added, Count: 1}
 			}
 			c.changes = append(c.changes, change)

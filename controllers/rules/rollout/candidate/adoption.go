@@ -11,7 +11,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Nobody knows who wrote an application that is older than its policy, and the policy can refuse unknown authors. So its owner
+// An application that is older than its policy has an unknown author, and the policy can refuse unknown authors. So its owner
 // can list the namespace in spec.adoptions. excuseAdoptedWorkloads marks a first candidate whose unknown authors have written
 // no Pod template but those that already run. Package approval then asks for one more approval instead.
 //
