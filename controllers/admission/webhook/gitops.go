@@ -3,15 +3,16 @@
 
 package webhook
 
-import "context"
+import (
+	"context"
 
-// argoTrackingID is the annotation by which Argo CD knows the objects of an application.
-const argoTrackingID = "argocd.argoproj.io/tracking-id"
+	"github.com/countersign/countersign/controllers/rules/application"
+)
 
 // warnOfSync warns of two things that a GitOps tool does without anybody noticing. The Release does not show them later, so they
 // are no findings. The tools print the warning in the result of the sync.
 func (w *Webhook) warnOfSync(_ context.Context, r *request) error {
-	if r.isCreate() && r.new.Annotations[argoTrackingID] != "" {
+	if r.isCreate() && r.new.Annotations[application.ArgoAnnotation] != "" {
 		r.warn("Later sync waves and PostSync hooks of this application wait until people have approved Release %s, "+
 			"and Argo CD applies no revert in that time. Put the Release into the last wave", r.new.Name)
 	}

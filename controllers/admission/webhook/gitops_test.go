@@ -20,10 +20,10 @@ func TestASyncThatEndsAPauseWarns(t *testing.T) {
 
 func TestANewReleaseOfArgoCDWarnsOfSyncWaves(t *testing.T) {
 	rel := manifest()
-	rel.Annotations = map[string]string{argoTrackingID: "shop:countersign.dev/Release:shop/shop"}
+	rel.Annotations = map[string]string{"argocd.argoproj.io/tracking-id": "shop:countersign.dev/Release:shop/shop"}
 	write{warns: "Put the Release into the last wave"}.judge(t, webhook(t, prod()), creating(t, person(dev), rel))
 
 	synced := stored(t)
-	synced.Annotations[argoTrackingID] = rel.Annotations[argoTrackingID]
+	synced.Annotations["argocd.argoproj.io/tracking-id"] = rel.Annotations["argocd.argoproj.io/tracking-id"]
 	write{by: person(dev), was: synced, change: func(rel *v1alpha1.Release) { rel.Spec.MinReadySeconds = 5 }}.run(t)
 }
