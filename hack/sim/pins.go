@@ -61,6 +61,7 @@ func (s *sim) endPinPod(j *batchv1.Job) {
 }
 
 // pinRunsNothing checks I21: the only Job that needs no approval has a command that cannot exist, and gets no data.
+// It also checks I4, because the judges of Pods do not look at the Pod of that Job.
 func (o *oracle) pinRunsNothing(j *batchv1.Job) {
 	pod := j.Spec.Template.Spec
 	canRun := func(c corev1.Container) bool {
@@ -68,5 +69,8 @@ func (o *oracle) pinRunsNothing(j *batchv1.Job) {
 	}
 	if len(pod.InitContainers)+len(pod.Volumes) > 0 || slices.ContainsFunc(pod.Containers, canRun) {
 		o.sim.violate("I21", "Job %s can run a program before the approval", j.Name)
+	}
+	if j.Labels[v1alpha1.ColorLabel] != "" || j.Spec.Template.Labels[v1alpha1.ColorLabel] != "" {
+		o.sim.violate("I4", "Job %s has a color label", j.Name)
 	}
 }
