@@ -5,11 +5,9 @@ package release
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -18,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 )
@@ -63,8 +62,7 @@ func (t trialReconciler) Reconcile(ctx context.Context, req reconcile.Request) (
 		trial.ID = id
 		status.Trial = &trial
 	}
-	patch, _ := json.Marshal([]map[string]any{{"op": "add", "path": "/status", "value": status}}) // it always has an encoding
-	err := t.releases.Client.Status().Patch(ctx, template, client.RawPatch(types.JSONPatchType, patch))
+	err := t.releases.Client.Status().Patch(ctx, template, act.Patch{}.Set(status, "status"))
 	return reconcile.Result{}, client.IgnoreNotFound(err)
 }
 

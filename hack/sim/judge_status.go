@@ -225,6 +225,9 @@ func (o *oracle) happened(c *commitment, was *v1alpha1.ReleaseStatus, at time.Ti
 		for name := range c.authors {
 			delete(o.inherited, name)
 		}
+		if len(c.laterAuthors) > 0 { // the promotion has covered all that the others wrote
+			o.authors = maps.Clone(c.laterAuthors)
+		}
 		o.sim.seen.add("promotions")
 	case v1alpha1.SwitchRollback:
 		o.sim.seen.add("rollbacks")

@@ -142,6 +142,8 @@ type commitment struct {
 	votes              map[string]ballot
 	authors            map[string]bool
 	breakGlassRequests map[string]ballot
+	// laterAuthors have changed the spec of this promotion between the record and the switch.
+	laterAuthors map[string]bool
 	// by is the user who requested break-glass, or empty. secondBy also did, if an author was unknown.
 	by, secondBy string
 	// config is the configuration of the revision.
@@ -272,6 +274,13 @@ func (o *oracle) edited(actor string, before, after *v1alpha1.Release) {
 		o.authors, o.inherited = map[string]bool{}, map[string]bool{}
 	}
 	o.authors[actor] = true
+
+	// The operator may have committed a promotion of the old spec, which is not active yet.
+	if c := o.commits[before.Status.Epoch]; c != nil && c.reason.Promotes() && !c.landed {
+		if len(c.laterAuthors) > 0 || o.offered[c.to.Digest].content == contentOf(before.Spec) {
+			c.laterAuthors[actor] = true
+		}
+	}
 }
 
 // authorOfPorts stands for the person who changed the ports of a Service. The oracle does not follow who that is.
@@ -353,7 +362,7 @@ func (o *oracle) commitment(before *v1alpha1.Release, sw *v1alpha1.SwitchStatus)
 	c := &commitment{
 		epoch: sw.Epoch, reason: sw.Reason, to: sw.To, image: o.offered[sw.To.Digest].image,
 		votes: maps.Clone(o.votes), breakGlassRequests: maps.Clone(o.breakGlassRequests), authors: o.writers(), at: sw.StartTime.Time,
-		overlap: sw.OverlapSeconds, version: o.sim.server.version,
+		overlap: sw.OverlapSeconds, version: o.sim.server.version, laterAuthors: map[string]bool{},
 	}
 	c.config = o.configOf(sw.To.Color)
 	if before.Status.Active != nil {

@@ -8,14 +8,23 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// isPin reports whether a Job or Pod only shows which images some tags stand for.
-func isPin(o client.Object) bool { return o.GetLabels()[v1alpha1.PinLabel] != "" }
+// isPin reports whether a Job or Pod only shows which images some tags stand for. The label alone would also exempt the Pod
+// of a Deployment from the judges.
+func isPin(o client.Object) bool {
+	if o.GetLabels()[v1alpha1.PinLabel] == "" {
+		return false
+	}
+	_, isJob := o.(*batchv1.Job)
+	controller := metav1.GetControllerOfNoCopy(o)
+	return isJob || (controller != nil && controller.Kind == "Job")
+}
 
 // pullImages gives each such Job a Pod that has ended, and deletes the Pods of the Jobs that are gone. In one of three simulations,
 // the container runtime reports no digest for these Pods.
@@ -28,10 +37,7 @@ func (s *sim) pullImages() {
 	}
 
 	for _, j := range jobs {
-		switch {
-		case s.unowned(j):
-			s.must(s.server.remove("garbage-collector", keyOf(j), nil))
-		case !finished(j):
+		if !finished(j) {
 			s.endPinPod(j)
 			s.finish(j, batchv1.JobCondition{Type: batchv1.JobFailed, Status: corev1.ConditionTrue})
 		}
@@ -65,10 +71,24 @@ func (s *sim) endPinPod(j *batchv1.Job) {
 func (o *oracle) pinRunsNothing(j *batchv1.Job) {
 	pod := j.Spec.Template.Spec
 	canRun := func(c corev1.Container) bool {
-		return !slices.Equal(c.Command, []string{"/dev/null/countersign"}) || len(c.Env)+len(c.EnvFrom) > 0
+		harmless := corev1.Container{ // Any other field, such as a probe or a lifecycle hook, is a violation.
+			Name:                     c.Name,
+			Image:                    c.Image,
+			ImagePullPolicy:          c.ImagePullPolicy,
+			Command:                  []string{"/dev/null/countersign"},
+			SecurityContext:          c.SecurityContext,
+			Resources:                c.Resources,
+			TerminationMessagePath:   c.TerminationMessagePath,
+			TerminationMessagePolicy: c.TerminationMessagePolicy,
+		}
+		return !equality.Semantic.DeepEqual(c, harmless)
 	}
-	if len(pod.InitContainers)+len(pod.Volumes) > 0 || slices.ContainsFunc(pod.Containers, canRun) {
+	if len(pod.InitContainers) > 0 || slices.ContainsFunc(pod.Containers, canRun) {
 		o.sim.violate("I21", "Job %s can run a program before the approval", j.Name)
+	}
+	hasToken := pod.AutomountServiceAccountToken == nil || *pod.AutomountServiceAccountToken
+	if len(pod.Volumes) > 0 || hasToken {
+		o.sim.violate("I21", "Job %s gets a volume or a token before the approval", j.Name)
 	}
 	if j.Labels[v1alpha1.ColorLabel] != "" || j.Spec.Template.Labels[v1alpha1.ColorLabel] != "" {
 		o.sim.violate("I4", "Job %s has a color label", j.Name)

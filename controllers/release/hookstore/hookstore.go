@@ -9,7 +9,6 @@ package hookstore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -31,6 +30,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/application"
 	"github.com/countersign/countersign/controllers/rules/configcopy"
@@ -255,12 +255,11 @@ func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed boo
 	}
 	err = r.Client.Create(ctx, secret.DeepCopy(), direct)
 	if apierrors.IsAlreadyExists(err) {
-		patch, _ := json.Marshal([]map[string]any{ // these values always have an encoding
-			{"op": "add", "path": "/metadata/labels", "value": secret.Labels},
-			{"op": "add", "path": "/metadata/annotations", "value": secret.Annotations},
-			{"op": "add", "path": "/data", "value": secret.Data},
-		})
-		err = r.Client.Patch(ctx, secret, client.RawPatch(types.JSONPatchType, patch), direct)
+		patch := act.Patch{}.
+			Set(secret.Labels, "metadata", "labels").
+			Set(secret.Annotations, "metadata", "annotations").
+			Set(secret.Data, "data")
+		err = r.Client.Patch(ctx, secret, patch, direct)
 	}
 	return err
 }

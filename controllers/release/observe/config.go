@@ -185,7 +185,7 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 	w.Config.Changes[ref] = o.withDataHashes(configcopy.WithBackup(contents.changes, restorersOf(w)), w, ref)
 	if contents.hookUID != "" {
 		w.Hooks.Config[ref] = hookSecret
-		o.hookWrites[ref] = hookWrite{uid: contents.hookUID, hash: contents.hash, time: contents.hookTime}
+		w.Hooks.Writes[ref] = world.HookWrite{UID: contents.hookUID, Hash: contents.hash, Time: contents.hookTime}
 	}
 	if !isMissing && ref.Kind == v1alpha1.Secret {
 		w.Config.Secrets.Originals[ref.Name] = contents.secret

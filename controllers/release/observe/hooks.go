@@ -46,18 +46,16 @@ const hookDelay = 30 * time.Second
 // hookPoll is how often the operator looks whether the later hooks of an apply have ended.
 const hookPoll = 10 * time.Second
 
-// hookWrite is one creation of a hook by a tool.
-type hookWrite struct {
-	uid, hash string
-	time      time.Time
-}
-
 // readHooks adds the newest hook Job of each step to objects. problems says why the Release cannot use some of them.
 //
 //guard:i20
 func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resolved.Objects) (problems []string, err error) {
-	o.hookWrites = map[v1alpha1.ConfigRef]hookWrite{}
-	w.Hooks = world.Hooks{Hashes: map[string]string{}, Config: map[v1alpha1.ConfigRef]string{}, Used: w.Release.Status.UsedHooks}
+	w.Hooks = world.Hooks{
+		Hashes: map[string]string{},
+		Config: map[v1alpha1.ConfigRef]string{},
+		Writes: map[v1alpha1.ConfigRef]world.HookWrite{},
+		Used:   w.Release.Status.UsedHooks,
+	}
 	objects.Hooks = map[string]v1alpha1.StepJob{}
 	if w.Hooks.InNamespace, err = caches.StoredHooks(ctx, o.Client, w.Release.Namespace); err != nil {
 		return nil, err
@@ -85,7 +83,7 @@ func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resol
 		w.Hooks.Hashes[ref.Name] = contents.hash
 		w.Hooks.OfSteps = append(w.Hooks.OfSteps, stored)
 		w.Config.Changes[ref] = contents.changes
-		o.hookWrites[ref] = hookWrite{uid: stored.UID, hash: contents.hash, time: stored.Time}
+		w.Hooks.Writes[ref] = world.HookWrite{UID: stored.UID, Hash: contents.hash, Time: stored.Time}
 	}
 	return problems, nil
 }
@@ -154,12 +152,12 @@ func (o *Observer) readNewestRevision(ctx context.Context, w *world.World) error
 	if err := o.readConfigAndHashRevision(ctx, w, nil); err != nil {
 		return err
 	}
-	if len(o.hookWrites) == 0 && len(w.Spec.Written.HookSteps()) == 0 {
+	if len(w.Hooks.Writes) == 0 && len(w.Spec.Written.HookSteps()) == 0 {
 		w.Hooks.Used = ""
 		return nil
 	}
 
-	id, lastWrite := o.identifyHookWrites()
+	id, lastWrite := identifyHookWrites(w.Hooks.Writes)
 	areNew := id != w.Release.Status.UsedHooks
 	earlier, err := o.findRevisionWithOtherHooks(ctx, w)
 	switch {
@@ -180,18 +178,18 @@ func (o *Observer) readNewestRevision(ctx context.Context, w *world.World) error
 		}
 		// The hooks count as used only when the status has their candidate.
 	}
-	o.beginChangesAtCreation(w)
+	beginChangesAtCreation(w)
 	return nil
 }
 
 // identifyHookWrites returns a value for status.usedHooks, and the time of the last write.
-func (o *Observer) identifyHookWrites() (id string, last time.Time) {
+func identifyHookWrites(writes map[v1alpha1.ConfigRef]world.HookWrite) (id string, last time.Time) {
 	sum := sha256.New()
-	for _, ref := range sortedRefs(sets.KeySet(o.hookWrites)) {
-		write := o.hookWrites[ref]
-		_, _ = fmt.Fprintln(sum, write.uid, write.hash) // a hash never returns an error
-		if write.time.After(last) {
-			last = write.time
+	for _, ref := range sortedRefs(sets.KeySet(writes)) {
+		write := writes[ref]
+		_, _ = fmt.Fprintln(sum, write.UID, write.Hash) // a hash never returns an error
+		if write.Time.After(last) {
+			last = write.Time
 		}
 	}
 	return hex.EncodeToString(sum.Sum(nil)[:8]), last
@@ -232,6 +230,7 @@ func (o *Observer) withHooksOf(ctx context.Context, w world.World, earlier *revi
 	w.Spec.Hooks = earlier.Hooks
 	w.Hooks.Hashes = map[string]string{}
 	w.Hooks.Config = maps.Clone(w.Hooks.Config)
+	w.Hooks.Writes = maps.Clone(w.Hooks.Writes)
 	w.Config.Changes = maps.Clone(w.Config.Changes)
 	hashes := map[v1alpha1.ConfigRef]string{}
 	for _, source := range earlier.Sources {
@@ -250,9 +249,7 @@ func (o *Observer) withHooksOf(ctx context.Context, w world.World, earlier *revi
 		}
 	}
 
-	newestWrites := maps.Clone(o.hookWrites)
 	err := o.readConfigAndHashRevision(ctx, &w, kept)
-	o.hookWrites = newestWrites
 
 	// The receipts are those of the newest hooks. The status already has the authors of these earlier ones.
 	cand := w.Release.Status.Candidate
@@ -266,7 +263,7 @@ func (o *Observer) withHooksOf(ctx context.Context, w world.World, earlier *revi
 			w.Hooks.Config[ref] = ""
 		}
 	}
-	o.beginChangesAtCreation(&w)
+	beginChangesAtCreation(&w)
 	return &w, err
 }
 
@@ -274,7 +271,7 @@ func (o *Observer) withHooksOf(ctx context.Context, w world.World, earlier *revi
 // written all of it, though. beginChangesAtCreation adds the earlier data before that creation, so that nobody counts as missing.
 //
 //guard:i6
-func (o *Observer) beginChangesAtCreation(w *world.World) {
+func beginChangesAtCreation(w *world.World) {
 	status := &w.Release.Status
 	var earlier []v1alpha1.Source
 	addRevision := func(sources []v1alpha1.Source, config []v1alpha1.ConfigCopy) {
@@ -292,7 +289,7 @@ func (o *Observer) beginChangesAtCreation(w *world.World) {
 
 	for _, source := range earlier {
 		changes := w.Config.Changes[source.ConfigRef]
-		if _, isHook := o.hookWrites[source.ConfigRef]; isHook && len(changes) > 0 {
+		if _, isHook := w.Hooks.Writes[source.ConfigRef]; isHook && len(changes) > 0 {
 			w.Config.Changes[source.ConfigRef] = append([]configcopy.Change{{Hash: source.Hash, HasNoAuthor: true}}, changes...)
 		}
 	}

@@ -66,8 +66,6 @@ type Observer struct {
 
 	// index is the ReleaseIndex of the current Read.
 	index *v1alpha1.ReleaseIndex
-	// hookWrites identifies the write of each hook that the current Read has found.
-	hookWrites map[v1alpha1.ConfigRef]hookWrite
 	// scope names the cluster and that ReleaseIndex. The receipt of a change to an object counts only if it has this scope.
 	scope string
 }

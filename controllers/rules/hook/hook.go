@@ -16,6 +16,7 @@
 package hook
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -222,9 +223,6 @@ func ImageWithOtherTag(spec resolved.Spec) string {
 
 // AccountOf returns an empty ServiceAccount with the name that a Job uses.
 func AccountOf(job *batchv1.Job) *corev1.ServiceAccount {
-	name := job.Spec.Template.Spec.ServiceAccountName
-	if name == "" {
-		name = "default"
-	}
+	name := cmp.Or(job.Spec.Template.Spec.ServiceAccountName, "default")
 	return &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: job.Namespace, Name: name}}
 }

@@ -20,12 +20,20 @@ type Hooks struct {
 	// Config has the ConfigMaps and Secrets of the spec that are hooks. If the tool has deleted such an object, the value is the
 	// Secret that stores it.
 	Config map[v1alpha1.ConfigRef]string
+	// Writes identifies the creation of each hook that the spec uses.
+	Writes map[v1alpha1.ConfigRef]HookWrite
 	// Used is the next status.usedHooks.
 	Used string
 	// AreAhead is true if new hooks have arrived, but the rest of their apply has not. The spec then keeps its earlier hooks.
 	AreAhead bool
 	// WaitingUntil is when the operator looks again whether these hooks are the only change. It is zero if they are not.
 	WaitingUntil time.Time
+}
+
+// HookWrite is one creation of a hook by a tool. A tool creates its hooks again in each apply, so the UID changes even if Hash does not.
+type HookWrite struct {
+	UID, Hash string
+	Time      time.Time
 }
 
 // hookSources identifies the hook Jobs of the spec, and their content.
