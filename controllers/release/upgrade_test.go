@@ -25,7 +25,7 @@ import (
 )
 
 // Each file in testdata has the objects that a published version left in a real API server: a Release with workers,
-// a CronJob, a step, a ConfigMap and a Secret. It is paused, and people have approved its candidate.
+// a CronJob, a step, a ConfigMap and a Secret. It is paused, and people have approved its candidate. Since 0.2.0, it also has a hook.
 // docs/stability.md promises what this test checks. If the test fails, fix the code, and never change these files.
 func TestAnUpgradeEndsNoVoteAndRestartsNoPod(t *testing.T) {
 	files, _ := filepath.Glob("testdata/v*.yaml")

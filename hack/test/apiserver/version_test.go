@@ -28,10 +28,14 @@ func TestWriteGoldenFiles(t *testing.T) {
 	w.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: prod}")})
 	s := openShopIn(t, w, "prod")
 	s.addThirdApprover(t)
+	s.allow(t, s.namespace, "edit", email("dev"))
 	usesAll := all(withWorkers, set("spec.observationSeconds", int64(1)), set("spec.template.spec.volumes", []any{
 		fieldsOf{"name": "settings", "configMap": fieldsOf{"name": "settings"}}, fieldsOf{"name": "password", "secret": fieldsOf{"secretName": "password"}},
-	}), set("spec.steps", []any{fieldsOf{"name": "migrate", "args": []any{"migrate"}}}))
+	}), set("spec.steps", []any{
+		fieldsOf{"name": "migrate", "args": []any{"migrate"}}, fieldsOf{"name": "hook", "workloadRef": fieldsOf{"name": "migrate-*"}},
+	}))
 	approve := func(version string) string {
+		s.runHook(t, version)
 		s.configure(t, version)
 		s.applyParts(t, version)
 		s.mustApply(t, "dev", s.manifest(t, version, usesAll))
