@@ -408,6 +408,11 @@ type ActiveStatus struct {
 	// observation.
 	// +optional
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
+	// movesConnections is true if the operator may end the replaced Pods, so that open connections move. Unset for a
+	// promotion by version 0.1.0, because an upgrade restarts no Pod.
+	// Internal: a later version can change this field.
+	// +optional
+	MovesConnections bool `json:"movesConnections,omitempty"`
 	// endedEarly is true if the observation ended without a result, because a newer revision was waiting.
 	// Internal: a later version can change this field.
 	// +optional

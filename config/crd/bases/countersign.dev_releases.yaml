@@ -1838,6 +1838,12 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  movesConnections:
+                    description: |-
+                      movesConnections is true if the operator may end the replaced Pods, so that open connections move. Unset for a
+                      promotion by version 0.1.0, because an upgrade restarts no Pod.
+                      Internal: a later version can change this field.
+                    type: boolean
                   observationSeconds:
                     description: |-
                       observationSeconds is the approved value of spec.observationSeconds.

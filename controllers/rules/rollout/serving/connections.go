@@ -55,7 +55,7 @@ func (s *State) mayMoveConnections() bool {
 	active := s.Active
 	content := s.in.ContentOf(&active.RevisionStatus)
 	isTurnedOff := content == nil || content.Spec.KeepPreviousPods || s.in.Spec.Written.KeepPreviousPods
-	if isTurnedOff || !s.trafficIsSettled() {
+	if isTurnedOff || !active.MovesConnections || !s.trafficIsSettled() {
 		return false
 	}
 	activeIsFailing := active.UnreadyTime != nil || active.FailureTime != nil || active.Failed != ""

@@ -74,6 +74,7 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		{"the previous revision had failed", func(p *Case) { p.Status.Previous.Failed = true }, NoEffect},
 		{"a Service still reaches the Pods", GreenInUse, NoEffect},
 		{"the active Pods need the room", func(p *Case) { p.Status.Active.Shortage = &v1alpha1.ShortageStatus{} }, NoEffect},
+		{"version 0.1.0 has made the promotion", func(p *Case) { p.Status.Active.MovesConnections = false }, NoEffect},
 		{"the spec turns it off", func(p *Case) { p.Release.Spec.KeepPreviousPods = true }, NoEffect},
 		{"the active revision turns it off", func(p *Case) { p.Revisions[0].Stored.Spec.KeepPreviousPods = true }, NoEffect},
 	})

@@ -46,6 +46,7 @@ func (s *State) continueAfterReturn(memory *v1alpha1.LeftMemory) {
 	was := memory.Active.DeepCopy()
 	active := s.Active
 	active.Restored = was.Restored
+	active.MovesConnections = was.MovesConnections
 	active.Failed = was.Failed
 	if was.CompletionTime == nil {
 		active.CompletionTime = nil

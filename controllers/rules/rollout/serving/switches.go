@@ -42,6 +42,8 @@ func (s *State) followPromotion(sw *v1alpha1.SwitchStatus) {
 		Epoch:          sw.Epoch,
 		StartTime:      s.in.Timestamp(),
 		Restored:       sw.Reason == v1alpha1.SwitchUndo,
+
+		MovesConnections: true,
 	}
 	if s.Previous != nil {
 		s.Active.Replaced = s.Previous.Digest
@@ -65,6 +67,7 @@ func (s *State) followRollback(sw *v1alpha1.SwitchStatus) {
 			next.Replaced = before.Replaced
 			next.Retired = s.redeployableRevision()
 			next.Restored = before.Restored
+			next.MovesConnections = before.MovesConnections
 		} else {
 			s.RolledBackRevision = before
 		}

@@ -184,6 +184,7 @@ func Stable() *Case {
 	s.Release.Spec.Template.Labels = map[string]string{"app": "shop"}
 	s.Release.Status = v1alpha1.ReleaseStatus{Epoch: 1, RevisionNumber: 1, Active: &v1alpha1.ActiveStatus{
 		RevisionStatus: RevisionIn(Blue, "1"), Epoch: 1, StartTime: *Ago(120), CompletionTime: Ago(60), ObservedSeconds: 60,
+		MovesConnections: true,
 	}}
 	p := &Case{World: s, Status: *s.Release.Status.DeepCopy()}
 	p.ResolveSpec()
