@@ -44,8 +44,8 @@ func TestRecordingARollback(t *testing.T) {
 	step := func(p *Case, s *State) { s.followRollback(p.Status.Switch) }
 	tables.Step(t, All(WithPrevious, ActiveStored, Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.RevisionStatus }), step, []Row{
 		{"the Services of the failed revision stay", WithAdminService,
-			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.observedSeconds, " +
-				"active.revisionHash=r0, active.startTime=now, active.templateHash=h0, -previous"},
+			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.movesConnections, " +
+				"-active.observedSeconds, active.revisionHash=r0, active.startTime=now, active.templateHash=h0, -previous"},
 		{"a half-finished promotion changes no rights", func(p *Case) {
 			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.RevisionStatus, "d0", true
 		}, "event RolledBack, -active.completionTime, active.epoch=2, -active.observedSeconds, +active.retired, active.startTime=now, -previous"},
