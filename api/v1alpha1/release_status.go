@@ -303,6 +303,12 @@ type RevisionStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	Commits map[string]string `json:"commits,omitempty"`
+	// commitsBeforeReturn are the commits that the revision had in a deleted Release. A precondition asks about the tickets of
+	// all later commits. Unset unless the Release has returned.
+	// Internal: a later version can change this field.
+	// +optional
+	// +listType=atomic
+	CommitsBeforeReturn []string `json:"commitsBeforeReturn,omitempty"`
 	// origins has the Git repository and the paths of these commits. It lacks an image or manifests
 	// that this revision had no attestation for. Code reviews count only for changes from the same origin.
 	// Internal: a later version can change this field.

@@ -3,7 +3,12 @@
 
 package v1alpha1
 
-import "k8s.io/apimachinery/pkg/util/sets"
+import (
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+)
 
 // RollbackTarget returns the digest of the revision that a rollback restores, which is the one before the
 // active revision. It is empty if there is none.
@@ -29,6 +34,20 @@ func (a *ActiveStatus) RedeployableRevision(previous *PreviousStatus) *RevisionS
 	target := previous.RevisionStatus
 	target.Restart = nil // a restart belongs to the current Pods, not to the revision
 	return &target
+}
+
+// LatestCommits returns the sorted commits that the active revision was made from, also after its Release has returned. It returns
+// nil if they are unknown, or if a is nil.
+//
+//guard:i23
+func (a *ActiveStatus) LatestCommits() []string {
+	switch {
+	case a == nil:
+		return nil
+	case len(a.Commits) == 0:
+		return a.CommitsBeforeReturn
+	}
+	return slices.Sorted(maps.Values(a.Commits))
 }
 
 // SpecIsPromoted reports whether a spec is that of the active revision, and whether the candidate has it too. A promotion has

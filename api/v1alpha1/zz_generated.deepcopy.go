@@ -2152,6 +2152,11 @@ func (in *RevisionStatus) DeepCopyInto(out *RevisionStatus) {
 			(*out)[key] = val
 		}
 	}
+	if in.CommitsBeforeReturn != nil {
+		in, out := &in.CommitsBeforeReturn, &out.CommitsBeforeReturn
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Origins != nil {
 		in, out := &in.Origins, &out.Origins
 		*out = make(map[string]string, len(*in))

@@ -1792,6 +1792,15 @@ spec:
                       changes of the next candidate begin there.
                       Internal: a later version can change this field.
                     type: object
+                  commitsBeforeReturn:
+                    description: |-
+                      commitsBeforeReturn are the commits that the revision had in a deleted Release. A precondition asks about the tickets of
+                      all later commits. Unset unless the Release has returned.
+                      Internal: a later version can change this field.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   completionTime:
                     description: |-
                       completionTime is when the observation ended, successfully or not. Unset during the
@@ -2753,6 +2762,15 @@ spec:
                       changes of the next candidate begin there.
                       Internal: a later version can change this field.
                     type: object
+                  commitsBeforeReturn:
+                    description: |-
+                      commitsBeforeReturn are the commits that the revision had in a deleted Release. A precondition asks about the tickets of
+                      all later commits. Unset unless the Release has returned.
+                      Internal: a later version can change this field.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   config:
                     description: config lists the ConfigMaps and Secrets of the revision.
                     x-kubernetes-preserve-unknown-fields: true
@@ -3083,6 +3101,15 @@ spec:
                       changes of the next candidate begin there.
                       Internal: a later version can change this field.
                     type: object
+                  commitsBeforeReturn:
+                    description: |-
+                      commitsBeforeReturn are the commits that the revision had in a deleted Release. A precondition asks about the tickets of
+                      all later commits. Unset unless the Release has returned.
+                      Internal: a later version can change this field.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   config:
                     description: config lists the ConfigMaps and Secrets of the revision.
                     x-kubernetes-preserve-unknown-fields: true

@@ -21,7 +21,8 @@ import (
 
 // rememberRevision gives the revision to which a Release returns what the deleted Release knew about it.
 //
-// It leaves out the commits. The vetoes have ended with the deleted Release, so the next change needs votes, also with code reviews.
+// The vetoes have ended with the deleted Release, so the next change needs votes, also with code reviews. That is why Commits stays
+// empty. But a precondition still needs to know where the new commits begin, or a deletion would hide their tickets.
 //
 //guard:i17
 func rememberRevision(to *v1alpha1.RevisionStatus, memory *v1alpha1.LeftMemory) {
@@ -34,6 +35,7 @@ func rememberRevision(to *v1alpha1.RevisionStatus, memory *v1alpha1.LeftMemory) 
 	to.BreakGlassID = was.BreakGlassID
 	to.Irreversible = was.Irreversible
 	to.ReplacedPorts = was.ReplacedPorts
+	to.CommitsBeforeReturn = was.LatestCommits()
 }
 
 // continueAfterReturn continues the observation of a deleted Release, and makes its previous revision the rollback target again.

@@ -4,8 +4,6 @@
 package world
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -37,8 +35,7 @@ func (w *World) SubjectOfCheck(digest string, color v1alpha1.Color, start time.T
 //guard:i23
 func (w *World) SubjectOfPrecondition(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) apirequest.Subject {
 	subject := w.SubjectOfCheck(cand.Digest, cand.Color, cand.StartTime.Time)
-	activeCommits := slices.Collect(maps.Values(cmp.Or(active, &v1alpha1.ActiveStatus{}).Commits))
-	subject.Tickets = w.TraceProvenance(cand, active).Tickets(w.Policies, activeCommits)
+	subject.Tickets = w.TraceProvenance(cand, active).Tickets(w.Policies, active.LatestCommits())
 	if w.Attestations.Unread > 0 {
 		subject.Tickets = apirequest.Values{Problem: "the operator is still reading the attestations"}
 	}
