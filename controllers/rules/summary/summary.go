@@ -151,6 +151,10 @@ func countChanges(changes []Change) string {
 	for _, change := range changes {
 		counts[change.Kind] += change.Count
 	}
+	if len(counts) == 1 && counts[Other] > 0 { // "2 other changes" would make people look for the rest
+		return wording.Plural(counts[Other], "change")
+	}
+
 	var phrases []string
 	for _, kind := range kindsInOrder {
 		if counts[kind] > 0 {

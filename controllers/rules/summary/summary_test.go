@@ -259,3 +259,15 @@ func TestDescribeRollback(t *testing.T) {
 		t.Errorf("two revisions with the same tag are %+v", got)
 	}
 }
+
+func TestOtherChangesNeedSomethingBeforeThem(t *testing.T) {
+	other := Change{Kind: Other, Count: 1}
+	for want, changes := range map[string][]Change{
+		"2 changes":               {other, other},
+		"1 image, 1 other change": {other, {Kind: Image, Count: 1}},
+	} {
+		if got := countChanges(changes); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
