@@ -19,13 +19,15 @@ apiVersion: v1
 kind: Namespace
 metadata: {name: {{.Namespace}}}
 ---
+{{end}}
+
+{{define "Service"}}
 apiVersion: v1
 kind: Service
 metadata: {namespace: {{.Namespace}}, name: shop}
 spec:
   selector: {app: shop}
   ports: [{name: http, port: 80, targetPort: http}]
----
 {{end}}
 
 {{define "stage of Release"}}

@@ -133,6 +133,9 @@ func (t *trial) prepare() (err error) {
 	if err := harness.Kubectl(t.ctx, t.cluster, "apply", "--server-side", "-f", file); err != nil {
 		return err
 	}
+	if err := t.createService(); err != nil {
+		return err
+	}
 	if _, err := t.apply(local.DemoImage("v1")); err != nil {
 		return err
 	}
@@ -145,6 +148,26 @@ func (t *trial) prepare() (err error) {
 		}
 	}
 	return t.await(t.stable)
+}
+
+// createService lets the developer create the Service once the policy applies. Otherwise its author would be unknown, which costs
+// another approval.
+func (t *trial) createService() error {
+	if t.gatesFirst {
+		err := harness.Kubectl(t.ctx, t.cluster, "wait", "--for=create", "releaseindex/releases", "-n", t.Namespace)
+		if err != nil {
+			return err
+		}
+	}
+	var manifest bytes.Buffer
+	if err := manifests.ExecuteTemplate(&manifest, "Service", t); err != nil {
+		return err
+	}
+	service := &unstructured.Unstructured{}
+	if err := yaml.Unmarshal(manifest.Bytes(), service); err != nil {
+		return err
+	}
+	return t.dev.Create(t.ctx, service)
 }
 
 // play releases v2 and breaks it. It returns when each step began.
