@@ -36,6 +36,7 @@ type Lists struct {
 }
 
 // List implements client.Reader. Callers share the items of a list without options, and must not change them.
+// A caller that names a resource version in the raw options gets that version instead of the current one.
 //
 //guard:i1
 func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
@@ -47,7 +48,8 @@ func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...cli
 		return err
 	}
 	asked := (&client.ListOptions{}).ApplyOptions(options)
-	if asked.Continue != "" || l.lagging.Load() { // later pages have the version of the first one
+	namesVersion := asked.Raw != nil && asked.Raw.ResourceVersion != ""
+	if namesVersion || asked.Continue != "" || l.lagging.Load() { // later pages have the version of the first one
 		return l.Reader.List(ctx, list, asked)
 	}
 

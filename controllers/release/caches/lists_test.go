@@ -72,6 +72,17 @@ func TestListsOfTenantsAreCurrent(t *testing.T) {
 	}
 }
 
+func TestListOfANamedVersionNeedsNoSharedRequest(t *testing.T) {
+	api := &numbered{during: func() {}}
+	live := &numbered{during: func() {}}
+	lists := &Lists{Reader: live, API: api}
+
+	err := lists.List(t.Context(), &corev1.PodList{}, &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "7"}})
+	if err != nil || live.last.ResourceVersion != "7" || api.count.Load() != 0 {
+		t.Errorf("it asks for %+v after %d shared requests, and returns %v", live.last, api.count.Load(), err)
+	}
+}
+
 // lagging is an API server whose cache never reaches a requested version.
 type lagging struct{ numbered }
 

@@ -82,14 +82,14 @@ func (o *Observer) listOtherWorkloads(ctx context.Context, namespace string) (al
 
 	kinds := []client.ObjectList{&appsv1.StatefulSetList{}, &appsv1.DaemonSetList{}, &appsv1.DeploymentList{}, &batchv1.CronJobList{}}
 	for _, kind := range kinds {
-		nextPage := ""
+		position := firstPageOfAnyVersion()
 		for range maxWorkloadPages {
 			page := kind.DeepCopyObject().(client.ObjectList)
 			err := o.Live.List(ctx, page,
 				client.InNamespace(namespace),
 				client.MatchingLabelsSelector{Selector: selector},
 				client.Limit(workloadsAtOnce),
-				client.Continue(nextPage),
+				position,
 			)
 			if err == nil {
 				err = meta.EachListItem(page, add)
@@ -97,13 +97,19 @@ func (o *Observer) listOtherWorkloads(ctx context.Context, namespace string) (al
 			if err != nil {
 				return nil, fmt.Errorf("list %T: %w", kind, err)
 			}
-			nextPage = page.GetContinue()
-			if nextPage == "" {
+			if page.GetContinue() == "" {
 				break
 			}
+			position = client.Continue(page.GetContinue())
 		}
 	}
 	return all, nil
+}
+
+// firstPageOfAnyVersion lets the API server answer from its cache at once. For a current list, it would wait up to 100 ms, and
+// a vote would wait with it. The usual version "0" would also mean any version, but the API server then ignores the limit.
+func firstPageOfAnyVersion() client.ListOption {
+	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}}
 }
 
 func describeOtherWorkload(object runtime.Object) world.OtherWorkload {
