@@ -58,7 +58,7 @@ func Command() *cobra.Command {
 	flags.BoolVar(&o.alone, "alone", false, "measure only Countersign")
 	flags.BoolVar(&o.ungoverned, "ungoverned", false, "measure only writes in a namespace without a policy or a Release; takes about two minutes")
 	flags.IntVar(&o.rounds, "rounds", 25, "number of rounds of these writes; more rounds narrow the interval of the result")
-	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a first Pod to resolve them")
+	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a Job to pin them")
 	flags.BoolVar(&o.observe, "observe", true, "measure the observation in the first run, which takes about two minutes for each tool")
 	flags.BoolVar(&o.realistic, "realistic", false, "give each application three Pods, the template of a real chart, a ConfigMap and two checks; needs root on Linux")
 	flags.Int64Var(&memory, "memory", 0, "memory limit of the operator in MiB; 0 uses that of config/manager")

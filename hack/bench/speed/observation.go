@@ -6,7 +6,6 @@ package speed
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -51,9 +50,9 @@ func (m *meter) observation(ctx context.Context, apps []app, promotion time.Time
 	if err != nil {
 		return err
 	}
-	each := observation.Seconds() / covered()
+	scale := weights{checkpoint: observation.Seconds() / covered(), once: 1 / float64(len(apps))}
 	sent, err := m.requests(began)
-	m.figures.observe(samples, sent, each)
+	m.figures.observe(samples, sent, scale)
 	return err
 }
 
@@ -70,39 +69,65 @@ func (m *meter) sampleUntil(ctx context.Context, done func() bool) (samples []sa
 	}
 }
 
-// observe adds the costs of an observation, multiplied by each. An idle API server uses more CPU in these minutes than
+// weights say how often the work in the measured part happens in a whole observation, divided by the number of applications.
+type weights struct {
+	// checkpoint is for the writes of the status, which repeat.
+	checkpoint float64
+	// once is for all other work, such as the replacement of the previous Pods.
+	once float64
+}
+
+func (w weights) of(r story.Request) float64 {
+	if r.Subresource == "status" {
+		return w.checkpoint
+	}
+	return w.once
+}
+
+// observe adds the weighted costs of an observation. An idle API server uses more CPU in these minutes than
 // all checkpoints do, and that share does not grow with the applications. So only the seconds with a request about
 // an application count, less the mean of the other seconds. The other seconds and requests have rows of their own.
-func (f figures) observe(samples []sample, sent []story.Request, each float64) {
+func (f figures) observe(samples []sample, sent []story.Request, weights weights) {
 	first, last := samples[0], samples[len(samples)-1]
 	f[row{observed, requests}] = 0
 	var work []story.Request
 	for _, r := range sent {
 		if strings.HasPrefix(r.Namespace, stand.Namespaces) {
 			work = append(work, r)
-			f.count(observed, r, each)
+			f.count(observed, r, weights.of(r))
 		} else {
 			f[row{idle, idleRequests}] += 1 / last.at.Sub(first.at).Minutes()
 		}
 	}
-	busy, busyCPU := time.Duration(0), make([]time.Duration, len(first.used))
-	for i, to := range samples[1:] {
-		from := samples[i]
-		if slices.ContainsFunc(work, func(r story.Request) bool {
-			return r.Received.Add(-margin).Before(to.at) && r.Done.Add(margin).After(from.at)
-		}) {
-			busy += to.at.Sub(from.at)
-			for p := range busyCPU {
-				busyCPU[p] += to.used[p].CPU - from.used[p].CPU
+
+	for p := range first.used {
+		var quiet, quietCPU time.Duration
+		var busyMinutes, busyCPU float64 // both are weighted
+		for i, to := range samples[1:] {
+			from := samples[i]
+			cpu := to.used[p].CPU - from.used[p].CPU
+			if weight := weights.between(from.at, to.at, work); weight > 0 {
+				busyMinutes += weight * to.at.Sub(from.at).Minutes()
+				busyCPU += weight * ms(cpu)
+			} else {
+				quiet += to.at.Sub(from.at)
+				quietCPU += cpu
 			}
 		}
-	}
-	quiet := last.at.Sub(first.at) - busy
-	for p := range busyCPU {
-		inMinute := ms(last.used[p].CPU-first.used[p].CPU-busyCPU[p]) / max(quiet, time.Second).Minutes()
+		inMinute := ms(quietCPU) / max(quiet, time.Second).Minutes()
 		f[row{idle, idleCPURows[p]}] += inMinute
-		f[row{observed, cpuRows[p]}] += each * max(0, ms(busyCPU[p])-inMinute*busy.Minutes())
+		f[row{observed, cpuRows[p]}] += max(0, busyCPU-inMinute*busyMinutes)
 	}
+}
+
+// between returns the highest weight of the requests in a period, or 0 if there is no request.
+func (w weights) between(from, to time.Time, work []story.Request) (weight float64) {
+	for _, r := range work {
+		if r.Received.Add(-margin).Before(to) && r.Done.Add(margin).After(from) {
+			weight = max(weight, w.of(r))
+		}
+	}
+	return weight
 }
 
 // margin covers the decision before a request, and the watch events after it.

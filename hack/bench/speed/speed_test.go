@@ -77,13 +77,28 @@ func TestObservationCountsOnlyTheWorkForApplications(t *testing.T) {
 	checkpoint := story.Request{Verb: "patch", Resource: "releases", Subresource: "status", Namespace: stand.Namespaces + "0", Received: at(30.4), Done: at(30.5)}
 	lease := story.Request{Verb: "update", Resource: "leases", Namespace: "system", Received: at(10), Done: at(10)}
 	f := figures{}
-	f.observe(samples, []story.Request{checkpoint, checkpoint, lease}, 600.0/(2*150))
+	f.observe(samples, []story.Request{checkpoint, checkpoint, lease}, weights{checkpoint: 600.0 / (2 * 150), once: 1.0 / 2})
 	for at, want := range (figures{
 		{observed, requests}: 4, {observed, ofKind + "patch releases/status"}: 4, {observed, serverCPU}: 120, {idle, idleRequests}: 1, {idle, idleServerCPU}: 600,
 	}) {
 		if math.Abs(f[at]-want) > 0.001 {
 			t.Errorf("%v is %v, want %v", at, f[at], want)
 		}
+	}
+}
+
+func TestObservationCountsTheReplacementOfPodsOnce(t *testing.T) {
+	start := time.Unix(0, 0)
+	samples := []sample{
+		{start, []stand.Usage{{}}},
+		{start.Add(time.Second), []stand.Usage{{CPU: 50 * time.Millisecond}}},
+	}
+	deletion := story.Request{Verb: "delete", Resource: "pods", Namespace: stand.Namespaces + "0", Received: start, Done: start}
+
+	f := figures{}
+	f.observe(samples, []story.Request{deletion}, weights{checkpoint: 2, once: 1})
+	if f[row{observed, requests}] != 1 || f[row{observed, serverCPU}] != 50 {
+		t.Errorf("one request with 50 ms of CPU counts as %v", f)
 	}
 }
 
