@@ -503,3 +503,30 @@ func TestAnEarlierCandidateSaysNothingAboutANewTemplate(t *testing.T) {
 		t.Errorf("the Deployment of an untested template shows %+v", shown)
 	}
 }
+
+// One apply can create a Service again and change the template. The repair of that Service says nothing about the template.
+func TestARepairDoesNotCompleteTheRolloutOfANewTemplate(t *testing.T) {
+	w := stable(t, withAdopted)
+	w.edit("v2")
+	w.services["shop"].selector = nil
+
+	w.step()
+	w.wants(v1alpha1.PhaseSwitching)
+	if shown := w.shown["legacy"]; shown.Rollout != mirror.InProgress {
+		t.Errorf("the Deployment of an untested template shows %+v", shown)
+	}
+}
+
+func TestTheRolloutOfATestedTemplateStaysCompleteInItsPromotion(t *testing.T) {
+	w := stable(t, withAdopted)
+	w.edit("v2")
+	w.run()
+	w.approve("bob")
+
+	for w.rel.Status.Phase != v1alpha1.PhaseObserving && w.step() {
+		if shown := w.shown["legacy"]; shown.Rollout != mirror.Complete {
+			t.Errorf("in phase %s, the Deployment shows %+v", w.rel.Status.Phase, shown)
+		}
+	}
+	w.wants(v1alpha1.PhaseObserving)
+}

@@ -51,6 +51,12 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 		phase = v1alpha1.PhasePreparing
 	}
 
+	// A switch soon ends, and an untested template starts then. The same apply can cause both, if it creates a Service again.
+	isSwitching := phase == v1alpha1.PhaseSwitching || phase == v1alpha1.PhaseRollingBack
+	if isSwitching && cand.TestTime == nil {
+		phase = v1alpha1.PhasePreparing
+	}
+
 	state = mirror.Complete
 	outcome := "waits"
 	switch {
@@ -73,9 +79,7 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 }
 
 // In phasesThatDelayCandidates, a new template waits for something else than its own start.
-var phasesThatDelayCandidates = []v1alpha1.Phase{
-	v1alpha1.PhaseSwitching, v1alpha1.PhaseObserving, v1alpha1.PhaseRollingBack, v1alpha1.PhasePaused, v1alpha1.PhaseDeleting,
-}
+var phasesThatDelayCandidates = []v1alpha1.Phase{v1alpha1.PhaseObserving, v1alpha1.PhasePaused, v1alpha1.PhaseDeleting}
 
 // failuresOfStart are the reasons for which the operator halts a candidate while it starts or is tested.
 var failuresOfStart = []string{v1alpha1.ReasonCheckFailed, v1alpha1.ReasonProgressDeadlineExceeded, v1alpha1.ReasonImageDigestLost}
