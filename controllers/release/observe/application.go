@@ -106,8 +106,8 @@ func (o *Observer) listOtherWorkloads(ctx context.Context, namespace string) (al
 	return all, nil
 }
 
-// firstPageOfAnyVersion lets the API server answer from its cache at once. For a current list, it would wait up to 100 ms, and
-// a vote would wait with it. The usual version "0" would also mean any version, but the API server then ignores the limit.
+// firstPageOfAnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer, which
+// would delay a promotion. The usual version "0" would also mean any version, but the API server then ignores the limit.
 func firstPageOfAnyVersion() client.ListOption {
 	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}}
 }

@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
 )
 
 // TestIncompleteGateStopsPromotions checks that promotions stop when a part of the approval gate is missing, even at
@@ -169,12 +170,16 @@ func (w *world) tampered(t *testing.T, resource, namespace, name string, change 
 	t.Helper()
 	client := w.admin.resource(resource, namespace)
 	write := func(change func(*unstructured.Unstructured)) {
-		o, err := client.Get(within(t), name, metav1.GetOptions{})
+		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { // a controller can write the status in between
+			o, err := client.Get(within(t), name, metav1.GetOptions{})
+			if err != nil {
+				return err
+			}
+			change(o)
+			_, err = client.Update(within(t), o, metav1.UpdateOptions{})
+			return err
+		})
 		if err != nil {
-			t.Fatal(err)
-		}
-		change(o)
-		if _, err := client.Update(within(t), o, metav1.UpdateOptions{}); err != nil {
 			t.Fatalf("write %s %s: %v", resource, name, err)
 		}
 	}
