@@ -109,7 +109,8 @@ func (o *Observer) listOtherWorkloads(ctx context.Context, namespace string) (al
 // firstPageOfAnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer, which
 // would delay a promotion. The usual version "0" would also mean any version, but the API server then ignores the limit.
 func firstPageOfAnyVersion() client.ListOption {
-	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}}
+	anyVersion := &metav1.ListOptions{ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
+	return &client.ListOptions{Raw: anyVersion}
 }
 
 func describeOtherWorkload(object runtime.Object) world.OtherWorkload {
