@@ -24,8 +24,8 @@ import (
 	"github.com/countersign/countersign/controllers/audit"
 	"github.com/countersign/countersign/controllers/process/bucket"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/countersign/countersign/controllers/telemetry"
 	"github.com/countersign/countersign/controllers/telemetry/notify"
 )

@@ -24,7 +24,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/pages"
 	"github.com/countersign/countersign/cmd/countersign-web/server"
 	"github.com/countersign/countersign/controllers/process/serve"
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"golang.org/x/sync/errgroup"

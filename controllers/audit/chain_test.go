@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/controllers/admission/keys"
 	"github.com/countersign/countersign/controllers/audit"
 	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"

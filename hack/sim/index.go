@@ -8,7 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission/index"
-	"github.com/countersign/countersign/controllers/rules/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
 	"k8s.io/apimachinery/pkg/types"
 )
 

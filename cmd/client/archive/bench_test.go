@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
 )
 
 func usage(b *testing.B) (cpu time.Duration, megabytes float64) {

@@ -6,7 +6,7 @@ package archive
 import (
 	"testing"
 
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
 )
 
 func TestAReviewIsJudgedOnlyByTheUseThatItNames(t *testing.T) {

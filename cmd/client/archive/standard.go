@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
 )
 
 // verifyAttestations returns the statements in the attestations of a record. Pipelines sign them, so the operator cannot forge them.

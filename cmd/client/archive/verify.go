@@ -28,8 +28,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/cmd/client/records"
-	"github.com/countersign/countersign/controllers/rules/record"
-	"github.com/countersign/countersign/controllers/rules/wording"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // Damage names a bad record.

@@ -19,7 +19,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/fields"
 )

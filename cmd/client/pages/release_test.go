@@ -12,8 +12,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 

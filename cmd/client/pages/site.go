@@ -23,7 +23,7 @@ import (
 
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 

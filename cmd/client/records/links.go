@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/jsondiff"
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
+	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
 )
 
 // maxRecentEvents is how many events of a Release Links remembers. The operator repeats only its latest ones.

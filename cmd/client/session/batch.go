@@ -13,10 +13,10 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/summary"
-	"github.com/countersign/countersign/controllers/rules/wording"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 

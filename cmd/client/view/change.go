@@ -8,9 +8,9 @@ import (
 	"math"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/rules/jsondiff"
-	"github.com/countersign/countersign/controllers/rules/summary"
-	"github.com/countersign/countersign/controllers/rules/textdiff"
+	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/controllers/rules/explain/textdiff"
 )
 
 // contextLines is how many unchanged lines surround a changed line, as in git diff.

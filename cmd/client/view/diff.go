@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
-	"github.com/countersign/countersign/controllers/rules/summary"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -171,7 +171,7 @@ const TooLarge = "The changes are too large for this page. Review and approve th
 // describeUncovered names the things that a revision uses, and that can change without a new digest.
 func (w *World) describeUncovered(r *revision.Revision) (says []string) {
 	spec := r.ResolvedSpec()
-	for _, tag := range speccheck.MovingTags(spec, r.Images) {
+	for _, tag := range imageref.MovingTags(spec, r.Images) {
 		says = append(says, fmt.Sprintf("The content of image %s, because its tag can move", tag))
 	}
 	_, live := configcopy.Split(spec)

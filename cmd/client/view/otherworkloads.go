@@ -6,7 +6,7 @@ package view
 import (
 	"cmp"
 
-	"github.com/countersign/countersign/controllers/rules/wording"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // GuardOthers is the line of doctor about workloads that belong to no Release.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/wording"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // Text prints the report.

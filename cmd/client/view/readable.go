@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/rules/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"go.yaml.in/yaml/v3"
 )

@@ -13,10 +13,10 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/identity"
-	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/wording"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
 
 // You says what the user can do, and what their vote would cause. It is advice: admission decides about each vote.

@@ -29,7 +29,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/pages"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	"github.com/go-jose/go-jose/v4/jwt"
 	"golang.org/x/oauth2"
 	"k8s.io/client-go/rest"

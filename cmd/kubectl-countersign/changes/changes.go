@@ -34,7 +34,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
 )
 
 // Anybody can write a commit message, so these bounds keep one commit from making attestations too large.

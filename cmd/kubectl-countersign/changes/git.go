@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/rules/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
 )
 
 type commit struct {

@@ -26,9 +26,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/changes"
-	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/manifests"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/controllers/rules/revision/manifests"
 )
 
 const (
@@ -210,7 +210,7 @@ func (p *plugin) newStatements(o *attestOptions) ([]attestation.Statement, error
 func newImageStatements(images []string) ([]attestation.Statement, error) {
 	var s attestation.Statement
 	for _, image := range images {
-		parsed := speccheck.ParseImage(image)
+		parsed := imageref.Parse(image)
 		if parsed.Digest == "" {
 			return nil, fmt.Errorf("--image %s has no digest, and a tag can move. "+
 				"Write IMAGE@sha256:DIGEST with the digest that your build printed", image)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/countersign/countersign/cmd/client/archive"
 	"github.com/countersign/countersign/controllers/process/bucket"
-	"github.com/countersign/countersign/controllers/rules/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
 )
 
 // auditOptions are the flags that list and show share.

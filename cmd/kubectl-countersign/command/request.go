@@ -9,8 +9,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/controllers/rules/summary"
-	"github.com/countersign/countersign/controllers/rules/wording"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/spf13/cobra"
 )
 

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/apianswer"
-	"github.com/countersign/countersign/controllers/rules/apirequest"
+	"github.com/countersign/countersign/controllers/rules/apicheck/apianswer"
+	"github.com/countersign/countersign/controllers/rules/apicheck/apirequest"
 )
 
 // CheckTemplatePath is the URL path of the webhook for CheckTemplates.

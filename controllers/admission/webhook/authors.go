@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/identity"
-	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
 	authenticationv1 "k8s.io/api/authentication/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 )
 
 // TestRestoredBackup restores a Release from a backup of etcd. Its votes still count and still

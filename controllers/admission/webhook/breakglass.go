@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
 
 // admitBreakGlass refuses a break-glass request unless every policy allows the user to make one. It warns if

@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/application"
-	"github.com/countersign/countersign/controllers/rules/pin"
+	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/revision/pin"
 )
 
 // These are the URL paths of the webhooks for the first ReplicaSet or Job of a workload, and for the Pods of package pin.

@@ -6,7 +6,7 @@ package webhook
 import (
 	"context"
 
-	"github.com/countersign/countersign/controllers/rules/application"
+	"github.com/countersign/countersign/controllers/rules/chart/application"
 )
 
 // warnOfSync warns of two things that a GitOps tool does without anybody noticing. The Release does not show them later, so they

@@ -4,8 +4,8 @@
 package webhook
 
 import (
-	"github.com/countersign/countersign/controllers/rules/identity"
-	"github.com/countersign/countersign/controllers/rules/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	authenticationv1 "k8s.io/api/authentication/v1"
 )
 

@@ -11,8 +11,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/access"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
 	authorizationv1 "k8s.io/api/authorization/v1"
 )
 
@@ -38,7 +39,7 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 	}
 
 	if policy := approval.RequiresImageDigests(policies); policy != "" {
-		if problems := speccheck.UnpinnedImages(inlineSpec(r.new)); len(problems) > 0 {
+		if problems := imageref.Unpinned(inlineSpec(r.new)); len(problems) > 0 {
 			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s",
 				r.new.Name, policy, bulletList(problems))
 		}

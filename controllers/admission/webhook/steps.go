@@ -18,12 +18,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/hook"
-	"github.com/countersign/countersign/controllers/rules/otherworkloads"
-	"github.com/countersign/countersign/controllers/rules/resolved"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
+	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
 )
 
 // JobPath is the URL path of the webhook for new Jobs.
@@ -183,7 +183,7 @@ func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
 		runsStep := func(step v1alpha1.Step) bool { return needsDefault(step) && step.Worker == ref.Part }
 		return !slices.ContainsFunc(r.new.Spec.Steps, runsStep)
 	})
-	if problems := speccheck.AmbiguousSteps(w.specWithSources(ctx, r, deployments)); len(problems) > 0 {
+	if problems := stepjob.Ambiguous(w.specWithSources(ctx, r, deployments)); len(problems) > 0 {
 		return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems))
 	}
 	return nil
@@ -194,7 +194,7 @@ func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
 func ambiguousStepWarnings(rel *v1alpha1.Release, sent client.Object) (warnings []string) {
 	var objects resolved.Objects
 	objects.AddSource(sent)
-	for _, problem := range speccheck.AmbiguousSteps(resolved.From(rel.Spec, objects)) {
+	for _, problem := range stepjob.Ambiguous(resolved.From(rel.Spec, objects)) {
 		warnings = append(warnings, fmt.Sprintf("Release %s cannot start this version yet: %s", rel.Name, problem))
 	}
 	return warnings

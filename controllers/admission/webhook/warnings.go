@@ -18,9 +18,10 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/findings"
-	"github.com/countersign/countersign/controllers/rules/resolved"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/explain/findings"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
+	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
 )
 
 // inlineSpec resolves the spec of a Release without reading other objects. It is empty for nil.
@@ -152,7 +153,7 @@ func firstClaim(pod corev1.PodSpec) string {
 func imageTagWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []approval.Policy) []string {
 	if policy := approval.RequiresImageDigests(policies); policy != "" {
 		for template := range spec.PodTemplates() {
-			if tagged := speccheck.TaggedContainers(template.Spec); len(tagged) > 0 {
+			if tagged := imageref.TaggedContainers(template.Spec); len(tagged) > 0 {
 				return []string{fmt.Sprintf(
 					"Release %s cannot run image %q, because policy %s requires digests: write NAME@sha256:<64 hex digits>",
 					rel.Name, tagged[0].Image, policy)}

@@ -10,9 +10,10 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -106,7 +107,7 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 		return nil, fmt.Errorf("template of Job %s: %w", c.Name, err)
 	}
 	configcopy.Rewrite(&template, c.Config)
-	speccheck.UsePinned(&template, c.Images)
+	imageref.UsePinned(&template, c.Images)
 	label, task := c.Label()
 	ours := map[string]string{v1alpha1.ReleaseLabel: rel.Name, label: task}
 	selector := map[string]string{v1alpha1.JobLabel: c.Name}
@@ -116,8 +117,8 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	}
 	// Otherwise, anybody who creates a Service adds environment variables to these Pods.
 	template.Spec.EnableServiceLinks = cmp.Or(template.Spec.EnableServiceLinks, new(false))
-	targets := speccheck.FormatTargets(c.Targets)
-	environment := speccheck.JobEnvironment(rel, c.Stage, c.Services, c.Color, c.Digest, targets)
+	targets := jobrun.FormatTargets(c.Targets)
+	environment := jobrun.Environment(rel, c.Stage, c.Services, c.Color, c.Digest, targets)
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
 		for i := range containers {
 			container := &containers[i]
@@ -180,7 +181,7 @@ func asCheck(job *batchv1.JobSpec, check *v1alpha1.JobCheck) {
 		rules = append(rules, batchv1.PodFailurePolicyRule{
 			Action: batchv1.PodFailurePolicyActionFailJob,
 			OnExitCodes: &batchv1.PodFailurePolicyOnExitCodesRequirement{
-				ContainerName: &c.Name, Operator: batchv1.PodFailurePolicyOnExitCodesOpNotIn, Values: speccheck.InconclusiveExitCodes(),
+				ContainerName: &c.Name, Operator: batchv1.PodFailurePolicyOnExitCodesOpNotIn, Values: jobrun.InconclusiveExitCodes(),
 			},
 		})
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -19,7 +19,7 @@ import (
 
 func createJob() effect.CreateJob {
 	return effect.CreateJob{
-		Name: "shop-e2e-1", Color: v1alpha1.Green, Task: world.Task{Check: "e2e", Digest: "sha256:0"}, Targets: []speccheck.JobTarget{{Pod: "shop-green-1", IP: "10.0.0.1"}},
+		Name: "shop-e2e-1", Color: v1alpha1.Green, Task: world.Task{Check: "e2e", Digest: "sha256:0"}, Targets: []jobrun.Target{{Pod: "shop-green-1", IP: "10.0.0.1"}},
 		Config: []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copy-of-password"}},
 		Spec: &v1alpha1.JobCheck{BackoffLimit: 2, Template: runtime.RawExtension{Raw: []byte(`{
 			"metadata":{"labels":{"app":"test"}},

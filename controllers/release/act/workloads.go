@@ -9,12 +9,12 @@ import (
 	"strconv"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/placement"
+	"github.com/countersign/countersign/controllers/rules/chart/placement"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -110,7 +110,7 @@ func (a *Actor) rememberTemplateWrite(m effect.ApplyDeployment, sent, stored *co
 	a.Written[m.Color] = world.TemplateWrite{
 		Sent:           before,
 		Stored:         after,
-		LostDigest:     speccheck.LostDigest(sent.Spec, stored.Spec),
+		LostDigest:     imageref.LostDigest(sent.Spec, stored.Spec),
 		Digest:         m.Digest,
 		RevisionNumber: m.RevisionNumber,
 		Time:           a.Now(),

@@ -12,7 +12,7 @@ import (
 	"unicode"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -100,7 +100,7 @@ func summarizeTestContainers(p *corev1.Pod) (test testContainers) {
 			test.runningSince = slices.MaxFunc([]time.Time{test.runningSince, state.Running.StartedAt.Time}, time.Time.Compare)
 		case ended == nil:
 			test.someWait = true
-		case !isStep(p) && slices.Contains(speccheck.InconclusiveExitCodes(), ended.ExitCode):
+		case !isStep(p) && slices.Contains(jobrun.InconclusiveExitCodes(), ended.ExitCode):
 			test.someWait = true
 		case ended.ExitCode == 0:
 			test.somePassed = true

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -111,7 +111,7 @@ func Images(p *corev1.Pod) map[string]string {
 		images[s.Name] = shortenToLine(s.ImageID, maxImageBytes)
 	}
 	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
-		if speccheck.ParseImage(c.Image).Digest != "" {
+		if imageref.Parse(c.Image).Digest != "" {
 			images[c.Name] = shortenToLine(c.Image, maxImageBytes)
 		}
 	}

@@ -19,8 +19,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/application"
-	"github.com/countersign/countersign/controllers/rules/mirror"
+	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 )
 
 // NewSourceCache returns a cache of the Deployments and CronJobs that Releases name in a workloadRef, and its reader. A selector cannot

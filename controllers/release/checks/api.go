@@ -22,11 +22,11 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/apianswer"
-	"github.com/countersign/countersign/controllers/rules/apirequest"
+	"github.com/countersign/countersign/controllers/rules/apicheck/apianswer"
+	"github.com/countersign/countersign/controllers/rules/apicheck/apirequest"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 const (

@@ -23,7 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/apirequest"
+	"github.com/countersign/countersign/controllers/rules/apicheck/apirequest"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 

@@ -12,12 +12,12 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -79,14 +79,14 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 	adopted := &w.AdoptedDeployment
 	initial := &w.InitialRevision.Revision
 
-	tagged := speccheck.TaggedContainers(adopted.Template.Spec)
+	tagged := imageref.TaggedContainers(adopted.Template.Spec)
 	if len(tagged) > 0 && len(initial.Images) == 0 {
 		podLabels := labels.Merge(adopted.Template.Labels, labels.Set{servicespec.HashLabel: adopted.PodTemplateHash})
 		pods, err := o.listFirstPods(ctx, w, labels.SelectorFromSet(podLabels))
 		for i := range pods {
 			pod := &pods[i]
 			if IsReady(pod) && initial.Images == nil {
-				initial.Images = speccheck.PinAll(tagged, caches.Images(pod))
+				initial.Images = imageref.PinAll(tagged, caches.Images(pod))
 			}
 		}
 		if initial.Images == nil {
@@ -96,7 +96,7 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 
 	candidateImages := cmp.Or(w.Release.Status.Candidate, &v1alpha1.CandidateStatus{}).Images
 	for _, part := range initial.Parts() {
-		for _, container := range speccheck.TaggedContainers(initial.Render(&part).Pod().Spec) {
+		for _, container := range imageref.TaggedContainers(initial.Render(&part).Pod().Spec) {
 			pinsTag := func(image string) bool { return strings.HasPrefix(image, container.Image+"@") }
 			if i := slices.IndexFunc(candidateImages, pinsTag); i >= 0 {
 				initial.Images = append(slices.Clip(initial.Images), candidateImages[i])

@@ -25,10 +25,10 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/provenance"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/provenance"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // Anybody can write attestations, and a rollback must not wait for them. So everything about them has a limit.
@@ -140,10 +140,10 @@ func (o *Observer) newAttestationReader(w *world.World) *attestationReader {
 	if candidate := w.Release.Status.Candidate; candidate != nil {
 		pinned = candidate.Images
 	}
-	for _, image := range speccheck.Images(w.Spec, pinned) {
-		r.images = append(r.images, speccheck.ParseImage(image).Digest)
+	for _, image := range imageref.All(w.Spec, pinned) {
+		r.images = append(r.images, imageref.Parse(image).Digest)
 	}
-	r.images = append(r.images, speccheck.Images(w.Spec, nil)...)
+	r.images = append(r.images, imageref.All(w.Spec, nil)...)
 	return r
 }
 

@@ -5,7 +5,7 @@ package observe
 
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/restart"
+	"github.com/countersign/countersign/controllers/rules/chart/restart"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 

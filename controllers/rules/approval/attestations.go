@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
 )
 
 // RequiresAttestations reports whether any policy requires attestations.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 )
 
 // describeUnknownAuthor describes the first change without a known human author, such as a change by a program.

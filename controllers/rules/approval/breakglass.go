@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 )
 
 // BreakGlassLifetime is how long a break-glass request is valid. If approvals expire sooner, so does the

@@ -6,7 +6,7 @@ package approval
 import (
 	"slices"
 
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 )
 
 // Eligibility reports whether a user could fill a seat for the subject, regardless of other votes.

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 )
 
 // HowToResetAuthors is the way out if too many people of a team have become authors. Authorship ends with the candidate.

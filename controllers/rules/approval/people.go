@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 )
 
 // personIndex maps accounts to people. Each account that no policy lists is a separate person. The ID of a person is

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 )
 
 // Unsatisfiable lists the requirements that nobody can ever satisfy. Each is a sentence without a

@@ -3,7 +3,7 @@
 
 package revision
 
-import "github.com/countersign/countersign/controllers/rules/jsondiff"
+import "github.com/countersign/countersign/controllers/rules/explain/jsondiff"
 
 // defaults has the values that the API server fills in, by the name of a field's parent and of the field.
 var defaults = func() map[[2]string]jsondiff.Value {

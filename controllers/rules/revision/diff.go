@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/jsondiff"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -270,12 +270,12 @@ func (r *Revision) splitIntoSections(data ConfigMaps) (ids []sectionID, fieldsBy
 // stepFields returns the fields of a step. A command has no template of its own, so it shows the container in which it runs.
 func (r *Revision) stepFields(step *v1alpha1.Step) map[string]any {
 	fields := inlineField(fieldsExcept(step, "name"), "job")
-	workload := speccheck.StepWorkload(r.ResolvedSpec(), step)
+	workload := stepjob.Workload(r.ResolvedSpec(), step)
 	if workload == nil {
 		return fields
 	}
 	template := r.AsWritten(&workload.Workload).Template
-	if i := speccheck.StepContainer(&template, step); i >= 0 {
+	if i := stepjob.Container(&template, step); i >= 0 {
 		container := map[string]any{"name": template.Spec.Containers[i].Name, "image": template.Spec.Containers[i].Image}
 		fields["template"] = map[string]any{"spec": map[string]any{"containers": []any{container}}}
 	}

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"pgregory.net/rapid"

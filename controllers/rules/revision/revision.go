@@ -29,10 +29,10 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/resolved"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -201,7 +201,7 @@ func (r *Revision) Version() string {
 	if len(r.Workloads) == 0 || len(r.Workloads[0].Pod().Spec.Containers) == 0 {
 		return ""
 	}
-	return speccheck.ParseImage(r.Workloads[0].Pod().Spec.Containers[0].Image).Tag
+	return imageref.Parse(r.Workloads[0].Pod().Spec.Containers[0].Image).Tag
 }
 
 // Steps returns the steps that run, with the content of their hooks.
@@ -231,6 +231,6 @@ func (r Revision) WithTemplate(deployed corev1.PodTemplateSpec) Revision {
 func (r *Revision) Render(w *v1alpha1.Workload) *v1alpha1.Workload {
 	w = w.DeepCopy()
 	configcopy.Rewrite(w.Pod(), r.Config)
-	speccheck.UsePinned(w.Pod(), r.Images)
+	imageref.UsePinned(w.Pod(), r.Images)
 	return w
 }

@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/mirror"
+	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -101,7 +101,7 @@ func (w *model) readArrived(s *world.World) {
 		}
 	}
 	if w.adopted.ready() > 0 {
-		a.Images = speccheck.PinAll(speccheck.TaggedContainers(spec.BlueGreenTemplate().Spec), w.adopted.images())
+		a.Images = imageref.PinAll(imageref.TaggedContainers(spec.BlueGreenTemplate().Spec), w.adopted.images())
 	}
 	s.InitialRevision = a
 }

@@ -10,11 +10,13 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/findings"
-	"github.com/countersign/countersign/controllers/rules/hook"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/explain/findings"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
+	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -82,7 +84,7 @@ func (i *inspection) findAmbiguousSteps() {
 	if cand := i.in.Release.Status.Candidate; cand != nil && cand.Digest != "" && cand.RevisionHash == i.in.RevisionHash {
 		return
 	}
-	for _, problem := range speccheck.AmbiguousSteps(i.in.Spec) {
+	for _, problem := range stepjob.Ambiguous(i.in.Spec) {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
 	}
 }
@@ -170,7 +172,7 @@ func (i *inspection) findImageFaults() {
 	if policy == "" {
 		return
 	}
-	for _, problem := range speccheck.UnpinnedImages(i.in.Spec) {
+	for _, problem := range imageref.Unpinned(i.in.Spec) {
 		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires image digests: %s", policy, problem)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 )
@@ -38,7 +38,7 @@ func (w *model) createJob(a effect.CreateJob) bool {
 	}
 	w.version++
 	w.jobs[a.Name] = &world.Job{
-		Name: a.Name, UID: fmt.Sprint("job-", w.version), ResourceVersion: "1", Task: a.Task, Targets: speccheck.FormatTargets(a.Targets), CreationTime: w.now, Suspended: true,
+		Name: a.Name, UID: fmt.Sprint("job-", w.version), ResourceVersion: "1", Task: a.Task, Targets: jobrun.FormatTargets(a.Targets), CreationTime: w.now, Suspended: true,
 	}
 	return true
 }

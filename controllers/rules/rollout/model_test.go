@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 )
@@ -132,7 +132,7 @@ func (w *model) admitted(c v1alpha1.Color, revisionNumber int64, of string) {
 	before, _ := digest.TemplateHash(*sent)
 	after, _ := digest.TemplateHash(m.template)
 	w.written[c] = world.TemplateWrite{
-		Sent: before, Stored: after, LostDigest: speccheck.LostDigest(sent.Spec, m.template.Spec), Digest: of, RevisionNumber: revisionNumber, Time: w.now,
+		Sent: before, Stored: after, LostDigest: imageref.LostDigest(sent.Spec, m.template.Spec), Digest: of, RevisionNumber: revisionNumber, Time: w.now,
 	}
 }
 

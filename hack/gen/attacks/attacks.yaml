@@ -36,12 +36,12 @@ rules:
     attacker: author
     attack: removes their own name from the list of authors, or adds another one
     outcome: the webhook writes and signs the list, which only grows
-    defense: webhook; policy votes-are-personal; controllers/rules/receipt
+    defense: webhook; policy votes-are-personal; controllers/rules/approval/receipt
   - id: sec/35
     attacker: approver
     attack: changes the spec after others have approved, to use their votes
     outcome: the change invalidates all votes and makes the approver an author
-    defense: controllers/rules/digest; webhook; controllers/rules/approval
+    defense: controllers/rules/revision/digest; webhook; controllers/rules/approval
   - id: sec/180
     attacker: author
     attack: copies the record of who changed a ConfigMap or Secret, so that their own change has another author
@@ -51,12 +51,12 @@ rules:
     attacker: approver
     attack: asks the webhook for a signed record in another person's name, and writes it to a changed ConfigMap
     outcome: a new record has to name the user of the request
-    defense: policy config-stays-as-approved; controllers/rules/receipt
+    defense: policy config-stays-as-approved; controllers/rules/approval/receipt
   - id: sec/188
     attacker: author
     attack: gets signed records of ConfigMap changes in other names from the webhook, so that these people cannot approve
     outcome: people can add only one entry to the record, with their own name
-    defense: policy config-stays-as-approved; controllers/rules/receipt
+    defense: policy config-stays-as-approved; controllers/rules/approval/receipt
 
 - rule: A change with an unknown author needs one more approval.
   attacks:
@@ -74,12 +74,12 @@ rules:
     attacker: approver
     attack: writes a signed record in another person's name to a ConfigMap while its namespace has no label
     outcome: a record counts only for the ReleaseIndex with which it was signed, and the index ends before the label
-    defense: controllers/rules/receipt; controllers/admission/index
+    defense: controllers/rules/approval/receipt; controllers/admission/index
   - id: sec/184
     attacker: approver
     attack: stops the record of a ConfigMap with very long annotations, and restores older data whose recorded author is a colleague
     outcome: a change that does not fit removes the record. The author is also unknown if the record lacks the active data
-    defense: controllers/admission/webhook; controllers/rules/configcopy
+    defense: controllers/admission/webhook; controllers/rules/revision/configcopy
     residual: while the webhook does not answer, people can change the data and restore the last recorded data without becoming authors
   - id: sec/192
     attacker: approver
@@ -168,7 +168,7 @@ rules:
     attacker: developer
     attack: lets a pipeline with an ordinary login apply a change, then approves it alone or lets the pipeline vote
     outcome: only usernames that the platform team names are people, by default email addresses. Other users cannot vote, and their changes have an unknown author
-    defense: controllers/rules/identity; policies votes-are-personal, requests-name-their-sender; webhook; controllers/rules/approval
+    defense: controllers/rules/approval/identity; policies votes-are-personal, requests-name-their-sender; webhook; controllers/rules/approval
     residual: a program whose name looks like that of a person counts as one, until the platform team adds it to the value programs
 
 - rule: Each approver counts once, and only while the policy allows them to approve.
@@ -231,22 +231,22 @@ rules:
     attacker: author
     attack: deletes the Release and creates it again with its old annotations
     outcome: receipts and digests contain the UID of the Release
-    defense: controllers/rules/receipt; policy votes-are-personal
+    defense: controllers/rules/approval/receipt; policy votes-are-personal
   - id: sec/26
     attacker: any
     attack: collects signed receipts with dry-run requests
     outcome: the receipt of a dry run is marked and never counts
-    defense: webhook; controllers/rules/receipt
+    defense: webhook; controllers/rules/approval/receipt
   - id: sec/27
     attacker: any
     attack: uses a withdrawn receipt, or one for an earlier revision
     outcome: a receipt is valid for one digest, and the slot keeps the withdrawal
-    defense: controllers/rules/receipt; policy votes-are-personal
+    defense: controllers/rules/approval/receipt; policy votes-are-personal
   - id: sec/28
     attacker: any
     attack: copies a receipt to another Release, namespace or cluster
     outcome: the signature covers cluster, namespace, name, UID and slot
-    defense: controllers/rules/receipt
+    defense: controllers/rules/approval/receipt
   - id: sec/40
     attacker: Pod
     attack: calls the webhook directly to get a signed receipt
@@ -257,7 +257,7 @@ rules:
     attacker: root of etcd
     attack: restores a backup with old approvals
     outcome: votes expire and are valid for one UID, and the epoch of a Service only grows
-    defense: controllers/rules/approval, validFor; controllers/rules/receipt; controllers/rules/rollout
+    defense: controllers/rules/approval, validFor; controllers/rules/approval/receipt; controllers/rules/rollout
     residual: votes in the backup that have not expired
     accepted: true
   - id: sec/194
@@ -304,7 +304,7 @@ rules:
     attacker: author
     attack: applies a faulty spec so that nobody can veto the candidate, and restores the candidate with its approvals later
     outcome: people can reject a digest as long as the status has it
-    defense: controllers/admission/webhook; controllers/rules/digest
+    defense: controllers/admission/webhook; controllers/rules/revision/digest
   - id: sec/235
     attacker: on call
     attack: changes a ConfigMap and resets it, or creates an empty optional one, so that a veto ends, and then promotes the candidate with break-glass
@@ -318,17 +318,17 @@ rules:
     attacker: author
     attack: changes the Release after its approval
     outcome: the digest changes, so the votes no longer count
-    defense: controllers/rules/digest; policy votes-are-personal; controllers/rules/receipt
+    defense: controllers/rules/revision/digest; policy votes-are-personal; controllers/rules/approval/receipt
   - id: sec/05
     attacker: author
     attack: changes the Release and reverts it, to use earlier approvals again
     outcome: the digest contains the revision number, which only grows
-    defense: controllers/rules/rollout; controllers/rules/digest
+    defense: controllers/rules/rollout; controllers/rules/revision/digest
   - id: sec/09
     attacker: author
     attack: changes a field that no approval covers
     outcome: the digest covers every field of the spec, except for a short list
-    defense: controllers/rules/digest, with a test of all fields
+    defense: controllers/rules/revision/digest, with a test of all fields
     residual: other webhooks that change Pods
   - id: sec/30
     attacker: author
@@ -340,7 +340,7 @@ rules:
     attacker: GitOps
     attack: reverts to a commit that was approved earlier
     outcome: only the revision that the last promotion replaced is a rollback; each other one gets a new revision number and a new digest
-    defense: controllers/rules/digest; controllers/rules/rollout
+    defense: controllers/rules/revision/digest; controllers/rules/rollout
   - id: sec/65
     attacker: any
     attack: votes on many objects at once
@@ -384,7 +384,7 @@ rules:
     attacker: author
     attack: hides a new order of variables from the diff with a variable named 0, or a command with a no-break space
     outcome: only plain names identify the items of a list, and the diff reveals unusual spaces
-    defense: controllers/rules/jsondiff, cmd/client/view
+    defense: controllers/rules/explain/jsondiff, cmd/client/view
   - id: sec/236
     attacker: author
     attack: adds a public Service, or disguises a line break, and the diff does not show it
@@ -521,7 +521,7 @@ rules:
     attacker: author
     attack: changes a ConfigMap or Secret after the approval
     outcome: the candidate uses immutable copies, which the digest covers
-    defense: controllers/rules/configcopy; policy config-stays-as-approved
+    defense: controllers/rules/revision/configcopy; policy config-stays-as-approved
     residual: configuration that the application reads from other places
   - id: sec/88
     attacker: registry
@@ -566,7 +566,7 @@ rules:
     attacker: author
     attack: creates an immutable ConfigMap with the name of a deleted copy, and a Pod that uses it, so that the kubelet gives its data to approved Pods
     outcome: only the operator can create objects with the name of a copy
-    defense: policy config-stays-as-approved; controllers/rules/configcopy
+    defense: policy config-stays-as-approved; controllers/rules/revision/configcopy
   - id: sec/760
     attacker: author
     attack: edits a ConfigMap that only the Pods of an adopted Deployment use, and rolls the first promotion back to that value
@@ -622,18 +622,18 @@ rules:
     attacker: author
     attack: changes one key of a rotating Secret, and waits until a trusted program rotates another one
     outcome: the copy takes only the values whose last recorded writer is a trusted program
-    defense: controllers/rules/configcopy; policy config-stays-as-approved
+    defense: controllers/rules/revision/configcopy; policy config-stays-as-approved
     residual: anybody who controls the source of a rotating Secret controls its values
   - id: sec/292
     attacker: author
     attack: points a trusted program, such as External Secrets, at a Secret that people approved with fixed values
     outcome: that makes a candidate with an unknown author, because the digest covers which Secrets rotate
-    defense: controllers/rules/configcopy
+    defense: controllers/rules/revision/configcopy
   - id: sec/293
     attacker: developer
     attack: hides another change in the restart of a trusted program, or requests a restart in its name
     outcome: the template stays as it was, and a request has the name of its writer
-    defense: controllers/rules/restart; policy workloads-run-as-approved
+    defense: controllers/rules/chart/restart; policy workloads-run-as-approved
   - id: sec/134
     attacker: developer
     attack: resizes a Pod or its sidecar to almost no CPU
@@ -651,7 +651,7 @@ rules:
     attacker: developer
     attack: changes the selector, the ports or the external name of a Service
     outcome: only the operator changes them, each time with a higher epoch. New ports need a promotion, and their writer is an author
-    defense: policy only-releases-route-traffic; controllers/rules/servicespec
+    defense: policy only-releases-route-traffic; controllers/rules/chart/servicespec
     residual: status.loadBalancer, which tenants normally cannot change
   - id: sec/43
     attacker: root of a node
@@ -794,7 +794,7 @@ rules:
     attacker: author
     attack: uses the network of the node, so that an unapproved Pod and an active one share an address and a port
     outcome: with `hostNetwork`, the scheduler keeps the colors on different nodes
-    defense: controllers/rules/placement
+    defense: controllers/rules/chart/placement
     residual: a Pod with `nodeName`, and other Pods with `hostNetwork`
   - id: sec/221
     attacker: developer
@@ -861,7 +861,7 @@ rules:
     attacker: developer
     attack: deletes a Release and changes its remaining Pods, so that they count as approved in a new Release of the same name
     outcome: a revision belongs to one Release, so Pods of an earlier Release do not count
-    defense: controllers/rules/digest
+    defense: controllers/rules/revision/digest
   - id: sec/154
     attacker: developer
     attack: gives a Release the label by which a pipeline prunes objects, so that the pipeline deletes it
@@ -1019,7 +1019,7 @@ rules:
     attacker: author
     attack: writes a ConfigMap named .. into the spec, so that the operator cannot read the Release while its revision fails
     outcome: names are checked, and only an answer that can change stops a decision
-    defense: controllers/release/observe; controllers/rules/speccheck
+    defense: controllers/release/observe; controllers/rules/revision/speccheck
   - id: sec/144
     attacker: author
     attack: scales the Release up, so that a rollback to an earlier revision waits for Pods that the cluster has no room for
@@ -1148,7 +1148,7 @@ rules:
     attacker: any
     attack: puts line breaks, escapes or JSON into usernames and comments
     outcome: users with other characters in their name cannot vote, and comments cannot have control characters
-    defense: policy votes-are-personal; controllers/rules/receipt
+    defense: policy votes-are-personal; controllers/rules/approval/receipt
     residual: people with other usernames cannot vote
   - id: sec/58
     attacker: admin
@@ -1296,7 +1296,7 @@ rules:
     attacker: tenant
     attack: writes a guess into a Secret, and compares its hash with that of another tenant's Secret in the status of a Release
     outcome: the hash depends on the namespace, and the record of the webhook has another one
-    defense: controllers/rules/configcopy
+    defense: controllers/rules/revision/configcopy
 
 - rule: Tenants cannot exhaust the memory of the operator, the webhook or the web pages.
   attacks:

@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission/keys"
 	"github.com/countersign/countersign/controllers/admission/webhook"
-	receipts "github.com/countersign/countersign/controllers/rules/receipt"
+	receipts "github.com/countersign/countersign/controllers/rules/approval/receipt"
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"

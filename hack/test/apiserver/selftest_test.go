@@ -13,7 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/admission/keys"
-	receipts "github.com/countersign/countersign/controllers/rules/receipt"
+	receipts "github.com/countersign/countersign/controllers/rules/approval/receipt"
 	"github.com/countersign/countersign/hack/test/harness"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"

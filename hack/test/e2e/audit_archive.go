@@ -17,8 +17,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/countersign/countersign/hack/test/harness"
 )
 

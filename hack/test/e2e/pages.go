@@ -16,7 +16,7 @@ import (
 	"github.com/countersign/countersign/cmd/client/pages"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/controllers/rules/identity/identitytest"
+	"github.com/countersign/countersign/controllers/rules/approval/identity/identitytest"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/test/harness"
 	"github.com/spf13/cobra"

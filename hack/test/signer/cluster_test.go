@@ -22,9 +22,9 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/manifests"
-	"github.com/countersign/countersign/controllers/rules/provenance"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/provenance"
+	"github.com/countersign/countersign/controllers/rules/revision/manifests"
 	"github.com/countersign/countersign/hack/test/gitea"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/placement"
-	"github.com/countersign/countersign/controllers/rules/wording"
+	"github.com/countersign/countersign/controllers/rules/chart/placement"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // YieldsCapacity reports whether the candidate waits, because the active Pods need the capacity that its Pods would use.

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -55,7 +55,7 @@ func (c *State) containerWithLostDigest(deployment world.Deployment) string {
 	if !deployment.Exists || deployment.RevisionHash != c.Status.RevisionHash || !c.matchesSpec() {
 		return ""
 	}
-	return speccheck.LostDigest(c.podSpecWithImages(c.Status.Images), deployment.Template.Spec)
+	return imageref.LostDigest(c.podSpecWithImages(c.Status.Images), deployment.Template.Spec)
 }
 
 // podSpecWithImages returns a copy of the Pod spec that people wrote, with pinned images in place of their tags.
@@ -63,7 +63,7 @@ func (c *State) containerWithLostDigest(deployment world.Deployment) string {
 //guard:i1
 func (c *State) podSpecWithImages(pinned []string) corev1.PodSpec {
 	template := new(c.in.Spec.BlueGreenTemplate()).DeepCopy()
-	speccheck.UsePinned(template, pinned)
+	imageref.UsePinned(template, pinned)
 	return template.Spec
 }
 
@@ -93,7 +93,7 @@ func (c *State) pinAttestedImages() {
 	}
 
 	wasResolved := len(c.Status.Images) > 0 || c.Status.Digest != ""
-	hasTagsLeft := len(speccheck.MovingTags(c.in.Spec, pinned)) > 0
+	hasTagsLeft := len(imageref.MovingTags(c.in.Spec, pinned)) > 0
 	if !wasResolved && hasTagsLeft {
 		return // A node has to resolve the other tags. pinTags then adds the attested digests.
 	}
@@ -110,7 +110,7 @@ func (c *State) pinAttestedImages() {
 // resolveTags starts one Pod of the candidate, and stores the image digests that this Pod runs. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
 func (c *State) resolveTags(deployment world.Deployment) (areResolved bool) {
-	tagged := speccheck.TaggedContainers(c.in.Spec.BlueGreenTemplate().Spec)
+	tagged := imageref.TaggedContainers(c.in.Spec.BlueGreenTemplate().Spec)
 	if len(tagged) == 0 {
 		return true
 	}
@@ -124,7 +124,7 @@ func (c *State) resolveTags(deployment world.Deployment) (areResolved bool) {
 
 	isFirstPod := func(pod world.Pod) bool { return pod.RevisionHash == firstPodHash && !pod.Terminating }
 	if i := slices.IndexFunc(deployment.Pods, isFirstPod); i >= 0 {
-		c.Status.Images = speccheck.PinAll(tagged, deployment.Pods[i].Images)
+		c.Status.Images = imageref.PinAll(tagged, deployment.Pods[i].Images)
 	}
 	if len(c.Status.Images) > 0 {
 		c.Status.Images = c.in.PinAttested(c.Status.Images)
@@ -145,5 +145,5 @@ func (c *State) inheritImages(deployment world.Deployment) {
 	for _, container := range slices.Concat(deployment.Template.Spec.InitContainers, deployment.Template.Spec.Containers) {
 		imageByContainer[container.Name] = container.Image
 	}
-	c.Status.Images = speccheck.PinAll(speccheck.TaggedContainers(c.in.Spec.BlueGreenTemplate().Spec), imageByContainer)
+	c.Status.Images = imageref.PinAll(imageref.TaggedContainers(c.in.Spec.BlueGreenTemplate().Spec), imageByContainer)
 }

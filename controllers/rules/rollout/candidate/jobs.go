@@ -8,12 +8,12 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
-	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // runJobChecks creates, starts or reads the Job of each check that is a Job and has no final result.
@@ -55,7 +55,7 @@ func (c *State) runJobChecks(declared []v1alpha1.Check, deployment world.Deploym
 // waitBeforeJob says why the operator does not start the Job of a check yet, or is empty.
 //
 //guard:i8
-func (c *State) waitBeforeJob(check v1alpha1.Check, pods []speccheck.JobTarget) string {
+func (c *State) waitBeforeJob(check v1alpha1.Check, pods []jobrun.Target) string {
 	if c.Status.ReadyTime != nil {
 		endOfDelay := c.Status.ReadyTime.Add(world.Seconds(check.InitialDelaySeconds))
 		if !c.in.HasPassed(endOfDelay) {

@@ -12,13 +12,14 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/pin"
-	"github.com/countersign/countersign/controllers/rules/resolved"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/controllers/rules/revision/pin"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
-	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Before people vote, the Jobs of package pin show which images the tags of a candidate stand for. A cluster can refuse their Pods,
@@ -47,7 +48,7 @@ type pins struct {
 // needsPins reports whether the candidate has tags, and people cannot vote on it yet.
 func (c *State) needsPins() bool {
 	isUnresolved := c.matchesSpec() && c.Status.Digest == "" && len(c.Status.Images) == 0
-	return isUnresolved && len(speccheck.MovingTags(c.in.Spec, nil)) > 0
+	return isUnresolved && len(imageref.MovingTags(c.in.Spec, nil)) > 0
 }
 
 // awaitsPins reports whether the digest of the candidate has to wait for the Jobs.
@@ -119,7 +120,7 @@ func (c *State) tagThatNeedsDigest() string {
 	case c.in.StartsAfterApproval():
 		spec.Workloads = []resolved.Workload{*c.in.Spec.BlueGreen()}
 	}
-	if tags := speccheck.MovingTags(spec, c.Status.Images); len(tags) > 0 {
+	if tags := imageref.MovingTags(spec, c.Status.Images); len(tags) > 0 {
 		return tags[0]
 	}
 	return ""
@@ -135,7 +136,7 @@ func (c *State) warnOfMovingTag() {
 
 // unresolvedTag returns a tag of the spec that the images of the candidate lack, or is empty.
 func (c *State) unresolvedTag() string {
-	for _, tag := range speccheck.MovingTags(c.in.Spec, c.Status.Images) {
+	for _, tag := range imageref.MovingTags(c.in.Spec, c.Status.Images) {
 		if !slices.Contains(c.Status.Images, tag) {
 			return tag
 		}
@@ -216,8 +217,8 @@ func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string
 		return nil, ""
 	}
 
-	images = speccheck.PinAll(pod.Containers, job.Images)
-	lacksDigest := func(image string) bool { return !speccheck.ParseImage(image).HasDigest }
+	images = imageref.PinAll(pod.Containers, job.Images)
+	lacksDigest := func(image string) bool { return !imageref.Parse(image).HasDigest }
 	hasNoPod := job.CannotCreatePod || job.Unschedulable
 	switch {
 	case job.Foreign || !job.OnlyPins:
@@ -236,11 +237,11 @@ func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string
 
 // newPinJob names a Job after the number of the candidate, so each new candidate asks the registry again.
 func (c *State) newPinJob(number int, pod corev1.PodSpec) effect.CreatePinJob {
-	run := speccheck.JobRun{
+	run := jobrun.Run{
 		Release: c.in.Release.Name,
 		UID:     string(c.in.Release.UID),
 		Check:   "images",
-		Digest:  fmt.Sprint(c.Status.RevisionHash, speccheck.MovingTags(c.in.Spec, nil)), // a CheckTemplate can add a tag
+		Digest:  fmt.Sprint(c.Status.RevisionHash, imageref.MovingTags(c.in.Spec, nil)), // a CheckTemplate can add a tag
 		Epoch:   c.Status.RevisionNumber,
 		Number:  int32(number),
 	}

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	batchv1 "k8s.io/api/batch/v1"
 )
 
@@ -224,7 +224,7 @@ func (c *State) runStep(step *v1alpha1.Step, permit effect.Action) {
 
 // planStepJob describes the Job that runs a step with the images and the configuration of the candidate.
 func (c *State) planStepJob(step *v1alpha1.Step) effect.JobPlan {
-	spec, _ := speccheck.StepJob(c.in.Spec, step) // A problem would have blocked the candidate.
+	spec, _ := stepjob.Of(c.in.Spec, step) // A problem would have blocked the candidate.
 	return effect.JobPlan{CreateJob: effect.CreateJob{
 		Task:        world.Task{Step: step.Name, Digest: c.Status.Digest},
 		Spec:        spec,

@@ -14,10 +14,11 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/resolved"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
+	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
@@ -59,9 +60,9 @@ func Targets(check v1alpha1.Check, deployment world.Deployment, atLeast int32) (
 }
 
 // JobTargets are the same Pods as Targets, for a check that is a Job.
-func JobTargets(deployment world.Deployment, atLeast int32) (pods []speccheck.JobTarget) {
+func JobTargets(deployment world.Deployment, atLeast int32) (pods []jobrun.Target) {
 	for _, target := range Targets(v1alpha1.Check{}, deployment, atLeast) {
-		pods = append(pods, speccheck.JobTarget{Pod: target.Pod, IP: target.IP})
+		pods = append(pods, jobrun.Target{Pod: target.Pod, IP: target.IP})
 	}
 	return pods
 }

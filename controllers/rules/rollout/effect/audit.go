@@ -3,7 +3,7 @@
 
 package effect
 
-import "github.com/countersign/countersign/controllers/rules/record"
+import "github.com/countersign/countersign/controllers/rules/approval/record"
 
 // Append stores records for auditors, in order. If that fails, the operator skips all later actions.
 type Append struct {

@@ -14,10 +14,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
-	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Each Job, of a check or of a step, starts with two decisions:
@@ -50,7 +50,7 @@ type CreateJob struct {
 	Color    v1alpha1.Color
 	Services []v1alpha1.ServiceRef
 	// Targets are the Pods that a check tests.
-	Targets []speccheck.JobTarget
+	Targets []jobrun.Target
 	Config  []v1alpha1.ConfigCopy
 	Images  []string
 }
@@ -89,7 +89,7 @@ type JobPlan struct {
 
 // NewJobStatus returns the status of a Job that does not exist yet. number is 0 for a step.
 func (plan JobPlan) NewJobStatus(rel *v1alpha1.Release, number int32) v1alpha1.JobStatus {
-	run := speccheck.JobRun{
+	run := jobrun.Run{
 		Release: rel.Name,
 		UID:     string(rel.UID),
 		Check:   cmp.Or(plan.Step, plan.Check),
@@ -235,7 +235,7 @@ func (o *Output) readCheck(plan JobPlan, job *world.Job, check *v1alpha1.CheckSt
 	isRunning := !job.Done && !job.RunningSince.IsZero()
 	timedOut := isRunning && o.in.HasPassed(runDeadline)
 	failed := job.TestFailed || timedOut
-	testedOtherPods := plan.Stage == v1alpha1.StageBeforeSwitch && !speccheck.TargetsExist(job.Targets, plan.Targets)
+	testedOtherPods := plan.Stage == v1alpha1.StageBeforeSwitch && !jobrun.TargetsExist(job.Targets, plan.Targets)
 	wasStopped := func(pod string) bool { return o.in.CheckedPodWasStopped(world.CheckResult{Pod: pod}) }
 
 	switch {
@@ -247,7 +247,7 @@ func (o *Output) readCheck(plan JobPlan, job *world.Job, check *v1alpha1.CheckSt
 		o.RepeatCheck(plan, check, "lost its Pod before it had a result"+because)
 	case job.Succeeded:
 		setResult(check, v1alpha1.CheckPassed, fmt.Sprintf("Job %s succeeded", job.Name))
-	case failed && slices.ContainsFunc(speccheck.TargetPods(job.Targets), wasStopped):
+	case failed && slices.ContainsFunc(jobrun.TargetPods(job.Targets), wasStopped):
 		o.RepeatCheck(plan, check, "failed while Kubernetes stopped a tested Pod")
 	case failed && check.Failures < plan.Spec.BackoffLimit:
 		check.Failures++

@@ -4,8 +4,8 @@
 package effect
 
 import (
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
 // AlignSelector changes only those keys of a selector that come from the manifest, so it needs no epoch.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"k8s.io/apimachinery/pkg/util/sets"
 )

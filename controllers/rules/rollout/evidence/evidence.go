@@ -10,13 +10,13 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/attestation"
-	"github.com/countersign/countersign/controllers/rules/receipt"
-	"github.com/countersign/countersign/controllers/rules/record"
+	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // collectEvidence returns who wrote, tested and approved the candidate. An undo has no evidence, because the record of the
@@ -222,5 +222,5 @@ func imagesOf(stored *revision.Stored) []string {
 	if stored == nil {
 		return nil
 	}
-	return speccheck.Images(stored.ResolvedSpec(), stored.Images)
+	return imageref.All(stored.ResolvedSpec(), stored.Images)
 }

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 )
 
 // SelectorLimit is how many labels of a selector the status can hold.
@@ -230,7 +230,7 @@ func (s *State) deployCopy(color v1alpha1.Color, waitsForApproval bool) {
 // these images, so the candidate waits.
 func (s *State) AwaitsAdoptedImages() bool {
 	return s.needsCopy() && len(s.firstRollbackTarget.Images) == 0 &&
-		len(speccheck.TaggedContainers(s.in.AdoptedDeployment.Template.Spec)) > 0
+		len(imageref.TaggedContainers(s.in.AdoptedDeployment.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is

@@ -7,9 +7,9 @@ import (
 	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
 // IsNarrowingSelectors reports whether a Service has yet to select only the old Pods. Until then, a new Pod with their labels

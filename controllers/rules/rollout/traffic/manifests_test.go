@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
 )
 
 func TestNarrowingToTheOldPods(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
-	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // updateSwitch updates status.switch from the state of the Services. If no case applies, RunSwitch patches the remaining Services.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/provenance"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/approval/provenance"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 )
 
 // TraceProvenance returns all attested changes from the active revision to a candidate of the current spec. active can be nil.
@@ -29,7 +29,7 @@ func (w *World) PinAttested(pinned []string) []string {
 	if len(w.Attestations.Found) == 0 {
 		return pinned
 	}
-	return provenance.PinAttestedTags(w.Policies, speccheck.Images(w.Spec, nil), pinned, w.Attestations)
+	return provenance.PinAttestedTags(w.Policies, imageref.All(w.Spec, nil), pinned, w.Attestations)
 }
 
 // CodeReviews says which rules the reviews of the commits from the active revision to a candidate meet. back can be nil.
@@ -42,8 +42,8 @@ func (w *World) CodeReviews(
 	if back != nil {
 		of.RolledBack = &back.RevisionStatus
 	}
-	for _, image := range speccheck.Images(w.Spec, c.Images) {
-		if speccheck.ParseImage(image).Digest == "" || slices.Contains(c.Images, image) {
+	for _, image := range imageref.All(w.Spec, c.Images) {
+		if imageref.Parse(image).Digest == "" || slices.Contains(c.Images, image) {
 			of.Tags = append(of.Tags, image)
 		}
 	}
@@ -54,7 +54,7 @@ func (w *World) CodeReviews(
 //
 //guard:i6
 func (w *World) attestationSubjects(c *v1alpha1.CandidateStatus) (subjects []provenance.Subject) {
-	for _, image := range speccheck.Images(w.Spec, c.Images) {
+	for _, image := range imageref.All(w.Spec, c.Images) {
 		s := provenance.ImageSubject(image)
 		if !slices.ContainsFunc(subjects, func(other provenance.Subject) bool { return other.Name == s.Name }) {
 			subjects = append(subjects, s)

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/restart"
+	"github.com/countersign/countersign/controllers/rules/chart/restart"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -271,7 +271,7 @@ type PinnedImage struct{ Container, Digest string }
 // PinnedImages returns the images that the template names by their digest, in the order of its containers.
 func (d Deployment) PinnedImages() (pinned []PinnedImage) {
 	for _, c := range slices.Concat(d.Template.Spec.InitContainers, d.Template.Spec.Containers) {
-		if digest := speccheck.ParseImage(c.Image).Digest; digest != "" {
+		if digest := imageref.Parse(c.Image).Digest; digest != "" {
 			pinned = append(pinned, PinnedImage{Container: c.Name, Digest: digest})
 		}
 	}

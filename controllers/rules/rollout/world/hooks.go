@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/hook"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
 )
 
 // Hooks describes the objects that Helm or Argo CD creates before the rest of an apply. World.Spec has the content of the Jobs.

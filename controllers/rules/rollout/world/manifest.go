@@ -7,8 +7,8 @@ import (
 	"maps"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
-	"github.com/countersign/countersign/controllers/rules/servicespec"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
 
 // Manifest is what people wrote for a Service. Package servicespec says how it is recorded.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 )

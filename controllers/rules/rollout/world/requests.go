@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
-	"github.com/countersign/countersign/controllers/rules/wording"
 )
 
 // Requester is the user who set an annotation to this value, as admission recorded it. It is

@@ -10,8 +10,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/mirror"
-	"github.com/countersign/countersign/controllers/rules/restart"
+	"github.com/countersign/countersign/controllers/rules/chart/mirror"
+	"github.com/countersign/countersign/controllers/rules/chart/restart"
 )
 
 // Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/apirequest"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
+	"github.com/countersign/countersign/controllers/rules/apicheck/apirequest"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 )
 
 // SubjectOfCheck describes a revision for a check of the kind api.
@@ -54,10 +54,10 @@ func (w *World) ImagesByDigest(digest string) (all apirequest.Values, serving []
 	spec := stored.ResolvedSpec()
 	template := spec.BlueGreenTemplate()
 	web := template.DeepCopy()
-	speccheck.UsePinned(web, stored.Images)
+	imageref.UsePinned(web, stored.Images)
 
-	for _, reference := range speccheck.Images(spec, stored.Images) {
-		image := speccheck.ParseImage(reference)
+	for _, reference := range imageref.All(spec, stored.Images) {
+		image := imageref.Parse(reference)
 		if image.Digest == "" {
 			all.Problem = "image " + reference + " has no digest; pull it from a registry, or name it by its digest"
 			continue

@@ -9,12 +9,12 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"github.com/countersign/countersign/controllers/rules/speccheck"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -74,7 +74,7 @@ func WithJob(p *Case) {
 	check := v1alpha1.Check{Name: "e2e", Job: &v1alpha1.JobCheck{}}
 	check.Job.Template.Raw = []byte(`{"spec":{"containers":[{"name":"test","image":"test"}]}}`)
 	p.Release.Spec.Checks = &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{check}}
-	p.Jobs = []world.Job{{Name: "job", UID: "u1", Task: world.Task{Check: "e2e", Digest: "d2"}, CreationTime: p.Now, Targets: speccheck.FormatTargets([]speccheck.JobTarget{
+	p.Jobs = []world.Job{{Name: "job", UID: "u1", Task: world.Task{Check: "e2e", Digest: "d2"}, CreationTime: p.Now, Targets: jobrun.FormatTargets([]jobrun.Target{
 		{Pod: "1", IP: "10.0.0.1"}, {Pod: "2", IP: "10.0.0.2"}, {Pod: "3", IP: "10.0.0.3"},
 	})}}
 	p.BeforeSwitch = checklist.List{{Name: "e2e", Digest: "d2", State: v1alpha1.CheckRunning, Job: &v1alpha1.JobStatus{Name: "job", UID: "u1", Run: 1}}}

@@ -1,0 +1,204 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package findings has the one list of things in a Release that are allowed, but that probably do not do what their author expects.
+// Nobody reads the documentation before a deployment, so each tool reports them from this list:
+//
+//	the webhook  warns of the findings that a write introduces, so an ordinary upgrade prints none
+//	the status   has all findings in status.warnings, which the plugin's status and doctor print
+//
+// Before you add a finding, try to make the action work. A finding that an ordinary Release has is noise.
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
+	"k8s.io/utils/ptr"
+)
+
+// Finding is one risk.
+type Finding struct {
+	// ID stays the same while the risk does, even if the text names another image tag.
+	ID string
+	// Problem says what will happen, and Advice what to write instead. Neither has a final period.
+	Problem, Advice string
+	// OnlyForCandidate is true if the risk ends with the promotion.
+	OnlyForCandidate bool
+}
+
+func (f Finding) String() string { return f.Problem + ". " + f.Advice }
+
+// Subject is what the findings are about. A caller that has not read an object gets no findings about that object.
+type Subject struct {
+	// Annotations are those of the Release.
+	Annotations map[string]string
+	Spec        resolved.Spec
+	Policies    []approval.Policy
+	// DirectServices are the Services whose load balancer sends traffic to the addresses of Pods.
+	DirectServices []string
+}
+
+// Of returns the findings, the most harmful first.
+func Of(s Subject) []Finding {
+	return slices.Concat(
+		s.recreateStrategy(),
+		s.missingOverlap(),
+		s.earlyInitContainer(),
+		s.hookWithOtherTag(),
+		s.forcedSync(),
+		s.unusedMinReadySeconds(),
+		s.checksThatOnlyConnect(),
+		s.checksThatBlameTheWrongThing(),
+	)
+}
+
+// Introduced returns the findings of after that before does not have.
+func Introduced(before, after Subject) []Finding {
+	known := Of(before)
+	return slices.DeleteFunc(Of(after), func(finding Finding) bool {
+		return slices.ContainsFunc(known, func(old Finding) bool { return old.ID == finding.ID })
+	})
+}
+
+// RecreateAdvice says how to release a Deployment whose versions must not run at the same time.
+const RecreateAdvice = "Use a Release without spec.services, which runs it as a worker and stops the old Pods after the approval. " +
+	"If two versions may run together, set the strategy RollingUpdate"
+
+func (s Subject) recreateStrategy() []Finding {
+	if !s.Spec.Unused.Recreate {
+		return nil
+	}
+	return []Finding{{
+		ID: "Recreate",
+		Problem: "Deployment " + s.Spec.BlueGreenSource() + " has the strategy Recreate, but a candidate runs beside the active Pods, " +
+			"with the same volumes and before its approval",
+		Advice: RecreateAdvice,
+	}}
+}
+
+func (s Subject) missingOverlap() []Finding {
+	if len(s.DirectServices) == 0 || s.Spec.Written.OverlapSeconds > 0 {
+		return nil
+	}
+	return []Finding{{
+		ID: "Overlap",
+		Problem: "The load balancer of Service " + s.DirectServices[0] + " needs time to register new Pods, " +
+			"so it has no targets for a moment after each switch",
+		Advice: "Set spec.overlapSeconds: 60 in the Release",
+	}}
+}
+
+func (s Subject) earlyInitContainer() []Finding {
+	initContainers := s.Spec.BlueGreenTemplate().Spec.InitContainers
+	i := slices.IndexFunc(initContainers, func(c corev1.Container) bool { return c.RestartPolicy == nil }) // others are sidecars
+	if i < 0 || ptr.Deref(s.Spec.Written.PreviewReplicas, 1) == 0 || !approval.StartsEarly(s.Policies) {
+		return nil
+	}
+	return []Finding{{
+		ID:               "InitContainer/" + initContainers[i].Name,
+		Problem:          "Init container " + initContainers[i].Name + " runs before people approve a candidate",
+		Advice:           "If it changes data, set spec.previewReplicas: 0 in the Release",
+		OnlyForCandidate: true,
+	}}
+}
+
+// After a rollback with Helm, the newest hook stays in the namespace. The next change without Helm takes that hook.
+func (s Subject) hookWithOtherTag() []Finding {
+	image := hook.ImageWithOtherTag(s.Spec)
+	if image == "" {
+		return nil
+	}
+	return []Finding{{
+		ID:               "HookTag",
+		Problem:          "A hook runs " + image + " as a step, but the application has another version of that image",
+		Advice:           "If the hook is left from another upgrade, run the upgrade or the sync again",
+		OnlyForCandidate: true,
+	}}
+}
+
+func (s Subject) forcedSync() []Finding {
+	argoOptions := s.Annotations["argocd.argoproj.io/sync-options"]
+	argoReplaces := strings.Contains(argoOptions, "Force=true") || strings.Contains(argoOptions, "Replace=true")
+	fluxReplaces := strings.EqualFold(s.Annotations["kustomize.toolkit.fluxcd.io/force"], "enabled")
+	if !argoReplaces && !fluxReplaces {
+		return nil
+	}
+	return []Finding{{
+		ID:      "ForcedSync",
+		Problem: "An annotation lets a sync replace the Release, which can drop its votes and the size that an autoscaler has set",
+		Advice:  "Remove Force and Replace from the sync options of the Release",
+	}}
+}
+
+func (s Subject) unusedMinReadySeconds() []Finding {
+	seconds := s.Spec.Unused.MinReadySeconds
+	if seconds == 0 || s.Spec.Written.MinReadySeconds > 0 {
+		return nil
+	}
+	return []Finding{{
+		ID:      "MinReadySeconds",
+		Problem: "The Pods of a candidate ignore minReadySeconds of Deployment " + s.Spec.BlueGreenSource(),
+		Advice:  fmt.Sprintf("Set spec.minReadySeconds: %d in the Release", seconds),
+	}}
+}
+
+func (s Subject) checksThatOnlyConnect() []Finding {
+	checks := ptr.Deref(s.Spec.Checks, v1alpha1.Checks{})
+	all := slices.Concat(checks.BeforeSwitch, checks.AfterSwitch)
+	if len(all) == 0 || slices.ContainsFunc(all, func(check v1alpha1.Check) bool { return check.TCP == nil }) {
+		return nil
+	}
+	return []Finding{{
+		ID:               "OnlyConnects",
+		Problem:          "Check " + all[0].Name + " only opens a connection, which also works if the program hangs",
+		Advice:           "If the program speaks HTTP or gRPC, check a request instead",
+		OnlyForCandidate: true,
+	}}
+}
+
+// checksThatBlameTheWrongThing finds the afterSwitch checks that can roll back a good revision.
+func (s Subject) checksThatBlameTheWrongThing() (found []Finding) {
+	checks := ptr.Deref(s.Spec.Checks, v1alpha1.Checks{})
+	runsJobBeforeSwitch := slices.ContainsFunc(checks.BeforeSwitch, func(check v1alpha1.Check) bool { return check.Job != nil })
+	probeTimeout := s.longestProbeTimeout()
+
+	for _, check := range checks.AfterSwitch {
+		finding := Finding{ID: "Check/" + check.Name}
+		port, _ := check.Port()
+		switch query := check.Prometheus; {
+		case query != nil && query.DataQuery == "" && !strings.Contains(query.Query, v1alpha1.QueryPods):
+			finding.Problem = "The query of check " + check.Name + " also measures the previous revision"
+			finding.Advice = `Select the tested Pods with pod=~"${pods}". If the query is not about Pods, set dataQuery: vector(1)`
+		case check.Job != nil && !runsJobBeforeSwitch:
+			finding.Problem = "The Job of check " + check.Name +
+				" first runs after the switch, so a mistake in it rolls back a good revision"
+			finding.Advice = "Also add it to spec.checks.beforeSwitch"
+			finding.OnlyForCandidate = true
+		case port != nil && max(1, check.TimeoutSeconds) < probeTimeout:
+			finding.Problem = "Check " + check.Name +
+				" gives a Pod less time than its readiness probe does, so a slow answer can cause a rollback"
+			finding.Advice = fmt.Sprintf("Set timeoutSeconds: %d in that check", probeTimeout)
+		default:
+			continue
+		}
+		found = append(found, finding)
+	}
+	return found
+}
+
+func (s Subject) longestProbeTimeout() (seconds int32) {
+	for _, container := range s.Spec.BlueGreenTemplate().Spec.Containers {
+		if probe := container.ReadinessProbe; probe != nil && probe.Exec == nil {
+			seconds = max(seconds, probe.TimeoutSeconds)
+		}
+	}
+	return seconds
+}

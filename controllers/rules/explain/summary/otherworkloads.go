@@ -1,0 +1,47 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package summary
+
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
+)
+
+// otherWorkloadPhrases complete a sentence that begins with the workload. Nobody needs a warning about the other states.
+var otherWorkloadPhrases = map[v1alpha1.OtherWorkloadState]string{
+	v1alpha1.WorkloadChanged: "has changed since the last promotion, and does not wait for this approval",
+	v1alpha1.WorkloadAdded:   "is new since the last promotion, and does not wait for this approval",
+	v1alpha1.HookRan:         "has already run as a hook, without an approval",
+	v1alpha1.HookSkipped:     "is a hook that has not run, because a policy refuses its Pods and no step names it",
+}
+
+// DescribeOtherWorkload says what has happened to a workload outside the approval. It is empty if nothing has.
+func DescribeOtherWorkload(workload v1alpha1.OtherWorkloadStatus) string {
+	phrase, isNews := otherWorkloadPhrases[workload.State]
+	if !isNews {
+		return ""
+	}
+	return workload.Kind + " " + workload.Name + " " + phrase
+}
+
+func warnOfOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) (warnings []string) {
+	for _, workload := range workloads {
+		if warning := DescribeOtherWorkload(workload); warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
+	return warnings
+}
+
+func describeOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) string {
+	var names []string
+	for _, workload := range workloads {
+		name := workload.Kind + " " + workload.Name
+		if workload.State == v1alpha1.WorkloadUnchanged {
+			name += " (unchanged)"
+		}
+		names = append(names, name)
+	}
+	return "The approval does not cover " + wording.Few(names, 2*maxNames)
+}
