@@ -29,6 +29,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	"github.com/countersign/countersign/controllers/rules/approval/record"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -126,20 +127,13 @@ func (c *Chain) loadIndex(ctx context.Context) error {
 	defer cancel()
 
 	var found index
-	next := ""
-	for {
-		page := &metav1.PartialObjectMetadataList{}
-		page.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("AuditRecordList"))
-		if err := c.Client.List(ctx, page, client.Limit(pageSize), client.Continue(next)); err != nil {
+	kind := &metav1.PartialObjectMetadataList{}
+	kind.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("AuditRecordList"))
+	for stored, err := range paging.List[*metav1.PartialObjectMetadata](ctx, c.Client, kind, paging.Limits{PageSize: pageSize}) {
+		if err != nil {
 			return err
 		}
-		for i := range page.Items {
-			found.add(&page.Items[i].ObjectMeta)
-		}
-		next = page.Continue
-		if next == "" {
-			break
-		}
+		found.add(&stored.ObjectMeta)
 	}
 
 	if len(found.entries) > 0 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
 	corev1 "k8s.io/api/core/v1"
@@ -113,28 +114,20 @@ func (k *Keeper) collectInventory(ctx context.Context) ([]*record.Inventory, err
 func (k *Keeper) listOtherWorkloads(ctx context.Context, namespace string, releases []string) (map[string][]string, error) {
 	found := map[string][]string{}
 	withoutExceptions := otherworkloads.Rules{Apply: true}
-	next := ""
-	for {
-		var pods corev1.PodList
-		err := k.Pods.List(ctx, &pods, client.InNamespace(namespace), client.Limit(podPageSize), client.Continue(next),
-			client.MatchingLabelsSelector{Selector: otherworkloads.Selector(releases)})
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: otherworkloads.Selector(releases)}
+	for pod, err := range paging.List[*corev1.Pod](ctx, k.Pods, &corev1.PodList{}, paging.Limits{PageSize: podPageSize}, filter) {
 		if err != nil {
 			return nil, err
 		}
-		for i := range pods.Items {
-			for _, name := range withoutExceptions.List(releases, pods.Items[i:i+1]) {
-				if found[name] == nil && len(found) == maxOthers {
-					found[moreWorkloads] = nil
-					return found, nil
-				}
-				found[name] = withImages(found[name], &pods.Items[i].Spec)
+		for _, name := range withoutExceptions.List(releases, []corev1.Pod{*pod}) {
+			if found[name] == nil && len(found) == maxOthers {
+				found[moreWorkloads] = nil
+				return found, nil
 			}
-		}
-		next = pods.Continue
-		if next == "" {
-			return found, nil
+			found[name] = withImages(found[name], &pod.Spec)
 		}
 	}
+	return found, nil
 }
 
 func withImages(images []string, pod *corev1.PodSpec) []string {

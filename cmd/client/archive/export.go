@@ -19,6 +19,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/bucket"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval/record"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -102,23 +103,15 @@ func ExportCluster(ctx context.Context, c client.Reader, dir string) (int64, err
 	}
 
 	var newest int64
-	next := ""
-	for {
-		var list v1alpha1.AuditRecordList
-		if err := c.List(ctx, &list, client.Limit(pageSize), client.Continue(next)); err != nil {
-			if apierrors.IsForbidden(err) {
-				err = fmt.Errorf("%w\nThe ClusterRole release-auditor allows this", err)
-			}
+	for stored, err := range paging.List[*v1alpha1.AuditRecord](ctx, c, &v1alpha1.AuditRecordList{}, paging.Limits{PageSize: pageSize}) {
+		if apierrors.IsForbidden(err) {
+			err = fmt.Errorf("%w\nThe ClusterRole release-auditor allows this", err)
+		}
+		if err != nil {
 			return 0, errors.Join(w.savePending(), fmt.Errorf("list the AuditRecords: %w", err))
 		}
-		for i := range list.Items {
-			if newest, err = w.addRecord(&list.Items[i]); err != nil {
-				return 0, errors.Join(w.savePending(), err)
-			}
-		}
-		next = list.Continue
-		if next == "" {
-			break
+		if newest, err = w.addRecord(stored); err != nil {
+			return 0, errors.Join(w.savePending(), err)
 		}
 	}
 

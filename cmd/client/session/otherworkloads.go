@@ -5,9 +5,11 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -47,18 +49,18 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 	if err != nil {
 		return nil, err
 	}
-	options := &client.ListOptions{Namespace: s.Namespace, LabelSelector: otherworkloads.Selector(releases), Limit: podsAtOnce}
-	for range podPages {
-		var pods corev1.PodList
-		if err := s.Client.List(ctx, &pods, options); err != nil {
+	filter := &client.ListOptions{Namespace: s.Namespace, LabelSelector: otherworkloads.Selector(releases)}
+	limits := paging.Limits{PageSize: podsAtOnce, MaxPages: podPages}
+	for pod, err := range paging.List[*corev1.Pod](ctx, s.Client, &corev1.PodList{}, limits, filter) {
+		switch {
+		case errors.Is(err, paging.ErrIncomplete):
+			o.Unread = fmt.Sprintf("This report covers only the first %d Pods without a Release in namespace %s",
+				podsAtOnce*podPages, s.Namespace)
+		case err != nil:
 			return nil, s.Explain(err, "list", "pods")
+		default:
+			o.Names = rules.List(releases, []corev1.Pod{*pod}, o.Names...)
 		}
-		o.Names = rules.List(releases, pods.Items, o.Names...)
-		if pods.Continue == "" {
-			return o, nil
-		}
-		options.Continue = pods.Continue
 	}
-	o.Unread = fmt.Sprintf("This report covers only the first %d Pods without a Release in namespace %s", podsAtOnce*podPages, s.Namespace)
 	return o, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
@@ -227,22 +228,12 @@ const releasesAtOnce = 32
 // Releases yields the Releases that match a field selector. An error ends the sequence.
 func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {
 	return func(yield func(*v1alpha1.Release, error) bool) {
-		options := &client.ListOptions{Namespace: s.Namespace, FieldSelector: selector, Limit: releasesAtOnce}
-		for {
-			var list v1alpha1.ReleaseList
-			if err := s.Client.List(ctx, &list, options); err != nil {
-				yield(nil, s.Explain(err, "list", "releases"))
+		filter := &client.ListOptions{Namespace: s.Namespace, FieldSelector: selector}
+		limits := paging.Limits{PageSize: releasesAtOnce}
+		for rel, err := range paging.List[*v1alpha1.Release](ctx, s.Client, &v1alpha1.ReleaseList{}, limits, filter) {
+			if !yield(rel, s.Explain(err, "list", "releases")) {
 				return
 			}
-			for i := range list.Items {
-				if !yield(&list.Items[i], nil) {
-					return
-				}
-			}
-			if list.Continue == "" {
-				return
-			}
-			options.Continue = list.Continue
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/spf13/cobra"
@@ -134,29 +135,23 @@ func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamesp
 
 // readRecordStore adds up the sizes of the audit records, if the user is allowed to list them.
 func readRecordStore(ctx context.Context, s *session.Session) (store view.RecordStore, err error) {
-	for next := ""; ; {
-		page := &metav1.PartialObjectMetadataList{}
-		page.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("AuditRecordList"))
-		switch err := s.Client.List(ctx, page, client.Limit(500), client.Continue(next)); {
+	kind := &metav1.PartialObjectMetadataList{}
+	kind.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("AuditRecordList"))
+	for stored, err := range paging.List[*metav1.PartialObjectMetadata](ctx, s.Client, kind, paging.Limits{PageSize: 500}) {
+		switch {
 		case apierrors.IsForbidden(err) || apierrors.IsNotFound(err):
 			return view.RecordStore{}, nil
 		case err != nil:
 			return store, s.Explain(err, "list", "auditrecords")
 		}
-		for i := range page.Items {
-			annotations := page.Items[i].Annotations
-			size, _ := strconv.ParseInt(annotations[record.SizeAnnotation], 10, 64)
-			store.Count++
-			store.Size += size
-			// The last record of the list decides about the limit and the bucket.
-			store.Limit, _ = strconv.ParseInt(annotations[record.LimitAnnotation], 10, 64)
-			store.HasBucket = annotations[record.BucketAnnotation] == "true"
-		}
-		next = page.Continue
-		if next == "" {
-			return store, nil
-		}
+		size, _ := strconv.ParseInt(stored.Annotations[record.SizeAnnotation], 10, 64)
+		store.Count++
+		store.Size += size
+		// The last record of the list decides about the limit and the bucket.
+		store.Limit, _ = strconv.ParseInt(stored.Annotations[record.LimitAnnotation], 10, 64)
+		store.HasBucket = stored.Annotations[record.BucketAnnotation] == "true"
 	}
+	return store, nil
 }
 
 // readReleases returns the named Release or, without a name, all Releases of the namespace.

@@ -11,8 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -41,8 +39,10 @@ func (r *Reconciler) adoptRunningPods(ctx context.Context, index *v1alpha1.Relea
 
 	adopted := &v1alpha1.AdoptedPods{Until: metav1.NewTime(rules.AdoptionUntil)}
 	size := 0
-	addPod := func(object runtime.Object) error {
-		pod := object.(*corev1.Pod)
+	for pod, err := range podsOutside(ctx, r.Live, index.Namespace, slices.Collect(maps.Keys(index.Releases))) {
+		if err != nil {
+			return err
+		}
 		spec := otherworkloads.AdoptedPod(&pod.Spec)
 		isListed := slices.ContainsFunc(adopted.Pods, func(other corev1.PodSpec) bool { return equality.Semantic.DeepEqual(other, spec) })
 		switch {
@@ -53,9 +53,7 @@ func (r *Reconciler) adoptRunningPods(ctx context.Context, index *v1alpha1.Relea
 			size += spec.Size()
 			adopted.Pods = append(adopted.Pods, spec)
 		}
-		return nil
 	}
-	withoutRelease := client.MatchingLabelsSelector{Selector: otherworkloads.Selector(slices.Collect(maps.Keys(index.Releases)))}
 	index.Adopted = adopted
-	return forEachObject(ctx, r.Live, index.Namespace, &corev1.PodList{}, addPod, withoutRelease)
+	return nil
 }

@@ -13,18 +13,18 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// pageSize is how many objects an inspection reads at once. People can make each of them large.
-const pageSize = 10
+// smallPages reads a whole list, but only a few objects at once. People can make each of them large.
+var smallPages = paging.Limits{PageSize: 10}
 
 // copyName matches the name of a copy of a ConfigMap or Secret, in the JSON of a Pod.
 var copyName = regexp.MustCompile(`"([a-z0-9.-]{1,236}\.countersign-copy)"`)
@@ -82,10 +82,14 @@ func (r *Reconciler) inspectNamespace(ctx context.Context, index *v1alpha1.Relea
 		&batchv1.JobList{},
 		&corev1.PodList{},
 	}
-	visit := func(o runtime.Object) error { return in.inspectObject(ctx, r.Client, o) }
 	for _, kind := range kinds {
-		if err := forEachObject(ctx, r.Live, index.Namespace, kind, visit); err != nil {
-			return err
+		for object, err := range paging.List[client.Object](ctx, r.Live, kind, smallPages, client.InNamespace(index.Namespace)) {
+			if err != nil {
+				return err
+			}
+			if err := in.inspectObject(ctx, r.Client, object); err != nil {
+				return err
+			}
 		}
 	}
 
@@ -95,30 +99,6 @@ func (r *Reconciler) inspectNamespace(ctx context.Context, index *v1alpha1.Relea
 		index.Spent = slices.Sorted(maps.Keys(in.untrustedNames))
 	}
 	return nil
-}
-
-// forEachObject calls visit for all objects of a kind in a namespace. It reads them from the API server in small pages.
-//
-//guard:i18
-func forEachObject(
-	ctx context.Context, live client.Reader, namespace string, kind client.ObjectList,
-	visit func(runtime.Object) error, filters ...client.ListOption,
-) error {
-	continueToken := ""
-	for {
-		page := kind.DeepCopyObject().(client.ObjectList)
-		options := append(filters, client.InNamespace(namespace), client.Limit(pageSize), client.Continue(continueToken))
-		if err := live.List(ctx, page, options...); err != nil {
-			return err
-		}
-		if err := meta.EachListItem(page, visit); err != nil {
-			return err
-		}
-		continueToken = page.GetContinue()
-		if continueToken == "" {
-			return nil
-		}
-	}
 }
 
 // inspectObject adds one object to the inspection. An object is regular if the operator could have created it.

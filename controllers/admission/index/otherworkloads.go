@@ -5,14 +5,14 @@ package index
 
 import (
 	"context"
-	"errors"
+	"iter"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -24,8 +24,6 @@ const countPeriod = 5 * time.Minute
 
 // maxCounted is the number of workloads at which a count ends, so that one namespace cannot delay the others for long.
 const maxCounted = 100
-
-var errCountLimit = errors.New("enough workloads")
 
 var otherWorkloadsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 	Name: "countersign_other_workloads",
@@ -78,18 +76,21 @@ func (r *OtherWorkloadsReconciler) Reconcile(ctx context.Context, req reconcile.
 	}
 
 	var found []string
-	addWorkload := func(pod runtime.Object) error {
-		found = rules.List(releaseNames, []corev1.Pod{*pod.(*corev1.Pod)}, found...)
-		if len(found) == maxCounted {
-			return errCountLimit
+	for pod, err := range podsOutside(ctx, r.Live, req.Namespace, releaseNames) {
+		if err != nil {
+			return reconcile.Result{}, err
 		}
-		return nil
-	}
-	withoutRelease := client.MatchingLabelsSelector{Selector: otherworkloads.Selector(releaseNames)}
-	err = forEachObject(ctx, r.Live, req.Namespace, &corev1.PodList{}, addWorkload, withoutRelease)
-	if err != nil && !errors.Is(err, errCountLimit) {
-		return reconcile.Result{}, err
+		found = rules.List(releaseNames, []corev1.Pod{*pod}, found...)
+		if len(found) == maxCounted {
+			break
+		}
 	}
 	otherWorkloadsGauge.WithLabelValues(req.Namespace).Set(float64(len(found)))
 	return reconcile.Result{RequeueAfter: countPeriod}, nil
+}
+
+// podsOutside yields all Pods of a namespace that belong to none of these Releases.
+func podsOutside(ctx context.Context, live client.Reader, namespace string, releases []string) iter.Seq2[*corev1.Pod, error] {
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: otherworkloads.Selector(releases)}
+	return paging.List[*corev1.Pod](ctx, live, &corev1.PodList{}, smallPages, filter)
 }

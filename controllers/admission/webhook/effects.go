@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
@@ -189,9 +190,11 @@ func (w *ConfigWebhook) announceConfigChange(ctx context.Context, req admission.
 		hasSameData := func(c v1alpha1.ConfigCopy) bool { return isThisObject(c) && c.Hash == dataHash }
 		return slices.ContainsFunc(revision.Config, hasSameData)
 	}
-	for rel, err := range releasesIn(ctx, w.live, req.Namespace, apiServerTimeout/2) {
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	defer cancel()
+	for rel, err := range firstReleasesIn(ctx, w.live, req.Namespace) {
 		if err != nil {
-			return nil // it is only for a warning
+			return nil // a list that has failed or is incomplete costs only a warning
 		}
 		if active := rel.Status.Active; active != nil && slices.ContainsFunc(active.Config, isThisObject) {
 			warnings, _ := w.announcer.announce(ctx, objectChange{req: req, release: rel, isPartOf: hasData})
@@ -201,38 +204,13 @@ func (w *ConfigWebhook) announceConfigChange(ctx context.Context, req admission.
 	return nil
 }
 
-// A Release can be large, so the webhook reads only a few at once. It is only for a warning, so it does not read all.
-const (
-	releasesAtOnce = 8
-	maxPages       = 8
-)
+// releasesAtOnce is how many Releases the webhook reads with one request. People can make each of them large.
+const releasesAtOnce = 8
 
-// releasesIn returns the Releases of a namespace that the API server sends within a time limit. An error is the last value.
+// firstReleasesIn yields as many Releases as a warning is worth. No guard may use it.
 //
 //guard:i18
-func releasesIn(
-	ctx context.Context, live client.Reader, namespace string, timeout time.Duration, filters ...client.ListOption,
-) iter.Seq2[*v1alpha1.Release, error] {
-	return func(yield func(*v1alpha1.Release, error) bool) {
-		ctx, cancel := context.WithTimeout(ctx, timeout)
-		defer cancel()
-		nextPage := ""
-		for range maxPages {
-			var list v1alpha1.ReleaseList
-			page := []client.ListOption{client.InNamespace(namespace), client.Limit(releasesAtOnce), client.Continue(nextPage)}
-			if err := live.List(ctx, &list, append(page, filters...)...); err != nil {
-				yield(nil, err)
-				return
-			}
-			for i := range list.Items {
-				if !yield(&list.Items[i], nil) {
-					return
-				}
-			}
-			nextPage = list.Continue
-			if nextPage == "" {
-				return
-			}
-		}
-	}
+func firstReleasesIn(ctx context.Context, live client.Reader, namespace string) iter.Seq2[*v1alpha1.Release, error] {
+	limits := paging.Limits{PageSize: releasesAtOnce, MaxPages: 8}
+	return paging.List[*v1alpha1.Release](ctx, live, &v1alpha1.ReleaseList{}, limits, client.InNamespace(namespace))
 }

@@ -46,8 +46,8 @@ func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) ad
 
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
-	why := w.whyFirstPodsWait(ctx, req.Namespace, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind(owner.Kind), Name: owner.Name})
-	if why == "" && ctx.Err() != nil {
+	why, err := w.whyFirstPodsWait(ctx, req.Namespace, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind(owner.Kind), Name: owner.Name})
+	if err != nil {
 		why = "starts as soon as the API server says whether a Release names it"
 	}
 	if why != "" {
@@ -56,25 +56,29 @@ func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) ad
 	return admission.Allowed("")
 }
 
-// whyFirstPodsWait completes a sentence that begins with the workload. It is empty if the Pods may start, or if a read has failed.
+// whyFirstPodsWait completes a sentence that begins with the workload. It is empty if the Pods may start.
 //
 //guard:i19
-func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) string {
+func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (string, error) {
 	workload := blankSource(ref.Kind)
-	err := w.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, workload)
+	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, workload); err != nil {
+		return "", client.IgnoreNotFound(err)
+	}
 	cronJob, isCronJob := workload.(*batchv1.CronJob)
 	hasRun := isCronJob && cronJob.Status.LastScheduleTime != nil
-	if err != nil || hasRun || application.Of(workload) == "" {
-		return ""
+	if hasRun || application.Of(workload) == "" {
+		return "", nil
 	}
 
 	if w.Now().Sub(workload.GetCreationTimestamp().Time) < restOfApply {
-		return "starts in a few seconds, unless a Release of the same apply names it"
+		return "starts in a few seconds, unless a Release of the same apply names it", nil
 	}
-	if release, _ := releaseOf(ctx, w.Live, namespace, ref); release != "" { // the operator has not paused it yet
-		return "starts no Pod, because Release " + release + " runs its template after approval"
+	release, err := releaseOf(ctx, w.Live, namespace, ref)
+	if release == "" {
+		return "", err
 	}
-	return ""
+	// The operator has not paused the workload yet.
+	return "starts no Pod, because Release " + release + " runs its template after approval", nil
 }
 
 // handlePinPod removes what other admission controllers have injected into a Pod of package pin.

@@ -38,9 +38,11 @@ func HandleBudget(_ context.Context, req admission.Request) admission.Response {
 // handleDeletion warns if a promoted revision needs an object. An upgrade deletes what the new chart no longer has, but the
 // old version keeps serving until people have approved the new one.
 func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) admission.Response {
-	for rel, err := range releasesIn(ctx, w.Live, req.Namespace, apiServerTimeout/2) {
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	defer cancel()
+	for rel, err := range firstReleasesIn(ctx, w.Live, req.Namespace) {
 		if err != nil {
-			break // it is only for a warning
+			break // a list that has failed or is incomplete costs only a warning
 		}
 		for _, object := range rel.Status.RequiredObjects {
 			if object.Kind != req.Kind.Kind || object.Name != req.Name || rel.DeletionTimestamp != nil {

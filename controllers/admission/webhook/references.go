@@ -32,8 +32,7 @@ func referenceLabel(ref v1alpha1.ConfigRef) string {
 	return key
 }
 
-// labelReferences returns the patch that gives a Release the referenceLabel of each part, and removes the outdated ones. A label also
-// marks a Release whose steps name hooks.
+// labelReferences returns the patch that gives a Release the labels for its parts and hooks, and removes the outdated ones.
 func labelReferences(r *request) []jsonpatch.Operation {
 	labels := editableCopy(r.new.Labels)
 	maps.DeleteFunc(labels, func(key, _ string) bool {
@@ -48,6 +47,15 @@ func labelReferences(r *request) []jsonpatch.Operation {
 	if len(r.new.Spec.HookSteps()) > 0 {
 		labels[v1alpha1.HookLabel] = "true"
 	}
+
+	// An approver may not change labels. So a vote must not add those that a Release from version 0.2.0 lacks.
+	if r.isCreate() || r.revisionChanged || !maps.Equal(r.old.Labels, r.new.Labels) {
+		maps.DeleteFunc(labels, func(key, _ string) bool { return strings.HasPrefix(key, hookLabelPrefix) })
+		for position, step := range r.new.Spec.HookSteps() {
+			labels[hookLabelKey(position)] = hookLabelValue(step.WorkloadRef.Name)
+		}
+	}
+
 	if maps.Equal(labels, r.new.Labels) {
 		return nil
 	}

@@ -45,7 +45,8 @@ func (w *Webhook) handleJob(ctx context.Context, req admission.Request) admissio
 		return admission.Allowed("")
 	}
 	job.Namespace = req.Namespace
-	rel, step, err := w.findStepOf(ctx, job)
+	search := stepSearch{live: w.Live, namespace: job.Namespace, job: cmp.Or(job.Name, job.GenerateName)}
+	step, err := search.findStep(ctx)
 	if step == nil && hook.TimeOf(job) == hook.NoHook {
 		return admission.Allowed("")
 	}
@@ -55,7 +56,7 @@ func (w *Webhook) handleJob(ctx context.Context, req admission.Request) admissio
 	}
 	problem := w.findHookProblem(ctx, job)
 	if step != nil && problem != "" {
-		return admission.Denied(fmt.Sprintf("You cannot use this Job as step %s of Release %s.\n%s.", step.Name, rel.Name, problem))
+		return admission.Denied(fmt.Sprintf("You cannot use this Job as step %s of Release %s.\n%s.", step.name, step.release, problem))
 	}
 
 	held := job.DeepCopy()
@@ -86,21 +87,6 @@ func (w *Webhook) handleJob(ctx context.Context, req admission.Request) admissio
 		)
 	}
 	return allowConfig(ctx, req, admission.Patched("", patch...).WithWarnings(warnings...), err)
-}
-
-// findStepOf returns the step that names a Job, or nil.
-func (w *Webhook) findStepOf(ctx context.Context, job *batchv1.Job) (*v1alpha1.Release, *v1alpha1.Step, error) {
-	for rel, err := range releasesIn(ctx, w.Live, job.Namespace, holdTimeout, client.MatchingLabels{v1alpha1.HookLabel: "true"}) {
-		if err != nil {
-			return nil, nil, err
-		}
-		for _, step := range rel.Spec.HookSteps() {
-			if rel.DeletionTimestamp == nil && step.WorkloadRef.Matches(cmp.Or(job.Name, job.GenerateName)) {
-				return rel, &step, nil
-			}
-		}
-	}
-	return nil, nil, nil
 }
 
 // findHookProblem is hook.Problem. Without an answer about the ServiceAccount, the status shows that problem later.

@@ -5,9 +5,11 @@ package webhook
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -47,4 +49,25 @@ func TestASlowAPIServerStartsNoPod(t *testing.T) {
 			t.Error("the first ReplicaSet of a Deployment may start")
 		}
 	})
+}
+
+// serverWithoutLists has a Deployment from Helm, and refuses each list at once.
+type serverWithoutLists struct{}
+
+func (serverWithoutLists) Get(_ context.Context, _ client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+	object.SetLabels(map[string]string{"app.kubernetes.io/instance": "shop"})
+	return nil
+}
+
+func (serverWithoutLists) List(context.Context, client.ObjectList, ...client.ListOption) error {
+	return errors.New("too many requests")
+}
+
+func TestAFailedListStartsNoFirstPod(t *testing.T) {
+	replicaSet := runtime.RawExtension{Raw: []byte(`{"metadata":{"ownerReferences":[{"kind":"Deployment","name":"mail","controller":true}]}}`)}
+	w := &Webhook{Live: serverWithoutLists{}, Now: time.Now}
+	response := w.handleFirstPods(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Object: replicaSet}})
+	if response.Allowed || !strings.Contains(response.Result.Message, "as soon as the API server says") {
+		t.Errorf("the first ReplicaSet gets %+v", response.Result)
+	}
 }

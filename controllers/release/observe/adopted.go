@@ -21,7 +21,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // A new Release can adopt an application that already runs. Until the first promotion, readInitialRevision resolves the
@@ -82,15 +81,19 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 	tagged := imageref.TaggedContainers(adopted.Template.Spec)
 	if len(tagged) > 0 && len(initial.Images) == 0 {
 		podLabels := labels.Merge(adopted.Template.Labels, labels.Set{servicespec.HashLabel: adopted.PodTemplateHash})
-		pods, err := o.listFirstPods(ctx, w, labels.SelectorFromSet(podLabels))
-		for i := range pods {
-			pod := &pods[i]
-			if IsReady(pod) && initial.Images == nil {
+		for pod, err := range livePods(ctx, o.Live, w.Release.Namespace, labels.SelectorFromSet(podLabels)) {
+			if err != nil {
+				return fmt.Errorf("list the adopted Pods: %w", err)
+			}
+			if IsReady(pod) {
 				initial.Images = imageref.PinAll(tagged, caches.Images(pod))
+			}
+			if len(initial.Images) > 0 {
+				break
 			}
 		}
 		if initial.Images == nil {
-			return err
+			return nil
 		}
 	}
 
@@ -147,12 +150,10 @@ func (o *Observer) findOtherWorkload(
 	if err != nil {
 		return "", nil // the API server has validated these labels
 	}
-	pods, err := o.listFirstPods(ctx, w, selector)
-	if err != nil {
-		return "", err
-	}
-	for i := range pods {
-		pod := &pods[i]
+	for pod, err := range livePods(ctx, o.Live, w.Release.Namespace, selector) {
+		if err != nil {
+			return "", fmt.Errorf("list the Pods of Service %s/%s: %w", w.Release.Namespace, svc.Name, err)
+		}
 		owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{Kind: "Pod", Name: pod.Name})
 		isOfSource := slices.ContainsFunc(w.Source.ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
 		isServing := IsReady(pod) && pod.DeletionTimestamp == nil
@@ -173,16 +174,4 @@ func declaresTargetPort(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
 	return slices.ContainsFunc(ports, func(port corev1.ServicePort) bool {
 		return checklist.Declares(pod, checklist.PortOf(v1alpha1.Check{TCP: &v1alpha1.TCPCheck{Port: port.TargetPort}}, pod))
 	})
-}
-
-// listFirstPods reads the first Pods that a selector matches. It asks the API server, because the cache has only the Pods
-// of Releases.
-func (o *Observer) listFirstPods(ctx context.Context, w *world.World, selector labels.Selector) ([]corev1.Pod, error) {
-	namespace := w.Release.Namespace
-	matching := client.MatchingLabelsSelector{Selector: selector}
-	var pods corev1.PodList
-	if err := o.Live.List(ctx, &pods, client.InNamespace(namespace), matching, client.Limit(podsAtOnce)); err != nil {
-		return nil, fmt.Errorf("list the Pods %s in namespace %s: %w", selector, namespace, err)
-	}
-	return pods.Items, nil
 }

@@ -5,6 +5,7 @@ package observe
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,24 +13,23 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // The list of other workloads is only for the summary, so it gets little memory and time. All Releases of a namespace share it.
-const (
-	workloadsAtOnce  = 32
-	maxWorkloadPages = 4
-	workloadsMemory  = 5 * time.Second
-)
+const workloadsMemory = 5 * time.Second
+
+// workloadLimits applies to each kind of workload.
+var workloadLimits = paging.Limits{PageSize: 32, MaxPages: 4}
 
 // findWorkloadsOfApplication finds the workloads that come from the same chart or application as the Release, but belong to no Release.
 // A watch would keep the workloads of all tenants in memory. So the operator lists them, and only while people can vote.
@@ -50,11 +50,12 @@ func (o *Observer) findWorkloadsOfApplication(ctx context.Context, w *world.Worl
 	contents, isKnown := o.Memory.getVersion(memoryKey, period)
 	if !isKnown {
 		workloads, err := o.listOtherWorkloads(ctx, w.Release.Namespace)
-		contents = Contents{workloads: workloads, listHasFailed: err != nil}
+		contents = Contents{workloads: workloads, listError: err}
 		o.Memory.putVersion(memoryKey, period, contents)
 	}
 
-	w.Application.IsRead = !contents.listHasFailed
+	w.Application.IsIncomplete = errors.Is(contents.listError, paging.ErrIncomplete)
+	w.Application.IsRead = contents.listError == nil || w.Application.IsIncomplete
 	for _, workload := range contents.workloads {
 		// The operator gives the objects in workloadRefs their label only later.
 		isNamed := func(ref v1alpha1.Reference) bool {
@@ -66,6 +67,7 @@ func (o *Observer) findWorkloadsOfApplication(ctx context.Context, w *world.Worl
 	}
 }
 
+// listOtherWorkloads returns paging.ErrIncomplete together with the workloads that it has read, if a kind has too many.
 func (o *Observer) listOtherWorkloads(ctx context.Context, namespace string) (all []world.OtherWorkload, err error) {
 	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
 	defer cancel()
@@ -73,37 +75,25 @@ func (o *Observer) listOtherWorkloads(ctx context.Context, namespace string) (al
 	if err != nil {
 		return nil, err
 	}
-	add := func(object runtime.Object) error {
-		if workload := describeOtherWorkload(object); workload.Application != "" || metav1.GetControllerOf(object.(client.Object)) == nil {
-			all = append(all, workload)
-		}
-		return nil
-	}
+	filters := []client.ListOption{client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: selector}}
 
+	var incomplete error
 	kinds := []client.ObjectList{&appsv1.StatefulSetList{}, &appsv1.DaemonSetList{}, &appsv1.DeploymentList{}, &batchv1.CronJobList{}}
 	for _, kind := range kinds {
-		position := firstPageOfAnyVersion()
-		for range maxWorkloadPages {
-			page := kind.DeepCopyObject().(client.ObjectList)
-			err := o.Live.List(ctx, page,
-				client.InNamespace(namespace),
-				client.MatchingLabelsSelector{Selector: selector},
-				client.Limit(workloadsAtOnce),
-				position,
-			)
-			if err == nil {
-				err = meta.EachListItem(page, add)
+		for object, err := range paging.List[client.Object](ctx, o.Live, kind, workloadLimits, append(filters, firstPageOfAnyVersion())...) {
+			if errors.Is(err, paging.ErrIncomplete) {
+				incomplete = err
+				break
 			}
 			if err != nil {
 				return nil, fmt.Errorf("list %T: %w", kind, err)
 			}
-			if page.GetContinue() == "" {
-				break
+			if workload := describeOtherWorkload(object); workload.Application != "" || metav1.GetControllerOf(object) == nil {
+				all = append(all, workload)
 			}
-			position = client.Continue(page.GetContinue())
 		}
 	}
-	return all, nil
+	return all, incomplete
 }
 
 // firstPageOfAnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer, which

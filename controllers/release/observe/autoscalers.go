@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -47,10 +48,13 @@ func (o *Observer) findIneffectiveAutoscaler(ctx context.Context, w *world.World
 	answer, _ := o.Memory.hashOnce("HorizontalPodAutoscaler", memoryKey, func() (string, error) {
 		ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
 		defer cancel()
-		var list autoscalingv2.HorizontalPodAutoscalerList
-		// A failure counts as an empty list, so that it does not delay each decision.
-		_ = o.Live.List(ctx, &list, client.InNamespace(rel.Namespace), client.Limit(maxAutoscalers))
-		for _, autoscaler := range list.Items {
+		kind := &autoscalingv2.HorizontalPodAutoscalerList{}
+		limits := paging.Limits{PageSize: maxAutoscalers, MaxPages: 1}
+		inNamespace := client.InNamespace(rel.Namespace)
+		for autoscaler, err := range paging.List[*autoscalingv2.HorizontalPodAutoscaler](ctx, o.Live, kind, limits, inNamespace) {
+			if err != nil {
+				break // a list that has failed or is incomplete costs only a warning, and must not delay each decision
+			}
 			target := autoscaler.Spec.ScaleTargetRef
 			scalesSource := target.Kind == "Deployment" && target.Name == w.Source.Name
 			if scalesSource && (releaseHasReplicas || slices.ContainsFunc(autoscaler.Spec.Metrics, countsPods)) {

@@ -44,8 +44,8 @@ type Contents struct {
 	// job is the content of a hook Job.
 	job v1alpha1.StepJob
 	// workloads are those of a namespace that belong to no Release.
-	workloads     []world.OtherWorkload
-	listHasFailed bool
+	workloads []world.OtherWorkload
+	listError error
 	// isGone is true if the object does not exist.
 	isGone bool
 }

@@ -22,6 +22,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
 	"github.com/countersign/countersign/controllers/rules/chart/mirror"
@@ -238,38 +239,26 @@ func (o *Observer) readReplicaSets(
 	if err != nil {
 		return nil, fmt.Errorf("selector of Deployment %s/%s: %w", deployment.Namespace, deployment.Name, err)
 	}
-	nextPage := ""
-	for {
-		var list appsv1.ReplicaSetList
-		err := o.Live.List(ctx, &list,
-			client.InNamespace(deployment.Namespace),
-			client.MatchingLabelsSelector{Selector: selector},
-			client.Limit(replicaSetsAtOnce),
-			client.Continue(nextPage),
-		)
+	filter := &client.ListOptions{Namespace: deployment.Namespace, LabelSelector: selector}
+	limits := paging.Limits{PageSize: replicaSetsAtOnce}
+	for set, err := range paging.List[*appsv1.ReplicaSet](ctx, o.Live, &appsv1.ReplicaSetList{}, limits, filter) {
 		if err != nil {
 			return nil, fmt.Errorf("list the ReplicaSets of Deployment %s/%s: %w", deployment.Namespace, deployment.Name, err)
 		}
-		for _, set := range list.Items {
-			if !metav1.IsControlledBy(&set, deployment) {
-				continue
-			}
-			if set.DeletionTimestamp != nil {
-				if slices.Contains(set.Finalizers, metav1.FinalizerDeleteDependents) {
-					source.HasTerminatingReplicaSet = true
-				}
-				continue
-			}
-			// Without this label, the template is the one that the Deployment had.
-			delete(set.Spec.Template.Labels, appsv1.DefaultDeploymentUniqueLabelKey)
-			source.ReplicaSets = append(source.ReplicaSets, replicaSetOf(&set, deployment))
-			if serving == nil || slices.Compare(servingRank(&set, adopted), servingRank(serving, adopted)) > 0 {
-				serving = &set
-			}
+		if !metav1.IsControlledBy(set, deployment) {
+			continue
 		}
-		nextPage = list.Continue
-		if nextPage == "" {
-			break
+		if set.DeletionTimestamp != nil {
+			if slices.Contains(set.Finalizers, metav1.FinalizerDeleteDependents) {
+				source.HasTerminatingReplicaSet = true
+			}
+			continue
+		}
+		// Without this label, the template is the one that the Deployment had.
+		delete(set.Spec.Template.Labels, appsv1.DefaultDeploymentUniqueLabelKey)
+		source.ReplicaSets = append(source.ReplicaSets, replicaSetOf(set, deployment))
+		if serving == nil || slices.Compare(servingRank(set, adopted), servingRank(serving, adopted)) > 0 {
+			serving = set
 		}
 	}
 	slices.SortStableFunc(source.ReplicaSets, func(a, b world.ReplicaSet) int { return cmp.Compare(a.Replicas, b.Replicas) })

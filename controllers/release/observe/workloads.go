@@ -7,11 +7,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/chart/restart"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
@@ -20,6 +22,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -52,10 +55,10 @@ func deploymentsByColor(w *world.World) map[v1alpha1.Color]*world.Deployment {
 	return map[v1alpha1.Color]*world.Deployment{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green}
 }
 
-func listPods(ctx context.Context, reader client.Reader, rel *v1alpha1.Release, options ...client.ListOption) (corev1.PodList, error) {
-	options = append(options, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name})
+func listPods(ctx context.Context, reader client.Reader, rel *v1alpha1.Release) (corev1.PodList, error) {
+	ofRelease := client.MatchingLabels{v1alpha1.ReleaseLabel: rel.Name}
 	var pods corev1.PodList
-	if err := reader.List(ctx, &pods, options...); err != nil {
+	if err := reader.List(ctx, &pods, client.InNamespace(rel.Namespace), ofRelease); err != nil {
 		return pods, fmt.Errorf("list Pods of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
 	return pods, nil
@@ -65,26 +68,29 @@ func listPods(ctx context.Context, reader client.Reader, rel *v1alpha1.Release, 
 // of them large.
 const podsAtOnce = 50
 
-// RereadPods reads the Pods of both colors from the API server, because the cache can be late.
+// livePods yields all Pods that a selector matches, from the API server. The cache has only the Pods of Releases, and can be late.
 //
 //guard:i18
+func livePods(ctx context.Context, live client.Reader, namespace string, selector labels.Selector) iter.Seq2[*corev1.Pod, error] {
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: selector}
+	return paging.List[*corev1.Pod](ctx, live, &corev1.PodList{}, paging.Limits{PageSize: podsAtOnce}, filter)
+}
+
+// RereadPods reads the Pods of both colors from the API server, because the cache can be late.
 func RereadPods(ctx context.Context, live client.Reader, w *world.World) error {
-	var blue, green []world.Pod
-	nextPage := ""
-	for {
-		pods, err := listPods(ctx, live, &w.Release, client.Limit(podsAtOnce), client.Continue(nextPage))
+	rel := &w.Release
+	byColor := map[v1alpha1.Color][]world.Pod{}
+	for pod, err := range livePods(ctx, live, rel.Namespace, labels.SelectorFromSet(labels.Set{v1alpha1.ReleaseLabel: rel.Name})) {
 		if err != nil {
-			return err
+			return fmt.Errorf("list Pods of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 		}
-		blue = append(blue, podsOf(pods.Items, v1alpha1.Blue)...)
-		green = append(green, podsOf(pods.Items, v1alpha1.Green)...)
-		nextPage = pods.Continue
-		if nextPage == "" {
-			w.Blue.Pods = blue
-			w.Green.Pods = green
-			return nil
-		}
+		color := v1alpha1.Color(pod.Labels[v1alpha1.ColorLabel])
+		byColor[color] = append(byColor[color], podOf(pod))
 	}
+	for color, deployment := range deploymentsByColor(w) {
+		deployment.Pods = slices.SortedFunc(slices.Values(byColor[color]), func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	return nil
 }
 
 // readColor reads the Deployment of a color into deployment, which already has its Pods.

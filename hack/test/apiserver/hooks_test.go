@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/admission/webhook"
 )
 
 // preUpgrade are the annotations of a hook that Helm deletes when it has succeeded.
@@ -138,6 +139,47 @@ func TestAHookIsAStep(t *testing.T) {
 		t.Errorf("the hook has not waited for the rest of its upgrade: %+v", candidate)
 	}
 	s.stepRan(t, upgrade("v1"), "v3")
+}
+
+// TestAHookWaitsInAFullNamespace does not run together with other tests, because its Releases keep the operator busy.
+func TestAHookWaitsInAFullNamespace(t *testing.T) {
+	s := openShop(t)
+	s.allow(t, s.namespace, "edit", email("dev"))
+	releases := s.admin.resource("releases", s.namespace)
+	t.Cleanup(func() {
+		if err := releases.DeleteCollection(within(t), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: "filler"}); err != nil {
+			t.Error(err)
+		}
+	})
+
+	// Release shop is the last by name. The others have no Service, so they start no Pods.
+	s.mustApply(t, "dev", s.manifest(t, "v1", withHookStep))
+	for number := 1; number < webhook.MaxReleases; number++ {
+		name := fmt.Sprint("app", number)
+		other := s.manifest(t, "v1",
+			set("spec.services", []any{fieldsOf{"name": name}}),
+			set("spec.steps", []any{
+				fieldsOf{"name": "migrate", "workloadRef": fieldsOf{"name": "db-migrate-" + name}},
+				fieldsOf{"name": "seed", "workloadRef": fieldsOf{"name": "db-seed-" + name + "-*"}},
+			}))
+		other.SetName(name)
+		other.SetLabels(map[string]string{"filler": "true"})
+		s.mustApply(t, "dev", other)
+	}
+
+	if s.runHook(t, "v1") {
+		t.Error("the hook of the last Release has run before its approval")
+	}
+	for name, wantHeld := range map[string]bool{"db-migrate-app999": true, "db-seed-app999-7": true, "db-seed-app1000-7": false} {
+		job := s.hookJob(name, "countersign.local/migrations:v1", preUpgrade)
+		created, err := s.people["dev"].of(job).Create(within(t), job, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		if err != nil {
+			t.Fatalf("dev creates hook %s: %v", name, err)
+		}
+		if isHeld := created.GetAnnotations()[v1alpha1.HookAnnotation] != ""; isHeld != wantHeld {
+			t.Errorf("hook %s is held: %t, want %t", name, isHeld, wantHeld)
+		}
+	}
 }
 
 func TestJobsThatCannotBeSteps(t *testing.T) {

@@ -51,6 +51,10 @@ func (u *State) listOtherWorkloads() {
 
 	all := slices.Concat(hooks, workloads)
 	u.otherWorkloads = all[:min(len(all), maxOtherWorkloads)]
+	if u.in.Application.IsIncomplete || len(all) > maxOtherWorkloads {
+		u.out.Warn("The list of workloads that the approval does not cover may be incomplete, because the namespace has too many").
+			Advise("Check the chart for Deployments, StatefulSets, DaemonSets and CronJobs that no Release names")
+	}
 	for _, job := range hooks {
 		switch step := u.stepNaming(job.Name); {
 		case job.State == v1alpha1.HookSkipped:

@@ -66,4 +66,6 @@ type Application struct {
 	Workloads []OtherWorkload
 	// IsRead is true if the operator has looked for them. It does so only while approvers may need them.
 	IsRead bool
+	// IsIncomplete is true if the namespace has more workloads than the operator reads, so Workloads can lack some.
+	IsIncomplete bool
 }
