@@ -3,44 +3,12 @@
 
 package revision
 
-import "github.com/countersign/countersign/controllers/rules/explain/jsondiff"
+import (
+	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
+	"github.com/countersign/countersign/controllers/rules/revision/kubedefaults"
+)
 
-// defaults has the values that the API server fills in, by the name of a field's parent and of the field.
-var defaults = func() map[[2]string]jsondiff.Value {
-	all := map[[2]string]jsondiff.Value{
-		{"", "concurrencyPolicy"}:                 `"Allow"`,
-		{"", "failedJobsHistoryLimit"}:            `1`,
-		{"", "successfulJobsHistoryLimit"}:        `3`,
-		{"", "strategy"}:                          `{"rollingUpdate":{"maxSurge":"25%","maxUnavailable":"25%"},"type":"RollingUpdate"}`,
-		{"spec", "dnsPolicy"}:                     `"ClusterFirst"`,
-		{"spec", "restartPolicy"}:                 `"Always"`,
-		{"spec", "schedulerName"}:                 `"default-scheduler"`,
-		{"spec", "securityContext"}:               `{}`,
-		{"spec", "terminationGracePeriodSeconds"}: `30`,
-		{"ports", "protocol"}:                     `"TCP"`,
-		{"httpGet", "scheme"}:                     `"HTTP"`,
-		{"fieldRef", "apiVersion"}:                `"v1"`,
-	}
-	for _, parent := range []string{"", "template", "jobTemplate"} {
-		all[[2]string{parent, "metadata"}] = `{}`
-	}
-	for _, parent := range []string{"containers", "initContainers"} {
-		all[[2]string{parent, "imagePullPolicy"}] = `"IfNotPresent"`
-		all[[2]string{parent, "resources"}] = `{}`
-		all[[2]string{parent, "terminationMessagePath"}] = `"/dev/termination-log"`
-		all[[2]string{parent, "terminationMessagePolicy"}] = `"File"`
-	}
-	for _, parent := range []string{"livenessProbe", "readinessProbe", "startupProbe"} {
-		all[[2]string{parent, "failureThreshold"}] = `3`
-		all[[2]string{parent, "periodSeconds"}] = `10`
-		all[[2]string{parent, "successThreshold"}] = `1`
-		all[[2]string{parent, "timeoutSeconds"}] = `1`
-	}
-	for _, parent := range []string{"configMap", "secret", "projected", "downwardAPI"} {
-		all[[2]string{parent, "defaultMode"}] = `420`
-	}
-	return all
-}()
+var hiddenDefaults = kubedefaults.Hidden()
 
 // WithoutDefaults returns both versions of a section as results of jsondiff.Tree, without the fields that only state a default
 // of Kubernetes. A version is nil if its revision lacks the section.
@@ -99,6 +67,6 @@ func isDefault(parent, key string, object map[string]any) bool {
 	if parent == "spec" && key == "serviceAccount" { // the API server copies serviceAccountName into this deprecated field
 		return jsondiff.ValueOf(object[key]) == jsondiff.ValueOf(object["serviceAccountName"])
 	}
-	value, hasDefault := defaults[[2]string{parent, key}]
+	value, hasDefault := hiddenDefaults[kubedefaults.Field{Parent: parent, Name: key}]
 	return hasDefault && jsondiff.ValueOf(object[key]) == value
 }

@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/countersign/countersign/controllers/rules/revision/kubedefaults"
 )
 
 func TestAManifestEqualsTheObjectThatTheAPIServerMakesOfIt(t *testing.T) {
@@ -26,7 +28,7 @@ func TestAManifestEqualsTheObjectThatTheAPIServerMakesOfIt(t *testing.T) {
 			if err := json.Unmarshal([]byte(text), &specs[i]); err != nil {
 				t.Fatal(err)
 			}
-			removeDefaults(&specs[i])
+			kubedefaults.Remove(&specs[i])
 		}
 		if !reflect.DeepEqual(specs[0], specs[1]) {
 			t.Errorf("%s differs from %s", written, stored)

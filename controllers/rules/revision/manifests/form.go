@@ -33,6 +33,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/revision/kubedefaults"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 )
 
@@ -140,7 +141,7 @@ func normalSource(workload v1alpha1.Workload) object {
 	if content.Kind == v1alpha1.PartCronJob {
 		spec = objectSpec{CronJobSpec: &content.CronJob}
 	}
-	removeDefaults(&spec)
+	kubedefaults.Remove(&spec)
 	return object{Spec: spec}
 }
 
@@ -151,7 +152,7 @@ func normalHook(job v1alpha1.StepJob) object {
 	template, _ := job.PodTemplate() // it comes from a Job
 	hideChecksums(&template)
 	spec := objectSpec{Template: template, ActiveDeadlineSeconds: job.TimeoutSeconds, BackoffLimit: job.BackoffLimit}
-	removeDefaults(&spec)
+	kubedefaults.Remove(&spec)
 	return object{Spec: spec}
 }
 
