@@ -12,7 +12,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/utils/ptr"
 
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -93,7 +92,6 @@ func (w *DeploymentWebhook) warnOfSource(
 func templateWarnings(old, rel *v1alpha1.Release, before, spec resolved.Spec, policies []approval.Policy) []string {
 	warnings := slices.Concat(
 		podSecurityWarnings(rel, spec, policies),
-		volumeClaimWarnings(before, spec),
 		imageTagWarnings(rel, spec, policies),
 	)
 	earlier := findings.Subject{Annotations: ptr.Deref(old, v1alpha1.Release{}).Annotations, Spec: before, Policies: policies}
@@ -126,27 +124,6 @@ func podSecurityWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []a
 			rel.Namespace, problem))
 	}
 	return warnings
-}
-
-// volumeClaimWarnings warns when the colors get their first PersistentVolumeClaim, because a single Pod can block such a
-// volume. Otherwise people would notice that only with the second revision.
-func volumeClaimWarnings(before, spec resolved.Spec) []string {
-	claim := firstClaim(spec.BlueGreenTemplate().Spec)
-	if claim == "" || firstClaim(before.BlueGreenTemplate().Spec) != "" {
-		return nil
-	}
-	return []string{fmt.Sprintf("Both colors use PersistentVolumeClaim %s at the same time. "+
-		"With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)", claim)}
-}
-
-// firstClaim returns the name of the first PersistentVolumeClaim of a Pod, or an empty string.
-func firstClaim(pod corev1.PodSpec) string {
-	for _, volume := range pod.Volumes {
-		if volume.PersistentVolumeClaim != nil {
-			return volume.PersistentVolumeClaim.ClaimName
-		}
-	}
-	return ""
 }
 
 // imageTagWarnings names a tag that a policy does not allow.

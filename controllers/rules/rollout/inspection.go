@@ -67,13 +67,15 @@ func (i *inspection) specIsActive() bool {
 
 func (i *inspection) warnOfFindings() {
 	subject := findings.Subject{Annotations: i.in.Release.Annotations, Spec: i.in.Spec, Policies: i.in.Policies}
+	subject.UnlistedServices = i.in.OtherServices
 	for _, svc := range i.in.Services {
 		if svc.HasDirectLoadBalancer {
 			subject.DirectServices = append(subject.DirectServices, svc.Name)
 		}
 	}
 	for _, finding := range findings.Of(subject) {
-		if !finding.OnlyForCandidate || !i.specIsActive() {
+		hasEnded := finding.OnlyForCandidate && i.specIsActive()
+		if !hasEnded && !finding.OnlyAtWrite {
 			i.out.Warn("%s", finding.Problem).Advise("%s", finding.Advice)
 		}
 	}
@@ -142,10 +144,8 @@ func (i *inspection) inspectServices() {
 			i.findPortFaults(ref, svc)
 		}
 	}
-	for _, name := range i.in.OtherServices {
-		i.out.Warn("Service %s selects the Pods of both colors, so it also reaches candidates that nobody approved", name).
-			Advise("Add it to spec.services, unless only monitoring uses it")
-		i.out.WakeBy(i.in.Now.Add(world.PollInterval)) // no watch reports its changes
+	if len(i.in.OtherServices) > 0 {
+		i.out.WakeBy(i.in.Now.Add(world.PollInterval)) // no watch reports their changes
 	}
 	if n := len(i.in.ServicesWithActive(i.active, i.in.SpecServices())); n > world.ServiceLimit {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).

@@ -5,7 +5,7 @@
 // Nobody reads the documentation before a deployment, so each tool reports them from this list:
 //
 //	the webhook  warns of the findings that a write introduces, so an ordinary upgrade prints none
-//	the status   has all findings in status.warnings, which the plugin's status and doctor print
+//	the status   has the lasting findings in status.warnings, which the plugin's status and doctor print
 //
 // Before you add a finding, try to make the action work. A finding that an ordinary Release has is noise.
 package findings
@@ -32,6 +32,8 @@ type Finding struct {
 	Problem, Advice string
 	// OnlyForCandidate is true if the risk ends with the promotion.
 	OnlyForCandidate bool
+	// OnlyAtWrite is true if the author may have nothing to change. The status leaves it out, because that warning would never end.
+	OnlyAtWrite bool
 }
 
 func (f Finding) String() string { return f.Problem + ". " + f.Advice }
@@ -44,11 +46,14 @@ type Subject struct {
 	Policies    []approval.Policy
 	// DirectServices are the Services whose load balancer sends traffic to the addresses of Pods.
 	DirectServices []string
+	// UnlistedServices are the Services that select the Pods of the Release, but are not in spec.services.
+	UnlistedServices []string
 }
 
-// Of returns the findings, the most harmful first.
+// Of returns the findings, in the order in which people read them.
 func Of(s Subject) []Finding {
 	return slices.Concat(
+		s.sharedVolumeClaim(),
 		s.recreateStrategy(),
 		s.missingOverlap(),
 		s.earlyInitContainer(),
@@ -57,6 +62,7 @@ func Of(s Subject) []Finding {
 		s.unusedMinReadySeconds(),
 		s.checksThatOnlyConnect(),
 		s.checksThatBlameTheWrongThing(),
+		s.unlistedServices(),
 	)
 }
 
@@ -82,6 +88,32 @@ func (s Subject) recreateStrategy() []Finding {
 			"with the same volumes and before its approval",
 		Advice: RecreateAdvice,
 	}}
+}
+
+// A single Pod can block a volume. People would notice that only with the second revision.
+func (s Subject) sharedVolumeClaim() []Finding {
+	volumes := s.Spec.BlueGreenTemplate().Spec.Volumes
+	i := slices.IndexFunc(volumes, func(volume corev1.Volume) bool { return volume.PersistentVolumeClaim != nil })
+	if i < 0 {
+		return nil
+	}
+	return []Finding{{
+		ID:          "VolumeClaim",
+		Problem:     "Both colors use PersistentVolumeClaim " + volumes[i].PersistentVolumeClaim.ClaimName + " at the same time",
+		Advice:      "With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
+		OnlyAtWrite: true,
+	}}
+}
+
+func (s Subject) unlistedServices() (found []Finding) {
+	for _, name := range s.UnlistedServices {
+		found = append(found, Finding{
+			ID:      "Service/" + name,
+			Problem: "Service " + name + " selects the Pods of both colors, so it also reaches candidates that nobody approved",
+			Advice:  "Add it to spec.services, unless only monitoring uses it",
+		})
+	}
+	return found
 }
 
 func (s Subject) missingOverlap() []Finding {
