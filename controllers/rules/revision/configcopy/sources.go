@@ -22,6 +22,8 @@ type Source struct {
 	// Required is the path of a field that requires the object. It is empty if all references
 	// are optional.
 	Required string
+	// IsRequiredByHook is true if that field belongs to a hook Job.
+	IsRequiredByHook bool
 }
 
 // Key is a key that an object must have, and the path of the field that requires it.
@@ -30,7 +32,7 @@ type Key struct{ Name, Field string }
 // Sources returns the objects that a template uses, sorted by kind and name.
 func Sources(template corev1.PodTemplateSpec) []Source {
 	all := sourceSet{}
-	all.addTemplate("spec.template", template, false)
+	all.addTemplate(resolved.PodTemplate{PodTemplateSpec: template, Path: "spec.template"})
 	return all.sorted()
 }
 
@@ -40,7 +42,7 @@ func Sources(template corev1.PodTemplateSpec) []Source {
 func sourcesOfSpec(spec resolved.Spec) []Source {
 	all := sourceSet{}
 	for template := range spec.PodTemplates() {
-		all.addTemplate(template.Path, template.PodTemplateSpec, isTurnedOff(template.Workload))
+		all.addTemplate(template)
 	}
 	return all.sorted()
 }
@@ -68,10 +70,9 @@ func (set sourceSet) sorted() []Source {
 	return sources
 }
 
-// addTemplate adds the references of a template. at is the path of the template in the spec. If the template has no Pods,
-// all its references count as optional.
-func (set sourceSet) addTemplate(at string, template corev1.PodTemplateSpec, hasNoPods bool) {
-	visitReferences(&template.Spec, at+".spec", func(ref reference) {
+// addTemplate adds the references of a template. If the template has no Pods, all its references count as optional.
+func (set sourceSet) addTemplate(template resolved.PodTemplate) {
+	visitReferences(&template.Spec, template.Path+".spec", func(ref reference) {
 		if *ref.name == "" {
 			return
 		}
@@ -81,10 +82,13 @@ func (set sourceSet) addTemplate(at string, template corev1.PodTemplateSpec, has
 			source = &Source{ConfigRef: object}
 			set[object] = source
 		}
-		if ref.optional || hasNoPods {
+		if ref.optional || isTurnedOff(template.Workload) {
 			return
 		}
-		source.Required = cmp.Or(source.Required, ref.field)
+		if source.Required == "" {
+			source.Required = ref.field
+			source.IsRequiredByHook = template.IsHook
+		}
 		for _, key := range ref.keys {
 			source.Keys = append(source.Keys, Key{Name: key, Field: ref.field})
 		}
@@ -170,7 +174,7 @@ func (s Source) findProblem(namespace string, original Found) string {
 		return fmt.Sprintf("The operator cannot read %s %s, which the template uses: %s. "+
 			"Allow it to, or add the object to spec.config.live",
 			s.Kind, s.Name, original.Denied)
-	case !original.Exists && strings.HasPrefix(s.Required, string(v1alpha1.JobKind)+" "):
+	case !original.Exists && s.IsRequiredByHook:
 		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+
 			"If it is a hook too, the tool has deleted it early: run the upgrade or the sync again", s.Kind, s.Name, s.Required)
 	case !original.Exists && s.Required != "":

@@ -19,6 +19,8 @@ type PodTemplate struct {
 	Path string
 	// Workload is the workload that has the template. It is nil for the Job of a step or of a check.
 	Workload *Workload
+	// IsHook is true for the template of a hook Job that a step names.
+	IsHook bool
 }
 
 // PodTemplates returns the Pod templates of the workloads, of the steps and of the checks, in this order. It leaves out
@@ -41,7 +43,7 @@ func (s Spec) PodTemplates() iter.Seq[PodTemplate] {
 				continue
 			}
 			template, err := step.Job.PodTemplate()
-			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: StepTemplatePath(&step)}) {
+			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: StepTemplatePath(&step), IsHook: step.WorkloadRef != nil}) {
 				return
 			}
 		}

@@ -67,7 +67,9 @@ func (c *State) deployToIdleColor() {
 		}
 		return
 	}
-	if mayDeploy := c.pinTags(); !mayDeploy {
+	tags := c.readPins()
+	c.pinTags(tags)
+	if tags.state == pinsPending || c.tagThatNeedsDigest() != "" {
 		c.Status.ProgressTime = nil
 		return
 	}

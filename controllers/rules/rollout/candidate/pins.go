@@ -33,13 +33,26 @@ import (
 // pinPodDelay is how long Kubernetes may fail to create or to schedule the Pod of such a Job. A ServiceAccount can arrive late.
 const pinPodDelay = 15 * time.Second
 
-// pins is how far the Jobs have got. Exactly one of images, pending and failure is set.
+// pinState is how far the Jobs have got.
+type pinState int
+
+const (
+	pinsNotNeeded pinState = iota
+	pinsPending
+	pinsResolved
+	pinsFailed
+	// leftToFirstPod means that the color already runs a Pod of the application that resolves the tags.
+	leftToFirstPod
+)
+
+// pins is what the Jobs show.
 type pins struct {
-	// images has each tag with its digest.
+	state pinState
+	// images has each tag with its digest, in the state pinsResolved.
 	images []string
-	// pending are the Jobs without a result.
+	// pending are the Jobs without a result, in the state pinsPending.
 	pending []effect.CreatePinJob
-	// failure says why the Jobs show no digests.
+	// failure says why the Jobs show no digests, in the state pinsFailed. It continues a sentence.
 	failure string
 	// jobNames are those of all Jobs that the result depends on.
 	jobNames []string
@@ -55,24 +68,27 @@ func (c *State) needsPins() bool {
 //
 //guard:i1
 func (c *State) awaitsPins() bool {
-	return c.needsPins() && (c.readPins().failure == "" || c.tagThatNeedsDigest() != "")
+	switch c.readPins().state {
+	case pinsPending, pinsResolved:
+		return true
+	case pinsFailed, leftToFirstPod:
+		return c.tagThatNeedsDigest() != ""
+	}
+	return false
 }
 
 // NeedsPinJob reports whether the candidate still depends on a Job.
 func (c *State) NeedsPinJob(name string) bool {
-	return c.needsPins() && c.Status.Halted == nil && slices.Contains(c.readPins().jobNames, name)
+	return slices.Contains(c.readPins().jobNames, name) && c.Status.Halted == nil
 }
 
 // WaitForPins says that the candidate waits for the Jobs, or is nil.
 func (c *State) WaitForPins() *effect.Wait {
-	if !c.needsPins() || !c.MayChangeIdleColor() {
+	result := c.readPins()
+	if result.state != pinsPending || !c.MayChangeIdleColor() {
 		return nil
 	}
-	pending := c.readPins().pending
-	if len(pending) == 0 {
-		return nil
-	}
-	return effect.WaitFor("a node to pull the images%s", c.pinTroubleSuffix(pending))
+	return effect.WaitFor("a node to pull the images%s", c.pinTroubleSuffix(result.pending))
 }
 
 func (c *State) pinTroubleSuffix(pending []effect.CreatePinJob) string {
@@ -84,29 +100,24 @@ func (c *State) pinTroubleSuffix(pending []effect.CreatePinJob) string {
 	return ""
 }
 
-// pinTags gives the tags of the candidate their digests. It returns false while the candidate cannot be deployed.
+// pinTags runs the Jobs, and gives the tags of the candidate the digests that they show.
 //
 //guard:i21
-func (c *State) pinTags() (mayDeploy bool) {
-	var result pins
-	if c.needsPins() {
-		result = c.readPins()
-		if len(result.pending) > 0 {
-			c.runPinJobs(result.pending)
-			return false
-		}
-		if len(result.images) > 0 {
-			c.Status.Images = c.in.PinAttested(result.images)
-		}
+func (c *State) pinTags(result pins) {
+	if result.state == pinsPending {
+		c.runPinJobs(result.pending)
+		return
+	}
+	if len(result.images) > 0 {
+		c.Status.Images = c.in.PinAttested(result.images)
 	}
 
 	if tag := c.tagThatNeedsDigest(); tag != "" {
 		c.out.Block(v1alpha1.ReasonRequirementNotMet, "The operator cannot pin image %s before the approval%s", tag, result.failure).
 			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
-		return false
+		return
 	}
 	c.warnOfMovingTag()
-	return true
 }
 
 // tagThatNeedsDigest returns a tag without a digest that no Pod of the application may resolve, or is empty.
@@ -173,8 +184,11 @@ func (c *State) runPinJobs(pending []effect.CreatePinJob) {
 //
 //guard:i1
 func (c *State) readPins() (result pins) {
+	if !c.needsPins() {
+		return pins{state: pinsNotNeeded}
+	}
 	if c.deployment().RevisionHash == c.Status.RevisionHash+v1alpha1.FirstPodSuffix && !c.in.StartsAfterApproval() {
-		return pins{failure: ": a first Pod resolves them"}
+		return pins{state: leftToFirstPod}
 	}
 
 	for i, pod := range pin.Pods(c.in.Spec) {
@@ -196,13 +210,13 @@ func (c *State) readPins() (result pins) {
 		result.images = append(result.images, images...)
 	}
 
-	if result.failure != "" {
-		return pins{failure: result.failure, jobNames: result.jobNames}
+	switch {
+	case result.failure != "":
+		return pins{state: pinsFailed, failure: result.failure, jobNames: result.jobNames}
+	case len(result.pending) > 0:
+		return pins{state: pinsPending, pending: result.pending, jobNames: result.jobNames}
 	}
-	if len(result.pending) > 0 {
-		result.images = nil
-	}
-	return result
+	return pins{state: pinsResolved, images: result.images, jobNames: result.jobNames}
 }
 
 // judgePinJob returns the images of a Pod with their digests, or why its Job will not show them. Both are empty while the Job is
