@@ -39,8 +39,8 @@ type queue struct {
 
 // Limit calls page when it is the turn of the request.
 func (l *limiter) Limit(ctx context.Context, user string, page func() error) error {
-	q, length := l.addToQueue(user, +1)
-	defer l.addToQueue(user, -1)
+	q, length := l.joinQueue(user)
+	defer l.leaveQueue(user)
 	if length > maxRequestsOfPerson {
 		return errBusy
 	}
@@ -55,8 +55,8 @@ func (l *limiter) Limit(ctx context.Context, user string, page func() error) err
 	return page()
 }
 
-// addToQueue changes the length of a user's queue, and forgets a queue that is empty.
-func (l *limiter) addToQueue(user string, change int) (_ *queue, length int) {
+// joinQueue adds a request to the queue of a user.
+func (l *limiter) joinQueue(user string) (_ *queue, length int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.queues == nil {
@@ -65,9 +65,17 @@ func (l *limiter) addToQueue(user string, change int) (_ *queue, length int) {
 	}
 	q := cmp.Or(l.queues[user], &queue{semaphore: make(chan struct{}, 1)})
 	l.queues[user] = q
-	q.length += change
+	q.length++
+	return q, q.length
+}
+
+// leaveQueue removes a request from the queue of a user, and forgets a queue that is empty.
+func (l *limiter) leaveQueue(user string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	q := l.queues[user]
+	q.length--
 	if q.length == 0 {
 		delete(l.queues, user)
 	}
-	return q, q.length
 }

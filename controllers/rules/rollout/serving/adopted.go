@@ -283,8 +283,14 @@ func (s *State) scaleDownAdopted() {
 	if !s.trafficIsSettled() {
 		return
 	}
-	if s.IsObserving() && (s.RollbackTarget() == nil || !s.mayMoveConnections()) {
-		return
+	if s.IsObserving() {
+		if s.RollbackTarget() == nil || !s.mayMoveConnections() {
+			return
+		}
+		if due := s.timeToMoveConnections(); !s.in.HasPassed(due) {
+			s.out.WakeBy(due)
+			return
+		}
 	}
 	source := s.in.Source
 	switch {

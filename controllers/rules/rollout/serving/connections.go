@@ -48,7 +48,10 @@ func (s *State) endOfSwitch() time.Time {
 	return s.Active.StartTime.Add(world.Seconds(overlap))
 }
 
-// mayMoveConnections reports whether the operator may end Pods that had the traffic before the last promotion.
+// timeToMoveConnections is when the first Pod may end that had the traffic before the last promotion.
+func (s *State) timeToMoveConnections() time.Time { return s.endOfSwitch().Add(connectionsMoveAfter) }
+
+// mayMoveConnections reports whether the operator may end such Pods, once timeToMoveConnections has passed.
 //
 //guard:i2
 func (s *State) mayMoveConnections() bool {
@@ -59,12 +62,7 @@ func (s *State) mayMoveConnections() bool {
 		return false
 	}
 	activeIsFailing := active.UnreadyTime != nil || active.FailureTime != nil || active.Failed != ""
-	if activeIsFailing || s.ReadyPods() == 0 || s.ServiceWithoutActivePods() != "" {
-		return false
-	}
-	due := s.endOfSwitch().Add(connectionsMoveAfter)
-	s.out.WakeBy(due)
-	return s.in.HasPassed(due)
+	return !activeIsFailing && s.ReadyPods() > 0 && s.ServiceWithoutActivePods() == ""
 }
 
 // mayReplacePreviousPods reports whether new Pods of the previous revision may start. After an irreversible revision, their
@@ -86,6 +84,11 @@ func (s *State) mayReplacePreviousPods(idleUse effect.IdleColorUse) bool {
 //
 //guard:i2
 func (s *State) replaceNextPreviousPod(deployment world.Deployment, replicas int32) (needsSuccessor bool) {
+	if due := s.timeToMoveConnections(); !s.in.HasPassed(due) {
+		s.out.WakeBy(due)
+		return false
+	}
+
 	var old, successors []world.Pod
 	for _, pod := range deployment.Pods {
 		switch {
