@@ -58,7 +58,7 @@ type Keeper struct {
 	pendingPolicies []policyChange
 
 	gate gateHistory
-	// lastFullReason is the result of Chain.WhyFull at the last call of OnFullChanged.
+	// lastFullReason says why the chain was full at the last call of OnFullChanged. It is empty if the chain had room.
 	lastFullReason string
 	// pendingInventory has the content of the inventory records that are not written yet.
 	pendingInventory []*record.Inventory

@@ -23,7 +23,7 @@ type Subject struct {
 	Contributors []v1alpha1.Contributor
 	// Provenance has the result of the current attestations, for each image and for the manifests.
 	Provenance []v1alpha1.Provenance
-	// CodeReviews is the result of CountReviews for the candidate, or nil.
+	// CodeReviews names the rules that code reviews fulfill for the candidate, such as prod/qa. It can be nil.
 	CodeReviews *v1alpha1.CodeReviews
 	// AuthorsKnown is true if Authors is complete. Otherwise the candidate is blocked.
 	AuthorsKnown bool

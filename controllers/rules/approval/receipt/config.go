@@ -23,7 +23,7 @@ const PolicyKind v1alpha1.ConfigKind = "ApprovalPolicy"
 
 // ConfigAuthors proves who made one change of the data of a ConfigMap or Secret.
 type ConfigAuthors struct {
-	// Cluster is the result of Scope. The next fields identify the object.
+	// Cluster is the ID of the cluster, followed by that of the ReleaseIndex (see Scope). The next fields identify the object.
 	Cluster   string              `json:"cluster"`
 	Namespace string              `json:"namespace"`
 	Kind      v1alpha1.ConfigKind `json:"kind"`

@@ -30,10 +30,11 @@ type Stored struct {
 	// UID is that of the Job, and Time is when the tool created it.
 	UID  string    `json:"uid"`
 	Time time.Time `json:"time"`
-	// Application is the result of application.Of. Helm does not mark its hooks, so it is often empty.
+	// Application is the Helm release or GitOps application of the Job, such as shop. Helm does not mark its hooks, so it is often empty.
 	Application string `json:"application,omitempty"`
-	// Ran is the result of MayHaveRun, and Problem is the result of the function Problem.
-	Ran     bool   `json:"ran,omitempty"`
+	// Ran is true if the Job has had a Pod, or could start one. That happens if no step named the Job when its tool created it.
+	Ran bool `json:"ran,omitempty"`
+	// Problem says why the Job cannot be a step, for example because it runs several Pods. It is empty if the Job can.
 	Problem string `json:"problem,omitempty"`
 	// IsNamed is true if a step of any Release named the Job when the operator stored it.
 	IsNamed bool `json:"isNamed,omitempty"`

@@ -104,7 +104,7 @@ type Scale struct {
 	Replicas        int32
 	// Resume also makes a paused Deployment continue.
 	Resume bool
-	// Because is the result of Why.
+	// Because is the reason for this write, which the debug log shows.
 	Because string
 }
 

@@ -29,7 +29,7 @@ type Delete struct {
 	Foreground bool
 	// Now deletes a Pod without waiting for its node.
 	Now bool
-	// Because is the result of Why.
+	// Because is the reason for this write, which the debug log shows.
 	Because string
 }
 

@@ -66,7 +66,7 @@ type State struct {
 	PendingReviews []v1alpha1.PendingReview
 	// CompletedSwitch is the switch that reached its last Service in this decision, or nil.
 	CompletedSwitch *v1alpha1.SwitchStatus
-	// ColorToReread is the value of Decision.ColorToReread.
+	// ColorToReread is the color that gets traffic next, if its Pods are new. The reconciler reads them from the API server first.
 	ColorToReread v1alpha1.Color
 
 	// active is the revision whose Services follow every switch.
@@ -75,7 +75,7 @@ type State struct {
 	switchIsRequested bool
 	// takingOwnership is true when this decision takes ownership of a Service.
 	takingOwnership bool
-	// narrowingSelectors is the result of IsNarrowingSelectors.
+	// narrowingSelectors is true while a Service has yet to select only the Pods of the adopted Deployment.
 	narrowingSelectors bool
 }
 

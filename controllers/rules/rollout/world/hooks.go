@@ -52,7 +52,7 @@ func (w *World) hookSources() (sources []v1alpha1.Source) {
 // OtherWorkload is a Deployment, StatefulSet, DaemonSet or CronJob that belongs to no Release.
 type OtherWorkload struct {
 	Kind, Name string
-	// Application is the result of application.Of.
+	// Application is the Helm release or GitOps application of the workload, such as shop. It is empty if the workload has no mark.
 	Application  string
 	TemplateHash string
 	CreationTime time.Time
@@ -60,7 +60,7 @@ type OtherWorkload struct {
 
 // Application is the Helm release or GitOps application of a Release.
 type Application struct {
-	// Name is the result of application.Of, for the Release or else for the objects in its workloadRefs.
+	// Name is the Helm release or GitOps application, such as shop. It comes from the Release, or else from the objects in its workloadRefs.
 	Name string
 	// Workloads are the other workloads with this application. If Name is empty, they are those without one.
 	Workloads []OtherWorkload
