@@ -75,12 +75,12 @@ func (o *Observer) listOtherWorkloads(ctx context.Context, namespace string) (al
 	if err != nil {
 		return nil, err
 	}
-	filters := []client.ListOption{client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: selector}}
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: selector}
 
 	var incomplete error
 	kinds := []client.ObjectList{&appsv1.StatefulSetList{}, &appsv1.DaemonSetList{}, &appsv1.DeploymentList{}, &batchv1.CronJobList{}}
 	for _, kind := range kinds {
-		for object, err := range paging.List[client.Object](ctx, o.Live, kind, workloadLimits, append(filters, firstPageOfAnyVersion())...) {
+		for object, err := range paging.List[client.Object](ctx, o.Live, kind, workloadLimits, filter, firstPageOfAnyVersion()) {
 			if errors.Is(err, paging.ErrIncomplete) {
 				incomplete = err
 				break
