@@ -176,3 +176,21 @@ func TestServicesThatKeepAColorRunning(t *testing.T) {
 		{"another one selects nothing", func(p *Case) { p.Services[0] = world.Service{Name: "admin", Exists: true} }, "0"},
 	})
 }
+
+func TestAnIncompleteListOfOtherWorkloadsGetsAWarning(t *testing.T) {
+	for name, tc := range map[string]struct {
+		application world.Application
+		wantWarning bool
+	}{
+		"all fit":                 {world.Application{IsRead: true, Workloads: make([]world.OtherWorkload, maxOtherWorkloads)}, false},
+		"too many for the status": {world.Application{IsRead: true, Workloads: make([]world.OtherWorkload, maxOtherWorkloads+1)}, true},
+		"too many to read":        {world.Application{IsRead: true, IsIncomplete: true}, true},
+	} {
+		in := &world.World{Application: tc.application}
+		u := State{in: in, out: effect.NewOutput(in)}
+		u.listOtherWorkloads()
+		if hasWarning := u.out.FirstWait(effect.Warning) != nil; hasWarning != tc.wantWarning {
+			t.Errorf("%s: the warning is %v", name, u.out.FirstWait(effect.Warning))
+		}
+	}
+}
