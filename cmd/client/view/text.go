@@ -153,15 +153,13 @@ func makePrintable(s string) string {
 	return strings.ReplaceAll(wording.Reveal(s), "\n", `\n`)
 }
 
-const shortDigestLength = len("sha256:") + 12
-
 // Digest shortens a digest to 12 characters, unless the style is wide.
 func (s Style) Digest(d string) string {
 	switch {
 	case d == "":
 		return "no digest yet"
-	case !s.Wide && len(d) > shortDigestLength:
-		return d[:shortDigestLength]
+	case !s.Wide:
+		return wording.ShortDigest(d)
 	}
 	return d
 }

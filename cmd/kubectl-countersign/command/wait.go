@@ -15,7 +15,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
@@ -113,7 +112,7 @@ func (p *plugin) waitForState(ctx context.Context, releases []chosenRelease, sta
 func (p *plugin) reportReachedState(ctx context.Context, chosen chosenRelease, state string) {
 	if rel, err := chosen.session.Release(ctx, chosen.name); err == nil {
 		for _, warning := range rel.Status.Warnings {
-			p.printLine("Warning: %s", approval.OneLine(warning))
+			p.printLine("Warning: %s", wording.OneLine(warning))
 		}
 		if state == "tested" && (&view.World{Release: *rel}).Unstarted() {
 			state = "ready for votes. It is not tested, because it starts after the approval"
@@ -166,12 +165,12 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string, c
 			outcome = errVetoed
 		}
 		return "", fmt.Errorf("%w (%s): %s\nDetails: %s",
-			outcome, c.Reason, approval.OneLine(c.Message), wording.PluginCommand(rel, "status"))
+			outcome, c.Reason, wording.OneLine(c.Message), wording.PluginCommand(rel, "status"))
 	}
 	if hasReachedState(st, state) {
 		return "", nil
 	}
-	return approval.OneLine(cmp.Or(st.WaitingFor, "the operator")), nil
+	return wording.OneLine(cmp.Or(st.WaitingFor, "the operator")), nil
 }
 
 // hasReachedState reports whether the newest revision is in a state, or in a later state.

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -223,7 +224,7 @@ func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value strin
 			"Only a Release without an active revision can be restored. Details: %s", r.new.Name, r.kubectlDescribe())
 	case value != pending.Digest:
 		return refuse("Digest", "You named %s, which is not the restored revision.\n"+
-			"Check the revision first: %s", shortDigest(value), command)
+			"Check the revision first: %s", wording.ShortDigest(value), command)
 	case !isTrusted && !isSentByHand(r.req):
 		return refuse("Restorer", "A manifest cannot confirm a restore.\n"+
 			"Remove the annotation %s from it, and run: %s", v1alpha1.RestoreAnnotation, command)

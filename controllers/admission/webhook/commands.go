@@ -127,7 +127,7 @@ func (r *request) warnOfRollbackRisks() {
 		target = &previous.RevisionStatus
 		if previous.Unhealthy != "" {
 			r.warn("The operator rolls back as you request, but the previous revision is not healthy: %s",
-				approval.OneLine(previous.Unhealthy))
+				wording.OneLine(previous.Unhealthy))
 		}
 	}
 
@@ -187,7 +187,7 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 	if cmd.key == v1alpha1.UndoAnnotation {
 		if value != validValue { // the advice has no lookup, which would restore a revision that the user has not named
 			return refuse("Request", "You named %s, which the last rollback did not replace.\n"+
-				"See its digest in status.rolledBack: %s", shortDigest(value), r.kubectlDescribe())
+				"See its digest in status.rolledBack: %s", wording.ShortDigest(value), r.kubectlDescribe())
 		}
 		return w.checkUndo(ctx, r)
 	}

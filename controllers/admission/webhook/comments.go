@@ -8,7 +8,6 @@ import (
 	"context"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
@@ -87,7 +86,7 @@ func (w *Webhook) checkComment(r *request, slot, voter string) error {
 	switch {
 	case len(comment) > receipt.MaxComment:
 		return refuse("Comment", "Your comment is too long: it has %d bytes, and the limit is %d.", len(comment), receipt.MaxComment)
-	case approval.OneLine(comment) != comment:
+	case wording.OneLine(comment) != comment:
 		return refuse("Comment", "Your comment has control characters or line breaks.\nWrite it in one line.")
 	}
 	return nil

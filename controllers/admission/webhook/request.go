@@ -225,9 +225,6 @@ func (r *request) kubectlDiff() string {
 	return wording.PluginCommand(r.new, "diff")
 }
 
-// shortDigest shortens a digest for messages.
-func shortDigest(digest string) string { return digest[:min(len(digest), len("sha256:")+12)] }
-
 // maxFirstLine is the longest first line of a refusal.
 const maxFirstLine = 100
 

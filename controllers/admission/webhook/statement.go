@@ -278,7 +278,7 @@ func (r *request) checkDigest(verb, named, current string) error {
 			"Wait until it has one: %s", verb, r.new.Name, r.kubectlGetWide())
 	case named != current:
 		return refuse("Digest", "You named %s, which is not the current candidate.\n"+
-			"Review the current candidate first: %s", shortDigest(named), r.kubectlDiff())
+			"Review the current candidate first: %s", wording.ShortDigest(named), r.kubectlDiff())
 	}
 	return nil
 }

@@ -24,7 +24,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/apicheck/apianswer"
 	"github.com/countersign/countersign/controllers/rules/apicheck/apirequest"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -161,7 +160,7 @@ func (e apiEndpoint) joinReplies(requests []apirequest.Request, parts []partOfRe
 	reply.answer = world.Answer{
 		Yes:   !saysNo,
 		Time:  now,
-		Shows: wording.Shorten(approval.OneLine(strings.Join(slices.Compact(shown), ", ")), maxShown),
+		Shows: wording.Shorten(wording.OneLine(strings.Join(slices.Compact(shown), ", ")), maxShown),
 		Hash:  fmt.Sprintf("sha256:%x", hash),
 	}
 	if saysNo {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/times"
 )
 
 // maxAdoption is how far ahead an adoption may end.
@@ -35,7 +36,7 @@ func AdoptionDeadline(policies []Policy) (deadline time.Time) {
 		if policy.AdoptionUntil.IsZero() {
 			return time.Time{}
 		}
-		deadline = Earliest(deadline, policy.AdoptionUntil)
+		deadline = times.Earliest(deadline, policy.AdoptionUntil)
 	}
 	return deadline
 }

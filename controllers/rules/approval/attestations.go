@@ -260,7 +260,7 @@ func ShortSubject(subject string) string {
 		return "the manifests"
 	}
 	if name, digest, has := strings.Cut(subject, "@"); has {
-		return "image " + name + "@" + shortDigest(digest)
+		return "image " + name + "@" + describeDigest(digest)
 	}
 	return "image " + subject
 }

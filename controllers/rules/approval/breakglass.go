@@ -14,6 +14,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/controllers/rules/times"
 )
 
 // BreakGlassLifetime is how long a break-glass request is valid. If approvals expire sooner, so does the
@@ -119,26 +121,10 @@ func checkBreakGlassField(name, value string, limit int) error {
 			Reason: fmt.Sprintf("its %s has %d bytes, and the limit is %d", name, len(value), limit),
 			Advice: "write it shorter",
 		}
-	case OneLine(value) != value:
+	case wording.OneLine(value) != value:
 		return Explanation{Reason: fmt.Sprintf("its %s has control characters or line breaks", name), Advice: "write it in one line"}
 	}
 	return nil
-}
-
-// OneLine replaces control characters, line separators and changes of the text direction by spaces.
-// Messages quote names that people choose, and such a character could hide a part or fake a line.
-//
-//guard:i16
-func OneLine(s string) string {
-	return strings.Map(func(c rune) rune {
-		isControl := c < 0x20 || (c >= 0x7F && c <= 0x9F)
-		separatesLines := c == 0x2028 || c == 0x2029
-		changesDirection := (c >= 0x202A && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069)
-		if isControl || separatesLines || changesDirection {
-			return ' '
-		}
-		return c
-	}, strings.ToValidUTF8(s, " "))
 }
 
 // MayBreakGlass reports whether a user with these groups may request break-glass for the subject.
@@ -215,7 +201,7 @@ func BreakGlassInvalid(policies []Policy, subject Subject, g BreakGlassRequest, 
 		return g.Invalid
 	case subject.Digest == "" || g.Digest != subject.Digest:
 		return fmt.Sprintf("it is for %s, and the candidate is %s; review the candidate and write it again",
-			shortDigest(g.Digest), shortDigest(subject.Digest))
+			describeDigest(g.Digest), describeDigest(subject.Digest))
 	case g.User == "" || g.Ticket == "" || g.Reason == "":
 		return "its receipt names no user, ticket or reason; write it again"
 	}
@@ -311,7 +297,7 @@ func BreakGlassExpiry(policies []Policy, g BreakGlassRequest) time.Time {
 	}
 	requested := g.At
 	if g.Second != nil {
-		requested = Earliest(requested, g.Second.At)
+		requested = times.Earliest(requested, g.Second.At)
 	}
 	return requested.Add(lifetime)
 }

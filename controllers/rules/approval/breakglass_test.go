@@ -230,18 +230,6 @@ func TestBreakGlassFromSpec(t *testing.T) {
 	}
 }
 
-func TestOneLine(t *testing.T) {
-	for _, hidden := range "\x00\x1f\x7f\u0080\u009f\u2028\u2029\u202a\u202e\u2066\u2069" {
-		if got := approval.OneLine("a" + string(hidden) + "b"); got != "a b" {
-			t.Errorf("%U becomes %q", hidden, got)
-		}
-	}
-	const shown = " ~\u00a0\u00e9\u2027\u202f\u2065\u206a\u65e5"
-	if got := approval.OneLine(shown); got != shown {
-		t.Errorf("%q becomes %q", shown, got)
-	}
-}
-
 func TestARefusedReviewNamesTheCommit(t *testing.T) {
 	subject := approval.Subject{Authors: []string{"dev", "alice"}, Contributors: []v1alpha1.Contributor{{Account: "alice", Commit: "9f2c41d077ab"}}}
 	ok, why := approval.MayReview([]approval.Policy{withBreakGlass("shop")}, subject, []string{"erin"}, "alice", nil)

@@ -3,7 +3,11 @@
 
 package approval
 
-import "time"
+import (
+	"time"
+
+	"github.com/countersign/countersign/controllers/rules/times"
+)
 
 const (
 	// maxWindowEvaluations limits the search for the next change, counted in evaluated windows of all
@@ -31,7 +35,7 @@ func (s windowState) intersectWith(other windowState) windowState {
 	case !other.open:
 		return other
 	}
-	return windowState{open: true, until: Earliest(s.until, other.until)}
+	return windowState{open: true, until: times.Earliest(s.until, other.until)}
 }
 
 // stateAt returns whether the policy's windows are open at a time.
@@ -57,7 +61,7 @@ func (c calendar) allowStateAt(t time.Time) (state windowState) {
 		if allowed.open {
 			return allowed
 		}
-		state.until = Earliest(state.until, allowed.until)
+		state.until = times.Earliest(state.until, allowed.until)
 	}
 	return state
 }
@@ -95,15 +99,4 @@ func (all calendars) nextChange(t time.Time) time.Time {
 		state = next
 	}
 	return state.until
-}
-
-// Earliest returns the earlier time and ignores zero times.
-func Earliest(a, b time.Time) time.Time {
-	if a.IsZero() {
-		return b
-	}
-	if !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }

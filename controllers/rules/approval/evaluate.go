@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/times"
 )
 
 // ballot has the votes on a subject while Evaluate judges them.
@@ -128,7 +129,7 @@ func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 		v.Outcome = Approved
 		v.Reason = v1alpha1.ReasonQuorumMet
 		v.Message = v.approvedMessage()
-		v.ValidUntil = Earliest(b.quorumExpiry(now), Earliest(nextWindowChange, firstYesExpiry))
+		v.ValidUntil = times.Earliest(b.quorumExpiry(now), times.Earliest(nextWindowChange, firstYesExpiry))
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // Explanation says why something is not possible, and what to do about it. Each reader formats the
@@ -75,7 +77,7 @@ func (b *ballot) whyInvalid(v Vote) string {
 		return "it does not approve or reject; write the digest of the candidate, with reject: before it to reject"
 	case !b.subject.Concerns(v):
 		return fmt.Sprintf("it is for %s, and the candidate is %s; review the candidate and vote on it",
-			shortDigest(v.Digest), shortDigest(b.subject.Digest))
+			describeDigest(v.Digest), describeDigest(b.subject.Digest))
 	}
 	return whyNotPerson(b.personRule, v.User).String()
 }
@@ -211,14 +213,14 @@ func (b *ballot) explainExpiry(vote int) string {
 		longest.Name, longest.ValidFor)
 }
 
-// shortDigest shortens a digest for messages.
-func shortDigest(digest string) string {
+// describeDigest is for a digest that somebody has sent, which can be missing or malformed.
+func describeDigest(digest string) string {
 	hex, ok := strings.CutPrefix(digest, digestPrefix)
 	switch {
 	case digest == "":
 		return "no digest"
 	case ok && len(hex) > 12:
-		return digestPrefix + hex[:12] + "..."
+		return wording.ShortDigest(digest) + "..."
 	}
 	return fmt.Sprintf("%.32q", digest)
 }

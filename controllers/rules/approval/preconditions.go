@@ -3,7 +3,11 @@
 
 package approval
 
-import "time"
+import (
+	"time"
+
+	"github.com/countersign/countersign/controllers/rules/times"
+)
 
 // Preconditions returns the sorted names of the CheckTemplates that have to say yes under any policy.
 //
@@ -22,7 +26,7 @@ func Preconditions(policies []Policy) (names []string) {
 func (s Subject) unmetPreconditions(policies []Policy, now time.Time) (unmet []string, firstExpiry time.Time) {
 	for _, name := range Preconditions(policies) {
 		if until := s.PreconditionsMetUntil[name]; now.Before(until) {
-			firstExpiry = Earliest(firstExpiry, until)
+			firstExpiry = times.Earliest(firstExpiry, until)
 		} else {
 			unmet = append(unmet, name)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 const (
@@ -86,7 +87,7 @@ func reviewProblems(p Policy) (problems []string) {
 func NotStandard(r *v1alpha1.CodeReviews) string {
 	text := "this is not a standard change, because " + r.Problem
 	if r.Change != nil && r.Change.URL != "" {
-		text += " (" + OneLine(r.Change.URL) + ")"
+		text += " (" + wording.OneLine(r.Change.URL) + ")"
 	}
 	return text
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // These are the limits of the status. AuditRecords have the full lists.
@@ -112,7 +113,7 @@ func dropLongURL(url string) string {
 
 // shortLine makes a text that developers wrote safe for messages. The result is one line of at most n bytes.
 func shortLine(s string, n int) string {
-	s = approval.OneLine(s)
+	s = wording.OneLine(s)
 	return strings.ToValidUTF8(s[:min(len(s), n)], "")
 }
 

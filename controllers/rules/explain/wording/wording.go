@@ -95,3 +95,22 @@ func Clock(at, now time.Time) string {
 	}
 	return at.Format("15:04 UTC on Jan 2")
 }
+
+// OneLine replaces control characters, line separators and changes of the text direction by spaces.
+// Messages quote names that people choose, and such a character could hide a part or fake a line.
+//
+//guard:i16
+func OneLine(s string) string {
+	return strings.Map(func(c rune) rune {
+		isControl := c < 0x20 || (c >= 0x7F && c <= 0x9F)
+		separatesLines := c == 0x2028 || c == 0x2029
+		changesDirection := (c >= 0x202A && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069)
+		if isControl || separatesLines || changesDirection {
+			return ' '
+		}
+		return c
+	}, strings.ToValidUTF8(s, " "))
+}
+
+// ShortDigest is the part of a digest that people read: sha256: and 12 digits.
+func ShortDigest(digest string) string { return digest[:min(len(digest), len("sha256:")+12)] }

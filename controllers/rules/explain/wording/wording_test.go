@@ -49,3 +49,15 @@ func TestReveal(t *testing.T) {
 		}
 	}
 }
+
+func TestOneLine(t *testing.T) {
+	for _, hidden := range "\x00\x1f\x7f\u0080\u009f\u2028\u2029\u202a\u202e\u2066\u2069" {
+		if got := OneLine("a" + string(hidden) + "b"); got != "a b" {
+			t.Errorf("%U becomes %q", hidden, got)
+		}
+	}
+	const shown = " ~\u00a0\u00e9\u2027\u202f\u2065\u206a\u65e5"
+	if got := OneLine(shown); got != shown {
+		t.Errorf("%q becomes %q", shown, got)
+	}
+}

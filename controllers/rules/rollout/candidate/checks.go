@@ -73,7 +73,7 @@ func (c *State) testAvailablePods() {
 		cand.TestTime = c.in.TimestampPtr()
 		cand.ProgressTime = nil
 		c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(
-			fmt.Sprintf("Revision %d (%s) is ready in %s", cand.RevisionNumber, text.Short(cand.Digest), cand.Color),
+			fmt.Sprintf("Revision %d (%s) is ready in %s", cand.RevisionNumber, wording.ShortDigest(cand.Digest), cand.Color),
 			c.describePassedChecks()+c.OnAllPodsPhrase(),
 			c.in.IrreversibleWarning(),
 		))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
@@ -30,6 +31,6 @@ func (c *State) prepareWithoutServices() {
 	}
 	cand.ReadyTime = c.in.TimestampPtr()
 	cand.TestTime = c.in.TimestampPtr()
-	message := fmt.Sprintf("Revision %d (%s) is ready. It starts after its promotion", cand.RevisionNumber, text.Short(cand.Digest))
+	message := fmt.Sprintf("Revision %d (%s) is ready. It starts after its promotion", cand.RevisionNumber, wording.ShortDigest(cand.Digest))
 	c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(message, c.in.IrreversibleWarning()))
 }

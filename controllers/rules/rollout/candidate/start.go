@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
@@ -51,7 +52,7 @@ func StopIfUnapproved(c State, gateIsClosed bool) State {
 	case cand.Digest == "": // Nobody can vote yet.
 	case stored == nil || stored.Digest != cand.Digest:
 		message := fmt.Sprintf("Revision %d (%s) needs approval. Its Pods and checks start afterwards",
-			cand.RevisionNumber, text.Short(cand.Digest))
+			cand.RevisionNumber, wording.ShortDigest(cand.Digest))
 		c.out.RecordEvent(effect.EventApprovalRequested, text.Sentences(message, c.in.IrreversibleWarning()))
 	case stored.Size != "" && stored.Size != v1alpha1.NoSize:
 		c.out.RecordWarningEvent(effect.EventCandidateStopped, fmt.Sprintf(

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
@@ -47,7 +48,7 @@ func (c *State) readStepResults() {
 		step.Message = ""
 		step.CompletionTime = c.in.TimestampPtr()
 		c.stepHasJustSucceeded = true
-		c.out.RecordEvent(effect.EventStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, text.Short(step.Digest)))
+		c.out.RecordEvent(effect.EventStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, wording.ShortDigest(step.Digest)))
 	case job.Done:
 		step.Job.UID = job.UID
 		c.failStep(step, v1alpha1.StepFailed, describeStepFailure(step, job), job.Logs)
@@ -217,7 +218,7 @@ func (c *State) runStep(step *v1alpha1.Step, permit effect.Action) {
 	c.startsIrreversibleStep = current.Irreversible
 	if neverStarted {
 		current.StartTime = c.in.Timestamp()
-		message := fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, text.Short(c.Status.Digest), job.Name)
+		message := fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, wording.ShortDigest(c.Status.Digest), job.Name)
 		c.out.RecordEvent(effect.EventStepStarted, message)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -115,7 +116,7 @@ func (c *State) startUndo(requester string) {
 
 	c.out.RecordWarningEvent(effect.EventUndoStarted, fmt.Sprintf(
 		"%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass",
-		requester, text.Short(rolledBack.Digest), cand.Color))
+		requester, wording.ShortDigest(rolledBack.Digest), cand.Color))
 }
 
 func (c *State) haltUndo(why string) {

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/times"
 )
 
 // Decision is the result of Decide. First write Status, unless rollout.Postpone delays that. Then do the Actions
@@ -47,7 +47,7 @@ func (d Decision) Promotes() bool {
 }
 
 // WakeBy makes WakeAt no later than a time.
-func (d *Decision) WakeBy(at time.Time) { d.WakeAt = approval.Earliest(d.WakeAt, at) }
+func (d *Decision) WakeBy(at time.Time) { d.WakeAt = times.Earliest(d.WakeAt, at) }
 
 // Add appends the effects of a stage to a decision. Revisions share copies of ConfigMaps and
 // Secrets, so two stages can ask for the same write.

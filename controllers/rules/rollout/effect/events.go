@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // Event is an event to send after Status is written.
@@ -69,7 +69,7 @@ const (
 // WriteRefusedEvent reports that the API server refuses a write for a reason that a retry does not
 // fix.
 func WriteRefusedEvent(why string) Event {
-	return Event{Warning: true, Reason: EventWriteRefused, Message: approval.OneLine(why) +
+	return Event{Warning: true, Reason: EventWriteRefused, Message: wording.OneLine(why) +
 		". The operator keeps retrying. Check the ResourceQuota, LimitRange and admission policies of the namespace"}
 }
 

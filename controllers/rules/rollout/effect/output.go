@@ -6,8 +6,9 @@ package effect
 import (
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/times"
 )
 
 // Output collects what one stage decides: writes, events, checks, faults, and the time of the next decision. It does not
@@ -46,17 +47,17 @@ func (o *Output) DoLast(a Action) { o.LastActions = append(o.LastActions, a) }
 
 // RecordEvent adds an event of type Normal.
 func (o *Output) RecordEvent(reason, message string) {
-	o.Events = append(o.Events, Event{Reason: reason, Message: approval.OneLine(message)})
+	o.Events = append(o.Events, Event{Reason: reason, Message: wording.OneLine(message)})
 }
 
 // RecordWarningEvent adds an event of type Warning.
 func (o *Output) RecordWarningEvent(reason, message string) {
-	o.Events = append(o.Events, Event{Warning: true, Reason: reason, Message: approval.OneLine(message)})
+	o.Events = append(o.Events, Event{Warning: true, Reason: reason, Message: wording.OneLine(message)})
 }
 
 // WakeBy schedules another decision at t, if that is in the future.
 func (o *Output) WakeBy(t time.Time) {
 	if t.After(o.in.Now) {
-		o.WakeAt = approval.Earliest(o.WakeAt, t)
+		o.WakeAt = times.Earliest(o.WakeAt, t)
 	}
 }

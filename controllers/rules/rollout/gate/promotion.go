@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -27,7 +28,7 @@ func PromoteIfOpen(g State, cand candidate.State) State {
 	}
 	g.SwitchRequest = g.newPromotion()
 	if g.SwitchRequest.Reason == v1alpha1.SwitchPromote {
-		message := fmt.Sprintf("%s approved %s", text.List(g.SwitchRequest.To.Approvers), text.Short(cand.Status.Digest))
+		message := fmt.Sprintf("%s approved %s", text.List(g.SwitchRequest.To.Approvers), wording.ShortDigest(cand.Status.Digest))
 		g.out.RecordEvent(effect.EventReleaseApproved, message)
 	}
 	return g

@@ -55,12 +55,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/controllers/rules/times"
 )
 
 // IsObserving reports whether the active revision is under observation.
@@ -309,7 +308,7 @@ func (s *State) addObservedTime() {
 	if s.StartingPod() == "" && s.JobCheckInState(v1alpha1.CheckRunning) == "" {
 		s.endObservation()
 		s.out.RecordEvent(effect.EventReleaseFinished,
-			fmt.Sprintf("%s passed %s of observation", text.Short(active.Digest), wording.Seconds(active.ObservationSeconds)))
+			fmt.Sprintf("%s passed %s of observation", wording.ShortDigest(active.Digest), wording.Seconds(active.ObservationSeconds)))
 	}
 }
 
@@ -328,7 +327,7 @@ func (s *State) lastPassingSpan() (from, until time.Time) {
 		if result.PassedFrom.After(from) {
 			from = result.PassedFrom
 		}
-		until = approval.Earliest(until, result.PassedUntil) // ignores the zero time of a check that still passes
+		until = times.Earliest(until, result.PassedUntil) // ignores the zero time of a check that still passes
 	}
 	return from, until
 }

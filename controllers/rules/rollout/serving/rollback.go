@@ -238,7 +238,7 @@ func (s *State) startRequestedRollback(to v1alpha1.RevisionStatus) {
 // reportImpossibleRollback reports why the operator cannot carry out the rollback to a digest that somebody requested.
 func (s *State) reportImpossibleRollback(requester, digest, because string) *effect.Wait {
 	return s.out.Alarm(v1alpha1.ReasonRollbackImpossible,
-		"The operator cannot roll back to %s, as %s requested, because %s", text.Short(digest), requester, because)
+		"The operator cannot roll back to %s, as %s requested, because %s", wording.ShortDigest(digest), requester, because)
 }
 
 // rollbackCommand returns the command that requests a rollback.

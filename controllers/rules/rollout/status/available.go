@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -44,7 +45,7 @@ func (r *report) availableCondition() condition {
 		return conditionTrue(v1alpha1.ReasonChecksInconclusive,
 			why+". The observation ended without a result, because a newer revision waited")
 	}
-	serves := fmt.Sprintf("Revision %s in %s serves traffic", text.Short(active.Digest), active.Color)
+	serves := fmt.Sprintf("Revision %s in %s serves traffic", wording.ShortDigest(active.Digest), active.Color)
 	return conditionTrue(v1alpha1.ReasonServing, text.Sentences(serves, r.drainingNote()))
 }
 

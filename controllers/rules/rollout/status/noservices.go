@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // stoppedWorker names a worker that should have Pods, and has no available one. It is empty if there is no such worker.
@@ -41,5 +41,5 @@ func (r *report) availableConditionOfParts() condition {
 			"No Pod of worker %s is available. Check its Pods: kubectl get pods -n %s -l %s=%s,%s=%[1]s",
 			name, r.in.Release.Namespace, v1alpha1.ReleaseLabel, r.in.Release.Name, v1alpha1.PartLabel))
 	}
-	return conditionTrue(v1alpha1.ReasonServing, fmt.Sprintf("Revision %s is active", text.Short(r.status.Active.Digest)))
+	return conditionTrue(v1alpha1.ReasonServing, fmt.Sprintf("Revision %s is active", wording.ShortDigest(r.status.Active.Digest)))
 }

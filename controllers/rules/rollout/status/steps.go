@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
@@ -35,7 +36,7 @@ func (r *report) stepPhrase() string {
 
 	// A step of an earlier candidate can still run.
 	if job := r.candidate.UnfinishedStep(""); job != nil && (!job.Suspended || r.candidate.GateIsOpenForStep) {
-		phrase := fmt.Sprintf("step %s of %s to finish", job.Step, text.Short(job.Digest))
+		phrase := fmt.Sprintf("step %s of %s to finish", job.Step, wording.ShortDigest(job.Digest))
 		if trouble := r.candidate.StepTrouble(job); trouble != "" {
 			phrase += " (" + trouble + ")"
 		}

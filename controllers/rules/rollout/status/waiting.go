@@ -179,7 +179,7 @@ func (r *report) redeploymentPhrase() string {
 		alternative = " (to start the candidate instead, withdraw the request)"
 	}
 	return fmt.Sprintf("the Pods of %s for the rollback to %s%s%s",
-		idle, text.Short(r.serving.Active.Replaced), alternative, r.in.TroubleSuffix(idle))
+		idle, wording.ShortDigest(r.serving.Active.Replaced), alternative, r.in.TroubleSuffix(idle))
 }
 
 // preparingPhrase says what the Release waits for in the phase Preparing.

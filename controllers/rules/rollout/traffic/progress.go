@@ -100,9 +100,9 @@ func (t *State) recordSwitchEvents(sw *v1alpha1.SwitchStatus) {
 	if sw.OverlapSeconds > 0 {
 		selected = fmt.Sprintf("both colors for %s, and then %s", wording.Seconds(sw.OverlapSeconds), selected)
 	}
-	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
+	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, wording.ShortDigest(sw.To.Digest), sw.Epoch, sw.Reason)
 	if t.in.HasNoServices() {
-		message = fmt.Sprintf("The workers and CronJobs follow %s (epoch %d, %s)", text.Short(sw.To.Digest), sw.Epoch, sw.Reason)
+		message = fmt.Sprintf("The workers and CronJobs follow %s (epoch %d, %s)", wording.ShortDigest(sw.To.Digest), sw.Epoch, sw.Reason)
 	}
 	if sw.Reason == v1alpha1.SwitchPromote {
 		message += fmt.Sprintf(". %s approved revision %d", text.List(sw.To.Approvers), sw.To.RevisionNumber)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -36,7 +37,7 @@ func (t *State) storeBreakGlassUse(sw *v1alpha1.SwitchStatus, request *approval.
 	}
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
 		"%s used break-glass to promote %s (%q: %q). Another approver has to review this: %s",
-		request.Requesters(), text.Short(sw.To.Digest), request.Ticket, request.Reason, t.in.PluginCommand("review")))
+		request.Requesters(), wording.ShortDigest(sw.To.Digest), request.Ticket, request.Reason, t.in.PluginCommand("review")))
 }
 
 func (t *State) newPendingReview(digest string, authors []string, request *approval.BreakGlassRequest) v1alpha1.PendingReview {
@@ -120,7 +121,7 @@ func RequireReviewOfStart(t State, candidate *v1alpha1.CandidateStatus, actions 
 	t.PendingReviews = append(t.PendingReviews, pending)
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
 		"%s used break-glass to start %s (%q: %q). Another approver has to review this: %s",
-		pending.Requesters(), text.Short(candidate.Digest), pending.Ticket, pending.Reason, t.in.PluginCommand("review")))
+		pending.Requesters(), wording.ShortDigest(candidate.Digest), pending.Ticket, pending.Reason, t.in.PluginCommand("review")))
 	return t
 }
 

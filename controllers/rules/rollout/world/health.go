@@ -7,7 +7,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/times"
 )
 
 // A Pod without a readiness probe is ready between two crashes. So a Pod that has crashed counts as healthy only when it
@@ -51,7 +51,7 @@ type Health struct {
 func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h Health) {
 	passed := func(deadline time.Time) bool {
 		if !w.HasPassed(deadline) {
-			h.ValidUntil = approval.Earliest(h.ValidUntil, deadline)
+			h.ValidUntil = times.Earliest(h.ValidUntil, deadline)
 		}
 		return w.HasPassed(deadline)
 	}

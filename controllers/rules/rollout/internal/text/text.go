@@ -12,20 +12,12 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
-
-// Short is the part of a digest that people read: sha256: and 12 digits.
-func Short(digest string) string {
-	if len(digest) > 19 {
-		return digest[:19]
-	}
-	return digest
-}
 
 // Clip returns a text in one line, and shortens it to the limit of its field in the status.
 func Clip(s string, n int) string {
-	s = approval.OneLine(s)
+	s = wording.OneLine(s)
 	if len(s) <= n {
 		return s
 	}
@@ -44,7 +36,7 @@ func List(names []string) string { return strings.Join(names, ", ") }
 // Describe names a revision for people: its color and short digest. Without Services, its number replaces the color.
 func Describe(r v1alpha1.RevisionStatus) string {
 	if r.TemplateHash == "" {
-		return fmt.Sprintf("revision %d (%s)", r.RevisionNumber, Short(r.Digest))
+		return fmt.Sprintf("revision %d (%s)", r.RevisionNumber, wording.ShortDigest(r.Digest))
 	}
-	return fmt.Sprintf("%s (%s)", r.Color, Short(r.Digest))
+	return fmt.Sprintf("%s (%s)", r.Color, wording.ShortDigest(r.Digest))
 }
