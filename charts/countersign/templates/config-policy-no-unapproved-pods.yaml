@@ -109,7 +109,7 @@ spec:
       has(s.downwardAPI) && s.downwardAPI.?items.orValue([]).all(i, i.?fieldRef.?fieldPath.orValue('') == 'metadata.namespace') ||
       s.?configMap.?items.orValue([]).size() == 1 &&
       s.configMap.name + '/' + s.configMap.items[0].path in ['kube-root-ca.crt/ca.crt', 'openshift-service-ca.crt/service-ca.crt'])).map(v, v.name)
-  # The fields are those of otherworkloads.AdoptedPod.
+  # The fields are those of otherworkloads.ToleratedPod.
   - name: adopted
     expression: >-
       variables.starts && request.operation == 'CREATE' && has(params.adopted) &&

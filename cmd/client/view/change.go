@@ -26,7 +26,7 @@ type Change struct {
 	Hunks []textdiff.Hunk `json:"-"`
 }
 
-func changesOf(all []jsondiff.Change) (changes []Change) {
+func changesOf(all []jsondiff.Difference) (changes []Change) {
 	for _, c := range all {
 		changes = append(changes, Change{Path: c.Path, Before: c.Before, After: c.After})
 	}
@@ -48,7 +48,7 @@ func (c Change) Shorten() Change {
 }
 
 func (c Change) compareLines(context int) []textdiff.Hunk {
-	return summary.CompareLines(jsondiff.Change{Before: c.Before, After: c.After}, context)
+	return summary.CompareLines(jsondiff.Difference{Before: c.Before, After: c.After}, context)
 }
 
 // printChange prints a change in one line, or a text with several lines as git diff does. The wide style has all lines of the text.
@@ -71,7 +71,7 @@ func (p *page) printChange(c Change) {
 	}
 	hunks := c.compareLines(context)
 	if hunks == nil {
-		p.printMessage(jsondiff.Change{Path: c.Path, Before: c.Before, After: c.After}.String(), level)
+		p.printMessage(jsondiff.Difference{Path: c.Path, Before: c.Before, After: c.After}.String(), level)
 		return
 	}
 	if c.Path != "" {

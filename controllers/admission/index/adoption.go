@@ -19,15 +19,15 @@ import (
 
 // The API server reads the adopted Pods for each new Pod of the namespace, so they have these limits.
 const (
-	maxAdoptedPods  = 64
-	maxAdoptedBytes = 256 << 10
+	maxToleratedPods  = 64
+	maxToleratedBytes = 256 << 10
 )
 
-// adoptRunningPods lists the Pods that have run when an adoption begins. It looks only once, so nothing that starts later joins them.
+// tolerateRunningPods lists the Pods that have run when an adoption begins. It looks only once, so nothing that starts later joins them.
 // It reads Pods and not their workloads, because somebody can change a template without running it.
 //
 //guard:i21
-func (r *Reconciler) adoptRunningPods(ctx context.Context, index *v1alpha1.ReleaseIndex, rules otherworkloads.Rules) error {
+func (r *Reconciler) tolerateRunningPods(ctx context.Context, index *v1alpha1.ReleaseIndex, rules otherworkloads.Rules) error {
 	if !r.Now().Before(rules.AdoptionUntil) {
 		index.Adopted = nil
 		return nil
@@ -43,11 +43,11 @@ func (r *Reconciler) adoptRunningPods(ctx context.Context, index *v1alpha1.Relea
 		if err != nil {
 			return err
 		}
-		spec := otherworkloads.AdoptedPod(&pod.Spec)
+		spec := otherworkloads.ToleratedPod(&pod.Spec)
 		isListed := slices.ContainsFunc(adopted.Pods, func(other corev1.PodSpec) bool { return equality.Semantic.DeepEqual(other, spec) })
 		switch {
 		case pod.Status.Phase == corev1.PodPending || isListed || rules.Judge(&pod.Spec).Allowed:
-		case len(adopted.Pods) == maxAdoptedPods || size+spec.Size() > maxAdoptedBytes:
+		case len(adopted.Pods) == maxToleratedPods || size+spec.Size() > maxToleratedBytes:
 			log.FromContext(ctx).Info("Did not adopt a Pod, because the namespace has too many different ones", "pod", pod.Name)
 		default:
 			size += spec.Size()

@@ -62,7 +62,7 @@ func (r *Reconciler) reconcileNamespace(ctx context.Context, name string) (reque
 
 	inspect := func(index *v1alpha1.ReleaseIndex) error { return r.inspectNamespace(ctx, index) }
 	adopt := func(index *v1alpha1.ReleaseIndex, rules otherworkloads.Rules) error {
-		return r.adoptRunningPods(ctx, index, rules)
+		return r.tolerateRunningPods(ctx, index, rules)
 	}
 	index, err := Write(ctx, r.Client, name, inspect, adopt)
 	switch {

@@ -94,8 +94,8 @@ func templateWarnings(old, rel *v1alpha1.Release, before, spec resolved.Spec, po
 		podSecurityWarnings(rel, spec, policies),
 		imageTagWarnings(rel, spec, policies),
 	)
-	earlier := findings.Subject{Annotations: ptr.Deref(old, v1alpha1.Release{}).Annotations, Spec: before, Policies: policies}
-	for _, finding := range findings.Introduced(earlier, findings.Subject{Annotations: rel.Annotations, Spec: spec, Policies: policies}) {
+	earlier := findings.Input{Annotations: ptr.Deref(old, v1alpha1.Release{}).Annotations, Spec: before, Policies: policies}
+	for _, finding := range findings.Introduced(earlier, findings.Input{Annotations: rel.Annotations, Spec: spec, Policies: policies}) {
 		warnings = append(warnings, finding.String())
 	}
 	return warnings

@@ -62,7 +62,7 @@ func (s ticketSystem) cluster(t *testing.T) client.Reader {
 }
 
 func (s ticketSystem) runFor(tickets ...string) Run {
-	subject := apirequest.Subject{Tickets: apirequest.Values{List: tickets}}
+	subject := apirequest.AskedRevision{Tickets: apirequest.Values{List: tickets}}
 	return Run{Stage: effect.StagePrecondition, Check: s.template.DeepCopy().AsPrecondition(), Subject: subject}
 }
 

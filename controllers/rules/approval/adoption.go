@@ -24,11 +24,11 @@ func AdoptionUntil(policy *v1alpha1.ApprovalPolicy, namespace string) time.Time 
 	return time.Time{}
 }
 
-// AdoptionDeadline returns until when all policies that refuse unknown authors allow an adoption. It is zero if one of them allows
-// none, or if there is no such policy.
+// EndOfGracePeriod returns until when all policies that refuse unknown authors make an exception in spec.adoptions. It is zero if
+// one of them makes no exception, or if there is no such policy.
 //
 //guard:i6
-func AdoptionDeadline(policies []Policy) (deadline time.Time) {
+func EndOfGracePeriod(policies []Policy) (deadline time.Time) {
 	for _, policy := range policies {
 		if !policy.RefuseUnknownAuthor {
 			continue

@@ -16,10 +16,10 @@ import (
 func TestAnAdoptionNeedsAllPoliciesThatRefuse(t *testing.T) {
 	early := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 	policies := []Policy{{}, {RefuseUnknownAuthor: true, AdoptionUntil: early.Add(time.Hour)}, {RefuseUnknownAuthor: true, AdoptionUntil: early}}
-	if got := AdoptionDeadline(policies); !got.Equal(early) {
+	if got := EndOfGracePeriod(policies); !got.Equal(early) {
 		t.Errorf("the adoption ends at %s, want %s", got, early)
 	}
-	if got := AdoptionDeadline(append(policies, Policy{RefuseUnknownAuthor: true})); !got.IsZero() {
+	if got := EndOfGracePeriod(append(policies, Policy{RefuseUnknownAuthor: true})); !got.IsZero() {
 		t.Errorf("a policy has no entry, but the adoption ends at %s", got)
 	}
 }

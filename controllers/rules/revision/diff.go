@@ -23,8 +23,8 @@ import (
 // Section has the changes of one thing in a revision, for example of Worker mail. It has none if that thing is unchanged.
 type Section struct {
 	// Name is the heading, such as "Worker mail (added)".
-	Name    string            `json:"name"`
-	Changes []jsondiff.Change `json:"changes,omitempty"`
+	Name    string                `json:"name"`
+	Changes []jsondiff.Difference `json:"changes,omitempty"`
 
 	Kind SectionKind `json:"-"`
 	// Object is the name of the worker, ConfigMap or other object. It is empty if a revision has only one section of this kind.
@@ -129,19 +129,19 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 // compareFields compares two versions of a section. It leaves out the hash of a ConfigMap if its changed data says the same.
 //
 //guard:i1
-func compareFields(before, after map[string]any) []jsondiff.Change {
+func compareFields(before, after map[string]any) []jsondiff.Difference {
 	if lacksData(before) || lacksData(after) { // all data of the other version would look new or removed
 		before = withoutData(before)
 		after = withoutData(after)
 	}
 	changes := jsondiff.Compare("", before, after)
-	changesData := func(c jsondiff.Change) bool {
+	changesData := func(c jsondiff.Difference) bool {
 		return strings.HasPrefix(c.Path, "data") || strings.HasPrefix(c.Path, "binaryData")
 	}
 	if !slices.ContainsFunc(changes, changesData) {
 		return changes
 	}
-	return slices.DeleteFunc(changes, func(c jsondiff.Change) bool { return c.Path == "hash" })
+	return slices.DeleteFunc(changes, func(c jsondiff.Difference) bool { return c.Path == "hash" })
 }
 
 // lacksData reports whether a section has only the hash of a ConfigMap that exists.

@@ -66,7 +66,7 @@ func (i *inspection) specIsActive() bool {
 }
 
 func (i *inspection) warnOfFindings() {
-	subject := findings.Subject{Annotations: i.in.Release.Annotations, Spec: i.in.Spec, Policies: i.in.Policies}
+	subject := findings.Input{Annotations: i.in.Release.Annotations, Spec: i.in.Spec, Policies: i.in.Policies}
 	subject.UnlistedServices = i.in.OtherServices
 	for _, svc := range i.in.Services {
 		if svc.HasDirectLoadBalancer {

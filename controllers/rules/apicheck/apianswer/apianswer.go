@@ -124,7 +124,7 @@ type Verdict struct {
 // Evaluate judges the body of an answer. Its errors are messages for the team of the Release.
 //
 //guard:i8
-func (j *Judge) Evaluate(body []byte, request apirequest.Request, subject apirequest.Subject, now time.Time) (Verdict, error) {
+func (j *Judge) Evaluate(body []byte, request apirequest.Request, subject apirequest.AskedRevision, now time.Time) (Verdict, error) {
 	var answer any
 	if json.Unmarshal(body, &answer) != nil {
 		return Verdict{}, errors.New("the answer is not JSON")

@@ -22,7 +22,7 @@ import (
 var (
 	digest = "sha256:" + strings.Repeat("a", 64)
 	noon   = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	shop   = apirequest.Subject{
+	shop   = apirequest.AskedRevision{
 		Namespace: "shop", Release: "shop", Deployment: "shop-blue", Digest: digest, Start: noon,
 		Images: apirequest.Values{List: []string{"example.com/shop@" + digest}}, ServingImages: []string{"example.com/shop@" + digest},
 	}

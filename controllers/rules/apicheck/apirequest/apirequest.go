@@ -26,8 +26,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
-// Subject is the revision that a request asks about.
-type Subject struct {
+// AskedRevision is the revision that a request asks about.
+type AskedRevision struct {
 	Namespace, Release, Digest string
 	// Deployment runs the revision. It is empty for a Release without Services.
 	Deployment string
@@ -115,7 +115,7 @@ var (
 // Build returns one request, or one for each image or ticket. Its errors are messages for the team of the Release.
 //
 //guard:i8
-func Build(api *v1alpha1.APICheck, subject Subject, now time.Time) (requests []Request, err error) {
+func Build(api *v1alpha1.APICheck, subject AskedRevision, now time.Time) (requests []Request, err error) {
 	values := map[string]string{
 		v1alpha1.QueryNamespace:  subject.Namespace,
 		v1alpha1.QueryRelease:    subject.Release,

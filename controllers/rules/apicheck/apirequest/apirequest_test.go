@@ -22,23 +22,23 @@ var (
 func listOf(values ...string) apirequest.Values { return apirequest.Values{List: values} }
 
 func TestBuild(t *testing.T) {
-	subject := apirequest.Subject{
+	subject := apirequest.AskedRevision{
 		Namespace: "prod", Release: "shop", Deployment: "shop-blue", Digest: digest, Start: noon.Add(-time.Minute),
 		Images: listOf("registry.example.com:5000/team/shop@" + digest), Tickets: listOf("SHOP-1", "SHOP-2"),
 	}
 	for name, tc := range map[string]struct {
 		path   string
-		change func(*apirequest.Subject)
+		change func(*apirequest.AskedRevision)
 		want   string
 	}{
 		"one request":        {"${namespace}/${release}/${deployment}/${start}/${now}", nil, "prod/shop/shop-blue/1767268740/1767268800"},
 		"one for each":       {"${ticket}", nil, "SHOP-1 SHOP-2"},
 		"an image in a path": {"${image}", nil, "registry.example.com:5000%2Fteam%2Fshop@" + digest},
-		"no ticket":          {"${ticket}", func(s *apirequest.Subject) { s.Tickets = listOf() }, "the revision has no ticket or image to ask about"},
-		"an incomplete list": {"${image}", func(s *apirequest.Subject) { s.Images.Problem = "a tag" }, "a tag"},
+		"no ticket":          {"${ticket}", func(s *apirequest.AskedRevision) { s.Tickets = listOf() }, "the revision has no ticket or image to ask about"},
+		"an incomplete list": {"${image}", func(s *apirequest.AskedRevision) { s.Images.Problem = "a tag" }, "a tag"},
 		"no Pods":            {"${pods}", nil, "the CheckTemplate uses ${pods}, which has no value here"},
 		"an unknown name":    {"${tikket}", nil, "the CheckTemplate uses ${tikket}, which has no value here"},
-		"one bad ticket": {"${ticket}", func(s *apirequest.Subject) { s.Tickets = listOf("SHOP-1", "1' OR '1") },
+		"one bad ticket": {"${ticket}", func(s *apirequest.AskedRevision) { s.Tickets = listOf("SHOP-1", "1' OR '1") },
 			`the operator does not send "1' OR '1" as ${ticket}, because its characters could change the question`},
 	} {
 		changed := subject
@@ -95,7 +95,7 @@ func FuzzNoValueChangesTheStructure(f *testing.F) {
 			HTTPHeaders: []v1alpha1.HTTPHeader{{Name: "X-Tenant", Value: placeholder}},
 			Body:        `{"id": "` + placeholder + `"}`,
 		}
-		subject := apirequest.Subject{
+		subject := apirequest.AskedRevision{
 			Namespace: value, Release: value, Deployment: value, Pods: value, Digest: value, Images: listOf(value), Tickets: listOf(value),
 		}
 		requests, err := apirequest.Build(api, subject, noon)

@@ -9,11 +9,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// AdoptedPod returns the fields of a Pod that its replacement has to repeat during an adoption. They decide which code runs,
+// ToleratedPod returns the fields of a Pod that its replacement has to repeat during an adoption. They decide which code runs,
 // and what it can reach. The admission policy no-unapproved-pods compares the same fields.
 //
 //guard:i21
-func AdoptedPod(pod *corev1.PodSpec) corev1.PodSpec {
+func ToleratedPod(pod *corev1.PodSpec) corev1.PodSpec {
 	return corev1.PodSpec{
 		InitContainers:     adoptedContainers(pod.InitContainers, pod.Volumes),
 		Containers:         adoptedContainers(pod.Containers, pod.Volumes),

@@ -38,8 +38,8 @@ type Finding struct {
 
 func (f Finding) String() string { return f.Problem + ". " + f.Advice }
 
-// Subject is what the findings are about. A caller that has not read an object gets no findings about that object.
-type Subject struct {
+// Input is what the findings are about. A caller that has not read an object gets no findings about that object.
+type Input struct {
 	// Annotations are those of the Release.
 	Annotations map[string]string
 	Spec        resolved.Spec
@@ -51,7 +51,7 @@ type Subject struct {
 }
 
 // Of returns the findings, in the order in which people read them.
-func Of(s Subject) []Finding {
+func Of(s Input) []Finding {
 	return slices.Concat(
 		s.sharedVolumeClaim(),
 		s.recreateStrategy(),
@@ -67,7 +67,7 @@ func Of(s Subject) []Finding {
 }
 
 // Introduced returns the findings of after that before does not have.
-func Introduced(before, after Subject) []Finding {
+func Introduced(before, after Input) []Finding {
 	known := Of(before)
 	return slices.DeleteFunc(Of(after), func(finding Finding) bool {
 		return slices.ContainsFunc(known, func(old Finding) bool { return old.ID == finding.ID })
@@ -78,7 +78,7 @@ func Introduced(before, after Subject) []Finding {
 const RecreateAdvice = "Use a Release without spec.services, which runs it as a worker and stops the old Pods after the approval. " +
 	"If two versions may run together, set the strategy RollingUpdate"
 
-func (s Subject) recreateStrategy() []Finding {
+func (s Input) recreateStrategy() []Finding {
 	if !s.Spec.Unused.Recreate {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (s Subject) recreateStrategy() []Finding {
 }
 
 // A single Pod can block a volume. People would notice that only with the second revision.
-func (s Subject) sharedVolumeClaim() []Finding {
+func (s Input) sharedVolumeClaim() []Finding {
 	volumes := s.Spec.BlueGreenTemplate().Spec.Volumes
 	i := slices.IndexFunc(volumes, func(volume corev1.Volume) bool { return volume.PersistentVolumeClaim != nil })
 	if i < 0 {
@@ -105,7 +105,7 @@ func (s Subject) sharedVolumeClaim() []Finding {
 	}}
 }
 
-func (s Subject) unlistedServices() (found []Finding) {
+func (s Input) unlistedServices() (found []Finding) {
 	for _, name := range s.UnlistedServices {
 		found = append(found, Finding{
 			ID:      "Service/" + name,
@@ -116,7 +116,7 @@ func (s Subject) unlistedServices() (found []Finding) {
 	return found
 }
 
-func (s Subject) missingOverlap() []Finding {
+func (s Input) missingOverlap() []Finding {
 	if len(s.DirectServices) == 0 || s.Spec.Written.OverlapSeconds > 0 {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (s Subject) missingOverlap() []Finding {
 	}}
 }
 
-func (s Subject) earlyInitContainer() []Finding {
+func (s Input) earlyInitContainer() []Finding {
 	initContainers := s.Spec.BlueGreenTemplate().Spec.InitContainers
 	i := slices.IndexFunc(initContainers, func(c corev1.Container) bool { return c.RestartPolicy == nil }) // others are sidecars
 	if i < 0 || ptr.Deref(s.Spec.Written.PreviewReplicas, 1) == 0 || !approval.StartsEarly(s.Policies) {
@@ -143,7 +143,7 @@ func (s Subject) earlyInitContainer() []Finding {
 }
 
 // After a rollback with Helm, the newest hook stays in the namespace. The next change without Helm takes that hook.
-func (s Subject) hookWithOtherTag() []Finding {
+func (s Input) hookWithOtherTag() []Finding {
 	image := hook.ImageWithOtherTag(s.Spec)
 	if image == "" {
 		return nil
@@ -156,7 +156,7 @@ func (s Subject) hookWithOtherTag() []Finding {
 	}}
 }
 
-func (s Subject) forcedSync() []Finding {
+func (s Input) forcedSync() []Finding {
 	argoOptions := s.Annotations["argocd.argoproj.io/sync-options"]
 	argoReplaces := strings.Contains(argoOptions, "Force=true") || strings.Contains(argoOptions, "Replace=true")
 	fluxReplaces := strings.EqualFold(s.Annotations["kustomize.toolkit.fluxcd.io/force"], "enabled")
@@ -170,7 +170,7 @@ func (s Subject) forcedSync() []Finding {
 	}}
 }
 
-func (s Subject) unusedMinReadySeconds() []Finding {
+func (s Input) unusedMinReadySeconds() []Finding {
 	seconds := s.Spec.Unused.MinReadySeconds
 	if seconds == 0 || s.Spec.Written.MinReadySeconds > 0 {
 		return nil
@@ -182,7 +182,7 @@ func (s Subject) unusedMinReadySeconds() []Finding {
 	}}
 }
 
-func (s Subject) checksThatOnlyConnect() []Finding {
+func (s Input) checksThatOnlyConnect() []Finding {
 	checks := ptr.Deref(s.Spec.Checks, v1alpha1.Checks{})
 	all := slices.Concat(checks.BeforeSwitch, checks.AfterSwitch)
 	if len(all) == 0 || slices.ContainsFunc(all, func(check v1alpha1.Check) bool { return check.TCP == nil }) {
@@ -197,7 +197,7 @@ func (s Subject) checksThatOnlyConnect() []Finding {
 }
 
 // checksThatBlameTheWrongThing finds the afterSwitch checks that can roll back a good revision.
-func (s Subject) checksThatBlameTheWrongThing() (found []Finding) {
+func (s Input) checksThatBlameTheWrongThing() (found []Finding) {
 	checks := ptr.Deref(s.Spec.Checks, v1alpha1.Checks{})
 	runsJobBeforeSwitch := slices.ContainsFunc(checks.BeforeSwitch, func(check v1alpha1.Check) bool { return check.Job != nil })
 	probeTimeout := s.longestProbeTimeout()
@@ -226,7 +226,7 @@ func (s Subject) checksThatBlameTheWrongThing() (found []Finding) {
 	return found
 }
 
-func (s Subject) longestProbeTimeout() (seconds int32) {
+func (s Input) longestProbeTimeout() (seconds int32) {
 	for _, container := range s.Spec.BlueGreenTemplate().Spec.Containers {
 		if probe := container.ReadinessProbe; probe != nil && probe.Exec == nil {
 			seconds = max(seconds, probe.TimeoutSeconds)

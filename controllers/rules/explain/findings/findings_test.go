@@ -17,7 +17,7 @@ import (
 )
 
 // subjectOf returns a Release of Deployment shop. Both arguments are YAML that changes an ordinary spec.
-func subjectOf(t *testing.T, release, deployment string) findings.Subject {
+func subjectOf(t *testing.T, release, deployment string) findings.Input {
 	t.Helper()
 	var spec v1alpha1.ReleaseSpec
 	source := &appsv1.Deployment{}
@@ -38,7 +38,7 @@ func subjectOf(t *testing.T, release, deployment string) findings.Subject {
 	var objects resolved.Objects
 	objects.AddSource(source)
 	policy := approval.Policy{Name: "light", Rules: []approval.Rule{{Name: "colleague", RequiredApprovals: 1, Groups: []string{"developers"}}}}
-	return findings.Subject{Spec: resolved.From(spec, objects), Policies: []approval.Policy{policy}}
+	return findings.Input{Spec: resolved.From(spec, objects), Policies: []approval.Policy{policy}}
 }
 
 func idsOf(all []findings.Finding) string {

@@ -6,7 +6,7 @@
 // their attestation.
 //
 // An approver must not miss a difference. So if two objects differ and no field inside them explains it, the
-// whole object is the Change.
+// whole object is the Difference.
 //
 // As in Kubernetes, null and an empty list are the same as an absent field. An empty object is different,
 // because emptyDir: {} has a meaning.
@@ -24,15 +24,15 @@ import (
 	"strings"
 )
 
-// Change is a field that differs, for example spec.containers[app].image.
-type Change struct {
+// Difference is a field that differs, for example spec.containers[app].image.
+type Difference struct {
 	Path   string `json:"path"`
 	Before Value  `json:"before,omitempty"`
 	After  Value  `json:"after,omitempty"`
 }
 
 // String describes the change in one line. The line can have control characters from the values.
-func (c Change) String() string {
+func (c Difference) String() string {
 	toOneLine := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace
 	before := toOneLine(c.Before.String())
 	after := toOneLine(c.After.String())
@@ -46,13 +46,13 @@ func (c Change) String() string {
 	}
 }
 
-// OrderKey is the last key of a Change that is about the order of a list.
+// OrderKey is the last key of a Difference that is about the order of a list.
 const OrderKey = " in this order"
 
 var keyInPath = regexp.MustCompile(`\["(?:[^"\\]|\\.)*"\]|\[[^\]]*\]|` + OrderKey + `$|[\w-]+`)
 
 // Keys splits the path. For example, spec.containers[app].image has the keys spec, containers, app and image.
-func (c Change) Keys() []string {
+func (c Difference) Keys() []string {
 	keys := keyInPath.FindAllString(c.Path, -1)
 	for i, key := range keys {
 		keys[i] = strings.TrimSuffix(strings.TrimPrefix(key, "["), "]")
@@ -102,7 +102,7 @@ func (v Value) Text() (text string, isText bool) {
 // Compare lists the differences between two values. All paths begin with under.
 //
 //guard:i6
-func Compare(under string, before, after any) []Change {
+func Compare(under string, before, after any) []Difference {
 	return appendChanges(nil, under, Tree(before), Tree(after))
 }
 
@@ -134,11 +134,11 @@ func pruneAbsentFields(tree any) any {
 	return tree
 }
 
-// maxPathLength limits the output. A value with a longer path is one Change, because each of its fields would repeat the path.
+// maxPathLength limits the output. A value with a longer path is one Difference, because each of its fields would repeat the path.
 const maxPathLength = 400
 
 // appendChanges appends the differences between two trees that have the same path.
-func appendChanges(changes []Change, path string, before, after any) []Change {
+func appendChanges(changes []Difference, path string, before, after any) []Difference {
 	if reflect.DeepEqual(before, after) {
 		return changes
 	}
@@ -163,9 +163,9 @@ func appendChanges(changes []Change, path string, before, after any) []Change {
 		changes = appendListChanges(changes, path, oldList, newList)
 	}
 
-	// If nothing inside the values explains the difference, the whole value is the Change.
+	// If nothing inside the values explains the difference, the whole value is the Difference.
 	if len(changes) == earlierChanges {
-		changes = append(changes, Change{Path: path, Before: ValueOf(before), After: ValueOf(after)})
+		changes = append(changes, Difference{Path: path, Before: ValueOf(before), After: ValueOf(after)})
 	}
 	return changes
 }
@@ -188,8 +188,8 @@ func fieldPath(path, key string) string {
 // can matter too: a variable can use only those before it, and init containers run one after the other.
 //
 // For example, a list changes from the names A, B to A, B, C. The only Changes are the new fields under path[C]. If the
-// list changes to C, A, B instead, there is also the Change "path in this order", from "A, B" to "C, A, B".
-func appendListChanges(changes []Change, path string, before, after []any) []Change {
+// list changes to C, A, B instead, there is also the Difference "path in this order", from "A, B" to "C, A, B".
+func appendListChanges(changes []Difference, path string, before, after []any) []Difference {
 	oldNames, oldItems := IndexItems(before)
 	newNames, newItems := IndexItems(after)
 
@@ -198,7 +198,7 @@ func appendListChanges(changes []Change, path string, before, after []any) []Cha
 		return newItems[name] == nil || !plainName.MatchString(name)
 	})
 	if !slices.Equal(keptNames, newNames[:len(keptNames)]) {
-		changes = append(changes, Change{
+		changes = append(changes, Difference{
 			Path:   path + OrderKey,
 			Before: ValueOf(strings.Join(oldNames, ", ")),
 			After:  ValueOf(strings.Join(newNames, ", ")),

@@ -145,7 +145,7 @@ func stateOf(section revision.Section) State {
 	return Changed
 }
 
-func stateOfField(field jsondiff.Change) State {
+func stateOfField(field jsondiff.Difference) State {
 	switch {
 	case field.Before == "":
 		return Added
@@ -197,7 +197,7 @@ func (c *comparison) addConfigMap(section revision.Section) {
 // editsOf returns the changed lines of a text that has several, and otherwise the whole value. It returns at least one Edit.
 //
 //guard:i1
-func editsOf(position string, field jsondiff.Change) (edits []Edit) {
+func editsOf(position string, field jsondiff.Difference) (edits []Edit) {
 	for _, hunk := range CompareLines(field, 0) {
 		removed := map[int]string{}
 		for _, line := range hunk {
@@ -225,7 +225,7 @@ func editsOf(position string, field jsondiff.Change) (edits []Edit) {
 // CompareLines compares a field line by line. It returns nil unless the field is a text with several lines, and not too many.
 //
 //guard:i1
-func CompareLines(field jsondiff.Change, context int) []textdiff.Hunk {
+func CompareLines(field jsondiff.Difference, context int) []textdiff.Hunk {
 	before, wasText := field.Before.Text()
 	after, isText := field.After.Text()
 	areTexts := (wasText || field.Before == "") && (isText || field.After == "")
@@ -294,10 +294,10 @@ func (c *comparison) addFields(section revision.Section) {
 
 		change := &c.changes[i]
 		if position == "name" || (position == "" && subject.kind != Setting) { // the field exists exactly if its subject does
-			change.State = stateOfField(f.Change)
+			change.State = stateOfField(f.Difference)
 		}
 		if position != "name" || change.State == Changed {
-			change.Edits = append(change.Edits, editsOf(position, f.Change)...)
+			change.Edits = append(change.Edits, editsOf(position, f.Difference)...)
 		}
 	}
 }

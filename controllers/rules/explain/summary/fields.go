@@ -17,7 +17,7 @@ import (
 
 // field is a changed field of a workload, a step, a Service, a check or the Release.
 type field struct {
-	jsondiff.Change
+	jsondiff.Difference
 	keys []string
 	// inPod are the keys within a Pod template, such as spec, containers, app, image. It is nil for other fields.
 	inPod []string
@@ -32,7 +32,7 @@ func changedFields(section revision.Section) (fields []field) {
 	before, after := section.WithoutDefaults()
 	containerStates := map[string]State{}
 	for _, change := range jsondiff.Compare("", before, after) {
-		f := field{Change: change, keys: change.Keys()}
+		f := field{Difference: change, keys: change.Keys()}
 		f.inPod = keysInPod(section, f.keys)
 		if f.containerField() == "name" {
 			containerStates[f.containerID()] = stateOfField(change)

@@ -193,7 +193,7 @@ func (w *warnings) inspectChecks(fields []field) {
 	states := map[checkID]State{}
 	for _, f := range fields {
 		if len(f.keys) == 3 && f.lastKey() == "name" {
-			states[checkID{f.keys[0], f.keys[1]}] = stateOfField(f.Change)
+			states[checkID{f.keys[0], f.keys[1]}] = stateOfField(f.Difference)
 		}
 	}
 	for _, f := range fields {

@@ -21,7 +21,7 @@ func (c *State) excuseAdoptedWorkloads() {
 		return
 	}
 	c.Status.AdoptionDeadline = nil
-	deadline := approval.AdoptionDeadline(c.in.Policies)
+	deadline := approval.EndOfGracePeriod(c.in.Policies)
 	if deadline.IsZero() || c.in.HasPassed(deadline) || c.serving.Active != nil || !c.matchesSpec() {
 		return
 	}

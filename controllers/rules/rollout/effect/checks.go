@@ -35,7 +35,7 @@ type CheckRun struct {
 	// Targets must all answer. A run without targets neither passes nor fails.
 	Targets []world.CheckTarget
 	// Subject has the values of the placeholders, if the check is of the kind api.
-	Subject apirequest.Subject
+	Subject apirequest.AskedRevision
 	// Version identifies the question of a precondition. A new version starts without an answer.
 	Version string
 	// IgnoredFaults are the faults that count as a success.

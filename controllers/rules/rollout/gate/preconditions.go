@@ -69,7 +69,7 @@ func (g *State) candidateNeedsPreconditions() bool {
 // both, so that an answer to the earlier question does not count.
 //
 //guard:i23
-func newPreconditionRun(template *v1alpha1.CheckTemplate, subject apirequest.Subject) effect.CheckRun {
+func newPreconditionRun(template *v1alpha1.CheckTemplate, subject apirequest.AskedRevision) effect.CheckRun {
 	run := effect.CheckRun{Stage: effect.StagePrecondition, Digest: subject.Digest, Check: template.AsPrecondition(), Subject: subject}
 	question, _ := json.Marshal([]any{run.Check, subject}) // these values always have an encoding
 	hash := sha256.Sum256(question)

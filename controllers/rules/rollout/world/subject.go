@@ -15,8 +15,8 @@ import (
 )
 
 // SubjectOfCheck describes a revision for a check of the kind api.
-func (w *World) SubjectOfCheck(digest string, color v1alpha1.Color, start time.Time) apirequest.Subject {
-	subject := apirequest.Subject{
+func (w *World) SubjectOfCheck(digest string, color v1alpha1.Color, start time.Time) apirequest.AskedRevision {
+	subject := apirequest.AskedRevision{
 		Namespace: w.Release.Namespace,
 		Release:   w.Release.Name,
 		Digest:    digest,
@@ -33,7 +33,7 @@ func (w *World) SubjectOfCheck(digest string, color v1alpha1.Color, start time.T
 // SubjectOfPrecondition describes a candidate of the current spec for a precondition. active can be nil.
 //
 //guard:i23
-func (w *World) SubjectOfPrecondition(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) apirequest.Subject {
+func (w *World) SubjectOfPrecondition(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) apirequest.AskedRevision {
 	subject := w.SubjectOfCheck(cand.Digest, cand.Color, cand.StartTime.Time)
 	subject.Tickets = w.TraceProvenance(cand, active).Tickets(w.Policies, active.LatestCommits())
 	if w.Attestations.Unread > 0 {
