@@ -42,7 +42,10 @@ var (
 var table = []row{
 	// Workloads
 	{defaults: rollingUpdate},
-	{defaults: appsv1.DeploymentStrategy{Type: appsv1.RollingUpdateDeploymentStrategyType, RollingUpdate: &appsv1.RollingUpdateDeployment{}}},
+	{defaults: appsv1.DeploymentStrategy{
+		Type:          appsv1.RollingUpdateDeploymentStrategyType,
+		RollingUpdate: &appsv1.RollingUpdateDeployment{}, // what is left of it without its own defaults
+	}},
 	{hiddenIn: []string{""}, defaults: batchv1.CronJobSpec{
 		ConcurrencyPolicy:          batchv1.AllowConcurrent,
 		SuccessfulJobsHistoryLimit: new(int32(3)),
@@ -202,7 +205,8 @@ func Hidden() map[Field]jsondiff.Value {
 	}
 
 	// A strategy is hidden only as a whole, and the pull policy Always is worth reading also where it is the default.
-	hide([]string{""}, "strategy", appsv1.DeploymentStrategy{Type: appsv1.RollingUpdateDeploymentStrategyType, RollingUpdate: &rollingUpdate})
+	strategy := appsv1.DeploymentStrategy{Type: appsv1.RollingUpdateDeploymentStrategyType, RollingUpdate: &rollingUpdate}
+	hide([]string{""}, "strategy", strategy)
 	hide(containers, "imagePullPolicy", corev1.PullIfNotPresent)
 	// Go writes these fields also if they are empty.
 	hide(containers, "resources", struct{}{})

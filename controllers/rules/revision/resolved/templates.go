@@ -43,7 +43,8 @@ func (s Spec) PodTemplates() iter.Seq[PodTemplate] {
 				continue
 			}
 			template, err := step.Job.PodTemplate()
-			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: StepTemplatePath(&step), IsHook: step.WorkloadRef != nil}) {
+			isHook := step.WorkloadRef != nil
+			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: StepTemplatePath(&step), IsHook: isHook}) {
 				return
 			}
 		}

@@ -31,6 +31,7 @@ func (c *State) prepareWithoutServices() {
 	}
 	cand.ReadyTime = c.in.TimestampPtr()
 	cand.TestTime = c.in.TimestampPtr()
-	message := fmt.Sprintf("Revision %d (%s) is ready. It starts after its promotion", cand.RevisionNumber, wording.ShortDigest(cand.Digest))
+	message := fmt.Sprintf("Revision %d (%s) is ready. It starts after its promotion",
+		cand.RevisionNumber, wording.ShortDigest(cand.Digest))
 	c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(message, c.in.IrreversibleWarning()))
 }
