@@ -3,6 +3,8 @@
 
 package v1alpha1
 
+import "cmp"
+
 // ConfigKind is the kind of an object from which a Pod template takes configuration.
 // +kubebuilder:validation:Enum=ConfigMap;Secret
 type ConfigKind string
@@ -71,4 +73,12 @@ type ConfigCopy struct {
 	// Anybody who controls the source of the Secret controls its values.
 	// +optional
 	Rotates bool `json:"rotates,omitempty"`
+}
+
+// Original refers to the ConfigMap or Secret that people wrote.
+func (c ConfigCopy) Original() ConfigRef { return ConfigRef{Kind: c.Kind, Name: c.Name} }
+
+// Compare orders references by their kind, and then by their name.
+func (r ConfigRef) Compare(other ConfigRef) int {
+	return cmp.Or(cmp.Compare(r.Kind, other.Kind), cmp.Compare(r.Name, other.Name))
 }

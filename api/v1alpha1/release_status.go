@@ -65,6 +65,14 @@ type ReleaseStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	WaitingReason string `json:"waitingReason,omitempty"`
+	// obstacles lists everything that the candidate still waits for, in the order in which it gets past them. The plugin
+	// and the web pages show this list. Unset without a candidate.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Obstacles Obstacles `json:"obstacles,omitempty"`
+
 	// warnings lists risks that do not stop the Release. Each names the object and the fix.
 	// +optional
 	// +listType=atomic
@@ -704,6 +712,14 @@ type CandidateStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	UnknownAuthor *UnknownAuthor `json:"unknownAuthor,omitempty"`
+	// unsigned lists each object whose content in the candidate has no signed author. An entry stays as long as the
+	// candidate has that content, also if the object is gone or somebody creates it again.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Unsigned []UnsignedContent `json:"unsigned,omitempty"`
+
 	// startTime is when the operator first saw this revision.
 	StartTime metav1.Time `json:"startTime"`
 	// size is the number of Pods that the candidate should have: None (it starts after its
@@ -777,6 +793,15 @@ type UnknownAuthor struct {
 	// name is the name of the object, or the username of the program.
 	// +optional
 	Name string `json:"name,omitempty"`
+}
+
+// UnsignedContent is a version of an object that the webhook has not signed.
+type UnsignedContent struct {
+	Source `json:",inline"`
+
+	// uid is the UID of the object that had this content.
+	// +optional
+	UID string `json:"uid,omitempty"`
 }
 
 // UnknownAuthorCause is why the author of a change is unknown.

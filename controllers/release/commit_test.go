@@ -11,12 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/rollout"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -25,6 +19,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // approvedByRBAC returns a Release whose first candidate can be promoted. The only approval is
@@ -34,27 +35,38 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "v1"}}}}
 	ready := world.Endpoints{Blue: 1}
 	s := &world.World{
-		Namespace: world.NamespaceInspection{Passed: true},
-		Now:       time.Unix(1e9, 0), Cluster: "c1", RevisionHash: "r1", SpecHash: "r1", SelfTest: world.SelfTest{Intact: true},
+		Now: time.Unix(1e9, 0),
 		Release: v1alpha1.Release{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "u1", Generation: 1, Finalizers: []string{v1alpha1.Finalizer}},
 			Spec:       v1alpha1.ReleaseSpec{Template: template, Services: []v1alpha1.ServiceRef{{Name: "shop"}}, ProgressDeadlineSeconds: 600},
 		},
-		Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
-		Authors:  world.Authors{Names: []string{"dev"}, Known: true},
-		Blue: world.Deployment{
-			Exists: true, Name: "shop-blue", ResourceVersion: "1", RevisionHash: "r1", Template: template, TemplateHash: "h1",
-			Replicas: 1, StatusIsCurrent: true, Total: 1, Updated: 1, Ready: 1, Available: 1,
-			Pods: []world.Pod{{Name: "shop-blue-0", RevisionHash: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
+		Protection: world.Protection{
+			Namespace: world.NamespaceInspection{Passed: true},
+			SelfTest:  world.SelfTest{Intact: true},
 		},
-		Services: []world.Service{{
-			Name: "shop", Exists: true, Owner: "shop", InIndex: true, ResourceVersion: "1", Unrouted: true,
-			Selector: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: v1alpha1.ColorNone},
-			Preview: world.Preview{
-				Name: "shop-preview", Exists: true, ResourceVersion: "1", Color: v1alpha1.Blue, Endpoints: ready,
-				Selector: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(v1alpha1.Blue)},
+		Operator: world.Operator{Cluster: "c1"},
+		Newest:   world.Newest{RevisionHash: "r1", SpecHash: "r1"},
+		Permission: world.Permission{
+			Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
+			Authors:  world.Authors{Names: []string{"dev"}, Known: true},
+		},
+		Workloads: world.Workloads{
+			Blue: world.Deployment{
+				Exists: true, Name: "shop-blue", ResourceVersion: "1", RevisionHash: "r1", Template: template, TemplateHash: "h1",
+				Replicas: 1, StatusIsCurrent: true, Total: 1, Updated: 1, Ready: 1, Available: 1,
+				Pods: []world.Pod{{Name: "shop-blue-0", RevisionHash: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
 			},
-		}},
+		},
+		Routing: world.Routing{
+			Services: []world.Service{{
+				Name: "shop", Exists: true, Owner: "shop", InIndex: true, ResourceVersion: "1", Unrouted: true,
+				Selector: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: v1alpha1.ColorNone},
+				Preview: world.Preview{
+					Name: "shop-preview", Exists: true, ResourceVersion: "1", Color: v1alpha1.Blue, Endpoints: ready,
+					Selector: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(v1alpha1.Blue)},
+				},
+			}},
+		},
 	}
 	for _, change := range changes {
 		change(s)

@@ -9,11 +9,12 @@ import (
 	"slices"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/access"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // rbac contains the permissions: one entry for each user, namespace and rule.
@@ -30,9 +31,11 @@ func TestLostPermissionsAreRemovedFromVotes(t *testing.T) {
 	newWorld := func() *world.World {
 		return &world.World{
 			Release: v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}},
-			Votes: []approval.Vote{
-				{User: "bob", Groups: []string{"team"}, Permitted: []string{"p.a", "p.b"}},
-				{User: "carol"},
+			Permission: world.Permission{
+				Votes: []approval.Vote{
+					{User: "bob", Groups: []string{"team"}, Permitted: []string{"p.a", "p.b"}},
+					{User: "carol"},
+				},
 			},
 		}
 	}

@@ -10,6 +10,15 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/release/checks"
@@ -22,14 +31,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/evidence"
 	"github.com/countersign/countersign/controllers/rules/rollout/status"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 // conflictDelay is the delay after a conflict. The watch usually reports the change of the other
@@ -186,7 +187,7 @@ func (r *Reconciler) carryOut(
 		Live:         r.Live,
 		Hasher:       r.Hasher,
 		Now:          r.Now,
-		HookConfig:   w.Hooks.Config,
+		HookConfig:   w.ConfigOfHooks(),
 		Append:       func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, w, a) },
 		Written:      learned.written,
 		PartsWritten: learned.parts,

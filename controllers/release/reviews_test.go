@@ -7,12 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	"github.com/go-logr/logr/funcr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // reviewedByRBAC returns a Release with a reviewed break-glass. The reviewer's permission comes
@@ -27,8 +28,10 @@ func reviewedByRBAC(user string) *world.World {
 				{ID: "a", Digest: "d", By: "erin", Authors: []string{"dev"}, DueTime: metav1.NewTime(now.Add(time.Hour))},
 			}},
 		},
-		Policies:          []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
-		BreakGlassReviews: []approval.BreakGlassReview{{Slot: "bob", ID: "a", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
+		Permission: world.Permission{
+			Policies:          []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
+			BreakGlassReviews: []approval.BreakGlassReview{{Slot: "bob", ID: "a", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
+		},
 	}
 }
 

@@ -12,14 +12,15 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/wait"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // countWait is how long the answer to a vote waits until the operator has counted it.
@@ -147,7 +148,7 @@ func parsePreviewURL(text string) *url.URL {
 }
 
 // onlyWithKubectl are the commands for which the page has no button.
-var onlyWithKubectl = []string{"resume", "doctor"}
+var onlyWithKubectl = []string{"abort", "resume", "doctor"}
 
 // formComment returns the comment on a vote, or the reason for a request.
 func (v *visit) formComment() string { return v.formLine("comment") }

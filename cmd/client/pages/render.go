@@ -37,6 +37,7 @@ var templateFuncs = template.FuncMap{
 	"details":   view.Details,
 	"switched":  view.DescribeSwitch,
 	"unchanged": view.Unchanged,
+	"whoActs":   view.WhoActs,
 	"checked":   view.CheckLevel,
 	"verified":  func() string { return view.Verified },
 	"ago":       func(t time.Time) string { return wording.Ago(t, time.Now()) },

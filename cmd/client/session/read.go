@@ -11,6 +11,15 @@ import (
 	"slices"
 	"time"
 
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/process/footprint"
@@ -20,14 +29,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // Release reads a Release.
@@ -143,6 +144,15 @@ func (s *Session) ReadPerson(ctx context.Context, w *view.World) (err error) {
 		w.Logins, w.People = s.Voters(ctx)
 	}
 	return s.ReadRights(ctx, w)
+}
+
+// ReadReader finds out which commands the user may run. If that fails, the user stays unknown, because a status is still useful.
+func (s *Session) ReadReader(ctx context.Context, w *view.World) {
+	withPerson := *w
+	withPerson.Unread = nil
+	if s.ReadPerson(ctx, &withPerson) == nil {
+		w.Reader = view.YouOf(&withPerson)
+	}
 }
 
 // The status can have the digest of a candidate before its ControllerRevision exists. storeWait is how long

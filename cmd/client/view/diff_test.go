@@ -205,12 +205,16 @@ func TestStatusShowsPartsAndSteps(t *testing.T) {
 		{Kind: v1alpha1.PartWorker, Name: "mail", Replicas: 2, AvailableReplicas: 1, Message: "a Pod crashes"},
 		{Kind: v1alpha1.PartCronJob, Name: "invoices", UpToDate: true, Suspended: true},
 	}
+	st.Obstacles = v1alpha1.Obstacles{
+		{Reason: v1alpha1.ReasonAwaitingApproval, WaitingFor: st.WaitingFor},
+		{Reason: v1alpha1.ObstacleSteps, WaitingFor: "steps migrate, seed"},
+	}
 	text := ReportOf(w).Text(Style{})
 	contains(t, text, "Steps migrate, seed will run",
 		"NotStarted  migrate", "shop-mail-active", "1/2 Pods available, not updated yet  a Pod crashes", "suspended")
 	lacks(t, text, "blue", "green", "[]")
 	contains(t, ReportOf(w).Text(Style{}), "Steps migrate, seed will run")
-	contains(t, OverviewOf("prod", []v1alpha1.Release{w.Release}, w.Now).Text(Style{}), "1 approval from bob or carol, then step migrate, seed")
+	contains(t, OverviewOf("prod", []v1alpha1.Release{w.Release}, w.Now).Text(Style{}), "1 approval from bob or carol, then steps migrate, seed")
 
 	st.Steps = []v1alpha1.StepStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha1.StepRunning, Job: v1alpha1.JobStatus{Name: "shop-migrate-1"}}}
 	text = ReportOf(w).Text(Style{})

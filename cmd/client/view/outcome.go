@@ -9,12 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // Outcome says in plain words what users get, what has happened, and who has to do what. Its sentences have no final period.
@@ -64,7 +65,7 @@ func (w *World) IsRolledBack() bool {
 // usersGet returns "Users get 1.4". A Release without Services has no users, so the result is then "1.4 runs".
 func (w *World) usersGet(version string) string {
 	switch {
-	case version == "" && w.status().Adopted != nil:
+	case version == "" && meta.IsStatusConditionTrue(w.status().Conditions, v1alpha1.ConditionAvailable):
 		return "Users get the version that ran before"
 	case version == "":
 		return "No version is released yet"

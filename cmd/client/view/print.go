@@ -24,6 +24,7 @@ func (r Report) Text(style Style) string {
 
 	p.printColors(r.Colors)
 	p.printUnlessEmpty(r.Observation, "  %s.")
+	p.printObstacles(r.Obstacles)
 	p.printParts(append([]Part{{Name: "After the approval", Level: doubtful, Says: r.Ahead}}, r.Provenance...))
 	printList(p, "Steps", r.Steps, func(s StepState) []cell {
 		return newRow(cell{string(s.State), s.Level()}, s.Name, p.Digest(s.Digest), formatUnlessEmpty(s.JobName, "Job %s"), s.Message)
@@ -90,6 +91,20 @@ func CheckLevel(c v1alpha1.CheckStatus) Level {
 		return bad
 	}
 	return doubtful
+}
+
+// printObstacles leaves out a single obstacle without advice, because the outcome has already named it.
+func (p *page) printObstacles(obstacles v1alpha1.Obstacles) {
+	if len(obstacles) == 1 && obstacles[0].Advice == "" {
+		return
+	}
+	printList(p, "The candidate waits for, in this order", obstacles, func(obstacle v1alpha1.Obstacle) []cell {
+		level := doubtful
+		if obstacle.Actor == v1alpha1.ActorOperator {
+			level = plain
+		}
+		return newRow(cell{WhoActs(obstacle), level}, strings.Join(nonEmpty(obstacle.WaitingFor, obstacle.Advice), ". "))
+	})
 }
 
 func (p *page) printChecks(checks []v1alpha1.CheckStatus, now time.Time) {
@@ -236,8 +251,8 @@ func (o Overview) Text(style Style) string {
 		if o.Namespace == "" {
 			r.Name = r.Namespace + "/" + r.Name
 		}
-		if r.Phase == v1alpha1.PhaseAwaitingApproval {
-			r.WaitingFor += formatUnlessEmpty(strings.Join(r.Candidate.Steps, ", "), ", then step %s")
+		if steps := r.Obstacles.Find(v1alpha1.ObstacleSteps); steps != nil && r.Phase == v1alpha1.PhaseAwaitingApproval {
+			r.WaitingFor += ", then " + steps.WaitingFor
 		}
 		rows = append(rows, newRow(cell{r.Name, strong}, r.Versions(), cell{string(r.Phase), r.Level()}, r.Approvals, r.WaitingFor))
 	}

@@ -115,7 +115,6 @@ func TestBallotKnowsAttestations(t *testing.T) {
 	for effect, change := range map[string]func(*v1alpha1.CandidateStatus){
 		"Yours is the last approval": same,
 		"needs 1 more approval":      func(c *v1alpha1.CandidateStatus) { c.Provenance[0].Uncut = true },
-		"the missing attestation":    func(c *v1alpha1.CandidateStatus) { c.Provenance[0].Problem = "there is none" },
 	} {
 		if b := ballot("bob@example.com", change); b.Seat == "" || !strings.Contains(b.Effect, effect) {
 			t.Errorf("want %q in %+v", effect, b)

@@ -10,13 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 )
 
 // Roles of a color.
@@ -39,6 +40,8 @@ type Report struct {
 	Checks []v1alpha1.CheckStatus `json:"checks,omitempty"`
 	// Preconditions are the answers of other systems about the candidate.
 	Preconditions []v1alpha1.PreconditionStatus `json:"preconditions,omitempty"`
+	// Obstacles are everything that the candidate still waits for, in order.
+	Obstacles v1alpha1.Obstacles `json:"obstacles,omitempty"`
 	// Ahead says what an approval of the candidate starts.
 	Ahead []string    `json:"ahead,omitempty"`
 	Steps []StepState `json:"steps,omitempty"`
@@ -160,6 +163,7 @@ func ReportOf(w *World) Report {
 	}
 	r.Because, _ = mainReason(rel)
 	r.Preconditions = status.Preconditions
+	r.Obstacles = status.Obstacles
 	if active := status.Active; active != nil && active.CompletionTime != nil && len(active.AfterSwitch) > 0 {
 		r.Observed = formatTime(active.CompletionTime.Time)
 	}
@@ -180,7 +184,7 @@ func ReportOf(w *World) Report {
 	} else {
 		w.explainVotes(&r)
 	}
-	r.Next = w.suggestCommands(&r)
+	r.Next = w.suggestCommands(cmp.Or(r.You, w.Reader))
 	return r
 }
 
@@ -322,8 +326,7 @@ func (w *World) undoNotes() []string {
 	return []string{note}
 }
 
-// rollbackNotes describes an unhealthy previous revision, a rollback that has not happened yet, and a candidate that waits
-// for an observation.
+// rollbackNotes describes an unhealthy previous revision, and a rollback that has not happened yet.
 func (w *World) rollbackNotes() (notes []string) {
 	rel := &w.Release
 	status := w.status()
@@ -338,12 +341,6 @@ func (w *World) rollbackNotes() (notes []string) {
 		requester := cmp.Or(rel.Annotations[v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix], "Somebody")
 		notes = append(notes, requester+" requested a rollback. The operator has not finished it yet")
 	}
-	if active.CompletionTime == nil && status.Candidate != nil {
-		remaining := time.Duration(active.ObservationSeconds-active.ObservedSeconds) * time.Second
-		end := ptr.Deref(active.ObservedTime, metav1.NewMicroTime(w.Now)).Add(remaining)
-		notes = append(notes, "The candidate starts after the observation, at "+formatTime(end)+" at the earliest. "+
-			"After a rollback, it starts at once")
-	}
 	return notes
 }
 
@@ -357,7 +354,7 @@ func Review(r v1alpha1.PendingReview) string {
 // describeColors lists the active revision, the previous revision and the candidate, as far as they exist.
 func (w *World) describeColors() (all []Color) {
 	status := w.status()
-	if status.Adopted != nil && status.Active == nil {
+	if status.Adopted != nil && status.Adopted.PodTemplateHash != "" && status.Active == nil {
 		all = append(all, Color{Color: v1alpha1.Adopted, Role: RoleActive, About: "adopted Deployment " + status.Adopted.Name})
 	}
 	if status.Active != nil {
@@ -502,45 +499,6 @@ func mainReason(rel *v1alpha1.Release) (message string, isProblem bool) {
 func approvedHasReason(rel *v1alpha1.Release, reasons ...string) bool {
 	c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved)
 	return c != nil && slices.Contains(reasons, c.Reason)
-}
-
-// suggestCommands suggests commands for the current state. If the user is known, it leaves out the votes that they cannot cast.
-func (w *World) suggestCommands(r *Report) (commands []Command) {
-	rel := &w.Release
-	status := w.status()
-	suggestIf := func(applies bool, verb, purpose string, flags ...string) {
-		if applies {
-			commands = append(commands, Command{Verb: verb, Line: wording.PluginCommand(rel, verb, flags...), For: purpose})
-		}
-	}
-
-	hasDigest := r.Candidate.Digest != ""
-	isHalted := r.Candidate.Halted != ""
-	isOpen := hasDigest && !isHalted
-	stalled := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionStalled)
-	isVetoed := stalled != nil && stalled.Reason == v1alpha1.ReasonRejected
-	awaitsPrecondition := approvedHasReason(rel, v1alpha1.ReasonPreconditionNotMet)
-	needsVotes := isOpen && !isVetoed && !awaitsPrecondition && !approvedHasReason(rel, v1alpha1.ReasonGateBroken, v1alpha1.ReasonQuorumMet)
-	isRejected := approvedHasReason(rel, v1alpha1.ReasonRejected)
-	waitsAtGate := len(r.Missing) > 0 || awaitsPrecondition ||
-		approvedHasReason(rel, v1alpha1.ReasonOutsideWindow, v1alpha1.ReasonAttestationMissing)
-	you := ptr.Deref(r.You, You{MayApprove: true, MayReject: true})
-
-	suggestIf(approvedHasReason(rel, v1alpha1.ReasonGateBroken), "doctor", "find the broken part of the approval gate")
-	suggestIf(hasDigest && isHalted, "diff", "compare the halted candidate with the active revision")
-	suggestIf(isOpen, "diff", "review the changes")
-	suggestIf(isOpen && r.You == nil, "explain", "see who can still approve")
-	suggestIf(isOpen && isVetoed, "withdraw", "withdraw the rejection (only its voter can)")
-	suggestIf(needsVotes && you.MayApprove, "approve", "approve exactly this candidate", "--digest", r.Candidate.Digest)
-	suggestIf(needsVotes && you.MayReject, "reject", "reject the candidate")
-	suggestIf(len(status.Reviews) > 0, "review", "review the use of break-glass")
-	suggestIf(isHalted && status.Candidate.Halted.Retryable(), "retry", "retry the candidate without changes")
-	suggestIf(rel.Spec.Paused, "resume", "resume the Release")
-	suggestIf(status.RollbackTarget() != "", "rollback", "roll back to the previous revision")
-	suggestIf(status.WhyNoUndo(w.Now) == "" && !isUndoingRollback(status), "undo", "undo the rollback, if it was a mistake")
-	suggestIf(you.MayBreakGlass && !isRejected && waitsAtGate,
-		"break-glass", "promote in an emergency, without the missing approvals", "--ticket", "TICKET", "--reason", "REASON")
-	return commands
 }
 
 // unprocessedSpecNotes returns a note if the status does not describe the latest spec yet.

@@ -188,6 +188,7 @@ func TestExplainOffersBreakGlass(t *testing.T) {
 	w := World{Policies: []v1alpha1.ApprovalPolicy{policy}, Now: time.Now()}
 	w.Release.Namespace, w.Release.Name = "prod", "shop"
 	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Digest: "sha256:1", Authors: []string{"dev"}}
+	w.Release.Status.Obstacles = v1alpha1.Obstacles{{Reason: v1alpha1.ReasonAwaitingApproval, Commands: []string{"approve", "break-glass"}}}
 	for user, want := range map[string]bool{"erin": true, "dev": false} {
 		w.Person = &Person{User: user, Groups: []string{"on-call"}, Extra: personal}
 		if text := ReportOf(&w).Text(Style{}); strings.Contains(text, "kubectl countersign break-glass shop -n prod --ticket") != want {
@@ -207,7 +208,7 @@ func TestQueuedCandidate(t *testing.T) {
 	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green}
 	w.Release.Annotations = map[string]string{v1alpha1.RollbackAnnotation: st.Active.RollbackRequest()}
 	text := ReportOf(w).Text(Style{})
-	if strings.Count(text, "Pods ready") != 1 || !strings.Contains(text, "12:10:00") || !strings.Contains(text, "requested a rollback") {
+	if strings.Count(text, "Pods ready") != 1 || !strings.Contains(text, "2 minutes of 10 minutes") || !strings.Contains(text, "requested a rollback") {
 		t.Errorf("it prints\n%s", text)
 	}
 }
@@ -228,6 +229,7 @@ func TestUndoIsShown(t *testing.T) {
 	st := &w.Release.Status
 	st.Active, st.Candidate = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
+	st.Obstacles = v1alpha1.Obstacles{{Reason: v1alpha1.ReasonRolledBack, Commands: []string{"undo"}}}
 	contains(t, ReportOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, a person can undo", "kubectl countersign undo")
 	if w.Now = w.Now.Add(time.Hour); strings.Contains(ReportOf(w).Text(Style{}), "undo") {
 		t.Error("the status offers an undo after its deadline")

@@ -8,15 +8,16 @@ import (
 	"slices"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
+	authenticationv1 "k8s.io/api/authentication/v1"
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	appsv1 "k8s.io/api/apps/v1"
-	authenticationv1 "k8s.io/api/authentication/v1"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // World holds a Release and the objects around it. Only the Release is always set, because
@@ -39,6 +40,8 @@ type World struct {
 	TooLarge bool
 	// Person is the user, or nil if the command did not ask the API server.
 	Person *Person
+	// Reader is what the user may do, for a report that does not explain their vote. It is nil if that is unknown.
+	Reader *You
 	// People says which users are people. It is the zero value if the user may not read the admission policies.
 	People identity.Rule
 	// Logins are the logins that can vote, or nil if they are unknown.

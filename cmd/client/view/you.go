@@ -9,12 +9,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
@@ -48,8 +48,8 @@ type You struct {
 	Own *Vote `json:"own,omitempty"`
 	// Reviews are the uses of break-glass that the user can review.
 	Reviews []v1alpha1.PendingReview `json:"reviews,omitempty"`
-	// Expires is when the approvals expire, if that is before the next change window.
-	Expires time.Time `json:"expires,omitzero"`
+	// ReadOnly is true if the user may not write the Release.
+	ReadOnly bool `json:"-"`
 	// Unsure is true if the user may not read the policies.
 	Unsure bool `json:"unsure,omitempty"`
 	// Ineligible is true if the policies would not count any approval of the user.
@@ -62,7 +62,7 @@ func (y *You) Rejected() bool { return y.Own != nil && y.Own.Decision == string(
 // YouOf says what the user can do with the candidate. The World needs its Person and its policies.
 func YouOf(w *World) *You {
 	policies := w.Applicable()
-	you := &You{User: w.Person.User, Reviews: w.confirmableReviews(policies), Unsure: w.PoliciesHidden}
+	you := &You{User: w.Person.User, Reviews: w.confirmableReviews(policies), Unsure: w.PoliciesHidden, ReadOnly: w.Person.ReadOnly}
 	for _, vote := range CandidateVotes(&w.Release) {
 		if vote.User == w.Person.User {
 			you.Own = &vote
@@ -127,11 +127,9 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 	withApproval, ownApproval := w.evaluateWithOwnVote(policies, approval.Approve)
 	_, ownRejection := w.evaluateWithOwnVote(policies, approval.Reject)
 	you.Veto = ownRejection.Counted
-	if current.ExpiresBeforeWindow() {
-		you.Expires = current.ValidUntil
-	}
 
 	// Find the first reason against an approval, or else the seat that the approval would fill.
+	approvals := w.status().Obstacles.Find(v1alpha1.ReasonAwaitingApproval)
 	switch {
 	case you.Rejected():
 		you.Why = "You rejected this candidate. Withdraw your vote before you approve it"
@@ -146,6 +144,8 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 			"kubectl create rolebinding approvers -n %[1]s --clusterrole=release-approver --user=%s", rel.Namespace, person.User)
 	case len(current.Vetoes) > 0:
 		you.Why = strings.Join(current.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
+	case approvals != nil && approvals.NotBefore != nil && approvals.NotBefore.After(w.Now):
+		you.Why = "An approval would expire before the next change window. Approve after " + formatTime(approvals.NotBefore.Time)
 	case you.Own != nil && (you.Own.Counted || you.Own.Why == ""):
 		// The user has approved. That approval counts, or the operator has not seen it yet.
 	case you.Unsure && candidate.VetoTime != nil:
@@ -157,10 +157,9 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 	case withApproval.Filled <= current.Filled:
 		you.Why = "Your approval is not needed, because others have filled the seats that you can fill"
 	default:
-		validFor := shortestValidity(policies)
 		you.Seat = cmp.Or(ownApproval.Rule, "an additional approver")
-		you.ValidFor = wording.Duration(validFor)
-		you.Effect = w.describeEffect(policies, withApproval, validFor)
+		you.ValidFor = wording.Duration(approval.ShortestValidity(policies))
+		you.Effect = w.describeEffect(withApproval)
 	}
 	you.MayApprove = you.Seat != ""
 }
@@ -179,44 +178,22 @@ func (w *World) BreakGlassNeedsTwoPeople(user string) bool {
 	return w.status().Candidate != nil && approval.WhyTwoPeople(w.Applicable(), w.approvalSubject(), user) != ""
 }
 
-// describeEffect says what would follow an approval of the user. The verdict already counts that approval.
-func (w *World) describeEffect(policies []approval.Policy, verdict approval.Verdict, validFor time.Duration) string {
-	next := "The traffic"
-	verb := "switch"
-	switch steps := w.stepsAhead(); {
-	case len(steps) > 0:
-		next = "Step " + steps[0]
-		verb = "start"
-	case w.Unstarted():
-		next = "The candidate"
-		verb = "start"
-	}
-	thirdPerson := map[string]string{"switch": "switches", "start": "starts"}
-	lastApproval := "Yours is the last approval. " + next + " " + thirdPerson[verb]
-
-	closed, opens := approval.WhyWindowsClosed(policies, w.Now)
-	freeze := approval.ChangeFreeze(policies)
-	preconditions := w.status().Preconditions
-	unmet := slices.IndexFunc(preconditions, func(p v1alpha1.PreconditionStatus) bool { return p.State != v1alpha1.CheckPassed })
-	switch {
-	case freeze.Reason != "":
-		return next + " will not " + verb + " yet, because " + freeze.Reason
-	case closed.Reason != "" && opens.After(w.Now.Add(validFor)):
-		return "Your approval would expire before the next change window. Approve after " + formatTime(opens.Add(-validFor))
-	case !verdict.QuorumMet:
+// describeEffect says what would follow an approval of the user. The verdict already counts that approval. Everything else comes
+// from the obstacles that the operator has listed.
+func (w *World) describeEffect(verdict approval.Verdict) string {
+	if !verdict.QuorumMet {
 		return "After yours, the release needs " + wording.Plural(verdict.Total-verdict.Filled, "more approval")
-	case verdict.Reason == v1alpha1.ReasonAttestationMissing:
-		return lastApproval + " as soon as the missing attestation arrives"
-	case len(w.status().Reviews) > 0:
-		return lastApproval + " after the review of an earlier break-glass"
-	case closed.Reason != "":
-		return lastApproval + " in the next change window"
-	case unmet >= 0:
-		return lastApproval + " as soon as precondition " + preconditions[unmet].Name + " says yes"
-	case w.Release.Spec.Paused:
-		return lastApproval + " unless a pause, a change freeze or a closed window delays it"
 	}
-	return "Yours is the last approval. " + next + " can " + verb + " as soon as you approve"
+	obstacles := w.status().Obstacles
+	others := obstacles.OtherThan(v1alpha1.ReasonAwaitingApproval)
+	statusIsOutdated := len(obstacles) == 0 || w.status().ObservedGeneration < w.Release.Generation
+	switch {
+	case len(others) > 0:
+		return "Yours is the last approval. The candidate also waits for " + summary.DescribeObstacles(others)
+	case statusIsOutdated:
+		return "Yours is the last approval"
+	}
+	return "Yours is the last approval. The traffic can switch as soon as you approve"
 }
 
 // confirmableReviews returns the pending reviews that the user can confirm. If the user may not read the policies, it
@@ -281,15 +258,6 @@ func (w *World) evaluateWithOwnVote(policies []approval.Policy, decision approva
 	others := slices.DeleteFunc(verifiedVotes(&w.Release), func(v approval.Vote) bool { return v.User == person.User })
 	verdict := approval.Evaluate(policies, subject, append(others, own), w.Now)
 	return verdict, verdict.Votes[0] // votes are sorted by slot, and only this one has none
-}
-
-func shortestValidity(policies []approval.Policy) (shortest time.Duration) {
-	for _, p := range policies {
-		if len(p.Rules) > 0 && (shortest == 0 || p.ValidFor < shortest) {
-			shortest = p.ValidFor
-		}
-	}
-	return shortest
 }
 
 // LoginProblem says why the login of the user cannot vote. It is empty if no problem is known.

@@ -9,19 +9,21 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/fields"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
 )
 
 func (p *plugin) statusCommand() *cobra.Command {
 	var watch, partial bool
 	var chosen selection
-	printStatus := withWorld(func(_ context.Context, _ *session.Session, w *view.World) error {
+	printStatus := withWorld(func(ctx context.Context, s *session.Session, w *view.World) error {
+		s.ReadReader(ctx, w)
 		return p.printReport(view.ReportOf(w))
 	})
 	cmd := &cobra.Command{
@@ -89,6 +91,7 @@ func (p *plugin) printStatusIfChanged(ctx context.Context, s *session.Session, n
 	if err != nil {
 		return err
 	}
+	s.ReadReader(ctx, w)
 	status := view.ReportOf(w)
 	raw, err := json.Marshal(status)
 	if err != nil || string(raw) == *last {

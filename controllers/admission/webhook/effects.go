@@ -10,23 +10,26 @@ import (
 	"slices"
 	"time"
 
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	utilcache "k8s.io/apimachinery/pkg/util/cache"
-	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // Helm and kubectl report success as soon as the API server has stored an object, although users still get the old version. So a
-// write that changes a revision gets one warning, which says what the operator will do if no other write follows.
+// write that changes a revision gets one warning, which says only what is sure. The webhook sees neither the
+// other writes of the apply nor the Pods, so it leaves the rest to status.obstacles.
 
 // objectChange is a write to one object of a Release.
 type objectChange struct {
@@ -48,12 +51,8 @@ type announcer struct {
 	recent *utilcache.LRUExpireCache
 }
 
-const (
-	// applyLasts is how long a tool may take from one object of an apply to the next.
-	applyLasts = 10 * time.Second
-	// maxRecent is how many applies the webhook remembers.
-	maxRecent = 256
-)
+// maxRecent is how many applies the webhook remembers.
+const maxRecent = 256
 
 // announce returns the warning for a write. It returns none if the user has just got the same one for another object.
 func (a announcer) announce(ctx context.Context, w objectChange) (warnings []string, err error) {
@@ -78,7 +77,7 @@ func (a announcer) announceUnder(policies []approval.Policy, w objectChange) []s
 	if first, wasSaid := a.recent.Get(key); wasSaid && first != object {
 		return nil
 	}
-	a.recent.Add(key, object, applyLasts)
+	a.recent.Add(key, object, apply.WarningLasts)
 	return []string{sentence}
 }
 
@@ -94,17 +93,16 @@ func (a announcer) describeEffect(w objectChange, policies []approval.Policy) st
 
 	switch {
 	case active != nil && w.isPartOf(&active.RevisionStatus):
-		return fmt.Sprintf("This starts nothing, because Release %s already runs it in %s", rel.Name, versions.Active)
+		return fmt.Sprintf("Release %s already runs this in %s", rel.Name, versions.Active)
 	case target != nil && w.isPartOf(target):
-		return fmt.Sprintf("Release %s rolls back to %s now, without approval, if all its other objects are as in that version too",
+		return fmt.Sprintf("Release %s rolls back to %s without approval, if all its other objects are as in that version too",
 			rel.Name, versions.Previous)
 	case rel.Spec.Paused:
 		return fmt.Sprintf("This starts nothing, because Release %s is paused. To continue: %s",
 			rel.Name, wording.PluginCommand(rel, "resume"))
 	case active != nil && active.CompletionTime == nil && status.Previous != nil:
-		return fmt.Sprintf("This change waits until Release %s has observed %s, for up to %s more. If %s is broken, roll back first: %s",
-			rel.Name, versions.Active, wording.Seconds(active.ObservationSeconds-active.ObservedSeconds), versions.Active,
-			wording.PluginCommand(rel, "rollback"))
+		return fmt.Sprintf("This change waits while Release %s observes %s. If %[2]s is broken, roll back first: %s",
+			rel.Name, versions.Active, wording.PluginCommand(rel, "rollback"))
 	}
 	needs := a.describeApprovals(w, policies)
 	if preconditions := approval.Preconditions(policies); len(preconditions) > 0 {
@@ -117,7 +115,7 @@ func (a announcer) describeEffect(w objectChange, policies []approval.Policy) st
 // describeApprovals completes "a candidate, which". It asks the code that will count the votes.
 func (a announcer) describeApprovals(w objectChange, policies []approval.Policy) string {
 	if slices.ContainsFunc(policies, func(policy approval.Policy) bool { return policy.Attestations != nil }) {
-		return "needs its attestation and approval" // the attestation names the authors, and may have code reviews
+		return "needs to meet the policies" // an attestation names the authors, and its code reviews may replace all votes
 	}
 
 	status := &w.release.Status
@@ -136,11 +134,9 @@ func (a announcer) describeApprovals(w objectChange, policies []approval.Policy)
 	case verdict.Outcome == approval.Blocked:
 		return "votes cannot promote, because the policies refuse changes by an unknown author"
 	case verdict.Total == 0:
-		return "needs only its tests"
-	case status.Active == nil && approval.DescribeUnknownAuthor(subject) == "": // the other objects may be older than the policy
-		return "needs " + wording.Plural(verdict.Total, "approval") + ", or more if the author of an object is unknown"
+		return "needs no vote"
 	}
-	return "needs " + wording.Plural(verdict.Total, "approval")
+	return "needs at least " + wording.Plural(verdict.Total, "approval") // another object may have an unknown author
 }
 
 // announceEffect says what a change of the Release itself causes.

@@ -19,7 +19,7 @@ import (
 // withoutEffect removes the sentence that each change of a revision gets. TestEffectOfAWrite is about that sentence.
 func withoutEffect(warnings []string) []string {
 	return slices.DeleteFunc(slices.Clone(warnings), func(warning string) bool {
-		return regexp.MustCompile(`^(Users do not get this change yet|This starts nothing|This change waits|Release shop rolls back)`).MatchString(warning)
+		return regexp.MustCompile(`^(Users do not get this change yet|This starts nothing|This change waits|Release shop rolls back|Release shop already runs)`).MatchString(warning)
 	})
 }
 
@@ -47,14 +47,14 @@ func TestEffectOfAWrite(t *testing.T) {
 		change objectChange
 		want   string
 	}{
-		"a new version":            {changeTo("v3", dev), "makes it a candidate, which needs 2 approvals. Follow it: kubectl countersign status shop -n shop"},
-		"by a pipeline":            {changeTo("v3", bot), "which needs 3 approvals."},
-		"the active version":       {changeTo("v2", dev), "This starts nothing, because Release shop already runs it in v2"},
-		"the previous version":     {changeTo("v1", dev, observing), "rolls back to v1 now, without approval"},
-		"a second rollback":        {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Previous = nil }), "needs 2 approvals"},
-		"past an irreversible one": {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Active.Irreversible = true }), "needs 2 approvals"},
-		"to one that failed":       {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Previous.Failed = true }), "needs 2 approvals"},
-		"during an observation":    {changeTo("v3", dev, observing), "for up to 5 minutes more. If v2 is broken, roll back first"},
+		"a new version":            {changeTo("v3", dev), "makes it a candidate, which needs at least 2 approvals. Follow it: kubectl countersign status shop -n shop"},
+		"by a pipeline":            {changeTo("v3", bot), "which needs at least 3 approvals."},
+		"the active version":       {changeTo("v2", dev), "Release shop already runs this in v2"},
+		"the previous version":     {changeTo("v1", dev, observing), "rolls back to v1 without approval"},
+		"a second rollback":        {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Previous = nil }), "needs at least 2 approvals"},
+		"past an irreversible one": {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Active.Irreversible = true }), "needs at least 2 approvals"},
+		"to one that failed":       {changeTo("v1", dev, func(rel *v1alpha1.Release) { rel.Status.Previous.Failed = true }), "needs at least 2 approvals"},
+		"during an observation":    {changeTo("v3", dev, observing), "waits while Release shop observes v2. If v2 is broken, roll back first"},
 		"a paused Release":         {changeTo("v3", dev, func(rel *v1alpha1.Release) { rel.Spec.Paused = true }), "is paused. To continue"},
 	} {
 		got, err := webhook(t, prod()).newAnnouncer().announce(t.Context(), c.change)

@@ -6,7 +6,6 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"time"
 
 	"gomodules.xyz/jsonpatch/v2"
 	batchv1 "k8s.io/api/batch/v1"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/revision/pin"
 )
 
@@ -25,9 +25,6 @@ const (
 	FirstPodsPath = "/delay-first-pods"
 	PinPath       = "/mutate-v1-pin-pod"
 )
-
-// restOfApply is how long a new workload waits for its Release. A tool may pause for five seconds between two writes.
-const restOfApply = 8 * time.Second
 
 // Helm and the GitOps tools create a new Deployment or CronJob before the Release that names it. handleFirstPods refuses its first
 // ReplicaSet or Job until that Release has had its time. Kubernetes tries again by itself, so nothing has to end the delay, and a
@@ -70,7 +67,7 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 		return "", nil
 	}
 
-	if w.Now().Sub(workload.GetCreationTimestamp().Time) < restOfApply {
+	if w.Now().Before(apply.WorkloadSettlesAt(workload.GetCreationTimestamp().Time)) {
 		return "starts in a few seconds, unless a Release of the same apply names it", nil
 	}
 	release, err := releaseOf(ctx, w.Live, namespace, ref)

@@ -10,14 +10,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // admitVote refuses a vote on another candidate, or by a user who cannot vote on it.
@@ -181,11 +181,6 @@ func (r *request) explainAuthorship(verb string) string {
 }
 
 func (r *request) warnOfVerdict(vote approval.Vote, verdict approval.Verdict) {
-	if verdict.ExpiresBeforeWindow() {
-		r.warn("Your vote is saved, but the approvals expire at %s, before the next change window can open at %s. "+
-			"Approve again before it opens",
-			verdict.ValidUntil.UTC().Format(time.RFC3339), verdict.OpensAt.UTC().Format(time.RFC3339))
-	}
 	for _, v := range verdict.Votes {
 		if v.Slot == vote.Slot && !v.Counted {
 			r.warn("Your vote is saved, but it does not count now: %s", v.Why)

@@ -28,15 +28,16 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // ErrPoliciesChanged means that a policy changed after the operator decided to promote. The next
@@ -62,7 +63,7 @@ type Actor struct {
 	// Hasher hashes the data of ConfigMaps and Secrets.
 	Hasher configcopy.Hasher
 	Now    func() time.Time
-	// HookConfig is world.Hooks.Config of the decision.
+	// HookConfig has the ConfigMaps and Secrets that are hooks, as World.ConfigOfHooks returns them.
 	HookConfig map[v1alpha1.ConfigRef]string
 	// Append stores records for auditors.
 	Append func(context.Context, effect.Append) error

@@ -8,13 +8,14 @@ import (
 	"errors"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // ErrConfigChanged means that the data of a ConfigMap or Secret has changed since the decision.
@@ -29,7 +30,7 @@ const direct = client.DisableReadYourWritesConsistency
 //
 //guard:i1
 func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha1.Release, c v1alpha1.ConfigCopy) error {
-	source, hash, err := a.readConfig(ctx, rel.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name})
+	source, hash, err := a.readConfig(ctx, rel.Namespace, c.Original())
 	if err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1a
 			continue
 		}
 		names := []string{c.Copy, c.Name}
-		if _, isHook := a.HookConfig[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}]; isHook {
+		if _, isHook := a.HookConfig[c.Original()]; isHook {
 			names = []string{c.Copy} // the original can belong to an apply that has not arrived yet
 		}
 		for _, name := range names {

@@ -10,17 +10,20 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
-	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
-	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/revision/imageref"
-	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
+	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // A new Release can adopt an application that already runs. Until the first promotion, readInitialRevision resolves the
@@ -54,15 +57,18 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 	// If people apply this revision again, it has the steps and checks of the Release, and so their ConfigMaps and Secrets.
 	spec.Written.Steps = w.Spec.Written.Steps
 	spec.Checks = w.Spec.Checks
-	missing, withoutOriginal, err := o.resolveCopies(ctx, w, spec, &initial.Revision)
-	if err != nil {
+	used, _ := configcopy.Split(spec)
+	if err := o.readOriginals(ctx, w, used); err != nil {
 		return err
 	}
-	initial.Missing = missing
-	initial.CopiesOfDeletedOriginals = slices.DeleteFunc(withoutOriginal, func(c v1alpha1.ConfigCopy) bool {
-		return slices.ContainsFunc(w.Config.Wanted, isCopyOf(c.Kind, c.Name))
-	})
-
+	initial.Config, initial.Missing = apply.ResolveCopies(w, initial.Revision, used)
+	for _, c := range initial.Config {
+		isDeleted := !w.Originals[c.Original()].Exists && !c.Absent
+		isInSpec := slices.ContainsFunc(w.Config.Wanted, func(wanted v1alpha1.ConfigCopy) bool { return wanted.Original() == c.Original() })
+		if isDeleted && !isInSpec {
+			initial.CopiesOfDeletedOriginals = append(initial.CopiesOfDeletedOriginals, c)
+		}
+	}
 	if len(stored.Images) > 0 && slices.Contains(stored.Sources, sources[0]) {
 		initial.Images = stored.Images
 	}

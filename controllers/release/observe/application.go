@@ -31,6 +31,12 @@ const workloadsMemory = 5 * time.Second
 // workloadLimits applies to each kind of workload.
 var workloadLimits = paging.Limits{PageSize: 32, MaxPages: 4}
 
+// workloadList has the workloads of a namespace that belong to no Release.
+type workloadList struct {
+	workloads []world.OtherWorkload
+	listError error
+}
+
 // findWorkloadsOfApplication finds the workloads that come from the same chart or application as the Release, but belong to no Release.
 // A watch would keep the workloads of all tenants in memory. So the operator lists them, and only while people can vote.
 //
@@ -45,13 +51,13 @@ func (o *Observer) findWorkloadsOfApplication(ctx context.Context, w *world.Worl
 		return
 	}
 
-	memoryKey := objectKey{w.Release.Namespace, v1alpha1.ConfigRef{Kind: "OtherWorkloads"}}
+	memoryKey := objectKey{namespace: w.Release.Namespace}
 	period := w.Now.Truncate(workloadsMemory).String()
-	contents, isKnown := o.Memory.getVersion(memoryKey, period)
+	contents, isKnown := o.Memory.otherWorkloads.get(memoryKey, period)
 	if !isKnown {
 		workloads, err := o.listOtherWorkloads(ctx, w.Release.Namespace)
-		contents = Contents{workloads: workloads, listError: err}
-		o.Memory.putVersion(memoryKey, period, contents)
+		contents = workloadList{workloads: workloads, listError: err}
+		o.Memory.otherWorkloads.put(memoryKey, period, contents)
 	}
 
 	w.Application.IsIncomplete = errors.Is(contents.listError, paging.ErrIncomplete)

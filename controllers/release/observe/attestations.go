@@ -128,7 +128,7 @@ func (o *Observer) newAttestationReader(w *world.World) *attestationReader {
 	r := &attestationReader{
 		Attestations:   &w.Attestations,
 		live:           o.Live,
-		memory:         cmp.Or(o.Memory, &Memory{}),
+		memory:         o.Memory,
 		deadline:       time.Now().Add(attestationReadTime),
 		keys:           approval.AttestationKeys(w.Policies),
 		releaseSubject: releasePrefix + w.Release.Namespace + "/" + w.Release.Name,

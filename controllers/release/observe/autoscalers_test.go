@@ -6,13 +6,14 @@ package observe_test
 import (
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 func TestAutoscalersOfTheReferencedDeployment(t *testing.T) {
@@ -27,7 +28,7 @@ func TestAutoscalersOfTheReferencedDeployment(t *testing.T) {
 		"it measures Pods":         {"Deployment", memory, nil, world.Autoscaler{Name: "a"}},
 		"it measures a queue":      {"Deployment", queue, nil, world.Autoscaler{}},
 		"the Release has its size": {"Deployment", queue, new(int32(2)), world.Autoscaler{Name: "a", Ignored: true}},
-		"it scales the Release":    {"Release", memory, new(int32(2)), world.Autoscaler{Ignored: true}},
+		"it scales the Release":    {"Release", memory, new(int32(2)), world.Autoscaler{}},
 		"it cannot read the scale": {"Release", memory, nil, world.Autoscaler{Name: "a", ScalesReleaseWithoutReplicas: true}},
 	} {
 		r := newReader(t, &appsv1.Deployment{ObjectMeta: meta("shop"), Spec: appsv1.DeploymentSpec{Selector: &metav1.LabelSelector{}}},

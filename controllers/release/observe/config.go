@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 
@@ -20,115 +21,27 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
-	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// readConfigAndHashRevision reads the ConfigMaps and Secrets that the spec uses, and so completes the newest revision. The
-// cache has only their metadata. So the operator reads the data of each version once from the API server, and remembers
-// only its hash.
-//
-// kept are copies that the revision has instead of the current data.
-func (o *Observer) readConfigAndHashRevision(ctx context.Context, w *world.World, kept []v1alpha1.ConfigCopy) error {
-	newest := w.NewestRevision()
-	newest.Config = kept
-	missing, _, err := o.resolveCopies(ctx, w, w.Spec, &newest)
-	w.RevisionHash = newest.Hash()
-	w.Config.Wanted = newest.Config
-	w.Config.Missing = missing
-	_, w.Config.Live = configcopy.Split(w.Spec)
-	return err
+// readOriginalsOfSpec reads the ConfigMaps and Secrets that the spec uses. The cache has only their metadata. So the operator reads
+// the data of each version once from the API server, and remembers only its hash.
+func (o *Observer) readOriginalsOfSpec(ctx context.Context, w *world.World) error {
+	w.Originals = map[v1alpha1.ConfigRef]world.Original{}
+	sources, _ := configcopy.Split(w.Spec)
+	return o.readOriginals(ctx, w, sources)
 }
 
-// If the Release is not in the chart, helm rollback restores the other objects, but leaves the steps in the Release. A
-// rollback runs no steps, so they must not turn the previous revision into a candidate. ignoreStepsLeftByRollback reads the
-// spec with the steps of the previous revision, if nothing else differs from that revision.
-//
-// For example, v1 has no steps, and the active revision v2 added the step migrate. After helm rollback, the Deployment is
-// that of v1, and the Release is still that of v2. The World then gets no steps, and the SpecHash and RevisionHash of v1.
-//
-//guard:i1
-func (o *Observer) ignoreStepsLeftByRollback(ctx context.Context, w *world.World) error {
-	status := &w.Release.Status
-	if status.Active == nil {
-		return nil
-	}
-	// The rollback leaves the revision from, and restores the revision to. It may already have happened.
-	from := &status.Active.RevisionStatus
-	to := w.StoredRevision(status.RollbackTarget())
-	if status.RolledBack != nil {
-		from = &status.RolledBack.RevisionStatus
-		to = w.StoredRevision(status.Active.Digest)
-	}
-	if to == nil {
-		return nil
-	}
-	releaseIsUnchanged := from.SpecHash == w.SpecHash && to.SpecHash != w.SpecHash
-	otherObjectsChanged := from.RevisionHash != w.RevisionHash
-	if !releaseIsUnchanged || !otherObjectsChanged {
-		return nil
-	}
-
-	withOldSteps := *w
-	withOldSteps.Spec.Written.Steps = to.Spec.Steps
-	withOldSteps.SpecHash, _ = digest.SpecHash(withOldSteps.Spec.Written)
-	if withOldSteps.SpecHash != to.SpecHash {
-		return nil
-	}
-	err := o.readNewestRevision(ctx, &withOldSteps)
-	if withOldSteps.RevisionHash == to.Hash() {
-		*w = withOldSteps
-	}
-	return err
-}
-
-// resolveCopies gives a revision the copies of the ConfigMaps and Secrets that its spec uses, and keeps the copies that the
-// revision already has. missing says which originals the operator cannot copy. withoutOriginal are the kept copies whose
-// original somebody has deleted. It also adds the signed changes of each original to the World.
-func (o *Observer) resolveCopies(
-	ctx context.Context, w *world.World, spec resolved.Spec, rev *revision.Revision,
-) (missing []string, withoutOriginal []v1alpha1.ConfigCopy, err error) {
-	sources, _ := configcopy.Split(spec)
-	originals := map[v1alpha1.ConfigRef]configcopy.Found{}
-	var withoutCopy []configcopy.Source
-	var kept []v1alpha1.ConfigCopy
+func (o *Observer) readOriginals(ctx context.Context, w *world.World, sources []configcopy.Source) error {
 	for _, source := range sources {
 		original, err := o.readOriginal(ctx, w, source)
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
-		originals[source.ConfigRef] = original
-
-		i := slices.IndexFunc(rev.Config, isCopyOf(source.Kind, source.Name))
-		if i < 0 {
-			withoutCopy = append(withoutCopy, source)
-			continue
-		}
-		kept = append(kept, rev.Config[i])
-		if !original.Exists && !rev.Config[i].Absent {
-			withoutOriginal = append(withoutOriginal, rev.Config[i])
-		}
+		w.Originals[source.ConfigRef] = original
 	}
-
-	owner := configcopy.Owner{Namespace: rev.Namespace, Name: rev.Name, UID: rev.UID}
-	rev.Config, missing = configcopy.Resolve(owner, withoutCopy, originals)
-	keepCopyNames(w, rev.Config)
-	rev.Config = append(withRotations(w, owner, *rev), kept...)
-	slices.SortFunc(rev.Config, func(a, b v1alpha1.ConfigCopy) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
-	})
-	markRotations(w, rev.Config)
-	return missing, withoutOriginal, nil
-}
-
-// isCopyOf returns a test for the copies of the original with this kind and name.
-//
-//guard:i1
-func isCopyOf(kind v1alpha1.ConfigKind, name string) func(v1alpha1.ConfigCopy) bool {
-	return func(c v1alpha1.ConfigCopy) bool { return c.Kind == kind && c.Name == name }
+	return nil
 }
 
 // A receipt does not contain the hash of the data itself, but one that Hasher.ForReceipt derives from it. withDataHashes
@@ -136,11 +49,11 @@ func isCopyOf(kind v1alpha1.ConfigKind, name string) func(v1alpha1.ConfigCopy) b
 func (o *Observer) withDataHashes(changes []configcopy.Change, w *world.World, ref v1alpha1.ConfigRef) []configcopy.Change {
 	changes = slices.Clone(changes)
 	for _, known := range w.KnownRevisions(&w.Release.Status) {
-		k := slices.IndexFunc(known.Config, isCopyOf(ref.Kind, ref.Name))
+		k := slices.IndexFunc(known.Config, func(c v1alpha1.ConfigCopy) bool { return c.Original() == ref })
 		if k < 0 || len(changes) == 0 {
 			continue
 		}
-		dataHash := w.Config.Secrets.Synced(known.Config[k])
+		dataHash := w.Secrets.Synced(known.Config[k])
 		receiptHash := o.Hasher.ForReceipt(dataHash)
 		for i := range changes {
 			if changes[i].Hash == receiptHash {
@@ -152,24 +65,24 @@ func (o *Observer) withDataHashes(changes []configcopy.Change, w *world.World, r
 }
 
 // readOriginal reads one ConfigMap or Secret, and adds its signed changes to the World. A missing object counts as empty.
-func (o *Observer) readOriginal(ctx context.Context, w *world.World, source configcopy.Source) (configcopy.Found, error) {
+func (o *Observer) readOriginal(ctx context.Context, w *world.World, source configcopy.Source) (world.Original, error) {
 	namespace := w.Release.Namespace
 	ref := source.ConfigRef
 	if problems := content.IsPathSegmentName(ref.Name); len(problems) > 0 {
-		return configcopy.Found{Denied: "its name " + problems[0]}, nil // it would name another object
+		return world.Original{Found: configcopy.Found{Denied: "its name " + problems[0]}}, nil // it would name another object
 	}
 
-	var contents Contents
+	var contents configData
 	metadata, err := o.getMetadata(ctx, namespace, ref)
 	if metadata != nil {
-		contents, err = o.readContents(ctx, metadata, ref, source.Keys)
+		contents, err = o.readData(ctx, metadata, ref, source.Keys)
 	}
 	hasNoMetadata := metadata == nil && err == nil
 	isMissing := hasNoMetadata || apierrors.IsNotFound(err)
 	hookSecret := ""
 	if stored := hook.WithConfig(w.Hooks.OfSteps, ref); isMissing && stored != nil { // the tool has deleted it with its Job
 		hookSecret = stored.SecretName()
-		contents, err = o.readContentsOfHook(ctx, namespace, *stored, source)
+		contents, err = o.readDataOfHook(ctx, namespace, *stored, source)
 		isMissing = apierrors.IsNotFound(err)
 	}
 	if isMissing {
@@ -177,20 +90,18 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 	}
 	switch {
 	case isPermanentError(err):
-		return configcopy.Found{Denied: err.Error()}, nil
+		return world.Original{Found: configcopy.Found{Denied: err.Error()}}, nil
 	case err != nil:
-		return configcopy.Found{}, err
+		return world.Original{}, err
 	}
 
-	w.Config.Changes[ref] = o.withDataHashes(configcopy.WithBackup(contents.changes, restorersOf(w)), w, ref)
-	if contents.hookUID != "" {
-		w.Hooks.Config[ref] = hookSecret
-		w.Hooks.Writes[ref] = world.HookWrite{UID: contents.hookUID, Hash: contents.hash, Time: contents.hookTime}
-	}
+	w.Changes[ref] = o.withDataHashes(configcopy.WithBackup(contents.changes, restorersOf(w)), w, ref)
+	w.UIDs[ref] = contents.uid
 	if !isMissing && ref.Kind == v1alpha1.Secret {
-		w.Config.Secrets.Originals[ref.Name] = contents.secret
+		w.Secrets.Originals[ref.Name] = contents.secret
 	}
-	return configcopy.Found{Exists: !isMissing, Hash: contents.hash, Keys: contents.keys}, nil
+	found := configcopy.Found{Exists: !isMissing, Hash: contents.hash, Keys: contents.keys}
+	return world.Original{Found: found, Hook: contents.hook, StoredIn: hookSecret}, nil
 }
 
 // isPermanentError reports whether a retry cannot fix an error. Such an error becomes part of the
@@ -236,7 +147,7 @@ func (o *Observer) readCopies(ctx context.Context, w *world.World) error {
 	}
 
 	// The lists lack a copy if the cache is late, or if a foreign object has its name.
-	for _, ref := range sortedRefs(needed) {
+	for _, ref := range slices.SortedFunc(maps.Keys(needed), v1alpha1.ConfigRef.Compare) {
 		metadata, err := o.getMetadata(ctx, rel.Namespace, ref)
 		if err != nil {
 			return err
@@ -263,7 +174,7 @@ func (o *Observer) addCopy(
 		Unused:          metadata.Labels[v1alpha1.UnusedLabel] != "",
 	}
 	if isNeeded && !found.Foreign {
-		contents, err := o.readContents(ctx, metadata, ref, nil)
+		contents, err := o.readData(ctx, metadata, ref, nil)
 		switch {
 		case apierrors.IsNotFound(err):
 			return nil
@@ -274,10 +185,10 @@ func (o *Observer) addCopy(
 		}
 		found.Hash = cmp.Or(contents.secret.Seal.Approved, contents.hash)
 		if ref.Kind == v1alpha1.Secret {
-			w.Config.Secrets.Copies[ref.Name] = contents.secret
+			w.Secrets.Copies[ref.Name] = contents.secret
 		}
 	}
-	w.Config.Copies = append(w.Config.Copies, found)
+	w.Copies = append(w.Copies, found)
 	return nil
 }
 
@@ -301,36 +212,41 @@ func (o *Observer) getMetadata(ctx context.Context, namespace string, ref v1alph
 	return nil, nil
 }
 
-// readContents describes the data of a ConfigMap or Secret, at the version in the metadata or a later one. It asks the API
+// readData describes the data of a ConfigMap or Secret, at the version in the metadata or a later one. It asks the API
 // server only if the Memory lacks the answer.
-func (o *Observer) readContents(
+func (o *Observer) readData(
 	ctx context.Context, metadata *metav1.PartialObjectMetadata, ref v1alpha1.ConfigRef, keys []configcopy.Key,
-) (Contents, error) {
-	if known, ok := o.Memory.get(metadata, ref, keys); ok && known.scope == o.scope {
+) (configData, error) {
+	key := objectKey{metadata.Namespace, string(ref.Kind), ref.Name}
+	known, isKnown := o.Memory.config.get(key, o.scope+versionOf(metadata))
+	if isKnown && known.knowsKeys(keys) {
 		return known, nil
 	}
+
 	object := caches.BlankConfig(metadata.Namespace, ref)
 	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(object), object); err != nil {
-		return Contents{}, fmt.Errorf("get %s %s/%s: %w", ref.Kind, metadata.Namespace, ref.Name, err)
+		return configData{}, fmt.Errorf("get %s %s/%s: %w", ref.Kind, metadata.Namespace, ref.Name, err)
 	}
 	contents, err := o.describeData(object, keys)
 	if err != nil {
-		return Contents{}, err
+		return configData{}, err
 	}
-	o.Memory.put(object, ref, contents)
+	if isKnown && versionOf(object) == versionOf(metadata) {
+		maps.Copy(contents.keys, known.keys) // another template can use other keys of this object
+	}
+	o.Memory.config.put(key, o.scope+versionOf(object), contents)
 	return contents, nil
 }
 
 // describeData hashes the data of a ConfigMap or Secret, looks for keys in it, and verifies who changed it.
-func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (Contents, error) {
+func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (configData, error) {
 	hash, err := o.Hasher.Of(object)
 	if err != nil {
-		return Contents{}, fmt.Errorf("hash the data of %s/%s: %w", object.GetNamespace(), object.GetName(), err)
+		return configData{}, fmt.Errorf("hash the data of %s/%s: %w", object.GetNamespace(), object.GetName(), err)
 	}
-	contents := Contents{hash: hash, scope: o.scope}
+	contents := configData{signedContent: signedContent{hash: hash}, uid: string(object.GetUID())}
 	if hook.IsOfDeployment(object) {
-		contents.hookUID = string(object.GetUID())
-		contents.hookTime = object.GetCreationTimestamp().Time
+		contents.hook = &world.HookWrite{UID: contents.uid, Hash: hash, Time: object.GetCreationTimestamp().Time}
 	}
 	switch object := object.(type) {
 	case *corev1.ConfigMap:

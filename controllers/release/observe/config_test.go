@@ -12,17 +12,18 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	contents "github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 var key = bytes.Repeat([]byte{1}, contents.KeySize)
@@ -141,10 +142,10 @@ func TestCopies(t *testing.T) {
 		configMap("previous", "zero"), configMap("own", "", v1alpha1.ReleaseLabel, "shop"), configMap("shop-x-"+strings.Repeat("1", 32)+".countersign-copy", "", v1alpha1.ReleaseLabel, "other"))
 	s := look(t, observer(r, r, nil, key), rel)
 	got := map[string]world.Copy{}
-	for _, c := range s.Config.Copies {
+	for _, c := range s.Copies {
 		got[c.Name] = c
 	}
-	if len(got) != 3 || len(s.Config.Copies) != 3 {
+	if len(got) != 3 || len(s.Copies) != 3 {
 		t.Errorf("the copies are %+v, want those of the spec, of the previous revision, and the unused one", got)
 	}
 	if c := got[wanted]; c.Foreign || c.Unused || c.Hash != s.Config.Wanted[0].Hash || c.ResourceVersion == "" {
@@ -184,7 +185,7 @@ func TestSecretsThatCannotBeRead(t *testing.T) {
 			if len(s.Config.Missing) != 1 || !strings.Contains(s.Config.Missing[0], "The operator cannot read Secret password") {
 				t.Errorf("missing: %v", s.Config.Missing)
 			}
-			if c := s.Config.Copies; len(c) != 1 || !c[0].Unread || c[0].Hash != "" {
+			if c := s.Copies; len(c) != 1 || !c[0].Unread || c[0].Hash != "" {
 				t.Errorf("the copies are %+v", c)
 			}
 		})
@@ -275,7 +276,7 @@ func TestChangesSinceActive(t *testing.T) {
 	waiting := configured()
 	waiting.Status.Candidate = &v1alpha1.CandidateStatus{Config: rel.Status.Active.Config}
 	for _, rel := range []*v1alpha1.Release{rel, rel, waiting} { // the second time from memory
-		changes := look(t, o, rel).Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "settings"}]
+		changes := look(t, o, rel).Changes[v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "settings"}]
 		if authors, known := contents.AuthorsSince(changes, approved); !known || !slices.Equal(authors, []string{"bob"}) {
 			t.Errorf("since %s, %v changed it (%v): %v", approved, authors, known, changes)
 		}

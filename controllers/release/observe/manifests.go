@@ -9,13 +9,14 @@ import (
 	"maps"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // readManifest returns what people wrote for a Service. It adds to the World who changed its ports.
@@ -28,7 +29,8 @@ func (o *Observer) readManifest(w *world.World, svc *corev1.Service) world.Manif
 	manifest.WantedPortsHash, manifest.ServedPortsHash = servicespec.RevisionHashes(svc)
 	ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
 	changes := o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, servicespec.ManifestHash(svc))
-	w.Config.Changes[ref] = configcopy.WithBackup(changes, restorersOf(w))
+	w.Changes[ref] = configcopy.WithBackup(changes, restorersOf(w))
+	w.UIDs[ref] = string(svc.UID)
 	return manifest
 }
 

@@ -4,57 +4,42 @@
 package observe
 
 import (
-	"cmp"
-	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"sync"
-	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval/attestation"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	appsv1 "k8s.io/api/apps/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/sets"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// memoryLimit is the maximum number of objects to remember. When it is reached, each new object
-// replaces a random one.
-const memoryLimit = 100_000
-
-// Contents describes the data of an object.
-type Contents struct {
-	hash string
-	// keys are the keys that templates use, and whether the object has them. Other keys are not
-	// remembered, because there can be thousands.
-	keys map[string]bool
-	// changes are the changes of the data that the webhook has signed.
-	changes []configcopy.Change
-	// scope is the scope with which the operator verified the receipts of these changes.
-	scope string
-	// secret describes a Secret key by key.
-	secret configcopy.Secret
-	// hookUID and hookTime are the UID and the creation time of an object that is a hook. They are empty for others.
-	hookUID  string
-	hookTime time.Time
-	// job is the content of a hook Job.
-	job v1alpha1.StepJob
-	// workloads are those of a namespace that belong to no Release.
-	workloads []world.OtherWorkload
-	listError error
-	// isGone is true if the object does not exist.
-	isGone bool
-}
-
-// Memory remembers the hashes of objects by version, so that the operator does not read
-// unchanged objects again. The zero value is ready to use. A nil Memory remembers nothing.
+// Memory remembers what the operator has found out about each version of an object, so that it does not read or hash unchanged
+// objects again. The zero value is ready to use.
+//
+// A receipt counts only in its scope. So each version of something with signed changes begins with that scope.
 type Memory struct {
-	mu    sync.Mutex
-	known map[objectKey]memoryEntry
+	// specHashes, templateHashes and partHashes are those of Releases, of the Deployments of colors, and of the objects of parts.
+	specHashes, templateHashes, partHashes versionCache[string]
+	// sources has the Deployments and CronJobs in workloadRefs.
+	sources versionCache[signedContent]
+	// workersWithoutReplicaSets has the paused Deployments for which the API server has listed no ReplicaSet.
+	workersWithoutReplicaSets versionCache[struct{}]
+	// config has ConfigMaps and Secrets. configOfHooks has those that only a stored hook still has.
+	config, configOfHooks versionCache[configData]
+	// hookJobs has the stored hooks, by the UIDs of their Jobs.
+	hookJobs versionCache[hookJob]
+
+	// No watch reports the following objects, so their version is a period of time.
+	autoscalers    versionCache[world.Autoscaler]
+	otherWorkloads versionCache[workloadList]
+	isGone         versionCache[bool]
 
 	// revisions has the data of ControllerRevisions, by their UIDs.
 	revisions lruCache[types.UID, *revision.Stored]
@@ -64,14 +49,54 @@ type Memory struct {
 	statements lruCache[statementHash, *attestation.Statement]
 }
 
-type objectKey struct {
-	namespace string
-	ref       v1alpha1.ConfigRef
+// signedContent identifies the content of an object, and has the changes of that content that the webhook has signed.
+type signedContent struct {
+	hash    string
+	changes []configcopy.Change
 }
 
-type memoryEntry struct {
-	version  string
-	contents Contents
+// configData describes the data of a ConfigMap or Secret.
+type configData struct {
+	signedContent
+	uid string
+	// keys are the keys that templates use, and whether the object has them. Other keys are not
+	// remembered, because there can be thousands.
+	keys map[string]bool
+	// secret describes a Secret key by key.
+	secret configcopy.Secret
+	// hook is nil unless the object is a hook.
+	hook *world.HookWrite
+}
+
+// knowsKeys reports whether the description says for each key whether it exists.
+//
+//guard:i1
+func (c configData) knowsKeys(keys []configcopy.Key) bool {
+	return !slices.ContainsFunc(keys, func(key configcopy.Key) bool {
+		_, isKnown := c.keys[key.Name]
+		return !isKnown
+	})
+}
+
+// versionCacheLimit is how many objects a versionCache remembers. When it is reached, each new object replaces a random one.
+const versionCacheLimit = 50_000
+
+// versionCache has a value for the latest version of each object. Nobody changes a value after put. The zero value is ready to use.
+type versionCache[V any] struct {
+	mu      sync.Mutex
+	entries map[objectKey]versioned[V]
+}
+
+type objectKey struct{ namespace, kind, name string }
+
+type versioned[V any] struct {
+	version string
+	value   V
+}
+
+// keyOf identifies an object of a known Go type.
+func keyOf(object client.Object) objectKey {
+	return objectKey{object.GetNamespace(), reflect.TypeOf(object).Elem().Name(), object.GetName()}
 }
 
 // versionOf changes whenever the hashed fields of an object do. Writes of a status leave the generation as it is.
@@ -85,84 +110,42 @@ func versionOf(object client.Object) string {
 	return object.GetResourceVersion()
 }
 
-// get returns the Contents of this version of an object. It returns false unless they say for each key whether it exists.
-//
 //guard:i1
-func (m *Memory) get(object client.Object, ref v1alpha1.ConfigRef, keys []configcopy.Key) (Contents, bool) {
-	contents, has := m.getVersion(objectKey{object.GetNamespace(), ref}, versionOf(object))
-	if !has || !contents.knowsKeys(keys) {
-		return Contents{}, false
-	}
-	return contents, true
-}
-
-// knowsKeys reports whether the Contents say for each key whether it exists.
-func (c Contents) knowsKeys(keys []configcopy.Key) bool {
-	return !slices.ContainsFunc(keys, func(key configcopy.Key) bool {
-		_, isKnown := c.keys[key.Name]
-		return !isKnown
-	})
-}
-
-// getVersion returns what putVersion has stored for the same version. Nobody changes the result afterwards.
-//
-//guard:i1
-func (m *Memory) getVersion(key objectKey, version string) (Contents, bool) {
-	if m == nil {
-		return Contents{}, false
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	entry, has := m.known[key]
+func (c *versionCache[V]) get(key objectKey, version string) (value V, has bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	entry, has := c.entries[key]
 	if !has || entry.version != version {
-		return Contents{}, false
+		return value, false
 	}
-	return entry.contents, true
+	return entry.value, true
 }
 
-func (m *Memory) put(object client.Object, ref v1alpha1.ConfigRef, contents Contents) {
-	m.putVersion(objectKey{object.GetNamespace(), ref}, versionOf(object), contents)
-}
-
-func (m *Memory) putVersion(key objectKey, version string, contents Contents) {
-	if m == nil {
-		return
+func (c *versionCache[V]) put(key objectKey, version string, value V) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.entries == nil {
+		c.entries = map[objectKey]versioned[V]{}
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.known == nil {
-		m.known = map[objectKey]memoryEntry{}
-	}
-	for other := range m.known {
-		if len(m.known) < memoryLimit {
+	for other := range c.entries {
+		if len(c.entries) < versionCacheLimit {
 			break
 		}
-		delete(m.known, other)
+		delete(c.entries, other)
 	}
-
-	if old := m.known[key]; old.version == version {
-		maps.Copy(contents.keys, old.contents.keys) // another template can use other keys of this object
-	}
-	m.known[key] = memoryEntry{version, contents}
+	c.entries[key] = versioned[V]{version, value}
 }
 
-// hashOnce returns the hash of this version of an object. It calls compute only for a new version.
-func (m *Memory) hashOnce(kind v1alpha1.ConfigKind, object client.Object, compute func() (string, error)) (string, error) {
-	ref := v1alpha1.ConfigRef{Kind: kind, Name: object.GetName()}
-	if known, has := m.get(object, ref, nil); has {
-		return known.hash, nil
+// load returns the value for this version of an object. It calls compute only for a new version.
+func (c *versionCache[V]) load(object client.Object, compute func() (V, error)) (V, error) {
+	if known, has := c.get(keyOf(object), versionOf(object)); has {
+		return known, nil
 	}
-	hash, err := compute()
+	value, err := compute()
 	if err == nil {
-		m.put(object, ref, Contents{hash: hash})
+		c.put(keyOf(object), versionOf(object), value)
 	}
-	return hash, err
-}
-
-func sortedRefs(set sets.Set[v1alpha1.ConfigRef]) []v1alpha1.ConfigRef {
-	return slices.SortedFunc(maps.Keys(set), func(a, b v1alpha1.ConfigRef) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
-	})
+	return value, err
 }
 
 // findKeys reports which of the keys the data of an object contains.

@@ -19,6 +19,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -32,6 +33,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
@@ -55,7 +57,7 @@ type Observer struct {
 	Verifier *receipt.Verifier
 	// Hasher hashes the data of ConfigMaps and Secrets.
 	Hasher configcopy.Hasher
-	// Memory caches these hashes. Optional.
+	// Memory has what earlier Reads have found out. Optional.
 	Memory *Memory
 	// Cluster is the ID of the cluster.
 	Cluster string
@@ -73,7 +75,10 @@ type Observer struct {
 // Read reads the state of a Release. Missing objects are part of the result. An error
 // means that a read failed and is worth a retry.
 func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []checks.Result, now time.Time) (world.World, error) {
-	w := world.World{Now: now.UTC(), Release: *rel, Cluster: o.Cluster, People: o.People, CheckResults: results}
+	o.Memory = cmp.Or(o.Memory, &Memory{})
+	w := world.World{Now: now.UTC(), Release: *rel}
+	w.Operator = world.Operator{Cluster: o.Cluster, CheckResults: results}
+	w.People = o.People
 	w.Release.Status = ownStatus(rel)
 
 	// Each read adds to the World, and can use what the reads before it have added.
@@ -92,12 +97,12 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		o.readWorkloads,
 		o.readServices,
 
-		// 3. The revision of the spec. Its hash covers the ports of the Services above. The rotating copies are first, because
-		// they tell whether a changed Secret is a new revision. The other two can replace the RevisionHash and the
-		// wanted copies, so every other read that uses them comes later.
+		// 3. The newest revision. Its hash covers the ports of the Services above. The rotating copies tell whether a changed
+		// Secret is a new revision. Every read that uses the RevisionHash or the wanted copies comes later.
 		o.readRotatingCopies,
-		o.readNewestRevision,
-		o.ignoreStepsLeftByRollback,
+		o.readOriginalsOfSpec,
+		o.readHookRuns,
+		chooseNewestRevision,
 
 		// 4. The revision that ran before the Release existed. The search for other workloads has to know whether there is one.
 		o.readInitialRevision,
@@ -121,11 +126,16 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	}
 
 	// These cannot fail. They need the colors and the hash of the revision.
-	keepReplicasIfUnknown(&w)
 	o.findIneffectiveAutoscaler(ctx, &w)
 	o.findPrunedObjects(ctx, &w)
 	o.findWorkloadsOfApplication(ctx, &w)
 	return w, nil
+}
+
+// chooseNewestRevision reads nothing. It lets package apply say what the later reads are about.
+func chooseNewestRevision(_ context.Context, w *world.World) error {
+	w.Newest = apply.Choose(w)
+	return nil
 }
 
 // readPolicies reads what the ApprovalPolicies require in the namespace of the Release.
@@ -159,7 +169,7 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	if err != nil {
 		return err
 	}
-	w.SpecHash, err = o.Memory.hashOnce("Release", &w.Release, func() (string, error) { return digest.SpecHash(written) })
+	w.SpecHash, err = o.Memory.specHashes.load(&w.Release, func() (string, error) { return digest.SpecHash(written) })
 	if err != nil {
 		problems = append(problems, err.Error())
 	}
@@ -167,7 +177,8 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	addChangeCause(w, &w.Release)
 	w.Application.Name = application.Of(&w.Release)
 	objects := resolved.Objects{CheckTemplates: w.CheckTemplates}
-	w.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	w.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	w.UIDs = map[v1alpha1.ConfigRef]string{}
 	for _, ref := range written.References() {
 		read := o.readPartSource
 		if ref.Part == "" && written.HasServices() {

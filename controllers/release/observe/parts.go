@@ -10,17 +10,18 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // readParts reads the Deployments and CronJobs of the parts, and which copies they still use. pods are all Pods of the Release.
@@ -146,7 +147,7 @@ func (o *Observer) readPart(ctx context.Context, w *world.World, id world.PartID
 	}
 	part.Labeled = object.GetLabels()[v1alpha1.ReleaseLabel] == w.Release.Name
 	part.Content = resolved.ContentOf(object)
-	part.TemplateHash, _ = o.Memory.hashOnce(v1alpha1.ConfigKind("Part"+id.Kind), object, func() (string, error) {
+	part.TemplateHash, _ = o.Memory.partHashes.load(object, func() (string, error) {
 		return world.StoredHash(object), nil
 	})
 	addPartCopies(w, object, part.Template.Spec)

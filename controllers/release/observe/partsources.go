@@ -32,7 +32,7 @@ func (o *Observer) readPartSource(
 	}
 	if problem == "" {
 		objects.AddSource(object)
-		w.Config.Changes[ref.ConfigRef] = changes
+		w.Changes[ref.ConfigRef] = changes
 		switch object := object.(type) {
 		case *appsv1.Deployment:
 			err = o.readWorkerReplicaSets(ctx, object, &source)
@@ -52,9 +52,8 @@ func (o *Observer) readPartSource(
 // readWorkerReplicaSets reads the ReplicaSets of the Deployment in the workloadRef of a worker. A paused Deployment gets no
 // new ReplicaSets. So if the API server has none, the Memory keeps that answer for this generation of the Deployment.
 func (o *Observer) readWorkerReplicaSets(ctx context.Context, deployment *appsv1.Deployment, source *world.Source) error {
-	memoryKey := v1alpha1.ConfigRef{Kind: "EmptySource", Name: deployment.Name}
 	isPausedWithoutPods := source.PausedByRelease() && source.StatusIsCurrent && mirror.OwnPods(deployment) == 0
-	_, hadNoReplicaSets := o.Memory.get(deployment, memoryKey, nil)
+	_, hadNoReplicaSets := o.Memory.workersWithoutReplicaSets.get(keyOf(deployment), versionOf(deployment))
 	if hadNoReplicaSets && isPausedWithoutPods {
 		return nil
 	}
@@ -69,7 +68,7 @@ func (o *Observer) readWorkerReplicaSets(ctx context.Context, deployment *appsv1
 	}
 	hasNoReplicaSets := !source.HasTerminatingReplicaSet && len(source.ReplicaSets) == 0
 	if err == nil && isPausedWithoutPods && hasNoReplicaSets {
-		o.Memory.put(deployment, memoryKey, Contents{})
+		o.Memory.workersWithoutReplicaSets.put(keyOf(deployment), versionOf(deployment), struct{}{})
 	}
 	return err
 }

@@ -8,12 +8,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // prunedMemory is how long the operator remembers whether an object exists. A Release can have many decisions in a second.
@@ -41,10 +42,10 @@ func (o *Observer) findPrunedObjects(ctx context.Context, w *world.World) {
 // isGone reports whether an object is deleted. The answer is only for a warning, so after an error it stays as the status has it.
 func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha1.RequiredObject) bool {
 	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: object.Name}
-	memoryKey := objectKey{key.Namespace, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind("Required" + object.Kind), Name: key.Name}}
+	memoryKey := objectKey{key.Namespace, object.Kind, key.Name}
 	period := w.Now.Truncate(prunedMemory).String()
-	if known, has := o.Memory.getVersion(memoryKey, period); has {
-		return known.isGone
+	if isGone, has := o.Memory.isGone.get(memoryKey, period); has {
+		return isGone
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
@@ -59,6 +60,6 @@ func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha1.R
 
 	// A PersistentVolumeClaim stays while Pods use it, but no new Pod can use it after its deletion.
 	isGone := apierrors.IsNotFound(err) || metadata.DeletionTimestamp != nil
-	o.Memory.putVersion(memoryKey, period, Contents{isGone: isGone})
+	o.Memory.isGone.put(memoryKey, period, isGone)
 	return isGone
 }

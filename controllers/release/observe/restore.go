@@ -9,6 +9,11 @@ import (
 	"fmt"
 	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -17,10 +22,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // ownStatus returns the status of a Release. Of a status from a backup, it keeps only the counters, the history, the
@@ -190,19 +191,4 @@ func copiesUsedBy(restored revision.Revision, release string) []v1alpha1.ConfigC
 		}
 	}
 	return copies
-}
-
-// The name of a copy depends on the UID of the Release, so the same data would get another name after a restore.
-// keepCopyNames gives each wanted copy the name that a known revision has for the same data.
-func keepCopyNames(w *world.World, wanted []v1alpha1.ConfigCopy) {
-	for _, known := range w.KnownRevisions(&w.Release.Status) {
-		for i, c := range wanted {
-			hasSameData := func(old v1alpha1.ConfigCopy) bool {
-				return old.Kind == c.Kind && old.Name == c.Name && old.Hash == c.Hash && !old.Rotates
-			}
-			if k := slices.IndexFunc(known.Config, hasSameData); k >= 0 {
-				wanted[i].Copy = known.Config[k].Copy
-			}
-		}
-	}
 }

@@ -9,12 +9,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // readStoredRevisions lists the ControllerRevisions of the Release, and reads those whose digest the status has.
@@ -76,7 +77,7 @@ func (o *Observer) listControllerRevisions(ctx context.Context, rel *v1alpha1.Re
 //
 //guard:i18
 func (o *Observer) decodeRevision(ctx context.Context, object *appsv1.ControllerRevision) (world.RevisionObject, error) {
-	memory := cmp.Or(o.Memory, &Memory{})
+	memory := o.Memory
 	stored, known := memory.revisions.get(object.UID)
 	if !known || object.UID == "" {
 		key := client.ObjectKeyFromObject(object)

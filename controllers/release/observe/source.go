@@ -49,7 +49,7 @@ func (o *Observer) readBlueGreenSource(
 	}
 	objects.AddSource(deployment)
 	w.Source.Hash = digest.TemplateOfSource(source.Hash)
-	w.Config.Changes[ref.ConfigRef] = templateChanges(changes)
+	w.Changes[ref.ConfigRef] = templateChanges(changes)
 	rel.Labels = labels.Merge(deployment.Labels, rel.Labels)
 
 	// The ReplicaSets come from the API server, so the operator reads them only while the Deployment can have Pods.
@@ -122,6 +122,7 @@ func (o *Observer) readSource(
 	if err != nil {
 		return source, nil, fmt.Sprintf("The operator cannot use %s: %v", description, err), nil
 	}
+	w.UIDs[ref.ConfigRef] = string(object.GetUID())
 	addChangeCause(w, object)
 	w.Application.Name = cmp.Or(w.Application.Name, application.Of(object))
 	return sourceOf(object, rel, contents.hash), configcopy.WithBackup(contents.changes, restorersOf(w)), "", nil
@@ -136,24 +137,23 @@ func addChangeCause(w *world.World, object client.Object) {
 // describeSource returns the hash and the signed changes of a source, from the Memory if it has this version.
 //
 //guard:i1
-func (o *Observer) describeSource(ref v1alpha1.Reference, object client.Object) (Contents, error) {
-	memoryKey := v1alpha1.ConfigRef{Kind: sourceKind + ref.Kind, Name: ref.Name}
-	if contents, known := o.Memory.get(object, memoryKey, nil); known && contents.scope == o.scope {
+func (o *Observer) describeSource(ref v1alpha1.Reference, object client.Object) (signedContent, error) {
+	version := o.scope + versionOf(object)
+	if contents, known := o.Memory.sources.get(keyOf(object), version); known {
 		return contents, nil
 	}
-
 	content := resolved.ContentOf(object)
 	if err := checkSize(content); err != nil {
-		return Contents{}, err
+		return signedContent{}, err
 	}
 	hash, err := digest.SourceHash(content)
 	if err != nil {
-		return Contents{}, err
+		return signedContent{}, err
 	}
-	contents := Contents{hash: hash, scope: o.scope, changes: o.Verifier.ConfigChanges(o.scope, ref.Kind, object, hash)}
+	contents := signedContent{hash: hash, changes: o.Verifier.ConfigChanges(o.scope, ref.Kind, object, hash)}
 	// Without changes, the author is unknown. The keys may not be loaded yet, so the next Read tries again.
 	if len(contents.changes) > 0 {
-		o.Memory.put(object, memoryKey, contents)
+		o.Memory.sources.put(keyOf(object), version, contents)
 	}
 	return contents, nil
 }
@@ -168,9 +168,6 @@ func templateChanges(changes []configcopy.Change) []configcopy.Change {
 	}
 	return slices.CompactFunc(changes, func(a, b configcopy.Change) bool { return a.Hash == b.Hash })
 }
-
-// sourceKind keeps a source apart from the Deployment of a color in Memory.
-const sourceKind = "Source"
 
 // sourceReader returns the reader of the Deployments and CronJobs with v1alpha1.TemplateOfLabel.
 func (o *Observer) sourceReader() client.Reader { return cmp.Or(o.Sources, o.Client) }
@@ -338,7 +335,7 @@ func (o *Observer) readFormerSources(ctx context.Context, w *world.World) error 
 // hasEarlierContent reports whether the signed changes of an object show its current content before some other content.
 //
 //guard:i17
-func hasEarlierContent(contents Contents) bool {
+func hasEarlierContent(contents signedContent) bool {
 	isCurrent := func(change configcopy.Change) bool { return change.Hash == contents.hash }
 	first := slices.IndexFunc(contents.changes, isCurrent)
 	return first >= 0 && slices.ContainsFunc(contents.changes[first:], func(change configcopy.Change) bool { return !isCurrent(change) })
@@ -361,16 +358,4 @@ func (o *Observer) listLabeledSources(ctx context.Context, rel *v1alpha1.Release
 		refs = append(refs, v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: cronJobs.Items[i].Name})
 	}
 	return refs, nil
-}
-
-// Without spec.replicas, the Deployment in spec.workloadRef gives the number of Pods. While that Deployment is missing,
-// keepReplicasIfUnknown keeps the size of the active color.
-//
-//guard:i2
-func keepReplicasIfUnknown(w *world.World) {
-	active := w.Release.Status.Active
-	sizeIsUnknown := w.Spec.BlueGreenSource() != "" && w.Spec.Replicas == nil
-	if sizeIsUnknown && active != nil && w.Deployment(active.Color).Exists {
-		w.Spec.Replicas = new(w.Deployment(active.Color).Replicas)
-	}
 }

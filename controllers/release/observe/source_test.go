@@ -9,17 +9,18 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // referencing is a Release that takes its template from Deployment old.
@@ -137,7 +138,7 @@ func TestAuthorsOfADeploymentEndWithTheReleaseIndex(t *testing.T) {
 		reader := newReader(t, deployment.DeepCopy(), index)
 		o := observer(reader, reader, memory, key)
 		o.Verifier = receipt.NewVerifier(signer.Public())
-		return look(t, o, referencing()).Config.Changes[v1alpha1.ConfigRef{Kind: "Deployment", Name: deployment.Name}]
+		return look(t, o, referencing()).Changes[v1alpha1.ConfigRef{Kind: "Deployment", Name: deployment.Name}]
 	}
 	if changes := changesWithIndex("first"); len(changes) != 1 || !slices.Equal(changes[0].Authors, []string{"alice"}) {
 		t.Fatalf("the changes are %+v, want the one by alice", changes)

@@ -12,12 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/paging"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/restart"
-	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -26,6 +20,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/chart/restart"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // readWorkloads reads everything that runs Pods of the Release: the colors, the parts, and the Jobs of checks and steps.
@@ -115,7 +116,7 @@ func (o *Observer) readColor(ctx context.Context, rel *v1alpha1.Release, color v
 	case err == nil:
 		fillDeployment(deployment, object)
 		// An empty hash matches no approved revision.
-		deployment.TemplateHash, _ = o.Memory.hashOnce("Deployment", object, func() (string, error) {
+		deployment.TemplateHash, _ = o.Memory.templateHashes.load(object, func() (string, error) {
 			return digest.TemplateHash(deployment.Template)
 		})
 	}

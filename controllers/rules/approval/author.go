@@ -48,6 +48,9 @@ func (s Subject) explainRefusal(refusal Explanation) string {
 			refusal.Advice = "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
 		}
 	}
+	if !s.IsFirst && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
+		refusal.Advice = "a person has to apply the active revision and then the change, or the policy has to allow an extra approval instead"
+	}
 	if s.IsFirst && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
 		refusal.Advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
 	}

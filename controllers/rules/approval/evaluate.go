@@ -30,6 +30,8 @@ type ballot struct {
 	approvals []int
 	// rejectionSlots has the slot of a rejection, by the ID of the person.
 	rejectionSlots map[string]string
+	// window says when the change windows allow a switch.
+	window changeWindow
 }
 
 // Evaluate judges the votes on a subject. It returns a verdict for any input. The outcome is
@@ -43,7 +45,8 @@ type ballot struct {
 //   - Each approver is a person, not a program. They match the rule, and no
 //     account of theirs is an author or rejects the candidate.
 //   - Each approval has a valid receipt for this digest and has not expired.
-//     Clocks may differ by one minute.
+//     Clocks may differ by one minute. While the windows are closed, an approval
+//     counts only if it lasts until they open.
 //   - Instead of votes, a rule can have code reviews of each change (CountReviews).
 //   - No author and no voter with a veto rejects this digest. A rejection never
 //     expires, but the voter can withdraw it.
@@ -63,8 +66,9 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 		return b.refusedVerdict(policies)
 	}
 	b.addReviews()
-	seating := b.fillSeats(now)
-	b.explainApprovals(seating)
+	b.window = windowAt(policies, now)
+	seating := b.fillSeats(b.window.earliestSwitch)
+	b.explainApprovals(seating, now)
 
 	verdict := Verdict{
 		Outcome:   Pending,
@@ -88,49 +92,69 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 //
 //guard:i6
 func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
-	freeze := ChangeFreeze(policies)
-	closed, nextWindowChange := WhyWindowsClosed(policies, now)
-	missingAttestation := b.subject.describeMissingAttestation(policies)
 	unmet, firstYesExpiry := b.subject.unmetPreconditions(policies, now)
+	v.OpensAt = b.window.opensAt
+	v.WindowsChangeAt = b.window.nextChange
+	if from := b.window.approveFrom; from.After(now) {
+		v.ApproveFrom = from
+	}
+	v.Delays = b.listDelays(v, policies, unmet)
 
 	switch {
 	case len(v.Vetoes) > 0:
 		v.Outcome = Rejected
 		v.Reason = v1alpha1.ReasonRejected
 		v.Message = b.rejectedMessage()
-	case freeze.Reason != "":
-		v.Reason = v1alpha1.ReasonChangeFreeze
-		v.Message = freeze.String()
-		if !v.QuorumMet {
+	case len(v.Delays) > 0:
+		v.Reason = v.Delays[0].Reason
+		v.Message = v.Delays[0].Message
+		if v.Reason == v1alpha1.ReasonChangeFreeze && !v.QuorumMet {
 			v.Message += "; people can vote meanwhile: " + missingMessage(v.Missing)
 		}
-	case missingAttestation != "":
-		v.Reason = v1alpha1.ReasonAttestationMissing
-		v.Message = missingAttestation
-	case !v.QuorumMet:
-		v.Message = missingMessage(v.Missing)
-		if unsatisfiable := b.unsatisfiableRequirements(); len(unsatisfiable) > 0 {
-			v.Reason = v1alpha1.ReasonUnsatisfiable
-			v.Message = joinAtMost(maxSentences, unsatisfiable)
-			if b.oneAuthorWouldSuffice(policies) {
-				v.Message += ", or " + HowToResetAuthors
-			}
-		}
-		v.Message += b.attestationNotes()
-	case closed.Reason != "":
-		v.Reason = v1alpha1.ReasonOutsideWindow
-		v.Message = closed.String()
-		v.OpensAt = nextWindowChange
-		v.ValidUntil = b.quorumExpiry(now)
-	case len(unmet) > 0:
-		v.Reason = v1alpha1.ReasonPreconditionNotMet
-		v.Message = "no further vote is needed, but a policy requires a yes from " + strings.Join(unmet, ", ")
 	default:
 		v.Outcome = Approved
 		v.Reason = v1alpha1.ReasonQuorumMet
 		v.Message = v.approvedMessage()
-		v.ValidUntil = times.Earliest(b.quorumExpiry(now), times.Earliest(nextWindowChange, firstYesExpiry))
+		v.ValidUntil = times.Earliest(b.quorumExpiry(now), times.Earliest(b.window.nextChange, firstYesExpiry))
 	}
+}
+
+// listDelays returns everything but a veto that keeps a verdict from Approved. unmet are the preconditions without a yes.
+//
+//guard:i6
+func (b *ballot) listDelays(v *Verdict, policies []Policy, unmet []string) (delays []Delay) {
+	if freeze := ChangeFreeze(policies); freeze.Reason != "" {
+		delays = append(delays, Delay{v1alpha1.ReasonChangeFreeze, freeze.String()})
+	}
+	if missing := b.subject.describeMissingAttestation(policies); missing != "" {
+		delays = append(delays, Delay{v1alpha1.ReasonAttestationMissing, missing})
+	}
+	if !v.QuorumMet && len(v.Vetoes) == 0 {
+		delays = append(delays, b.describeMissingApprovals(v, policies))
+	}
+	if closed := b.window.whyClosed; closed.Reason != "" {
+		delays = append(delays, Delay{v1alpha1.ReasonOutsideWindow, closed.String()})
+	}
+	if len(unmet) > 0 {
+		message := "no further vote is needed, but a policy requires a yes from " + strings.Join(unmet, ", ")
+		delays = append(delays, Delay{v1alpha1.ReasonPreconditionNotMet, message})
+	}
+	return delays
+}
+
+func (b *ballot) describeMissingApprovals(v *Verdict, policies []Policy) Delay {
+	delay := Delay{v1alpha1.ReasonAwaitingApproval, missingMessage(v.Missing)}
+	if !v.ApproveFrom.IsZero() {
+		delay.Message += "; approve after " + FormatTime(v.ApproveFrom) + ", because an earlier approval expires before the next change window"
+	}
+	if unsatisfiable := b.unsatisfiableRequirements(); len(unsatisfiable) > 0 {
+		delay = Delay{v1alpha1.ReasonUnsatisfiable, joinAtMost(maxSentences, unsatisfiable)}
+		if b.oneAuthorWouldSuffice(policies) {
+			delay.Message += ", or " + HowToResetAuthors
+		}
+	}
+	delay.Message += b.attestationNotes()
+	return delay
 }
 
 func newBallot(policies []Policy, subject Subject, votes []Vote) *ballot {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
@@ -137,14 +138,14 @@ func (e *electorate) explainNoMatchingRule(user string) Explanation {
 
 // explainApprovals says for each of b.approvals why it counts, has expired, or is not needed. A later step
 // overwrites the explanation of an earlier step.
-func (b *ballot) explainApprovals(s *seating) {
+func (b *ballot) explainApprovals(s *seating, now time.Time) {
 	for _, vote := range b.approvals {
 		v := &b.votes[vote]
 		switch {
-		case v.At.After(s.now.Add(ClockSkew)):
+		case v.At.After(now.Add(ClockSkew)):
 			v.Why = messageFromFuture
 		case !s.isValidForAnySeat(vote):
-			v.Why = b.explainExpiry(vote)
+			v.Why = b.explainExpiry(vote, now)
 		case len(b.reviewsByChange) > 0: // This text stays only for a vote that assignSeatsForChange leaves out.
 			v.Why = "no policy lists the ID of the voter's Git account in spec.people, so the voter could be one of the reviewers; " +
 				"ask the platform team to add it"
@@ -196,9 +197,9 @@ func (b *ballot) explainUnusedApprovals(person voter) {
 	}
 }
 
-// explainExpiry says that an approval has expired. It names the matching policy in which approvals are
+// explainExpiry says that an approval has expired, or expires before the windows open. It names the matching policy in which approvals are
 // valid longest.
-func (b *ballot) explainExpiry(vote int) string {
+func (b *ballot) explainExpiry(vote int, now time.Time) string {
 	var longest *Policy
 	for groupIndex, group := range b.seatGroups {
 		if !b.matchesRule[vote][groupIndex] {
@@ -208,6 +209,9 @@ func (b *ballot) explainExpiry(vote int) string {
 		if longest == nil || p.ValidFor > longest.ValidFor {
 			longest = p
 		}
+	}
+	if now.Before(b.votes[vote].At.Add(longest.ValidFor)) {
+		return "it expires before the next change window opens; approve again after " + FormatTime(b.window.approveFrom)
 	}
 	return fmt.Sprintf("it has expired, because approvals under policy %s are valid for %s; withdraw it and cast it again",
 		longest.Name, longest.ValidFor)

@@ -161,11 +161,15 @@ type Verdict struct {
 	// QuorumMet is true if every seat is filled and there is no veto. A change freeze, a closed
 	// window or a precondition can still delay the promotion.
 	QuorumMet bool
-	// OpensAt is when to check the windows again. It is set only if Reason is OutsideWindow, and is
-	// zero if they never open.
+	// Delays lists all that the candidate still needs, the most important thing first. It is empty if the votes cannot be judged.
+	Delays []Delay
+	// OpensAt is when closed windows open. It is zero if they are open, or if the search for the next one has found none.
 	OpensAt time.Time
-	// ValidUntil is when the approval ends if no vote changes. It is set only if Outcome is Approved
-	// or Reason is OutsideWindow.
+	// WindowsChangeAt is when to check the windows again. It is zero if they never change.
+	WindowsChangeAt time.Time
+	// ApproveFrom is from when an approval lasts until OpensAt. It is zero if an approval does that now.
+	ApproveFrom time.Time
+	// ValidUntil is when the approval ends if no vote changes. It is set only if Outcome is Approved.
 	ValidUntil time.Time
 	// Message says what has to happen next, in one sentence without a full stop. It changes only
 	// when the verdict changes.
@@ -174,7 +178,10 @@ type Verdict struct {
 	refusesOnlyVotes bool
 }
 
-// ExpiresBeforeWindow reports whether the approvals expire before a window can open.
-func (v Verdict) ExpiresBeforeWindow() bool {
-	return v.Reason == v1alpha1.ReasonOutsideWindow && !v.ValidUntil.IsZero() && v.ValidUntil.Before(v.OpensAt)
+// Delay is one thing that a candidate still needs under the policies.
+type Delay struct {
+	// Reason is ChangeFreeze, AttestationMissing, AwaitingApproval, Unsatisfiable, OutsideWindow or PreconditionNotMet.
+	Reason string
+	// Message is what Verdict.Message says while this is the first delay.
+	Message string
 }

@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval"
 )
 
 func berlin(t interface {
@@ -218,14 +219,35 @@ func TestWindowIsOver(t *testing.T) {
 	}
 }
 
-// TestExpireEarly checks whether approvals expire before a window opens. Then people should vote later.
-func TestExpireEarly(t *testing.T) {
-	for valid, early := range map[time.Duration]bool{time.Hour: true, 10000 * time.Hour: false} {
-		p := with(policy("prod", users("qa", 1, "bob")), validFor(valid), func(p *approval.Policy) { p.Windows.Allow = weekly("0 9 1 1 *", time.Hour) })
-		subject := approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}
-		if v := approval.Evaluate([]approval.Policy{p}, subject, []approval.Vote{aged(0, yes("bob"))}, noon()); v.ExpiresBeforeWindow() != early {
-			t.Errorf("valid for %s: early %v, want %v: %+v", valid, v.ExpiresBeforeWindow(), early, v)
+func TestAnApprovalCountsOnlyIfItLastsUntilTheWindow(t *testing.T) {
+	subject := approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}
+	p := with(policy("prod", users("qa", 1, "bob")), validFor(24*time.Hour), func(p *approval.Policy) { p.Windows.Allow = weekly("0 9 1 1 *", time.Hour) })
+	opens := time.Date(noon().Year()+1, time.January, 1, 9, 0, 0, 0, time.UTC)
+	from := opens.Add(-24*time.Hour + time.Minute)
+	evaluate := func(votedAt, now time.Time) approval.Verdict {
+		vote := yes("bob")
+		vote.At = votedAt
+		return approval.Evaluate([]approval.Policy{p}, subject, []approval.Vote{vote}, now)
+	}
+
+	early := from.Add(-time.Hour)
+	v := evaluate(early, early)
+	if v.Reason != v1alpha1.ReasonAwaitingApproval || v.Votes[0].Counted || !v.ApproveFrom.Equal(from) || !v.OpensAt.Equal(opens) {
+		t.Errorf("an early approval: %+v", v)
+	}
+	for _, text := range []string{v.Message, v.Votes[0].Why} {
+		if !strings.Contains(text, "after "+approval.FormatTime(from)) || strings.Contains(text, "automatically") {
+			t.Errorf("people read %q", text)
 		}
+	}
+	if v := evaluate(early, from); v.Votes[0].Counted || !v.ApproveFrom.IsZero() {
+		t.Errorf("an early approval, when people can approve again: %+v", v)
+	}
+	if v := evaluate(from, from); v.Reason != v1alpha1.ReasonOutsideWindow || !v.Votes[0].Counted {
+		t.Errorf("an approval at the time that the message names: %+v", v)
+	}
+	if v := evaluate(from, opens); v.Outcome != approval.Approved {
+		t.Errorf("that approval, when the window opens: %+v", v)
 	}
 }
 

@@ -362,12 +362,30 @@ func (w *model) observe() world.World {
 		w.t.Fatalf("revision: %v", err)
 	}
 	s := world.World{
-		Namespace: world.NamespaceInspection{Passed: !w.ungoverned, BlockingObject: w.planted, UntrustedNames: w.spent},
-		IndexFull: w.full, OrphanedServices: w.returned, RefusedWrite: w.refused, WatchedSince: w.since, PostponedSince: w.postponed, TemplateWrites: maps.Clone(w.written),
-		Now: w.now, Release: *rel, Spec: spec, SpecHash: specHash, Cluster: "c1", SpecProblems: slices.Clone(w.problems),
-		Policies: slices.Clone(w.policies), Authors: w.authors, CheckResults: slices.Clone(w.results),
-		Blue: w.workload(blue), Green: w.workload(green), SelfTest: world.SelfTest{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
-		BreakGlassRequests: slices.Clone(w.breakGlassRequests), BreakGlassReviews: slices.Clone(w.reviews),
+		Now:     w.now,
+		Release: *rel,
+		Protection: world.Protection{
+			Namespace: world.NamespaceInspection{Passed: !w.ungoverned, BlockingObject: w.planted, UntrustedNames: w.spent},
+			IndexFull: w.full,
+			SelfTest:  world.SelfTest{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
+		},
+		Routing: world.Routing{OrphanedServices: w.returned},
+		Operator: world.Operator{
+			RefusedWrite:   w.refused,
+			WatchedSince:   w.since,
+			PostponedSince: w.postponed,
+			TemplateWrites: maps.Clone(w.written),
+			Cluster:        "c1",
+			CheckResults:   slices.Clone(w.results),
+		},
+		Newest: world.Newest{Spec: spec, SpecHash: specHash, SpecProblems: slices.Clone(w.problems)},
+		Permission: world.Permission{
+			Policies:           slices.Clone(w.policies),
+			Authors:            w.authors,
+			BreakGlassRequests: slices.Clone(w.breakGlassRequests),
+			BreakGlassReviews:  slices.Clone(w.reviews),
+		},
+		Workloads: world.Workloads{Blue: w.workload(blue), Green: w.workload(green)},
 	}
 	s.NotInIndex = w.unlisted
 	s.CheckTemplates = w.tickets.templates
@@ -382,12 +400,12 @@ func (w *model) observe() world.World {
 	w.readParts(&s)
 
 	w.readAdopted(&s)
-	s.Config.Changes = maps.Clone(w.parts.changes)
+	s.Changes = maps.Clone(w.parts.changes)
 	for name, svc := range w.services {
-		s.Config.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: name}] = svc.history()
+		s.Changes[v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: name}] = svc.history()
 	}
 	if w.source != nil {
-		s.Config.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "legacy"}] = w.source.changes
+		s.Changes[v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "legacy"}] = w.source.changes
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.jobs)) {
 		s.Jobs = append(s.Jobs, *w.jobs[name])

@@ -9,12 +9,13 @@ import (
 	"maps"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 var (
@@ -52,7 +53,7 @@ func (w *model) readConfig(s *world.World) {
 	s.RevisionHash = new(s.NewestRevision()).Hash()
 	_, s.Config.Live = configcopy.Split(s.Spec)
 	for _, ref := range slices.SortedFunc(maps.Keys(w.copies), func(a, b v1alpha1.ConfigRef) int { return cmp.Compare(a.Name, b.Name) }) {
-		s.Config.Copies = append(s.Config.Copies, *w.copies[ref])
+		s.Copies = append(s.Copies, *w.copies[ref])
 	}
 }
 

@@ -9,13 +9,14 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestConfig(t *testing.T) {
@@ -472,7 +473,7 @@ func TestCopiesOnRecordAreKept(t *testing.T) {
 	revision := v1alpha1.RevisionStatus{Color: blue, Digest: "sha256:x", Config: config}
 	rows := map[string]func(*world.World){
 		"nothing":       func(*world.World) {},
-		"of others":     func(s *world.World) { s.Config.Copies[0].Foreign = true },
+		"of others":     func(s *world.World) { s.Copies[0].Foreign = true },
 		"of the spec":   func(s *world.World) { s.Config.Wanted = config },
 		"of the active": func(s *world.World) { s.Release.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: revision} },
 		"of the previous revision": func(s *world.World) {
@@ -490,7 +491,7 @@ func TestCopiesOnRecordAreKept(t *testing.T) {
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
 			s := newModel(t).observe()
-			s.Config.Copies = []world.Copy{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "copy"}, UID: "1", Hash: "sha256:s1"}}
+			s.Copies = []world.Copy{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.ConfigMap, Name: "copy"}, UID: "1", Hash: "sha256:s1"}}
 			row(&s)
 			did := func(what string) bool {
 				return slices.ContainsFunc(rollout.Decide(s).Actions, func(a effect.Action) bool { return spell(a) == what })
@@ -498,7 +499,7 @@ func TestCopiesOnRecordAreKept(t *testing.T) {
 			if marked := did("MarkConfig copy true"); marked != (name == "nothing") || did("DeleteConfig copy") {
 				t.Errorf("marked: %t, dropped: %t", marked, did("DeleteConfig copy"))
 			}
-			s.Config.Copies[0].Unused = true
+			s.Copies[0].Unused = true
 			if dropped := did("DeleteConfig copy"); dropped != (name == "nothing") {
 				t.Errorf("marked before, it is dropped: %t", dropped)
 			}

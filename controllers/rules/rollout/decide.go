@@ -49,7 +49,7 @@ func decideForRollout(in *world.World) effect.Decision {
 
 	// 2. Deploy and test the candidate. Before the first promotion, the other color gets a copy of the adopted Pods. That copy
 	// needs the same approval as the candidate, so the candidate learns first whether the gate is closed.
-	cand := candidate.Advance(in, faults.FirstWait(effect.Blocker), services, active)
+	cand := candidate.Advance(in, faults.WaitsOf(effect.Blocker), services, active)
 	cand = candidate.StopIfUnapproved(cand, gate.IsClosedForPods(in, services, active, cand))
 	active = serving.CopyAdopted(active, cand.IdleColorUse())
 	cand = candidate.RunChecks(cand, active)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
@@ -17,7 +19,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // sourcePoll is how often the operator looks for a missing object that the template in a workloadRef uses.
@@ -108,9 +109,8 @@ func (i *inspection) warnOfHookSteps() {
 
 // warnOfHooksAhead reports an apply that has ended after its hooks.
 func (i *inspection) warnOfHooksAhead() {
-	hooks := i.in.Hooks
-	i.out.WakeBy(hooks.WaitingUntil)
-	if hooks.AreAhead && hooks.WaitingUntil.IsZero() {
+	i.out.WakeBy(i.in.Apply.SettlesAt)
+	if i.in.Apply.HooksAreAhead && i.in.Apply.SettlesAt.IsZero() {
 		i.out.Warn("A new hook has arrived, but the rest of its upgrade has not, so the hook does not run").
 			Advise("If that upgrade has failed, run it again")
 	}

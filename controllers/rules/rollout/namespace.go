@@ -52,7 +52,7 @@ func (i *inspection) findNamespaceFaults() {
 			return false
 		}
 		// A copy from a backup has the name that another Release gave it, and an administrator has confirmed its data.
-		return c.Copy == configcopy.CopyName(owner, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}, c.Hash)
+		return c.Copy == configcopy.CopyName(owner, c.Original(), c.Hash)
 	}
 	switch {
 	case !i.in.Namespace.Passed:

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -98,7 +98,7 @@ func candidateIsFoundAgain(was, next v1alpha1.ReleaseStatus) bool {
 		return was.Candidate.Digest == "" && equality.Semantic.DeepEqual(withoutProgress(*was.Candidate), withoutProgress(*next.Candidate))
 	}
 	// Only the status remembers the images of tags, and since when a candidate waits for more changes.
-	return len(next.Candidate.Images) == 0 && !candidate.MayBePartOfApply(next.Candidate, next.Active)
+	return len(next.Candidate.Images) == 0 && !apply.MayContinue(next.Candidate, next.Active)
 }
 
 // onlyCandidateDiffers ignores the fields that each decision computes again.
@@ -120,6 +120,7 @@ func onlyCandidateDiffers(was, next v1alpha1.ReleaseStatus) bool {
 	// The summary for people and tools.
 	same.Conditions = was.Conditions
 	same.Phase = was.Phase
+	same.Obstacles = was.Obstacles
 	same.WaitingFor = was.WaitingFor
 	same.WaitingReason = was.WaitingReason
 	same.URL = was.URL

@@ -32,7 +32,7 @@ const lifetimeOfYes = 70 * time.Second
 
 func (w *model) askTicketServer(run effect.CheckRun) world.CheckResult {
 	result := world.CheckResult{Stage: run.Stage, Name: run.Check.Name, Digest: run.Digest, Version: run.Version, State: w.tickets.says}
-	result.Answer = run.Result(&world.World{CheckResults: w.results}).Answer
+	result.Answer = run.Result(&world.World{Operator: world.Operator{CheckResults: w.results}}).Answer
 	if result.State == v1alpha1.CheckInconclusive {
 		result.Message = "the server did not answer in time"
 		return result

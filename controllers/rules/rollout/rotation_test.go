@@ -21,7 +21,7 @@ func rotatedWorld(t *testing.T) world.World {
 	s.Release.Status.Active.Config = slices.Clone(s.Release.Status.Active.Config)
 	c := &s.Release.Status.Active.Config[1]
 	c.Rotates = true
-	s.Config.Secrets = configcopy.Secrets{
+	s.Secrets = configcopy.Secrets{
 		Rotators: []string{"bot"},
 		Copies:   map[string]configcopy.Secret{c.Copy: {Seal: configcopy.Seal{Approved: c.Hash}, Values: configcopy.Values{"a": {}, "b": {}}}},
 		Originals: map[string]configcopy.Secret{c.Name: {Hash: "new", Values: configcopy.Values{
@@ -57,7 +57,7 @@ func TestARestartWaitsForItsRotation(t *testing.T) {
 	if r := rollout.Decide(s).Status.Active.Restart; r != nil {
 		t.Errorf("the Pods restart with the old value: %+v", r)
 	}
-	delete(s.Config.Secrets.Originals["password"].Values, "a")
+	delete(s.Secrets.Originals["password"].Values, "a")
 	if r := rollout.Decide(s).Status.Active.Restart; r == nil || *r != (v1alpha1.RestartStatus{Number: 1, AskedBy: "reloader", RequestTime: r.RequestTime}) {
 		t.Errorf("the restart is %+v", r)
 	}

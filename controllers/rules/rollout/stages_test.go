@@ -35,13 +35,16 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 			f.SetInt(1)
 		}
 	}
-	in := &world.World{Release: v1alpha1.Release{Status: full}, Hooks: world.Hooks{Used: "x"}}
+	in := &world.World{
+		Release: v1alpha1.Release{Status: full},
+		Newest:  world.Newest{Apply: world.Apply{UsedHooks: "x"}},
+	}
 	flow := traffic.FromStatus(in)
 	active := serving.FromStatus(in, flow)
 	cand := candidate.FromStatus(in, flow, active)
 	ruling, rest := gate.FromStatus(in, flow, active, cand), upkeep.PlanDeletion(in, flow, active, cand)
 	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
-	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase MissingApprovals WaitingFor WaitingReason Warnings Conditions") {
+	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase MissingApprovals Obstacles WaitingFor WaitingReason Warnings Conditions") {
 		owners[name] = []string{"status"}
 	}
 	for stage, fill := range map[string]func(*v1alpha1.ReleaseStatus){

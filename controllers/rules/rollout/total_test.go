@@ -8,14 +8,15 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"pgregory.net/rapid"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"pgregory.net/rapid"
 )
 
 // Decide returns a decision for every World, even a senseless one. The decision
@@ -201,19 +202,36 @@ func anyWorld(t *rapid.T) world.World {
 		rel.Spec.Checks = w.rel.Spec.Checks
 	}
 	return world.World{
-		Jobs: anyOf(t, "jobs", nil, []world.Job{{
-			Name: "j", UID: anyText(t), Task: world.Task{Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t)}, Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
-			Suspended: rapid.Bool().Draw(t, "suspended"), Foreign: rapid.Bool().Draw(t, "foreign"), Terminating: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
-		}}),
-		Namespace: world.NamespaceInspection{Passed: true},
-		Now:       start, Release: rel, Spec: resolved.From(rel.Spec, resolved.Objects{}), RevisionHash: anyText(t), Cluster: anyOf(t, "cluster", "", "c1"),
-		SpecProblems: anyOf(t, "problems", nil, nil, []string{"x"}), Policies: anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
-		BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
-		BreakGlassReviews:  anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", ID: anyText(t), User: "bob"}}),
-		Votes:              anyOf(t, "votes", nil, []approval.Vote{{Slot: "s"}}),
-		Authors:            world.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
-		Blue:               anyWorkload(t), Green: anyWorkload(t), SelfTest: world.SelfTest{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
-		UnusedPreviews: anyOf(t, "strays", nil, []world.Preview{{Name: "x", Exists: true}}, []world.Preview{{Name: "x", Foreign: true}}),
-		Services:       anyOf(t, "services", nil, []world.Service{anyService(t, "shop")}, []world.Service{anyService(t, "shop"), anyService(t, "admin")}),
+		Now:     start,
+		Release: rel,
+		Workloads: world.Workloads{
+			Jobs: anyOf(t, "jobs", nil, []world.Job{{
+				Name: "j", UID: anyText(t), Task: world.Task{Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t)}, Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
+				Suspended: rapid.Bool().Draw(t, "suspended"), Foreign: rapid.Bool().Draw(t, "foreign"), Terminating: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
+			}}),
+			Blue:  anyWorkload(t),
+			Green: anyWorkload(t),
+		},
+		Protection: world.Protection{
+			Namespace: world.NamespaceInspection{Passed: true},
+			SelfTest:  world.SelfTest{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
+		},
+		Newest: world.Newest{
+			Spec:         resolved.From(rel.Spec, resolved.Objects{}),
+			RevisionHash: anyText(t),
+			SpecProblems: anyOf(t, "problems", nil, nil, []string{"x"}),
+		},
+		Operator: world.Operator{Cluster: anyOf(t, "cluster", "", "c1")},
+		Permission: world.Permission{
+			Policies:           anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
+			BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
+			BreakGlassReviews:  anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", ID: anyText(t), User: "bob"}}),
+			Votes:              anyOf(t, "votes", nil, []approval.Vote{{Slot: "s"}}),
+			Authors:            world.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
+		},
+		Routing: world.Routing{
+			UnusedPreviews: anyOf(t, "strays", nil, []world.Preview{{Name: "x", Exists: true}}, []world.Preview{{Name: "x", Foreign: true}}),
+			Services:       anyOf(t, "services", nil, []world.Service{anyService(t, "shop")}, []world.Service{anyService(t, "shop"), anyService(t, "admin")}),
+		},
 	}
 }

@@ -139,7 +139,7 @@ func TestTheTeamsToolsTellTheTruth(t *testing.T) {
 	t.Run("a broken version fails the rollout", func(t *testing.T) {
 		s.mustApply(t, "dev", s.deployment(t, "shop", "v2", set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})))
 		s.mustApply(t, "dev", s.deployment(t, "mail", "v2"))
-		s.heard.wants(t, "makes it a candidate, which needs 2 approvals")
+		s.heard.wants(t, "makes it a candidate, which needs at least 2 approvals")
 		eventually(t, "logs selects the Pod that does not become ready", func() string {
 			if got := s.versionsInLogs(t, p, "--candidate"); !slices.Equal(got, []string{"v2"}) {
 				return fmt.Sprint(got)

@@ -223,15 +223,33 @@ func describeVotes(status *v1alpha1.ReleaseStatus) string {
 	if len(approvers) > 0 {
 		sentences = append(sentences, "Approved by "+wording.Few(approvers, maxNames))
 	}
-	switch {
-	case status.Candidate.Halted != nil:
-		sentences = append(sentences, "It is halted, so nobody can vote")
-	case status.MissingApprovals != "":
-		sentences = append(sentences, "Still needed: "+status.MissingApprovals)
-	case status.Phase == v1alpha1.PhaseAwaitingApproval && status.WaitingFor != "":
-		sentences = append(sentences, "It waits for "+status.WaitingFor)
+	if status.Candidate.Halted != nil {
+		return strings.Join(append(sentences, "It is halted, so nobody can vote"), ". ")
+	}
+
+	others := status.Obstacles.OtherThan(v1alpha1.ReasonAwaitingApproval)
+	if approvals := status.Obstacles.Find(v1alpha1.ReasonAwaitingApproval); approvals != nil {
+		sentences = append(sentences, "Still needed: "+approvals.WaitingFor)
+		if len(others) > 0 {
+			sentences = append(sentences, "It also waits for "+DescribeObstacles(others))
+		}
+	} else if len(others) > 0 {
+		sentences = append(sentences, "It waits for "+DescribeObstacles(others))
 	}
 	return cmp.Or(strings.Join(sentences, ". "), "No further vote is needed")
+}
+
+// DescribeObstacles completes the words "waits for", such as "step migrate, then the Pods of green".
+func DescribeObstacles(obstacles v1alpha1.Obstacles) string {
+	var phrases []string
+	for _, obstacle := range obstacles[:min(len(obstacles), maxNames)] {
+		phrases = append(phrases, obstacle.WaitingFor)
+	}
+	text := strings.Join(phrases, ", then ")
+	if more := len(obstacles) - maxNames; more > 0 {
+		text += ", and " + wording.Plural(more, "more thing")
+	}
+	return text
 }
 
 // describeReason quotes the cause and the titles of the latest commits.

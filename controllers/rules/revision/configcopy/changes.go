@@ -24,8 +24,6 @@ type Change struct {
 	// Rotation is true if the change needs no approval, so nobody counts as its author. MarkRotations sets this
 	// field, and no receipt contains it.
 	Rotation bool `json:"-"`
-	// HasNoAuthor is true for an entry that only stands for the data of an earlier revision. No receipt contains this field.
-	HasNoAuthor bool `json:"-"`
 }
 
 // sentBy returns the user who sent the change, or an empty string.
@@ -80,7 +78,7 @@ func AuthorsSince(changes []Change, hash string) (authors []string, known bool) 
 	laterChanges := changes[lastWithHash+1:]
 	known = len(laterChanges) > 0 && (hash == "" || lastWithHash >= 0)
 	for _, c := range laterChanges {
-		if c.Rotation || c.HasNoAuthor {
+		if c.Rotation {
 			continue
 		}
 		authors = append(authors, c.Authors...)

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // Secrets describes the Secrets of a Release key by key.
@@ -122,7 +123,7 @@ func (s Secrets) ProposeRotation(owner Owner, copies []v1alpha1.ConfigCopy) []v1
 		// A person may restore old data, for which a copy exists that has rotated to newer values. The new copy then
 		// needs another name, so this loop takes the first number whose copy would follow the original.
 		for n := 0; n <= len(s.Copies); n++ {
-			c.Copy = CopyName(owner, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}, c.Hash+" rotates "+strconv.Itoa(n))
+			c.Copy = CopyName(owner, c.Original(), c.Hash+" rotates "+strconv.Itoa(n))
 			if s.followsOriginal(c) {
 				break
 			}

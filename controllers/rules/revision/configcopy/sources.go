@@ -4,14 +4,14 @@
 package configcopy
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Source is an object that a template uses, in one or more places.
@@ -66,7 +66,7 @@ func (set sourceSet) sorted() []Source {
 	for _, source := range set {
 		sources = append(sources, *source)
 	}
-	slices.SortFunc(sources, func(a, b Source) int { return compareRefs(a.ConfigRef, b.ConfigRef) })
+	slices.SortFunc(sources, func(a, b Source) int { return a.ConfigRef.Compare(b.ConfigRef) })
 	return sources
 }
 
@@ -93,10 +93,6 @@ func (set sourceSet) addTemplate(template resolved.PodTemplate) {
 			source.Keys = append(source.Keys, Key{Name: key, Field: ref.field})
 		}
 	})
-}
-
-func compareRefs(a, b v1alpha1.ConfigRef) int {
-	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 }
 
 // Split returns the objects that the templates of a spec use. The operator copies some, and Pods

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -29,8 +28,8 @@ func (c *State) excuseAdoptedWorkloads() {
 	sources := c.changedSources(nil)
 	alreadyRuns := func(source world.ConfigChange) bool { return c.in.AlreadyRuns(source.ConfigRef) }
 	isNewAndUnknown := func(source world.ConfigChange) bool {
-		_, isKnown := configcopy.AuthorsSince(c.in.Config.Changes[source.ConfigRef], "")
-		return !isKnown && !alreadyRuns(source)
+		_, unsigned := c.traceChange(source)
+		return unsigned != nil && !alreadyRuns(source)
 	}
 	if slices.ContainsFunc(sources, alreadyRuns) && !slices.ContainsFunc(sources, isNewAndUnknown) {
 		c.Status.AdoptionDeadline = world.WholeSeconds(deadline)

@@ -8,13 +8,14 @@ import (
 	"maps"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // An author is anybody who changed the candidate, or wrote anything in it that the active revision lacks. Each input has its own
@@ -84,8 +85,13 @@ func (c *State) addAuthorsOfChanges(active *v1alpha1.ActiveStatus, git world.Fro
 	if uncopied := c.in.Config.Live; len(uncopied) > 0 {
 		unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: uncopied[0].Kind, Name: uncopied[0].Name}
 	}
+	var allUnsigned []v1alpha1.UnsignedContent
 	for _, change := range append(c.in.ChangedConfig(active), c.changedSources(active)...) {
-		names, isTraced := configcopy.AuthorsSince(c.in.Config.Changes[change.ConfigRef], change.ActiveHash)
+		names, unsigned := c.traceChange(change)
+		isTraced := unsigned == nil
+		if !isTraced {
+			allUnsigned = append(allUnsigned, *unsigned)
+		}
 		allFit := c.addAuthorsIfAllFit(names, change.ConfigRef)
 		if !allFit {
 			unknown = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseTooManyAuthors}
@@ -105,7 +111,31 @@ func (c *State) addAuthorsOfChanges(active *v1alpha1.ActiveStatus, git world.Fro
 			}
 		}
 	}
+	c.Status.Unsigned = allUnsigned
 	return unknown
+}
+
+// traceChange returns the signed authors of a change. unsigned is nil unless somebody else may have written a part of it.
+//
+// The receipts in the cluster cannot speak for content that was unsigned in another object. For example, mallory pads a hook so that the
+// webhook cannot sign it. The candidate keeps that hook after a newer one has replaced it. Or dana's next upgrade creates the same hook
+// again, from the values that mallory has left. The receipts of the same object do count, because a new leader may lack their keys at first.
+//
+//guard:i6
+func (c *State) traceChange(change world.ConfigChange) (authors []string, unsigned *v1alpha1.UnsignedContent) {
+	authors, areKnown := c.in.AuthorsSince(change.ConfigRef, change.ActiveHash)
+	uid := c.in.UIDs[change.ConfigRef]
+	earlier := world.Find(c.Status.Unsigned, func(content *v1alpha1.UnsignedContent) bool { return content.Source == change.Source })
+	// Before the first promotion, objects are often older than the policy, and people create them again to sign them.
+	wasCreatedAgain := earlier != nil && earlier.UID != uid && c.serving.Active != nil
+	wasKept := earlier != nil && slices.Contains(c.in.Apply.Kept, change.ConfigRef)
+	switch {
+	case wasCreatedAgain || wasKept:
+		return authors, earlier
+	case !areKnown:
+		return authors, &v1alpha1.UnsignedContent{Source: change.Source, UID: uid}
+	}
+	return authors, nil
 }
 
 // changedSources returns the objects in workloadRefs whose content the active revision does not have.
@@ -120,7 +150,7 @@ func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.C
 	}
 	for _, source := range c.in.Sources() {
 		if activeHashes[source.ConfigRef] != source.Hash {
-			changed = append(changed, world.ConfigChange{ConfigRef: source.ConfigRef, ActiveHash: activeHashes[source.ConfigRef]})
+			changed = append(changed, world.ConfigChange{Source: source, ActiveHash: activeHashes[source.ConfigRef]})
 		}
 	}
 	return changed
@@ -143,7 +173,7 @@ func (c *State) sourceWithUnseenTemplate() string {
 		hasTemplate := func(change configcopy.Change) bool {
 			return digest.TemplateOfSource(change.Hash) == digest.TemplateOfSource(source.Hash)
 		}
-		if !slices.ContainsFunc(c.in.Config.Changes[source.ConfigRef], hasTemplate) {
+		if !slices.ContainsFunc(c.in.Changes[source.ConfigRef], hasTemplate) {
 			return source.Name
 		}
 	}
@@ -180,8 +210,8 @@ func (c *State) addAuthorsOfResets(activeConfig, replacedConfig []v1alpha1.Confi
 			continue
 		}
 
-		ref := v1alpha1.ConfigRef{Kind: replaced.Kind, Name: replaced.Name}
-		names, isTraced := configcopy.AuthorsSince(c.in.Config.Changes[ref], c.in.Config.Secrets.Synced(replaced))
+		ref := replaced.Original()
+		names, isTraced := c.in.AuthorsSince(ref, c.in.Secrets.Synced(replaced))
 		allFit := c.addAuthorsIfAllFit(names, ref)
 		isKnown := isTraced || git.Has(replaced.Kind, replaced.Name)
 		if !allFit || !isKnown {

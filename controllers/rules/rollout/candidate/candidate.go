@@ -24,10 +24,10 @@
 package candidate
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
@@ -70,8 +70,8 @@ type State struct {
 	startsIrreversibleStep bool
 	// stepHasJustSucceeded is true if this decision is the first to see the success of a step.
 	stepHasJustSucceeded bool
-	// releaseHasFault is true if the inspection of the Release has found something that people have to fix.
-	releaseHasFault bool
+	// faults are what the inspection of the Release has found for people to fix.
+	faults []*effect.Wait
 	// replacesPrevious is true if this decision replaces the Deployment of the previous revision.
 	replacesPrevious bool
 	// unapproved is true if the candidate starts after its approval, and the gate is closed for its Pods.
@@ -110,13 +110,13 @@ func FollowSwitch(in *world.World, services traffic.State, active serving.State)
 	return c
 }
 
-// Advance makes the newest revision of the spec the candidate, and deploys it. fault is the first thing that people have to
-// fix in the Release, or nil. With a fault, the candidate gets no digest and is not deployed.
-func Advance(in *world.World, fault *effect.Wait, services traffic.State, active serving.State) State {
+// Advance makes the newest revision of the spec the candidate, and deploys it. faults are what people have to
+// fix in the Release. With a fault, the candidate gets no digest and is not deployed.
+func Advance(in *world.World, faults []*effect.Wait, services traffic.State, active serving.State) State {
 	// 1. Which revision is the candidate? A completed switch comes first. Otherwise, the revision that was just
 	// rolled back would look like a new one, because the spec still has it.
 	c := FollowSwitch(in, services, active)
-	c.releaseHasFault = fault != nil
+	c.faults = faults
 	c.selectCandidate()
 	c.takeNewCause()
 
@@ -184,7 +184,7 @@ func (c *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.RolledBack = c.RolledBack
 	status.RolledBackChanges = c.rolledBackChanges
 	status.UsedCauses = c.usedCauses
-	status.UsedHooks = c.in.Hooks.Used
+	status.UsedHooks = c.in.Apply.UsedHooks
 	status.Steps = c.Steps
 }
 
@@ -229,39 +229,40 @@ func (c *State) MayContinue() bool {
 		return false
 	}
 	isStopped := c.Status.Halted != nil || c.Status.VetoTime != nil
-	return !isStopped && !c.in.Spec.Written.Paused && !c.isBlocked()
+	return !isStopped && !c.in.Spec.Written.Paused && len(c.Blockers()) == 0
 }
 
-// isBlocked reports whether people have to fix something before the candidate can continue.
-func (c *State) isBlocked() bool {
-	blocker := cmp.Or(
-		c.serving.Output().FirstWait(effect.Blocker),
-		c.traffic.Output().FirstWait(effect.Blocker),
-		c.out.FirstWait(effect.Blocker),
+// Blockers returns what people have to fix before the candidate can continue, the most important fault first.
+//
+//guard:i1
+func (c *State) Blockers() []*effect.Wait {
+	return slices.Concat(
+		c.faults,
+		c.serving.Output().WaitsOf(effect.Blocker),
+		c.traffic.Output().WaitsOf(effect.Blocker),
+		c.out.WaitsOf(effect.Blocker),
 	)
-	return c.releaseHasFault || blocker != nil
 }
 
-// MayChangeIdleColor reports whether the operator may change the idle color for the candidate. It may not while that color
-// can get traffic, or while a rollback needs its Pods.
+// MayChangeIdleColor reports whether the operator may change the idle color for the candidate.
 //
 //guard:i2
-func (c *State) MayChangeIdleColor() bool {
-	if !c.MayContinue() {
-		return false
-	}
-	// Before the first promotion, a Service can still select each Pod with the labels of the application.
-	selectorsAreChanging := c.traffic.IsSwitching() || c.traffic.IsNarrowingSelectors()
-	// The previous revision stays during the observation, and returns to the idle color when somebody requests a rollback.
-	rollbackNeedsColor := c.serving.KeepsPrevious() || c.serving.RedeployingPrevious || c.serving.SpecIsRollbackTarget
-	return !selectorsAreChanging && !rollbackNeedsColor && c.WaitForTrafficToLeave() == nil
-}
+func (c *State) MayChangeIdleColor() bool { return c.MayContinue() && c.WaitForIdleColor() == nil }
 
-// WaitForTrafficToLeave says why traffic can still reach the color of the candidate, or is nil.
+// WaitForIdleColor says why the candidate cannot have its color yet: a rollback needs the Pods of that color, or traffic can reach
+// them. It is nil if the color is free.
 //
 //guard:i2
-func (c *State) WaitForTrafficToLeave() *effect.Wait {
+func (c *State) WaitForIdleColor() *effect.Wait {
 	switch {
+	case c.serving.RedeployingPrevious:
+		return c.WaitForRedeployment()
+	case c.serving.SpecIsRollbackTarget:
+		return effect.WaitFor("the rollback to the previous revision, which somebody applied")
+	case c.serving.KeepsPrevious():
+		return effect.NewWait(v1alpha1.ObstacleObservation, "the end of the observation").By(v1alpha1.ActorOperator)
+	case c.traffic.IsSwitching() || c.traffic.IsNarrowingSelectors(): // A Service can still select each Pod of the application.
+		return effect.WaitFor("the operator to change the selectors of the Services")
 	case !c.traffic.AllCanceledSwitchesAreFenced():
 		return effect.WaitFor("the operator to cancel the interrupted switch on all Services")
 	case c.traffic.CanceledSwitchMayStillRoute():
@@ -270,4 +271,22 @@ func (c *State) WaitForTrafficToLeave() *effect.Wait {
 		return effect.WaitFor("the traffic to leave %s", c.Status.Color)
 	}
 	return nil
+}
+
+// WaitForRedeployment says what a rollback waits for while the operator deploys the previous revision to the idle color again.
+func (c *State) WaitForRedeployment() *effect.Wait {
+	idle := c.IdleColor()
+	deployment := c.in.Deployment(idle)
+	if deployment.Total == deployment.Updated {
+		if wait := effect.WaitForOutdatedPod(deployment); wait != nil {
+			return wait
+		}
+	}
+
+	alternative := ""
+	if c.Status != nil && c.Status.Halted == nil && !c.serving.SpecIsRollbackTarget {
+		alternative = " (to start the candidate instead, withdraw the request)"
+	}
+	return effect.WaitFor("the Pods of %s for the rollback to %s%s%s",
+		idle, wording.ShortDigest(c.serving.Active.Replaced), alternative, c.in.TroubleSuffix(idle))
 }

@@ -38,7 +38,7 @@ func TestPickingTheCandidate(t *testing.T) {
 		{"an author of the promoted spec", func(p *Case) { p.Authors.Names = []string{"eve"} }, NoEffect},
 		{"an author without a receipt", All(specDiffers, func(p *Case) { p.Authors = world.Authors{Names: []string{"eve"}} }), NoEffect},
 		{"its color has become active", func(p *Case) { p.Status.Candidate.Color = Blue }, "candidate.color=green"},
-		{"an unknown author of a ConfigMap", SettingsWanted, "+candidate.unknownAuthor"},
+		{"an unknown author of a ConfigMap", SettingsWanted, "+candidate.unknownAuthor, +candidate.unsigned"},
 	})
 }
 
@@ -48,7 +48,7 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 		{"all authors are known", AsIs, NoEffect},
 		{"a known person changed a ConfigMap", All(SettingsWanted, func(p *Case) {
 			ref := v1alpha1.ConfigRef{Kind: Settings.Kind, Name: Settings.Name}
-			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c1", Authors: []string{"eve"}}}}
+			p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c1", Authors: []string{"eve"}}}}
 		}),
 			"candidate.authors=[dev eve], +candidate.changedBy"},
 		{"too many authors", manyAuthors, "+candidate.unknownAuthor"},
@@ -56,7 +56,7 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.AdoptedDeployment.TemplateHash = "h9" }, Arriving),
 			"candidate.authors=[dana dev], +candidate.changedBy, +candidate.unknownAuthor"},
 		{"it had old Pods before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{RevisionHash: "r0"} }, NoEffect},
-		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthor"},
+		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthor, +candidate.unsigned"},
 		{"the active revision has its template", All(Referencing, func(p *Case) { p.Status.Active.Sources = p.Sources() }), NoEffect},
 		{"a ConfigMap is no longer used", All(NoActive, func(p *Case) {
 			p.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
@@ -79,7 +79,7 @@ func TestAuthorOfAReset(t *testing.T) {
 	resetBy := func(names ...string) func(*Case) {
 		return func(p *Case) {
 			ref := v1alpha1.ConfigRef{Kind: Settings.Kind, Name: Settings.Name}
-			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c2", Authors: []string{"dev"}}, {Hash: "c1", Authors: names}}}
+			p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c2", Authors: []string{"dev"}}, {Hash: "c1", Authors: names}}}
 		}
 	}
 	var crowd []string
@@ -93,7 +93,7 @@ func TestAuthorOfAReset(t *testing.T) {
 		{"the data never changed", func(*Case) { earlier = Settings }, "[dev]"},
 		{"another name", func(*Case) { earlier.Name = "other" }, "[dev]"},
 		{"another kind", func(*Case) { earlier.Kind = v1alpha1.Secret }, "[dev]"},
-		{"other data than the active one", func(p *Case) { p.Status.Active.Config = nil }, "[dev]ConfigMap settings, +candidate.unknownAuthor"},
+		{"other data than the active one", func(p *Case) { p.Status.Active.Config = nil }, "[dev]ConfigMap settings, +candidate.unknownAuthor, +candidate.unsigned"},
 	})
 }
 
@@ -348,21 +348,44 @@ func TestUnknownAuthorOfConfig(t *testing.T) {
 		return describeUnknown(s.addAuthorsOfChanges(p.Status.Active, world.FromGit{}))
 	}
 	tables.Answer(t, All(WithCandidate, SettingsWanted), ask, []Row{
-		{"no change is recorded", AsIs, "ConfigMap settings"},
-		{"before the first promotion", NoActive, "ConfigMap settings"},
+		{"no change is recorded", AsIs, "ConfigMap settings, +candidate.unsigned"},
+		{"before the first promotion", NoActive, "ConfigMap settings, +candidate.unsigned"},
 		{"the active revision has the same data", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
 		{"sec/235 an empty object replaces a missing one", func(p *Case) {
 			p.Status.Active.Config = []v1alpha1.ConfigCopy{Settings}
 			p.Status.Active.Config[0].Absent = true
-		}, "ConfigMap settings"},
+		}, "ConfigMap settings, +candidate.unsigned"},
 		{"the first unknown object is named", func(p *Case) { p.Config.Live = []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "tls"}} },
-			"Secret tls, which is not copied"},
+			"Secret tls, which is not copied, +candidate.unsigned"},
 		{"an optional object that never existed", wantsAbsentSecret, NoEffect},
 		{"an optional object that the active revision has", All(wantsAbsentSecret, func(p *Case) { p.Status.Active.Config = withSecret }),
-			"Secret tls, which does not exist"},
+			"Secret tls, which does not exist, +candidate.unsigned"},
 		{"an optional object that the previous revision has", All(wantsAbsentSecret, func(p *Case) {
 			p.Status.Active.Retired = &v1alpha1.RevisionStatus{Config: withSecret}
-		}), "Secret tls, which does not exist"},
+		}), "Secret tls, which does not exist, +candidate.unsigned"},
+	})
+}
+
+// A tool creates a hook again in each apply. The receipts of the new object say nothing about who chose its content first.
+func TestUnsignedContentStaysUnknownInAnotherObject(t *testing.T) {
+	ref := Settings.Original()
+	wasUnsigned := All(WithCandidate, SettingsWanted, func(p *Case) {
+		p.Status.Candidate.Unsigned = []v1alpha1.UnsignedContent{{Source: v1alpha1.Source{ConfigRef: ref, Hash: Settings.Hash}, UID: "first"}}
+		p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: Settings.Hash, Authors: []string{"dev"}}}}
+		p.UIDs = map[v1alpha1.ConfigRef]string{ref: "second"}
+	})
+	sameObject := func(p *Case) { p.UIDs[ref] = "first" }
+	ask := func(p *Case, s *State) any {
+		unknown := s.addAuthorsOfChanges(p.Status.Active, world.FromGit{})
+		return fmt.Sprintf("unknown: %t", unknown != nil)
+	}
+	const isKnown = "unknown: false, +candidate.changedBy, -candidate.unsigned"
+	tables.Answer(t, wasUnsigned, ask, []Row{
+		{"somebody has created it again", AsIs, "unknown: true, +candidate.changedBy"},
+		{"the candidate keeps it after its object is gone", All(sameObject, func(p *Case) { p.Apply.Kept = []v1alpha1.ConfigRef{ref} }), "unknown: true"},
+		{"a new leader has loaded the keys for its receipts", sameObject, isKnown},
+		{"the new object has other content", func(p *Case) { p.Status.Candidate.Unsigned[0].Hash = "other" }, isKnown},
+		{"people sign it before the first promotion", NoActive, isKnown},
 	})
 }
 
@@ -383,6 +406,9 @@ var tables = Tables[*State](func(p *Case) *State {
 	active := serving.FromStatus(p.World, flow)
 	active.RedeployingPrevious = p.Restoring
 	c := FromStatus(p.World, flow, active)
-	c.Status, c.Checks, c.releaseHasFault = p.Status.Candidate, p.BeforeSwitch, p.Invalid
+	c.Status, c.Checks = p.Status.Candidate, p.BeforeSwitch
+	if p.Invalid {
+		c.faults = []*effect.Wait{effect.NewWait(v1alpha1.ReasonInvalidSpec, "a fault")}
+	}
 	return &c
 })

@@ -70,7 +70,7 @@ func (c *State) mayComputeDigest(deployment world.Deployment) bool {
 		return false
 	case c.awaitsPins() || c.containerWithLostDigest(deployment) != "":
 		return false
-	case c.releaseHasFault || c.serving.Output().FirstWait(effect.Blocker) != nil:
+	case len(c.faults) > 0 || c.serving.Output().FirstWait(effect.Blocker) != nil:
 		return false
 	}
 	return c.in.ServicesExist() // The digest covers their ports.

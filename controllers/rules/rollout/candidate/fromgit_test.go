@@ -46,13 +46,13 @@ func TestAttestedManifestsNameTheAuthorsBehindATool(t *testing.T) {
 	}
 	settingsBy := func(user string) func(*Case) {
 		return All(SettingsWanted, func(p *Case) {
-			p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{{Kind: Settings.Kind, Name: Settings.Name}: {{Hash: "c1", Authors: []string{user}}}}
+			p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{{Kind: Settings.Kind, Name: Settings.Name}: {{Hash: "c1", Authors: []string{user}}}}
 		})
 	}
 	adopting := func(p *Case) {
 		Adopting(p)
 		syncedWith(map[string]any{"Deployment " + p.Source.Name: map[string]any{"spec": map[string]any{"template": p.Release.Spec.Template}}})(p)
-		for _, changes := range p.Config.Changes {
+		for _, changes := range p.Changes {
 			changes[0].Authors = []string{tool}
 		}
 	}

@@ -208,3 +208,13 @@ func (c *State) stoppedSince() time.Time {
 	}
 	return time.Time{}
 }
+
+// HaltPhrases has the reasons why the operator halts a candidate, in words.
+var HaltPhrases = map[string]string{
+	v1alpha1.ReasonRolledBack:               "rolled back",
+	v1alpha1.ReasonAborted:                  "aborted",
+	v1alpha1.ReasonCheckFailed:              "check failed",
+	v1alpha1.ReasonProgressDeadlineExceeded: "not ready in time",
+	v1alpha1.ReasonStepFailed:               "step failed",
+	v1alpha1.ReasonImageDigestLost:          "admission removed an image digest",
+}

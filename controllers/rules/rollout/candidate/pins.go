@@ -88,7 +88,7 @@ func (c *State) WaitForPins() *effect.Wait {
 	if result.state != pinsPending || !c.MayChangeIdleColor() {
 		return nil
 	}
-	return effect.WaitFor("a node to pull the images%s", c.pinTroubleSuffix(result.pending))
+	return effect.WaitFor("a node to pull the images").UnlessTroubled(c.pinTroubleSuffix(result.pending))
 }
 
 func (c *State) pinTroubleSuffix(pending []effect.CreatePinJob) string {

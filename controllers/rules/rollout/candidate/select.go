@@ -9,18 +9,11 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
-	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
-
-// applyDelay is how long the candidate waits after the last change. A tool may pause for five seconds between two writes,
-// and the status stores the start in whole seconds.
-const applyDelay = 7 * time.Second
-
-// helmRollbackDelay is how long a slow helm rollback may take from its ConfigMaps and Secrets to its template.
-const helmRollbackDelay = 30 * time.Second
 
 // selectCandidate makes the newest revision of the spec the candidate. Once the Deployment of the candidate exists, it
 // also computes the digest.
@@ -73,7 +66,7 @@ func (c *State) selectRollbackTarget() {
 		return
 	}
 	c.replaceCandidate()
-	c.out.WakeBy(c.Status.StartTime.Add(serving.RollbackApplyDelay))
+	c.out.WakeBy(apply.RollbackSettlesAt(c.Status))
 }
 
 // replaceWithinApply handles a further write of the same apply. The new candidate gets the number of the replaced candidate,
@@ -118,6 +111,7 @@ func (c *State) replaceCandidate() {
 		}
 		next.Contributors = replaced.Contributors
 		next.UnknownAuthor = replaced.UnknownAuthor
+		next.Unsigned = replaced.Unsigned
 		replacedConfig = withSources(replaced.Config, replaced.Sources)
 	}
 	c.Status = next
@@ -139,8 +133,8 @@ func (c *State) newCandidate(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          c.in.Timestamp(),
 	}
-	usesSecrets := len(c.in.Config.Secrets.Originals) > 0
-	next.MayStartRotating = usesSecrets && len(c.in.Config.Secrets.Rotators) == 0
+	usesSecrets := len(c.in.Secrets.Originals) > 0
+	next.MayStartRotating = usesSecrets && len(c.in.Secrets.Rotators) == 0
 	c.addAuthorsOfSpec(next)
 	return next
 }
@@ -153,34 +147,12 @@ func (c *State) WaitsForRestOfApply() bool {
 	if c.Status == nil || c.Status.Digest != "" || c.Status.Halted != nil {
 		return false
 	}
-	return MayBePartOfApply(c.Status, c.serving.Active) && !c.in.HasPassed(c.endOfApply())
+	return !c.in.HasPassed(c.endOfApply())
 }
 
-// MayBePartOfApply reports whether more writes of the same apply can follow. They can if the revision consists of more objects
-// than the Release, or if another object has caused the candidate. A first candidate does not wait, because it replaces no Pods.
-func MayBePartOfApply(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) bool {
-	if active == nil {
-		return false
-	}
-	releaseIsUnchanged := cand.SpecHash == active.SpecHash
-	hasOtherObjects := len(cand.Sources)+len(cand.Config) > 0
-	return releaseIsUnchanged || hasOtherObjects
-}
-
-// endOfApply is until when the candidate waits for more changes. If its configuration has returned to that of the previous
-// revision, a rollback may follow. The candidate then waits longer, because it would replace the Pods that the rollback needs.
-//
-//guard:i3
+// endOfApply is until when the candidate waits for more changes, or zero.
 func (c *State) endOfApply() time.Time {
-	active := c.serving.Active
-	previous := c.serving.Previous
-	if active != nil && previous != nil {
-		configHasReturned := slices.Equal(c.Status.Config, previous.Config) && !slices.Equal(c.Status.Config, active.Config)
-		if configHasReturned {
-			return c.Status.StartTime.Add(helmRollbackDelay)
-		}
-	}
-	return c.Status.StartTime.Add(applyDelay)
+	return apply.CandidateSettlesAt(c.Status, c.serving.Active, c.serving.Previous)
 }
 
 // RequestsRollback reports whether the candidate is the rollback target, and that rollback is not aborted.

@@ -124,5 +124,5 @@ func (c *State) describeAvailablePods() string {
 
 // WaitForScaleUp waits for the Pods that the candidate gets after its approval.
 func (c *State) WaitForScaleUp() *effect.Wait {
-	return effect.WaitFor("the candidate to scale up to %d Pods", c.FullReplicas())
+	return effect.NewWait(v1alpha1.ObstaclePods, "the candidate to scale up to %d Pods", c.FullReplicas()).By(v1alpha1.ActorOperator)
 }

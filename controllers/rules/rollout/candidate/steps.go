@@ -9,13 +9,14 @@ import (
 	"slices"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	batchv1 "k8s.io/api/batch/v1"
 )
 
 // readStepResults copies the state of the Job of the latest step to the status, also if its candidate is gone.
@@ -155,6 +156,12 @@ func (c *State) StepsDone() bool { return c.nextStep() == nil }
 // IsRunningSteps reports whether the candidate has begun its steps, and has not finished them.
 func (c *State) IsRunningSteps() bool { return len(c.OwnSteps()) > 0 && !c.StepsDone() }
 
+// StepRuns reports whether the Job of one of the candidate's steps has started, and has not ended.
+func (c *State) StepRuns() bool {
+	steps := c.OwnSteps()
+	return len(steps) > 0 && steps[len(steps)-1].State == v1alpha1.StepRunning
+}
+
 // UnfinishedStep returns the Job of a step that runs or can still start, other than the Job with the name in except. The Job may be
 // that of an earlier candidate, or of a deleted Release with the same name.
 //
@@ -262,4 +269,42 @@ func (c *State) ensureStepIsListed(step *v1alpha1.Step, job v1alpha1.JobStatus) 
 		})
 	}
 	return &c.Steps[len(c.Steps)-1]
+}
+
+// StepPhrase names the step that the Release waits for, in any phase. It is empty if there is no such step.
+func (c *State) StepPhrase() string {
+	if steps := c.OwnSteps(); len(steps) > 0 {
+		step := steps[len(steps)-1]
+		detail := ""
+		if step.Message != "" {
+			detail = " (" + step.Message + ")"
+		}
+		switch {
+		case step.State == v1alpha1.StepPending && c.GateIsOpenForStep:
+			return "step " + step.Name + " to start" + detail
+		case step.State == v1alpha1.StepRunning:
+			return "step " + step.Name + " to finish" + detail
+		}
+	}
+
+	// A step of an earlier candidate can still run.
+	if job := c.UnfinishedStep(""); job != nil && (!job.Suspended || c.GateIsOpenForStep) {
+		phrase := fmt.Sprintf("step %s of %s to finish", job.Step, wording.ShortDigest(job.Digest))
+		if trouble := c.StepTrouble(job); trouble != "" {
+			phrase += " (" + trouble + ")"
+		}
+		return phrase
+	}
+	return ""
+}
+
+// WaitForSteps waits for the steps that have not succeeded for the candidate. It is nil if there are none.
+//
+//guard:i20
+func (c *State) WaitForSteps() *effect.Wait {
+	next := c.nextStep()
+	if next == nil {
+		return nil
+	}
+	return effect.NewWait(v1alpha1.ObstacleSteps, "%s", cmp.Or(c.StepPhrase(), "step "+next.Name)).By(v1alpha1.ActorOperator)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
@@ -17,13 +18,19 @@ import (
 //
 //	s.out.Block(v1alpha1.ReasonNameTaken, "Service %s belongs to Release %s", name, owner).Advise("Use another Service")
 //
-// Code reads only Reason and Severity.
+// Code never reads the sentences.
 type Wait struct {
 	// Reason is a constant of the API. A warning has none, because it sets no condition.
 	Reason string
 	// Problem says what is wrong, and Advice what to do. The column WAITING-FOR shows only the problem.
 	Problem, Advice string
 	Severity        Severity
+	// Actor, Commands and NotBefore are for a Wait that status.obstacles lists. That type describes them.
+	Actor     v1alpha1.Actor
+	Commands  []string
+	NotBefore time.Time
+	// IsBrief is true for routine work of the operator that usually ends within moments.
+	IsBrief bool
 }
 
 // Severity is what a Wait stops.
@@ -40,23 +47,38 @@ const (
 	Blocker
 )
 
-// NewWait formats the problem like fmt.Sprintf.
+// NewWait is a fault. It formats the problem like fmt.Sprintf. The authors have to fix it, unless the caller names another actor.
 func NewWait(reason, problem string, args ...any) *Wait {
-	return &Wait{Reason: reason, Problem: fmt.Sprintf(problem, args...)}
+	return &Wait{Reason: reason, Problem: fmt.Sprintf(problem, args...), Actor: v1alpha1.ActorAuthors}
 }
 
 // WaitFor is a Wait that needs no fix. Its problem completes the words "waiting for", and no stage reports it: the function
 // that holds the Release back returns it.
 func WaitFor(what string, args ...any) *Wait {
-	return NewWait(v1alpha1.ReasonProgressing, what, args...)
+	return NewWait(v1alpha1.ReasonProgressing, what, args...).By(v1alpha1.ActorOperator)
 }
 
-// Phrase returns the problem. It is empty for nil.
-func (w *Wait) Phrase() string {
-	if w == nil {
-		return ""
+// By names who can end the wait, and the commands of the plugin that help them.
+func (w *Wait) By(actor v1alpha1.Actor, commands ...string) *Wait {
+	w.Actor = actor
+	w.Commands = commands
+	return w
+}
+
+// Briefly sets IsBrief.
+func (w *Wait) Briefly() *Wait {
+	w.IsBrief = true
+	return w
+}
+
+// UnlessTroubled is for a wait that ends by itself, unless Kubernetes reports trouble such as an image that does not exist. trouble is
+// empty, or begins with a colon.
+func (w *Wait) UnlessTroubled(trouble string) *Wait {
+	if trouble == "" {
+		return w
 	}
-	return w.Problem
+	w.Problem += trouble
+	return w.By(v1alpha1.ActorAuthors, "abort").Advise("Fix the cause, or apply a fixed template")
 }
 
 // Advise adds a sentence to the advice.
@@ -89,6 +111,11 @@ func (o *Output) Warn(problem string, args ...any) *Wait {
 	return o.Report(Warning, NewWait("", problem, args...))
 }
 
+// WaitsOf returns the Waits of the stage with this severity.
+func (o Output) WaitsOf(severity Severity) []*Wait {
+	return slices.DeleteFunc(slices.Clone(o.Waits), func(w *Wait) bool { return w.Severity != severity })
+}
+
 // FirstWait returns the most important Wait of the stage with this severity, or nil.
 func (o Output) FirstWait(severity Severity) *Wait {
 	if i := slices.IndexFunc(o.Waits, func(w *Wait) bool { return w.Severity == severity }); i >= 0 {
@@ -119,6 +146,7 @@ func (o *Output) BlockUngoverned() {
 	o.WakeBy(o.in.Now.Add(world.PollInterval))
 	if o.in.Namespace.BlockingObject == "" {
 		o.Block(v1alpha1.ReasonNamespaceNotGoverned, "The operator could not label and inspect namespace %s", o.in.Release.Namespace).
+			By(v1alpha1.ActorPlatformTeam, "doctor").
 			Advise("Ask the platform team to read the operator's log, and to check the label %s", v1alpha1.GovernedLabel)
 		return
 	}

@@ -8,11 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // MaxWaiting is how many records wait in the status before vetoes, rotations and lost Services share one record for each type.
@@ -102,7 +103,7 @@ func (t *tracker) enqueueRotations(actions []effect.Action) {
 			nameInID = rotation.Name
 		}
 		for _, key := range rotation.Keys {
-			writer := t.in.Config.Secrets.Originals[rotation.Name].Values[key].Writer
+			writer := t.in.Secrets.Originals[rotation.Name].Values[key].Writer
 			t.enqueueUnlessRepeated(record.TypeRotation, nameInID+"/"+writer+"/"+t.currentHour(), writer, details)
 		}
 	}

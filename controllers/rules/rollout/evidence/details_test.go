@@ -22,7 +22,10 @@ import (
 type tenant struct{ world.World }
 
 func newTenant() *tenant {
-	w := &tenant{world.World{Now: time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC), Services: []world.Service{{Name: "shop", UID: "1"}}}}
+	w := &tenant{world.World{
+		Now:     time.Date(2027, 3, 1, 9, 0, 0, 0, time.UTC),
+		Routing: world.Routing{Services: []world.Service{{Name: "shop", UID: "1"}}},
+	}}
 	w.Release.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{
 		Digest: "active", Services: []v1alpha1.RoutedService{{ServiceRef: v1alpha1.ServiceRef{Name: "shop"}}},
 		Config: []v1alpha1.ConfigCopy{secret("tls")},
@@ -41,7 +44,7 @@ func (w *tenant) decide(st v1alpha1.ReleaseStatus, actions ...effect.Action) {
 }
 
 func (w *tenant) rotate(name string) {
-	w.Config.Secrets.Originals = map[string]configcopy.Secret{name: {Values: configcopy.Values{"key": {Writer: "system:rotator"}}}}
+	w.Secrets.Originals = map[string]configcopy.Secret{name: {Values: configcopy.Values{"key": {Writer: "system:rotator"}}}}
 	w.decide(w.Release.Status, effect.RotateSecret{ConfigCopy: secret(name), Keys: []string{"key"}})
 }
 

@@ -2,12 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package gate is the stage that decides whether the candidate may get traffic. CountVotes evaluates the votes. PromoteIfOpen
-// asks for a switch unless there is an Obstacle, such as a missing approval or a check that has not passed:
+// asks for a switch unless there are Obstacles, such as a missing approval or a check that has not passed:
 //
 //	votes := gate.CountVotes(in, services, active, cand)
 //	cand = candidate.Proceed(cand, votes.Permits())
 //	votes = gate.PromoteIfOpen(votes, cand)
 //	if votes.SwitchRequest != nil {
+//
+// The status publishes these obstacles, and the plugin, the pages and the chat only word them. So to add a kind of wait, add it to
+// one of the functions in obstacles.go or people.go.
 //
 // Steps, and Pods that start only after the approval, run new code before the switch. So they need the same
 // approvals, and the gate gives them a permit. A permit is the action VerifyGate, which makes the reconciler
@@ -20,6 +23,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
@@ -28,7 +33,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"k8s.io/utils/ptr"
 )
 
 // State is the result of the votes and break-glass requests for the candidate.
@@ -156,7 +160,8 @@ func (g *State) rejectedRevisions() (hashByDigest map[string]string) {
 // status shows that even if the candidate is not ready.
 func (g *State) wakeForVotes(cand *v1alpha1.CandidateStatus) {
 	g.out.WakeBy(g.Verdict.ValidUntil)
-	g.out.WakeBy(g.Verdict.OpensAt)
+	g.out.WakeBy(g.Verdict.WindowsChangeAt)
+	g.out.WakeBy(g.Verdict.ApproveFrom)
 	for _, vote := range g.in.Votes {
 		if vote.Decision != approval.Approve || vote.Digest != cand.Digest {
 			continue

@@ -4,14 +4,12 @@
 package gate
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
-	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
@@ -23,7 +21,7 @@ import (
 //guard:i1
 func PromoteIfOpen(g State, cand candidate.State) State {
 	g.candidate = cand
-	if !cand.MayChangeIdleColor() || g.Obstacle() != nil {
+	if !cand.MayChangeIdleColor() || len(g.Obstacles()) > 0 {
 		return g
 	}
 	g.SwitchRequest = g.newPromotion()
@@ -34,88 +32,6 @@ func PromoteIfOpen(g State, cand candidate.State) State {
 	return g
 }
 
-// Obstacle is the first obstacle to the promotion of the candidate, or nil. It is the one place where the gate opens.
-// It assumes that the operator may change the idle color for the candidate.
-//
-//guard:i1
-func (g *State) Obstacle() *effect.Wait {
-	if obstacle := g.obstacleBeforeSteps(); obstacle != nil {
-		return obstacle
-	}
-	switch {
-	case !g.candidate.StepsDone():
-		return effect.WaitFor("the steps")
-	case g.candidate.Status.Size != v1alpha1.FullSize:
-		return g.candidate.WaitForScaleUp()
-	}
-	return nil
-}
-
-// obstacleBeforeSteps is the first obstacle that also keeps the first step from starting, or nil. People see only the first
-// obstacle, so the order of the questions is the order in which a candidate gets past them.
-//
-// For example, a candidate with previewReplicas 2 waits for "the Pods of green", then for "the checks before the switch", and
-// then for "approval". With previewReplicas 0, it waits for "approval" first, because its Pods start afterward.
-//
-//guard:i1
-func (g *State) obstacleBeforeSteps() *effect.Wait {
-	cand := g.candidate.Status
-	deployment := g.in.Deployment(cand.Color)
-
-	// Does everything exist that people approve?
-	switch {
-	case !g.candidateIsPrepared():
-		return effect.WaitFor("the candidate to be prepared")
-	case !g.in.CopiesAreUsable(cand.Config):
-		return effect.WaitFor("the copies of ConfigMaps and Secrets")
-	case g.in.StoredRevision(cand.Digest) == nil:
-		return effect.WaitFor("ControllerRevision %s", revision.ObjectName(g.in.Release.Name, cand.Digest))
-	}
-
-	// Have its Pods started, and passed their checks?
-	isUnstarted := g.candidate.WaitsForApprovalToStart()
-	switch {
-	case isUnstarted && g.PromotionReason() == "":
-		return g.WaitForPeople()
-	case isUnstarted && g.awaitsAuditRecords():
-		return g.waitForAuditRecords()
-	case isUnstarted || !deployment.IsComplete(g.candidate.RequiredReplicas()):
-		return effect.WaitFor("the Pods of %s", cand.Color)
-	case cand.TestTime == nil || !g.candidate.PassesChecks():
-		return effect.WaitFor("the checks before the switch")
-	}
-
-	// Have people allowed it, and do its Pods run what they approved?
-	switch {
-	case g.PromotionReason() == "":
-		return g.WaitForPeople()
-	case !g.in.SelfTest.Intact:
-		return effect.WaitFor("the gate to be verified")
-	}
-	if wrongPod := cmp.Or(g.candidate.WaitForApprovedImages(), effect.WaitForOutdatedPod(deployment)); wrongPod != nil {
-		return wrongPod
-	}
-
-	// Can the operator switch now, and roll back afterward?
-	otherColor := cand.Color.Other()
-	switch {
-	case !g.in.PreviewsComplete(g.in.Spec.Written.Services, cand.Color, g.candidate.DesiredReplicas()):
-		return effect.WaitFor("the endpoints of the preview Services")
-	case cand.Size == v1alpha1.FullSize && g.serving.WaitsForCopy(otherColor): // the copy starts when the candidate is scaled up
-		waitForCopy := effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback",
-			world.DeploymentName(g.in.Release.Name, otherColor), g.serving.Adopted.Name)
-		return cmp.Or(effect.WaitForOutdatedPod(g.in.Deployment(otherColor)), waitForCopy)
-	case !g.traffic.OwnsServices():
-		return effect.WaitFor("the operator to take ownership of the Services and their EndpointSlices "+
-			"(delete any EndpointSlice that does not get the label %s)", v1alpha1.ReleaseLabel)
-	case g.awaitsAuditRecords():
-		return g.waitForAuditRecords()
-	case g.traffic.IsBackingOff():
-		return effect.WaitFor("the next try. %s", g.traffic.Switch.Message)
-	}
-	return nil
-}
-
 // needsOnlyScaleUp reports whether the candidate can be promoted as soon as it has its full size.
 //
 //guard:i1
@@ -123,11 +39,10 @@ func (g *State) needsOnlyScaleUp() bool {
 	if !g.candidate.MayChangeIdleColor() || g.candidate.Status.Size == v1alpha1.FullSize {
 		return false
 	}
-	return g.obstacleBeforeSteps() == nil && g.candidate.StepsDone()
+	return g.waitsOnlyForStepsOrSize() && g.candidate.StepsDone()
 }
 
-// candidateIsPrepared reports whether the digest of the candidate covers the current spec and its Deployment, and whether
-// the operator knows enough to count the votes on that digest.
+// candidateIsPrepared reports whether the digest of the candidate covers the current spec and its Deployment.
 //
 //guard:i1
 func (g *State) candidateIsPrepared() bool {
@@ -136,23 +51,20 @@ func (g *State) candidateIsPrepared() bool {
 	if !digestIsCurrent || !candidate.IsDeployed(cand, g.in.Deployment(cand.Color)) {
 		return false
 	}
-	return !g.candidate.UndoesWithOtherPorts() && !g.AwaitsAttestations()
+	return !g.candidate.UndoesWithOtherPorts()
 }
 
-// AwaitsAttestations reports whether approvals have to wait, because an unread attestation could name a voter as an author.
+// awaitsAttestations reports whether approvals have to wait, because an unread attestation could name a voter as an author.
 //
 //guard:i6
-func (g *State) AwaitsAttestations() bool {
-	return g.in.Attestations.Unread > 0 && g.PromotionReason() == v1alpha1.SwitchPromote
-}
+func (g *State) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 && !g.bypassesVotes() }
 
-// WaitForPeople says what people still have to do.
-func (g *State) WaitForPeople() *effect.Wait {
-	if pending := g.traffic.PendingReviews; len(pending) > 0 {
-		first := pending[0]
-		return effect.NewWait(v1alpha1.ReasonReviewPending, "a review of the break-glass by %s (%q)", first.Requesters(), first.Ticket)
-	}
-	return effect.NewWait(v1alpha1.ReasonAwaitingApproval, "approval")
+// bypassesVotes reports whether break-glass or an undo allows the promotion.
+//
+//guard:i1
+func (g *State) bypassesVotes() bool {
+	reason := g.PromotionReason()
+	return reason == v1alpha1.SwitchBreakGlass || reason == v1alpha1.SwitchUndo
 }
 
 // awaitsAuditRecords reports whether the operator cannot store the AuditRecord of a promotion now. The earlier records of the
@@ -163,7 +75,7 @@ func (g *State) awaitsAuditRecords() bool {
 	if g.in.Audit.HasBacklog {
 		return true
 	}
-	return g.in.Audit.WhyFull != "" && g.PromotionReason() == v1alpha1.SwitchPromote
+	return g.in.Audit.WhyFull != "" && !g.bypassesVotes()
 }
 
 // waitForAuditRecords says why awaitsAuditRecords is true.
@@ -171,7 +83,7 @@ func (g *State) waitForAuditRecords() *effect.Wait {
 	if g.in.Audit.HasBacklog {
 		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.in.Audit.Failure))
 	}
-	return effect.WaitFor("room for its audit record. %s", g.in.Audit.WhyFull)
+	return effect.WaitFor("room for its audit record. %s", g.in.Audit.WhyFull).By(v1alpha1.ActorPlatformTeam, "doctor")
 }
 
 // newPromotion returns the request for the switch to the candidate. It has everything that the operator needs to observe

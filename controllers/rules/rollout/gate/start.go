@@ -40,11 +40,7 @@ func (g *State) Permits() candidate.Permits {
 //
 //guard:i21
 func (g *State) MayStart() bool {
-	if !g.candidate.MayChangeIdleColor() || !g.candidateIsPrepared() {
-		return false
-	}
-	cand := g.candidate.Status
-	if !g.in.CopiesAreUsable(cand.Config) || g.in.StoredRevision(cand.Digest) == nil {
+	if !g.candidate.MayChangeIdleColor() || g.waitForPreparation() != nil || g.awaitsAttestations() {
 		return false
 	}
 	if g.PromotionReason() == "" || !g.in.SelfTest.Intact || g.in.Audit.StartFailed {

@@ -17,7 +17,7 @@ func (g *State) stepPermit() *effect.VerifyGate {
 	isFirstStep := g.candidate.OwnSteps() == nil
 	podsStartFirst := !g.candidate.WaitsForApprovalToStart()
 	if isFirstStep && podsStartFirst {
-		if g.obstacleBeforeSteps() != nil || g.candidate.StepsDone() {
+		if !g.waitsOnlyForStepsOrSize() || g.candidate.StepsDone() {
 			return nil
 		}
 	}

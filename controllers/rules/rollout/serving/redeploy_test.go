@@ -74,10 +74,10 @@ func TestRestoringCopies(t *testing.T) {
 	ask := func(p *Case, s *State) any { return s.restoreConfigCopies(SettingsOnly) }
 	tables.Answer(t, WithCopy, ask, []Row{
 		{"intact", AsIs, "true"},
-		{"not readable", func(p *Case) { p.Config.Copies[0].Unread, p.Config.Copies[0].Hash = true, "" }, "true"},
-		{"marked as unused", func(p *Case) { p.Config.Copies[0].Unused = true }, "true, MarkConfig"},
-		{"marked as unused and changed", func(p *Case) { p.Config.Copies[0].Unused, p.Config.Copies[0].Hash = true, "changed" }, "false"},
-		{"changed while the original is intact", All(SettingsWanted, func(p *Case) { p.Config.Copies[0].Hash = "changed" }), "true, DeleteConfigMap"},
+		{"not readable", func(p *Case) { p.Copies[0].Unread, p.Copies[0].Hash = true, "" }, "true"},
+		{"marked as unused", func(p *Case) { p.Copies[0].Unused = true }, "true, MarkConfig"},
+		{"marked as unused and changed", func(p *Case) { p.Copies[0].Unused, p.Copies[0].Hash = true, "changed" }, "false"},
+		{"changed while the original is intact", All(SettingsWanted, func(p *Case) { p.Copies[0].Hash = "changed" }), "true, DeleteConfigMap"},
 		{"foreign", All(SettingsWanted, ForeignCopy), "false"},
 	})
 }

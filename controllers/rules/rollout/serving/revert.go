@@ -4,19 +4,14 @@
 package serving
 
 import (
-	"time"
-
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
 )
-
-// RollbackApplyDelay is how long a rollback waits for more changes of the same apply. The status stores the start of
-// that time in whole seconds, so the rollback waits at least one second.
-const RollbackApplyDelay = 2 * time.Second
 
 // detectRollbackByApply turns an apply of the rollback target, as by helm rollback or git revert, into a request for a rollback.
 //
 // One apply writes several objects, and can pass through the rollback target on its way to a new revision. So the
-// request begins only when the candidate in the status has been the target for RollbackApplyDelay. An abort withdraws it.
+// request begins only when the candidate in the status has been the target for a moment. An abort withdraws it.
 //
 //guard:i1
 func (s *State) detectRollbackByApply() {
@@ -28,7 +23,7 @@ func (s *State) detectRollbackByApply() {
 	if candidate == nil || candidate.RevisionHash != s.in.RevisionHash || candidate.Halted != nil {
 		return
 	}
-	requestBegins := candidate.StartTime.Add(RollbackApplyDelay)
+	requestBegins := apply.RollbackSettlesAt(candidate)
 	if !s.in.HasPassed(requestBegins) {
 		s.out.WakeBy(requestBegins)
 		return

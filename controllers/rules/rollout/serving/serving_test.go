@@ -241,7 +241,7 @@ func TestRecreatingTheActiveDeployment(t *testing.T) {
 		{"an irreversible revision waits for people", All(NewSpec, WithPrevious, Irreversible), "alarm Irreversible"},
 		{"from its record", All(NewSpec, ActiveStored), "ApplyDeployment(blue r1 3)"},
 		{"not from another record", All(NewSpec, ReplacedStored), NoEffect},
-		{"its copies come first", All(NewSpec, ActiveStored, SettingsWanted, func(p *Case) { p.Config.Copies = nil }), "CopyConfig"},
+		{"its copies come first", All(NewSpec, ActiveStored, SettingsWanted, func(p *Case) { p.Copies = nil }), "CopyConfig"},
 		{"a copy is lost", All(NewSpec, ActiveStored, Irreversible, ForeignCopy), "alarm Irreversible"},
 	})
 }

@@ -75,7 +75,7 @@ func (r *report) availableConditionBeforeFirstPromotion() condition {
 func (r *report) earlierPodsMessage() string {
 	for _, ref := range r.in.Spec.Written.Services {
 		svc := r.in.Service(ref.Name)
-		if svc == nil || !r.in.MayWriteSelector(svc) {
+		if svc == nil || (svc.Owner != "" && svc.Owner != r.in.Release.Name) {
 			continue
 		}
 		for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
@@ -84,7 +84,8 @@ func (r *report) earlierPodsMessage() string {
 					world.DeploymentName(r.in.Release.Name, color), svc.Name)
 			}
 		}
-		if svc.Color == "" && svc.Endpoints.Other > 0 {
+		selectsNoColor := svc.Color == "" || svc.Color == v1alpha1.Adopted
+		if selectsNoColor && svc.Endpoints.Other > 0 {
 			return fmt.Sprintf("Service %s still sends traffic to the Pods that it selected before, "+
 				"because no revision has been promoted yet", svc.Name)
 		}

@@ -78,6 +78,10 @@ func ReportReadFailure(release *v1alpha1.Release, why string, now time.Time) eff
 
 	message := "The operator cannot read the objects of the Release, so it neither promotes nor rolls back: " + why
 	r.status.WaitingFor = text.Clip("the API server to answer a read: "+why, 256)
+	if r.status.Candidate != nil {
+		unread := obstacleOf(effect.NewWait(v1alpha1.ReasonReadFailed, "%s", r.status.WaitingFor).By(v1alpha1.ActorPlatformTeam))
+		r.status.Obstacles = slices.Insert(r.status.Obstacles, 0, unread)
+	}
 	r.setCondition(v1alpha1.ConditionReady, conditionFalse(v1alpha1.ReasonReadFailed, message))
 	r.setCondition(v1alpha1.ConditionAvailable, conditionUnknown(v1alpha1.ReasonReadFailed, message))
 	r.setCondition(v1alpha1.ConditionStalled, conditionTrue(v1alpha1.ReasonReadFailed, message))

@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -61,7 +62,7 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 	outcome := "waits"
 	switch {
 	case cand != nil && cand.Halted != nil:
-		outcome = "is halted (" + haltReasonPhrases[cand.Halted.Reason] + ")"
+		outcome = "is halted (" + candidate.HaltPhrases[cand.Halted.Reason] + ")"
 		if slices.Contains(failuresOfStart, cand.Halted.Reason) {
 			state = mirror.Failed
 		}
@@ -110,7 +111,7 @@ func (r *report) whatServes() string {
 	switch {
 	case r.status.Active != nil:
 		return "Users get " + summary.VersionsOf(&r.status).Active
-	case r.serving.AdoptedServes():
+	case r.availableCondition().isTrue():
 		return "The Pods from before the Release serve"
 	}
 	return "No version serves yet"

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package status is the last stage. Report joins the results of the other stages, and adds what people and tools
-// read: the phase, the conditions and the column WAITING-FOR. These fields are a summary, so no stage bases a
+// read: the phase, the obstacles, the conditions and the column WAITING-FOR. These fields are a summary, so no stage bases a
 // decision on them.
 //
 // Some risks stop nothing, such as an autoscaler that has no effect. They appear in status.warnings, because a
@@ -134,10 +134,11 @@ func (r *report) fillSummary() {
 		status.Replicas, status.Selector = r.scaleOfMainWorker()
 	}
 
-	// WaitingFor depends on the phase, and the conditions depend on both.
+	// Each of these fields depends on those before it.
 	status.Phase = r.currentPhase()
+	status.Obstacles = r.listObstacles()
 	status.WaitingFor = text.Clip(r.waitingFor(), 256)
-	status.MissingApprovals = text.Clip(r.missingSeatsPhrase(), 256)
+	status.MissingApprovals = text.Clip(gate.MissingSeatsPhrase(r.gate.Verdict), 256)
 	status.Conditions = slices.Clone(before.Conditions)
 	r.setConditions()
 }
@@ -185,7 +186,7 @@ func (r *report) currentPhase() v1alpha1.Phase {
 		return v1alpha1.PhaseUnavailable
 	case cand == nil && r.status.Active != nil:
 		return v1alpha1.PhaseStable
-	case r.stepRunsOrMayStart():
+	case r.candidate.GateIsOpenForStep || r.candidate.StepRuns():
 		return v1alpha1.PhaseRunningSteps
 	case r.candidate.IsRunningSteps():
 		return v1alpha1.PhaseAwaitingApproval // the gate has closed between two steps

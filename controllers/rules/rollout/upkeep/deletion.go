@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision"
@@ -15,7 +17,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	"k8s.io/utils/ptr"
 )
 
 // PlanDeletion cleans up after a Release. It leaves each Deployment with traffic to its Services: the application keeps
@@ -243,7 +244,7 @@ func (u *State) servicesOf(color v1alpha1.Color) (services []effect.Ref) {
 // example for its checks. Those and the copies of the previous revision go to the protected Deployments. It deletes the others.
 func (u *State) leaveCopies(colors []v1alpha1.Color, parts []world.Part, protectedDeployments []effect.Ref, protected bool) {
 	active := u.serving.Active
-	for _, have := range u.in.Config.Copies {
+	for _, have := range u.in.Copies {
 		owners := u.partsUsing(have.ConfigRef, parts)
 		for _, color := range colors {
 			if slices.Contains(u.in.References(color), have.ConfigRef) {
@@ -299,7 +300,7 @@ func Reclaim(in *world.World) (actions []effect.Action) {
 	if !in.Deployment(in.Restore.Color).OwnedByServices {
 		return nil
 	}
-	for _, have := range in.Config.Copies {
+	for _, have := range in.Copies {
 		if !have.Foreign {
 			actions = append(actions, effect.Orphan{Ref: effect.CopyRef(have), Protected: true})
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -18,10 +19,7 @@ import (
 const maxOtherWorkloads = 32
 
 // No watch reports the other workloads. The operator looks again when the apply of a candidate is over, and then only if it has found any.
-const (
-	applyIsOver        = 15 * time.Second
-	otherWorkloadsPoll = time.Minute
-)
+const otherWorkloadsPoll = time.Minute
 
 // listOtherWorkloads tells approvers what their chart or application runs beside the Release, and what has happened to it since
 // the last promotion. For example:
@@ -85,7 +83,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha1.OtherWorkloadStatus) 
 	}
 
 	if cand := u.candidate.Status; cand != nil && u.in.Application.Name != "" {
-		u.out.WakeBy(cand.StartTime.Add(applyIsOver))
+		u.out.WakeBy(apply.OtherWorkloadsSettleAt(cand))
 	}
 	if len(workloads) > 0 {
 		u.out.WakeBy(u.in.Now.Add(otherWorkloadsPoll))

@@ -19,7 +19,7 @@ import (
 //
 //guard:i1
 func (u *State) rotateSecrets() {
-	secrets := u.in.Config.Secrets
+	secrets := u.in.Secrets
 	for _, secret := range u.in.RotatingCopies() {
 		difference, _ := secrets.Difference(secret)
 		rotatedKeys := difference.Rotated
@@ -65,10 +65,10 @@ func (u *State) warnOfOutdatedSecrets() {
 	if u.serving.Active == nil {
 		return
 	}
-	secrets := u.in.Config.Secrets
+	secrets := u.in.Secrets
 	for _, secret := range u.serving.Active.Config {
 		// helm rollback leaves the hooks of the version that it has undone.
-		_, isHook := u.in.Hooks.Config[v1alpha1.ConfigRef{Kind: secret.Kind, Name: secret.Name}]
+		isHook := u.in.IsHook(secret.Original())
 		if !secrets.Outdated(secret) || (isHook && u.candidate.Status == nil) {
 			continue
 		}
@@ -82,7 +82,7 @@ func (u *State) warnOfOutdatedSecrets() {
 
 // warnOfUnapprovedRotations warns of Secrets that will be outdated after their next rotation.
 func (u *State) warnOfUnapprovedRotations() {
-	secrets := u.in.Config.Secrets
+	secrets := u.in.Secrets
 	hasTrustedProgram := len(secrets.Rotators) > 0
 	for _, wanted := range u.in.Config.Wanted {
 		isRotatedSecret := wanted.Kind == v1alpha1.Secret && (wanted.Rotates || secrets.Originals[wanted.Name].Managed)

@@ -258,7 +258,7 @@ func (u *State) deleteUnusedCopies(status *v1alpha1.ReleaseStatus) {
 		return
 	}
 	used := u.in.NeededCopies(status).Insert(u.in.References(v1alpha1.Blue, v1alpha1.Green)...).Insert(u.in.PartCopies...)
-	for _, have := range u.in.Config.Copies {
+	for _, have := range u.in.Copies {
 		switch {
 		case have.Foreign || used.Has(have.ConfigRef):
 		case have.Unused:

@@ -6,6 +6,8 @@ package upkeep
 import (
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -13,7 +15,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 func TestDeletingJobs(t *testing.T) {
@@ -130,7 +131,7 @@ func TestCollectingCopies(t *testing.T) {
 	step := func(p *Case, s *State) { s.deleteUnusedCopies(&p.Status) }
 	tables.Step(t, WithCopy, step, []Row{
 		{"unused", NoActive, "MarkConfig(Unused)"},
-		{"already marked", func(p *Case) { p.Config.Copies[0].Unused = true }, "DeleteConfigMap"},
+		{"already marked", func(p *Case) { p.Copies[0].Unused = true }, "DeleteConfigMap"},
 		{"foreign", ForeignCopy, NoEffect},
 		{"of the active revision", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
 		{"of the previous revision", All(WithPrevious, func(p *Case) { p.Status.Previous.Config = SettingsOnly }), NoEffect},
@@ -186,7 +187,7 @@ func TestAnIncompleteListOfOtherWorkloadsGetsAWarning(t *testing.T) {
 		"too many for the status": {world.Application{IsRead: true, Workloads: make([]world.OtherWorkload, maxOtherWorkloads+1)}, true},
 		"too many to read":        {world.Application{IsRead: true, IsIncomplete: true}, true},
 	} {
-		in := &world.World{Application: tc.application}
+		in := &world.World{Inputs: world.Inputs{Application: tc.application}}
 		u := State{in: in, out: effect.NewOutput(in)}
 		u.listOtherWorkloads()
 		if hasWarning := u.out.FirstWait(effect.Warning) != nil; hasWarning != tc.wantWarning {

@@ -6,32 +6,37 @@ package world
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// Config describes the ConfigMaps and Secrets of a Release.
+// Config describes the ConfigMaps and Secrets of the newest revision.
 type Config struct {
-	// Wanted are the copies that the template of the spec needs, with current data.
+	// Wanted are the copies that the Pod templates of the spec need.
 	Wanted []v1alpha1.ConfigCopy
 	// Live are the originals that Pods use without a copy.
 	Live []v1alpha1.ConfigRef
-	// Changes are the recorded changes of the originals.
-	Changes map[v1alpha1.ConfigRef][]configcopy.Change
 	// Missing lists what people have to fix before the operator can copy them. Each message
 	// names the field and the remedy.
 	Missing []string
-	// Copies of the Release, and foreign objects with the name of a copy.
-	Copies []Copy
-	// Secrets describes the Secrets of all revisions key by key.
-	Secrets configcopy.Secrets
 }
 
-// ConfigChange is a ConfigMap or Secret, with the hash of its data in the active revision. The hash
-// is empty if that revision does not use it.
+// Original is a ConfigMap or Secret that people wrote.
+type Original struct {
+	configcopy.Found
+	// Hook is nil unless a tool creates the object as a hook.
+	Hook *HookWrite
+	// StoredIn names the Secret that stores such a hook, if the tool has deleted the object. It is empty otherwise.
+	StoredIn string
+}
+
+// ConfigChange is an object whose content differs between the newest and the active revision.
 type ConfigChange struct {
-	v1alpha1.ConfigRef
+	// Source has the hash of the newest content.
+	v1alpha1.Source
+	// ActiveHash is empty if the active revision does not use the object.
 	ActiveHash string
 	// Absent is true if the object is optional, and somebody has deleted it.
 	Absent bool
@@ -45,11 +50,11 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 	had := map[v1alpha1.ConfigRef]v1alpha1.ConfigCopy{}
 	if active != nil {
 		for _, c := range active.Config {
-			had[v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}] = c
+			had[c.Original()] = c
 		}
 	}
 	for _, c := range w.NewConfig() {
-		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Name}
+		ref := c.Original()
 		before := had[ref]
 		if before == c { // the revision covers all fields, so each difference has an author
 			continue
@@ -57,9 +62,9 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		if c.Absent && !w.promotedRevisionHas(active, ref) { // nobody wrote it, and nobody deleted it
 			continue
 		}
-		change := ConfigChange{ConfigRef: ref, Absent: c.Absent}
+		change := ConfigChange{Source: v1alpha1.Source{ConfigRef: ref, Hash: c.Hash}, Absent: c.Absent}
 		if !before.Absent {
-			change.ActiveHash = w.Config.Secrets.Synced(before)
+			change.ActiveHash = w.Secrets.Synced(before)
 		}
 		changed = append(changed, change)
 	}
@@ -103,7 +108,7 @@ type Copy struct {
 
 // CopyOf returns the object with the name of a copy, or nil.
 func (w *World) CopyOf(c v1alpha1.ConfigCopy) *Copy {
-	return Find(w.Config.Copies, func(have *Copy) bool { return have.Kind == c.Kind && have.Name == c.Copy })
+	return Find(w.Copies, func(have *Copy) bool { return have.Kind == c.Kind && have.Name == c.Copy })
 }
 
 // CopyIsUsable reports whether a copy exists, has the expected data and is in use.
@@ -186,7 +191,7 @@ func (w *World) RotatingCopies() (copies []v1alpha1.ConfigCopy) {
 // RotationPending reports whether the operator is about to write new values into one of the copies.
 func (w *World) RotationPending(config []v1alpha1.ConfigCopy) bool {
 	return slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool {
-		d, _ := w.Config.Secrets.Difference(c)
+		d, _ := w.Secrets.Difference(c)
 		return len(d.Rotated) > 0
 	})
 }

@@ -11,23 +11,14 @@ import (
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
 )
 
-// Hooks describes the objects that Helm or Argo CD creates before the rest of an apply. World.Spec has the content of the Jobs.
+// Hooks describes the Jobs that Helm or Argo CD creates before the rest of an apply.
 type Hooks struct {
 	// InNamespace are all hook Jobs that the operator has stored. OfSteps has the newest one for each step that names a hook.
 	InNamespace, OfSteps []hook.Stored
-	// Hashes has the hook.Hash of each Job of World.Spec, by the name in its workloadRef.
-	Hashes map[string]string
-	// Config has the ConfigMaps and Secrets of the spec that are hooks. If the tool has deleted such an object, the value is the
-	// Secret that stores it.
-	Config map[v1alpha1.ConfigRef]string
-	// Writes identifies the creation of each hook that the spec uses.
-	Writes map[v1alpha1.ConfigRef]HookWrite
-	// Used is the next status.usedHooks.
-	Used string
-	// AreAhead is true if new hooks have arrived, but the rest of their apply has not. The spec then keeps its earlier hooks.
-	AreAhead bool
-	// WaitingUntil is when the operator looks again whether these hooks are the only change. It is zero if they are not.
-	WaitingUntil time.Time
+	// Writes identifies the Jobs of OfSteps, by the name in the workloadRef of their step.
+	Writes map[string]HookWrite
+	// Runs are the hook Jobs with Pods that the apply of these steps can still wait for. apply.HooksToWatch names them.
+	Runs []HookRun
 }
 
 // HookWrite is one creation of a hook by a tool. A tool creates its hooks again in each apply, so the UID changes even if Hash does not.
@@ -36,12 +27,51 @@ type HookWrite struct {
 	Time      time.Time
 }
 
+// HookRun is a hook Job that exists, and that no step holds. With the zero value, the Job runs or the operator could not read it.
+type HookRun struct {
+	Done, Succeeded bool
+	// CompletionTime is when the Job has succeeded, or zero.
+	CompletionTime time.Time
+}
+
+// Apply is what package apply has found out about the writes of the latest apply.
+type Apply struct {
+	// HookHashes has the hook.Hash of each Job of Spec.Hooks, by the name in its workloadRef.
+	HookHashes map[string]string
+	// Kept are the hooks, ConfigMaps and Secrets that the revision takes from a known revision. The receipts in the cluster
+	// are about other content, or are gone.
+	Kept []v1alpha1.ConfigRef
+	// UsedHooks is the next status.usedHooks.
+	UsedHooks string
+	// HooksAreAhead is true if new hooks have arrived, but the rest of their apply has not. The spec then keeps its earlier hooks.
+	HooksAreAhead bool
+	// SettlesAt is until when that rest can follow. It is zero if the apply has failed.
+	SettlesAt time.Time
+}
+
+// IsHook reports whether a tool creates an object of the newest revision again in each apply.
+func (w *World) IsHook(ref v1alpha1.ConfigRef) bool {
+	return ref.Kind == v1alpha1.JobKind || w.Originals[ref].Hook != nil || slices.Contains(w.Apply.Kept, ref)
+}
+
+// ConfigOfHooks returns the ConfigMaps and Secrets that are hooks. If the tool has deleted such an object, the value is the
+// Secret that stores it.
+func (w *World) ConfigOfHooks() map[v1alpha1.ConfigRef]string {
+	storedIn := map[v1alpha1.ConfigRef]string{}
+	for _, c := range w.NewConfig() {
+		if w.IsHook(c.Original()) {
+			storedIn[c.Original()] = w.Originals[c.Original()].StoredIn
+		}
+	}
+	return storedIn
+}
+
 // hookSources identifies the hook Jobs of the spec, and their content.
 //
 //guard:i1
 func (w *World) hookSources() (sources []v1alpha1.Source) {
 	for _, step := range w.Spec.Written.HookSteps() {
-		source := v1alpha1.Source{ConfigRef: step.WorkloadRef.Source(), Hash: w.Hooks.Hashes[step.WorkloadRef.Name]}
+		source := v1alpha1.Source{ConfigRef: step.WorkloadRef.Source(), Hash: w.Apply.HookHashes[step.WorkloadRef.Name]}
 		if source.Hash != "" && !slices.Contains(sources, source) {
 			sources = append(sources, source)
 		}

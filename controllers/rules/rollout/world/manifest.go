@@ -46,13 +46,16 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
 	for _, listed := range w.Spec.Written.Services {
 		svc := w.Service(listed.Name)
-		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: listed.Name}
+		if svc == nil || !svc.Exists {
+			continue
+		}
+		ports := w.ApprovedPorts(v1alpha1.RoutedService{ServiceRef: listed, SwitchedPorts: svc.Manifest.Ports})
+		wanted := v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, Hash: servicespec.Hash(ports)}
 		switch {
-		case svc == nil || !svc.Exists:
 		case !w.hasApprovedPorts(active, svc):
-			changed = append(changed, ConfigChange{ConfigRef: ref})
+			changed = append(changed, ConfigChange{Source: wanted})
 		case w.AwaitsPorts(svc):
-			changed = append(changed, ConfigChange{ConfigRef: ref, ActiveHash: servicespec.Hash(svc.Ports)})
+			changed = append(changed, ConfigChange{Source: wanted, ActiveHash: servicespec.Hash(svc.Ports)})
 		}
 	}
 	return changed

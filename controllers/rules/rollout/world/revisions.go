@@ -61,7 +61,7 @@ func (w *World) SealRevision(r revision.Revision, before string) (*revision.Stor
 func (w *World) secretKeys(config []v1alpha1.ConfigCopy) map[string]map[string]string {
 	keys := map[string]map[string]string{}
 	for _, c := range config {
-		original := w.Config.Secrets.Originals[c.Name]
+		original := w.Secrets.Originals[c.Name]
 		i := slices.IndexFunc(w.Revisions, func(o RevisionObject) bool { return o.Stored != nil && slices.Contains(o.Stored.Config, c) })
 		switch {
 		case c.Kind != v1alpha1.Secret:

@@ -12,124 +12,179 @@ package world
 import (
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/approval/provenance"
 	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	"k8s.io/utils/ptr"
 )
 
-// World is the complete input of Decide.
+// World is the complete input of Decide. Its groups are embedded, so a stage writes in.Blue and not in.Workloads.Blue.
 type World struct {
 	// Now is the time of the reading.
 	Now time.Time
-	// WatchedSince is since when this process of the operator runs checks without a break. Earlier time
-	// counts neither as observation nor against a deadline.
-	WatchedSince time.Time
-	// PostponedSince is since when this process postpones a write of the status (see Postpone), or zero.
-	PostponedSince time.Time
 	// Release as read. Decide ignores its phase and conditions.
 	Release v1alpha1.Release
-	// Spec is the spec of the Release, with the content of its workloadRefs and CheckTemplates.
+
+	Inputs
+	Newest
+	Permission
+	Workloads
+	Routing
+	Past
+	Protection
+	Operator
+}
+
+// Inputs are the objects besides the Release that people write for a revision, as they are now.
+type Inputs struct {
+	// Source is the Deployment in spec.workloadRef. It is the zero value if the Release has no Services.
+	Source Source
+	// PartSources are the objects in the workloadRefs of workers and CronJobs. Spec has their content.
+	PartSources []PartSource
+	// Originals are the ConfigMaps and Secrets that the Pod templates use.
+	Originals map[v1alpha1.ConfigRef]Original
+	// Secrets describes the Secrets of all revisions key by key.
+	Secrets configcopy.Secrets
+	// Hooks are the hook Jobs that Helm or Argo CD has created.
+	Hooks Hooks
+	// CheckTemplates that the spec or a precondition uses, by name. Spec already has the content of its own.
+	CheckTemplates map[string]*v1alpha1.CheckTemplate
+	// ChangeCauses are the distinct annotations kubernetes.io/change-cause of the Release, and of the objects in its workloadRefs.
+	ChangeCauses []string
+	// Application has the workloads that come with the Release, but do not belong to it.
+	Application Application
+}
+
+// Newest is what the newest revision consists of. Package apply chooses it from the Inputs.
+type Newest struct {
+	// Spec is the spec of the Release, with the content of its workloadRefs, hooks and CheckTemplates.
 	Spec resolved.Spec
 	// RevisionHash identifies the spec of this Release with the data of its ConfigMaps and Secrets.
 	// SpecHash identifies the spec alone.
 	RevisionHash, SpecHash string
-	// Restore is nil unless the Release comes from a backup, and has no active revision yet.
-	Restore *Restore
-	// RevisionOfDeletedRelease is what the ReleaseIndex keeps of a deleted Release with this name, or the zero value.
-	RevisionOfDeletedRelease v1alpha1.LeftRevision
-	// ReviewsOfDeletedRelease are the pending reviews that the ReleaseIndex keeps for this name.
-	ReviewsOfDeletedRelease []v1alpha1.PendingReview
-	// Cluster is the id of the cluster, part of every digest.
-	Cluster string
-	// People says which users are people.
-	People identity.Rule
-	// URL is the web page of the Release, or empty.
-	URL string
-	// OperatorVersion is the version of this operator.
-	OperatorVersion string
 	// SpecProblems of the spec. Each message names the field and the remedy.
 	SpecProblems []string
+	// Config describes the ConfigMaps and Secrets.
+	Config Config
+	// Apply says how the revision differs from the Inputs, and whether more writes can follow.
+	Apply Apply
+}
+
+// Permission is everything that decides who may promote a candidate.
+type Permission struct {
 	// Policies that apply to the Release.
 	Policies []approval.Policy
-	// CheckTemplates that the spec or a precondition uses, by name. Spec already has the content of its own.
-	CheckTemplates map[string]*v1alpha1.CheckTemplate
+	// People says which users are people.
+	People identity.Rule
 	// Votes on the Release, verified by their receipts.
 	Votes []approval.Vote
 	// BreakGlassRequests and BreakGlassReviews on the Release, verified by their receipts.
 	BreakGlassRequests []approval.BreakGlassRequest
 	BreakGlassReviews  []approval.BreakGlassReview
-	// Config describes the ConfigMaps and Secrets.
-	Config Config
-	// Authors of the revision as the webhook recorded them.
+	// Authors of the Release itself, as the webhook has signed them.
 	Authors Authors
-	// ChangeCauses are the distinct annotations kubernetes.io/change-cause of the Release, and of the objects in its workloadRefs.
-	ChangeCauses []string
+	// Changes are the signed changes of the other objects. AuthorsSince reads them.
+	Changes map[v1alpha1.ConfigRef][]configcopy.Change
+	// UIDs identifies the objects that these changes belong to.
+	UIDs map[v1alpha1.ConfigRef]string
 	// Attestations are those of the namespace. They are read only if a policy requires some, and the spec is not active.
 	Attestations provenance.Attestations
-	// Blue and Green are the two workloads.
+	// OtherWorkloads says which Pods the policies refuse without a Release.
+	OtherWorkloads otherworkloads.Rules
+}
+
+// Workloads are the objects that run Pods, and the objects that these Pods depend on.
+type Workloads struct {
+	// Blue and Green are the Deployments of the two colors.
 	Blue, Green Deployment
-	// Source is the Deployment in spec.workloadRef. It is the zero value if the Release has no Services.
-	Source Source
-	// PartSources are the objects in the workloadRefs of workers and CronJobs. Spec has their content.
-	PartSources []PartSource
-	// Hooks are the hooks that the spec uses.
-	Hooks Hooks
-	// Application has the workloads that come with the Release, but do not belong to it.
-	Application Application
-	// FormerSources are the Deployments and CronJobs that the Release has paused, and no longer names.
-	FormerSources []Source
 	// AdoptedDeployment describes the old Pods of the Source, until the first promotion.
 	AdoptedDeployment AdoptedDeployment
-	// Services in the order of spec.services, then other ones of the active revision or of a switch
-	// in progress.
-	Services []Service
-	// OrphanedServices are Services that the Release does not own, but that select a color, whatever runs there.
-	OrphanedServices []Service
-	// Namespace says whether the admission policies protect the namespace of the Release.
-	Namespace NamespaceInspection
-	// OtherServices are the names of Services that select the Pods of the template, but that the Release does not switch.
-	OtherServices []string
-	// NotInIndex is true until the ReleaseIndex has the Release. The guards do not protect its parts before.
-	NotInIndex bool
-	// IndexFull is true when the ReleaseIndex has no room for another Service.
-	IndexFull bool
-	// UnusedPreviews are preview Services that the Release no longer needs.
-	UnusedPreviews []Preview
+	// FormerSources are the Deployments and CronJobs that the Release has paused, and no longer names.
+	FormerSources []Source
+	// Parts are the objects that run workers and CronJobs.
+	Parts []Part
+	// Jobs of checks and steps, and foreign Jobs with the name of one.
+	Jobs []Job
+	// Copies are the copies of ConfigMaps and Secrets, and foreign objects with the name of a copy.
+	Copies []Copy
+	// PartCopies are the copies that the Parts, their Jobs or their Pods still use.
+	PartCopies []v1alpha1.ConfigRef
 	// SharedBudgets are the PodDisruptionBudgets that people wrote for the Pods of both colors, sorted by name.
 	SharedBudgets []Budget
 	// PrunedObjects has the objects that a promoted revision needs, but that the newest spec no longer names. The value is true
 	// if the object is gone.
 	PrunedObjects map[ObjectName]bool
 	Autoscaler    Autoscaler
-	// CheckResults of the checks.
-	CheckResults []CheckResult
+}
+
+// Routing has the Services that reach the Pods of the Release.
+type Routing struct {
+	// Services in the order of spec.services, then other ones of the active revision or of a switch
+	// in progress.
+	Services []Service
+	// OrphanedServices are Services that the Release does not own, but that select a color, whatever runs there.
+	OrphanedServices []Service
+	// OtherServices are the names of Services that select the Pods of the template, but that the Release does not switch.
+	OtherServices []string
+	// UnusedPreviews are preview Services that the Release no longer needs.
+	UnusedPreviews []Preview
+}
+
+// Past has what the cluster keeps of earlier revisions.
+type Past struct {
 	// Revisions are the ControllerRevisions of the Release.
 	Revisions []RevisionObject
 	// InitialRevision is what the sources ran when the Release arrived. It is nil if they ran nothing, and after the first promotion.
 	InitialRevision *InitialRevision
-	// OtherWorkloads says which Pods the policies refuse without a Release.
-	OtherWorkloads otherworkloads.Rules
-	// Parts are the objects that run parts.
-	Parts []Part
-	// PartCopies are the copies of ConfigMaps and Secrets that these objects, their Jobs or their Pods still use.
-	PartCopies []v1alpha1.ConfigRef
-	// PartWrites has the Fingerprint of the last write of this process to each part.
-	PartWrites map[PartID]string
-	// Jobs of checks and steps, and foreign Jobs with the name of one.
-	Jobs []Job
+	// Restore is nil unless the Release comes from a backup, and has no active revision yet.
+	Restore *Restore
+	// RevisionOfDeletedRelease is what the ReleaseIndex keeps of a deleted Release with this name, or the zero value.
+	RevisionOfDeletedRelease v1alpha1.LeftRevision
+	// ReviewsOfDeletedRelease are the pending reviews that the ReleaseIndex keeps for this name.
+	ReviewsOfDeletedRelease []v1alpha1.PendingReview
+}
+
+// Protection says whether the admission policies keep people from bypassing the gate.
+type Protection struct {
+	// SelfTest is the result of the self-test. With the zero value, nothing is promoted.
+	SelfTest SelfTest
+	// Namespace says whether the admission policies protect the namespace of the Release.
+	Namespace NamespaceInspection
+	// NotInIndex is true until the ReleaseIndex has the Release. The guards do not protect its parts before.
+	NotInIndex bool
+	// IndexFull is true when the ReleaseIndex has no room for another Service.
+	IndexFull bool
+}
+
+// Operator has the settings of this process, and what it has learned since its start.
+type Operator struct {
+	// Cluster is the id of the cluster, part of every digest.
+	Cluster string
+	// URL is the web page of the Release, or empty.
+	URL string
+	// OperatorVersion is the version of this operator.
+	OperatorVersion string
+	// WatchedSince is since when this process runs checks without a break. Earlier time counts neither as observation
+	// nor against a deadline.
+	WatchedSince time.Time
+	// CheckResults of the checks.
+	CheckResults []CheckResult
+	// PostponedSince is since when this process postpones a write of the status (see Postpone), or zero.
+	PostponedSince time.Time
 	// RefusedWrite is the last write for this spec that the API server refused, and why. Empty after it
 	// accepted one.
 	RefusedWrite string
 	// TemplateWrites is the last template that this process wrote to each color.
 	TemplateWrites map[v1alpha1.Color]TemplateWrite
+	// PartWrites has the Fingerprint of the last write of this process to each part.
+	PartWrites map[PartID]string
 	// Audit is the state of the records for auditors.
 	Audit Audit
-	// SelfTest is the result of the self-test. With the zero value, nothing is promoted.
-	SelfTest SelfTest
 }
 
 // NamespaceInspection is what the operator found before the first Release of a namespace. Until then, no admission

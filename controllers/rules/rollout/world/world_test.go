@@ -70,7 +70,7 @@ func TestFindingTheContentOfARevision(t *testing.T) {
 func TestCopyWithoutAHashIsNotUsable(t *testing.T) {
 	p, wanted := Stable(), Settings
 	WithCopy(p)
-	wanted.Hash, p.Config.Copies[0].Hash = "", ""
+	wanted.Hash, p.Copies[0].Hash = "", ""
 	if p.CopyIsUsable(wanted) {
 		t.Error("two empty hashes match")
 	}
@@ -117,7 +117,7 @@ func TestACrashLoopCountsAlsoWhileThePodIsReady(t *testing.T) {
 func TestARevisionKeepsTheKeysOfARotatingSecret(t *testing.T) {
 	p, db := Stable(), v1alpha1.ConfigCopy{Kind: v1alpha1.Secret, Name: "db", Copy: "db-1", Hash: "h1", Rotates: true}
 	write := func(hash string, password byte) *revision.Stored {
-		p.Config.Secrets.Originals = map[string]configcopy.Secret{"db": {Hash: hash, Values: configcopy.Values{"user": {}, "password": {Hash: [16]byte{password}}}}}
+		p.Secrets.Originals = map[string]configcopy.Secret{"db": {Hash: hash, Values: configcopy.Values{"user": {}, "password": {Hash: [16]byte{password}}}}}
 		stored, _ := p.SealRevision(p.NewestRevision(), "")
 		return stored
 	}

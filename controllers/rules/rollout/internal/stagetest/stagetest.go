@@ -26,6 +26,9 @@ import (
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
@@ -34,8 +37,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Case is a World with the results of the steps before the one under test.
@@ -66,13 +67,13 @@ func (p *Case) Commit() *Case {
 // knowPortsOfServices gives each Service a known change that names nobody, unless the Case has its changes. So a table shows only the
 // authors of the objects that it is about.
 func (p *Case) knowPortsOfServices() {
-	if p.Config.Changes == nil {
-		p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
+	if p.Changes == nil {
+		p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
 	}
 	for _, svc := range p.Services {
 		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
-		if _, has := p.Config.Changes[ref]; !has {
-			p.Config.Changes[ref] = []configcopy.Change{{Rotation: true}}
+		if _, has := p.Changes[ref]; !has {
+			p.Changes[ref] = []configcopy.Change{{Rotation: true}}
 		}
 	}
 }

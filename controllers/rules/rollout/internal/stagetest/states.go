@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision"
@@ -15,8 +18,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // Adopting is a Release before its first promotion. Blue has the copy of the adopted Deployment.
@@ -24,7 +25,7 @@ func Adopting(p *Case) {
 	NoActive(p)
 	labels := map[string]string{"app": "old"}
 	Referencing(p)
-	p.Config.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{
+	p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{
 		{Kind: v1alpha1.Deployment, Name: "old"}: {{Hash: "h1", Authors: []string{"dana"}}, {Hash: "h2", Authors: []string{"dana"}}},
 	}
 	p.AdoptedDeployment.Deployment = Running("1")
@@ -172,12 +173,21 @@ func BlueService(name string) world.Service {
 // Stable is a Release whose revision 1 is active in blue and has passed its observation. Green has no Deployment.
 func Stable() *Case {
 	s := &world.World{
-		Now: Noon, Cluster: "c1", RevisionHash: "r1", Blue: Running("1"), Services: []world.Service{BlueService("shop")},
-		Namespace: world.NamespaceInspection{Passed: true},
-		Authors:   world.Authors{Known: true}, SelfTest: world.SelfTest{Intact: true},
-		Policies: []approval.Policy{{
-			Name: "prod", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}, CanVeto: true}},
-		}},
+		Now:       Noon,
+		Operator:  world.Operator{Cluster: "c1"},
+		Newest:    world.Newest{RevisionHash: "r1"},
+		Workloads: world.Workloads{Blue: Running("1")},
+		Routing:   world.Routing{Services: []world.Service{BlueService("shop")}},
+		Protection: world.Protection{
+			Namespace: world.NamespaceInspection{Passed: true},
+			SelfTest:  world.SelfTest{Intact: true},
+		},
+		Permission: world.Permission{
+			Authors: world.Authors{Known: true},
+			Policies: []approval.Policy{{
+				Name: "prod", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob"}, CanVeto: true}},
+			}},
+		},
 	}
 	s.Release.ObjectMeta = metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid-1", Finalizers: []string{v1alpha1.Finalizer}}
 	s.Release.Spec = v1alpha1.ReleaseSpec{Replicas: new(int32(3)), Services: ServiceRefs("shop"), Template: Running("1").Template}
@@ -342,7 +352,7 @@ func LateSwitchUndone(p *Case) { Canceled(p); p.Status.Epoch, p.Services[0].Epoc
 func SettingsWanted(p *Case) { p.Config.Wanted = SettingsOnly }
 
 func WithCopy(p *Case) {
-	p.Config.Copies = []world.Copy{{ConfigRef: v1alpha1.ConfigRef{Kind: Settings.Kind, Name: Settings.Copy}, Hash: Settings.Hash}}
+	p.Copies = []world.Copy{{ConfigRef: v1alpha1.ConfigRef{Kind: Settings.Kind, Name: Settings.Copy}, Hash: Settings.Hash}}
 }
 
-func ForeignCopy(p *Case) { WithCopy(p); p.Config.Copies[0].Foreign = true }
+func ForeignCopy(p *Case) { WithCopy(p); p.Copies[0].Foreign = true }

@@ -1,0 +1,204 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package apply
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
+)
+
+// Choose returns what the newest revision consists of. w.Newest has only the spec as people wrote it, with the newest hooks.
+//
+// That spec is usually the answer. But hooks arrive before the rest of their apply, and helm rollback does not send them again. So the
+// newest hooks do not always belong to the other objects. While these other objects are those of a known revision, the newest
+// revision keeps the hooks of that revision:
+//
+//	what happens                                     Deployment  newest hook  the newest revision has
+//	v1 is active                                     v1          v1           v1
+//	helm upgrade creates its hook                    v1          v2           v1, so there is no candidate
+//	it applies the Deployment                        v2          v2           v2
+//	people promote v2, and run helm rollback         v1          v2           v1, which is a rollback
+//	an upgrade changes nothing but the hook          v1          v1b          v1
+//	no other object follows within hookDelay         v1          v1b          v1 with the hook v1b, a candidate
+//
+// status.usedHooks tells the fourth row from the last one.
+//
+//guard:i1
+func Choose(w *world.World) world.Newest {
+	written := w.Newest
+	written.Spec.Replicas = cmp.Or(written.Spec.Replicas, replicasWithoutSource(w))
+	written.Apply = world.Apply{HookHashes: map[string]string{}}
+	for name, write := range w.Hooks.Writes {
+		written.Apply.HookHashes[name] = write.Hash
+	}
+
+	newest := chooseHooks(w, withConfig(w, written, nil))
+	if restored, isRestored := withStepsOfRollbackTarget(w, written, newest.RevisionHash); isRestored {
+		return restored
+	}
+	return newest
+}
+
+// Without spec.replicas, the Deployment in spec.workloadRef gives the number of Pods. While that Deployment is missing,
+// replicasWithoutSource returns the size of the active color. It returns nil if there is no such size.
+//
+//guard:i2
+func replicasWithoutSource(w *world.World) *int32 {
+	active := w.Release.Status.Active
+	if w.Spec.BlueGreenSource() == "" || active == nil || !w.Deployment(active.Color).Exists {
+		return nil
+	}
+	return new(w.Deployment(active.Color).Replicas)
+}
+
+// withConfig completes a spec with its ConfigMaps and Secrets, and with its hash. kept are the copies that it has instead of the
+// current data.
+func withConfig(w *world.World, newest world.Newest, kept []v1alpha1.ConfigCopy) world.Newest {
+	view := *w
+	view.Newest = newest
+	content := view.NewestRevision()
+	content.Config = kept
+
+	sources, live := configcopy.Split(newest.Spec)
+	if len(newest.Apply.Kept) > 0 {
+		// Nobody has looked for the keys that the earlier hooks use. A spec with these hooks counts only if it has the hash of
+		// their revision, and the same data has the same keys.
+		for i := range sources {
+			sources[i].Keys = nil
+		}
+	}
+	newest.Config = world.Config{Live: live}
+	content.Config, newest.Config.Missing = ResolveCopies(w, content, sources)
+	newest.Config.Wanted = content.Config
+	newest.RevisionHash = content.Hash()
+	return newest
+}
+
+// chooseHooks returns a spec as it is, or with the hooks of the known revision that its other objects belong to.
+//
+//guard:i1
+func chooseHooks(w *world.World, newest world.Newest) world.Newest {
+	writes := hookWrites(w)
+	if len(writes) == 0 && len(newest.Spec.Written.HookSteps()) == 0 {
+		return newest
+	}
+	id := identify(writes)
+	earlier, differsOnlyInHooks := findRevisionWithOtherHooks(w, newest)
+	if !differsOnlyInHooks {
+		newest.Apply.UsedHooks = id
+		return newest
+	}
+
+	// The new hooks count as used only when the status has their candidate.
+	used := w.Release.Status.UsedHooks
+	newest.Apply.UsedHooks = used
+	earlier.Apply.UsedHooks = used
+	if id == used {
+		return earlier
+	}
+	settlesAt, hasFailed := hooksSettleAt(w, newest, earlier)
+	if !hasFailed && w.HasPassed(settlesAt) {
+		return newest
+	}
+	earlier.Apply.HooksAreAhead = true
+	earlier.Apply.SettlesAt = settlesAt
+	return earlier
+}
+
+// findRevisionWithOtherHooks returns a spec with the hooks of a known revision, if only these hooks separate it from that revision. It
+// finds nothing if a known revision has the newest hooks too.
+//
+//guard:i1
+func findRevisionWithOtherHooks(w *world.World, newest world.Newest) (earlier world.Newest, found bool) {
+	status := &w.Release.Status
+	var known []*v1alpha1.RevisionStatus
+	if cand := status.Candidate; cand != nil {
+		known = append(known, &v1alpha1.RevisionStatus{Digest: cand.Digest, RevisionHash: cand.RevisionHash})
+	}
+	known = append(known, status.PromotedRevisions()...)
+	if slices.ContainsFunc(known, func(one *v1alpha1.RevisionStatus) bool { return one.RevisionHash == newest.RevisionHash }) {
+		return world.Newest{}, false
+	}
+
+	for _, one := range known {
+		stored := w.StoredRevision(one.Digest)
+		if stored == nil {
+			continue
+		}
+		earlier = withHooksOf(w, newest, &stored.Revision)
+		if earlier.RevisionHash == one.RevisionHash {
+			return earlier, true
+		}
+	}
+	return world.Newest{}, false
+}
+
+// withHooksOf returns a spec with the hook Jobs of a known revision. It also takes those ConfigMaps and Secrets from that revision that
+// are hooks, or that only the earlier Jobs use.
+//
+//guard:i1
+func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) world.Newest {
+	newest.Spec.Hooks = maps.Clone(known.Hooks)
+	newest.Apply = world.Apply{HookHashes: map[string]string{}}
+	for _, source := range known.Sources {
+		if source.Kind == v1alpha1.JobKind {
+			newest.Apply.HookHashes[source.Name] = source.Hash
+			newest.Apply.Kept = append(newest.Apply.Kept, source.ConfigRef)
+		}
+	}
+
+	var kept []v1alpha1.ConfigCopy
+	for _, c := range known.Config {
+		original, isUsed := w.Originals[c.Original()]
+		if !isUsed || original.Hook != nil {
+			kept = append(kept, c)
+			newest.Apply.Kept = append(newest.Apply.Kept, c.Original())
+		}
+	}
+	return withConfig(w, newest, kept)
+}
+
+// If the Release is not in the chart, helm rollback restores the other objects, but leaves the steps in the Release. A rollback runs no
+// steps, so they must not turn the previous revision into a candidate. withStepsOfRollbackTarget returns a spec with the steps of the
+// previous revision, if nothing else differs from that revision. newestHash is the hash that the revision would have otherwise.
+//
+// For example, v1 has no steps, and the active revision v2 added the step migrate. After helm rollback, the Deployment is
+// that of v1, and the Release is still that of v2. The result then has no steps, and the SpecHash and RevisionHash of v1.
+//
+//guard:i1
+func withStepsOfRollbackTarget(w *world.World, written world.Newest, newestHash string) (restored world.Newest, isRestored bool) {
+	status := &w.Release.Status
+	if status.Active == nil {
+		return world.Newest{}, false
+	}
+
+	// The rollback leaves the revision from, and restores the revision to. It may already have happened.
+	from := &status.Active.RevisionStatus
+	to := w.StoredRevision(status.RollbackTarget())
+	if status.RolledBack != nil {
+		from = &status.RolledBack.RevisionStatus
+		to = w.StoredRevision(status.Active.Digest)
+	}
+	if to == nil {
+		return world.Newest{}, false
+	}
+	releaseIsUnchanged := from.SpecHash == written.SpecHash && to.SpecHash != written.SpecHash
+	otherObjectsChanged := from.RevisionHash != newestHash
+	if !releaseIsUnchanged || !otherObjectsChanged {
+		return world.Newest{}, false
+	}
+
+	written.Spec.Written.Steps = to.Spec.Steps
+	written.SpecHash, _ = digest.SpecHash(written.Spec.Written) // an empty hash matches no revision
+	restored = withHooksOf(w, written, &to.Revision)
+	restored.Apply.UsedHooks = status.UsedHooks
+	return restored, restored.RevisionHash == to.Hash()
+}

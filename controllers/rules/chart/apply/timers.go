@@ -1,0 +1,88 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package apply
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// pause is how long a tool may pause between two writes. We promise the result of plain Kubernetes for each order of writes
+// with such pauses. Kubernetes and the status store times in whole seconds, so a timer can end up to a second early.
+const pause = 5 * time.Second
+
+// These timers keep that promise.
+const (
+	// candidateDelay has one second for the rounding, and one for the watches of the operator.
+	candidateDelay = pause + 2*time.Second
+	// firstPodsDelay has one more second, because the webhook also has to admit the Release.
+	firstPodsDelay = pause + 3*time.Second
+)
+
+// rollbackDelay is shorter than a pause, because users suffer while a rollback waits. If a slow apply passes through the previous
+// revision, the operator rolls back. The rest of that apply is then a candidate, so people lose nothing that they wrote.
+const rollbackDelay = 2 * time.Second
+
+// These timers are longer than a pause. A mistake would cost more than the wait.
+const (
+	// helmRollbackDelay is how long a slow helm rollback may take from its ConfigMaps and Secrets to its template. A candidate
+	// in between would replace the Pods that the rollback needs.
+	helmRollbackDelay = 6 * pause
+	// hookDelay is how long a tool may take from the end of its last hook to its other objects. That is more than a pause,
+	// because the tool first has to notice the end, and to delete the hook. Only an apply of nothing but hooks waits so long.
+	hookDelay = 6 * pause
+	// hookPoll is how often the operator looks whether a hook with Pods has ended. It is shorter than hookDelay, so it adds no wait.
+	hookPoll = 2 * pause
+)
+
+// These timers delay nothing. They only decide what people are told, so they cover more than one pause.
+const (
+	// WarningLasts is how long the webhook does not repeat a warning for the further objects of an apply.
+	WarningLasts = 2 * pause
+	// otherWorkloadsDelay also covers the five seconds for which the operator remembers a list of workloads.
+	otherWorkloadsDelay = 3 * pause
+)
+
+// MayContinue reports whether more writes of the same apply can follow a new candidate. They can if the revision consists of more
+// objects than the Release, or if another object has caused the candidate. A first candidate does not wait, because it replaces no Pods.
+//
+//guard:i1
+func MayContinue(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) bool {
+	if active == nil {
+		return false
+	}
+	releaseIsUnchanged := cand.SpecHash == active.SpecHash
+	hasOtherObjects := len(cand.Sources)+len(cand.Config) > 0
+	return releaseIsUnchanged || hasOtherObjects
+}
+
+// CandidateSettlesAt returns until when a new candidate waits for more writes. It is zero if no more can follow. If the configuration
+// has returned to that of the previous revision, a rollback may follow, and the candidate waits longer. active and previous can be nil.
+//
+//guard:i3
+func CandidateSettlesAt(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus, previous *v1alpha1.PreviousStatus) time.Time {
+	if !MayContinue(cand, active) {
+		return time.Time{}
+	}
+	configHasReturned := previous != nil && slices.Equal(cand.Config, previous.Config) && !slices.Equal(cand.Config, active.Config)
+	if configHasReturned {
+		return cand.StartTime.Add(helmRollbackDelay)
+	}
+	return cand.StartTime.Add(candidateDelay)
+}
+
+// RollbackSettlesAt returns from when a candidate that equals the previous revision requests a rollback.
+func RollbackSettlesAt(cand *v1alpha1.CandidateStatus) time.Time {
+	return cand.StartTime.Add(rollbackDelay)
+}
+
+// WorkloadSettlesAt returns until when a new Deployment or CronJob starts no Pod, because a Release of the same apply may name it.
+func WorkloadSettlesAt(creation time.Time) time.Time { return creation.Add(firstPodsDelay) }
+
+// OtherWorkloadsSettleAt returns when the apply of a candidate has also written the workloads that belong to no Release.
+func OtherWorkloadsSettleAt(cand *v1alpha1.CandidateStatus) time.Time {
+	return cand.StartTime.Add(otherWorkloadsDelay)
+}

@@ -1,0 +1,59 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package apply
+
+import (
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+func TestHowLongACandidateWaitsForMoreWrites(t *testing.T) {
+	config := func(hash string) []v1alpha1.ConfigCopy { return []v1alpha1.ConfigCopy{{Name: "settings", Hash: hash}} }
+	active := &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{SpecHash: "s2", Config: config("c2")}}
+	previous := &v1alpha1.PreviousStatus{RevisionStatus: v1alpha1.RevisionStatus{Config: config("c1")}}
+	sameConfig := &v1alpha1.PreviousStatus{RevisionStatus: active.RevisionStatus}
+
+	for name, row := range map[string]struct {
+		candidate v1alpha1.CandidateStatus
+		active    *v1alpha1.ActiveStatus
+		previous  *v1alpha1.PreviousStatus
+		want      time.Duration
+	}{
+		"the first candidate":            {v1alpha1.CandidateStatus{Config: config("c1")}, nil, nil, 0},
+		"a Release that has everything":  {v1alpha1.CandidateStatus{SpecHash: "s3"}, active, nil, 0},
+		"another object has changed":     {v1alpha1.CandidateStatus{SpecHash: "s2"}, active, nil, 7 * time.Second},
+		"it has a source":                {v1alpha1.CandidateStatus{Sources: make([]v1alpha1.Source, 1)}, active, nil, 7 * time.Second},
+		"it has new config":              {v1alpha1.CandidateStatus{Config: config("c3")}, active, previous, 7 * time.Second},
+		"it has the previous config":     {v1alpha1.CandidateStatus{Config: config("c1")}, active, previous, 30 * time.Second},
+		"all revisions share the config": {v1alpha1.CandidateStatus{Config: config("c2")}, active, sameConfig, 7 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			row.candidate.StartTime = metav1.NewTime(noon)
+			var got time.Duration
+			if at := CandidateSettlesAt(&row.candidate, row.active, row.previous); !at.IsZero() {
+				got = at.Sub(noon)
+			}
+			if got != row.want {
+				t.Errorf("it waits for %s, want %s", got, row.want)
+			}
+		})
+	}
+}
+
+func TestTimersKeepTheirPromises(t *testing.T) {
+	candidate := &v1alpha1.CandidateStatus{StartTime: metav1.NewTime(noon)}
+	if wait := RollbackSettlesAt(candidate).Sub(noon); wait <= 0 || wait > 2*time.Second {
+		t.Errorf("a rollback waits for %s", wait)
+	}
+
+	// A time in the API can be a second early.
+	afterPause := noon.Add(pause + time.Second)
+	if !WorkloadSettlesAt(noon).After(afterPause) || !OtherWorkloadsSettleAt(candidate).After(afterPause) {
+		t.Errorf("a pause of %s outlasts a timer", pause)
+	}
+}
