@@ -102,7 +102,7 @@ func (y *You) mayRun(verb string) bool {
 	case "approve":
 		return y.MayApprove
 	case "reject":
-		return y.MayReject
+		return y.MayReject && !y.Ineligible
 	case "withdraw":
 		return y.Rejected()
 	case "break-glass":

@@ -145,7 +145,7 @@ func (b *ballot) listDelays(v *Verdict, policies []Policy, unmet []string) (dela
 func (b *ballot) describeMissingApprovals(v *Verdict, policies []Policy) Delay {
 	delay := Delay{v1alpha1.ReasonAwaitingApproval, missingMessage(v.Missing)}
 	if !v.ApproveFrom.IsZero() {
-		delay.Message += "; approve after " + FormatTime(v.ApproveFrom) + ", because an earlier approval expires before the next change window"
+		delay.Message += "; it is too early to approve, because the approval would expire before the next change window"
 	}
 	if unsatisfiable := b.unsatisfiableRequirements(); len(unsatisfiable) > 0 {
 		delay = Delay{v1alpha1.ReasonUnsatisfiable, joinAtMost(maxSentences, unsatisfiable)}

@@ -211,7 +211,7 @@ func (b *ballot) explainExpiry(vote int, now time.Time) string {
 		}
 	}
 	if now.Before(b.votes[vote].At.Add(longest.ValidFor)) {
-		return "it expires before the next change window opens; approve again after " + FormatTime(b.window.approveFrom)
+		return "it expires before the next change window opens; the status says from when to approve again"
 	}
 	return fmt.Sprintf("it has expired, because approvals under policy %s are valid for %s; withdraw it and cast it again",
 		longest.Name, longest.ValidFor)

@@ -70,6 +70,12 @@ func TestTheLastApproverIsPromisedOnlyASwitchThatHappens(t *testing.T) {
 			afterTests:   func(w *model) { w.respec(func(spec *v1alpha1.ReleaseSpec) { spec.Paused = true }) },
 			alsoWaitsFor: "spec.paused",
 		},
+		"an attestation is missing": {
+			beforeTests: func(w *model) {
+				w.policies[0].Attestations = &v1alpha1.Attestations{PublicKeys: []string{"key"}, Images: []string{"*"}}
+			},
+			alsoWaitsFor: "a valid attestation",
+		},
 		"a Pod has failed": {
 			afterTests:   func(w *model) { w.colors[green].missing = 1 },
 			alsoWaitsFor: "the Pods of green",
@@ -131,7 +137,7 @@ func TestAnApprovalThatExpiresBeforeTheWindow(t *testing.T) {
 	w.approve("bob")
 	w.run()
 	w.wantsObstacles(v1alpha1.ReasonAwaitingApproval, v1alpha1.ReasonOutsideWindow)
-	w.wantsWaiting("1 approval from bob or carol after 2026-11-26 09:00 UTC (an earlier approval expires before the next change window)")
+	w.wantsWaiting("1 approval from bob or carol after 2026-11-26 09:01 UTC (an earlier approval expires before the next change window)")
 	w.wantsCommands(view.Person{User: "carol"}, "diff", "reject")
 
 	w.pass(46 * time.Hour)

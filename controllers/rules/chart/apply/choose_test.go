@@ -82,11 +82,11 @@ func TestALostRevisionCannotLendItsHook(t *testing.T) {
 	n.wants("a new revision")
 }
 
-func TestAReleaseWhoseHookWasDeletedKeepsIt(t *testing.T) {
+func TestARevisionNeedsTheHookOfItsStep(t *testing.T) {
 	n := installed(t)
 	n.hooks.Writes = nil
-	if w := n.choose(); n.versions[w.RevisionHash] != "v1" {
-		t.Errorf("the newest revision is not v1, and has the hooks %v", w.Spec.Hooks)
+	if w := n.wants("a new revision"); len(w.Spec.Hooks) > 0 {
+		t.Errorf("the revision has the hooks %v", w.Spec.Hooks)
 	}
 }
 

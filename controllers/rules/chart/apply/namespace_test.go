@@ -52,7 +52,7 @@ func newNamespace(t *testing.T, steps ...v1alpha1.Step) *namespace {
 			ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop", UID: "uid-1"},
 			Spec: v1alpha1.ReleaseSpec{
 				Services:    []v1alpha1.ServiceRef{{Name: "shop"}},
-				WorkloadRef: &v1alpha1.Reference{Name: "shop"},
+				WorkloadRef: &v1alpha1.WorkloadRef{Name: "shop"},
 				Steps:       steps,
 			},
 		},

@@ -44,6 +44,8 @@ func (r *report) approvedCondition() condition {
 			"All required approvals are there, but a review is missing. "+r.reviewPendingCondition().message)
 	case verdict.Outcome == approval.Approved:
 		return conditionTrue(v1alpha1.ReasonQuorumMet, "All required approvals are there")
+	case r.needsMoreVotes() && !verdict.ApproveFrom.IsZero():
+		return conditionFalse(verdict.Reason, text.Sentences(verdict.Message, r.breakGlassMessage()))
 	case r.needsMoreVotes():
 		return conditionFalse(verdict.Reason, text.Sentences(
 			verdict.Message,
