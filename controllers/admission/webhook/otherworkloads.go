@@ -54,7 +54,7 @@ func (w *anyWorkload) podSpec() *corev1.PodSpec {
 	return &w.Spec.PodSpec
 }
 
-// isHeldHook reports whether handleJob keeps the workload from starting Pods.
+// isHeldHook reports whether HandleJob keeps the workload from starting Pods.
 func (w *anyWorkload) isHeldHook() bool {
 	return w.Metadata.Annotations[v1alpha1.HookAnnotation] != "" && ptr.Deref(w.Spec.Parallelism, 1) == 0
 }

@@ -33,13 +33,13 @@ const JobPath = "/mutate-batch-v1-job"
 // webhook, and then lets the Pods start.
 const holdTimeout = 3 * time.Second
 
-// handleJob signs who creates a hook, and holds it if a step names it. See package hook.
+// HandleJob signs who creates a hook, and holds it if a step names it. See package hook.
 //
 // It also holds a hook whose Pods a policy refuses. The tool would wait for that Job until it gives up, and the Release that names
 // the hook may be later in the same apply.
 //
 //guard:i20
-func (w *Webhook) handleJob(ctx context.Context, req admission.Request) admission.Response {
+func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admission.Response {
 	job := &batchv1.Job{}
 	if len(req.Object.Raw) > maxWorkloadBytes || json.Unmarshal(req.Object.Raw, job) != nil || hook.TimeOf(job) == hook.AtOtherEvents {
 		return admission.Allowed("")
@@ -130,7 +130,7 @@ func (r *request) newHookRefs() (refs []*v1alpha1.HookRef) {
 	return refs
 }
 
-// checkHooks refuses a new step if its Job exists and cannot be a step. handleJob and the status find the other such Jobs.
+// checkHooks refuses a new step if its Job exists and cannot be a step. HandleJob and the status find the other such Jobs.
 func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 	if w.Live == nil {
 		return nil

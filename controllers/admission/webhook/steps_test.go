@@ -37,11 +37,11 @@ func TestASlowAPIServerStartsNoPod(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w := &Webhook{Live: silentServer{}}
-		hook := w.handleJob(t.Context(), creation(`{"name":"migrate","annotations":{"helm.sh/hook":"pre-upgrade"}}`))
+		hook := w.HandleJob(t.Context(), creation(`{"name":"migrate","annotations":{"helm.sh/hook":"pre-upgrade"}}`))
 		if hook.Allowed || !strings.Contains(hook.Result.Message, "Try again") {
 			t.Errorf("a hook gets %+v", hook.Result)
 		}
-		if job := w.handleJob(t.Context(), creation(`{"name":"report"}`)); !job.Allowed {
+		if job := w.HandleJob(t.Context(), creation(`{"name":"report"}`)); !job.Allowed {
 			t.Errorf("an ordinary Job gets %+v", job.Result)
 		}
 		replicaSet := creation(`{"ownerReferences":[{"kind":"Deployment","name":"mail","controller":true}]}`)

@@ -129,7 +129,7 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	register(ServicePath, newLimiter(4, 1), services)
 	register(DeploymentPath, newLimiter(2, 1), deployments)
 	register(OtherWorkloadsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleOtherWorkload))
-	register(JobPath, newLimiter(2, 1), admission.HandlerFunc(w.handleJob))
+	register(JobPath, newLimiter(2, 1), admission.HandlerFunc(w.HandleJob))
 	register(FirstPodsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleFirstPods))
 	register(CheckTemplatePath, newLimiter(2, 1), admission.HandlerFunc(handleCheckTemplate))
 	register(PinPath, newLimiter(2, 1), admission.HandlerFunc(handlePinPod))

@@ -58,9 +58,8 @@ type Reconciler struct {
 	Live client.Reader
 	// Now returns the time.
 	Now func() time.Time
-
-	// jobs is the cache from caches.NewHookJobCache.
-	jobs client.Reader
+	// Jobs reads the metadata of hook Jobs. SetupWithManager sets it to the cache from caches.NewHookJobCache.
+	Jobs client.Reader
 }
 
 // SetupWithManager adds the controller to a manager.
@@ -69,7 +68,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager) err
 	if err != nil {
 		return err
 	}
-	r.jobs = jobs
+	r.Jobs = jobs
 
 	byNamespace := handler.EnqueueRequestsFromMapFunc(func(_ context.Context, o client.Object) []reconcile.Request {
 		return []reconcile.Request{{NamespacedName: types.NamespacedName{Name: o.GetNamespace()}}}
@@ -93,7 +92,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	jobs := &metav1.PartialObjectMetadataList{}
 	jobs.SetGroupVersionKind(batchv1.SchemeGroupVersion.WithKind("JobList"))
-	if err := r.jobs.List(ctx, jobs, client.MatchingFields{caches.HookNamespaceIndex: req.Name}); err != nil {
+	if err := r.Jobs.List(ctx, jobs, client.MatchingFields{caches.HookNamespaceIndex: req.Name}); err != nil {
 		return reconcile.Result{}, err
 	}
 	stored, err := caches.StoredHooks(ctx, r.Client, req.Name)
