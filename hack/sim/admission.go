@@ -168,6 +168,45 @@ func admissionRequest[T interface {
 	return req
 }
 
+// admitObject returns an object as a real webhook changed it. before is nil for a new object.
+func (s *sim) admitObject(handle ctrladmission.HandlerFunc, u user, before, after client.Object) client.Object {
+	req := admissionRequest(s, u, before, after)
+	req.Kind.Kind = kindOf(after).String()
+	req.Options.Raw = []byte(`{"fieldManager":"helm"}`)
+	response := handle(context.Background(), req)
+	if !response.Allowed {
+		s.violate("liveness", "the webhook refuses %s: %s", keyOf(after), response.Result.Message)
+	}
+	admitted, err := decodeAs(kindOf(after), s.patched(req.Object.Raw, response))
+	s.must(err)
+	return admitted
+}
+
+// configWebhook returns the real webhook that signs who changes an object.
+func (s *sim) configWebhook(cannotSign bool) *webhook.ConfigWebhook {
+	return &webhook.ConfigWebhook{
+		Reader:  s.webhookCache(cannotSign),
+		Signer:  s.signer,
+		Logins:  s.handler.Logins,
+		Cluster: clusterID,
+		Key:     func(context.Context) ([]byte, error) { return configHashKey, nil },
+	}
+}
+
+// webhookCache returns the reader of the webhook. If that reader fails, the webhook admits an object without a receipt. It also
+// fails while there is no ReleaseIndex, for which the webhook would wait in real time.
+func (s *sim) webhookCache(fails bool) client.Reader {
+	if fails || s.server.get(indexKey) == nil {
+		return &modelClient{actor: "webhook", server: s.server, faults: unreadable{}}
+	}
+	return s.handler.Reader
+}
+
+// unreadable is an interceptor whose reads fail.
+type unreadable struct{ never }
+
+func (unreadable) read(string) error { return errServer }
+
 func (s *sim) patched(raw []byte, response ctrladmission.Response) []byte {
 	if len(response.Patches) == 0 {
 		return raw

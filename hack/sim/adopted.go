@@ -103,6 +103,7 @@ func (s *sim) runLegacy(d *appsv1.Deployment) {
 	delete(s.hashes, running)
 	next := set.DeepCopy()
 	next.Spec.Replicas, next.Status.ReadyReplicas = d.Spec.Replicas, d.Status.ReadyReplicas
+	next.Status.Replicas = d.Status.Replicas
 	_, err := s.server.put("deployment-controller", verbUpdate, set, next)
 	s.must(err)
 }

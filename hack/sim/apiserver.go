@@ -52,6 +52,8 @@ type apiServer struct {
 	shelves [kindCount]shelf
 	version int64
 	history []record
+	// mutate calls the webhooks that also see the writes of the operator.
+	mutate func(actor string, before, after client.Object) client.Object
 	// admit is a model of admission policies. It may refuse a write.
 	admit func(actor string, before, after client.Object) error
 	// observe is called after each write.
@@ -145,6 +147,9 @@ func (s *apiServer) patch(actor string, k key, kind types.PatchType, data []byte
 	if err != nil {
 		return nil, err
 	}
+	if k.kind == kindJob && next.GetUID() != have.GetUID() { // the patch was for an earlier Job with this name
+		return nil, apierrors.NewInvalid(schema.GroupKind{Kind: k.kind.String()}, k.Name, nil)
+	}
 	if status {
 		return s.replaceStatus(actor, have, next)
 	}
@@ -226,6 +231,9 @@ func (s *apiServer) replaceStatus(actor string, have, next client.Object) (clien
 // put stores an object. A write without a change creates no new version. If the object is
 // terminating and has no finalizer left, put deletes it.
 func (s *apiServer) put(actor, verb string, have, next client.Object) (client.Object, error) {
+	if s.mutate != nil {
+		next = s.mutate(actor, have, next)
+	}
 	if have != nil {
 		next.SetResourceVersion(have.GetResourceVersion())
 		if equality.Semantic.DeepEqual(have, next) {

@@ -44,6 +44,7 @@ func newApplication(seed uint64) application {
 func (s *sim) fitParts() {
 	if s.parts.app.colorless {
 		s.parts.ports.on, s.parts.start.on = false, false
+		s.parts.budget.on = false
 	}
 	if s.parts.start.on {
 		s.parts.tags.on = false
@@ -130,6 +131,7 @@ func (s *sim) stepsNamed(names ...string) (steps []v1alpha1.Step) {
 func (s *sim) newVersion(spec *v1alpha1.ReleaseSpec) {
 	app := s.parts.app
 	if !app.on {
+		spec.Steps = s.withHookStep(spec.Steps)
 		return
 	}
 	behaviour := good
@@ -138,6 +140,7 @@ func (s *sim) newVersion(spec *v1alpha1.ReleaseSpec) {
 	}
 	// The order of the steps is not that of their names.
 	spec.Steps = s.stepsNamed([]string{"migrate", "index"}[:[]int{0, 1, 1, 2}[app.rng.IntN(4)]]...)
+	spec.Steps = s.withHookStep(spec.Steps)
 	if app.adopts != nil {
 		spec.Workers, spec.CronJobs = slices.Clone(app.adopts.Workers), slices.Clone(app.adopts.CronJobs)
 		return

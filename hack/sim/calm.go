@@ -17,6 +17,8 @@ func (s *sim) settleDown() {
 	s.promoteHealthy()
 	s.insistOnSelector()
 	s.spoilAtEnd()
+	s.changePortAtEnd()
+	s.helmAtEnd()
 	switch n, app := s.rng.IntN(5), s.parts.app; {
 	case s.parts.start.chance(300):
 		s.withdrawAfterStart()
@@ -59,6 +61,7 @@ func (s *sim) stopFaults() {
 	clear(s.ailments)
 	s.logf("all faults stop")
 	s.oneOperator()
+	s.finishUpgrade()
 	s.rest("after all faults stopped")
 	s.startAgain()
 }
@@ -89,6 +92,12 @@ func (s *sim) rest(when string) {
 	}
 	s.atRest()
 	s.oracle.allRecorded()
+}
+
+// wait lets some time pass. While a candidate waits for people, that takes far fewer steps than rest.
+func (s *sim) wait(d time.Duration) {
+	until := s.clock.Add(d)
+	s.await(func() bool { return !s.clock.Before(until) })
 }
 
 // checksSettle is how long checks need at most to reach their result after a change.
@@ -152,13 +161,17 @@ func (s *sim) calmStep() {
 	for _, o := range s.running() {
 		o.catchUp()
 		o.runner.tick()
+		o.storeHooks()
 		o.step()
 	}
 	s.oracle.afterStep()
 }
 
 func (s *sim) busy() bool {
-	return slices.ContainsFunc(s.running(), func(o *operator) bool { return o.queue.pending || o.run != nil })
+	return slices.ContainsFunc(s.running(), func(o *operator) bool {
+		storesHooks := s.parts.chart.on && o.hooks.queue.pending
+		return o.queue.pending || o.run != nil || storesHooks
+	})
 }
 
 // nextEvent returns the next time at which something other than a check happens without a write, or zero.

@@ -48,7 +48,11 @@ func notModelled(what string) error { return fmt.Errorf("%s is not modelled", wh
 func (c *modelClient) Get(_ context.Context, name client.ObjectKey, into client.Object, _ ...client.GetOption) error {
 	if n, is := into.(*corev1.Namespace); is { // it never changes
 		n.Name, n.UID = name.Name, "namespace"
+		n.Labels = map[string]string{v1alpha1.GovernedLabel: "true"}
 		return nil
+	}
+	if _, is := into.(*corev1.ServiceAccount); is { // the model has none
+		return apierrors.NewNotFound(corev1.Resource("serviceaccounts"), name.Name)
 	}
 	if template, is := into.(*v1alpha1.CheckTemplate); is { // it never changes either
 		fillTicketTemplate(template)

@@ -26,6 +26,9 @@ var (
 // configured reports whether the application uses configuration in this simulation.
 func (s *sim) configured() bool { return s.seed%3 == 0 }
 
+// hasConfig reports whether this simulation has any ConfigMaps or Secrets. The operator stores each hook in a Secret.
+func (s *sim) hasConfig() bool { return s.configured() || s.parts.chart.on }
+
 func (s *sim) template(image string) corev1.PodTemplateSpec {
 	t := template(image)
 	if !s.configured() {
@@ -122,7 +125,7 @@ func (s *sim) spoilCopies() {
 	}
 	for _, k := range []kind{kindConfigMap, kindSecret} {
 		for _, o := range s.server.shelves[k].sorted(labelled) {
-			if s.rng.IntN(3) > 0 {
+			if storesHook(o) || s.rng.IntN(3) > 0 {
 				continue
 			}
 			s.must(s.server.remove(intruder, keyOf(o), nil))
@@ -177,6 +180,8 @@ func referencesOf(d *appsv1.Deployment) (refs []v1alpha1.ConfigRef) {
 func guardConfig(actor string, before, after client.Object) string {
 	ours := isOurs(before) || isOurs(after)
 	switch {
+	case actor == hookStoreActor:
+		return unless(ours, "the operator writes only its own Secrets")
 	case ours && !isOperator(actor):
 		return "only the operator writes copies"
 	case isOperator(actor) && (before == nil && !isOurs(after) || before != nil && !isOurs(before)):

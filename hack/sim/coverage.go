@@ -3,6 +3,13 @@
 
 package sim
 
+// The last line of TestSeeds has the totals of these events.
+const (
+	hooksSent        = "hooks sent"
+	budgetsNarrowed  = "budgets narrowed"
+	adoptionsExcused = "promotions that an adoption excuses"
+)
+
 // coverage counts what a simulation has reached.
 type coverage struct {
 	events  map[string]int

@@ -40,6 +40,11 @@ var reached = []string{
 	"old workers deleted", "CronJobs that keep their schedule during an adoption", "rollbacks to a worker from before the Release",
 	"candidates started after their approval", "approvals withdrawn after the start at the end",
 	"returns", "returns with workers",
+	hooksSent, "hooks that complete without a Pod", "hooks deleted: Job", "hooks deleted: ConfigMap", "steps that run a hook",
+	"steps whose hook ConfigMap is deleted", "upgrades with hooks", "upgrades that fail after their hooks", "helm rollbacks",
+	"revisions with the hooks of their upgrade", "failed upgrades at the end", "upgrades of only the hook at the end",
+	"helm rollbacks at the end", "unknown authors after a rollback at the end", "candidates with an object without a receipt",
+	"changes of only a port at the end", budgetsNarrowed, "idle Pods that a budget leaves out", adoptionsExcused,
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds.

@@ -55,6 +55,7 @@ func plainSim(colorless, deferred bool) *sim {
 	p := &s.parts
 	p.ports.on, p.gitops.on, p.slow.on, p.tags.on = true, false, false, false
 	p.app.on, p.app.colorless, p.start.on, p.start.byPolicy = true, colorless, deferred, true
+	p.chart.on = false
 	s.fitParts()
 	return s
 }

@@ -30,6 +30,7 @@ func (s *sim) begin() {
 	s.runOldParts()
 	s.createPolicy()
 	s.beginConfig()
+	s.applyBudget()
 	s.startOperator()
 	s.createRelease(pick(s, developers()))
 }
@@ -90,6 +91,11 @@ func (s *sim) createRelease(u user) {
 	s.newVersion(&rel.Spec)
 	s.deferStart(&rel.Spec)
 	s.takeOver(rel)
+	isReinstalled := s.steps > 0 && !s.calm && s.parts.chart.running == nil
+	if isReinstalled && s.parts.chart.chance(700) {
+		s.install(u, rel)
+		return
+	}
 	if err := s.create(u, rel); err != nil {
 		s.logf("%s cannot create the Release: %v", u.name, err)
 	}

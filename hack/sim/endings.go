@@ -16,7 +16,8 @@ func (s *sim) applyWith(observe int32) (image, worker string) {
 	image = s.newImage(good)
 	s.apply(image, observe)
 	s.mustEdit(func(rel *v1alpha1.Release) {
-		rel.Spec.Steps, rel.Spec.Workers[0].Replicas = s.stepsNamed("migrate"), ptr(int32(1))
+		rel.Spec.Steps = s.withHookStep(s.stepsNamed("migrate"))
+		rel.Spec.Workers[0].Replicas = ptr(int32(1))
 	})
 	return named(image), named(s.resolved(&s.release().Spec).Workers[0].Template.Spec.Containers[0].Image)
 }

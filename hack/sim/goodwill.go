@@ -32,6 +32,8 @@ func (s *sim) atRest() {
 	s.restartsAtRest(rel, stalled != nil)
 	s.sizesAtRest(rel)
 	s.partsAtRest(rel)
+	s.hooksAtRest(rel)
+	s.budgetAtRest(rel)
 	a := rel.Status.Active
 	if a == nil || s.parts.app.colorless {
 		return
@@ -69,6 +71,7 @@ func (s *sim) fixEverything() {
 	}
 	s.deleteForeign()
 	s.restoreConfig()
+	s.applyBudget()
 	for _, p := range live[*v1alpha1.ApprovalPolicy](s, kindPolicy, nil) {
 		s.must(s.server.remove(policyOwner, keyOf(p), nil))
 	}
@@ -143,8 +146,8 @@ func (s *sim) apply(image string, observe int32) {
 			rel.Spec.ObservationSeconds = observe
 		}
 	}
-	defer s.retarget(8080)
-	err := s.edit(dave, change)
+	defer s.retarget(dave, 8080)
+	err := s.deploy(image, change)
 	if err == nil {
 		return
 	}
@@ -153,7 +156,7 @@ func (s *sim) apply(image string, observe int32) {
 	s.leaveForGood()
 	s.rest("after a deletion")
 	s.createRelease(dave)
-	s.must(s.edit(dave, change))
+	s.must(s.deploy(image, change))
 }
 
 // followAdvice does what the operator's messages ask people to do.

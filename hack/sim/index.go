@@ -29,7 +29,7 @@ func (s *sim) keepIndex() {
 	_, err := index.Write(context.Background(), c, namespace, func(i *v1alpha1.ReleaseIndex) error {
 		i.Inspected = true // the namespace of the model always had its label
 		return nil
-	}, func(*v1alpha1.ReleaseIndex, otherworkloads.Rules) error { return nil }) // no policy of the model has an adoption
+	}, func(*v1alpha1.ReleaseIndex, otherworkloads.Rules) error { return nil }) // no policy of the model refuses other Pods
 	s.must(err)
 }
 

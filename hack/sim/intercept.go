@@ -32,7 +32,7 @@ func (o *operator) stand(what string, rate int) {
 
 // cached implements interceptor.
 func (o *operator) cached(what string) {
-	if !o.sim.configured() && (strings.HasPrefix(what, "list "+kindConfigMap.String()) || strings.HasPrefix(what, "list "+kindSecret.String())) {
+	if !o.sim.hasConfig() && (strings.HasPrefix(what, "list "+kindConfigMap.String()) || strings.HasPrefix(what, "list "+kindSecret.String())) {
 		return
 	}
 	if !o.sim.hasJobs() && strings.HasPrefix(what, "list "+kindJob.String()) {

@@ -45,8 +45,10 @@ func newJobs(seed uint64) *jobs {
 // tested reports whether checks can be Jobs in this simulation.
 func (s *sim) tested() bool { return s.jobs.on && !s.starvesChecks() }
 
-// hasJobs reports whether this simulation has Jobs of checks, steps, CronJobs or tags.
-func (s *sim) hasJobs() bool { return s.tested() || s.parts.app.on || s.parts.tags.on }
+// hasJobs reports whether this simulation has Jobs of checks, steps, CronJobs, tags or hooks.
+func (s *sim) hasJobs() bool {
+	return s.tested() || s.parts.app.on || s.parts.tags.on || s.parts.chart.on
+}
 
 // systemTest is the name of the Job after the switch.
 const systemTest = "system"
@@ -67,6 +69,8 @@ func (s *sim) jobChecks(name string) []v1alpha1.Check {
 func (s *sim) jobController() {
 	for _, j := range live[*batchv1.Job](s, kindJob, nil) {
 		switch facts := s.jobs.facts[j.UID]; {
+		case isHook(j):
+			s.runHook(j)
 		case s.unowned(j):
 			s.must(s.server.remove("garbage-collector", keyOf(j), nil))
 		case isPin(j):

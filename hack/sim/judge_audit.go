@@ -170,6 +170,7 @@ func (o *oracle) serviceLost(svc *corev1.Service) {
 func (o *oracle) startRecorded(actor, digest, what string) {
 	by := o.sim.operatorNamed(actor)
 	q := question{policies: by.policies, digest: digest, at: by.readAt, votes: by.run.votes, authors: by.run.authors}
+	q.origin = o.originOf(digest, activeIn(by.run.read))
 	switch {
 	case q.unmet() == "":
 	case o.archive.started[startID{digest, v1alpha1.SwitchBreakGlass}], o.archive.started[startID{digest, v1alpha1.SwitchUndo}]:

@@ -36,6 +36,7 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 	if sw.Reason.Promotes() && now.Active != nil { // without Services, the write that ends a rollback can begin a promotion
 		c.active = now.Active.Digest
 	}
+	c.origin = o.originOf(sw.To.Digest, c.active)
 	o.commits[sw.Epoch] = c
 	switch sw.Reason {
 	case v1alpha1.SwitchPromote:
@@ -43,6 +44,9 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 		o.adopted(actor, c, now)
 		if why := o.ask(c, o.policiesSeen(actor)).unmet(); why != "" {
 			o.sim.violate("I1", "epoch %d is committed, and %s", c.epoch, why)
+		}
+		if len(c.origin.unknown) > 0 && slices.ContainsFunc(o.policiesSeen(actor), refusesUnknownAuthors) {
+			o.sim.seen.add(adoptionsExcused)
 		}
 		o.hasFreshYes(actor, c)
 		if !reflect.DeepEqual(specs(o.shownUnder[c.to.Digest]), specs(timeless(o.policiesSeen(actor)))) {
@@ -170,7 +174,7 @@ func specs(policies []*v1alpha1.ApprovalPolicy) map[string]v1alpha1.ApprovalPoli
 func (o *oracle) ask(c *commitment, policies []*v1alpha1.ApprovalPolicy) question {
 	return question{
 		policies: policies, votes: c.votes, authors: c.authors, digest: c.to.Digest, at: c.at, unknownAuthor: o.unknownAuthor(c),
-		reviewed: o.codeReviewed(c.active, c.to.Digest),
+		origin: c.origin, reviewed: o.codeReviewed(c.active, c.to.Digest),
 	}
 }
 

@@ -33,6 +33,9 @@ func (o *oracle) observeConfig(r record) {
 			o.held[ref] = map[string]bool{"": true} // empty before the object existed
 		}
 		o.held[ref][value] = true
+		if ref == hookSettings && r.after != nil {
+			o.wrote(r, r.key, value)
+		}
 	}
 }
 

@@ -144,7 +144,7 @@ func (o *oracle) reviewed(actor string, was, now *v1alpha1.ReleaseStatus) {
 		if c == nil || c.canceled || now.Switch != nil && now.Switch.CancelTime != nil && now.Switch.To.Digest == pending.Digest {
 			continue
 		}
-		q := question{policies: o.policiesSeen(actor), authors: c.authors}
+		q := question{policies: o.policiesSeen(actor), authors: c.authors, origin: c.origin}
 		isUninvolved := func(u string) bool {
 			return q.person(u) != q.person(c.by) && q.person(u) != q.person(c.secondBy) && !q.isAuthor(u)
 		}

@@ -28,6 +28,10 @@ func (o *oracle) jobPassed(j *batchv1.Job, addresses []string) {
 // and ignores its result.
 func (o *oracle) observeJob(r record) {
 	j := cmp.Or(r.after, r.before).(*batchv1.Job)
+	if isHook(j) {
+		o.observeHook(r, j)
+		return
+	}
 	if isPin(j) {
 		o.pinRunsNothing(j)
 		return
@@ -86,6 +90,9 @@ func (o *oracle) systemTested(a *v1alpha1.ActiveStatus) {
 // jobsAtRest checks I13: no Job is left.
 func (s *sim) jobsAtRest(rel *v1alpha1.Release) {
 	for _, j := range live[*batchv1.Job](s, kindJob, nil) {
+		if isHook(j) {
+			continue // it belongs to Helm
+		}
 		if isStep(j) {
 			s.stepAtRest(rel, j)
 			continue

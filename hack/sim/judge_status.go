@@ -44,6 +44,7 @@ func (o *oracle) status(actor string, before, after *v1alpha1.Release) {
 	o.reviewed(actor, was, now)
 	o.landed(was, now)
 	o.jobsSeen(now)
+	o.unknownAuthorStays(was, now)
 	if sw := now.Switch; sw != nil && (was.Switch == nil || was.Switch.Epoch != sw.Epoch) {
 		o.committed(actor, before, now)
 	}
@@ -61,6 +62,14 @@ func (o *oracle) violateIfKnown(invariant, format string, args ...any) {
 	if !o.outdated {
 		o.sim.violate(invariant, format, args...)
 	}
+}
+
+// activeOf returns the digest of the active revision, or an empty string.
+func activeOf(st *v1alpha1.ReleaseStatus) string {
+	if st.Active == nil {
+		return ""
+	}
+	return st.Active.Digest
 }
 
 func conditionOf(st *v1alpha1.ReleaseStatus, kind string) *metav1.Condition {
@@ -104,6 +113,7 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.R
 	if !known {
 		spec := o.sim.resolved(&rel.Spec)
 		shown.runs, shown.spec, shown.parts, shown.ports = o.runs(c), spec, partsIn(spec), o.offeredPorts(actor, &rel.Spec)
+		shown.version = o.sim.server.version
 		o.offered[c.Digest], o.everOffered[c.Digest] = shown, shown
 	}
 }
@@ -141,7 +151,7 @@ func (o *oracle) votesCounted(actor string, rel *v1alpha1.Release, now *v1alpha1
 		case b.digest != c.Digest:
 			o.violateIfKnown("I6", "the vote of %s counts for %s, but is for %s", v.User, c.Digest, b.digest)
 		case !b.rejects:
-			q := question{policies: o.policiesSeen(actor), authors: o.writers()}
+			q := question{policies: o.policiesSeen(actor), authors: o.writers(), origin: o.originOf(c.Digest, activeOf(now))}
 			if q.isAuthor(b.user) {
 				o.violateIfKnown("I6", "the vote of author %s counts", v.User)
 			}

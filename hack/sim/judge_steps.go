@@ -88,15 +88,15 @@ func (o *oracle) stepStarts(actor string, step stepOf, j *batchv1.Job) {
 	if sw := rel.Status.Switch; sw != nil && sw.To.Digest == step.digest || o.promoted[step.digest] != nil {
 		s.violate("I20", "step %s of %s starts after its promotion", step.name, step.digest)
 	}
-	steps := o.everOffered[step.digest].spec.Steps
+	steps := o.stepsOf(step.digest)
 	i := slices.IndexFunc(steps, func(x v1alpha1.Step) bool { return x.Name == step.name })
 	if i < 0 {
 		s.violate("I20", "step %s starts, but %s has no such step", step.name, step.digest)
 	}
-	approved, err := steps[i].Job.PodTemplate()
-	s.must(err)
-	if podLine(&approved) != podLine(&j.Spec.Template) || *j.Spec.ActiveDeadlineSeconds < int64(steps[i].Job.TimeoutSeconds) {
-		s.violate("I20", "step %s of %s runs %s for at most %d seconds, which nobody approved", step.name, step.digest, podLine(&j.Spec.Template), *j.Spec.ActiveDeadlineSeconds)
+	if namesHook(steps[i]) {
+		o.runsStoredHook(step.digest, j)
+	} else {
+		o.runsApprovedJob(step, steps[i].Job, j)
 	}
 	if i == 0 {
 		return
@@ -106,10 +106,19 @@ func (o *oracle) stepStarts(actor string, step stepOf, j *batchv1.Job) {
 	}
 }
 
+// runsApprovedJob checks I20 for a step that has its Job in the spec.
+func (o *oracle) runsApprovedJob(step stepOf, job v1alpha1.StepJob, j *batchv1.Job) {
+	approved, err := job.PodTemplate()
+	o.sim.must(err)
+	runs, deadline := podLine(&j.Spec.Template), *j.Spec.ActiveDeadlineSeconds
+	if podLine(&approved) != runs || deadline < int64(job.TimeoutSeconds) {
+		o.sim.violate("I20", "step %s of %s runs %s for at most %d seconds, which nobody approved", step.name, step.digest, runs, deadline)
+	}
+}
+
 // afterSteps reports whether all steps of a digest had succeeded at a version.
 func (o *oracle) afterSteps(digest string, version int64) bool {
-	spec := o.offered[digest].spec
-	return spec == nil || !slices.ContainsFunc(spec.Steps, func(step v1alpha1.Step) bool {
+	return !slices.ContainsFunc(o.stepsOf(digest), func(step v1alpha1.Step) bool {
 		at := o.succeededAt[stepOf{digest, step.Name}]
 		return at == 0 || at > version
 	})

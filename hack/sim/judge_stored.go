@@ -20,6 +20,7 @@ import (
 type shown struct {
 	Workloads []v1alpha1.Workload
 	Config    []v1alpha1.ConfigCopy
+	Hooks     map[string]v1alpha1.StepJob
 	Adopted   *shown
 }
 
@@ -73,9 +74,11 @@ func (o *oracle) observeStored(r record) {
 	case !isOperator(r.actor):
 		o.spoiled[r.key.Name] = true
 	case r.after != nil:
-		if digest := digestIn(r.after.(*appsv1.ControllerRevision)); storedName(digest) != r.key.Name {
+		digest := digestIn(r.after.(*appsv1.ControllerRevision))
+		if storedName(digest) != r.key.Name {
 			o.sim.violate("I1", "%s has the content of %s", r.key, digest)
 		}
+		o.contents[digest] = o.sim.storedRevision(digest)
 	case rel != nil && rel.DeletionTimestamp == nil:
 		if digest := digestIn(r.before.(*appsv1.ControllerRevision)); digest == activeIn(rel) || digest == rel.Status.RollbackTarget() {
 			o.sim.violate("I1", "the operator deletes %s, which stores the active or the previous revision", r.key)

@@ -33,7 +33,7 @@ func (o *oracle) observeService(r record) {
 	changed := !maps.Equal(selectorIn(r.before), selectorIn(r.after))
 	switch {
 	case !isOperator(r.actor):
-		o.portsWrittenAt = r.version
+		o.wrotePort(r)
 		if o.writtenAt[r.key.Name] = r.version; r.after == nil {
 			o.deletedPorts[r.key.Name] = r.before.(*corev1.Service).Spec.Ports[0]
 		}

@@ -150,7 +150,7 @@ func copyInto(from, to client.Object) {
 			Namespace: from.GetNamespace(), Name: from.GetName(), UID: from.GetUID(), ResourceVersion: from.GetResourceVersion(),
 			Labels: maps.Clone(from.GetLabels()), DeletionTimestamp: from.GetDeletionTimestamp(),
 		}
-		if kindOf(from) == kindAudit {
+		if kindOf(from) == kindAudit || storesHook(from) {
 			m.Annotations = maps.Clone(from.GetAnnotations())
 		}
 		return

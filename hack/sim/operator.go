@@ -25,6 +25,9 @@ import (
 
 const operatorPrefix = "operator-"
 
+// configHashKey is the key for hashes of Secrets, which the operator shares with the webhook.
+var configHashKey = []byte(clusterID + strings.Repeat("k", configcopy.KeySize))
+
 func isOperator(actor string) bool { return strings.HasPrefix(actor, operatorPrefix) }
 
 // operator is one operator process: the real reconciler with its own cache, work queue and checks.
@@ -43,6 +46,7 @@ type operator struct {
 	reconciler *release.Reconciler
 	queue      queue
 	run        *run
+	hooks      hookStore
 	// thawsAt is when a frozen process continues, or zero.
 	thawsAt time.Time
 	// sleeps is the number of steps for which the reconciliation is still paused.
@@ -117,7 +121,8 @@ func (s *sim) startOperator() *operator {
 	o.cache.changed = o.notified
 	o.runner = &runner{operator: o, since: s.clock}
 	o.queue.pending = true
-	verifier, hasher := receipt.NewVerifier(s.signer.Public()), configcopy.NewHasher([]byte(clusterID+strings.Repeat("k", configcopy.KeySize)))
+	o.hooks = newHookStore(o)
+	verifier, hasher := receipt.NewVerifier(s.signer.Public()), configcopy.NewHasher(configHashKey)
 	if o.keyless {
 		verifier, hasher = receipt.NewVerifier(), configcopy.Hasher{}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -31,8 +32,15 @@ type oracle struct {
 	// authors changed the spec since the last promotion. inherited are the authors of rolled-back
 	// revisions whose successors are not promoted yet.
 	authors, inherited map[string]bool
-	// portsWrittenAt is the version of the last write of people to a Service.
-	portsWrittenAt int64
+	// contentAt is the version at which people created the Release, or last changed what approvals cover in its spec.
+	contentAt int64
+	// writes are the changes of each Service's port and of each hook, oldest first.
+	writes map[key][]write
+	// contents has each revision that the operator ever stored, by digest.
+	contents map[string]*shown
+	// ranWithoutRelease has the name and the podLine of each ReplicaSet of a Deployment that people wrote.
+	ranWithoutRelease map[string]bool
+	hookLog
 	// offered are the revisions that people could vote on, by digest.
 	offered map[string]offer
 	// shownUnder has the policies that the operator knew when it first showed a digest.
@@ -119,6 +127,8 @@ type ballot struct {
 // offer is what people could see when they voted on a digest.
 type offer struct {
 	content, image string
+	// version is that of the first status with the digest.
+	version int64
 	// ports has the port in the manifest of each Service.
 	ports map[string]corev1.ServicePort
 	// runs is the image with its digest.
@@ -142,6 +152,8 @@ type commitment struct {
 	votes              map[string]ballot
 	authors            map[string]bool
 	breakGlassRequests map[string]ballot
+	// origin is that of the other objects.
+	origin origin
 	// laterAuthors have changed the spec of this promotion between the record and the switch.
 	laterAuthors map[string]bool
 	// by is the user who requested break-glass, or empty. secondBy also did, if an author was unknown.
@@ -172,6 +184,10 @@ func newOracle(s *sim) *oracle {
 	o.truth = truth{clock: s.clock, health: map[string]*health{}}
 	o.everOffered, o.createdAt, o.stepLog = map[string]offer{}, map[types.UID]int64{}, newStepLog()
 	o.spoiled = map[string]bool{}
+	o.writes = map[key][]write{}
+	o.contents = map[string]*shown{}
+	o.ranWithoutRelease = map[string]bool{}
+	o.mustWait = map[types.UID]bool{}
 	o.open("")
 	return o
 }
@@ -224,7 +240,12 @@ func (o *oracle) observe(r record) {
 		o.observeDeployment(r)
 	case kindCronJob:
 		o.observePart(r)
+	case kindBudget:
+		o.observeBudget(r)
 	case kindReplicaSet:
+		if set, exists := r.after.(*appsv1.ReplicaSet); exists {
+			o.ranWithoutRelease[set.Name+podLine(&set.Spec.Template)] = true
+		}
 		o.oldPodsKept(r)
 	case kindRecord:
 		o.observeStored(r)
@@ -247,6 +268,7 @@ func (o *oracle) observeRelease(r record) {
 	case r.before == nil:
 		o.open(r.after.GetUID())
 		o.authors[r.actor] = true
+		o.contentAt = r.version
 	case r.verb == verbStatus:
 		if isOperator(r.actor) {
 			if by := o.sim.operatorNamed(r.actor); by != nil && by.run != nil {
@@ -270,6 +292,7 @@ func (o *oracle) edited(actor string, before, after *v1alpha1.Release) {
 	if contentOf(before.Spec) == contentOf(after.Spec) {
 		return
 	}
+	o.contentAt = o.sim.server.version
 	if o.specIsPromoted(before) {
 		o.authors, o.inherited = map[string]bool{}, map[string]bool{}
 	}
@@ -283,16 +306,10 @@ func (o *oracle) edited(actor string, before, after *v1alpha1.Release) {
 	}
 }
 
-// authorOfPorts stands for the person who changed the ports of a Service. The oracle does not follow who that is.
-const authorOfPorts = "the author of the ports"
-
 // writers returns all authors of the spec. A promotion ends the authorship of what it covered, so the active spec has no authors.
-// But a person who has written a Service since then can have made a candidate with other ports.
+// originOf finds the authors of the other objects.
 func (o *oracle) writers() map[string]bool {
 	if rel := o.sim.release(); rel != nil && o.specIsPromoted(rel) {
-		if o.portsWrittenAt > o.promoted[activeIn(rel)].version {
-			return map[string]bool{authorOfPorts: true}
-		}
 		return map[string]bool{}
 	}
 	all := maps.Clone(o.authors)

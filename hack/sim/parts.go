@@ -60,6 +60,12 @@ type parts struct {
 	app application
 	// start makes candidates wait for their approval.
 	start start
+	// chart has a hook, which Helm sends.
+	chart chart
+	// budget is a PodDisruptionBudget for the Pods of the application.
+	budget part
+	// adoptions lets policies refuse unknown authors, except during an adoption.
+	adoptions part
 }
 
 func newParts(seed uint64) parts {
@@ -81,6 +87,9 @@ func newParts(seed uint64) parts {
 		tickets:     tickets{part: newPart(seed, 0x7469636b, 3)},
 		app:         newApplication(seed),
 		start:       newStart(seed),
+		chart:       newChart(seed),
+		budget:      newPart(seed, 0x627564676574, 2),
+		adoptions:   newPart(seed, 0x61646f7074, 3),
 	}
 }
 
@@ -107,4 +116,6 @@ func (s *sim) runParts() {
 	s.changeParts()
 	s.meddleWithParts()
 	s.secondThoughts()
+	s.useHelm()
+	s.changeBudget()
 }

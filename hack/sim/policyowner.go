@@ -46,6 +46,7 @@ const longest = 3 * time.Hour
 
 // vary makes a policy stricter or less strict.
 func (s *sim) vary(spec *v1alpha1.ApprovalPolicySpec) {
+	s.varyAdoptions(spec)
 	if s.parts.start.chance(150) {
 		spec.Requirements.Start = startAfterApproval(spec.Requirements.Start == "")
 	}
@@ -128,6 +129,7 @@ func (s *sim) extraPolicy() {
 	p := s.basePolicy()
 	p.Name = k.Name
 	p.Spec.Rules = []v1alpha1.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"carol", "erin"}, CanVeto: true}}
+	s.varyAdoptions(&p.Spec)
 	switch s.rng.IntN(3) {
 	case 0:
 		p.Spec.Rules, p.Spec.ChangeFreeze = nil, &v1alpha1.ChangeFreeze{Reason: "stop the line"}

@@ -22,6 +22,8 @@ type question struct {
 	at       time.Time
 	// unknownAuthor is true if the author of the configuration is unknown.
 	unknownAuthor bool
+	// origin says who wrote the other objects.
+	origin origin
 	// reviewed is true if other people have reviewed each commit. That meets the rules that accept code reviews.
 	reviewed bool
 	// heard is the answer of the precondition that the operator knew. If it is nil, the question is only about people.
@@ -45,6 +47,9 @@ func (q question) unmet() string {
 	}
 	if veto := q.veto(); veto != "" {
 		return veto
+	}
+	if why := q.refusesUnknownAuthor(); why != "" {
+		return why
 	}
 	var seats [][]string
 	for _, p := range q.demanding() {
@@ -90,17 +95,22 @@ func (q question) demanding() (out []*v1alpha1.ApprovalPolicy) {
 }
 
 // suspicious returns the number of extra approvals of each policy: one if a program changed the spec, if the
-// author of the configuration is unknown, or if the change has no author at all.
+// author of the configuration or of another object is unknown, or if the change has no author at all.
 func (q question) suspicious() int {
-	if q.unknownAuthor || len(q.authors) == 0 {
+	hasNoAuthor := len(q.authors)+len(q.origin.authors) == 0
+	if q.unknownAuthor || len(q.origin.unknown) > 0 || hasNoAuthor || q.isByProgram() {
 		return 1
 	}
+	return 0
+}
+
+func (q question) isByProgram() bool {
 	for author := range q.authors {
 		if strings.HasPrefix(author, "system:") {
-			return 1
+			return true
 		}
 	}
-	return 0
+	return false
 }
 
 func (q question) rules() (out []seatRule) {
@@ -130,7 +140,7 @@ func (q question) isAuthor(account string) bool {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(q.origin.authors, func(author string) bool { return q.person(author) == q.person(account) })
 }
 
 func admits(rule v1alpha1.ApprovalRule, account string) bool {

@@ -4,7 +4,6 @@
 package sim
 
 import (
-	"context"
 	"encoding/json"
 	"maps"
 	"strings"
@@ -44,7 +43,7 @@ func (s *sim) changePorts() {
 	}
 	n := p.rng.IntN(4)
 	if n == 0 {
-		s.editPort(activeServices[0], func(port *corev1.ServicePort) { port.Port = 161 - port.Port })
+		s.editPort(p.writer(), activeServices[0], togglePort)
 		return
 	}
 	var listens int32
@@ -54,19 +53,19 @@ func (s *sim) changePorts() {
 		listens = port.ContainerPort
 	})
 	if err == nil && n > 1 {
-		s.retarget(listens)
+		s.retarget(p.writer(), listens)
 	}
 }
 
 // retarget writes a target port into the manifests of all Services.
-func (s *sim) retarget(listens int32) {
+func (s *sim) retarget(u user, listens int32) {
 	for _, name := range activeServices {
-		s.editPort(name, func(port *corev1.ServicePort) { port.TargetPort = intstr.FromInt32(listens) })
+		s.editPort(u, name, func(port *corev1.ServicePort) { port.TargetPort = intstr.FromInt32(listens) })
 	}
 }
 
-// editPort changes the port in the manifest of a Service as dave, and sends it through the real webhook as Helm does.
-func (s *sim) editPort(name string, change func(*corev1.ServicePort)) {
+// editPort changes the port in the manifest of a Service, and sends it through the real webhook as Helm does.
+func (s *sim) editPort(u user, name string, change func(*corev1.ServicePort)) {
 	have, _ := s.server.get(serviceKey(name)).(*corev1.Service)
 	if have == nil || s.down {
 		return
@@ -77,14 +76,27 @@ func (s *sim) editPort(name string, change func(*corev1.ServicePort)) {
 	}
 	next := have.DeepCopy()
 	next.Spec.Ports = []corev1.ServicePort{port}
-	req := admissionRequest(s, dave, have, next)
-	req.Options.Raw = []byte(`{"fieldManager":"helm"}`)
-	handler := webhook.ServiceWebhook{ConfigWebhook: &webhook.ConfigWebhook{Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}, Live: s.handler.Live}
-	admitted, err := decodeAs(kindService, s.patched(req.Object.Raw, handler.Handle(context.Background(), req)))
-	s.must(err)
-	_, err = s.server.update(dave.name, admitted)
+	cannotSign := !s.calm && s.parts.ports.chance(150)
+	handler := webhook.ServiceWebhook{ConfigWebhook: s.configWebhook(cannotSign), Live: s.handler.Live}
+	_, err := s.server.update(u.name, s.admitObject(handler.Handle, u, have, next))
 	s.must(err)
 }
+
+// changePortAtEnd lets bob change only a port, and approve it. Others have to approve it too.
+func (s *sim) changePortAtEnd() {
+	if !s.parts.ports.chance(400) {
+		return
+	}
+	before := activeIn(s.release())
+	s.editPort(bob, activeServices[0], togglePort)
+	s.awaitCandidate("the candidate of a port")
+	s.approveAlone(bob)
+	s.approveUntil("the promotion of a port", func(st *v1alpha1.ReleaseStatus) bool { return st.Active.Digest != before })
+	s.rest("after the promotion of a port")
+	s.seen.add("changes of only a port at the end")
+}
+
+func togglePort(port *corev1.ServicePort) { port.Port = 161 - port.Port }
 
 // manifestPort returns the port that people last wrote for a Service.
 func manifestPort(svc *corev1.Service) corev1.ServicePort {

@@ -110,6 +110,7 @@ func newSim(seed uint64) *sim {
 	s.fitParts()
 	s.weather = newWeather(s.rng)
 	s.server = newAPIServer(s.now, func() int { return s.steps })
+	s.server.mutate = s.admitBudget
 	s.server.admit = s.guards
 	s.oracle = newOracle(s)
 	s.server.observe = s.oracle.observe
@@ -168,6 +169,7 @@ func play(seed uint64) (r result) {
 		s.stopAll()
 	}()
 	s.begin()
+	s.adoptFirst()
 	s.warmUp()
 	for range s.weather.steps {
 		s.step()
@@ -192,6 +194,7 @@ func (s *sim) step() {
 	}
 	for _, o := range s.running() {
 		o.runner.tick()
+		o.storeHooks()
 		o.step()
 	}
 	s.oracle.afterStep()

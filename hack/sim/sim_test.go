@@ -76,12 +76,15 @@ func TestSeeds(t *testing.T) {
 		*seeds = min(*seeds, 20)
 	}
 	var played, steps, violations uint64
-	var starts, repeats int
+	var starts, repeats, hooks, budgets, adoptions int
 	seen, began := newCoverage(), time.Now()
 	playAll(*first, *seeds, func(r result) bool {
 		played++
 		steps += uint64(r.steps)
 		starts, repeats = starts+r.starts, repeats+r.repeats
+		hooks += r.seen.events[hooksSent]
+		budgets += r.seen.events[budgetsNarrowed]
+		adoptions += r.seen.events[adoptionsExcused]
 		seen.merge(r.seen)
 		if r.defect != nil {
 			violations++
@@ -100,7 +103,8 @@ func TestSeeds(t *testing.T) {
 		return !*stop || violations == 0
 	})
 	seen.log(t)
-	fmt.Printf("seeds=%d ticks=%d steps_started=%d steps_twice=%d violations=%d\n", played, steps, starts, repeats, violations)
+	fmt.Printf("seeds=%d ticks=%d steps_started=%d steps_twice=%d hooks=%d budgets=%d adoptions=%d violations=%d\n",
+		played, steps, starts, repeats, hooks, budgets, adoptions, violations)
 	if violations == 0 && (played >= 200 || *enough > 0) {
 		seen.check(t, played)
 	}

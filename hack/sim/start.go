@@ -102,7 +102,9 @@ func (o *oracle) closedFor(by *operator, digest string) string {
 	case o.everOffered[digest].content != contentOf(rel.Spec):
 		return "the spec has another revision"
 	default:
-		return by.run.refuses(rel, question{policies: by.policies, digest: digest, at: by.readAt, heard: &by.runner.reported})
+		q := question{policies: by.policies, digest: digest, at: by.readAt, heard: &by.runner.reported}
+		q.origin = o.originOf(digest, activeIn(rel))
+		return by.run.refuses(rel, q)
 	}
 }
 
@@ -165,7 +167,8 @@ func (o *oracle) checkStarts(actor string, j *batchv1.Job) {
 	if j.Labels[v1alpha1.CheckLabel] == systemTest || !defers(by.run.read, by.decidedBy) || o.excused(actor, o.editedAt, kindRelease) {
 		return
 	}
-	if why := by.run.refuses(by.run.read, question{policies: by.decidedBy, digest: digest, at: by.run.at}); why != "" {
+	q := question{policies: by.decidedBy, digest: digest, at: by.run.at, origin: o.originOf(digest, activeIn(by.run.read))}
+	if why := by.run.refuses(by.run.read, q); why != "" {
 		o.sim.violate("I21", "Job %s starts, but %s", j.Name, why)
 	}
 }
@@ -192,5 +195,6 @@ func (o *oracle) unapproved(rel *v1alpha1.Release) bool {
 		return false
 	}
 	used, _ := o.use(d, record{})
-	return used == "" && o.opinion().refuses(rel, question{policies: policies, digest: c.Digest, at: s.clock}) != ""
+	q := question{policies: policies, digest: c.Digest, at: s.clock, origin: o.originOf(c.Digest, activeIn(rel))}
+	return used == "" && o.opinion().refuses(rel, q) != ""
 }

@@ -15,6 +15,8 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -83,8 +85,9 @@ func digestOf(o client.Object) string {
 	case *v1alpha1.Release:
 		return releaseLine(o)
 	case *v1alpha1.ApprovalPolicy:
-		return fmt.Sprintf("rules %v valid %s persons %d freeze %t windows %t breakGlass %t", o.Spec.Rules,
-			o.Spec.ValidFor.Duration, len(o.Spec.People), o.Spec.ChangeFreeze != nil, o.Spec.Windows != nil, o.Spec.BreakGlass != nil)
+		return fmt.Sprintf("rules %v valid %s persons %d freeze %t windows %t breakGlass %t %s %v", o.Spec.Rules,
+			o.Spec.ValidFor.Duration, len(o.Spec.People), o.Spec.ChangeFreeze != nil, o.Spec.Windows != nil, o.Spec.BreakGlass != nil,
+			o.Spec.UnknownAuthorPolicy, o.Spec.Adoptions)
 	case *appsv1.Deployment:
 		return fmt.Sprintf("%s x%d ready %d/%d available %d labels %v", o.Spec.Template.Spec.Containers[0].Image, *o.Spec.Replicas,
 			o.Status.ReadyReplicas, o.Status.Replicas, o.Status.AvailableReplicas, labelled(o))
@@ -94,7 +97,17 @@ func digestOf(o client.Object) string {
 		return fmt.Sprintf("selects %v epoch %q ours %t", short(o.Spec.Selector), epochText(o), labelled(o))
 	case *batchv1.CronJob:
 		return fmt.Sprintf("%s suspended %t ours %t", cronJobLine(&o.Spec), *o.Spec.Suspend, labelled(o))
+	case *policyv1.PodDisruptionBudget:
+		return "selects " + metav1.FormatLabelSelector(o.Spec.Selector)
+	case *corev1.ConfigMap:
+		return o.Data["value"]
+	case *corev1.Secret:
+		return o.Annotations[v1alpha1.HookAnnotation]
 	case *batchv1.Job:
+		if isHook(o) {
+			return fmt.Sprintf("hook %s %s signed %t Pods %d ended %t", podLine(&o.Spec.Template), o.Annotations[v1alpha1.HookAnnotation],
+				o.Annotations[v1alpha1.ConfigAuthorsAnnotation] != "", o.Status.Active, finished(o))
+		}
 		return fmt.Sprintf("%.19s asks %s suspended %t ended %v", o.Annotations[v1alpha1.DigestAnnotation], environment(o, v1alpha1.EnvAddresses), suspended(o), o.Status.Conditions)
 	case *v1alpha1.AuditRecord:
 		return recordLine(o)
@@ -143,6 +156,9 @@ func releaseLine(o *v1alpha1.Release) string {
 	}
 	if c := st.Candidate; c != nil {
 		out += fmt.Sprintf(" candidate %d %s %.12s %s ready %t tested %t on %d approvals %s", c.RevisionNumber, c.Color, c.Digest, c.Size, c.ReadyTime != nil, c.TestTime != nil, c.TestedReplicas, st.Approvals)
+		if c.UnknownAuthor != nil {
+			out += " unknown author of " + c.UnknownAuthor.Name
+		}
 		if c.Halted != nil {
 			out += " halted " + c.Halted.Reason
 		}

@@ -38,7 +38,7 @@ func (s *sim) promoteChecked(image string, observe int32) {
 		}
 	})
 	if s.parts.ports.on {
-		s.retarget(9090)
+		s.retarget(dave, 9090)
 	}
 	s.expect("a promotion", func(st *v1alpha1.ReleaseStatus) bool {
 		s.approveAll()

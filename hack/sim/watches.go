@@ -4,6 +4,8 @@
 package sim
 
 import (
+	"slices"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,7 +15,7 @@ import (
 func (o *operator) catchUp() {
 	for k := range kindCount {
 		switch {
-		case (k == kindConfigMap || k == kindSecret) && !o.sim.configured() && len(o.sim.oracle.commitsInGit) == 0:
+		case (k == kindConfigMap || k == kindSecret) && !o.sim.hasConfig() && len(o.sim.oracle.commitsInGit) == 0:
 		case k == kindJob && !o.sim.hasJobs(), k == kindCronJob && !o.sim.parts.app.on:
 		case k == kindReplicaSet, k == kindAudit: // the operator has no cache of them
 		case k == kindIndex: // keepIndex already delays it
@@ -28,6 +30,7 @@ func (o *operator) catchUp() {
 
 // notified queues the Release for the same changes as SetupWithManager does.
 func (o *operator) notified(r record) {
+	o.hooks.notified(r)
 	if o.concerns(r.before) || o.concerns(r.after) {
 		o.queue.pending = true
 	}
@@ -39,10 +42,11 @@ func (o *operator) concerns(obj client.Object) bool {
 	}
 	ours := obj.GetLabels()[v1alpha1.ReleaseLabel] == releaseName || obj.GetLabels()[v1alpha1.TemplateOfLabel] == releaseName
 	switch kindOf(obj) {
-	case kindRelease, kindPolicy, kindIndex:
+	case kindRelease, kindPolicy, kindIndex, kindBudget:
 		return true
 	case kindConfigMap, kindSecret:
-		return ours || obj.GetName() == settings.Name || obj.GetName() == password.Name || obj.GetLabels()[v1alpha1.AttestationLabel] != ""
+		isUsed := slices.Contains([]string{settings.Name, password.Name, hookSettings.Name}, obj.GetName())
+		return ours || isUsed || storesHook(obj) || obj.GetLabels()[v1alpha1.AttestationLabel] != ""
 	case kindSlice:
 		rel, _ := o.cache.get(o.sim.releaseKey()).(*v1alpha1.Release)
 		return ours || isForeign(obj) && rel != nil && names(rel, obj.GetLabels()[discoveryv1.LabelServiceName])
