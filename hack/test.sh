@@ -135,7 +135,7 @@ main_without_operator() {
 }
 
 simulation() { # a seed always gives the same result
-  step "$1" nice -n 19 hack/unless-passed.sh "$1" api controllers config go.mod hack/go.mod hack/sim -- \
+  step "$1" nice -n 19 hack/unless-passed.sh "$1" api cmd/client controllers config go.mod hack/go.mod hack/sim -- \
     go -C hack test -count=1 -timeout=60m ./sim/ "${@:2}"
 }
 

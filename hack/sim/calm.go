@@ -12,6 +12,7 @@ import (
 // everything has settled. Then people make requests, and each of them must succeed.
 func (s *sim) settleDown() {
 	s.stopFaults()
+	s.takeAtItsWord()
 	s.fixEverything()
 	s.rest("after people fixed everything")
 	s.promoteHealthy()

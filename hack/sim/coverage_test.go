@@ -45,6 +45,7 @@ var reached = []string{
 	"revisions with the hooks of their upgrade", "failed upgrades at the end", "upgrades of only the hook at the end",
 	"helm rollbacks at the end", "unknown authors after a rollback at the end", "candidates with an object without a receipt",
 	"changes of only a port at the end", budgetsNarrowed, "idle Pods that a budget leaves out", adoptionsExcused,
+	promisesKept, promisesWithheld,
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds.

@@ -37,7 +37,7 @@
 // The oracle records what users did and which writes are therefore allowed. It shares no code with
 // the operator. In the final phase of each simulation, all faults stop. Then writes must stop too, a
 // healthy revision with all approvals must be promoted, and an unhealthy one must be rolled back. A person must be
-// able to undo that.
+// able to undo that. Before people fix anything, the approvers vote, and a switch that the plugin promises them must happen.
 //
 //	go -C hack test ./sim -run TestSeeds -count=1 -v -args -seeds=2000
 //	go -C hack test ./sim -run TestReplay -count=1 -v -args -seed=17

@@ -32,7 +32,8 @@ func (o *operator) stand(what string, rate int) {
 
 // cached implements interceptor.
 func (o *operator) cached(what string) {
-	if !o.sim.hasConfig() && (strings.HasPrefix(what, "list "+kindConfigMap.String()) || strings.HasPrefix(what, "list "+kindSecret.String())) {
+	listsConfig := strings.HasPrefix(what, "list "+kindConfigMap.String()) || strings.HasPrefix(what, "list "+kindSecret.String())
+	if listsConfig && !o.sim.hasConfig() {
 		return
 	}
 	if !o.sim.hasJobs() && strings.HasPrefix(what, "list "+kindJob.String()) {

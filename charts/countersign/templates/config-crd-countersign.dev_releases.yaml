@@ -2301,6 +2301,12 @@ spec:
                       then needs one more approval. Unset if all authors are known.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
+                  unsigned:
+                    description: |-
+                      unsigned lists each object whose content in the candidate has no signed author. An entry stays as long as the
+                      candidate has that content, also if the object is gone or somebody creates it again.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   version:
                     description: version is the tag of the image of the first container,
                       such as 1.5. Unset if it has no tag.
@@ -2550,6 +2556,12 @@ spec:
                   this status describes.
                 format: int64
                 type: integer
+              obstacles:
+                description: |-
+                  obstacles lists everything that the candidate still waits for, in the order in which it gets past them. The plugin
+                  and the web pages show this list. Unset without a candidate.
+                  Internal: a later version can change this field.
+                x-kubernetes-preserve-unknown-fields: true
               operatorVersion:
                 description: |-
                   operatorVersion is the version of the operator that wrote this status, such as v0.1.0. The plugin warns if its

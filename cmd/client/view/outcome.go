@@ -155,8 +155,8 @@ func (w *World) describeProgress(versions summary.Versions) Outcome {
 		return Outcome{Headline: unchanged + ", and " + versions.Candidate + " cannot continue", Detail: reason, Level: bad}
 	}
 	waitsFor := cmp.Or(status.WaitingFor, "the operator")
-	if status.Phase == v1alpha1.PhaseObserving {
-		waitsFor = "the end of the observation of " + versions.Active
+	if status.Phase == v1alpha1.PhaseObserving && len(status.Obstacles) > 0 { // WAITING-FOR is then about the active revision
+		waitsFor = status.Obstacles[0].WaitingFor
 	}
 	return Outcome{Headline: unchanged, Next: versions.Candidate + " waits for " + waitsFor}
 }

@@ -144,13 +144,13 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 			"kubectl create rolebinding approvers -n %[1]s --clusterrole=release-approver --user=%s", rel.Namespace, person.User)
 	case len(current.Vetoes) > 0:
 		you.Why = strings.Join(current.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
-	case approvals != nil && approvals.NotBefore != nil && approvals.NotBefore.After(w.Now):
-		you.Why = "An approval would expire before the next change window. Approve after " + formatTime(approvals.NotBefore.Time)
+	case approvals != nil && !withApproval.ApproveFrom.IsZero():
+		you.Why = "An approval would expire before the next change window. Approve after " + formatTime(withApproval.ApproveFrom)
 	case you.Own != nil && (you.Own.Counted || you.Own.Why == ""):
 		// The user has approved. That approval counts, or the operator has not seen it yet.
 	case you.Unsure && candidate.VetoTime != nil:
 		you.Why = "Somebody rejected this candidate, so no approval can promote it"
-	case you.Unsure && !approvedHasReason(rel, v1alpha1.ReasonQuorumMet, v1alpha1.ReasonOutsideWindow, v1alpha1.ReasonPreconditionNotMet):
+	case you.Unsure && approvals != nil:
 		you.Seat = "a missing approval"
 		you.ValidFor = "the time that the policy allows"
 		you.Effect = "Your approval counts if a policy names you"
@@ -180,6 +180,8 @@ func (w *World) BreakGlassNeedsTwoPeople(user string) bool {
 
 // describeEffect says what would follow an approval of the user. The verdict already counts that approval. Everything else comes
 // from the obstacles that the operator has listed.
+//
+//guard:i24
 func (w *World) describeEffect(verdict approval.Verdict) string {
 	if !verdict.QuorumMet {
 		return "After yours, the release needs " + wording.Plural(verdict.Total-verdict.Filled, "more approval")

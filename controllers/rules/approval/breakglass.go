@@ -273,18 +273,25 @@ func WhyTwoPeople(policies []Policy, subject Subject, user string) string {
 //
 //guard:i6
 func (v Verdict) BreakGlassHelps() bool {
-	switch v.Reason {
+	if len(v.Vetoes) > 0 || slices.ContainsFunc(v.Delays, Delay.bindsInEmergency) {
+		return false
+	}
+	return v.Outcome == Approved || len(v.Delays) > 0 || v.refusesOnlyVotes
+}
+
+// bindsInEmergency is true unless break-glass replaces what is missing.
+//
+//guard:i6
+func (d Delay) bindsInEmergency() bool {
+	switch d.Reason {
 	case v1alpha1.ReasonAwaitingApproval,
 		v1alpha1.ReasonUnsatisfiable,
 		v1alpha1.ReasonOutsideWindow,
 		v1alpha1.ReasonPreconditionNotMet,
-		v1alpha1.ReasonQuorumMet,
 		v1alpha1.ReasonAttestationMissing:
-		return len(v.Vetoes) == 0
-	case v1alpha1.ReasonAuthorsUnknown:
-		return v.refusesOnlyVotes
+		return false
 	}
-	return false
+	return true
 }
 
 // BreakGlassExpiry returns when a break-glass request expires. A pair expires with its earlier request.

@@ -123,7 +123,7 @@ func TestBreakGlassHelps(t *testing.T) {
 			}
 		})
 	}
-	if (approval.Verdict{}).BreakGlassHelps() || (approval.Verdict{Reason: v1alpha1.ReasonQuorumMet, Vetoes: []string{"quinn"}}).BreakGlassHelps() {
+	if (approval.Verdict{}).BreakGlassHelps() || (approval.Verdict{Outcome: approval.Approved, Vetoes: []string{"quinn"}}).BreakGlassHelps() {
 		t.Error("BreakGlassHelps returns true without a verdict or for a veto")
 	}
 }

@@ -93,10 +93,13 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 //guard:i6
 func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 	unmet, firstYesExpiry := b.subject.unmetPreconditions(policies, now)
-	v.OpensAt = b.window.opensAt
-	v.WindowsChangeAt = b.window.nextChange
-	if from := b.window.approveFrom; from.After(now) {
-		v.ApproveFrom = from
+	v.WindowsMatterLater = !b.window.nextChange.IsZero() && !v.QuorumMet && !b.hasUnexpiredApproval(now)
+	if !v.WindowsMatterLater {
+		v.OpensAt = b.window.opensAt
+		v.WindowsChangeAt = b.window.nextChange
+		if from := b.window.approveFrom; from.After(now) {
+			v.ApproveFrom = from
+		}
 	}
 	v.Delays = b.listDelays(v, policies, unmet)
 
@@ -119,6 +122,16 @@ func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 	}
 }
 
+func (b *ballot) hasUnexpiredApproval(now time.Time) bool {
+	for _, vote := range b.votes[:b.castCount] {
+		isUnexpired := func(p Policy) bool { return now.Before(vote.At.Add(p.ValidFor)) }
+		if vote.Decision == Approve && vote.Digest == b.subject.Digest && slices.ContainsFunc(b.policies, isUnexpired) {
+			return true
+		}
+	}
+	return false
+}
+
 // listDelays returns everything but a veto that keeps a verdict from Approved. unmet are the preconditions without a yes.
 //
 //guard:i6
@@ -132,7 +145,9 @@ func (b *ballot) listDelays(v *Verdict, policies []Policy, unmet []string) (dela
 	if !v.QuorumMet && len(v.Vetoes) == 0 {
 		delays = append(delays, b.describeMissingApprovals(v, policies))
 	}
-	if closed := b.window.whyClosed; closed.Reason != "" {
+	if v.WindowsMatterLater {
+		delays = append(delays, Delay{v1alpha1.ReasonOutsideWindow, "a change window, unless one is open by then"})
+	} else if closed := b.window.whyClosed; closed.Reason != "" {
 		delays = append(delays, Delay{v1alpha1.ReasonOutsideWindow, closed.String()})
 	}
 	if len(unmet) > 0 {
@@ -235,10 +250,10 @@ func (b *ballot) refusedVerdict(policies []Policy) Verdict {
 	}
 
 	verdict := b.unjudgedVerdict(Blocked, v1alpha1.ReasonAuthorsUnknown, refusal)
-	freeze := ChangeFreeze(policies)
-	verdict.refusesOnlyVotes = freeze.Reason == ""
-	if freeze.Reason != "" {
+	verdict.refusesOnlyVotes = true
+	if freeze := ChangeFreeze(policies); freeze.Reason != "" {
 		verdict.Message += "; also, " + freeze.String()
+		verdict.Delays = []Delay{{v1alpha1.ReasonChangeFreeze, freeze.String()}}
 	}
 	return verdict
 }

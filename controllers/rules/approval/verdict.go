@@ -167,6 +167,9 @@ type Verdict struct {
 	OpensAt time.Time
 	// WindowsChangeAt is when to check the windows again. It is zero if they never change.
 	WindowsChangeAt time.Time
+	// WindowsMatterLater is true while nobody has approved a candidate whose policies have change windows. The verdict then has no times
+	// of windows, and is the same while they are open or closed. Otherwise a forgotten candidate would change its status forever.
+	WindowsMatterLater bool
 	// ApproveFrom is from when an approval lasts until OpensAt. It is zero if an approval does that now.
 	ApproveFrom time.Time
 	// ValidUntil is when the approval ends if no vote changes. It is set only if Outcome is Approved.
@@ -174,7 +177,7 @@ type Verdict struct {
 	// Message says what has to happen next, in one sentence without a full stop. It changes only
 	// when the verdict changes.
 	Message string
-	// refusesOnlyVotes is true if a policy refuses an unknown author, and neither a veto nor a change freeze stops break-glass.
+	// refusesOnlyVotes is true if a policy refuses an unknown author. That does not stop break-glass.
 	refusesOnlyVotes bool
 }
 

@@ -236,7 +236,7 @@ func TestAnApprovalCountsOnlyIfItLastsUntilTheWindow(t *testing.T) {
 		t.Errorf("an early approval: %+v", v)
 	}
 	for _, text := range []string{v.Message, v.Votes[0].Why} {
-		if !strings.Contains(text, "after "+approval.FormatTime(from)) || strings.Contains(text, "automatically") {
+		if !strings.Contains(text, "before the next change window") || strings.Contains(text, "automatically") {
 			t.Errorf("people read %q", text)
 		}
 	}

@@ -23,6 +23,9 @@ func (w *model) seenBy(person view.Person) *view.World {
 		ValidFor:   metav1.Duration{Duration: 24 * time.Hour},
 		Rules:      []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Users: []string{"bob", "carol"}}},
 	}}
+	for _, window := range w.policies[0].Windows.Allow {
+		policy.Spec.Windows = &v1alpha1.Windows{Allow: []v1alpha1.Window{{Schedule: window.Schedule, Duration: metav1.Duration{Duration: window.Duration}}}}
+	}
 	return &view.World{Release: w.rel, Now: w.now, Policies: []v1alpha1.ApprovalPolicy{policy}, Person: &person}
 }
 
@@ -134,6 +137,9 @@ func TestAnApprovalThatExpiresBeforeTheWindow(t *testing.T) {
 	w.policies[0].Windows = approval.Windows{Allow: []approval.Window{{Schedule: "0 9 * * 5", Duration: 8 * time.Hour}}}
 	w.edit("v2")
 	w.run()
+	w.wantsObstacles(v1alpha1.ReasonAwaitingApproval, v1alpha1.ReasonOutsideWindow)
+	w.wantsCommands(view.Person{User: "bob"}, "diff", "reject")
+
 	w.approve("bob")
 	w.run()
 	w.wantsObstacles(v1alpha1.ReasonAwaitingApproval, v1alpha1.ReasonOutsideWindow)
@@ -149,6 +155,23 @@ func TestAnApprovalThatExpiresBeforeTheWindow(t *testing.T) {
 
 	w.pass(23 * time.Hour)
 	w.wantsTraffic(green)
+}
+
+func TestWindowsCauseNoWritesWhileNobodyApproves(t *testing.T) {
+	w := stable(t)
+	w.policies[0].Windows = approval.Windows{Allow: []approval.Window{{Schedule: "0 9 * * *", Duration: 8 * time.Hour}}}
+	w.edit("v2")
+	w.run()
+	w.pass(time.Hour)
+
+	w.statuses = nil
+	w.pass(72 * time.Hour)
+	if len(w.statuses) > 0 {
+		t.Errorf("the status was written %d times", len(w.statuses))
+	}
+	if effect := view.YouOf(w.seenBy(view.Person{User: "bob"})).Effect; !strings.Contains(effect, "a change window, unless one is open") {
+		t.Errorf("bob reads %q", effect)
+	}
 }
 
 func TestSuggestedCommandsHelpWithThePresentWait(t *testing.T) {

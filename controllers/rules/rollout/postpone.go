@@ -98,7 +98,7 @@ func candidateIsFoundAgain(was, next v1alpha1.ReleaseStatus) bool {
 		return was.Candidate.Digest == "" && equality.Semantic.DeepEqual(withoutProgress(*was.Candidate), withoutProgress(*next.Candidate))
 	}
 	// Only the status remembers the images of tags, and since when a candidate waits for more changes.
-	return len(next.Candidate.Images) == 0 && !apply.MayContinue(next.Candidate, next.Active)
+	return len(next.Candidate.Images) == 0 && !apply.ExpectsMoreWrites(next.Candidate, next.Active)
 }
 
 // onlyCandidateDiffers ignores the fields that each decision computes again.

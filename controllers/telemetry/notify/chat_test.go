@@ -38,7 +38,10 @@ func atTheGate(changes ...func(*v1alpha1.ReleaseStatus)) *v1alpha1.ReleaseStatus
 func TestPeopleHearEachNewsOnce(t *testing.T) {
 	type status = v1alpha1.ReleaseStatus
 	untested := func(s *status) { s.Candidate.GateTime = nil }
-	unattested := func(s *status) { s.Conditions[0].Reason = v1alpha1.ReasonAttestationMissing }
+	unattested := func(s *status) { s.Obstacles = v1alpha1.Obstacles{{Reason: v1alpha1.ReasonAttestationMissing}} }
+	tooEarly := func(s *status) {
+		s.Obstacles = v1alpha1.Obstacles{{Reason: v1alpha1.ReasonAwaitingApproval, NotBefore: &metav1.Time{}}}
+	}
 	approved := func(s *status) { s.MissingApprovals = "" }
 	vetoed := func(s *status) { s.Candidate.VetoTime = &metav1.Time{} }
 	emergency := func(s *status) { s.Reviews = []v1alpha1.PendingReview{{ID: "a", Digest: "new"}} }
@@ -58,6 +61,8 @@ func TestPeopleHearEachNewsOnce(t *testing.T) {
 		"a standard change":            {atTheGate(untested), atTheGate(approved), ""},
 		"its attestation is missing":   {atTheGate(untested), atTheGate(unattested), ""},
 		"its attestation needs votes":  {atTheGate(unattested), atTheGate(), "Vote"},
+		"the next window is far away":  {atTheGate(untested), atTheGate(tooEarly), ""},
+		"the next window comes near":   {atTheGate(tooEarly), atTheGate(), "Vote"},
 		"the approvals expire":         {atTheGate(approved), atTheGate(), "Vote"},
 		"a veto":                       {atTheGate(), atTheGate(vetoed), "Veto"},
 		"the veto stays":               {atTheGate(vetoed), atTheGate(vetoed), ""},

@@ -68,15 +68,17 @@ func candidateHas(status *v1alpha1.ReleaseStatus, digest string) bool {
 }
 
 // needsVotes reports whether the candidate has reached the gate, and lacks approvals. While its attestation is missing, it is not
-// known whether code reviews are enough.
+// known whether code reviews are enough. Nobody is asked for an approval that would expire before the change window.
 //
 //guard:notify
 func needsVotes(status *v1alpha1.ReleaseStatus) bool {
 	approved := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionApproved)
-	if approved == nil || approved.Status == metav1.ConditionTrue || approved.Reason == v1alpha1.ReasonAttestationMissing {
+	if approved == nil || approved.Status == metav1.ConditionTrue || status.Obstacles.Find(v1alpha1.ReasonAttestationMissing) != nil {
 		return false
 	}
-	return status.Candidate.GateTime != nil && status.MissingApprovals != ""
+	approvals := status.Obstacles.Find(v1alpha1.ReasonAwaitingApproval)
+	isTooEarly := approvals != nil && approvals.NotBefore != nil
+	return status.Candidate.GateTime != nil && status.MissingApprovals != "" && !isTooEarly
 }
 
 func newsOfCandidate(status *v1alpha1.ReleaseStatus, kind, headline, action, verb string) news {

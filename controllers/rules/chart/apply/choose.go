@@ -13,9 +13,11 @@ import (
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"k8s.io/apimachinery/pkg/api/equality"
 )
 
-// Choose returns what the newest revision consists of. w.Newest has only the spec as people wrote it, with the newest hooks.
+// Choose returns what the newest revision consists of. It starts from w.Newest, in which package observe has put only the spec as
+// people wrote it, with the newest hooks. The caller replaces w.Newest by the result.
 //
 // That spec is usually the answer. But hooks arrive before the rest of their apply, and helm rollback does not send them again. So the
 // newest hooks do not always belong to the other objects. While these other objects are those of a known revision, the newest
@@ -40,11 +42,10 @@ func Choose(w *world.World) world.Newest {
 		written.Apply.HookHashes[name] = write.Hash
 	}
 
-	newest := chooseHooks(w, withConfig(w, written, nil))
-	if restored, isRestored := withStepsOfRollbackTarget(w, written, newest.RevisionHash); isRestored {
+	if restored, isRestored := withStepsOfRollbackTarget(w, written); isRestored {
 		return restored
 	}
-	return newest
+	return chooseHooks(w, withConfig(w, written, nil))
 }
 
 // Without spec.replicas, the Deployment in spec.workloadRef gives the number of Pods. While that Deployment is missing,
@@ -69,8 +70,8 @@ func withConfig(w *world.World, newest world.Newest, kept []v1alpha1.ConfigCopy)
 
 	sources, live := configcopy.Split(newest.Spec)
 	if len(newest.Apply.Kept) > 0 {
-		// Nobody has looked for the keys that the earlier hooks use. A spec with these hooks counts only if it has the hash of
-		// their revision, and the same data has the same keys.
+		// Package observe has looked only for the keys that the newest hooks use, so skip that test. The earlier hooks count only if
+		// the spec then has the hash of their revision, and the same data has the same keys.
 		for i := range sources {
 			sources[i].Keys = nil
 		}
@@ -168,13 +169,13 @@ func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) 
 
 // If the Release is not in the chart, helm rollback restores the other objects, but leaves the steps in the Release. A rollback runs no
 // steps, so they must not turn the previous revision into a candidate. withStepsOfRollbackTarget returns a spec with the steps of the
-// previous revision, if nothing else differs from that revision. newestHash is the hash that the revision would have otherwise.
+// previous revision, if nothing else differs from that revision.
 //
 // For example, v1 has no steps, and the active revision v2 added the step migrate. After helm rollback, the Deployment is
 // that of v1, and the Release is still that of v2. The result then has no steps, and the SpecHash and RevisionHash of v1.
 //
 //guard:i1
-func withStepsOfRollbackTarget(w *world.World, written world.Newest, newestHash string) (restored world.Newest, isRestored bool) {
+func withStepsOfRollbackTarget(w *world.World, written world.Newest) (restored world.Newest, isRestored bool) {
 	status := &w.Release.Status
 	if status.Active == nil {
 		return world.Newest{}, false
@@ -191,8 +192,7 @@ func withStepsOfRollbackTarget(w *world.World, written world.Newest, newestHash 
 		return world.Newest{}, false
 	}
 	releaseIsUnchanged := from.SpecHash == written.SpecHash && to.SpecHash != written.SpecHash
-	otherObjectsChanged := from.RevisionHash != newestHash
-	if !releaseIsUnchanged || !otherObjectsChanged {
+	if !releaseIsUnchanged || !rollbackRestoresObjects(w, from, &to.Revision) {
 		return world.Newest{}, false
 	}
 
@@ -201,4 +201,18 @@ func withStepsOfRollbackTarget(w *world.World, written world.Newest, newestHash 
 	restored = withHooksOf(w, written, &to.Revision)
 	restored.Apply.UsedHooks = status.UsedHooks
 	return restored, restored.RevisionHash == to.Hash()
+}
+
+// rollbackRestoresObjects reports whether helm rollback would change anything that a revision consists of. It sends no hooks. If only
+// the steps separate two revisions, the objects fit both of them, and so do not show a rollback.
+//
+//guard:i1
+func rollbackRestoresObjects(w *world.World, from *v1alpha1.RevisionStatus, to *revision.Revision) bool {
+	isOtherSource := func(source v1alpha1.Source) bool {
+		return !w.IsHook(source.ConfigRef) && !slices.Contains(from.Sources, source)
+	}
+	isOtherConfig := func(c v1alpha1.ConfigCopy) bool { return !w.IsHook(c.Original()) && !slices.Contains(from.Config, c) }
+	stored := w.StoredRevision(from.Digest)
+	hasOtherPorts := stored != nil && !equality.Semantic.DeepEqual(stored.Services, to.Services)
+	return slices.ContainsFunc(to.Sources, isOtherSource) || slices.ContainsFunc(to.Config, isOtherConfig) || hasOtherPorts
 }

@@ -226,9 +226,49 @@ func TestStepsThatARollbackLeavesInTheRelease(t *testing.T) {
 	t.Run("a revision that added nothing but a step stays", func(t *testing.T) {
 		n := newNamespace(t)
 		n.promote("v1")
-		n.release.Spec.Steps = []v1alpha1.Step{{Name: "seed", Command: []string{"seed"}}}
+		n.release.Spec.Steps = []v1alpha1.Step{migrate}
+		n.createHook("tool:v2")
 		n.promote("v2")
 		n.wants("v2")
+
+		n.createHook("tool:v3")
+		n.wait(hookDelay)
+		n.wants("a new revision")
+	})
+	t.Run("a revision that changed nothing but steps and hooks stays", func(t *testing.T) {
+		n := newNamespace(t, migrate)
+		n.createConfigHook(configMap("schema"), "schema-1")
+		n.createHook("tool:v1", configMap("schema"))
+		n.promote("v1")
+		n.release.Spec.Steps = append(n.release.Spec.Steps, v1alpha1.Step{Name: "seed", Command: []string{"seed"}})
+		n.createConfigHook(configMap("schema"), "schema-2")
+		n.createHook("tool:v2", configMap("schema"))
+		n.promote("v2")
+		n.wants("v2")
+	})
+	t.Run("a ConfigMap shows the rollback", func(t *testing.T) {
+		n := newNamespace(t)
+		n.writeConfig(configMap("settings"), "settings-1")
+		n.pod = podOf("shop:v1", configMap("settings"))
+		n.promote("v1")
+		n.release.Spec.Steps = []v1alpha1.Step{{Name: "seed", Command: []string{"seed"}}}
+		n.promote("v1 with a step")
+		n.wants("v1 with a step")
+
+		n.release.Spec.Steps[0].Name = "seed-again"
+		n.writeConfig(configMap("settings"), "settings-2")
+		n.promote("v2")
+		n.writeConfig(configMap("settings"), "settings-1")
+		n.wants("v1 with a step")
+	})
+	t.Run("a port shows the rollback", func(t *testing.T) {
+		n := newNamespace(t)
+		n.promote("v1")
+		n.release.Spec.Steps = []v1alpha1.Step{{Name: "seed", Command: []string{"seed"}}}
+		n.port = 81
+		n.promote("v2")
+		n.port = 80
+		n.wants("v1")
 	})
 	t.Run("with the same Release, a new hook is no leftover", func(t *testing.T) {
 		n := installed(t)
@@ -272,6 +312,8 @@ func TestWhichHooksTheOperatorWatches(t *testing.T) {
 		{Job: "of-earlier-apply", Ran: true, Time: n.now.Add(-time.Second)},
 		{Job: "held", Time: n.now},
 		{Job: "backup", Ran: true, Time: n.now},
+		{Job: "seed", Ran: true, Time: n.now, Application: "shop"},
+		{Job: "index", Ran: true, Time: n.now, Application: "search"},
 	}
 	wants := func(when string, jobs ...string) {
 		t.Helper()
@@ -284,9 +326,13 @@ func TestWhichHooksTheOperatorWatches(t *testing.T) {
 	n.createHook("shop:v2")
 	wants("while the rest of the apply is due anyway")
 	n.wait(hookDelay)
-	wants("when the rest is overdue", "backup")
+	wants("when the rest is overdue", "backup", "seed", "index")
 
 	w := n.read()
+	w.Application.Name = "shop"
+	if got := HooksToWatch(w); !slices.Equal(got, []string{"backup", "seed"}) {
+		t.Errorf("as a part of the chart shop, it watches %q", got)
+	}
 	w.Hooks.Writes = nil
 	if got := HooksToWatch(w); len(got) > 0 {
 		t.Errorf("without a hook of its own, it watches %q", got)

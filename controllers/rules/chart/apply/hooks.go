@@ -64,7 +64,8 @@ func HooksToWatch(w *world.World) (jobs []string) {
 		return nil
 	}
 	for _, stored := range w.Hooks.InNamespace {
-		if stored.Ran && !stored.Time.Before(lastWrite) {
+		isOfOtherChart := stored.Application != "" && w.Application.Name != "" && stored.Application != w.Application.Name
+		if stored.Ran && !stored.Time.Before(lastWrite) && !isOfOtherChart {
 			jobs = append(jobs, stored.Job)
 		}
 	}

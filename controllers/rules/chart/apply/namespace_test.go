@@ -35,6 +35,7 @@ type namespace struct {
 	release v1alpha1.Release
 	// pod is the template of the Deployment, and hookPod is that of the newest hook.
 	pod, hookPod corev1.PodTemplateSpec
+	port         int32
 	hooks        world.Hooks
 	originals    map[v1alpha1.ConfigRef]world.Original
 	secrets      configcopy.Secrets
@@ -57,6 +58,7 @@ func newNamespace(t *testing.T, steps ...v1alpha1.Step) *namespace {
 			},
 		},
 		pod:       podOf("shop:v1"),
+		port:      80,
 		originals: map[v1alpha1.ConfigRef]world.Original{},
 		versions:  map[string]string{},
 	}
@@ -135,6 +137,8 @@ func (n *namespace) read() *world.World {
 	w.SpecHash, _ = digest.SpecHash(w.Release.Spec)
 	w.Source.Name = "shop"
 	w.Source.Hash, _ = digest.TemplateHash(n.pod)
+	w.Services = []world.Service{{Name: "shop", Exists: true, Ports: []corev1.ServicePort{{Port: n.port}}}}
+	w.Services[0].Manifest.WantedPortsHash = fmt.Sprint(n.port)
 	w.Secrets = n.secrets
 	w.Revisions = slices.Clone(n.revisions)
 
@@ -170,7 +174,7 @@ func (n *namespace) propose(version string) v1alpha1.RevisionStatus {
 	n.revisions = append(n.revisions, world.RevisionObject{Name: revision.ObjectName("shop", stored.Digest), Stored: stored})
 	n.status().Candidate = &v1alpha1.CandidateStatus{Digest: stored.Digest, RevisionHash: w.RevisionHash, Config: stored.Config}
 	n.choose()
-	return v1alpha1.RevisionStatus{Digest: stored.Digest, RevisionHash: w.RevisionHash, SpecHash: w.SpecHash, Config: stored.Config}
+	return stored.Status()
 }
 
 // promote makes the newest revision active, and lets an hour pass.

@@ -46,11 +46,11 @@ const (
 	otherWorkloadsDelay = 3 * pause
 )
 
-// MayContinue reports whether more writes of the same apply can follow a new candidate. They can if the revision consists of more
+// ExpectsMoreWrites reports whether more writes of the same apply can follow a new candidate. They can if the revision consists of more
 // objects than the Release, or if another object has caused the candidate. A first candidate does not wait, because it replaces no Pods.
 //
 //guard:i1
-func MayContinue(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) bool {
+func ExpectsMoreWrites(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) bool {
 	if active == nil {
 		return false
 	}
@@ -64,7 +64,7 @@ func MayContinue(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus) 
 //
 //guard:i3
 func CandidateSettlesAt(cand *v1alpha1.CandidateStatus, active *v1alpha1.ActiveStatus, previous *v1alpha1.PreviousStatus) time.Time {
-	if !MayContinue(cand, active) {
+	if !ExpectsMoreWrites(cand, active) {
 		return time.Time{}
 	}
 	configHasReturned := previous != nil && slices.Equal(cand.Config, previous.Config) && !slices.Equal(cand.Config, active.Config)

@@ -30,7 +30,7 @@ func (g *State) Obstacles() []*effect.Wait {
 	case g.candidate.Status == nil:
 		return nil
 	case g.candidate.RequestsRollback():
-		return listOf(g.candidate.WaitForIdleColor()) // The candidate only stands for that request.
+		return listOf(g.candidate.WaitForIdleColor()) // This candidate is a rollback, so it needs no tests or votes.
 	case g.isStopped():
 		return listOf(g.waitForNewVersion())
 	}

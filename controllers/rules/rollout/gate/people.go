@@ -19,7 +19,7 @@ import (
 //guard:i1
 func (g *State) waitsForPermission() (waits []*effect.Wait) {
 	if g.PromotionReason() == "" {
-		waits = g.waitsForPeople()
+		waits = g.waitsForPolicies()
 	}
 	if g.awaitsAttestations() {
 		waits = append(waits, effect.WaitFor("the operator to read the ConfigMaps with the label %s", v1alpha1.AttestationLabel).Briefly())
@@ -33,10 +33,10 @@ func (g *State) waitsForPermission() (waits []*effect.Wait) {
 	return waits
 }
 
-// waitsForPeople says why PromotionReason is empty. It always returns a wait.
+// waitsForPolicies says why PromotionReason is empty. It always returns a wait.
 //
 //guard:i1
-func (g *State) waitsForPeople() (waits []*effect.Wait) {
+func (g *State) waitsForPolicies() (waits []*effect.Wait) {
 	verdict := g.Verdict
 	if cand := g.candidate.Status; cand.Digest == "" {
 		// Nobody can vote yet, but the policies already tell what the candidate will need.
@@ -66,11 +66,10 @@ func (g *State) waitsForPeople() (waits []*effect.Wait) {
 
 // waitForDelay says who can end something that the policies require, and how.
 func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *effect.Wait {
-	wait := effect.NewWait(delay.Reason, "")
+	wait := effect.NewWait(delay.Reason, "%s", delay.Message).By(v1alpha1.ActorPlatformTeam)
 	switch delay.Reason {
 	case v1alpha1.ReasonChangeFreeze:
 		wait.Problem = "the end of " + g.changeFreezePhrase()
-		return wait.By(v1alpha1.ActorPlatformTeam)
 	case v1alpha1.ReasonAttestationMissing:
 		wait.Problem = g.attestationPhrase()
 		wait.By(v1alpha1.ActorAuthors).Advise("Let the pipeline attest it, and apply its ConfigMap")
@@ -78,10 +77,13 @@ func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *ef
 		wait.Problem = "more people who may approve: " + MissingSeatsPhrase(verdict)
 		wait.By(v1alpha1.ActorPlatformTeam, "explain").Advise("Add people to the rule, or require fewer approvals")
 	case v1alpha1.ReasonOutsideWindow:
-		wait = waitForWindow(verdict)
+		wait.By(v1alpha1.ActorOperator)
+		if !verdict.WindowsMatterLater {
+			wait = waitForWindow(verdict)
+		}
 	case v1alpha1.ReasonPreconditionNotMet:
 		wait = g.waitForPreconditions()
-	default:
+	case v1alpha1.ReasonAwaitingApproval:
 		wait = g.waitForApprovals(verdict)
 	}
 	if verdict.BreakGlassHelps() {

@@ -16,8 +16,8 @@ import (
 // maxObstacles is the largest length of status.obstacles. A spec can have hundreds of mistakes.
 const maxObstacles = 16
 
-// listObstacles returns the next status.obstacles. Stage gate has listed them, but a switch can have started since. A write that
-// has failed keeps no gate closed, but it explains why the operator does not get on.
+// listObstacles returns the next status.obstacles. Stage gate has listed them, but a switch can have started since. A refused
+// write does not close the gate. It is in the list because it stalls the release.
 func (r *report) listObstacles() (obstacles v1alpha1.Obstacles) {
 	cand := r.status.Candidate
 	if cand == nil || r.in.IsDeleting() {
@@ -96,7 +96,8 @@ func (r *report) waitForRefusedWrite() *effect.Wait {
 	case r.in.Audit.StartFailed && r.candidate.MayContinue():
 		return effect.WaitFor("%s", text.Sentences("the audit record of its start", r.in.Audit.Failure))
 	case r.in.RefusedWrite != "":
-		return effect.NewWait(v1alpha1.ReasonWriteRefused, "the API server to accept a write: %s", r.in.RefusedWrite)
+		return effect.NewWait(v1alpha1.ReasonWriteRefused, "the API server to accept a write: %s", r.in.RefusedWrite).
+			By(v1alpha1.ActorPlatformTeam)
 	}
 	return nil
 }

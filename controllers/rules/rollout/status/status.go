@@ -192,16 +192,16 @@ func (r *report) currentPhase() v1alpha1.Phase {
 		return v1alpha1.PhaseAwaitingApproval // the gate has closed between two steps
 	case r.candidate.WaitsForApprovalToStart() && cand.Digest != "" && !r.gate.MayStart() && r.firstBlocker() == nil:
 		return v1alpha1.PhaseAwaitingApproval
-	case !r.candidateIsPrepared():
-		return v1alpha1.PhasePreparing // AwaitingApproval means that only approvals are missing
+	case !r.candidateHasItsPods():
+		return v1alpha1.PhasePreparing
 	case cand.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsUndoingRollback():
 		return v1alpha1.PhaseTesting
 	}
 	return v1alpha1.PhaseAwaitingApproval
 }
 
-// candidateIsPrepared reports whether there is a candidate whose color has all its Pods, and no Pod of an earlier revision.
-func (r *report) candidateIsPrepared() bool {
+// candidateHasItsPods reports whether there is a candidate whose color has all its Pods, and no Pod of an earlier revision.
+func (r *report) candidateHasItsPods() bool {
 	cand := r.status.Candidate
 	if cand == nil || cand.Digest == "" || r.candidate.WaitsForApprovalToStart() {
 		return false
