@@ -178,6 +178,12 @@ status:
     reason: Promote
     time: "2026-12-27T10:39:36Z"
   observedGeneration: 4
+  obstacles:
+  - actor: PlatformTeam
+    commands:
+    - doctor
+    reason: GateBroken
+    waitingFor: the gate to be fixed (GateBroken)
   phase: AwaitingApproval
   replicas: 1
   revisionNumber: 2

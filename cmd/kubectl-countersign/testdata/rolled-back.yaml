@@ -196,6 +196,13 @@ status:
     reason: Promote
     time: "2026-12-27T10:39:36Z"
   observedGeneration: 4
+  obstacles:
+  - actor: Authors
+    commands:
+    - diff
+    - undo
+    reason: RolledBack
+    waitingFor: a new version (rolled back)
   phase: Halted
   replicas: 1
   revisionNumber: 2

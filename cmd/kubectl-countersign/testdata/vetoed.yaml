@@ -175,6 +175,13 @@ status:
     reason: Promote
     time: "2026-12-27T10:39:36Z"
   observedGeneration: 2
+  obstacles:
+  - actor: Authors
+    commands:
+    - diff
+    - withdraw
+    reason: Rejected
+    waitingFor: a new version, or bob@example.com to withdraw the veto
   phase: Halted
   rejected:
     sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721: 913fb085b1afbba5b26365e0abcfd030

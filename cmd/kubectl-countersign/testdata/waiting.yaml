@@ -166,6 +166,16 @@ status:
     reason: Promote
     time: "2026-12-27T10:39:36Z"
   observedGeneration: 2
+  obstacles:
+  - actor: Approvers
+    commands:
+    - diff
+    - explain
+    - approve
+    - reject
+    - break-glass
+    reason: AwaitingApproval
+    waitingFor: 1 approval from security
   phase: AwaitingApproval
   replicas: 1
   revisionNumber: 2
