@@ -149,6 +149,7 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha1.Release) (worl
 	if err != nil {
 		return w, err
 	}
+	w.ReadDuration = r.Now().Sub(w.Now)
 	w.SelfTest = gate
 	w.URL = rel.PageURL(r.WebURL)
 	w.OperatorVersion = v1alpha1.Version

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -225,4 +226,17 @@ func TestBackAndForward(t *testing.T) {
 			w.wantsReplicas(green, 0)
 		},
 	})
+}
+
+// A read can hang, and then see Pods that have failed only a moment ago.
+func TestASlowReadDoesNotShortenThePatienceWithPods(t *testing.T) {
+	w := secondObserved(t)
+	w.colors[green].missing = 1
+	in := w.observe()
+	in.ReadDuration = 45 * time.Second
+
+	got := rollout.Decide(in).Status.Active.UnreadyTime
+	if want := w.now.Add(45 * time.Second); got == nil || !got.Time.Equal(want) {
+		t.Errorf("the Pod is unready since %v, want %v", got, want)
+	}
 }

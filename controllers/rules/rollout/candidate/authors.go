@@ -119,7 +119,8 @@ func (c *State) addAuthorsOfChanges(active *v1alpha1.ActiveStatus, git world.Fro
 //
 // The receipts in the cluster cannot speak for content that was unsigned in another object. For example, mallory pads a hook so that the
 // webhook cannot sign it. The candidate keeps that hook after a newer one has replaced it. Or dana's next upgrade creates the same hook
-// again, from the values that mallory has left. The receipts of the same object do count, because a new leader may lack their keys at first.
+// again, from the values that mallory has left. The receipts of the same object do count, because a new leader may
+// lack their keys at first.
 //
 //guard:i6
 func (c *State) traceChange(change world.ConfigChange) (authors []string, unsigned *v1alpha1.UnsignedContent) {

@@ -103,7 +103,7 @@ func (s *State) watchDeadlines(id world.PartID, health world.Health, isDown bool
 
 	status.UnreadyTime = s.lastStatus(id).UnreadyTime
 	if status.UnreadyTime == nil || status.UnreadyTime.Before(&s.active.StartTime) {
-		status.UnreadyTime = s.in.TimestampPtr()
+		status.UnreadyTime = s.in.EndOfReading()
 	}
 	limit := s.active.ProgressDeadlineSeconds
 	if health.HasRepeatedFault {

@@ -198,7 +198,7 @@ func (s *State) watchPods() failure {
 		return failure{}
 	}
 	if active.UnreadyTime == nil {
-		active.UnreadyTime = s.in.TimestampPtr()
+		active.UnreadyTime = s.in.EndOfReading()
 	}
 
 	if !hasReadyPod {

@@ -40,6 +40,9 @@ func (w *World) MicroTimestamp() *metav1.MicroTime {
 	return &t
 }
 
+// EndOfReading is the start of a timer that can fail a revision. After a slow read, the Pods can be much newer than Now.
+func (w *World) EndOfReading() *metav1.Time { return WholeSeconds(w.Now.Add(w.ReadDuration)) }
+
 // WholeSeconds cuts a time to whole seconds, as metav1.Time stores it.
 func WholeSeconds(t time.Time) *metav1.Time {
 	m := metav1.NewTime(t.Truncate(time.Second))

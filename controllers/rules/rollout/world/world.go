@@ -25,8 +25,9 @@ import (
 
 // World is the complete input of Decide. Its groups are embedded, so a stage writes in.Blue and not in.Workloads.Blue.
 type World struct {
-	// Now is the time of the reading.
-	Now time.Time
+	// Now is when the reading began, and ReadDuration is how long it took.
+	Now          time.Time
+	ReadDuration time.Duration
 	// Release as read. Decide ignores its phase and conditions.
 	Release v1alpha1.Release
 
