@@ -6,13 +6,15 @@ package sim
 import (
 	"slices"
 	"time"
+
+	"github.com/countersign/countersign/cmd/client/view"
 )
 
 // settleDown ends the simulation of a seed. All faults stop, and no write may follow once
 // everything has settled. Then people make requests, and each of them must succeed.
 func (s *sim) settleDown() {
 	s.stopFaults()
-	s.takeAtItsWord()
+	s.takeAtItsWord(view.YouOf)
 	s.fixEverything()
 	s.rest("after people fixed everything")
 	s.promoteHealthy()

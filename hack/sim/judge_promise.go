@@ -22,13 +22,13 @@ const promisedWithin = 10 * time.Second
 
 // takeAtItsWord checks I24 in whichever state the faults have left. Each approver reads what the plugin and the web page say about
 // their approval, and then approves. If they say that the traffic switches, it has to.
-func (s *sim) takeAtItsWord() {
+func (s *sim) takeAtItsWord(read func(*view.World) *view.You) {
 	for _, u := range []user{alice, bob, carol, erin} {
 		rel := s.release()
 		if rel == nil {
 			return
 		}
-		you := view.YouOf(s.seenBy(u, rel))
+		you := read(s.seenBy(u, rel))
 		if !you.MayApprove {
 			continue
 		}

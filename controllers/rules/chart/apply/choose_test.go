@@ -84,10 +84,20 @@ func TestALostRevisionCannotLendItsHook(t *testing.T) {
 
 func TestARevisionNeedsTheHookOfItsStep(t *testing.T) {
 	n := installed(t)
+	used := n.status().UsedHooks
 	n.hooks.Writes = nil
-	if w := n.wants("a new revision"); len(w.Spec.Hooks) > 0 {
-		t.Errorf("the revision has the hooks %v", w.Spec.Hooks)
+	if w := n.wants("a new revision"); len(w.Spec.Hooks) > 0 || w.Apply.UsedHooks != used {
+		t.Errorf("the revision has the hooks %v, and remembers %q instead of %q", w.Spec.Hooks, w.Apply.UsedHooks, used)
 	}
+}
+
+func TestAConfigMapCanBeAHookWithoutAStep(t *testing.T) {
+	n := newNamespace(t)
+	n.createConfigHook(configMap("settings"), "settings-1")
+	n.pod = podOf("shop:v1", configMap("settings"))
+	n.promote("v1")
+	n.createConfigHook(configMap("settings"), "settings-2")
+	n.wants("v1, more can follow for 30s")
 }
 
 func TestAReleaseWithoutHooksRemembersNone(t *testing.T) {
@@ -208,6 +218,12 @@ func TestStepsThatARollbackLeavesInTheRelease(t *testing.T) {
 			t.Errorf("the revision has the steps %v, the spec %s and the hooks %s", w.Spec.Written.Steps, w.SpecHash, w.Apply.UsedHooks)
 		}
 		n.rollBack()
+		n.wants("v1")
+	})
+	t.Run("the rollback does not need the stored active revision", func(t *testing.T) {
+		n := upgrade(t)
+		n.revisions = n.revisions[:1]
+		n.pod = podOf("shop:v1")
 		n.wants("v1")
 	})
 	t.Run("the next version has them", func(t *testing.T) {

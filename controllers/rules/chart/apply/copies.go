@@ -59,11 +59,7 @@ func keepCopyNames(w *world.World, wanted []v1alpha1.ConfigCopy) {
 //guard:i1
 func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision) []v1alpha1.ConfigCopy {
 	secrets := w.Secrets
-	rotating := w.RotatingCopies()
 	wanted := rev.Config
-	if len(secrets.Rotators)+len(rotating) == 0 {
-		return wanted
-	}
 	status := w.Release.Status
 	if c := status.Candidate; c != nil && c.MayStartRotating && len(secrets.Rotators) > 0 {
 		// The platform team usually trusts a program only when its first renewal waits for approval. That approval should be the last.
@@ -74,9 +70,9 @@ func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision
 	}
 	for _, known := range w.KnownRevisions(&status) {
 		rev.Config = secrets.KeepRotatingCopies(wanted, known.Config)
-		if slices.Equal(rev.Config, known.Config) && rev.Hash() == known.Hash {
+		if rev.Hash() == known.Hash {
 			return rev.Config
 		}
 	}
-	return secrets.ProposeRotation(owner, secrets.KeepRotatingCopies(wanted, rotating))
+	return secrets.ProposeRotation(owner, secrets.KeepRotatingCopies(wanted, w.RotatingCopies()))
 }

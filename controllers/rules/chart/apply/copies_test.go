@@ -35,19 +35,41 @@ func TestTheSameDataKeepsItsCopyAfterARestore(t *testing.T) {
 	}
 }
 
+var tls = v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: "tls"}
+
+// withSecret has a Deployment that uses a Secret of cert-manager.
+func withSecret(t *testing.T) *namespace {
+	n := newNamespace(t)
+	n.writeConfig(tls, "data-1")
+	n.pod = podOf("shop:v1", tls)
+	written := configcopy.Secret{Hash: "data-1", Values: configcopy.Values{"url": {Writer: "cert-manager"}}}
+	n.secrets.Originals = map[string]configcopy.Secret{"tls": written}
+	return n
+}
+
+func trust(n *namespace) { n.secrets.Rotators = []string{"cert-manager"} }
+
+// unreadable describes a rotating copy whose values are unknown, so that no other revision can share it.
+func unreadable(c v1alpha1.ConfigCopy) map[string]configcopy.Secret {
+	return map[string]configcopy.Secret{c.Copy: {Seal: configcopy.Seal{Approved: c.Hash}}}
+}
+
+func TestARollbackReturnsToItsOwnRotatingCopy(t *testing.T) {
+	n := withSecret(t)
+	trust(n)
+	n.promote("v1")
+	n.secrets.Copies = unreadable(n.status().Active.Config[0])
+	n.pod = podOf("shop:v2", tls)
+	n.promote("v2")
+
+	n.secrets.Copies = nil
+	n.pod = podOf("shop:v1", tls)
+	n.wants("v1")
+}
+
 func TestWhenASecretStartsToRotate(t *testing.T) {
-	tls := v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: "tls"}
-	withSecret := func(t *testing.T) *namespace {
-		n := newNamespace(t)
-		n.writeConfig(tls, "data-1")
-		n.pod = podOf("shop:v1", tls)
-		written := configcopy.Secret{Hash: "data-1", Values: configcopy.Values{"url": {Writer: "cert-manager"}}}
-		n.secrets.Originals = map[string]configcopy.Secret{"tls": written}
-		return n
-	}
-	trust := func(n *namespace) { n.secrets.Rotators = []string{"cert-manager"} }
 	waiting := func(n *namespace) {
-		n.propose("v1")
+		n.propose("the candidate")
 		n.status().Candidate.MayStartRotating = true
 	}
 
@@ -66,6 +88,16 @@ func TestWhenASecretStartsToRotate(t *testing.T) {
 		"or somebody has rejected it": {[]func(*namespace){waiting, trust, func(n *namespace) {
 			n.status().Rejected = map[string]string{"hash": "digest"}
 		}}, false},
+		"the next revision proposes it": {[]func(*namespace){func(n *namespace) {
+			n.promote("v1")
+			n.pod = podOf("shop:v2", tls)
+		}, trust}, true},
+		"a candidate keeps its fixed copy while no program is trusted": {[]func(*namespace){trust, func(n *namespace) {
+			n.promote("v1")
+			n.secrets.Rotators = nil
+			n.secrets.Copies = unreadable(n.status().Active.Config[0])
+			n.pod = podOf("shop:v2", tls)
+		}, waiting, func(n *namespace) { n.secrets.Copies = nil }}, false},
 		"the next revision shares the copy": {[]func(*namespace){trust, func(n *namespace) {
 			n.promote("v1")
 			n.secrets.Rotators = nil
