@@ -44,7 +44,6 @@ func (s *sim) takeAtItsWord(read func(*view.World) *view.You) {
 		}
 		s.wait(promisedWithin)
 	}
-	s.rest("after everybody has approved")
 }
 
 func (s *sim) seenBy(u user, rel *v1alpha1.Release) *view.World {

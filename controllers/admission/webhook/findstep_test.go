@@ -107,7 +107,7 @@ func createHook(t *testing.T, server *pagingServer, name string) (outcome string
 	req := admissionv1.AdmissionRequest{Namespace: "shop", Object: runtime.RawExtension{Raw: job}, DryRun: new(true)}
 	synctest.Test(t, func(t *testing.T) {
 		w := &Webhook{Live: server, Reader: server}
-		response := w.handleJob(t.Context(), admission.Request{AdmissionRequest: req})
+		response := w.HandleJob(t.Context(), admission.Request{AdmissionRequest: req})
 		switch {
 		case slices.ContainsFunc(response.Patches, func(p jsonpatch.Operation) bool { return p.Path == "/spec/parallelism" }):
 			outcome = "held"

@@ -93,7 +93,7 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 //guard:i6
 func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 	unmet, firstYesExpiry := b.subject.unmetPreconditions(policies, now)
-	v.WindowsMatterLater = !b.window.nextChange.IsZero() && !v.QuorumMet && !b.hasUnexpiredApproval(now)
+	v.WindowsMatterLater = !b.window.nextChange.IsZero() && !v.QuorumMet && !b.hasApprovalThatLapses(now)
 	if !v.WindowsMatterLater {
 		v.OpensAt = b.window.opensAt
 		v.WindowsChangeAt = b.window.nextChange
@@ -122,10 +122,14 @@ func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 	}
 }
 
-func (b *ballot) hasUnexpiredApproval(now time.Time) bool {
+// hasApprovalThatLapses reports whether an approval is still valid, but expires before the next change window opens.
+func (b *ballot) hasApprovalThatLapses(now time.Time) bool {
 	for _, vote := range b.votes[:b.castCount] {
-		isUnexpired := func(p Policy) bool { return now.Before(vote.At.Add(p.ValidFor)) }
-		if vote.Decision == Approve && vote.Digest == b.subject.Digest && slices.ContainsFunc(b.policies, isUnexpired) {
+		lapses := func(p Policy) bool {
+			expiry := vote.At.Add(p.ValidFor)
+			return now.Before(expiry) && !b.window.earliestSwitch.Before(expiry)
+		}
+		if vote.Decision == Approve && vote.Digest == b.subject.Digest && slices.ContainsFunc(b.policies, lapses) {
 			return true
 		}
 	}

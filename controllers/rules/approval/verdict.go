@@ -167,8 +167,8 @@ type Verdict struct {
 	OpensAt time.Time
 	// WindowsChangeAt is when to check the windows again. It is zero if they never change.
 	WindowsChangeAt time.Time
-	// WindowsMatterLater is true while nobody has approved a candidate whose policies have change windows. The verdict then has no times
-	// of windows, and is the same while they are open or closed. Otherwise a forgotten candidate would change its status forever.
+	// WindowsMatterLater is true while a candidate lacks approvals, and no approval is about to miss the next change window. The verdict
+	// then has no times of windows, and is the same while they are open or closed. Otherwise each window would change the status.
 	WindowsMatterLater bool
 	// ApproveFrom is from when an approval lasts until OpensAt. It is zero if an approval does that now.
 	ApproveFrom time.Time

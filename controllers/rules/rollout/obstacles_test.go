@@ -157,11 +157,14 @@ func TestAnApprovalThatExpiresBeforeTheWindow(t *testing.T) {
 	w.wantsTraffic(green)
 }
 
-func TestWindowsCauseNoWritesWhileNobodyApproves(t *testing.T) {
+func TestWindowsCauseNoWritesWhileApprovalsAreMissing(t *testing.T) {
 	w := stable(t)
 	w.policies[0].Windows = approval.Windows{Allow: []approval.Window{{Schedule: "0 9 * * *", Duration: 8 * time.Hour}}}
+	w.policies[0].ValidFor = 100 * time.Hour
+	w.policies[0].Rules[0].RequiredApprovals = 2
 	w.edit("v2")
 	w.run()
+	w.approve("carol")
 	w.pass(time.Hour)
 
 	w.statuses = nil
@@ -169,9 +172,7 @@ func TestWindowsCauseNoWritesWhileNobodyApproves(t *testing.T) {
 	if len(w.statuses) > 0 {
 		t.Errorf("the status was written %d times", len(w.statuses))
 	}
-	if effect := view.YouOf(w.seenBy(view.Person{User: "bob"})).Effect; !strings.Contains(effect, "a change window, unless one is open") {
-		t.Errorf("bob reads %q", effect)
-	}
+	w.wantsObstacles(v1alpha1.ReasonAwaitingApproval, v1alpha1.ReasonOutsideWindow)
 }
 
 func TestSuggestedCommandsHelpWithThePresentWait(t *testing.T) {
