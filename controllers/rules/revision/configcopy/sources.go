@@ -66,7 +66,7 @@ func (set sourceSet) sorted() []Source {
 	for _, source := range set {
 		sources = append(sources, *source)
 	}
-	slices.SortFunc(sources, func(a, b Source) int { return a.ConfigRef.Compare(b.ConfigRef) })
+	slices.SortFunc(sources, func(a, b Source) int { return a.Compare(b.ConfigRef) })
 	return sources
 }
 
