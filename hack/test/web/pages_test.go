@@ -195,7 +195,7 @@ func TestChangeFreezeAndNextWindow(t *testing.T) {
 	}
 	patch(`{"changeFreeze": {"reason": "INC-4711: database restore"}}`)
 	s.await(func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "freeze") })
-	bob.signIn("bob", s.path).has("will not switch yet", "INC-4711")
+	bob.signIn("bob", s.path).has("What it waits for", "the platform team", "the end of the change freeze", "INC-4711")
 
 	hour := time.Now().UTC().Add(6 * time.Hour).Hour()
 	patch(fmt.Sprintf(`{"changeFreeze": null, "windows": {"timeZone": "UTC", "allow": [{"schedule": "0 %d * * *", "duration": "1h"}]}}`, hour))
