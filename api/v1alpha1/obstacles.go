@@ -23,7 +23,7 @@ type Obstacle struct {
 	// actor is who can end the wait: Operator, Authors, Approvers or PlatformTeam.
 	Actor Actor `json:"actor"`
 
-	// advice says how they end it. Unset if nobody has to do anything, or if the commands say it all.
+	// advice says how they end it. Unset if the wait ends by itself, or if the commands are enough.
 	// +optional
 	Advice string `json:"advice,omitempty"`
 
