@@ -20,8 +20,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Memory remembers what the operator has found out about each version of an object, so that it does not read or hash unchanged
-// objects again. The zero value is ready to use.
+// Memory remembers what the operator has found out about each version of an object. The operator then reads and hashes only
+// the objects that have changed. The zero value is ready to use.
 //
 // A receipt counts only in its scope. So each version of something with signed changes begins with that scope.
 type Memory struct {

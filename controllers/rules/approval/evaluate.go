@@ -150,7 +150,7 @@ func (b *ballot) listDelays(v *Verdict, policies []Policy, unmet []string) (dela
 		delays = append(delays, b.describeMissingApprovals(v, policies))
 	}
 	if v.WindowsMatterLater {
-		delays = append(delays, Delay{v1alpha1.ReasonOutsideWindow, "a change window, unless one is open by then"})
+		delays = append(delays, Delay{v1alpha1.ReasonOutsideWindow, "a change window, unless one is open at the last approval"})
 	} else if closed := b.window.whyClosed; closed.Reason != "" {
 		delays = append(delays, Delay{v1alpha1.ReasonOutsideWindow, closed.String()})
 	}

@@ -68,7 +68,7 @@ func candidateHas(status *v1alpha1.ReleaseStatus, digest string) bool {
 }
 
 // needsVotes reports whether the candidate has reached the gate, and lacks approvals. While its attestation is missing, it is not
-// known whether code reviews are enough. Nobody is asked for an approval that would expire before the change window.
+// known whether code reviews are enough. The chat does not ask for an approval that would expire before the change window.
 //
 //guard:notify
 func needsVotes(status *v1alpha1.ReleaseStatus) bool {

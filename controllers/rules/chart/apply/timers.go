@@ -32,7 +32,7 @@ const (
 	// in between would replace the Pods that the rollback needs.
 	helmRollbackDelay = 6 * pause
 	// hookDelay is how long a tool may take from the end of its last hook to its other objects. That is more than a pause,
-	// because the tool first has to notice the end, and to delete the hook. Only an apply of nothing but hooks waits so long.
+	// because the tool first has to notice the end, and to delete the hook. An apply waits so long only if it has just hooks.
 	hookDelay = 6 * pause
 	// hookPoll is how often the operator looks whether a hook with Pods has ended. It is shorter than hookDelay, so it adds no wait.
 	hookPoll = 2 * pause

@@ -115,7 +115,7 @@ func (c *State) addAuthorsOfChanges(active *v1alpha1.ActiveStatus, git world.Fro
 	return unknown
 }
 
-// traceChange returns the signed authors of a change. unsigned is nil unless somebody else may have written a part of it.
+// traceChange returns the signed authors of a change. unsigned is nil unless an unknown user may have written a part of it.
 //
 // The receipts in the cluster cannot speak for content that was unsigned in another object. For example, mallory pads a hook so that the
 // webhook cannot sign it. The candidate keeps that hook after a newer one has replaced it. Or dana's next upgrade creates the same hook

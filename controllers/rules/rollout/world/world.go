@@ -162,7 +162,7 @@ type Protection struct {
 	IndexFull bool
 }
 
-// Operator has the settings of this process, and what it has learned since its start.
+// Operator has the settings of this process, and its memory since its start.
 type Operator struct {
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
