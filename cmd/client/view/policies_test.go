@@ -80,6 +80,9 @@ func TestBallotWithoutThePolicies(t *testing.T) {
 	approved := func(reason string) func(*World) {
 		return func(w *World) {
 			w.Release.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionApproved, Reason: reason}}
+			if reason != v1alpha1.ReasonQuorumMet {
+				w.Release.Status.Obstacles = v1alpha1.Obstacles{{Reason: reason}}
+			}
 		}
 	}
 	for name, tc := range map[string]struct {
@@ -87,6 +90,7 @@ func TestBallotWithoutThePolicies(t *testing.T) {
 		approve, reject bool
 	}{
 		"approvals are missing":  {approved(v1alpha1.ReasonAwaitingApproval), true, true},
+		"only a freeze remains":  {approved(v1alpha1.ReasonChangeFreeze), false, true},
 		"the quorum is met":      {approved(v1alpha1.ReasonQuorumMet), false, true},
 		"an author":              {func(w *World) { w.Person.User = "dev" }, false, true},
 		"a veto":                 {func(w *World) { w.Release.Status.Candidate.VetoTime = &metav1.Time{} }, false, true},

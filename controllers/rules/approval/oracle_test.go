@@ -74,9 +74,17 @@ func (o oracle) good(p approval.Policy, r approval.Rule, v approval.Vote) bool {
 			return false
 		}
 	}
-	age := o.now.Sub(v.At)
+	age := o.earliestSwitch().Sub(v.At)
 	return o.proven(v) && v.Decision == approval.Approve && !o.author(v.User) &&
 		o.named(p, r, v) && r.RequiredApprovals >= 1 && r.RequiredApprovals <= 64 && p.ValidFor > 0 && age < p.ValidFor && age >= -time.Minute
+}
+
+// earliestSwitch is when an approval has to be valid. All generated exclusions end a minute after noon.
+func (o oracle) earliestSwitch() time.Time {
+	if slices.ContainsFunc(o.policies, func(p approval.Policy) bool { return len(p.Windows.Exclude) > 0 }) {
+		return o.now.Add(time.Minute)
+	}
+	return o.now
 }
 
 func (o oracle) vetoed() bool {
