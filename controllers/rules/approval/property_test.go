@@ -27,6 +27,12 @@ func TestEvaluateEqualsBruteForce(t *testing.T) {
 		if v.Outcome == approval.Blocked || o.subject.Digest == "" {
 			return
 		}
+		if o.refused() != "" { // only a veto counts
+			if len(v.Seats) > 0 || v.QuorumMet {
+				t.Fatalf("an unknown author is refused, but the seats are %+v", v.Seats)
+			}
+			return
+		}
 		if filled, _ := o.seated(); len(v.Seats) != filled {
 			t.Fatalf("got %d seats filled, want %d", len(v.Seats), filled)
 		}
