@@ -131,7 +131,14 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha1.ReleaseStatu
 		image = o.copiedImage(actor, c, to.Color)
 	}
 	c.active = to.Digest
-	o.offered[to.Digest] = offer{image: named(image), runs: o.sim.stored(image), parts: o.partsBefore(o.offered[c.to.Digest].spec)}
+	first := o.offered[c.to.Digest]
+	target := offer{image: named(image), runs: o.sim.stored(image), parts: o.partsBefore(first.spec)}
+	for _, worker := range workersIn(first.spec) {
+		if k := partKey(kindDeployment, worker.Name); target.parts[k] == first.parts[k] {
+			target.workersOfFirstCandidate = append(target.workersOfFirstCandidate, worker)
+		}
+	}
+	o.offered[to.Digest] = target
 	o.everOffered[to.Digest] = o.offered[to.Digest]
 	o.storedAsOffered(to.Digest)
 	o.targetShown(c, to.Digest)

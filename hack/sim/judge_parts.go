@@ -173,9 +173,14 @@ func (o *oracle) watchWorkers(a *v1alpha1.ActiveStatus, passed time.Duration) {
 // workerFailed reports whether a worker of a revision has ever failed, or somebody has changed one without admission.
 func (o *oracle) workerFailed(digest string) bool {
 	spec := o.offered[digest].spec
-	return spec != nil && (o.starved[digest] || slices.ContainsFunc(workersIn(spec), func(w fullWorker) bool {
+	workers := o.offered[digest].workersOfFirstCandidate
+	if spec != nil {
+		workers = workersIn(spec)
+	}
+	isStarved := spec != nil && o.starved[digest]
+	return isStarved || slices.ContainsFunc(workers, func(w fullWorker) bool {
 		return o.examine(named(w.Template.Spec.Containers[0].Image)).failed || o.tampered[partKey(kindDeployment, w.Name).Name] > 0
-	}))
+	})
 }
 
 // workersVerified checks I3: a revision does not pass its observation with a new worker that never starts.

@@ -126,6 +126,9 @@ type ballot struct {
 
 // offer is what people could see when they voted on a digest.
 type offer struct {
+	// workersOfFirstCandidate are those workers of an adopted revision that had not run before, and so have the content of that candidate.
+	workersOfFirstCandidate []fullWorker
+
 	content, image string
 	// version is that of the first status with the digest.
 	version int64

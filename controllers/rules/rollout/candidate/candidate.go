@@ -184,8 +184,21 @@ func (c *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.RolledBack = c.RolledBack
 	status.RolledBackChanges = c.rolledBackChanges
 	status.UsedCauses = c.usedCauses
-	status.UsedHooks = c.in.Apply.UsedHooks
+	status.UsedHooks = c.usedHooks()
 	status.Steps = c.Steps
+}
+
+// usedHooks returns the next status.usedHooks. New hooks count as used only when a revision of the status has them. A spec with a
+// missing ConfigMap makes no candidate, for example. Its hooks must still be new after people have fixed that.
+//
+//guard:i20
+func (c *State) usedHooks() string {
+	isCandidate := c.Status != nil && c.Status.RevisionHash == c.in.RevisionHash
+	isActive := c.serving.Active != nil && c.serving.Active.RevisionHash == c.in.RevisionHash
+	if isCandidate || isActive {
+		return c.in.Apply.UsedHooks
+	}
+	return c.in.Release.Status.UsedHooks
 }
 
 // IdleColor is the color for the next candidate. If a revision is active, that is the other color.

@@ -389,6 +389,23 @@ func TestUnsignedContentStaysUnknownInAnotherObject(t *testing.T) {
 	})
 }
 
+func TestHooksAreUsedOnlyByARevisionOfTheStatus(t *testing.T) {
+	newHooks := func(p *Case) {
+		p.Status.UsedHooks = "old"
+		p.Apply.UsedHooks = "new"
+	}
+	ask := func(p *Case, s *State) any {
+		used := s.usedHooks()
+		p.Apply.UsedHooks = "old" // so the row shows only the answer
+		return used
+	}
+	tables.Answer(t, newHooks, ask, []Row{
+		{"the active revision has them", AsIs, "new"},
+		{"the candidate has them", WithCandidate, "new"},
+		{"the spec has not become a candidate", All(WithCandidate, func(p *Case) { p.RevisionHash = "unusable" }), "old"},
+	})
+}
+
 func specDiffers(p *Case) { p.Status.Active.SpecHash = "earlier" }
 
 var withSecret = []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "tls", Hash: "data"}}
