@@ -61,6 +61,21 @@ func (o *oracle) wrotePort(r record) {
 	}
 }
 
+// orphanedService notes that the operator has returned a Service to its team, and has dropped a port that was waiting. The last
+// receipt is then about another port than the Service has, so the author has to count as unknown.
+func (o *oracle) orphanedService(r record) {
+	before, wasService := r.before.(*corev1.Service)
+	after, isService := r.after.(*corev1.Service)
+	if !wasService || !isService || !isOperator(r.actor) || !labelled(before) || labelled(after) {
+		return
+	}
+	if portLine(manifestPort(before)) != portLine(manifestPort(after)) {
+		for i := range o.writes[r.key] {
+			o.writes[r.key][i].isSigned = false
+		}
+	}
+}
+
 // originOf follows the objects of a digest back to the people who wrote them. active is empty before the first promotion.
 func (o *oracle) originOf(digest, active string) (from origin) {
 	if o.offered[digest].spec == nil {

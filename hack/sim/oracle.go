@@ -229,6 +229,7 @@ func contentOf(spec v1alpha1.ReleaseSpec) string {
 
 // observe checks and records a write.
 func (o *oracle) observe(r record) {
+	o.orphanedService(r)
 	o.onRecord(r)
 	if isSource(r.key) {
 		o.observeSource(r)
