@@ -150,16 +150,27 @@ func TestWindowsChangeAtTheAnnouncedTime(t *testing.T) {
 		day := rapid.SampledFrom([]string{"2026-03-28T12:00:00Z", "2026-10-24T12:00:00Z", "2026-06-06T12:00:00Z"}).Draw(t, "day")
 		now := at(day).Add(time.Duration(rapid.IntRange(0, 48*60).Draw(t, "minute")) * time.Minute)
 		closed, next := approval.WhyWindowsClosed(policies, now)
-		if closed.Reason == "" || next.After(now.Add(20*24*time.Hour)) {
-			return // if the change is far ahead, this is only when to search again
+		if closed.Reason == "" {
+			return
 		}
 		if next.IsZero() {
 			next = now.Add(72 * time.Hour) // it never opens
-		} else if why, _ := approval.WhyWindowsClosed(policies, next); why.Reason != "" {
-			t.Fatalf("at %s it is to open at %s, and does not", now.In(zone), next.In(zone))
 		}
+		// The search is limited. If it ends without an answer, next is only when to search again, and nobody is told that time.
+		// These windows have fewer than 100 beginnings and ends in a day, so the search covers at least three days.
+		announced := approval.NextWindow(policies, now)
+		why, _ := approval.WhyWindowsClosed(policies, next)
+		switch opens := why.Reason == ""; {
+		case opens && announced != approval.FormatTime(next):
+			t.Fatalf("at %s it is to open at %q, and opens at %s", now.In(zone), announced, next.In(zone))
+		case !opens && announced != "":
+			t.Fatalf("at %s it is to open at %s, and does not", now.In(zone), announced)
+		case !opens && next.Before(now.Add(72*time.Hour)):
+			t.Fatalf("at %s the search ends at %s already", now.In(zone), next.In(zone))
+		}
+		areOpen := approval.WindowsAreOpen(policies)
 		for then := now; then.Before(next) && then.Before(now.Add(72*time.Hour)); then = then.Add(time.Minute) {
-			if why, _ := approval.WhyWindowsClosed(policies, then); why.Reason == "" {
+			if areOpen(then) {
 				t.Fatalf("at %s it is to open at %s, and is open at %s", now.In(zone), next.In(zone), then.In(zone))
 			}
 		}
