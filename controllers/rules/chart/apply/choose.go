@@ -102,7 +102,7 @@ func chooseHooks(w *world.World, newest world.Newest) world.Newest {
 	used := w.Release.Status.UsedHooks
 	newest.Apply.UsedHooks = used
 	earlier.Apply.UsedHooks = used
-	if id == used {
+	if id == used || onlyLacksJobs(newest.Apply, earlier.Apply) {
 		return earlier
 	}
 	settlesAt, hasFailed := hooksSettleAt(w, newest, earlier)
@@ -112,6 +112,19 @@ func chooseHooks(w *world.World, newest world.Newest) world.Newest {
 	earlier.Apply.HooksAreAhead = true
 	earlier.Apply.SettlesAt = settlesAt
 	return earlier
+}
+
+// onlyLacksJobs reports whether some hook Jobs of a known revision are gone, and no Job is new. No apply has that effect. It happens if
+// somebody deletes the Release and creates it again, because the operator does not store a hook that no step names.
+//
+//guard:i17
+func onlyLacksJobs(newest, earlier world.Apply) bool {
+	for name, hash := range newest.HookHashes {
+		if earlier.HookHashes[name] != hash {
+			return false
+		}
+	}
+	return len(newest.HookHashes) < len(earlier.HookHashes)
 }
 
 // findRevisionWithOtherHooks returns a spec with the hooks of a known revision, if only these hooks separate it from that revision. It

@@ -82,12 +82,27 @@ func TestALostRevisionCannotLendItsHook(t *testing.T) {
 	n.wants("a new revision")
 }
 
-func TestARevisionNeedsTheHookOfItsStep(t *testing.T) {
+// The operator deletes a stored hook while the Release is deleted. The Release must return without a candidate.
+func TestAHookThatIsGoneMakesNoRevision(t *testing.T) {
 	n := installed(t)
 	used := n.status().UsedHooks
 	n.hooks.Writes = nil
-	if w := n.wants("a new revision"); len(w.Spec.Hooks) > 0 || w.Apply.UsedHooks != used {
+	if w := n.wants("v1"); len(w.Spec.Hooks) != 1 || w.Apply.UsedHooks != used {
 		t.Errorf("the revision has the hooks %v, and remembers %q instead of %q", w.Spec.Hooks, w.Apply.UsedHooks, used)
+	}
+
+	n.pod = podOf("shop:v2")
+	if w := n.wants("a new revision"); len(w.Spec.Hooks) > 0 {
+		t.Errorf("a new revision has taken the hooks %v from an earlier one", w.Spec.Hooks)
+	}
+}
+
+func TestANewHookCountsAlthoughAnotherIsGone(t *testing.T) {
+	earlier := world.Apply{HookHashes: map[string]string{"migrate": "v1", "seed": "v1"}}
+	for hash, want := range map[string]bool{"v1": true, "v2": false} {
+		if got := onlyLacksJobs(world.Apply{HookHashes: map[string]string{"migrate": hash}}, earlier); got != want {
+			t.Errorf("with the hook %s, got %t, want %t", hash, got, want)
+		}
 	}
 }
 
