@@ -77,8 +77,9 @@ func withConfig(w *world.World, newest world.Newest, kept []v1alpha1.ConfigCopy)
 		}
 	}
 	newest.Config = world.Config{Live: live}
-	content.Config, newest.Config.Missing = ResolveCopies(w, content, sources)
-	newest.Config.Wanted = content.Config
+	newest.Config.Wanted, newest.Config.Missing = ResolveCopies(w, content, sources)
+	view.Newest = newest
+	content = view.NewestRevision()
 	newest.RevisionHash = content.Hash()
 	return newest
 }

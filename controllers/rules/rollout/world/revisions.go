@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
@@ -91,7 +92,28 @@ func (w *World) NewestRevision() revision.Revision {
 		hash := w.promotedHash(ref.Name, ports, svc.Manifest.WantedPortsHash)
 		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: hash})
 	}
-	return revision.New(w.Owner(), w.Spec, w.SpecHash, objects)
+	newest := revision.New(w.Owner(), w.Spec, w.SpecHash, objects)
+	for i, service := range newest.Services {
+		if w.hidesWaitingPorts(&newest, service) {
+			newest.Services[i].PortsHash = servicespec.Hash(service.Ports)
+		}
+	}
+	return newest
+}
+
+// The ports that a Service began with have an empty hash. If somebody has created the Service again with other ports, that is true of two
+// lists of ports. hidesWaitingPorts reports whether a change between these lists would pass for the active revision.
+//
+//guard:i1
+func (w *World) hidesWaitingPorts(newest *revision.Revision, service revision.Service) bool {
+	active := w.Release.Status.Active
+	svc := w.Service(service.Name)
+	if active == nil || svc == nil || !w.AwaitsPorts(svc) || newest.Hash() != active.RevisionHash {
+		return false
+	}
+	return slices.ContainsFunc(cmp.Or(w.StoredRevision(active.Digest), &revision.Stored{}).Services, func(was revision.Service) bool {
+		return was.Name == service.Name && !SamePorts(byPort(was.Ports), byPort(service.Ports))
+	})
 }
 
 // promotedHash returns the PortsHash that some ports have in the active revision, its rollback target or the revision
