@@ -36,6 +36,9 @@ func (s *sim) takeAtItsWord(read func(*view.World) *view.You) {
 		digest := onOffer(rel)
 		slot, _ := s.slotOf(rel, u)
 		s.logf("%s reads: %s", u.name, you.Effect)
+		if you.Own != nil { // It has expired. The plugin and the page withdraw it first, because the same value would be no write.
+			s.withdraw(u, slot)
+		}
 		s.cast(u, slot, digest)
 		if strings.Contains(you.Effect, "as soon as you approve") {
 			s.wantsSwitchTo(digest, u)
