@@ -8,12 +8,14 @@
 //	containers:
 //	- {name: app, image: "shop:v2", command: [/dev/null/countersign]}
 //
-// The container runtime mounts /dev itself, so no image can supply that path. The Pod gets no token, volume or variable.
+// The container runtime mounts /dev itself, so no image can supply that path, unless the container is privileged. The Pod gets no
+// privilege, token, volume or variable.
 // The webhook removes what other admission controllers inject, and the admission policy pods-run-as-approved refuses the Pod
 // if any other command remains.
 package pin
 
 import (
+	"cmp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -37,7 +39,7 @@ func Pods(spec resolved.Spec) (pods []corev1.PodSpec) {
 		for _, c := range imageref.TaggedContainers(template.Spec) {
 			if !slices.Contains(seen, c.Image) {
 				seen = append(seen, c.Image)
-				containers = append(containers, withoutProgram(c))
+				containers = append(containers, withoutProgram(c, template.Spec.OS))
 			}
 		}
 		if len(containers) > 0 {
@@ -50,16 +52,36 @@ func Pods(spec resolved.Spec) (pods []corev1.PodSpec) {
 // withoutProgram keeps only what a container needs to be admitted, and to get its image.
 //
 //guard:i21
-func withoutProgram(c corev1.Container) corev1.Container {
+func withoutProgram(c corev1.Container, os *corev1.PodOS) corev1.Container {
 	return corev1.Container{
 		Name:                     c.Name,
 		Image:                    c.Image,
 		ImagePullPolicy:          c.ImagePullPolicy,
 		Command:                  []string{Command},
-		SecurityContext:          c.SecurityContext,
+		SecurityContext:          withoutPrivileges(c.SecurityContext, os),
 		Resources:                corev1.ResourceRequirements{Requests: basic(c.Resources.Requests), Limits: basic(c.Resources.Limits)},
 		TerminationMessagePath:   c.TerminationMessagePath,
 		TerminationMessagePolicy: c.TerminationMessagePolicy,
+	}
+}
+
+// withoutPrivileges keeps only the user of a container. The policies of the cluster can require that user, and runAsNonRoot without a
+// user would keep the kubelet from reporting an image that runs as root.
+//
+//guard:i21
+func withoutPrivileges(asked *corev1.SecurityContext, os *corev1.PodOS) *corev1.SecurityContext {
+	asked = cmp.Or(asked, &corev1.SecurityContext{})
+	if os != nil && os.Name == corev1.Windows { // Kubernetes refuses the fields of Linux there
+		return &corev1.SecurityContext{RunAsNonRoot: asked.RunAsNonRoot}
+	}
+	return &corev1.SecurityContext{
+		RunAsUser:                asked.RunAsUser,
+		RunAsGroup:               asked.RunAsGroup,
+		RunAsNonRoot:             asked.RunAsNonRoot,
+		AllowPrivilegeEscalation: new(false),
+		ReadOnlyRootFilesystem:   new(true),
+		Capabilities:             &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+		SeccompProfile:           &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 	}
 }
 
@@ -74,7 +96,7 @@ func basic(all corev1.ResourceList) corev1.ResourceList {
 	return kept
 }
 
-// podLike takes the security settings from the template, because the policies of the cluster have to accept those anyway.
+// podLike takes the user and the nodes from the template, because the policies of the cluster have to accept those anyway.
 //
 //guard:i21
 func podLike(template *corev1.PodSpec, containers []corev1.Container) corev1.PodSpec {
@@ -87,12 +109,19 @@ func podLike(template *corev1.PodSpec, containers []corev1.Container) corev1.Pod
 		// A ServiceAccount can have more Secrets for registries.
 		ServiceAccountName: template.ServiceAccountName,
 		ImagePullSecrets:   template.ImagePullSecrets,
-		SecurityContext:    template.SecurityContext,
 		HostUsers:          template.HostUsers,
 		OS:                 template.OS,
 		RuntimeClassName:   template.RuntimeClassName,
 		NodeSelector:       template.NodeSelector,
 		Tolerations:        template.Tolerations,
+	}
+	if asked := template.SecurityContext; asked != nil {
+		pod.SecurityContext = &corev1.PodSecurityContext{
+			RunAsUser:    asked.RunAsUser,
+			RunAsGroup:   asked.RunAsGroup,
+			RunAsNonRoot: asked.RunAsNonRoot,
+			FSGroup:      asked.FSGroup,
+		}
 	}
 	if template.Affinity != nil {
 		pod.Affinity = &corev1.Affinity{NodeAffinity: template.Affinity.NodeAffinity}
@@ -117,7 +146,7 @@ func WithoutInjections(pod corev1.PodSpec) corev1.PodSpec {
 	var own []corev1.Container
 	for _, c := range pod.Containers {
 		if slices.Contains(slices.Concat(c.Command, c.Args), Command) { // an injector can wrap the command
-			own = append(own, withoutProgram(c))
+			own = append(own, withoutProgram(c, pod.OS))
 		}
 	}
 	pod.Containers = own
