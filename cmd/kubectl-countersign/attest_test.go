@@ -192,6 +192,17 @@ spec:
 			if note := s.Predicate.Changes[0].Note; strings.Contains(note, "adds a digest to a tag") != (c.author == bot && c.images == "") {
 				t.Errorf("the note is %q; it has to say why the commit of a bot needs a review", note)
 			}
+
+			t.Log("the same renderings prove nothing once any commit has had them")
+			track := exec.Command("sh", "-ec", `commit() { git add .; git -c user.name=A -c user.email=a@example.com -c maintenance.auto=false commit -m Change; }
+				cp -r "$0" rendered; commit; rm -r rendered; commit`, rendered)
+			if out, err := track.CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			out, err = attest("", "--statement", "--trust-commits", "-n", "shop", "--manifests", "shop.yaml", "--rendered-commits", rendered, "--bot", bot)
+			if err != nil || strings.Contains(string(out), "imageUpdate") {
+				t.Errorf("%v: %s", err, out)
+			}
 		})
 	}
 }

@@ -26,6 +26,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -128,6 +129,17 @@ func Read(ctx context.Context, o Options) (r Result, err error) {
 		r.Warnings = append(r.Warnings, "no token matches the host of the repository, so each change has an unknown author. "+
 			"Set GITHUB_TOKEN, GITLAB_TOKEN, or GITEA_TOKEN with GITEA_SERVER_URL. "+
 			"If your Git server verifies the email addresses of committers, add --trust-commits")
+	}
+
+	if o.RenderedCommits != "" {
+		h.trackedRenderings, err = h.findTrackedRenderings(ctx)
+		if err != nil {
+			return r, err
+		}
+		for _, commit := range slices.Sorted(maps.Keys(h.trackedRenderings)) {
+			r.Warnings = append(r.Warnings, "the rendering "+commit+".yaml is refused, because Git tracks a file with that name, "+
+				"and so anybody could have written it. A bot's change in or after that commit needs a review")
+		}
 	}
 
 	r.Updates = map[string]Update{}
@@ -257,6 +269,9 @@ func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Upda
 	c := h.changes[i]
 	isOldest := i+1 == len(h.changes)
 	if o.RenderedCommits == "" || isOldest {
+		return u, false
+	}
+	if h.trackedRenderings[c.id] || h.trackedRenderings[h.changes[i+1].id] {
 		return u, false
 	}
 	accountsKnown := c.whyAuthorUnknown == "" && len(c.accounts) > 0 && !slices.Contains(c.accounts, "")

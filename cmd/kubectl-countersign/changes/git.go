@@ -74,6 +74,8 @@ type history struct {
 	complete bool
 	// age numbers the whole first-parent history, from 1 for the head. Every other commit has the age 0.
 	age map[string]int
+	// trackedRenderings has the changes for which somebody has committed a file COMMIT.yaml.
+	trackedRenderings map[string]bool
 }
 
 // checkout is the directory of a Git checkout.
@@ -109,6 +111,24 @@ func (dir checkout) isMergeResult(ctx context.Context, base, head, result string
 // listChangedFiles returns a line for each file that differs between two commits, with its old and new mode and content.
 func (dir checkout) listChangedFiles(ctx context.Context, from, to string) (string, error) {
 	return dir.git(ctx, "diff-tree", "-r", "--no-renames", "--ignore-submodules=none", "--end-of-options", from, to)
+}
+
+// A pipeline checks out one commit after the other to render it. A committed file COMMIT.yaml can then end up among the renderings,
+// even if a later commit deletes it. findTrackedRenderings returns the changes for which any commit has such a file.
+//
+//guard:i6
+func (h *history) findTrackedRenderings(ctx context.Context) (map[string]bool, error) {
+	pattern := "*" + strings.Repeat("[0-9a-f]", len(h.head)) + ".yaml"
+	files, err := h.dir.git(ctx, "--no-literal-pathspecs", "log", "--full-history", "-m", "--root", "--no-renames",
+		"--format=", "--name-only", h.head, "--", ":(top,icase)"+pattern)
+	files = strings.ToLower(files)
+	tracked := map[string]bool{}
+	for _, c := range h.changes {
+		if strings.Contains(files, c.id+".yaml") {
+			tracked[c.id] = true
+		}
+	}
+	return tracked, err
 }
 
 // renderedImage finds the version of each image in rendered manifests.

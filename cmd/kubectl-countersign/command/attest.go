@@ -80,7 +80,7 @@ func (p *plugin) attestCommand() *cobra.Command {
 		"Account or email address of a bot that developers cannot control, such as github:deploy[bot]. Repeatable")
 	f.StringArrayVar(&o.Teams, "team", nil, "Team of the Git host whose reviewers a policy accepts, such as acme/reviewers. Repeatable")
 	f.StringVar(&o.RenderedCommits, "rendered-commits", "",
-		"Directory with the rendered manifests of the latest commits, as COMMIT.yaml. Keep it outside of the checkout. "+
+		"Directory with the rendered manifests of the latest commits, as COMMIT.yaml. Files that Git tracks do not count. "+
 			"A bot's commit that only updates images then needs no review")
 	f.BoolVar(&o.TrustCommits, "trust-commits", false,
 		"Without a token, trust the email addresses in commits, because the Git server verifies them")
