@@ -43,7 +43,7 @@ func (w *World) SubjectOfPrecondition(cand *v1alpha1.CandidateStatus, active *v1
 }
 
 // ImagesByDigest returns all images of a stored revision as NAME@sha256:..., sorted. A tag does not identify an image, so an image
-// without a digest makes the list incomplete. serving has those that the containers of the colors run.
+// without a digest makes the list incomplete. serving has those that the Pods of the colors use.
 //
 //guard:i23
 func (w *World) ImagesByDigest(digest string) (all apirequest.Values, serving []string) {
@@ -64,11 +64,25 @@ func (w *World) ImagesByDigest(digest string) (all apirequest.Values, serving []
 		}
 		withoutTag := image.Name + "@" + image.Digest
 		all.List = append(all.List, withoutTag)
-		if slices.ContainsFunc(web.Spec.Containers, func(c corev1.Container) bool { return c.Image == reference }) {
+		if usesImage(&web.Spec, reference) {
 			serving = append(serving, withoutTag)
 		}
 	}
 	slices.Sort(all.List)
 	all.List = slices.Compact(all.List)
 	return all, serving
+}
+
+// usesImage reports whether any container of a Pod runs or mounts an image. A sidecar can take the port of the Service, and an
+// init container can write the code that another container runs.
+//
+//guard:i23
+func usesImage(pod *corev1.PodSpec, reference string) bool {
+	mountsImage := func(mount corev1.VolumeMount) bool {
+		volume := Find(pod.Volumes, func(volume *corev1.Volume) bool { return volume.Name == mount.Name })
+		return volume != nil && volume.Image != nil && volume.Image.Reference == reference
+	}
+	return slices.ContainsFunc(slices.Concat(pod.InitContainers, pod.Containers), func(c corev1.Container) bool {
+		return c.Image == reference || slices.ContainsFunc(c.VolumeMounts, mountsImage)
+	})
 }
