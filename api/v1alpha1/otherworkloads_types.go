@@ -109,20 +109,22 @@ type AdoptedPods struct {
 	Pods []corev1.PodSpec `json:"pods,omitempty"`
 }
 
-// OtherWorkloadStatus is a workload of the same chart or application as a Release that runs without its approval.
+// OtherWorkloadStatus is an object of the same chart or application as a Release that changes without its approval.
 type OtherWorkloadStatus struct {
-	// kind is Deployment, StatefulSet, DaemonSet, CronJob, or Job for a hook.
+	// kind is Deployment, StatefulSet, DaemonSet, CronJob, or Job for a hook. It can also be Role, RoleBinding,
+	// NetworkPolicy, or the kind of a route, such as Ingress.
 	Kind string `json:"kind"`
 
-	// name is the name of the workload.
+	// name is the name of the object. It is empty if the state is Unread.
 	Name string `json:"name"`
 
-	// state says what has happened since the last promotion: Unchanged, Changed or Added, and for a hook Ran or Skipped.
+	// state says what has happened since the last promotion: Unchanged, Changed, Added or Removed, and for a hook Ran or Skipped.
+	// Unread means that the list can lack objects of this kind.
 	// Unset if that is unknown, such as before the first promotion.
 	// +optional
 	State OtherWorkloadState `json:"state,omitempty"`
 
-	// hash identifies its Pod template. Unset for a hook.
+	// hash identifies its Pod template or its rules. Unset for a hook.
 	// Internal: a later version can change this field.
 	// +optional
 	Hash string `json:"hash,omitempty"`
@@ -141,6 +143,9 @@ const (
 	WorkloadUnchanged OtherWorkloadState = "Unchanged"
 	WorkloadChanged   OtherWorkloadState = "Changed"
 	WorkloadAdded     OtherWorkloadState = "Added"
+	WorkloadRemoved   OtherWorkloadState = "Removed"
+	// WorkloadUnread: the operator could not read or list all objects of a kind.
+	WorkloadUnread OtherWorkloadState = "Unread"
 	// HookRan: the hook has run without an approval.
 	HookRan OtherWorkloadState = "Ran"
 	// HookSkipped: a policy refuses the Pods of the hook, and no step names it.

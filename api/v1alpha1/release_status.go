@@ -5,6 +5,7 @@ package v1alpha1
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -116,13 +117,13 @@ type ReleaseStatus struct {
 	// promotion.
 	// +optional
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
-	// rolledBackChanges remembers what the last three revisions that were rolled back had changed. If a
-	// candidate repeats one of these changes, the authors of that revision are its authors too.
+	// rolledBackChanges remembers the changes that were rolled back or withdrawn, latest first. If a
+	// candidate repeats one of these changes, the authors of that change are its authors too.
 	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
-	RolledBackChanges []RolledBackChange `json:"rolledBackChanges,omitempty"`
+	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty"`
 	// usedCauses identifies the annotations kubernetes.io/change-cause that belong to the candidate or to an
 	// earlier revision. The next candidate does not get them as its cause.
 	// Internal: a later version can change this field.
@@ -136,11 +137,11 @@ type ReleaseStatus struct {
 	// +optional
 	UsedHooks string `json:"usedHooks,omitempty"`
 
-	// otherWorkloads lists the workloads of the same chart or application that no approval covers, such as a StatefulSet. The
-	// operator looks for them while there is a candidate. Unset if there are none.
+	// otherWorkloads lists the objects of the same chart or application that no approval covers, such as a StatefulSet or an Ingress.
+	// The operator looks for them while there is a candidate. Unset if there are none.
 	// +optional
 	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:MaxItems=64
 	OtherWorkloads []OtherWorkloadStatus `json:"otherWorkloads,omitempty"`
 	// arrived is the digest of the revision that the objects in the workloadRefs ran when the Release
 	// arrived. Unset if they ran nothing, and after the first promotion.
@@ -306,6 +307,18 @@ type RevisionStatus struct {
 	// authors lists the users whose changes were promoted with the revision.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
+	// hasUnknownAuthor is true if nobody knows who wrote one of these changes.
+	// Internal: a later version can change this field.
+	// +optional
+	HasUnknownAuthor bool `json:"hasUnknownAuthor,omitempty"`
+
+	// objectUIDs identifies the objects from which the revision took its content. Somebody has created each other object again.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	ObjectUIDs []string `json:"objectUIDs,omitempty"`
+
 	// commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
 	// changes of the next candidate begin there.
 	// Internal: a later version can change this field.
@@ -524,8 +537,7 @@ type RolledBackStatus struct {
 	// evidence says why the revision was rolled back, and which Pods ran it.
 	// +optional
 	Evidence RollbackEvidence `json:"evidence,omitzero"`
-	// requested is true if somebody requested the rollback. The authors of the revision then cannot
-	// undo it. Unset for an automatic rollback.
+	// requested is true if somebody requested the rollback. Unset for an automatic rollback.
 	// Internal: a later version can change this field.
 	// +optional
 	Requested bool `json:"requested,omitempty"`
@@ -533,6 +545,11 @@ type RolledBackStatus struct {
 	// countersign.dev/undo. Unset if nobody can.
 	// +optional
 	UndoDeadline *metav1.Time `json:"undoDeadline,omitempty"`
+	// vetoedBy is a person who has vetoed the revision since the rollback. Nobody can undo the rollback then.
+	// Internal: a later version can change this field.
+	// +optional
+	VetoedBy string `json:"vetoedBy,omitempty"`
+
 	// askedBy is the person whose request to undo the rollback is in progress. Unset if
 	// there is none.
 	// +optional
@@ -556,16 +573,31 @@ type RollbackEvidence struct {
 	Crash string `json:"crash,omitempty"`
 }
 
-// RolledBackChange is what a revision changed, before somebody rolled it back.
-type RolledBackChange struct {
-	// revisionNumber is the number of the revision.
+// AuthoredChange is a change that the active revision lacks, with the people who wrote it.
+type AuthoredChange struct {
+	// revisionNumber is the number of the revision that was rolled back with the change. It is 0 if the change was never promoted.
 	RevisionNumber int64 `json:"revisionNumber"`
-	// authors lists the authors of the revision.
+
+	// authors lists the users who wrote the change.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
-	// fields has a short hash of each field that the revision changed, together with its new value.
+
+	// hasUnknownAuthor is true if somebody else may have written a part of the change.
+	// +optional
+	HasUnknownAuthor bool `json:"hasUnknownAuthor,omitempty"`
+
+	// fields has a short hash of each changed field, together with its new value. Unset if the status has no room for
+	// them. Each candidate until the next promotion then counts as repeating the change.
 	// +optional
 	Fields []string `json:"fields,omitempty"`
+}
+
+// UnpromotedChanges returns the changes of the candidate, and those that were rolled back or withdrawn.
+func (s *ReleaseStatus) UnpromotedChanges() []AuthoredChange {
+	if s.Candidate == nil {
+		return s.RolledBackChanges
+	}
+	return slices.Concat(s.Candidate.Changes, s.RolledBackChanges)
 }
 
 // Source is a version of the Deployment or CronJob in a workloadRef.
@@ -584,6 +616,12 @@ type AdoptedStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	PodTemplateHash string `json:"podTemplateHash,omitempty"`
+	// readsPods is true if the operator takes the running template from the Pods. Unset for an adoption that version 0.2.0
+	// has begun, because an upgrade changes no digest.
+	// Internal: a later version can change this field.
+	// +optional
+	ReadsPods bool `json:"readsPods,omitempty"`
+
 	// revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
 	// revision, because a rollback restores a copy of its Pods. Unset if the operator needs no copy.
 	// Internal: a later version can change this field.
@@ -687,6 +725,18 @@ type CandidateStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	ChangedBy map[string]string `json:"changedBy,omitempty"`
+	// changes says who wrote each difference from the active revision. Unset before the first promotion.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Changes []AuthoredChange `json:"changes,omitempty"`
+
+	// repeatsUnknownChange is true if the candidate repeats an earlier change whose author is unknown.
+	// Internal: a later version can change this field.
+	// +optional
+	RepeatsUnknownChange bool `json:"repeatsUnknownChange,omitempty"`
+
 	// contributors lists the authors that attestations have named since the last promotion. They
 	// cannot approve, even if somebody deletes the attestation. A list of more than 1000 can lack
 	// names, so nobody can approve the candidate.
@@ -785,7 +835,7 @@ type CandidateStatus struct {
 
 // UnknownAuthor is a change whose author the operator cannot identify.
 type UnknownAuthor struct {
-	// cause is Changed, NotCopied, Missing, Reverted, AdoptedChanged, TooManyAuthors or Program.
+	// cause is Changed, NotCopied, Missing, Reverted, Returned, AdoptedChanged, TooManyAuthors or Program.
 	Cause UnknownAuthorCause `json:"cause"`
 	// kind is the kind of the object, such as ConfigMap, Deployment or Service. Unset for other changes.
 	// +optional
@@ -818,6 +868,8 @@ const (
 	CauseMissing UnknownAuthorCause = "Missing"
 	// CauseReverted: somebody changed a ConfigMap or Secret of an earlier candidate back to the active data.
 	CauseReverted UnknownAuthorCause = "Reverted"
+	// CauseReturned: the candidate repeats an earlier change whose author is unknown.
+	CauseReturned UnknownAuthorCause = "Returned"
 	// CauseAdoptedChanged: a rollback would restore old Pods with a template whose author the webhook did not record.
 	CauseAdoptedChanged UnknownAuthorCause = "AdoptedChanged"
 	// CauseTooManyAuthors: the status cannot hold all authors of the ConfigMaps and Secrets.
@@ -839,6 +891,8 @@ func (u *UnknownAuthor) String() string {
 		return object + ", which does not exist"
 	case CauseReverted:
 		return object + " back to the active data"
+	case CauseReturned:
+		return "a value that this version repeats from an earlier version"
 	case CauseAdoptedChanged:
 		return "the running Pods of Deployment " + u.Name
 	case CauseTooManyAuthors:
@@ -1073,8 +1127,8 @@ type JobStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	UID string `json:"uid,omitempty"`
-	// run is the number of this run, from 1. The operator runs a check again if the
-	// last run proved nothing. Unset for a step, which runs only once.
+	// run is the number of this run, from 1. The operator runs a check or step again if the
+	// last run proved nothing. Unset for the first run of a step.
 	// Internal: a later version can change this field.
 	// +optional
 	Run int32 `json:"run,omitempty"`

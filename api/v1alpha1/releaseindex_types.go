@@ -152,9 +152,9 @@ type LeftRevision struct {
 type LeftMemory struct {
 	// active is status.active. Its field retired has the previous revision, which has no Pods while the Release is deleted.
 	Active ActiveStatus `json:"active"`
-	// rolledBackChanges is status.rolledBackChanges.
+	// rolledBackChanges is status.rolledBackChanges, with the changes of the last candidate.
 	// +optional
-	RolledBackChanges []RolledBackChange `json:"rolledBackChanges,omitempty"`
+	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty"`
 }
 
 // ReleaseIndexList is a list of ReleaseIndexes.

@@ -143,7 +143,7 @@ const (
 	StepSucceeded StepState = "Succeeded"
 	// StepFailed: the Job failed or timed out.
 	StepFailed StepState = "Failed"
-	// StepUnknown: the Job disappeared before the operator saw its result.
+	// StepUnknown: the Job or its Pod disappeared before the operator saw its result.
 	StepUnknown StepState = "Unknown"
 )
 

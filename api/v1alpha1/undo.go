@@ -19,6 +19,8 @@ func (s *ReleaseStatus) WhyNoUndo(now time.Time) string {
 	switch rolledBack := s.RolledBack; {
 	case rolledBack == nil:
 		return "There was no rollback since the last promotion."
+	case rolledBack.VetoedBy != "":
+		return rolledBack.VetoedBy + " has vetoed that version." + applyAgain
 	case rolledBack.UndoDeadline == nil:
 		return "Only the first rollback of a promotion can be undone." + applyAgain
 	case !rolledBack.Undoable(now):

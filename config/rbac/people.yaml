@@ -120,6 +120,22 @@ rules:
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [clusterroles, clusterrolebindings, roles, rolebindings]
   verbs: [get, list, watch]
+# For doctor, which looks for routes to a preview.
+- apiGroups: [networking.k8s.io]
+  resources: [ingresses]
+  verbs: [list]
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [httproutes, grpcroutes]
+  verbs: [list]
+- apiGroups: [route.openshift.io]
+  resources: [routes]
+  verbs: [list]
+- apiGroups: [networking.istio.io]
+  resources: [virtualservices]
+  verbs: [list]
+- apiGroups: [traefik.io]
+  resources: [ingressroutes]
+  verbs: [list]
 ---
 # For the account that collects the operator's metrics.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -144,6 +144,13 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha1.Release) (worl
 	}
 	observer := r.newObserver()
 	observer.Written = r.memory.of(rel).written
+	observer.Background = func(read func(context.Context)) {
+		if r.Background == nil {
+			read(ctx)
+			return
+		}
+		r.Background(client.ObjectKeyFromObject(rel), read)
+	}
 	watched := r.Checks.Since()
 	w, err := observer.Read(ctx, rel, r.Checks.Results(client.ObjectKeyFromObject(rel)), r.Now())
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -83,7 +84,7 @@ func (c *modelClient) List(_ context.Context, into client.ObjectList, opts ...cl
 	switch into.(type) {
 	case *autoscalingv2.HorizontalPodAutoscalerList: // the model's autoscaler is no object
 		return nil
-	case *appsv1.StatefulSetList, *appsv1.DaemonSetList: // the model has none
+	case *appsv1.StatefulSetList, *appsv1.DaemonSetList, *unstructured.UnstructuredList: // the model has none
 		return nil
 	}
 	var o client.ListOptions

@@ -27,6 +27,7 @@ var reached = []string{
 	"scaled to zero while Preparing", "scaled to zero while Observing", "promotions and rollbacks at zero",
 	"inconclusive BeforeSwitch", "inconclusive AfterSwitch", "candidates halted while checks were inconclusive",
 	"superseded when halted", "superseded while tested", "superseded while waiting", "superseded with votes",
+	"Pods of steps evicted", "images that return without their author's help",
 	"candidates deployed before their record", "self-tests without an answer",
 	"evictions", "lost nodes", "slow replacement Pods", "sick previous revisions", string(noData), string(networkCut), string(frozen),
 	"automatic rollbacks", "observations passed", "disturbed observations at the end", "rollbacks after the previous revision recovered",

@@ -89,6 +89,8 @@ func (s *sim) runStep(j *batchv1.Job) {
 			facts.endsAt = s.clock.Add(seconds(int(*j.Spec.ActiveDeadlineSeconds)))
 		}
 		s.jobs.facts[j.UID] = facts
+	case !s.calm && app.chance(30):
+		s.evictStep(j)
 	case s.clock.Before(facts.endsAt):
 	case facts.hangs:
 		s.finish(j, batchv1.JobCondition{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Reason: batchv1.JobReasonDeadlineExceeded})
@@ -97,4 +99,18 @@ func (s *sim) runStep(j *batchv1.Job) {
 	default:
 		s.finish(j, batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue})
 	}
+}
+
+// evictStep ends the Job of a step with a Pod that is gone. That Pod can have exited with 0. The other Jobs of the model count no Pods.
+func (s *sim) evictStep(j *batchv1.Job) {
+	s.seen.add("Pods of steps evicted")
+	s.jobs.facts[j.UID].evicted = true
+	j = j.DeepCopy()
+	if s.parts.app.chance(500) {
+		j.Status.Succeeded = 1
+		s.finish(j, batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue})
+		return
+	}
+	j.Status.Failed = 1
+	s.finish(j, batchv1.JobCondition{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Reason: batchv1.JobReasonBackoffLimitExceeded})
 }

@@ -36,6 +36,8 @@ type jobFacts struct {
 	fails bool
 	// hangs is true for a Job that does not end by itself.
 	hangs bool
+	// evicted is true if Kubernetes has stopped its Pod.
+	evicted bool
 }
 
 func newJobs(seed uint64) *jobs {

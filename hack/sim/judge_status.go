@@ -43,6 +43,8 @@ func (o *oracle) status(actor string, before, after *v1alpha1.Release) {
 	o.settledBeside(actor, now)
 	o.reviewed(actor, was, now)
 	o.landed(was, now)
+	o.authorsReturn(was, now)
+	o.noteVetoOfUndo(now)
 	o.jobsSeen(now)
 	o.unknownAuthorStays(was, now)
 	if sw := now.Switch; sw != nil && (was.Switch == nil || was.Switch.Epoch != sw.Epoch) {
@@ -244,7 +246,7 @@ func (o *oracle) happened(c *commitment, was *v1alpha1.ReleaseStatus, at time.Ti
 		delete(o.asked, v1alpha1.RestartAnnotation) // a rollback restarts no Pods
 		o.inherit(c, was)
 		if c.active != c.to.Digest {
-			o.free, o.undone = "", undone{o.promoted[c.active], at, c.requested}
+			o.free, o.undone = "", undone{of: o.promoted[c.active], at: at, requested: c.requested}
 			maps.DeleteFunc(o.passed, func(check string, _ int32) bool { return strings.HasPrefix(check, c.active+"/") })
 		}
 	case v1alpha1.SwitchRestore:

@@ -57,6 +57,8 @@ func (o *oracle) observeStep(r record, j *batchv1.Job) {
 	case runs && !ran:
 		o.stepStarts(r.actor, step, now)
 	case runs || !ran:
+	case now != nil && finished(now) && o.sim.jobs.facts[now.UID].evicted: // it has no result, so it may start once more
+		delete(o.started, step)
 	case now != nil && finished(now):
 		if now.Status.Conditions[0].Type == batchv1.JobComplete {
 			o.succeededAt[step] = r.version

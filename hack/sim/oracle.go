@@ -41,6 +41,7 @@ type oracle struct {
 	// ranWithoutRelease has the name and the podLine of each ReplicaSet of a Deployment that people wrote.
 	ranWithoutRelease map[string]bool
 	hookLog
+	authorLog
 	// offered are the revisions that people could vote on, by digest.
 	offered map[string]offer
 	// shownUnder has the policies that the operator knew when it first showed a digest.
@@ -201,6 +202,7 @@ func (o *oracle) open(uid types.UID) {
 	o.votes, o.slots = map[string]ballot{}, map[string]string{}
 	o.authors, o.inherited = map[string]bool{}, map[string]bool{}
 	o.offered, o.commits, o.promoted = map[string]offer{}, map[int64]*commitment{}, map[string]*commitment{}
+	o.authorLog = newAuthorLog()
 	o.shownUnder = map[string][]*v1alpha1.ApprovalPolicy{}
 	o.emergencies, o.asked = newEmergencies(), map[string]ask{}
 	o.known, o.returned = map[string]bool{}, map[string]bool{}
@@ -272,6 +274,7 @@ func (o *oracle) observeRelease(r record) {
 	case r.before == nil:
 		o.open(r.after.GetUID())
 		o.authors[r.actor] = true
+		o.wroteImage(r.actor, &v1alpha1.ReleaseSpec{}, &r.after.(*v1alpha1.Release).Spec)
 		o.contentAt = r.version
 	case r.verb == verbStatus:
 		if isOperator(r.actor) {
@@ -297,6 +300,7 @@ func (o *oracle) edited(actor string, before, after *v1alpha1.Release) {
 		return
 	}
 	o.contentAt = o.sim.server.version
+	o.wroteImage(actor, &before.Spec, &after.Spec)
 	if o.specIsPromoted(before) {
 		o.authors, o.inherited = map[string]bool{}, map[string]bool{}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
@@ -19,6 +21,28 @@ type undone struct {
 	at time.Time
 	// requested is true unless the rollback was automatic.
 	requested bool
+	// vetoedBy is a person whose veto on that revision has counted since.
+	vetoedBy string
+}
+
+func (o *oracle) noteVetoOfUndo(now *v1alpha1.ReleaseStatus) {
+	if o.undone.of == nil || now.Candidate == nil || now.Candidate.Digest != o.undone.of.to.Digest {
+		return
+	}
+	for _, vote := range now.Votes {
+		if vote.Counted && vote.Decision == "reject" {
+			o.undone.vetoedBy = vote.User
+		}
+	}
+}
+
+// mayUndo reports whether a user may approve or break glass. Without rules, everybody may undo a rollback.
+func (q question) mayUndo(u user) bool {
+	mayApprove := slices.ContainsFunc(q.rules(), func(rule seatRule) bool { return admits(rule.ApprovalRule, u.name) })
+	refusesBreakGlass := func(p *v1alpha1.ApprovalPolicy) bool {
+		return p.Spec.BreakGlass == nil || !sets.New(p.Spec.BreakGlass.Groups...).HasAny(u.groups...)
+	}
+	return mayApprove || !slices.ContainsFunc(q.demanding(), refusesBreakGlass)
 }
 
 // requestUndo sometimes undoes the last rollback, as a person or a program, or withdraws that request. Some requests
@@ -28,7 +52,7 @@ func (s *sim) requestUndo() {
 	if rel == nil || rel.Status.RolledBack == nil || !p.chance(80) {
 		return
 	}
-	u := []user{olga, oscar, mallory, argocd}[p.rng.IntN(4)]
+	u := []user{olga, oscar, alice, bob, dave, mallory, argocd}[p.rng.IntN(7)]
 	switch n := p.rng.IntN(8); {
 	case n == 0:
 		_ = s.edit(u, func(r *v1alpha1.Release) { delete(r.Annotations, v1alpha1.UndoAnnotation) })
@@ -36,6 +60,10 @@ func (s *sim) requestUndo() {
 		s.forceUndo()
 	case s.edit(u, func(r *v1alpha1.Release) { annotate(r, v1alpha1.UndoAnnotation, rel.Status.RolledBack.Digest) }) != nil:
 		s.seen.add("requests refused")
+	case rel.Annotations[v1alpha1.UndoAnnotation] != rel.Status.RolledBack.Digest:
+		if q := (question{policies: live[*v1alpha1.ApprovalPolicy](s, kindPolicy, nil)}); !q.mayUndo(u) {
+			s.violate("I1", "the webhook lets %s undo a rollback, who may neither approve nor break glass", u.name)
+		}
 	}
 }
 
@@ -62,8 +90,13 @@ func (o *oracle) undo(actor string, sw *v1alpha1.SwitchStatus, c *commitment) {
 	case asked.value != c.to.Digest || asked.user == argocd.name || asked.user != sw.AskedBy && asked.user != intruder:
 		o.sim.violate("I1", "epoch %d undoes a rollback for %q, but the request is %+v", c.epoch, sw.AskedBy, asked)
 	}
-	if back.of != nil && (back.requested || back.of.reason == v1alpha1.SwitchBreakGlass) && slices.Contains(back.of.to.Authors, sw.AskedBy) {
-		o.sim.violate("I1", "epoch %d undoes a rollback for the author %s, but it was no automatic rollback of an approved revision", c.epoch, sw.AskedBy)
+	hasRules := len(question{policies: o.policiesSeen(actor)}.demanding()) > 0
+	needsOtherPerson := hasRules || back.requested || back.of.reason == v1alpha1.SwitchBreakGlass
+	if needsOtherPerson && (back.of.authors[sw.AskedBy] || slices.Contains(back.of.to.Authors, sw.AskedBy)) {
+		o.sim.violate("I1", "epoch %d undoes a rollback for the author %s", c.epoch, sw.AskedBy)
+	}
+	if back.vetoedBy != "" {
+		o.sim.violate("I1", "epoch %d undoes a rollback after a veto of %s", c.epoch, back.vetoedBy)
 	}
 	if veto := o.ask(c, o.policiesSeen(actor)).veto(); veto != "" {
 		o.sim.violate("I1", "epoch %d undoes a rollback, but %s", c.epoch, veto)
@@ -92,6 +125,8 @@ func (s *sim) undoAtEnd(image string) {
 		inStorage(s, s.releaseKey(), func(r *v1alpha1.Release) { delete(r.Annotations, v1alpha1.UndoAnnotation) })
 		s.cast(erin, slot, v1alpha1.RejectPrefix+digest)
 		refused("against a veto")
+		s.must(s.edit(erin, func(r *v1alpha1.Release) { delete(r.Annotations, v1alpha1.VotePrefix+slot) }))
+		refused("after a veto")
 	default:
 		s.must(s.edit(olga, func(r *v1alpha1.Release) { annotate(r, v1alpha1.UndoAnnotation, digest) }))
 		s.expect("the undo of a rollback", func(st *v1alpha1.ReleaseStatus) bool { return st.Active.Digest == digest })

@@ -30,7 +30,7 @@ func TestPageShowsHealthAndUndo(t *testing.T) {
 	if err := v.showRelease(w, "", ""); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{" for 2 minutes 30 seconds of 10 minutes (updated just now)", "3 minutes ago", "check smoke fails", "a person can undo the rollback", "rollback undone by erin"} {
+	for _, want := range []string{" for 2 minutes 30 seconds of 10 minutes (updated just now)", "3 minutes ago", "check smoke fails", "an approver can undo the rollback", "rollback undone by erin"} {
 		if !strings.Contains(page.Body.String(), want) {
 			t.Errorf("the page lacks %q:\n%s", want, page.Body)
 		}

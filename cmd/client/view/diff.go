@@ -265,6 +265,9 @@ func (p *page) printSummary(s *summary.Summary) {
 		return
 	}
 	p.printHeading(s.Title)
+	if s.LeftOut != "" {
+		p.printMessage("! "+s.LeftOut+". Read every line of the changes before you approve", bad)
+	}
 	for _, warning := range s.Warnings {
 		p.printMessage("! "+warning, bad)
 	}
@@ -277,7 +280,15 @@ func (p *page) printRows(s *summary.Summary) {
 	}
 	p.printHeading("In short")
 	for _, row := range s.Rows() {
-		p.printLine(cell{"  " + row.Label() + ":", strong}, cell{text: row.Values()})
+		label := cell{"  " + row.Label() + ":", strong}
+		if len(row.Lines) <= 1 {
+			p.printLine(label, plainCell(row.Values()))
+			continue
+		}
+		p.printLine(label)
+		for _, text := range row.Texts() {
+			p.printLine(plainCell("    " + text))
+		}
 	}
 }
 

@@ -215,9 +215,6 @@ func (w *World) explainVotes(r *Report) {
 			"and the namespace had the label %s", what, r.Namespace, v1alpha1.GovernedLabel))
 	}
 	r.Notes = append(r.Notes, rotationNotes(candidate.Config)...)
-	if len(candidate.Authors) > 1 && candidate.Halted == nil && w.status().Active != nil {
-		r.Notes = append(r.Notes, "If too few people are left to approve, "+approval.HowToResetAuthors)
-	}
 	if candidate.Halted != nil || w.PoliciesHidden {
 		return
 	}
@@ -318,7 +315,7 @@ func (w *World) undoNotes() []string {
 	if !rolledBack.Undoable(w.Now) {
 		return nil
 	}
-	note := fmt.Sprintf("Until %s, a person can undo the rollback of %s without new votes.",
+	note := fmt.Sprintf("Until %s, an approver can undo the rollback of %s without new votes.",
 		formatTime(rolledBack.UndoDeadline.Time), summary.VersionsOf(status).RolledBack)
 	if status.WhyNoUndo(w.Now) != "" {
 		note += " They have to apply that revision again first."

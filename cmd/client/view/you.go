@@ -96,7 +96,7 @@ func (w *World) offerRequests(you *You, policies []approval.Policy) {
 	you.MayRollBack = status.RollbackTarget() != ""
 	you.MayRetry = candidate != nil && candidate.Halted != nil && candidate.Halted.Retryable()
 	if status.WhyNoUndo(w.Now) == "" && !isUndoingRollback(status) && w.Person.LoginProblem(w.Logins, w.People) == "" {
-		you.MayUndo = approval.WhyNoUndo(policies, status.RolledBack, candidate, w.Person.User).Reason == ""
+		you.MayUndo = approval.WhyNoUndo(policies, status, w.Person.User, w.Person.Groups, w.Person.Permitted...).Reason == ""
 	}
 }
 

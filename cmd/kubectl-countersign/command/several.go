@@ -187,6 +187,11 @@ func (p *plugin) confirmBatch(b *session.Batch) error {
 	if it := b.Items[0]; len(b.Items) == 1 {
 		what = fmt.Sprintf("candidate %s of Release %s in namespace %s", it.Digest, it.Name, it.Namespace)
 	}
+	for _, it := range b.Items {
+		if it.Diff != nil && it.Diff.Summary != nil && it.Diff.Summary.LeftOut != "" {
+			p.printLine("Release %s: %s. Every line is above.", it.Name, it.Diff.Summary.LeftOut)
+		}
+	}
 	question := phrases[b.Verb].question + " " + what + "?"
 	return p.askToConfirm(question, "--digest", "Review the changes, then add the full digest of each candidate: --digest DIGEST")
 }

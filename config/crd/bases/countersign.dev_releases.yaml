@@ -1830,6 +1830,11 @@ spec:
                       Internal: a later version can change this field.
                     format: date-time
                     type: string
+                  hasUnknownAuthor:
+                    description: |-
+                      hasUnknownAuthor is true if nobody knows who wrote one of these changes.
+                      Internal: a later version can change this field.
+                    type: boolean
                   images:
                     description: |-
                       images lists the images that the spec names by tag, each with the digest that a
@@ -1853,6 +1858,11 @@ spec:
                       promotion by version 0.1.0, because an upgrade restarts no Pod.
                       Internal: a later version can change this field.
                     type: boolean
+                  objectUIDs:
+                    description: |-
+                      objectUIDs identifies the objects from which the revision took its content. Somebody has created each other object again.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   observationSeconds:
                     description: |-
                       observationSeconds is the approved value of spec.observationSeconds.
@@ -2061,6 +2071,12 @@ spec:
                       podTemplateHash is the label pod-template-hash of the Pods that serve. Unset if there are none.
                       Internal: a later version can change this field.
                     type: string
+                  readsPods:
+                    description: |-
+                      readsPods is true if the operator takes the running template from the Pods. Unset for an adoption that version 0.2.0
+                      has begun, because an upgrade changes no digest.
+                      Internal: a later version can change this field.
+                    type: boolean
                   revisionHash:
                     description: |-
                       revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
@@ -2119,6 +2135,11 @@ spec:
                   changedBy:
                     description: |-
                       changedBy names one thing that each of the first 16 authors has changed, such as Deployment shop.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
+                  changes:
+                    description: |-
+                      changes says who wrote each difference from the active revision. Unset before the first promotion.
                       Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   codeReviews:
@@ -2240,6 +2261,11 @@ spec:
                       the candidate is scaled up.
                     format: date-time
                     type: string
+                  repeatsUnknownChange:
+                    description: |-
+                      repeatsUnknownChange is true if the candidate repeats an earlier change whose author is unknown.
+                      Internal: a later version can change this field.
+                    type: boolean
                   revisionHash:
                     description: |-
                       revisionHash identifies the spec and the configuration that the candidate is created
@@ -2345,8 +2371,8 @@ spec:
                           type: boolean
                         run:
                           description: |-
-                            run is the number of this run, from 1. The operator runs a check again if the
-                            last run proved nothing. Unset for a step, which runs only once.
+                            run is the number of this run, from 1. The operator runs a check or step again if the
+                            last run proved nothing. Unset for the first run of a step.
                             Internal: a later version can change this field.
                           format: int32
                           type: integer
@@ -2565,23 +2591,25 @@ spec:
                 type: string
               otherWorkloads:
                 description: |-
-                  otherWorkloads lists the workloads of the same chart or application that no approval covers, such as a StatefulSet. The
-                  operator looks for them while there is a candidate. Unset if there are none.
+                  otherWorkloads lists the objects of the same chart or application that no approval covers, such as a StatefulSet or an Ingress.
+                  The operator looks for them while there is a candidate. Unset if there are none.
                 items:
-                  description: OtherWorkloadStatus is a workload of the same chart
-                    or application as a Release that runs without its approval.
+                  description: OtherWorkloadStatus is an object of the same chart
+                    or application as a Release that changes without its approval.
                   properties:
                     hash:
                       description: |-
-                        hash identifies its Pod template. Unset for a hook.
+                        hash identifies its Pod template or its rules. Unset for a hook.
                         Internal: a later version can change this field.
                       type: string
                     kind:
-                      description: kind is Deployment, StatefulSet, DaemonSet, CronJob,
-                        or Job for a hook.
+                      description: |-
+                        kind is Deployment, StatefulSet, DaemonSet, CronJob, or Job for a hook. It can also be Role, RoleBinding,
+                        NetworkPolicy, or the kind of a route, such as Ingress.
                       type: string
                     name:
-                      description: name is the name of the workload.
+                      description: name is the name of the object. It is empty if
+                        the state is Unread.
                       type: string
                     promotedHash:
                       description: |-
@@ -2590,11 +2618,12 @@ spec:
                       type: string
                     state:
                       description: |-
-                        state says what has happened since the last promotion: Unchanged, Changed or Added, and for a hook Ran or Skipped.
+                        state says what has happened since the last promotion: Unchanged, Changed, Added or Removed, and for a hook Ran or Skipped.
+                        Unread means that the list can lack objects of this kind.
                         Unset if that is unknown, such as before the first promotion.
                       type: string
                   type: object
-                maxItems: 32
+                maxItems: 64
                 type: array
                 x-kubernetes-list-type: atomic
               outdatedSecrets:
@@ -2789,6 +2818,11 @@ spec:
                       failed is true if the revision failed while it was active. Only a request rolls back to it, and only
                       while its Pods run.
                     type: boolean
+                  hasUnknownAuthor:
+                    description: |-
+                      hasUnknownAuthor is true if nobody knows who wrote one of these changes.
+                      Internal: a later version can change this field.
+                    type: boolean
                   images:
                     description: |-
                       images lists the images that the spec names by tag, each with the digest that a
@@ -2806,6 +2840,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  objectUIDs:
+                    description: |-
+                      objectUIDs identifies the objects from which the revision took its content. Somebody has created each other object again.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   observationSeconds:
                     description: |-
                       observationSeconds is the approved value of spec.observationSeconds.
@@ -3147,6 +3186,11 @@ spec:
                           type: string
                         type: array
                     type: object
+                  hasUnknownAuthor:
+                    description: |-
+                      hasUnknownAuthor is true if nobody knows who wrote one of these changes.
+                      Internal: a later version can change this field.
+                    type: boolean
                   images:
                     description: |-
                       images lists the images that the spec names by tag, each with the digest that a
@@ -3164,6 +3208,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  objectUIDs:
+                    description: |-
+                      objectUIDs identifies the objects from which the revision took its content. Somebody has created each other object again.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   observationSeconds:
                     description: |-
                       observationSeconds is the approved value of spec.observationSeconds.
@@ -3219,8 +3268,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   requested:
                     description: |-
-                      requested is true if somebody requested the rollback. The authors of the revision then cannot
-                      undo it. Unset for an automatic rollback.
+                      requested is true if somebody requested the rollback. Unset for an automatic rollback.
                       Internal: a later version can change this field.
                     type: boolean
                   restart:
@@ -3302,11 +3350,16 @@ spec:
                     description: version is the tag of the image of the first container,
                       such as 1.4. Unset if it has no tag.
                     type: string
+                  vetoedBy:
+                    description: |-
+                      vetoedBy is a person who has vetoed the revision since the rollback. Nobody can undo the rollback then.
+                      Internal: a later version can change this field.
+                    type: string
                 type: object
               rolledBackChanges:
                 description: |-
-                  rolledBackChanges remembers what the last three revisions that were rolled back had changed. If a
-                  candidate repeats one of these changes, the authors of that revision are its authors too.
+                  rolledBackChanges remembers the changes that were rolled back or withdrawn, latest first. If a
+                  candidate repeats one of these changes, the authors of that change are its authors too.
                   Internal: a later version can change this field.
                 x-kubernetes-preserve-unknown-fields: true
               selector:
@@ -3357,8 +3410,8 @@ spec:
                           type: boolean
                         run:
                           description: |-
-                            run is the number of this run, from 1. The operator runs a check again if the
-                            last run proved nothing. Unset for a step, which runs only once.
+                            run is the number of this run, from 1. The operator runs a check or step again if the
+                            last run proved nothing. Unset for the first run of a step.
                             Internal: a later version can change this field.
                           format: int32
                           type: integer

@@ -93,7 +93,7 @@ func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1a
 //
 //guard:i17
 func memoryOf(status *v1alpha1.ReleaseStatus) *v1alpha1.LeftMemory {
-	memory := &v1alpha1.LeftMemory{Active: *status.Active, RolledBackChanges: status.RolledBackChanges}
+	memory := &v1alpha1.LeftMemory{Active: *status.Active, RolledBackChanges: status.UnpromotedChanges()}
 	memory.Active.Retired = status.Active.RedeployableRevision(status.Previous)
 	return memory
 }

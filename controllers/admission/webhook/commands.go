@@ -211,7 +211,7 @@ func (r *request) commandFor(key, validValue string) string {
 	return wording.PluginCommand(r.new, verb)
 }
 
-// checkUndo refuses an author who would overrule a person, or serve a revision without approvals.
+// checkUndo refuses authors, and people whom no policy names.
 //
 //guard:i6
 func (w *Webhook) checkUndo(ctx context.Context, r *request) error {
@@ -219,7 +219,11 @@ func (w *Webhook) checkUndo(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	if why := approval.WhyNoUndo(policies, r.old.Status.RolledBack, r.old.Status.Candidate, r.user); why.Reason != "" {
+	permitted, groups, err := w.permittedRules(ctx, r, policies)
+	if err != nil {
+		return err
+	}
+	if why := approval.WhyNoUndo(policies, &r.old.Status, r.user, groups, permitted...); why.Reason != "" {
 		return refuse("Ineligible", "%s", withExplanation("You cannot undo the rollback of Release "+r.new.Name, why))
 	}
 	return nil

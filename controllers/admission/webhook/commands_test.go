@@ -182,16 +182,18 @@ func TestUndoRequest(t *testing.T) {
 		"with a certificate": {reason: "a certificate is no personal login", by: with("X509SHA256=ab", qa), was: open, change: undo, refused: "Credential"},
 		"of another digest": {reason: "a late command must not affect a newer revision", was: open, change: notes(v1alpha1.UndoAnnotation, another),
 			refused: "Request", says: []string{"which the last rollback did not replace"}},
-		"by an author, after an automatic rollback": {reason: "people approved the revision, and no person decided against it", change: undo,
-			was: rolledBack(func(st *v1alpha1.ReleaseStatus) { st.RolledBack.Authors = []string{qa} }), want: map[string]string{undoBy: qa, v1alpha1.RollbackAnnotation: "-", rollbackBy: "-"}},
+		"by an author, after an automatic rollback": {reason: "an author can cause that rollback", change: undo,
+			was: rolledBack(func(st *v1alpha1.ReleaseStatus) { st.RolledBack.Authors = []string{qa} }), refused: "Ineligible"},
+		"by a person whom no policy names": {reason: "an undo replaces votes", by: person("zoe@corp"), was: open, change: undo, refused: "Ineligible", says: []string{"may neither approve"}},
+		"after a veto":                     refused("carol has vetoed", func(st *v1alpha1.ReleaseStatus) { st.RolledBack.VetoedBy = "carol" }),
 		"by an author, after a requested rollback": {reason: "an author cannot overrule a person", change: undo, refused: "Ineligible",
 			was:  rolledBack(func(st *v1alpha1.ReleaseStatus) { st.RolledBack.Authors, st.RolledBack.Requested = []string{qa}, true }),
-			says: []string{"somebody requested the rollback", "a person who is not an author"}},
+			says: []string{"is an author of the revision", "an approver or the person on call"}},
 		"by an author, after break-glass": {reason: "no approver has seen the revision", change: undo, refused: "Ineligible",
 			was: rolledBack(func(st *v1alpha1.ReleaseStatus) {
 				st.RolledBack.Authors, st.RolledBack.BreakGlassID = []string{qa}, "a"
 			}),
-			says: []string{"only break-glass promoted it"}},
+			says: []string{"is an author of the revision"}},
 		"by the author of a commit": {reason: "an attestation names authors, too", change: undo, refused: "Ineligible",
 			was: rolledBack(func(st *v1alpha1.ReleaseStatus) {
 				st.RolledBack.Requested, st.Candidate.Contributors = true, []v1alpha1.Contributor{{Account: qa}}

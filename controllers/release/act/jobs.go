@@ -143,14 +143,17 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	}, nil
 }
 
-// asStep lets Kubernetes count the retries and the seconds of a step. An evicted Pod counts against backoffLimit, so only
-// the spec allows another try.
+// asStep lets Kubernetes count the retries and the seconds of a step. A new Pod waits until the last one has ended, so a step
+// never runs twice at once.
 //
 //guard:i20
 func asStep(job *batchv1.JobSpec, step *v1alpha1.JobCheck) {
 	pod := &job.Template.Spec
 	job.BackoffLimit = new(step.BackoffLimit)
-	pod.RestartPolicy = cmp.Or(pod.RestartPolicy, corev1.RestartPolicyNever)
+	job.PodReplacementPolicy = new(batchv1.Failed)
+	if pod.RestartPolicy == "" || step.BackoffLimit == 0 { // OnFailure would delete a failed Pod, which then looks like an eviction
+		pod.RestartPolicy = corev1.RestartPolicyNever
+	}
 	if step.TimeoutSeconds == 0 {
 		return
 	}

@@ -210,7 +210,11 @@ func trimJob(j *batchv1.Job) {
 	trimMetadata(j)
 	j.OwnerReferences = owners
 	j.Annotations = annotations
+	restartsInPlace := j.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyOnFailure
 	j.Spec = batchv1.JobSpec{Suspend: j.Spec.Suspend}
+	if restartsInPlace {
+		j.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyOnFailure
+	}
 	j.Status = batchv1.JobStatus{
 		Conditions: j.Status.Conditions,
 		StartTime:  j.Status.StartTime,

@@ -19,6 +19,9 @@ import (
 // testKey is the annotation of a cached Pod that has the result of Test.
 const testKey = "test"
 
+// deadlineExceeded is the reason of a Pod that the kubelet has stopped after its activeDeadlineSeconds.
+const deadlineExceeded = "DeadlineExceeded"
+
 // TestState says how far the test in the Pod of a check's Job is.
 type TestState string
 
@@ -46,6 +49,9 @@ func TestStateOf(p *corev1.Pod) (state TestState, since time.Time) {
 			since = time.Unix(seconds, 0)
 		}
 		return TestState(text), since
+	}
+	if isStep(p) && p.Status.Reason == deadlineExceeded {
+		return TestStarted, since // A timeout is a result, which the Job reports.
 	}
 	if p.DeletionTimestamp != nil || p.Status.Reason != "" || hasCondition(p, corev1.DisruptionTarget) {
 		return TestInterrupted, since

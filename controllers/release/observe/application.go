@@ -5,139 +5,166 @@ package observe
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
+	"github.com/countersign/countersign/controllers/rules/chart/rulekinds"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// The list of other workloads is only for the summary, so it gets little memory and time. All Releases of a namespace share it.
-const workloadsMemory = 5 * time.Second
+// The list of the other objects of a chart is only for the summary, so it gets little memory. All Releases of a namespace share it.
+const (
+	// listingExpiry is the age from which the operator no longer uses a list.
+	listingExpiry  = time.Minute
+	listingTimeout = 15 * time.Second
+	// absentKindMemory is how long the operator does not ask again for a kind that the cluster lacks.
+	absentKindMemory = time.Minute
+)
 
-// workloadLimits applies to each kind of workload.
+// workloadLimits applies to each kind.
 var workloadLimits = paging.Limits{PageSize: 32, MaxPages: 4}
 
-// workloadList has the workloads of a namespace that belong to no Release.
-type workloadList struct {
-	workloads []world.OtherWorkload
-	listError error
+// listing has the objects of a namespace that belong to no Release.
+type listing struct {
+	time    time.Time
+	objects []world.OtherWorkload
+	// unreadKinds could not be read, or have more objects than workloadLimits allows.
+	unreadKinds []string
 }
 
-// findWorkloadsOfApplication finds the workloads that come from the same chart or application as the Release, but belong to no Release.
-// A watch would keep the workloads of all tenants in memory. So the operator lists them, and only while people can vote.
+// findWorkloadsOfApplication finds the workloads and rules that come from the same chart or application as the Release, but belong to
+// no Release. A watch would keep the objects of all tenants in memory. So the operator lists them, and only while people can vote.
 //
 //guard:i18
-func (o *Observer) findWorkloadsOfApplication(ctx context.Context, w *world.World) {
+func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 	status := &w.Release.Status
 	isPromoted := func(promoted *v1alpha1.RevisionStatus) bool { return promoted.RevisionHash == w.RevisionHash }
-	hasCandidate := !slices.ContainsFunc(status.PromotedRevisions(), isPromoted)
-	isObserved := status.Active != nil && status.Active.CompletionTime == nil
-	mayRollBack := status.Switch.InFlight() || (status.Previous != nil && isObserved)
-	if !hasCandidate || mayRollBack || !approval.AcceptsVotes(w.Policies) || w.IsDeleting() {
+	isHalted := status.Candidate != nil && status.Candidate.Halted != nil && status.Candidate.RevisionHash == w.RevisionHash
+	hasCandidate := !slices.ContainsFunc(status.PromotedRevisions(), isPromoted) && !isHalted
+	if !hasCandidate || !approval.AcceptsVotes(w.Policies) || w.IsDeleting() || o.Background == nil {
 		return
 	}
 
-	memoryKey := objectKey{namespace: w.Release.Namespace}
-	period := w.Now.Truncate(workloadsMemory).String()
-	contents, isKnown := o.Memory.otherWorkloads.get(memoryKey, period)
-	if !isKnown {
-		workloads, err := o.listOtherWorkloads(ctx, w.Release.Namespace)
-		contents = workloadList{workloads: workloads, listError: err}
-		o.Memory.otherWorkloads.put(memoryKey, period, contents)
+	key := objectKey{namespace: w.Release.Namespace}
+	if last, _ := o.Memory.listings.get(key, ""); w.HasPassed(apply.OtherWorkloadsAreDueAt(status.Candidate, last.time)) {
+		o.refreshListing(key, w.Now)
 	}
-
-	w.Application.IsIncomplete = errors.Is(contents.listError, paging.ErrIncomplete)
-	w.Application.IsRead = contents.listError == nil || w.Application.IsIncomplete
-	for _, workload := range contents.workloads {
+	_, w.Application.IsBeingRead = o.Memory.runningListings.Load(key)
+	last, _ := o.Memory.listings.get(key, "")
+	if w.HasPassed(last.time.Add(listingExpiry)) {
+		return
+	}
+	w.Application.ReadTime = last.time
+	w.Application.UnreadKinds = last.unreadKinds
+	for _, object := range last.objects {
 		// The operator gives the objects in workloadRefs their label only later.
-		isNamed := func(ref v1alpha1.Reference) bool {
-			return string(ref.Kind) == workload.Kind && ref.Name == workload.Name
-		}
-		if workload.Application == w.Application.Name && !slices.ContainsFunc(w.Release.Spec.References(), isNamed) {
-			w.Application.Workloads = append(w.Application.Workloads, workload)
+		isNamed := func(ref v1alpha1.Reference) bool { return string(ref.Kind) == object.Kind && ref.Name == object.Name }
+		// Somebody could remove the mark of the chart together with a change.
+		wasListed := func(old v1alpha1.OtherWorkloadStatus) bool { return old.Kind == object.Kind && old.Name == object.Name }
+		isOfApplication := object.Application == w.Application.Name || slices.ContainsFunc(status.OtherWorkloads, wasListed)
+		if isOfApplication && !slices.ContainsFunc(w.Release.Spec.References(), isNamed) {
+			w.Application.Workloads = append(w.Application.Workloads, object)
 		}
 	}
 }
 
-// listOtherWorkloads returns paging.ErrIncomplete together with the workloads that it has read, if a kind has too many.
-func (o *Observer) listOtherWorkloads(ctx context.Context, namespace string) (all []world.OtherWorkload, err error) {
-	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
-	defer cancel()
-	selector, err := labels.Parse("!" + v1alpha1.ReleaseLabel + ",!" + v1alpha1.TemplateOfLabel)
-	if err != nil {
-		return nil, err
+// refreshListing reads a namespace in the background, so that no vote and no rollback waits for these lists.
+//
+//guard:i14
+func (o *Observer) refreshListing(key objectKey, now time.Time) {
+	_, isRunning := o.Memory.runningListings.LoadOrStore(key, struct{}{})
+	if isRunning {
+		return
 	}
-	filter := &client.ListOptions{Namespace: namespace, LabelSelector: selector}
+	o.Background(func(ctx context.Context) {
+		defer o.Memory.runningListings.Delete(key)
+		ctx, cancel := context.WithTimeout(ctx, listingTimeout)
+		defer cancel()
+		o.Memory.listings.put(key, "", o.listOtherObjects(ctx, key.namespace, now))
+	})
+}
 
-	var incomplete error
-	kinds := []client.ObjectList{&appsv1.StatefulSetList{}, &appsv1.DaemonSetList{}, &appsv1.DeploymentList{}, &batchv1.CronJobList{}}
-	for _, kind := range kinds {
-		for object, err := range paging.List[client.Object](ctx, o.Live, kind, workloadLimits, filter, firstPageOfAnyVersion()) {
-			if errors.Is(err, paging.ErrIncomplete) {
-				incomplete = err
-				break
-			}
-			if err != nil {
-				return nil, fmt.Errorf("list %T: %w", kind, err)
-			}
-			if workload := describeOtherWorkload(object); workload.Application != "" || metav1.GetControllerOf(object) == nil {
-				all = append(all, workload)
+func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now time.Time) listing {
+	o.Memory.listingTurn.Lock()
+	defer o.Memory.listingTurn.Unlock()
+
+	result := listing{time: now}
+	period := now.Truncate(absentKindMemory).String()
+	addKind := func(kind string, list client.ObjectList, selector labels.Selector) {
+		if _, isAbsent := o.Memory.absentKinds.get(objectKey{kind: kind}, period); isAbsent {
+			return
+		}
+		filter := &client.ListOptions{Namespace: namespace, LabelSelector: selector}
+		for object, err := range paging.List[client.Object](ctx, o.Live, list, workloadLimits, filter, firstPageOfAnyVersion()) {
+			switch {
+			case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
+				o.Memory.absentKinds.put(objectKey{kind: kind}, period, struct{}{})
+			case err != nil:
+				result.unreadKinds = append(result.unreadKinds, kind)
+			case application.Of(object) != "" || metav1.GetControllerOf(object) == nil:
+				result.objects = append(result.objects, describeOtherObject(kind, object))
 			}
 		}
 	}
-	return all, incomplete
+
+	outsideReleases, _ := labels.Parse("!" + v1alpha1.ReleaseLabel + ",!" + v1alpha1.TemplateOfLabel) // these are valid keys
+	addKind("StatefulSet", &appsv1.StatefulSetList{}, outsideReleases)
+	addKind("DaemonSet", &appsv1.DaemonSetList{}, outsideReleases)
+	addKind("Deployment", &appsv1.DeploymentList{}, outsideReleases)
+	addKind("CronJob", &batchv1.CronJobList{}, outsideReleases)
+	for _, kind := range rulekinds.All {
+		addKind(kind.Name, kind.NewList(), labels.Everything())
+	}
+	return result
 }
 
-// firstPageOfAnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer, which
-// would delay a promotion. The usual version "0" would also mean any version, but the API server then ignores the limit.
+// firstPageOfAnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer.
+// The usual version "0" would also mean any version, but the API server then ignores the limit.
 func firstPageOfAnyVersion() client.ListOption {
 	anyVersion := &metav1.ListOptions{ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
 	return &client.ListOptions{Raw: anyVersion}
 }
 
-func describeOtherWorkload(object runtime.Object) world.OtherWorkload {
-	metadata := object.(client.Object)
-	workload := world.OtherWorkload{
-		Name:         metadata.GetName(),
-		Application:  application.Of(metadata),
-		CreationTime: metadata.GetCreationTimestamp().Time,
-	}
-	var template corev1.PodTemplateSpec
+func describeOtherObject(kind string, object client.Object) world.OtherWorkload {
+	var hash string
+	var err error
 	switch object := object.(type) {
 	case *appsv1.StatefulSet:
-		workload.Kind = "StatefulSet"
-		template = object.Spec.Template
+		hash, err = boundedHash(object.Spec.Template)
 	case *appsv1.DaemonSet:
-		workload.Kind = "DaemonSet"
-		template = object.Spec.Template
+		hash, err = boundedHash(object.Spec.Template)
 	case *appsv1.Deployment:
-		workload.Kind = "Deployment"
-		template = object.Spec.Template
+		hash, err = boundedHash(object.Spec.Template)
 	case *batchv1.CronJob:
-		workload.Kind = "CronJob"
-		template = object.Spec.JobTemplate.Spec.Template
+		hash, err = boundedHash(object.Spec.JobTemplate.Spec.Template)
+	case *unstructured.Unstructured:
+		hash = rulekinds.Hash(object)
 	}
-
-	hash, err := boundedHash(template)
 	if err != nil { // each change of such a template has to count
-		hash = fmt.Sprint(metadata.GetUID(), metadata.GetGeneration())
+		hash = fmt.Sprint(object.GetUID(), object.GetGeneration())
 	}
-	workload.TemplateHash = hash[max(0, len(hash)-shortHashLength):]
-	return workload
+	return world.OtherWorkload{
+		Kind:         kind,
+		Name:         object.GetName(),
+		Application:  application.Of(object),
+		Hash:         hash[max(0, len(hash)-shortHashLength):],
+		CreationTime: object.GetCreationTimestamp().Time,
+	}
 }
 
 // shortHashLength is enough that nobody can find a changed template with the same hash.

@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -97,6 +98,7 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 
 	w.Changes[ref] = o.withDataHashes(configcopy.WithBackup(contents.changes, restorersOf(w)), w, ref)
 	w.UIDs[ref] = contents.uid
+	w.Settings[contents.hash] = contents.settings
 	if !isMissing && ref.Kind == v1alpha1.Secret {
 		w.Secrets.Originals[ref.Name] = contents.secret
 	}
@@ -184,6 +186,7 @@ func (o *Observer) addCopy(
 			return err
 		}
 		found.Hash = cmp.Or(contents.secret.Seal.Approved, contents.hash)
+		w.Settings[contents.hash] = contents.settings
 		if ref.Kind == v1alpha1.Secret {
 			w.Secrets.Copies[ref.Name] = contents.secret
 		}
@@ -251,6 +254,7 @@ func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (co
 	switch object := object.(type) {
 	case *corev1.ConfigMap:
 		contents.keys = findKeys(keys, object.Data, object.BinaryData)
+		contents.settings = revision.SettingsOf(object)
 		contents.changes = o.Verifier.ConfigChanges(o.scope, v1alpha1.ConfigMap, object, o.Hasher.ForReceipt(hash))
 	case *corev1.Secret:
 		contents.keys = findKeys(keys, object.StringData, object.Data)

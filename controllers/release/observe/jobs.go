@@ -9,15 +9,17 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // readJobs reads the Jobs of checks and steps. If the status names a Job that is not in the cache, it asks the
@@ -32,7 +34,8 @@ func (o *Observer) readJobs(ctx context.Context, w *world.World, pods []corev1.P
 		return fmt.Errorf("list Jobs of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 	}
 
-	for _, name := range unfinishedJobNames(&rel.Status) {
+	unfinished := unfinishedJobNames(&rel.Status)
+	for _, name := range unfinished {
 		if slices.ContainsFunc(jobs.Items, func(job batchv1.Job) bool { return job.Name == name }) {
 			continue
 		}
@@ -48,10 +51,58 @@ func (o *Observer) readJobs(ctx context.Context, w *world.World, pods []corev1.P
 	}
 
 	for i := range jobs.Items {
-		w.Jobs = append(w.Jobs, jobOf(rel, &jobs.Items[i], pods))
+		object := &jobs.Items[i]
+		job := jobOf(rel, object, pods)
+		if slices.Contains(unfinished, job.Name) && !job.Foreign && lacksPodOfResult(object, pods) { // the cache can be late
+			current, err := o.readPodsOfJob(ctx, object)
+			if err != nil {
+				return err
+			}
+			job = jobOf(rel, object, current)
+			job.HasNoResult = lacksPodOfResult(object, current)
+		}
+		w.Jobs = append(w.Jobs, job)
 	}
 	slices.SortFunc(w.Jobs, func(a, b world.Job) int { return cmp.Compare(a.Name, b.Name) })
 	return nil
+}
+
+func (o *Observer) readPodsOfJob(ctx context.Context, job *batchv1.Job) (pods []corev1.Pod, err error) {
+	for pod, err := range livePods(ctx, o.Live, job.Namespace, labels.SelectorFromSet(labels.Set{v1alpha1.JobLabel: job.Name})) {
+		if err != nil {
+			return nil, fmt.Errorf("list the Pods of Job %s/%s: %w", job.Namespace, job.Name, err)
+		}
+		pods = append(pods, *pod)
+	}
+	return pods, nil
+}
+
+// A program that shuts down gracefully exits with 0, and Kubernetes then counts its deleted Pod as a success. lacksPodOfResult reports
+// whether a Job has succeeded or used up its retries with a Pod that is gone, or that somebody has stopped.
+//
+//guard:i20
+func lacksPodOfResult(job *batchv1.Job, pods []corev1.Pod) bool {
+	undisturbed := map[corev1.PodPhase]int32{}
+	for i := range pods {
+		if !metav1.IsControlledBy(&pods[i], job) {
+			continue
+		}
+		if state, _ := caches.TestStateOf(&pods[i]); state != caches.TestInterrupted {
+			undisturbed[pods[i].Status.Phase]++
+		}
+	}
+	// With the policy OnFailure, the Job itself deletes a Pod that has failed too often.
+	keepsFailedPods := job.Spec.Template.Spec.RestartPolicy != corev1.RestartPolicyOnFailure
+	for _, c := range job.Status.Conditions {
+		switch {
+		case c.Status != corev1.ConditionTrue:
+		case c.Type == batchv1.JobComplete:
+			return undisturbed[corev1.PodSucceeded] < job.Status.Succeeded
+		case c.Type == batchv1.JobFailed && c.Reason == batchv1.JobReasonBackoffLimitExceeded:
+			return keepsFailedPods && undisturbed[corev1.PodFailed] < job.Status.Failed
+		}
+	}
+	return false
 }
 
 // unfinishedJobNames returns the names of the Jobs of checks and steps that have no result yet.

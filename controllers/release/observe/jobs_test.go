@@ -181,3 +181,44 @@ func TestTroubleOfAColor(t *testing.T) {
 		t.Errorf("they are in trouble by %q, want %q", got, want)
 	}
 }
+
+// The cache has no Pod in any of these cases.
+func TestOnlyAnUndisturbedPodGivesAJobItsResult(t *testing.T) {
+	deleted := func(p *corev1.Pod) { p.DeletionTimestamp, p.Finalizers = new(metav1.Now()), []string{"a/b"} }
+	gone := func(p *corev1.Pod) { p.Labels = nil }
+	for name, tc := range map[string]struct {
+		phase     corev1.PodPhase
+		policy    corev1.RestartPolicy
+		change    func(*corev1.Pod)
+		hasResult bool
+	}{
+		"it has succeeded":             {corev1.PodSucceeded, "Never", func(*corev1.Pod) {}, true},
+		"it has failed":                {corev1.PodFailed, "Never", func(*corev1.Pod) {}, true},
+		"it has timed out":             {corev1.PodFailed, "Never", func(p *corev1.Pod) { p.Status.Reason = "DeadlineExceeded" }, true},
+		"its Job has deleted it":       {corev1.PodFailed, "OnFailure", gone, true},
+		"it exits with 0 when deleted": {corev1.PodSucceeded, "Never", deleted, false},
+		"it is gone":                   {corev1.PodSucceeded, "OnFailure", gone, false},
+		"it fails when deleted":        {corev1.PodFailed, "Never", deleted, false},
+		"the kubelet evicts it":        {corev1.PodFailed, "Never", func(p *corev1.Pod) { p.Status.Reason = "Evicted" }, false},
+	} {
+		j := job(ended(batchv1.JobComplete, corev1.ConditionTrue, ""))
+		j.Status.Succeeded = 1
+		if tc.phase == corev1.PodFailed {
+			j = job(ended(batchv1.JobFailed, corev1.ConditionTrue, batchv1.JobReasonBackoffLimitExceeded))
+			j.Status.Failed = 1
+		}
+		j.Spec.Template.Spec.RestartPolicy = tc.policy
+		p := &corev1.Pod{Status: corev1.PodStatus{Phase: tc.phase}, ObjectMeta: metav1.ObjectMeta{
+			Namespace: j.Namespace, Name: "j-1", Labels: map[string]string{v1alpha1.JobLabel: j.Name, v1alpha1.StepLabel: "migrate"},
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(j, batchv1.SchemeGroupVersion.WithKind("Job"))},
+		}}
+		tc.change(p)
+		rel := release()
+		rel.UID = "u"
+		rel.Status.Steps = []v1alpha1.StepStatus{{Name: "migrate", Job: v1alpha1.JobStatus{Name: j.Name}}}
+		s, err := readWorld(t, rel, newReader(t, j), newReader(t, p))
+		if err != nil || s.Jobs[0].HasNoResult == tc.hasResult {
+			t.Errorf("%s: it sees %+v, %v", name, s.Jobs, err)
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/controllers/rules/explain/textdiff"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -37,9 +38,15 @@ type Memory struct {
 	hookJobs versionCache[hookJob]
 
 	// No watch reports the following objects, so their version is a period of time.
-	autoscalers    versionCache[world.Autoscaler]
-	otherWorkloads versionCache[workloadList]
-	isGone         versionCache[bool]
+	autoscalers versionCache[world.Autoscaler]
+	absentKinds versionCache[struct{}]
+	isGone      versionCache[bool]
+
+	// listings has the last list of the other objects in each namespace. runningListings has the key of each list that is being read.
+	listings        versionCache[listing]
+	runningListings sync.Map
+	// listingTurn lets only one of these lists read at a time. The operator runs few reads at once, and a rollback needs the others.
+	listingTurn sync.Mutex
 
 	// revisions has the data of ControllerRevisions, by their UIDs.
 	revisions lruCache[types.UID, *revision.Stored]
@@ -62,6 +69,8 @@ type configData struct {
 	// keys are the keys that templates use, and whether the object has them. Other keys are not
 	// remembered, because there can be thousands.
 	keys map[string]bool
+	// settings identifies the lines of a ConfigMap.
+	settings []textdiff.Setting
 	// secret describes a Secret key by key.
 	secret configcopy.Secret
 	// hook is nil unless the object is a hook.

@@ -35,6 +35,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/chart/application"
 	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/explain/textdiff"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
@@ -59,6 +60,8 @@ type Observer struct {
 	Hasher configcopy.Hasher
 	// Memory has what earlier Reads have found out. Optional.
 	Memory *Memory
+	// Background runs a read that no decision waits for. If it is nil, the Observer leaves out such reads.
+	Background func(read func(context.Context))
 	// Cluster is the ID of the cluster.
 	Cluster string
 	// People says which users are people.
@@ -128,7 +131,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	// These cannot fail. They need the colors and the hash of the revision.
 	o.findIneffectiveAutoscaler(ctx, &w)
 	o.findPrunedObjects(ctx, &w)
-	o.findWorkloadsOfApplication(ctx, &w)
+	o.findWorkloadsOfApplication(&w)
 	return w, nil
 }
 
@@ -179,6 +182,7 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	objects := resolved.Objects{CheckTemplates: w.CheckTemplates}
 	w.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
 	w.UIDs = map[v1alpha1.ConfigRef]string{}
+	w.Settings = map[string][]textdiff.Setting{}
 	for _, ref := range written.References() {
 		read := o.readPartSource
 		if ref.Part == "" && written.HasServices() {

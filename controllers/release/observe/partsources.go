@@ -35,7 +35,7 @@ func (o *Observer) readPartSource(
 		w.Changes[ref.ConfigRef] = changes
 		switch object := object.(type) {
 		case *appsv1.Deployment:
-			err = o.readWorkerReplicaSets(ctx, object, &source)
+			err = o.readWorkerReplicaSets(ctx, w, object, &source)
 		case *batchv1.CronJob:
 			if object.Status.LastScheduleTime != nil {
 				source.InitialContent = new(resolved.ContentOf(object))
@@ -51,7 +51,7 @@ func (o *Observer) readPartSource(
 
 // readWorkerReplicaSets reads the ReplicaSets of the Deployment in the workloadRef of a worker. A paused Deployment gets no
 // new ReplicaSets. So if the API server has none, the Memory keeps that answer for this generation of the Deployment.
-func (o *Observer) readWorkerReplicaSets(ctx context.Context, deployment *appsv1.Deployment, source *world.Source) error {
+func (o *Observer) readWorkerReplicaSets(ctx context.Context, w *world.World, deployment *appsv1.Deployment, source *world.Source) error {
 	isPausedWithoutPods := source.PausedByRelease() && source.StatusIsCurrent && mirror.OwnPods(deployment) == 0
 	_, hadNoReplicaSets := o.Memory.workersWithoutReplicaSets.get(keyOf(deployment), versionOf(deployment))
 	if hadNoReplicaSets && isPausedWithoutPods {
@@ -59,6 +59,9 @@ func (o *Observer) readWorkerReplicaSets(ctx context.Context, deployment *appsv1
 	}
 
 	serving, err := o.readReplicaSets(ctx, deployment, source, nil)
+	if serving != nil && w.Release.Status.Active == nil {
+		err = o.takeTemplateFromPods(ctx, serving)
+	}
 	if serving != nil && checkSize(serving.Spec.Template) == nil {
 		content := resolved.ContentOf(deployment)
 		content.Template = serving.Spec.Template

@@ -25,7 +25,7 @@ import (
 )
 
 // ownStatus returns the status of a Release. Of a status from a backup, it keeps only the counters, the history, the
-// pending reviews and the rolled-back changes. All other hashes in such a status are for another UID and another key.
+// pending reviews and who wrote which change. All other hashes in such a status are for another UID and another key.
 //
 //guard:i1
 func ownStatus(rel *v1alpha1.Release) v1alpha1.ReleaseStatus {
@@ -38,7 +38,7 @@ func ownStatus(rel *v1alpha1.Release) v1alpha1.ReleaseStatus {
 		Epoch:             status.Epoch,
 		History:           status.History,
 		Reviews:           status.Reviews,
-		RolledBackChanges: status.RolledBackChanges,
+		RolledBackChanges: status.UnpromotedChanges(),
 	}
 }
 

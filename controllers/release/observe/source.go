@@ -27,6 +27,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/chart/application"
 	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 	"github.com/countersign/countersign/controllers/rules/chart/restart"
+	"github.com/countersign/countersign/controllers/rules/chart/running"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
@@ -60,6 +61,12 @@ func (o *Observer) readBlueGreenSource(
 	serving, err := o.readReplicaSets(ctx, deployment, &w.Source, rel.Status.Adopted)
 	if err != nil || serving == nil || rel.Status.Active != nil {
 		return "", err
+	}
+
+	if stored := rel.Status.Adopted; stored == nil || stored.ReadsPods {
+		if err := o.takeTemplateFromPods(ctx, serving); err != nil {
+			return "", err
+		}
 	}
 
 	adopted := &w.AdoptedDeployment
@@ -260,6 +267,33 @@ func (o *Observer) readReplicaSets(
 	}
 	slices.SortStableFunc(source.ReplicaSets, func(a, b world.ReplicaSet) int { return cmp.Compare(a.Replicas, b.Replicas) })
 	return serving, nil
+}
+
+// takeTemplateFromPods gives a ReplicaSet the template that its Pods run, if one of them runs another template.
+//
+//guard:i6
+func (o *Observer) takeTemplateFromPods(ctx context.Context, set *appsv1.ReplicaSet) error {
+	if checkSize(set.Spec.Template) != nil {
+		return nil // The caller refuses it.
+	}
+	selector, err := metav1.LabelSelectorAsSelector(set.Spec.Selector)
+	if err != nil {
+		return fmt.Errorf("selector of ReplicaSet %s/%s: %w", set.Namespace, set.Name, err)
+	}
+	for pod, err := range livePods(ctx, o.Live, set.Namespace, selector) {
+		if err != nil {
+			return fmt.Errorf("list the Pods of ReplicaSet %s/%s: %w", set.Namespace, set.Name, err)
+		}
+		if !metav1.IsControlledBy(pod, set) || hasEnded(pod) {
+			continue
+		}
+		actual, differs, err := running.Template(set.Spec.Template, pod)
+		if differs || err != nil {
+			set.Spec.Template = actual
+			return err
+		}
+	}
+	return nil
 }
 
 func replicaSetOf(set *appsv1.ReplicaSet, deployment *appsv1.Deployment) world.ReplicaSet {

@@ -100,13 +100,17 @@ func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha1.UnknownAut
 //
 //guard:i6
 func DescribeUnknownAuthor(s Subject) string {
-	return cmp.Or(DescribeRefusableAuthor(s), s.describeUncutAttestation())
+	return cmp.Or(DescribeRefusableAuthor(s), s.describeUnknownAuthor(), s.describeUncutAttestation())
 }
 
 // DescribeRefusableAuthor describes an unknown author that a policy can refuse. It is empty if there is none. No policy refuses an
-// attestation that only lacks the commit of the active revision.
+// attestation that only lacks the commit of the active revision. Nor does it refuse a change that a person has applied again, because
+// that change could then never be released.
 //
 //guard:i6
 func DescribeRefusableAuthor(s Subject) string {
+	if s.UnknownAuthor.Is(v1alpha1.CauseReturned) {
+		s.UnknownAuthor = nil
+	}
 	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor())
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 )
 
-// HowToResetAuthors is the way out if too many people of a team have become authors. Authorship ends with the candidate.
-const HowToResetAuthors = "apply the active revision again, and then let one person apply all changes"
+// HowToResetAuthors is the way out if too many people of a team have become authors. Each change keeps its own authors.
+const HowToResetAuthors = "apply the active revision again, and then let each author release their own change, one after the other"
 
 // Exclusion is a person who cannot approve a candidate.
 type Exclusion struct {

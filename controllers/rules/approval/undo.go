@@ -5,25 +5,41 @@ package approval
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// WhyNoUndo says why a person cannot undo a rollback. It is empty if they can. The candidate can be nil.
+const whoCanUndo = "ask an approver or the person on call, who must not be an author"
+
+// WhyNoUndo says why a person cannot undo a rollback. It is empty if they can. The last two arguments are as in Eligibility.
 //
-// An undo needs no votes. If other people approved the revision, and the operator rolled it back by itself, everybody may
-// undo the rollback. Otherwise authors may not: they could overrule the person who rolled back, or serve code that no
-// approver has seen. If the policies require no approvals, authors may always undo a rollback.
+// An undo needs no votes. So it takes a person who may approve the revision or break glass for it, and who is no known author.
 //
 //guard:i6
-func WhyNoUndo(policies []Policy, back *v1alpha1.RolledBackStatus, c *v1alpha1.CandidateStatus, user string) Explanation {
-	var cause string
-	switch {
-	case back.BreakGlassID != "":
-		cause = "only break-glass promoted it"
-	case back.Requested:
-		cause = "somebody requested the rollback"
-	default:
+func WhyNoUndo(policies []Policy, status *v1alpha1.ReleaseStatus, user string, groups []string, permitted ...string) Explanation {
+	why := WhyAuthorCannotUndo(policies, status.RolledBack, status.Candidate, user)
+	if why.Reason != "" || !AcceptsVotes(policies) {
+		return why
+	}
+	e := newElectorate(policies, Subject{})
+	mayApprove := slices.Contains(e.matchingSeatGroups(user, groups, permitted), true)
+	mayBreakGlass := !slices.ContainsFunc(policies, func(p Policy) bool { return p.whyNoBreakGlass(groups).Reason != "" })
+	if mayApprove || mayBreakGlass {
+		return Explanation{}
+	}
+	return Explanation{Reason: user + " may neither approve the revision nor use break-glass", Advice: whoCanUndo}
+}
+
+// WhyAuthorCannotUndo is the part of WhyNoUndo that needs no groups, so that the operator can ask it again. The candidate can be nil.
+//
+// If the policies promote without approval, authors may undo each rollback. If no policy allows promotions, they may undo only an
+// automatic rollback of a revision that others have approved.
+//
+//guard:i6
+func WhyAuthorCannotUndo(policies []Policy, back *v1alpha1.RolledBackStatus, c *v1alpha1.CandidateStatus, user string) Explanation {
+	overrulesNobody := back.BreakGlassID == "" && !back.Requested
+	if NeedsNoApproval(policies) || (overrulesNobody && !AcceptsVotes(policies)) {
 		return Explanation{}
 	}
 
@@ -33,12 +49,8 @@ func WhyNoUndo(policies []Policy, back *v1alpha1.RolledBackStatus, c *v1alpha1.C
 	}
 	e := newElectorate(policies, subject)
 	account, isAuthor := e.findAuthorAccount(user)
-	needsNoApproval := e.allowsPromotions && len(e.seatGroups) == 0
-	if !isAuthor || needsNoApproval {
+	if !isAuthor {
 		return Explanation{}
 	}
-	return Explanation{
-		Reason: fmt.Sprintf("%s is an author of the revision%s, and %s", user, aliasSuffix(user, account), cause),
-		Advice: "ask a person who is not an author to undo the rollback, such as an approver or the person on call",
-	}
+	return Explanation{Reason: fmt.Sprintf("%s is an author of the revision%s", user, aliasSuffix(user, account)), Advice: whoCanUndo}
 }

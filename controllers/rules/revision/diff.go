@@ -5,19 +5,17 @@ package revision
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Section has the changes of one thing in a revision, for example of Worker mail. It has none if that thing is unchanged.
@@ -186,32 +184,6 @@ var nameHash = regexp.MustCompile(`-[24-9bcdfghkmt]{10}$`)
 
 // WithoutNameHash returns the name of a ConfigMap or Secret as people wrote it in a kustomization.
 func WithoutNameHash(name string) string { return nameHash.ReplaceAllString(name, "") }
-
-// listPosition matches the position of an item without a name. The same item can return at another position.
-var listPosition = regexp.MustCompile(`\[\d+\]`)
-
-// HashChanges returns a short hash of each field that differs between two revisions, together with its new value. So two revisions
-// make the same change if they share a hash.
-//
-// Each new tag replaces the old tag, and each ConfigMap with a generated name replaces the old ConfigMap. Unrelated revisions
-// share these removals, so they get no hash.
-//
-//guard:i6
-func HashChanges(before, after *Revision) (hashes []string) {
-	for _, section := range Diff(cmp.Or(before, &Revision{}), after, nil) {
-		subject, _, _ := strings.Cut(section.Name, " (")
-		isReplaceable := section.Kind == SectionImageDigests || section.Kind == SectionConfigMap || section.Kind == SectionSecret
-		for _, change := range section.Changes {
-			if isReplaceable && change.After == "" {
-				continue
-			}
-			path := listPosition.ReplaceAllString(change.Path, "[]")
-			sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", subject, path, change.After))
-			hashes = append(hashes, hex.EncodeToString(sum[:6]))
-		}
-	}
-	return hashes
-}
 
 // Lines returns the text of the sections that have changes. It can have control characters from the authors.
 func Lines(sections []Section) (lines []string) {

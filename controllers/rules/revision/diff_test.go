@@ -230,8 +230,8 @@ func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
 		"both remove a check":                 {withoutChecks, version("v3", "settings-c"), true},
 		"both replace a tag, and a ConfigMap": {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-c")), false},
 	} {
-		second := HashChanges(active, tc.second)
-		if share := slices.ContainsFunc(HashChanges(active, tc.first), func(hash string) bool { return slices.Contains(second, hash) }); share != tc.share {
+		second := HashChanges(active, tc.second, nil)
+		if share := slices.ContainsFunc(HashChanges(active, tc.first, nil), func(hash string) bool { return slices.Contains(second, hash) }); share != tc.share {
 			t.Errorf("%s: they share a hash: %t", name, share)
 		}
 	}

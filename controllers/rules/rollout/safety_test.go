@@ -312,8 +312,18 @@ func TestUndoingARollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"an author can undo an automatic rollback": func(t *testing.T) {
+		"not by an author": refused(func(w *model) { w.askUndo(w.rel.Status.RolledBack.Authors[0]) }),
+		"not after a veto, although that person has voted on another version since": refused(func(w *model) {
+			w.reject("carol")
+			w.edit("v3")
+			w.run()
+			w.reject("carol")
+			w.run()
+			w.edit("v2")
+		}),
+		"without rules, an author can undo an automatic rollback": func(t *testing.T) {
 			w := mistaken(t)
+			w.policies = []approval.Policy{{Name: "staging", WithoutApproval: true}}
 			w.askUndo(w.rel.Status.RolledBack.Authors[0])
 			w.run()
 			w.wantsTraffic(green)
@@ -342,7 +352,7 @@ func TestUndoingARollback(t *testing.T) {
 			w.reject("carol")
 			w.askUndo("olga")
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "somebody has vetoed the revision")
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "carol has vetoed the revision")
 		},
 		"the status names a request for the rollback as the obstacle": func(t *testing.T) {
 			w := mistaken(t)

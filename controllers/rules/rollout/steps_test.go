@@ -459,3 +459,39 @@ func TestAStepWaitsInAnInitContainer(t *testing.T) {
 		}
 	}
 }
+
+func TestAStepWhosePodWasDeletedRunsAgain(t *testing.T) {
+	evict := func(w *model) {
+		job := w.runningStep()
+		job.Done, job.Succeeded, job.HasNoResult = true, true, true
+		w.run()
+	}
+	scenarios(t, map[string]func(*testing.T){
+		"with the same votes": func(t *testing.T) {
+			w := migrating(t)
+			evict(w)
+			w.wantsNotice(effect.EventStepInterrupted)
+			w.wantsSteps("migrate=Running", 2)
+			w.finish("migrate")
+			w.finish("seed")
+			w.wantsTraffic(green)
+		},
+		"only while the gate is open": func(t *testing.T) {
+			w := migrating(t)
+			w.withdraw("bob")
+			evict(w)
+			w.wantsSteps("migrate=Pending", 1)
+			w.askOfCandidate(v1alpha1.AbortAnnotation)
+			w.run()
+			w.wantsSteps("migrate=Unknown", 1)
+		},
+		"but not forever": func(t *testing.T) {
+			w := migrating(t)
+			for range effect.MaxJobRuns {
+				evict(w)
+			}
+			w.wantsSteps("migrate=Unknown", effect.MaxJobRuns)
+			w.wantsStalled(v1alpha1.ReasonStepFailed, "deleted or evicted")
+		},
+	})
+}

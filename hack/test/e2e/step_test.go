@@ -4,8 +4,14 @@
 package main
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/cluster/identity"
@@ -45,5 +51,34 @@ func TestStepsWithAKubelet(t *testing.T) {
 	h := rel.Status.Candidate.Halted
 	if h.Reason != v1alpha1.ReasonStepFailed || !strings.Contains(h.Message, "did not finish within job.timeoutSeconds") || !strings.Contains(h.Message, "draining for") {
 		t.Errorf("it is halted as %s: %s", h.Reason, h.Message)
+	}
+}
+
+// The step of this test never ends by itself, and exits with 0 when it is deleted.
+func TestADeletedStepRunsAgain(t *testing.T) {
+	g := sharedStage(t, "e2e-deleted-step")
+	g.Apply("dev", "the Release with a step", strings.NewReplacer("NAMESPACE", g.Release.Namespace, "VERSION", "v1", "MESH", "no",
+		"TIMEOUT", "600", "ARGS", "[work]", "terminationGracePeriodSeconds: 1", "terminationGracePeriodSeconds: 20").Replace(migrated))
+	g.vote(g.AwaitCandidate(0), "alice", "bob")
+	g.check()
+
+	var pods corev1.PodList
+	err := wait.PollUntilContextTimeout(t.Context(), time.Second, 5*time.Minute, true, func(ctx context.Context) (bool, error) {
+		err := g.Client.List(ctx, &pods, client.InNamespace(g.Release.Namespace), client.HasLabels{v1alpha1.StepLabel})
+		return len(pods.Items) == 1 && pods.Items[0].Status.Phase == corev1.PodRunning, err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := g.Client.Delete(t.Context(), &pods.Items[0]); err != nil {
+		t.Fatal(err)
+	}
+	rel := g.Await("the step has ended or runs again", func(rel *v1alpha1.Release) bool {
+		step := rel.Status.Steps[0]
+		return step.CompletionTime != nil || (step.Job.Run == 2 && step.State == v1alpha1.StepRunning)
+	})
+	g.check()
+	if step := rel.Status.Steps[0]; step.State != v1alpha1.StepRunning || rel.Status.Approvals != "2/2" {
+		t.Errorf("the step is %+v, with the approvals %q", step, rel.Status.Approvals)
 	}
 }

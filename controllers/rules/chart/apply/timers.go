@@ -42,8 +42,10 @@ const (
 const (
 	// WarningLasts is how long the webhook does not repeat a warning for the further objects of an apply.
 	WarningLasts = 2 * pause
-	// otherWorkloadsDelay also covers the five seconds for which the operator remembers a list of workloads.
-	otherWorkloadsDelay = 3 * pause
+	// otherWorkloadsDelay is how long after a new candidate its apply can still write the objects that belong to no Release.
+	otherWorkloadsDelay = 2 * pause
+	// otherWorkloadsPoll leaves 20 seconds for the read, so that approvers never see a list that is a minute old.
+	otherWorkloadsPoll = 8 * pause
 )
 
 // ExpectsMoreWrites reports whether more writes of the same apply can follow a new candidate. They can if the revision consists of more
@@ -82,7 +84,11 @@ func RollbackSettlesAt(cand *v1alpha1.CandidateStatus) time.Time {
 // WorkloadSettlesAt returns until when a new Deployment or CronJob starts no Pod, because a Release of the same apply may name it.
 func WorkloadSettlesAt(creation time.Time) time.Time { return creation.Add(firstPodsDelay) }
 
-// OtherWorkloadsSettleAt returns when the apply of a candidate has also written the workloads that belong to no Release.
-func OtherWorkloadsSettleAt(cand *v1alpha1.CandidateStatus) time.Time {
-	return cand.StartTime.Add(otherWorkloadsDelay)
+// OtherWorkloadsAreDueAt returns when the operator has to list the objects that belong to no Release again. No watch reports them. It
+// looks after each pause of an apply, and less often afterward. cand is nil if the status does not have the candidate yet.
+func OtherWorkloadsAreDueAt(cand *v1alpha1.CandidateStatus, lastRead time.Time) time.Time {
+	if cand == nil || lastRead.Before(cand.StartTime.Add(otherWorkloadsDelay)) {
+		return lastRead.Add(pause)
+	}
+	return lastRead.Add(otherWorkloadsPoll)
 }

@@ -5,6 +5,7 @@ package summary
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
@@ -63,6 +64,8 @@ type Edit struct {
 	Position string `json:"position,omitempty"`
 	Before   string `json:"before,omitempty"`
 	After    string `json:"after,omitempty"`
+	// continuesBlock is true if the Edit is the next line after the Edit before it, and both are new, changed or removed.
+	continuesBlock bool
 }
 
 // maxEdits limits the memory for the lines of all files together.
@@ -194,25 +197,27 @@ func (c *comparison) addConfigMap(section revision.Section) {
 	}
 }
 
-// editsOf returns the changed lines of a text that has several, and otherwise the whole value. It returns at least one Edit.
+func (e Edit) state() State {
+	switch {
+	case e.Before == "":
+		return Added
+	case e.After == "":
+		return Removed
+	}
+	return Changed
+}
+
+// editsOf returns the changed lines of a text that has several, or the changed items of a list, and otherwise the whole value. It
+// returns at least one Edit.
 //
 //guard:i1
 func editsOf(position string, field jsondiff.Difference) (edits []Edit) {
 	for _, hunk := range CompareLines(field, 0) {
-		removed := map[int]string{}
-		for _, line := range hunk {
-			text := cmp.Or(line.Text(), "(an empty line)")
-			edit := Edit{Position: joinPhrases(position, fmt.Sprint("line ", line.Number), line.Heading)}
-			switch {
-			case line.Kind == textdiff.Added:
-				edit.Before = removed[line.Partner]
-				edit.After = text
-			case line.Partner == 0:
-				edit.Before = text
-			default:
-				removed[line.Number] = text
-				continue
-			}
+		edits = append(edits, editsOfHunk(position, "line", hunk)...)
+	}
+	for _, hunk := range compareItems(field) {
+		for _, edit := range editsOfHunk(position, "item", hunk) {
+			edit.continuesBlock = false
 			edits = append(edits, edit)
 		}
 	}
@@ -220,6 +225,59 @@ func editsOf(position string, field jsondiff.Difference) (edits []Edit) {
 		return []Edit{{Position: position, Before: field.Before.String(), After: field.After.String()}}
 	}
 	return edits
+}
+
+//guard:i1
+func editsOfHunk(position, unit string, hunk textdiff.Hunk) (edits []Edit) {
+	removed := map[int]string{}
+	var first, last textdiff.Line // of the current block
+	for _, line := range hunk {
+		text := cmp.Or(line.Text(), "(an empty "+unit+")")
+		edit := Edit{Position: joinPhrases(position, fmt.Sprint(unit, " ", line.Number), line.Heading)}
+		switch {
+		case line.Kind == textdiff.Added:
+			edit.Before = removed[line.Partner]
+			edit.After = text
+		case line.Partner == 0:
+			edit.Before = text
+		default:
+			removed[line.Number] = text
+			continue
+		}
+		// A block has the heading of its first line, so it ends with that section.
+		isAdjacent := len(edits) > 0 && line.Number == last.Number+1 && edit.state() == edits[len(edits)-1].state()
+		edit.continuesBlock = isAdjacent && indentOf(line.Text()) >= indentOf(first.Text())
+		if !edit.continuesBlock {
+			first = line
+		}
+		last = line
+		edits = append(edits, edit)
+	}
+	return edits
+}
+
+func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, " \t")) }
+
+// compareItems compares a list such as args, with one item in each line. It returns nil for other values.
+//
+//guard:i1
+func compareItems(field jsondiff.Difference) []textdiff.Hunk {
+	before, wasList := itemsAsLines(field.Before)
+	after, isList := itemsAsLines(field.After)
+	if !wasList || !isList || !textdiff.CanCompare(before, after) {
+		return nil
+	}
+	return textdiff.Compare(before, after, 0)
+}
+
+func itemsAsLines(list jsondiff.Value) (text string, isList bool) {
+	var items []json.RawMessage
+	err := json.Unmarshal([]byte(cmp.Or(list, "[]")), &items)
+	var lines []string
+	for _, item := range items {
+		lines = append(lines, jsondiff.Value(item).String())
+	}
+	return strings.Join(lines, "\n"), err == nil
 }
 
 // CompareLines compares a field line by line. It returns nil unless the field is a text with several lines, and not too many.
@@ -321,7 +379,7 @@ func (c *comparison) followsGeneratedName(f field) bool {
 func mergePlaces(changes []Change) (merged []Change) {
 	indexOf := map[string]int{}
 	for _, change := range changes {
-		content := fmt.Sprintf("%q %q %q %q %q", change.Kind, change.Name, change.ConfigMap, change.State, change.Edits)
+		content := fmt.Sprintf("%q %q %q %q %#v", change.Kind, change.Name, change.ConfigMap, change.State, change.Edits)
 		if i, exists := indexOf[content]; exists {
 			merged[i].Places = append(merged[i].Places, change.Places...)
 			continue

@@ -5,6 +5,7 @@ package summary
 
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/rulekinds"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
@@ -12,6 +13,7 @@ import (
 var otherWorkloadPhrases = map[v1alpha1.OtherWorkloadState]string{
 	v1alpha1.WorkloadChanged: "has changed since the last promotion, and does not wait for this approval",
 	v1alpha1.WorkloadAdded:   "is new since the last promotion, and does not wait for this approval",
+	v1alpha1.WorkloadRemoved: "was deleted since the last promotion, without an approval",
 	v1alpha1.HookRan:         "has already run as a hook, without an approval",
 	v1alpha1.HookSkipped:     "is a hook that has not run, because a policy refuses its Pods and no step names it",
 }
@@ -22,26 +24,44 @@ func DescribeOtherWorkload(workload v1alpha1.OtherWorkloadStatus) string {
 	if !isNews {
 		return ""
 	}
+	if rulekinds.Has(workload.Kind) {
+		phrase += ". A rollback does not undo that"
+	}
 	return workload.Kind + " " + workload.Name + " " + phrase
 }
 
 func warnOfOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) (warnings []string) {
+	var unreadKinds []string
 	for _, workload := range workloads {
+		if workload.State == v1alpha1.WorkloadUnread {
+			unreadKinds = append(unreadKinds, workload.Kind)
+		}
 		if warning := DescribeOtherWorkload(workload); warning != "" {
 			warnings = append(warnings, warning)
 		}
 	}
+	if len(unreadKinds) > 0 {
+		kinds := wording.Few(unreadKinds, maxNames)
+		warnings = append(warnings, "More can have changed without an approval, because the operator could not check each "+kinds)
+	}
 	return warnings
 }
 
+// describeOtherWorkloads names what runs Pods, or is empty. Nearly each chart has a route, so only its changes are worth a line.
 func describeOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) string {
 	var names []string
 	for _, workload := range workloads {
+		if workload.State == v1alpha1.WorkloadUnread || rulekinds.Has(workload.Kind) {
+			continue
+		}
 		name := workload.Kind + " " + workload.Name
 		if workload.State == v1alpha1.WorkloadUnchanged {
 			name += " (unchanged)"
 		}
 		names = append(names, name)
+	}
+	if len(names) == 0 {
+		return ""
 	}
 	return "The approval does not cover " + wording.Few(names, 2*maxNames)
 }

@@ -34,7 +34,7 @@ func KeysToRecord(changes []Change, lineBytes int) (keys []record.ChangedKey) {
 		for _, edit := range change.Edits {
 			lineBytes -= len(edit.Position) + len(edit.Before) + len(edit.After)
 			if lineBytes >= 0 {
-				key.Lines = append(key.Lines, record.ChangedLine(edit))
+				key.Lines = append(key.Lines, record.ChangedLine{Position: edit.Position, Before: edit.Before, After: edit.After})
 			}
 		}
 		keys = append(keys, key)
@@ -51,7 +51,7 @@ func WithRecordedKeys(changes []Change, keys []record.ChangedKey) []Change {
 	for _, key := range keys {
 		change := Change{Kind: Setting, Name: key.Key, ConfigMap: key.ConfigMap, State: State(key.State), Count: key.Count}
 		for _, line := range key.Lines {
-			change.Edits = append(change.Edits, Edit(line))
+			change.Edits = append(change.Edits, Edit{Position: line.Position, Before: line.Before, After: line.After})
 		}
 		changes = append(changes, change)
 	}

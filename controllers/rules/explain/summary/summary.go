@@ -17,7 +17,7 @@
 // revision.Diff finds. A known field gets a plain name, and everything else appears under the name of its field.
 //
 // A warning that appears on every release is no warning. So only a difference from the earlier revision causes one: a new
-// migration does, and the same migration with a new image tag does not.
+// migration does, and the same migration with a new image tag does not. The exception is whatever can still change after the approval.
 package summary
 
 import (
@@ -38,6 +38,8 @@ type Summary struct {
 	Title string `json:"title"`
 	// Warnings are the changes that widen what the Pods may do, or that weaken the safety net.
 	Warnings []string `json:"warnings,omitempty"`
+	// LeftOut is a sentence that says how much Rows leaves out. It is empty if Rows has all changes.
+	LeftOut string `json:"leftOut,omitempty"`
 	// Answers are in the order in which people ask.
 	Answers []Answer `json:"answers"`
 	// Changes has everything that differs.
@@ -87,9 +89,9 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 			undo += ". But a rollback needs " + object.Kind + " " + object.Name + ", which is gone"
 		}
 	}
-	if len(facts.OtherWorkloads) > 0 {
-		s.Warnings = append(s.Warnings, warnOfOtherWorkloads(facts.OtherWorkloads)...)
-		s.Answers = append(s.Answers, Answer{"What is left out", describeOtherWorkloads(facts.OtherWorkloads)})
+	s.Warnings = append(s.Warnings, warnOfOtherWorkloads(facts.OtherWorkloads)...)
+	if others := describeOtherWorkloads(facts.OtherWorkloads); others != "" {
+		s.Answers = append(s.Answers, Answer{"What is left out", others})
 	}
 	s.Answers = append(s.Answers,
 		Answer{"Why", facts.describeReason()},
@@ -129,7 +131,16 @@ func OfContent(before, after *revision.Revision, changes []Change) Summary {
 		Warnings: findWarnings(before, after),
 		Answers:  []Answer{{"What changes", countChanges(changes)}},
 		Changes:  changes,
+		LeftOut:  describeLeftOut(changes),
 	}
+}
+
+func describeLeftOut(changes []Change) string {
+	_, count := shortList(changes)
+	if count == 0 {
+		return ""
+	}
+	return "The short list does not show " + wording.Plural(count, "change") + " in full"
 }
 
 func titleOf(before, after *revision.Revision) string {

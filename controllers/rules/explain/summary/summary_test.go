@@ -4,6 +4,7 @@
 package summary
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -11,13 +12,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 )
 
 const settings = "shipping:\n  freeFrom: 50\n  days: 3\npayment:\n  url: https://pay.example.com\n"
@@ -48,7 +50,7 @@ func newShop(data revision.ConfigMaps, version string) shop {
 		Workloads:  []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: pod()}, {Kind: v1alpha1.PartWorker, Name: "mail", Template: pod()}},
 		Config:     []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "conf", Copy: "c"}, {Kind: v1alpha1.Secret, Name: "db", Copy: "s", Hash: "1"}},
 		SecretKeys: map[string]map[string]string{"db": {"password": "hash 1"}},
-		Images:     []string{"registry.example.com/shop:" + version + "@sha256:" + version},
+		Images:     []string{"registry.example.com/shop:" + version + fmt.Sprintf("@sha256:%x", sha256.Sum256([]byte(version)))},
 		Spec: revision.Settings{
 			ObservationSeconds: 600,
 			Steps:              []v1alpha1.Step{{Name: "migrate", Args: []string{"migrate"}}},
@@ -99,9 +101,9 @@ func TestAnOrdinaryReleaseHasNoWarning(t *testing.T) {
 	})
 	want := []string{
 		"image shop (in container app, worker mail, step migrate): 1.4 → 1.5",
-		"WISHLIST (in container app): new: on",
 		"application.yaml (line 2, shipping): freeFrom: 50 → freeFrom: 35",
 		"Secret db: changed: password",
+		"WISHLIST (in container app): new: on",
 		"label helm.sh/chart: new: shop-1.5",
 	}
 	if got := linesOf(s.Rows()); !slices.Equal(got, want) || len(s.Warnings) > 0 {
@@ -119,6 +121,7 @@ func TestAnOrdinaryReleaseHasNoWarning(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
+	pinned := "@sha256:" + strings.Repeat("a", 64)
 	job := func(spec corev1.PodSpec) runtime.RawExtension {
 		raw, _ := json.Marshal(corev1.PodTemplateSpec{Spec: spec})
 		return runtime.RawExtension{Raw: raw}
@@ -130,11 +133,11 @@ func TestWarnings(t *testing.T) {
 		},
 		"Can read a new Secret: bank": func(s shop) { s.app().Env[1] = secretVariable("PASSWORD", "bank") },
 		"Runs a new image: registry.example.com/shell": func(s shop) {
-			s.pod().InitContainers = []corev1.Container{{Name: "x", Image: "registry.example.com/shell:1"}}
+			s.pod().InitContainers = []corev1.Container{{Name: "x", Image: "registry.example.com/shell:1" + pinned, SecurityContext: s.app().SecurityContext}}
 		},
-		"Runs a new image: other.example.com/shop": func(s shop) { s.app().Image = "other.example.com/shop:1.5" },
+		"Runs a new image: other.example.com/shop": func(s shop) { s.app().Image = "other.example.com/shop:1.5" + pinned },
 		"Runs a new image: shell (in check probe)": func(s shop) {
-			template := job(corev1.PodSpec{ServiceAccountName: "shop", Containers: []corev1.Container{{Name: "x", Image: "shell"}}})
+			template := job(corev1.PodSpec{ServiceAccountName: "shop", Containers: []corev1.Container{{Name: "x", Image: "shell" + pinned}}})
 			s.Spec.Checks.BeforeSwitch = []v1alpha1.Check{{Name: "probe", Job: &v1alpha1.JobCheck{Template: template}}}
 		},
 		"Gets more privileges: securityContext.privileged is true in container app":      func(s shop) { s.app().SecurityContext.Privileged = new(true) },
@@ -198,12 +201,12 @@ func TestALongChangeStaysCounted(t *testing.T) {
 		}
 	})
 	rows := linesOf(s.Rows())
-	if s.Answers[0].Text != "1 image, 5030 settings" || rows[len(rows)-1] != "Not in this list: 5007 settings" {
+	if s.Answers[0].Text != "1 image, 5030 settings" || rows[len(rows)-1] != "Not in this list, or only in part: 5007 changes" {
 		t.Errorf("it says %q, and ends with %q", s.Answers[0].Text, rows[len(rows)-1])
 	}
 
 	padding := strings.Repeat("x", 500)
-	before, after := shortenValues(Setting, padding+"pay.example.com"+padding, padding+"evil.example.com"+padding)
+	before, after, _ := shortenValues(Setting, padding+"pay.example.com"+padding, padding+"evil.example.com"+padding)
 	if !strings.Contains(before, "pay.example") || !strings.Contains(after, "evil.example") || len(after) > 120 {
 		t.Errorf("the values are %q and %q", before, after)
 	}

@@ -7,15 +7,16 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/imageref"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // warnings collects sentences. A sentence that is true of several places appears once.
@@ -42,10 +43,13 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 	if before != nil {
 		w.compareAccess(podsOf(before), podsOf(after))
 		w.compareSafetyNet(before, after)
+		w.findDowntime(before, after)
 	}
+	w.comparePrivileges(podsOf(cmp.Or(before, &revision.Revision{})), podsOf(after))
 	for _, section := range revision.Diff(before, after, nil) {
 		w.inspectSection(section, before == nil)
 	}
+	w.findWhatCanChange(after)
 
 	for _, text := range w.texts {
 		if places := w.places[text]; !slices.Contains(places, application) {
@@ -134,11 +138,38 @@ func (w *warnings) compareSafetyNet(before, after *revision.Revision) {
 		w.add(application, "Is watched for only %s instead of %s",
 			wording.Seconds(seconds), wording.Seconds(before.Spec.ObservationSeconds))
 	}
-	_, wasLive := configcopy.Split(before.ResolvedSpec())
-	_, isLive := configcopy.Split(after.ResolvedSpec())
-	for _, ref := range isLive {
-		if !slices.Contains(wasLive, ref) {
-			w.add(application, "Lets people change %s %s without an approval", ref.Kind, ref.Name)
+}
+
+// findWhatCanChange warns of each thing that the approval does not fix, also if the earlier revision had it too.
+//
+//guard:i1
+func (w *warnings) findWhatCanChange(r *revision.Revision) {
+	for _, image := range imageref.All(r.ResolvedSpec(), r.Images) {
+		if imageref.Parse(image).Digest == "" {
+			w.add(application, "Has no digest for image %s, so its content can change without an approval", image)
+		}
+	}
+	_, live := configcopy.Split(r.ResolvedSpec())
+	for _, ref := range live {
+		w.add(application, "Lets people change %s %s without an approval", ref.Kind, ref.Name)
+	}
+	for _, config := range r.Config {
+		if config.Rotates {
+			w.add(application, "Lets a trusted program change Secret %s without an approval", config.Name)
+		}
+	}
+}
+
+// findDowntime warns of each worker whose Pods all end before its new Pods start.
+func (w *warnings) findDowntime(before, after *revision.Revision) {
+	for _, worker := range after.Parts() {
+		earlier := before.Workload(worker.Kind, worker.Name)
+		if earlier == nil || equality.Semantic.DeepEqual(before.Render(earlier).Template, after.Render(&worker).Template) {
+			continue
+		}
+		rolling := cmp.Or(worker.Strategy.RollingUpdate, &appsv1.RollingUpdateDeployment{})
+		if worker.Strategy.Type == appsv1.RecreateDeploymentStrategyType || rolling.MaxUnavailable.String() == "100%" {
+			w.add(application, "Causes downtime: all Pods of %s stop before the new Pods are ready", cmp.Or(worker.Source, worker.Name))
 		}
 	}
 }
@@ -163,26 +194,14 @@ func (w *warnings) inspectSection(section revision.Section, isFirstRevision bool
 
 	fields := changedFields(section)
 	for _, f := range fields {
-		if f.widensPrivileges() {
-			w.add(place, "Gets more privileges: %s", f.describeValue())
-		}
 		isOrdinary := f.containerField() == "image" || f.onlyMakesRoom() // compareAccess warns of a new image
-		removesProbe := f.containerField() == "readinessProbe" && f.After == "" && isProbeHandler(keyAt(f.inPod, 4))
-		switch {
-		case isOrdinary:
-		case section.Kind == revision.SectionStep && !section.IsAdded():
+		if section.Kind == revision.SectionStep && !section.IsAdded() && !isOrdinary {
 			w.add(application, "Changes the %s, which runs before the switch. A rollback does not undo it", place)
-		case removesProbe && f.containerState == Changed:
-			w.add(place, "Removes or replaces the readiness probe of container %s", f.inPod[2])
 		}
 	}
 	if section.Kind == revision.SectionChecks {
 		w.inspectChecks(fields)
 	}
-}
-
-func isProbeHandler(key string) bool {
-	return slices.Contains([]string{"httpGet", "tcpSocket", "grpc", "exec"}, key)
 }
 
 // inspectChecks warns of each check that is removed or changed. Whether a changed check is weaker, only a person can tell.
@@ -208,59 +227,4 @@ func (w *warnings) inspectChecks(fields []field) {
 			w.add(application, "Changes the check %s", name)
 		}
 	}
-}
-
-// privilegeFields are the fields of a Pod or container through which it reaches its node, the API server or another network.
-var privilegeFields = []string{
-	"securityContext", "hostNetwork", "hostPID", "hostIPC", "hostUsers", "hostAliases", "dnsConfig",
-	"shareProcessNamespace", "automountServiceAccountToken", "runtimeClassName", "resourceClaims",
-}
-
-// harmlessVolumeFields give a Pod nothing, or only the ConfigMaps and Secrets that the summary names.
-var harmlessVolumeFields = []string{"", "name", "configMap", "secret", "emptyDir", "downwardAPI", "projected", "ephemeral"}
-
-// strictValues has the most restrictive value of the fields whose absence allows more.
-var strictValues = map[string]jsondiff.Value{
-	"allowPrivilegeEscalation":     `false`,
-	"automountServiceAccountToken": `false`,
-	"hostUsers":                    `false`,
-	"readOnlyRootFilesystem":       `true`,
-	"runAsNonRoot":                 `true`,
-	"drop":                         `["ALL"]`,
-	"type":                         `"RuntimeDefault"`,
-}
-
-// widensPrivileges reports whether a field can give a Pod more rights. In doubt, it does.
-//
-//guard:i1
-func (f field) widensPrivileges() bool {
-	key := f.lastKey()
-	if f.containerState == Removed || key == jsondiff.OrderKey {
-		return false
-	}
-	if f.podField() == "volumes" {
-		isHarmless := slices.Contains(harmlessVolumeFields, keyAt(f.inPod, 3)) && !slices.Contains(f.inPod, "serviceAccountToken")
-		return !isHarmless && f.After != ""
-	}
-	isHostPort := f.containerField() == "ports" && key == "hostPort"
-	if !isHostPort && !slices.Contains(privilegeFields, cmp.Or(f.containerField(), f.podField())) {
-		return false
-	}
-
-	if strict, isRestriction := strictValues[key]; isRestriction {
-		return f.After != strict
-	}
-	if strings.HasPrefix(key, "runAs") || key == "fsGroup" {
-		return f.After == "" || f.After == "0" // without a user, the image decides, and 0 is root
-	}
-	return !slices.Contains([]jsondiff.Value{"", "false", "{}"}, f.After)
-}
-
-// describeValue says what the field is now, such as "securityContext.privileged is true in container app".
-func (f field) describeValue() string {
-	value := cmp.Or(f.After.String(), "removed")
-	if f.containerField() != "" {
-		return fmt.Sprintf("%s is %s in container %s", strings.Join(f.inPod[3:], "."), value, f.inPod[2])
-	}
-	return fmt.Sprintf("%s is %s", strings.Join(f.inPod[1:], "."), value)
 }

@@ -9,6 +9,8 @@ package textdiff
 
 import (
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff/lcs"
@@ -106,7 +108,7 @@ func endsWithEmptyLine(lines []string) bool { return len(lines) == 0 || lines[le
 //
 //guard:i1
 func compareLines(before, after []string) (lines []Line) {
-	keptBefore, keptAfter := align(before, after)
+	keptBefore, keptAfter := alignLines(before, after)
 	var i, j int // the next line of before, and of after
 	var oldOutline, newOutline outline
 	for i < len(before) || j < len(after) {
@@ -133,30 +135,73 @@ func compareLines(before, after []string) (lines []Line) {
 	return lines
 }
 
-// pairLines finds out which of some adjacent lines replaces which, and marks their words. If their numbers differ, it pairs
-// only lines that begin with the same key, such as "timeout: 5" and "timeout: 9".
-func pairLines(removed, added []Line) {
-	addedByKey := map[string]*Line{}
-	for i := len(added) - 1; i >= 0; i-- {
-		addedByKey[keyOf(added[i])] = &added[i]
+// A file can have the same line in many sections, such as "price: 4.95" for each country. A new country must not look like a new price
+// for the country above it. So alignLines first keeps the lines that are in the same section, and then equal lines between those.
+//
+//guard:i1
+func alignLines(before, after []string) (keptBefore, keptAfter []bool) {
+	keptBefore, keptAfter = align(withSections(before), withSections(after))
+	var i, j int
+	for i < len(before) && j < len(after) {
+		oldEnd := nextKept(keptBefore, i)
+		newEnd := nextKept(keptAfter, j)
+		if oldEnd > i && newEnd > j {
+			moreBefore, moreAfter := align(before[i:oldEnd], after[j:newEnd])
+			copy(keptBefore[i:], moreBefore)
+			copy(keptAfter[j:], moreAfter)
+		}
+		i = oldEnd + 1
+		j = newEnd + 1
 	}
-	for i := range removed {
-		old := &removed[i]
-		replacement := addedByKey[keyOf(*old)]
-		if len(removed) == len(added) {
-			replacement = &added[i]
+	return keptBefore, keptAfter
+}
+
+func withSections(lines []string) []string {
+	marked := make([]string, len(lines))
+	var current outline
+	for i, line := range lines {
+		current.enter(line)
+		marked[i] = strconv.FormatUint(current.currentID(), 36) + " " + line
+	}
+	return marked
+}
+
+// nextKept returns the index of the first kept item from an index on, or the length of the list.
+func nextKept(kept []bool, from int) int {
+	if offset := slices.Index(kept[from:], true); offset >= 0 {
+		return from + offset
+	}
+	return len(kept)
+}
+
+// pairLines finds out which of some adjacent lines replaces which, and marks their words. It pairs lines with the same key in the same
+// section, such as "timeout: 5" and "timeout: 9". If the numbers of lines are equal, it pairs the other lines by their position.
+func pairLines(removed, added []Line) {
+	type place struct{ heading, key string }
+	addedByPlace := map[place]*Line{}
+	for i, line := range slices.Backward(added) {
+		addedByPlace[place{line.Heading, keyOf(line.Text())}] = &added[i]
+	}
+	for i, line := range removed {
+		pairIfUnpaired(&removed[i], addedByPlace[place{line.Heading, keyOf(line.Text())}])
+	}
+	for i, line := range removed {
+		if len(removed) == len(added) && line.Heading == added[i].Heading {
+			pairIfUnpaired(&removed[i], &added[i])
 		}
-		if replacement == nil || replacement.Partner != 0 {
-			continue
-		}
-		old.Partner = replacement.Number
-		replacement.Partner = old.Number
-		old.Spans, replacement.Spans = MarkWords(old.Text(), replacement.Text())
 	}
 }
 
-func keyOf(line Line) string {
-	text := line.Text()
+func pairIfUnpaired(old, replacement *Line) {
+	if replacement == nil || replacement.Partner != 0 || old.Partner != 0 {
+		return
+	}
+	old.Partner = replacement.Number
+	replacement.Partner = old.Number
+	old.Spans, replacement.Spans = MarkWords(old.Text(), replacement.Text())
+}
+
+func keyOf(text string) string {
 	if end := strings.IndexAny(text, ":="); end >= 0 {
 		return text[:end]
 	}

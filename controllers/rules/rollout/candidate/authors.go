@@ -27,7 +27,7 @@ import (
 //	mallory changes a ConfigMap                           dana, mallory
 //	people promote that, and then roll it back            dana, mallory (the candidate is halted)
 //	dev applies the old Deployment and the old ConfigMap  no candidate
-//	dev applies dana's image again                        dev, dana, mallory (see rolledback.go)
+//	dev applies dana's image again                        dev, dana, mallory (see earlierchanges.go)
 
 // addAuthorsOfSpec adds the people who changed the Release itself, unless a promotion has covered all that they wrote.
 // cand is the current candidate, or the one that replaces it.
@@ -53,7 +53,7 @@ func (c *State) addAuthorsOfObjects(replacedConfig ...v1alpha1.ConfigCopy) {
 	active := c.serving.Active
 
 	// Each of these variables is one reason why an author can be unknown.
-	var ofEarlierReset, ofAdopted, ofNobody *v1alpha1.UnknownAuthor
+	var ofEarlierReset, ofAdopted, ofNobody, ofReturn *v1alpha1.UnknownAuthor
 	ofChange := c.addAuthorsOfChanges(active, git)
 	var activeConfig []v1alpha1.ConfigCopy
 	if active != nil {
@@ -70,11 +70,14 @@ func (c *State) addAuthorsOfObjects(replacedConfig ...v1alpha1.ConfigCopy) {
 		ofNobody = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged, Kind: "Release", Name: c.in.Release.Name}
 	}
 
+	if c.Status.RepeatsUnknownChange && !git.Release {
+		ofReturn = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseReturned}
+	}
 	if c.awaitsManifestAttestations() {
 		return
 	}
 	// The status has room for one reason.
-	c.Status.UnknownAuthor = cmp.Or(ofAdopted, ofEarlierReset, ofReset, ofChange, c.programAsUnknownAuthor(git), ofNobody)
+	c.Status.UnknownAuthor = cmp.Or(ofAdopted, ofEarlierReset, ofReset, ofChange, c.programAsUnknownAuthor(git), ofNobody, ofReturn)
 }
 
 // addAuthorsOfChanges adds who changed the ConfigMaps, Secrets, Services and workloadRefs since the active revision. If an author

@@ -53,8 +53,8 @@ type State struct {
 	revisionNumber int64
 	// RolledBack is the revision that the last rollback replaced, or nil. The next promotion clears it.
 	RolledBack *v1alpha1.RolledBackStatus
-	// rolledBackChanges is the next status.rolledBackChanges.
-	rolledBackChanges []v1alpha1.RolledBackChange
+	// earlierChanges is the next status.rolledBackChanges.
+	earlierChanges changeList
 	// usedCauses is the next status.usedCauses.
 	usedCauses []string
 	// Checks are the results of the beforeSwitch checks.
@@ -85,17 +85,17 @@ type State struct {
 func FromStatus(in *world.World, services traffic.State, active serving.State) State {
 	stored := &in.Release.Status
 	c := State{
-		in:                in,
-		out:               effect.NewOutput(in),
-		traffic:           services,
-		serving:           active,
-		Status:            stored.Candidate,
-		revisionNumber:    stored.RevisionNumber,
-		RolledBack:        stored.RolledBack.DeepCopy(),
-		rolledBackChanges: stored.RolledBackChanges,
-		usedCauses:        stored.UsedCauses,
-		Checks:            checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
-		Steps:             stored.Steps,
+		in:             in,
+		out:            effect.NewOutput(in),
+		traffic:        services,
+		serving:        active,
+		Status:         stored.Candidate,
+		revisionNumber: stored.RevisionNumber,
+		RolledBack:     stored.RolledBack.DeepCopy(),
+		earlierChanges: stored.RolledBackChanges,
+		usedCauses:     stored.UsedCauses,
+		Checks:         checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
+		Steps:          stored.Steps,
 	}
 	c.copyBeforeChange()
 	return c
@@ -123,6 +123,7 @@ func Advance(in *world.World, faults []*effect.Wait, services traffic.State, act
 	// 2. What do people request? Each request names a revision, so these calls follow the selection.
 	c.abortIfRequested()
 	c.retryIfRequested()
+	c.forbidUndoIfVetoed()
 	c.undoRollbackIfRequested()
 
 	// 3. Which code does the candidate run, and who wrote it? Each call needs the result of the call before it. The images
@@ -182,7 +183,7 @@ func (c *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.Candidate = c.Status
 	status.RevisionNumber = c.revisionNumber
 	status.RolledBack = c.RolledBack
-	status.RolledBackChanges = c.rolledBackChanges
+	status.RolledBackChanges = c.earlierChanges
 	status.UsedCauses = c.usedCauses
 	status.UsedHooks = c.usedHooks()
 	status.Steps = c.Steps

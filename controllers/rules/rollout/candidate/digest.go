@@ -49,7 +49,7 @@ func (c *State) refreshDigest() {
 	}
 
 	if cand.Digest != sealed.Digest {
-		c.addAuthorsOfRolledBackChanges(&sealed.Revision)
+		c.addAuthorsOfEarlierChanges(&sealed.Revision)
 	}
 	cand.Digest = sealed.Digest
 	cand.TemplateHash = deployment.TemplateHash

@@ -53,16 +53,18 @@ func (c *State) followCompletedSwitch() {
 	if completed == nil {
 		return
 	}
+	c.forgetChangesIfActive()
 	failed := c.serving.RolledBackRevision
 	switch {
 	case completed.Reason.Promotes():
 		c.RolledBack = nil
+		c.earlierChanges = c.earlierChanges.afterPromotion()
 		if c.Status != nil && c.Status.Digest == completed.To.Digest {
 			c.Status = nil
 		}
 	case completed.Reason == v1alpha1.SwitchRestore:
 		if memory := c.in.MemoryOfDeletedRelease(&completed.To); memory != nil {
-			c.rolledBackChanges = memory.RolledBackChanges
+			c.earlierChanges = c.earlierChanges.with(memory.RolledBackChanges...)
 		}
 	case failed != nil:
 		c.rememberRolledBackRevision(failed, completed)
@@ -82,9 +84,10 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 	if hasNewerRevision {
 		if c.Status == nil {
 			c.Status = c.newCandidate(failed.Color)
+			c.attributeChanges(nil)
 		}
 		c.Status.Color = failed.Color
-		c.addAuthorsOfRolledBackRevision(failed.RevisionNumber, failed.Authors)
+		c.addAuthorsOfRolledBackRevision(failed)
 		return
 	}
 
@@ -102,10 +105,10 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          failed.StartTime,
 	}
-	c.addAuthorsOfRolledBackRevision(failed.RevisionNumber, failed.Authors)
+	c.addAuthorsOfRolledBackRevision(failed)
 	advice := adviceAfterRollback
 	if c.RolledBack.Undoable(c.in.Now) {
-		advice += ". If the rollback was a mistake, a person can undo it within 24 hours: " + c.in.PluginCommand("undo")
+		advice += ". If the rollback was a mistake, an approver can undo it within 24 hours: " + c.in.PluginCommand("undo")
 	}
 	c.haltCandidate(v1alpha1.ReasonRolledBack, text.Sentences(text.Clip(why, 600), advice))
 }
@@ -158,8 +161,7 @@ func (c *State) stopIfVetoed() {
 	if c.Status == nil || c.traffic.IsSwitching() {
 		return
 	}
-	hasRejection := slices.ContainsFunc(c.in.Votes, func(vote approval.Vote) bool { return vote.Decision == approval.Reject })
-	isVetoed := hasRejection && c.in.EvaluateVotes(c.Status).Outcome == approval.Rejected
+	isVetoed := c.hasRejection() && c.in.EvaluateVotes(c.Status).Outcome == approval.Rejected
 	wasVetoed := c.Status.VetoTime != nil
 	switch {
 	case isVetoed && !wasVetoed:
@@ -170,6 +172,10 @@ func (c *State) stopIfVetoed() {
 			c.restartChecks()
 		}
 	}
+}
+
+func (c *State) hasRejection() bool {
+	return slices.ContainsFunc(c.in.Votes, func(vote approval.Vote) bool { return vote.Decision == approval.Reject })
 }
 
 // MayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,

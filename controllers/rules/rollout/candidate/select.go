@@ -43,7 +43,7 @@ func (c *State) selectCandidate() {
 	active := c.serving.Active
 	switch {
 	case active != nil && active.RevisionHash == c.in.RevisionHash:
-		c.Status = nil // The spec is that of the active revision.
+		c.withdrawCandidate()
 	case c.serving.SpecIsRollbackTarget:
 		c.selectRollbackTarget()
 	case c.matchesSpec():
@@ -104,7 +104,8 @@ func (c *State) selectNewRevision() {
 func (c *State) replaceCandidate() {
 	next := c.newCandidate(c.IdleColor())
 	var replacedConfig []v1alpha1.ConfigCopy
-	if replaced := c.Status; replaced != nil {
+	replaced := c.Status
+	if replaced != nil {
 		next.Authors = mergeAuthors(next.Authors, replaced.Authors)
 		for _, author := range replaced.Authors {
 			noteChange(next, replaced.ChangedBy[author], author)
@@ -115,6 +116,7 @@ func (c *State) replaceCandidate() {
 		replacedConfig = withSources(replaced.Config, replaced.Sources)
 	}
 	c.Status = next
+	c.attributeChanges(replaced)
 	c.addAuthorsOfObjects(replacedConfig...)
 }
 

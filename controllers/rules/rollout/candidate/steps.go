@@ -26,7 +26,8 @@ import (
 func (c *State) readStepResults() {
 	// A step that has no Job yet will never run if its candidate is gone or halted.
 	c.Steps = slices.DeleteFunc(c.Steps, func(step v1alpha1.StepStatus) bool {
-		return step.State == v1alpha1.StepPending && c.in.JobOf(world.TaskOf(&step), step.Job) == nil && !c.AwaitsStep(&step)
+		neverRan := step.State == v1alpha1.StepPending && step.Job.Run == 0
+		return neverRan && c.in.JobOf(world.TaskOf(&step), step.Job) == nil && !c.AwaitsStep(&step)
 	})
 	if len(c.Steps) == 0 {
 		c.Steps = nil
@@ -39,10 +40,14 @@ func (c *State) readStepResults() {
 
 	job := c.in.JobOf(world.TaskOf(step), step.Job)
 	switch {
+	case job == nil && step.State == v1alpha1.StepPending && !c.AwaitsStep(step): // Nothing needs its next run.
+		c.failStep(step, v1alpha1.StepUnknown, describeInterruption(step), "")
 	case job == nil && step.Job.UID == "": // The operator has not started a Job yet.
 	case job == nil:
 		why := fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name)
 		c.failStep(step, v1alpha1.StepUnknown, why, "")
+	case job.HasNoResult:
+		c.repeatStep(step)
 	case job.Done && job.Succeeded:
 		step.State = v1alpha1.StepSucceeded
 		step.Job.UID = job.UID
@@ -66,25 +71,47 @@ func (c *State) readStepResults() {
 	}
 }
 
+// repeatStep gives a step a new Job after its Pod was deleted or evicted. So the drain of a node costs no votes. The new Job starts
+// like the first one, only while the gate is open.
+//
+//guard:i20
+func (c *State) repeatStep(step *v1alpha1.StepStatus) {
+	runs := max(step.Job.Run, 1)
+	if runs == effect.MaxJobRuns || !c.AwaitsStep(step) {
+		c.failStep(step, v1alpha1.StepUnknown, describeInterruption(step), "")
+		return
+	}
+	plan := effect.JobPlan{CreateJob: effect.CreateJob{Task: world.TaskOf(step)}}
+	step.Job = plan.NewJobStatus(&c.in.Release, runs+1)
+	step.State = v1alpha1.StepPending
+	step.Message = ""
+	c.out.RecordWarningEvent(effect.EventStepInterrupted, text.Sentences(describeInterruption(step), "The operator runs the step again"))
+}
+
+func describeInterruption(step *v1alpha1.StepStatus) string {
+	return fmt.Sprintf("Step %s has no result, because its Pod was deleted or evicted", step.Name)
+}
+
 // usualInitTime is how long the init containers of a step may run before the status names them.
 const usualInitTime = 15 * time.Second
 
 // StepTrouble says why a started step does not run, and how to end it. A step needs no deadline, so it could otherwise
 // keep the next revision waiting forever.
 func (c *State) StepTrouble(job *world.Job) string {
-	deletePod := fmt.Sprintf("kubectl delete pod -n %s -l %s=%s", c.in.Release.Namespace, v1alpha1.JobLabel, job.Name)
+	deletePod := fmt.Sprintf("To end it, abort the candidate or apply a fix, and run: kubectl delete pod -n %s -l %s=%s",
+		c.in.Release.Namespace, v1alpha1.JobLabel, job.Name)
 	switch {
 	case job.CannotCreatePod:
 		return fmt.Sprintf("Kubernetes cannot create its Pod. To see why: kubectl describe job %s -n %s", job.Name, c.in.Release.Namespace)
 	case job.Trouble != "" && !job.Started:
-		return fmt.Sprintf("%s. To let it fail: %s", text.Clip(job.Trouble, 384), deletePod)
+		return fmt.Sprintf("%s. %s", text.Clip(job.Trouble, 384), deletePod)
 	case job.InitContainer != "" && c.in.HasPassed(job.CreationTime.Add(usualInitTime)):
 		isThisCommand := func(step v1alpha1.Step) bool { return step.Name == job.Step && step.IsCommand() }
 		advice := ""
 		if slices.ContainsFunc(c.in.Spec.Steps(), isThisCommand) {
 			advice = ". If that container waits for this step, add it to skipInitContainers of the step"
 		}
-		return fmt.Sprintf("its init container %s still runs%s. To let it fail: %s", job.InitContainer, advice, deletePod)
+		return fmt.Sprintf("its init container %s still runs%s. %s", job.InitContainer, advice, deletePod)
 	}
 	return text.Clip(job.Trouble, 384)
 }
@@ -201,6 +228,9 @@ func (c *State) runStepsIfPermitted(permit *effect.VerifyGate) {
 func (c *State) runStep(step *v1alpha1.Step, permit effect.Action) {
 	plan := c.planStepJob(step)
 	job := plan.NewJobStatus(&c.in.Release, 0)
+	if listed := world.Find(c.OwnSteps(), func(listed *v1alpha1.StepStatus) bool { return listed.Name == step.Name }); listed != nil {
+		job = listed.Job // It can be a later run.
+	}
 	if c.UnfinishedStep(job.Name) != nil {
 		return
 	}

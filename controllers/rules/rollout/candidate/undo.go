@@ -47,6 +47,32 @@ func (c *State) IsUndoingRollback() bool {
 	return undoIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
 }
 
+// Each person has one vote on a Release, so their next vote replaces a veto. forbidUndoIfVetoed stores a veto on the revision that was
+// rolled back. That revision can then return only as a new candidate.
+//
+//guard:i1
+func (c *State) forbidUndoIfVetoed() {
+	rolledBack := c.RolledBack
+	if !rolledBack.Undoable(c.in.Now) || c.traffic.IsSwitching() || !c.hasRejection() {
+		return
+	}
+	// The veto can be on the approved digest, or on a later candidate with the same content, which this decision may have replaced.
+	approved := v1alpha1.CandidateStatus{Digest: rolledBack.Digest, RevisionHash: rolledBack.RevisionHash, Authors: rolledBack.Authors}
+	vetoes := c.in.EvaluateVotes(&approved).Vetoes
+	if stored := c.in.Release.Status.Candidate; stored != nil && stored.RevisionHash == rolledBack.RevisionHash {
+		vetoes = append(vetoes, c.in.EvaluateVotes(stored).Vetoes...)
+	}
+	if len(vetoes) == 0 {
+		return
+	}
+	rolledBack.VetoedBy = vetoes[0]
+	rolledBack.UndoDeadline = nil
+	if c.Status != nil && c.Status.Digest == rolledBack.Digest {
+		why := rolledBack.VetoedBy + " has vetoed the revision, so nobody can undo its rollback"
+		c.haltUndo(text.Sentences(text.Clip(rolledBack.Evidence.Message, 600), why))
+	}
+}
+
 // undoRollbackIfRequested makes the revision that was rolled back the candidate again, if the undo annotation names it. The operator
 // then deploys and tests it like each candidate, but needs no votes. The undo ends if its request no longer counts.
 //
@@ -68,7 +94,7 @@ func (c *State) undoRollbackIfRequested() {
 	}
 
 	// End an undo in progress. An attestation or a policy can show later that the person is an author.
-	if c.IsUndoingRollback() && approval.WhyNoUndo(c.in.Policies, rolledBack, c.Status, rolledBack.AskedBy).Reason != "" {
+	if c.IsUndoingRollback() && approval.WhyAuthorCannotUndo(c.in.Policies, rolledBack, c.Status, rolledBack.AskedBy).Reason != "" {
 		c.haltUndo(rolledBack.AskedBy + " cannot undo the rollback, because they are an author")
 	}
 	if !hasRequest {
@@ -139,10 +165,10 @@ func (c *State) undoObstacle(requester string) (obstacle, advice string) {
 	portHashes := c.in.PortHashes(c.in.SpecServices())
 	hasOtherPorts := func(ref v1alpha1.ServiceRef) bool { return portHashes[ref.Name] != rolledBack.PortHashes[ref.Name] }
 
-	refusal := approval.WhyNoUndo(c.in.Policies, rolledBack, c.Status, requester)
+	refusal := approval.WhyAuthorCannotUndo(c.in.Policies, rolledBack, c.Status, requester)
 	switch {
 	case refusal.Reason != "":
-		return refusal.Reason, "Ask a person who is not an author to request it again"
+		return refusal.Reason, "Ask an approver who is not an author to request it again"
 	case c.Status == nil || c.Status.RevisionHash != rolledBack.RevisionHash || c.in.RevisionHash != rolledBack.RevisionHash:
 		return "the spec or its configuration has changed since",
 			"Apply the spec and the configuration of the revision that was rolled back"

@@ -33,6 +33,7 @@ const (
 	EventReleaseApproved    = "ReleaseApproved"
 	EventStepStarted        = "StepStarted"
 	EventStepSucceeded      = "StepSucceeded"
+	EventStepInterrupted    = "StepInterrupted"
 	EventStepFailed         = "StepFailed"
 	EventBreakGlassUsed     = "BreakGlassUsed"
 	EventBreakGlassIgnored  = "BreakGlassIgnored"
@@ -165,6 +166,11 @@ func EventExplanations() []Explanation {
 			Reason: EventStepSucceeded,
 			Means:  "A step succeeded. The operator does not run it again for this digest.",
 			Next:   nothingToDo,
+		},
+		{
+			Reason: EventStepInterrupted,
+			Means:  "The Pod of a step was deleted or evicted before the operator saw its result. The step runs again, and the votes stay.",
+			Next:   "If this repeats, find out what stops the Pods. The fifth run is the last.",
 		},
 		{
 			Reason: EventStepFailed,

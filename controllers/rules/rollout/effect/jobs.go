@@ -28,7 +28,7 @@ import (
 // So a Job whose UID is not in the status has never run, and the operator can create it again after a crash. The
 // operator never creates a Job again once the status has its UID.
 
-// MaxJobRuns is how often the operator runs the Job of a check that gives no valid result.
+// MaxJobRuns is how often the operator runs the Job of a check or step that gives no valid result.
 const MaxJobRuns = 5
 
 // jobStartsWithin is how long the containers of a Job may take to start before its check is inconclusive.
@@ -87,7 +87,7 @@ type JobPlan struct {
 	WaitingFor string
 }
 
-// NewJobStatus returns the status of a Job that does not exist yet. number is 0 for a step.
+// NewJobStatus returns the status of a Job that does not exist yet. number is 0 for the first run of a step.
 func (plan JobPlan) NewJobStatus(rel *v1alpha1.Release, number int32) v1alpha1.JobStatus {
 	run := jobrun.Run{
 		Release: rel.Name,
@@ -243,7 +243,7 @@ func (o *Output) readCheck(plan JobPlan, job *world.Job, check *v1alpha1.CheckSt
 		check.Message = fmt.Sprintf("Some Pods are not ready. The operator waits to confirm that Job %s tests the current Pods", job.Name)
 	case testedOtherPods:
 		o.RepeatCheck(plan, check, "tested Pods that have changed")
-	case job.Interrupted:
+	case job.Interrupted || job.HasNoResult:
 		o.RepeatCheck(plan, check, "lost its Pod before it had a result"+because)
 	case job.Succeeded:
 		setResult(check, v1alpha1.CheckPassed, fmt.Sprintf("Job %s succeeded", job.Name))

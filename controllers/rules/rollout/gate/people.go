@@ -76,6 +76,7 @@ func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *ef
 	case v1alpha1.ReasonUnsatisfiable:
 		wait.Problem = "more people who may approve: " + MissingSeatsPhrase(verdict)
 		wait.By(v1alpha1.ActorPlatformTeam, "explain").Advise("Add people to the rule, or require fewer approvals")
+		g.adviseSeveralAuthors(wait)
 	case v1alpha1.ReasonOutsideWindow:
 		wait.By(v1alpha1.ActorOperator)
 		if !verdict.WindowsMatterLater {
@@ -85,11 +86,20 @@ func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *ef
 		wait = g.waitForPreconditions()
 	case v1alpha1.ReasonAwaitingApproval:
 		wait = g.waitForApprovals(verdict)
+		g.adviseSeveralAuthors(wait)
 	}
 	if verdict.BreakGlassHelps() {
 		wait.Commands = append(wait.Commands, "break-glass")
 	}
 	return wait
+}
+
+// adviseSeveralAuthors names the way out for a team whose members have all become authors. The operator cannot see the members of a group.
+func (g *State) adviseSeveralAuthors(wait *effect.Wait) {
+	people := slices.DeleteFunc(slices.Clone(g.candidate.Status.Authors), func(user string) bool { return !g.in.People.IsPerson(user) })
+	if len(people) > 1 && g.serving.Active != nil {
+		wait.Advise("If too few people are left to approve, %s", approval.HowToResetAuthors)
+	}
 }
 
 func (g *State) waitForApprovals(verdict approval.Verdict) *effect.Wait {

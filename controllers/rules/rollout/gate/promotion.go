@@ -5,6 +5,7 @@ package gate
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -99,6 +100,8 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 	// Who wrote it, and who approved it?
 	traced := g.in.TraceProvenance(cand, g.serving.Active)
 	target.Authors = slices.Clone(cand.Authors)
+	target.HasUnknownAuthor = g.candidate.HasChangeOfUnknownAuthor()
+	target.ObjectUIDs = slices.Sorted(maps.Values(g.in.UIDs))
 	target.Approvers = approversOf(g.Verdict)
 	target.Commits = traced.Commits
 	target.Origins = traced.Origins

@@ -105,6 +105,7 @@ func (s *State) adoptServingPods(before *v1alpha1.AdoptedStatus) {
 	adopted := &v1alpha1.AdoptedStatus{
 		Name:            s.in.Source.Name,
 		PodTemplateHash: s.in.AdoptedDeployment.PodTemplateHash,
+		ReadsPods:       before == nil || before.ReadsPods,
 		Services:        []v1alpha1.AdoptedService{},
 	}
 	if before != nil {

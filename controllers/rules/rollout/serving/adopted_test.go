@@ -52,7 +52,7 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"after its Pods are gone", promoted, NoEffect},
 		{"somebody created it again", All(promoted, func(p *Case) { p.Source.Paused = false }), "+adopted"},
 		{"it has a ReplicaSet again", All(promoted, func(p *Case) { p.Source.ReplicaSets = []world.ReplicaSet{{}} }), "+adopted"},
-		{"another Deployment starts anew", func(p *Case) { p.Source.Name = "other" }, "wake 30s, -adopted.copyTemplateHash, adopted.name=other"},
+		{"another Deployment starts anew", func(p *Case) { p.Source.Name = "other" }, "wake 30s, -adopted.copyTemplateHash, adopted.name=other, adopted.readsPods=true"},
 		{"a change invalidates the copy", func(p *Case) { p.InitialRevision.SpecHash = "other" }, "StoreRevision, wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
 		{"the same revision needs no copy", func(p *Case) { p.RevisionHash = p.InitialRevision.Hash() }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
 		{"the status gets the digest after the revision is stored", func(p *Case) { p.Status.Arrived, p.Revisions = "", nil }, "StoreRevision, wake 30s"},

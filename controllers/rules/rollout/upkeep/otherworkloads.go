@@ -11,15 +11,13 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/chart/rulekinds"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // maxOtherWorkloads is the limit of status.otherWorkloads.
-const maxOtherWorkloads = 32
-
-// No watch reports the other workloads. The operator looks again when the apply of a candidate is over, and then only if it has found any.
-const otherWorkloadsPoll = time.Minute
+const maxOtherWorkloads = 64
 
 // listOtherWorkloads tells approvers what their chart or application runs beside the Release, and what has happened to it since
 // the last promotion. For example:
@@ -33,12 +31,16 @@ func (u *State) listOtherWorkloads() {
 	stored := u.otherWorkloads
 	isHook := func(workload v1alpha1.OtherWorkloadStatus) bool { return workload.Kind == string(v1alpha1.JobKind) }
 	workloads := slices.DeleteFunc(slices.Clone(stored), isHook)
-	if u.in.Application.IsRead {
+	if u.in.Application.IsBeingRead { // perhaps for another Release of the namespace
+		u.out.WakeBy(u.in.Now.Add(time.Second))
+	}
+	if !u.in.Application.ReadTime.IsZero() {
 		workloads = u.compareWithLastPromotion(workloads)
 	}
 
 	var hooks []v1alpha1.OtherWorkloadStatus
 	if completed := u.traffic.CompletedSwitch; completed != nil && completed.Reason.Promotes() {
+		workloads = slices.DeleteFunc(workloads, func(workload v1alpha1.OtherWorkloadStatus) bool { return workload.Hash == "" })
 		for i := range workloads {
 			workloads[i].State = v1alpha1.WorkloadUnchanged
 			workloads[i].PromotedHash = workloads[i].Hash
@@ -48,11 +50,15 @@ func (u *State) listOtherWorkloads() {
 	}
 
 	all := slices.Concat(hooks, workloads)
-	u.otherWorkloads = all[:min(len(all), maxOtherWorkloads)]
-	if u.in.Application.IsIncomplete || len(all) > maxOtherWorkloads {
-		u.out.Warn("The list of workloads that the approval does not cover may be incomplete, because the namespace has too many").
-			Advise("Check the chart for Deployments, StatefulSets, DaemonSets and CronJobs that no Release names")
+	if len(all) > maxOtherWorkloads {
+		all = append(all[:maxOtherWorkloads-1], v1alpha1.OtherWorkloadStatus{Kind: "object", State: v1alpha1.WorkloadUnread})
 	}
+	u.otherWorkloads = all
+	if slices.ContainsFunc(all, func(workload v1alpha1.OtherWorkloadStatus) bool { return workload.State == v1alpha1.WorkloadUnread }) {
+		u.out.Warn("The list of objects that the approval does not cover may be incomplete, because a read failed or there are too many").
+			Advise("Check the chart for routes, Roles, NetworkPolicies, and workloads that no Release names")
+	}
+
 	for _, job := range hooks {
 		switch step := u.stepNaming(job.Name); {
 		case job.State == v1alpha1.HookSkipped:
@@ -66,7 +72,7 @@ func (u *State) listOtherWorkloads() {
 
 func (u *State) compareWithLastPromotion(stored []v1alpha1.OtherWorkloadStatus) (workloads []v1alpha1.OtherWorkloadStatus) {
 	for _, found := range u.in.Application.Workloads {
-		workload := v1alpha1.OtherWorkloadStatus{Kind: found.Kind, Name: found.Name, Hash: found.TemplateHash}
+		workload := v1alpha1.OtherWorkloadStatus{Kind: found.Kind, Name: found.Name, Hash: found.Hash}
 		isSame := func(old *v1alpha1.OtherWorkloadStatus) bool { return old.Kind == found.Kind && old.Name == found.Name }
 		if old := world.Find(stored, isSame); old != nil {
 			workload.PromotedHash = old.PromotedHash
@@ -82,11 +88,24 @@ func (u *State) compareWithLastPromotion(stored []v1alpha1.OtherWorkloadStatus) 
 		workloads = append(workloads, workload)
 	}
 
-	if cand := u.candidate.Status; cand != nil && u.in.Application.Name != "" {
-		u.out.WakeBy(apply.OtherWorkloadsSettleAt(cand))
+	for _, old := range stored {
+		isFound := func(found world.OtherWorkload) bool { return old.Kind == found.Kind && old.Name == found.Name }
+		switch {
+		case old.PromotedHash == "" || slices.ContainsFunc(u.in.Application.Workloads, isFound):
+		case slices.Contains(u.in.Application.UnreadKinds, old.Kind):
+			workloads = append(workloads, old)
+		case rulekinds.Has(old.Kind): // A workload also leaves the list when a Release names it.
+			old.State = v1alpha1.WorkloadRemoved
+			old.Hash = ""
+			workloads = append(workloads, old)
+		}
 	}
-	if len(workloads) > 0 {
-		u.out.WakeBy(u.in.Now.Add(otherWorkloadsPoll))
+	for _, kind := range u.in.Application.UnreadKinds {
+		workloads = append(workloads, v1alpha1.OtherWorkloadStatus{Kind: kind, State: v1alpha1.WorkloadUnread})
+	}
+
+	if cand := u.candidate.Status; cand != nil {
+		u.out.WakeBy(apply.OtherWorkloadsAreDueAt(cand, u.in.Application.ReadTime))
 	}
 	return workloads
 }

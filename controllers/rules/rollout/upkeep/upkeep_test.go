@@ -5,6 +5,7 @@ package upkeep
 
 import (
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -183,9 +184,9 @@ func TestAnIncompleteListOfOtherWorkloadsGetsAWarning(t *testing.T) {
 		application world.Application
 		wantWarning bool
 	}{
-		"all fit":                 {world.Application{IsRead: true, Workloads: make([]world.OtherWorkload, maxOtherWorkloads)}, false},
-		"too many for the status": {world.Application{IsRead: true, Workloads: make([]world.OtherWorkload, maxOtherWorkloads+1)}, true},
-		"too many to read":        {world.Application{IsRead: true, IsIncomplete: true}, true},
+		"all fit":                 {world.Application{ReadTime: time.Unix(1, 0), Workloads: make([]world.OtherWorkload, maxOtherWorkloads)}, false},
+		"too many for the status": {world.Application{ReadTime: time.Unix(1, 0), Workloads: make([]world.OtherWorkload, maxOtherWorkloads+1)}, true},
+		"too many to read":        {world.Application{ReadTime: time.Unix(1, 0), UnreadKinds: []string{"Ingress"}}, true},
 	} {
 		in := &world.World{Inputs: world.Inputs{Application: tc.application}}
 		u := State{in: in, out: effect.NewOutput(in)}

@@ -23,13 +23,25 @@ func (w *World) AuthorsSince(ref v1alpha1.ConfigRef, hash string) (authors []str
 		changes = w.Secrets.MarkRotations(changes)
 	}
 
-	// A tool deletes a hook and creates it again, so its receipts do not reach back to the data of an earlier revision. But its
-	// creator has written all of it.
+	// If somebody deletes an object and creates it again, its receipts do not reach back to the data of an earlier revision. But
+	// its creator has written all of it. A tool does that with each hook.
 	hasHash := func(change configcopy.Change) bool { return change.Hash == hash }
-	if w.IsHook(ref) && !slices.ContainsFunc(changes, hasHash) {
+	if w.wasCreatedAgain(ref) && !slices.ContainsFunc(changes, hasHash) {
 		hash = ""
 	}
 	return configcopy.AuthorsSince(changes, hash)
+}
+
+// wasCreatedAgain reports whether the active revision took its content from another object with this name. If the object is the same,
+// receipts that lack that content show that the webhook has missed a change.
+//
+//guard:i6
+func (w *World) wasCreatedAgain(ref v1alpha1.ConfigRef) bool {
+	if w.IsHook(ref) {
+		return true
+	}
+	active := w.Release.Status.Active
+	return active != nil && len(active.ObjectUIDs) > 0 && !slices.Contains(active.ObjectUIDs, w.UIDs[ref])
 }
 
 // rotatesWithoutAuthor reports whether the rotations of a Secret need no author. If people approved a Secret with fixed values, its

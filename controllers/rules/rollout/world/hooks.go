@@ -79,12 +79,13 @@ func (w *World) hookSources() (sources []v1alpha1.Source) {
 	return sources
 }
 
-// OtherWorkload is a Deployment, StatefulSet, DaemonSet or CronJob that belongs to no Release.
+// OtherWorkload is a Deployment, StatefulSet, DaemonSet or CronJob that belongs to no Release, or an object of package rulekinds.
 type OtherWorkload struct {
 	Kind, Name string
 	// Application is the Helm release or GitOps application of the workload, such as shop. It is empty if the workload has no mark.
-	Application  string
-	TemplateHash string
+	Application string
+	// Hash identifies its Pod template or its rules.
+	Hash         string
 	CreationTime time.Time
 }
 
@@ -94,8 +95,10 @@ type Application struct {
 	Name string
 	// Workloads are the other workloads with this application. If Name is empty, they are those without one.
 	Workloads []OtherWorkload
-	// IsRead is true if the operator has looked for them. It does so only while approvers may need them.
-	IsRead bool
-	// IsIncomplete is true if the namespace has more workloads than the operator reads, so Workloads can lack some.
-	IsIncomplete bool
+	// ReadTime is when the operator has looked for them, or zero. It does so only while approvers may need them.
+	ReadTime time.Time
+	// IsBeingRead is true while the operator reads a newer list.
+	IsBeingRead bool
+	// UnreadKinds are the kinds of which Workloads can lack objects, because a read has failed or the namespace has too many.
+	UnreadKinds []string
 }

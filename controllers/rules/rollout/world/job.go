@@ -49,6 +49,8 @@ type Job struct {
 	TestFailed bool
 	// Interrupted is true if Kubernetes or a person stopped one of its Pods.
 	Interrupted bool
+	// HasNoResult is true if it is Done only because of a Pod that was deleted or evicted. Succeeded then means nothing.
+	HasNoResult bool
 	// SidecarStillRuns is true if it is Done, but an injected sidecar keeps its Pod running.
 	SidecarStillRuns bool
 	// Trouble is why its Pods cannot run, or why they failed.

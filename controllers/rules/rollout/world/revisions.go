@@ -48,18 +48,18 @@ func (w *World) StoredRevision(digest string) *revision.Stored {
 //
 //guard:i1
 func (w *World) SealRevision(r revision.Revision, before string) (*revision.Stored, error) {
-	r.SecretKeys = w.secretKeys(r.Config)
+	r.SecretKeys = w.SecretKeysOf(r.Config)
 	if s := w.StoredRevision(before); s != nil && equality.Semantic.DeepEqual(&s.Revision, &r) {
 		return s, nil
 	}
 	return r.Seal()
 }
 
-// secretKeys describes the Secrets among some copies key by key. A copy keeps the description with which it was first
+// SecretKeysOf describes the Secrets among some copies key by key. A copy keeps the description with which it was first
 // stored, so a rotation changes no digest.
 //
 //guard:i1
-func (w *World) secretKeys(config []v1alpha1.ConfigCopy) map[string]map[string]string {
+func (w *World) SecretKeysOf(config []v1alpha1.ConfigCopy) map[string]map[string]string {
 	keys := map[string]map[string]string{}
 	for _, c := range config {
 		original := w.Secrets.Originals[c.Name]

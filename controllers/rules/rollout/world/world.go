@@ -19,6 +19,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/approval/provenance"
 	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/explain/textdiff"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 )
@@ -51,6 +52,8 @@ type Inputs struct {
 	Originals map[v1alpha1.ConfigRef]Original
 	// Secrets describes the Secrets of all revisions key by key.
 	Secrets configcopy.Secrets
+	// Settings identifies the lines of the ConfigMaps of all revisions, by the hash of their data.
+	Settings map[string][]textdiff.Setting
 	// Hooks are the hook Jobs that Helm or Argo CD has created.
 	Hooks Hooks
 	// CheckTemplates that the spec or a precondition uses, by name. Spec already has the content of its own.

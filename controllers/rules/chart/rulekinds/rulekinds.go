@@ -1,0 +1,91 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package rulekinds knows the objects of a chart that say where traffic goes, and what Pods may do: routes, Roles, RoleBindings and
+// NetworkPolicies. They take effect at once, and a rollback does not restore them. So approvers are told when their rules change, and
+// doctor says who can write the routes.
+package rulekinds
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+)
+
+// Kind is a kind of object with rules. A cluster need not have it.
+type Kind struct {
+	Group, Version, Name, Resource string
+}
+
+// Routes are the kinds that send users to a Service.
+var Routes = []Kind{
+	{"networking.k8s.io", "v1", "Ingress", "ingresses"},
+	{"gateway.networking.k8s.io", "v1", "HTTPRoute", "httproutes"},
+	{"gateway.networking.k8s.io", "v1", "GRPCRoute", "grpcroutes"},
+	{"route.openshift.io", "v1", "Route", "routes"},
+	{"networking.istio.io", "v1beta1", "VirtualService", "virtualservices"},
+	{"traefik.io", "v1alpha1", "IngressRoute", "ingressroutes"},
+}
+
+// All has the Routes, and the kinds that give rights.
+var All = slices.Concat(Routes, []Kind{
+	{"networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies"},
+	{"rbac.authorization.k8s.io", "v1", "Role", "roles"},
+	{"rbac.authorization.k8s.io", "v1", "RoleBinding", "rolebindings"},
+})
+
+// Has reports whether a name, such as Ingress, is that of a kind in All.
+func Has(name string) bool {
+	return slices.ContainsFunc(All, func(kind Kind) bool { return kind.Name == name })
+}
+
+// NewList returns an empty list of this kind.
+func (k Kind) NewList() *unstructured.UnstructuredList {
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(schema.GroupVersionKind{Group: k.Group, Version: k.Version, Kind: k.Name + "List"})
+	return list
+}
+
+// toolAnnotations are the beginnings of the annotations in which tools keep their own state.
+var toolAnnotations = []string{
+	"kubectl.kubernetes.io/", "kubernetes.io/change-cause", "app.kubernetes.io/", "meta.helm.sh/", "helm.sh/",
+	"argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/", "field.cattle.io/", "ingress.kubernetes.io/backends",
+}
+
+// rulesOf returns the JSON of all of an object but its metadata and status. Many ingress controllers take rules from annotations, so
+// a route also keeps those.
+//
+//guard:i1
+func rulesOf(object *unstructured.Unstructured) []byte {
+	rules := maps.Clone(object.Object)
+	for _, field := range []string{"apiVersion", "kind", "metadata", "status"} {
+		delete(rules, field)
+	}
+	isRoute := slices.ContainsFunc(Routes, func(kind Kind) bool { return kind.Name == object.GetKind() })
+	for key, value := range object.GetAnnotations() {
+		isOfTool := slices.ContainsFunc(toolAnnotations, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+		if isRoute && !isOfTool {
+			rules["annotation "+key] = value
+		}
+	}
+	text, _ := json.Marshal(rules) // they come from JSON
+	return text
+}
+
+// Hash identifies the rules of an object.
+func Hash(object *unstructured.Unstructured) string {
+	sum := sha256.Sum256(rulesOf(object))
+	return hex.EncodeToString(sum[:])
+}
+
+// NamesService reports whether any rule of a route has the name of a Service, also as a part of a DNS name.
+func NamesService(route *unstructured.Unstructured, service string) bool {
+	return regexp.MustCompile(`[^\w-]` + regexp.QuoteMeta(service) + `[^\w-]`).Match(rulesOf(route))
+}
