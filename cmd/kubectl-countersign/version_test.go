@@ -6,11 +6,10 @@ package main
 import (
 	"context"
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,6 +17,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
 )
 
 // withOperator returns a scene that an operator of this version wrote.
@@ -57,7 +59,7 @@ func TestDevelopersSeeTheVersionOfTheOperator(t *testing.T) {
 	s.wants(t, nil, "version --client", true, "Plugin:   "+v1alpha1.Version)
 }
 
-func TestDoctorListsWhoMayImpersonateIfAProxyIsTrusted(t *testing.T) {
+func TestDoctorListsWhoMayImpersonate(t *testing.T) {
 	objects := scene(t, "waiting")
 	for name, rule := range map[string][3]string{
 		"admins": {"*", "*", "*"}, "teleport": {"", "users", "impersonate"}, "constrained": {"authentication.k8s.io", "users", "impersonate:user-info"},
@@ -66,9 +68,10 @@ func TestDoctorListsWhoMayImpersonateIfAProxyIsTrusted(t *testing.T) {
 		named := metav1.ObjectMeta{Name: name}
 		objects = append(objects,
 			&rbacv1.ClusterRole{ObjectMeta: named, Rules: []rbacv1.PolicyRule{{APIGroups: rule[:1], Resources: rule[1:2], Verbs: rule[2:]}}},
-			&rbacv1.ClusterRoleBinding{ObjectMeta: named, RoleRef: rbacv1.RoleRef{Name: name}, Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: "a", Name: name}}})
+			&rbacv1.ClusterRoleBinding{ObjectMeta: named, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: name}, Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: "a", Name: name}}})
 	}
-	if out, _ := sit(t, objects).run(nil, "doctor"); strings.Contains(out, "impersonat") {
+	list := regexp.MustCompile(`impersonation .*\n +- ServiceAccount a/admins .*\n +- ServiceAccount a/constrained .*\n +- ServiceAccount a/teleport .*\n +Remedy`)
+	if out, _ := sit(t, objects).run(nil, "doctor"); !list.MatchString(out) || strings.Contains(out, "vote in any name") {
 		t.Errorf("without a trusted proxy, doctor says:\n%s", out)
 	}
 	for _, o := range objects {
@@ -78,6 +81,6 @@ func TestDoctorListsWhoMayImpersonateIfAProxyIsTrusted(t *testing.T) {
 	}
 	s := sit(t, objects)
 	s.person.Extra = nil
-	s.wants(t, nil, "doctor", true, "right to: ServiceAccount a/admins, ServiceAccount a/constrained, ServiceAccount a/teleport\n")
+	s.wants(t, nil, "doctor", true, "they can also vote in any name")
 	s.wants(t, nil, "explain shop", true, "You can approve this candidate")
 }

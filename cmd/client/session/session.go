@@ -18,10 +18,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/process/access"
-	"github.com/countersign/countersign/controllers/rules/approval"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -39,6 +35,12 @@ import (
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/process/access"
+	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/chart/rulekinds"
 )
 
 // Session is a connection to a cluster.
@@ -82,6 +84,11 @@ func newRESTMapper() meta.RESTMapper {
 		corev1.SchemeGroupVersion.WithKind("ConfigMap"),
 		appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
 		policyv1.SchemeGroupVersion.WithKind("PodDisruptionBudget"),
+		rbacv1.SchemeGroupVersion.WithKind("Role"),
+		rbacv1.SchemeGroupVersion.WithKind("RoleBinding"),
+	}
+	for _, kind := range rulekinds.Routes {
+		namespaced = append(namespaced, schema.GroupVersionKind{Group: kind.Group, Version: kind.Version, Kind: kind.Name})
 	}
 	clusterScoped := []schema.GroupVersionKind{
 		group.WithKind("ApprovalPolicy"),

@@ -7,11 +7,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/rights"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
@@ -25,10 +29,14 @@ type Gate struct {
 	Processes []appsv1.Deployment
 	// Namespace is the namespace that the user asked about.
 	Namespace string
+	// OperatorNamespace is where the operator runs.
+	OperatorNamespace string
+	Now               time.Time
 	// PodSecurity is the level of the Pod Security Standards that Namespace enforces, or empty.
 	PodSecurity string
-	// Policies are those that cover Namespace.
-	Policies []approval.Policy
+	// Policies are those that cover Namespace. PoliciesHidden is true if the user is not allowed to list them.
+	Policies       []approval.Policy
+	PoliciesHidden bool
 	// Unlabeled is true if Namespace lacks the label by which the admission policies select it.
 	Unlabeled bool
 	// Releases are those of Namespace, or the one that the user named.
@@ -43,9 +51,11 @@ type Gate struct {
 	Logins identity.Logins
 	// People says which users are people. Only people can vote.
 	People identity.Rule
-	// Impersonators may impersonate users, as "Group admins" or "ServiceAccount teleport/agent". The plugin reads them
-	// only if Logins trust impersonation.
-	Impersonators []string
+	// RBAC has the bindings of the cluster, of Namespace, of OperatorNamespace and of kube-system. Routes are those of Namespace.
+	RBAC   rights.RBAC
+	Routes []unstructured.Unstructured
+	// HiddenRBAC and HiddenRoutes name the lists that the user is not allowed to read.
+	HiddenRBAC, HiddenRoutes []string
 	// Unread has the reason for each guard that the user is not allowed to read.
 	Unread map[string]string
 }
@@ -58,7 +68,7 @@ const (
 	GuardNamespace   = "namespace"
 	GuardRelease     = "release"
 	GuardLogin       = "your login"
-	GuardProxies     = "impersonation"
+	GuardGroups      = "groups"
 )
 
 // States of a guard.
@@ -68,6 +78,8 @@ const (
 	StateUnknown = "unknown"
 	// StateOpen is a missing guard that is optional.
 	StateOpen = "open"
+	// StateTrusted is a right of people whom each installation has to trust.
+	StateTrusted = "trusted"
 )
 
 // Stopped says what it means that no Pod of the operator is available.
@@ -80,6 +92,9 @@ const OperatorName = "countersign-operator"
 // Checkup is the report of kubectl countersign doctor.
 type Checkup struct {
 	Findings []Finding `json:"findings"`
+	// Ways are the ways around the gate that the policies and RBAC decide. NotExamined has the other ways that are known.
+	Ways        []Way `json:"ways"`
+	NotExamined []Way `json:"notExamined"`
 	// operatorIsStopped is true if no Pod of the operator is available.
 	operatorIsStopped bool
 }
@@ -106,7 +121,9 @@ func CheckupOf(g *Gate) (c Checkup) {
 	c.listWarnings(g.Releases)
 	c.checkRecordStore(g.Records)
 	c.checkLogin(g)
-	c.checkImpersonators(g)
+	c.checkGroups(g)
+	c.Ways = examineWays(g)
+	c.NotExamined = listUnexamined(g)
 	return c
 }
 
@@ -228,34 +245,75 @@ func (c *Checkup) checkLogin(g *Gate) {
 	}
 }
 
-// checkImpersonators lists who can vote in the name of others, if the platform team trusts an access proxy.
-func (c *Checkup) checkImpersonators(g *Gate) {
-	if !g.Logins.TrustImpersonation() {
+// checkGroups reports each group of a policy that cannot read a revision, or cannot annotate a Release.
+func (c *Checkup) checkGroups(g *Gate) {
+	if g.PoliciesHidden || len(g.HiddenRBAC) > 0 {
+		c.addFinding(GuardGroups, StateUnknown, "You cannot see whether the groups of the policies have the rights for their tasks")
 		return
 	}
-	if c.reportIfUnread(g, GuardProxies) {
-		return
+	needed := []rights.Right{
+		rights.To("get", ourGroup, "releases"),
+		rights.To("patch", ourGroup, "releases"),
+		rights.To("get", "apps", "controllerrevisions"),
+		rights.To("get", "", "configmaps"),
 	}
-	c.addFinding(GuardProxies, StateOpen, "This cluster trusts an access proxy, "+
-		"so everybody who may impersonate users can vote in their name. "+
-		"RBAC gives this right to: %s", strings.Join(g.Impersonators, ", "))
+	var able []string
+	for _, group := range approval.GroupsNamed(g.Policies) {
+		hasMembers := func(grant rights.Grant) bool {
+			return grant.Subject.Kind == rbacv1.GroupKind && (grant.Subject.Name == group || grant.Subject.Name == "system:authenticated")
+		}
+		isMissing := func(right rights.Right) bool {
+			return !slices.ContainsFunc(g.RBAC.WhoMay(g.Namespace, right), hasMembers)
+		}
+		i := slices.IndexFunc(needed, isMissing)
+		if i < 0 {
+			able = append(able, group)
+			continue
+		}
+		c.addFinding(GuardGroups, StateOpen, "A policy needs group %[1]s for approvals or emergencies, but no binding lets it %s %s. "+
+			"Run: kubectl create rolebinding %[4]q -n %[5]s --clusterrole=release-approver --group=%[1]q",
+			group, needed[i].Verbs[0], needed[i].Resources[0], "release-approver-"+strings.ReplaceAll(group, "/", "-"), g.Namespace)
+	}
+	if len(able) > 0 {
+		c.addFinding(GuardGroups, StateIntact, "%s can read revisions and annotate Releases", strings.Join(able, ", "))
+	}
 }
 
 // Text prints the report.
 func (c Checkup) Text(style Style) string {
 	p := &page{Style: style}
+	ways := map[string]int{}
+	for _, way := range c.Ways {
+		ways[way.State]++
+	}
 	switch {
 	case c.operatorIsStopped:
 		p.printLine(cell{Stopped, bad})
 	case !c.Intact():
 		p.printLine(cell{"The approval gate is not intact. Promotions are blocked until you fix it. Automatic rollbacks still work.", bad})
-	case slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateUnknown }):
-		p.printLine(cell{"The plugin found no problems, but could not check every part of the approval gate.", doubtful})
+	case ways[StateOpen] > 0:
+		p.printLine(cell{"The plugin found " + wording.Plural(ways[StateOpen], "open way") + " around the approval gate.", doubtful})
+	case ways[StateUnknown] > 0 || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateUnknown }):
+		p.printLine(cell{"The plugin could not check every part of the approval gate. The parts that it could check work.", doubtful})
 	default:
-		p.printLine(cell{"The approval gate is intact.", good})
+		p.printLine(cell{"The examined parts of the approval gate are intact. The last list has what was not examined.", good})
 	}
 	p.printLine()
 	levels := map[string]Level{StateIntact: good, StateBroken: bad, StateUnknown: doubtful, StateOpen: doubtful}
 	printList(p, "", c.Findings, func(f Finding) []cell { return newRow(cell{f.State, levels[f.State]}, f.Guard, f.Says) })
+
+	p.printHeading("Who could ship alone (the numbers are the decisions in SECURITY.md)")
+	var rows [][]cell
+	for _, way := range c.Ways {
+		rows = append(rows, newRow(cell{way.State, levels[way.State]}, way.label(), way.Says))
+		for _, grant := range way.Grants {
+			rows = append(rows, newRow("", "", fmt.Sprintf("- %s (%s)", grant.Subject, grant.Binding)))
+		}
+		if way.Remedy != "" {
+			rows = append(rows, newRow("", "", "Remedy: "+way.Remedy))
+		}
+	}
+	p.printTable(rows)
+	printList(p, "Not examined", c.NotExamined, func(way Way) []cell { return newRow(way.label(), way.Says) })
 	return p.String()
 }

@@ -105,7 +105,7 @@ func TestDoctorPrintsTheResultOfTheSelfTest(t *testing.T) {
 
 func TestUnreadableGuardIsUnknown(t *testing.T) {
 	c := CheckupOf(&Gate{Unread: map[string]string{GuardProcesses: "you may not read them", GuardSelfTest: "x", GuardPodSecurity: "x"}})
-	if text := c.Text(Style{}); !c.Intact() || strings.Contains(text, "The approval gate is intact") || !strings.Contains(text, "you may not read them") {
+	if text := c.Text(Style{}); !c.Intact() || strings.Contains(text, "are intact") || !strings.Contains(text, "you may not read them") {
 		t.Errorf("an unreadable guard must be unknown:\n%s", text)
 	}
 }
@@ -230,7 +230,7 @@ func TestUndoIsShown(t *testing.T) {
 	st.Active, st.Candidate = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
 	st.Obstacles = v1alpha1.Obstacles{{Reason: v1alpha1.ReasonRolledBack, Commands: []string{"undo"}}}
-	contains(t, ReportOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, a person can undo", "kubectl countersign undo")
+	contains(t, ReportOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, an approver can undo", "kubectl countersign undo")
 	if w.Now = w.Now.Add(time.Hour); strings.Contains(ReportOf(w).Text(Style{}), "undo") {
 		t.Error("the status offers an undo after its deadline")
 	}

@@ -43,7 +43,7 @@ func (p *plugin) doctorCommand() *cobra.Command {
 	var system string
 	cmd := &cobra.Command{
 		Use:               "doctor [RELEASE]",
-		Short:             "Check whether the approval gate is intact",
+		Short:             "Check the approval gate, and name who could ship alone",
 		ValidArgsFunction: p.completeName,
 		Args:              cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -68,7 +68,7 @@ func (p *plugin) doctorCommand() *cobra.Command {
 
 // readGate reads the parts of the approval gate that the user is allowed to read.
 func readGate(ctx context.Context, s *session.Session, operatorNamespace string, args []string) (*view.Gate, error) {
-	g := &view.Gate{Namespace: s.Namespace, Unread: map[string]string{}}
+	g := &view.Gate{Namespace: s.Namespace, OperatorNamespace: operatorNamespace, Now: s.Now(), Unread: map[string]string{}}
 	var err error
 	if g.Releases, err = readReleases(ctx, s, args); err != nil {
 		return nil, err
@@ -82,6 +82,13 @@ func readGate(ctx context.Context, s *session.Session, operatorNamespace string,
 		return nil, err
 	}
 	g.Policies = approval.Applicable(w.Policies, s.Namespace)
+	g.PoliciesHidden = w.PoliciesHidden
+	if g.RBAC, g.HiddenRBAC, err = s.RBAC(ctx, s.Namespace, operatorNamespace, metav1.NamespaceSystem); err != nil {
+		return nil, err
+	}
+	if g.Routes, g.HiddenRoutes, err = s.Routes(ctx); err != nil {
+		return nil, err
+	}
 	if g.Others, err = s.Others(ctx, w); err != nil {
 		return nil, err
 	}
@@ -96,10 +103,6 @@ func readGate(ctx context.Context, s *session.Session, operatorNamespace string,
 
 // readRestrictedParts adds the objects that many users may not read. If a read is forbidden, g.Unread says so.
 func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamespace string, g *view.Gate) error {
-	var impersonatorsErr error
-	if g.Logins.TrustImpersonation() {
-		g.Impersonators, impersonatorsErr = s.Impersonators(ctx)
-	}
 	index := &v1alpha1.ReleaseIndex{}
 	indexErr := s.Client.Get(ctx, client.ObjectKey{Namespace: v1alpha1.ProbeNamespace, Name: v1alpha1.IndexName}, index)
 	deployments := &appsv1.DeploymentList{}
@@ -111,7 +114,6 @@ func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamesp
 		guard, resource string
 		err             error
 	}{
-		{view.GuardProxies, "ClusterRoles and their bindings", impersonatorsErr},
 		{view.GuardSelfTest, "the result of the self-test", indexErr},
 		{view.GuardProcesses, "deployments of namespace " + operatorNamespace, deploymentsErr},
 		{view.GuardPodSecurity, "namespace " + s.Namespace, namespaceErr},

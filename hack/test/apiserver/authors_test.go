@@ -185,8 +185,43 @@ func TestNobodyIsStuckWithoutBeingTold(t *testing.T) {
 	s.writeSettings(t, "dev", "one")
 	s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
 	s.awaitStable(t)
-	s.writeSettings(t, "dana", "three")
-	s.mustApply(t, "dana", s.manifest(t, "v2", withSettings))
+	s.mustApply(t, "dev", s.manifest(t, "v2", withSettings))
+	s.awaitAuthors(t, "dev")
+}
+
+// mallory writes one line of a file, and takes it back. dana's next upgrade has that line again, as Helm's stored values would.
+func TestAWithdrawnLineReturnsWithItsAuthor(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.letDevelopersApprove(t, 1)
+	file := func(limit, days int) string { return fmt.Sprintf(`"limit: %d\ndays: %d\n"`, limit, days) }
+	s.writeSettings(t, "dev", file(1, 1))
+	s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
+	s.mustVote(t, "dana", s.awaitAuthors(t, "dev"))
+	s.awaitStable(t)
+
+	s.writeSettings(t, "mallory", file(9, 1))
+	s.await(t, "there is a candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil })
+	s.writeSettings(t, "mallory", file(1, 1))
+	s.await(t, "there is no candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
+
+	s.writeSettings(t, "dana", file(2, 2))
+	s.awaitAuthors(t, "dana")
+	s.writeSettings(t, "dana", file(9, 2))
+	digest := s.awaitAuthors(t, "dana", "mallory")
+	t.Run("sec/900", func(t *testing.T) {
+		refused(t, "the approval of her own line", s.vote(t, "mallory", "mallory", digest), "a withdrawn version")
+	})
+}
+
+func TestWhoeverCreatesAnObjectAgainIsItsAuthor(t *testing.T) {
+	together(t)
+	s := promotedChart(t)
+	for _, o := range []*unstructured.Unstructured{s.settings(t, "settings-red", "blue"), s.web(t, "v2", "settings-red")} {
+		s.delete(t, o)
+		s.mustApply(t, "dana", o)
+	}
+	s.await(t, "the candidate is v2", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil && r.Status.Candidate.Version == "v2" })
 	s.awaitAuthors(t, "dana")
 }
 

@@ -264,7 +264,7 @@ func TestUndoOfAnEmergency(t *testing.T) {
 	}
 	s.awaitActive(t, first)
 	s.awaitNoReplicas(t, "green")
-	refused(t, "the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "only break-glass promoted it", "a person who is not an author")
+	refused(t, "the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "is an author of the revision", "an approver or the person on call")
 	if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, second); err != nil {
 		t.Fatal(err)
 	}

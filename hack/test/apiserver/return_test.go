@@ -431,7 +431,7 @@ func TestReturnForgetsNothing(t *testing.T) {
 		failed := s.release(t).Status.Active.Digest
 		s.loseReadiness(t, "green")
 		s.awaitActive(t, first.Status.Active.Digest)
-		refused(t, "the undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, failed), "only break-glass promoted it")
+		refused(t, "the undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, failed), "is an author of the revision")
 		s.awaitPods(t, "green", 0)
 		if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, failed); err != nil {
 			t.Fatal(err)

@@ -83,8 +83,10 @@ func TestUndo(t *testing.T) {
 	}
 	rollBack()
 	refused(t, "a retry", s.annotate(t, "dev", v1alpha1.RetryAnnotation, second), "kubectl countersign undo shop")
+	refused(t, "an undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "is an author of the revision")
+	refused(t, "an undo by another developer", s.annotate(t, "dana", v1alpha1.UndoAnnotation, second), "may neither approve")
 	refused(t, "an undo by a program", s.annotate(t, "bot", v1alpha1.UndoAnnotation, second), "Only people can undo")
-	p.says(t, "alice", true, words("status shop"), "a person can undo the rollback", "kubectl countersign undo shop")
+	p.says(t, "alice", true, words("status shop"), "an approver can undo the rollback", "kubectl countersign undo shop")
 	s.pause(t, true) // so that the first try can fail
 	p.says(t, "bob", true, words("undo shop"), "Requested to undo")
 	s.await(t, "the undo runs", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted == nil })
