@@ -26,7 +26,13 @@ rules:
     attack: waits until a colleague applies the author's rolled-back version again, and approves it
     outcome: the status remembers the changes of rolled-back revisions, with their authors
     defense: controllers/rules/rollout/candidate
-    residual: the status remembers three rollbacks, and a ConfigMap only as a whole
+    residual: each promotion keeps only the latest 512 fields
+  - id: sec/900
+    attacker: author
+    attack: withdraws a change, waits until a colleague's upgrade carries it, and approves it
+    outcome: the status remembers who wrote each withdrawn field and line
+    defense: controllers/rules/rollout/candidate
+    residual: values that never were in a candidate
   - id: sec/07
     attacker: approver
     attack: votes and changes the spec in one request

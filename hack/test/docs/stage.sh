@@ -54,8 +54,8 @@ chart() {
     go -C hack/gen/chart build -o "$PWD/bin/helm" helm.sh/helm/v4/cmd/helm &&
     rm -rf shop && helm create shop && cp hack/test/docs/testdata/more.yaml shop/templates &&
     kubectl --context admin create namespace "$namespace" && as dev &&
-    helm install shop ./shop --wait --set migration.enabled=true \
-      --set image.repository=countersign.local/demoapp,image.tag=v1,service.port=8080
+    echo '{migration: {enabled: true}, image: {repository: countersign.local/demoapp, tag: v1}, service: {port: 8080}}' >production.yaml &&
+    helm install shop ./shop --wait --values production.yaml
 }
 
 # serves waits until the Service of that chart answers with a version, and its worker runs that version: serves VERSION
