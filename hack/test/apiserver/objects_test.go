@@ -35,7 +35,7 @@ var resources = versioned(map[string][]string{
 	"events.k8s.io/v1":                {"events"},
 	"discovery.k8s.io/v1":             {"endpointslices"},
 	"countersign.dev/v1alpha1":        {"releases", "approvalpolicies", "auditrecords", "checktemplates", "releaseindexes"},
-	"networking.k8s.io/v1":            {"networkpolicies"},
+	"networking.k8s.io/v1":            {"ingresses", "networkpolicies"},
 	"flowcontrol.apiserver.k8s.io/v1": {"flowschemas"},
 	"apiextensions.k8s.io/v1":         {"customresourcedefinitions"},
 	"policy/v1":                       {"poddisruptionbudgets"},
@@ -79,8 +79,8 @@ func resourceOf(o *unstructured.Unstructured) string {
 	if kind == "endpoints" {
 		return kind
 	}
-	if kind == "releaseindex" {
-		return "releaseindexes"
+	if kind == "releaseindex" || kind == "ingress" {
+		return kind + "es"
 	}
 	return kind + "s"
 }
