@@ -146,11 +146,6 @@ func TestAHookWaitsInAFullNamespace(t *testing.T) {
 	s := openShop(t)
 	s.allow(t, s.namespace, "edit", email("dev"))
 	releases := s.admin.resource("releases", s.namespace)
-	t.Cleanup(func() {
-		if err := releases.DeleteCollection(within(t), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: "filler"}); err != nil {
-			t.Error(err)
-		}
-	})
 
 	// Release shop is the last by name. The others have no Service, so they start no Pods.
 	s.mustApply(t, "dev", s.manifest(t, "v1", withHookStep))
@@ -163,8 +158,12 @@ func TestAHookWaitsInAFullNamespace(t *testing.T) {
 				fieldsOf{"name": "seed", "workloadRef": fieldsOf{"name": "db-seed-" + name + "-*"}},
 			}))
 		other.SetName(name)
-		other.SetLabels(map[string]string{"filler": "true"})
 		s.mustApply(t, "dev", other)
+		t.Cleanup(func() { // One request for all of them would time out on a busy machine.
+			if err := releases.Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 
 	if s.runHook(t, "v1") {

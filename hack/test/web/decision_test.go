@@ -263,3 +263,26 @@ func TestPeopleDecideAndAuditorsReadWhy(t *testing.T) {
 		b.showCard(message)
 	}
 }
+
+// Many new lines come before one changed value. The page shows that value first, and says twice that it leaves lines out.
+func TestNewLinesHideNothing(t *testing.T) {
+	b, s := newBrowser(t), newRetailShop(t, "countries")
+	b.signIn("bob", s.path)
+	b.emulate(390, "prefers-color-scheme", "light")
+	countries := "days: 3"
+	for _, country := range []string{"AT", "IT", "ES", "FR", "NL", "PL"} {
+		countries += "\n      " + country + ":\n        price: 4.95\n        days: 5"
+	}
+	s.deploy("1.5", "Ship to six more countries", "days: 3", countries, "pay.example", "sandbox.pay.example")
+	b.open(s.path)
+	if err := contains(b.visibleText(2), "sandbox.pay.example.com"); err != nil {
+		t.Error(err)
+	}
+	const visibleNotes = `[...document.querySelectorAll(".left-out")].filter(e => e.getBoundingClientRect().bottom <= innerHeight).length`
+	if notes := evaluate[int](b, visibleNotes); notes != 2 {
+		t.Errorf("the first screen has %d notes about the short list, want one at the top and one at the buttons", notes)
+	}
+	b.shows("The short list does not show 6 changes in full")
+	b.photograph("left-out-screen-1")
+	b.inspect("left-out-page")
+}
