@@ -725,7 +725,7 @@ type CandidateStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	ChangedBy map[string]string `json:"changedBy,omitempty"`
-	// changes says who wrote each difference from the active revision. Unset before the first promotion.
+	// changes says who wrote each difference from the active revision.
 	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless

@@ -78,7 +78,7 @@ func (o *oracle) pinRunsNothing(j *batchv1.Job) {
 			Command:                  []string{"/dev/null/countersign"},
 			SecurityContext:          c.SecurityContext,
 			Resources:                c.Resources,
-			TerminationMessagePath:   c.TerminationMessagePath,
+			TerminationMessagePath:   "/dev/termination-log",
 			TerminationMessagePolicy: c.TerminationMessagePolicy,
 		}
 		return !equality.Semantic.DeepEqual(c, harmless)

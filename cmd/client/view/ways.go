@@ -105,6 +105,9 @@ func (e *examination) whoMay(namespace string, anyOf ...rights.Right) []rights.G
 func (e *examination) addByRBAC(way Way) {
 	switch {
 	case len(way.Grants) > 0:
+		if way.State == StateTrusted {
+			way.Remedy = "remove each subject from its binding, unless you trust it or Kubernetes needs it"
+		}
 		way.State = cmp.Or(way.State, StateOpen)
 		way.Says = "These subjects can " + way.Says
 		way.Remedy = cmp.Or(way.Remedy, unbind)
@@ -309,6 +312,7 @@ func listUnexamined(g *Gate) []Way {
 		{Name: "addresses", Decision: 8, Says: "whether a Service with externalIPs, or a Pod with a hostPort or NET_RAW, can take traffic"},
 		{Name: "records", Decision: 9, Says: "who can reach etcd, and whether the bucket has an object lock"},
 		{Name: "other rights", Decision: 10, Says: "rights from a cloud or on nodes, and who can use ServiceAccounts of other namespaces"},
+		{Name: "adoption", Says: "what people change before the first promotion of a Release"},
 		{Name: "data", Says: "what Pods read at run time, such as volumes, databases and live configuration"},
 	}
 	hidden := slices.Concat(g.HiddenRBAC, g.HiddenRoutes)

@@ -2139,7 +2139,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   changes:
                     description: |-
-                      changes says who wrote each difference from the active revision. Unset before the first promotion.
+                      changes says who wrote each difference from the active revision.
                       Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   codeReviews:

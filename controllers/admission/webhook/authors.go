@@ -103,6 +103,9 @@ func (w *Webhook) signAuthors(ctx context.Context, r *request, specHash string, 
 	if r.old != nil {
 		statement.UID = string(r.old.UID)
 	}
+	if latest := authorsOf(r.req.UserInfo, r.logins); r.old != nil && r.revisionChanged && len(latest) < len(authors) {
+		statement.Latest = latest
+	}
 	envelope, err := w.Signer.SignAuthors(ctx, statement)
 	if err != nil {
 		return err

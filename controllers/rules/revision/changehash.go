@@ -68,7 +68,9 @@ func HashChanges(before, after *Revision, settings map[string][]textdiff.Setting
 		oldFields, newFields := section.WithoutDefaults()
 		for _, change := range jsondiff.Compare("", oldFields, newFields) {
 			onlyNamesItem := strings.HasSuffix(change.Path, "["+change.After.String()+"].name") // its other fields have the content
-			if onlyNamesItem || (isReplaceable && change.After == "") {
+			isKeyOfSecret := strings.HasPrefix(change.Path, "keys") && !section.IsRemoved()
+			isReplaced := isReplaceable && change.After == "" && !isKeyOfSecret
+			if onlyNamesItem || isReplaced {
 				continue
 			}
 			path := listPosition.ReplaceAllString(change.Path, "[]")

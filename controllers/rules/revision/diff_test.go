@@ -10,12 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"pgregory.net/rapid"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"pgregory.net/rapid"
 )
 
 func podWith(image string) corev1.PodTemplateSpec {
@@ -234,5 +236,20 @@ func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
 		if share := slices.ContainsFunc(HashChanges(active, tc.first, nil), func(hash string) bool { return slices.Contains(second, hash) }); share != tc.share {
 			t.Errorf("%s: they share a hash: %t", name, share)
 		}
+	}
+}
+
+func TestTheRemovalOfAKeyOfASecretIsAChange(t *testing.T) {
+	secret := func(keys map[string]string) *Revision {
+		config := v1alpha1.ConfigCopy{Kind: v1alpha1.Secret, Name: "db", Hash: fmt.Sprint(keys)}
+		return &Revision{Config: []v1alpha1.ConfigCopy{config}, SecretKeys: map[string]map[string]string{"db": keys}}
+	}
+	active := secret(map[string]string{"user": "1", "tls": "1"})
+	removal := sets.New(HashChanges(active, secret(map[string]string{"user": "1"}), nil)...)
+	if !removal.HasAny(HashChanges(active, secret(map[string]string{"user": "2"}), nil)...) {
+		t.Error("the removal has no hash of its own")
+	}
+	if removal.HasAny(HashChanges(active, secret(map[string]string{"user": "2", "tls": "1"}), nil)...) {
+		t.Error("the removal shares a hash with another change")
 	}
 }

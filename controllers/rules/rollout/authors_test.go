@@ -23,6 +23,7 @@ func (w *model) editAs(user string, change func(*corev1.Container)) {
 		w.authors.Names = nil
 	}
 	w.authors.Names = sets.List(sets.New(w.authors.Names...).Insert(user))
+	w.authors.Latest = []string{user}
 	w.respec(func(spec *v1alpha1.ReleaseSpec) { change(&spec.Template.Spec.Containers[0]) })
 	w.run()
 	w.pass(time.Minute)
@@ -68,6 +69,14 @@ func TestAChangeReturnsWithItsAuthors(t *testing.T) {
 			w.editAs("dev", container("v2", "--quiet", "--limit=9"))
 			w.wantsAuthors("bob", "dev")
 		},
+		"from before the first promotion": func(t *testing.T) {
+			w := newModel(t)
+			w.editAs("bob", container("v1", "--limit=9"))
+			w.editAs("bob", container("v1"))
+			w.promoteBy("carol")
+			w.editAs("dev", container("v2", "--limit=9"))
+			w.wantsAuthors("bob", "dev")
+		},
 		"but not with another value": func(t *testing.T) {
 			w := withdrawn(t, "bob", "--limit=9")
 			w.editAs("dev", container("v2", "--limit=8"))
@@ -106,7 +115,12 @@ func TestAChangeReturnsWithItsAuthors(t *testing.T) {
 			for i := range 1100 {
 				flood = append(flood, fmt.Sprint("-", i))
 			}
-			w := withdrawn(t, "bob", flood...)
+			w := stable(t)
+			w.editAs("dev", container("v9"))
+			w.promoteBy("carol")
+			w.editAs("bob", container("v9", flood...))
+			w.editAs("bob", container("v1")) // a rollback is no promotion
+			w.pass(600 * time.Second)
 			w.editAs("dev", container("v2"))
 			w.wantsAuthors("bob", "dev")
 			w.promoteBy("carol")
@@ -140,8 +154,9 @@ func TestATeamOfTwoIsNotLockedOut(t *testing.T) {
 	}
 	t.Run("both have written", func(t *testing.T) {
 		w := stable(t)
-		w.editAs("bob", container("v2"))
-		w.editAs("carol", container("v2", "--limit=9"))
+		w.editAs("bob", container("v3"))
+		w.editAs("carol", container("v3", "--limit=9"))
+		w.editAs("bob", container("v2", "--limit=9"))
 		if told := fmt.Sprint(w.rel.Status.Obstacles); !strings.Contains(told, approval.HowToResetAuthors) {
 			t.Errorf("the status names no way out: %s", told)
 		}

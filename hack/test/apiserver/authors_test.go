@@ -168,6 +168,8 @@ func TestNobodyIsStuckWithoutBeingTold(t *testing.T) {
 	s.writeSettings(t, "dana", "two")
 	s.writeSettings(t, "mallory", "three")
 	s.awaitAuthors(t, "dana", "mallory")
+	s.mustApply(t, "dana", s.manifest(t, "v3", withSettings))
+	s.awaitAuthors(t, "dana", "mallory")
 	for _, command := range []string{"status", "explain"} {
 		plugin.says(t, "dev", true, []string{command, shopName}, "Cannot approve", email("dana"), email("mallory"), "made a change in ConfigMap settings")
 	}

@@ -202,6 +202,8 @@ func (i releaseID) describeDifference(other releaseID) string {
 type AuthorList struct {
 	// Names are the usernames.
 	Names []string
+	// Latest are those who made the last change. It is empty if that can be any of them.
+	Latest []string
 	// Known is true if the list has a valid receipt for this Release and revision. Otherwise Names is empty.
 	Known bool
 	// Why says what is wrong if Known is false.
@@ -214,7 +216,7 @@ func KnownAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) 
 	if err != nil {
 		return AuthorList{Why: err.Error()}
 	}
-	return AuthorList{Names: signed.Authors, Known: true}
+	return AuthorList{Names: signed.Authors, Latest: signed.Latest, Known: true}
 }
 
 // verifyAuthors compares the annotation that lists the authors with its receipt, and returns the signed content.

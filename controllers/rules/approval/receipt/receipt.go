@@ -52,6 +52,8 @@ type Authors struct {
 	Revision string `json:"revision"`
 	// Authors are the usernames, sorted.
 	Authors []string `json:"authors"`
+	// Latest are the authors of the last change. It is empty if that can be any of them.
+	Latest []string `json:"latest,omitempty"`
 	// At is the time of the request, in UTC and whole seconds.
 	At time.Time `json:"at"`
 	// Nonce is the UID of the admission request.

@@ -18,19 +18,19 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
 )
 
-// rewrittenFields keep the value of the template. Kubernetes, autoscalers and meshes change them in each Pod, and they run no code.
+// rewrittenFields keep the value of the template. Kubernetes and autoscalers change them in each Pod, and they run no code.
 var rewrittenFields = []string{
-	"nodeName", "nodeSelector", "affinity", "tolerations", "topologySpreadConstraints", "schedulerName", "schedulingGates",
-	"resources", "imagePullPolicy", "enableServiceLinks", "hostPort", "terminationGracePeriodSeconds", "httpGet", "tcpSocket", "grpc",
+	"nodeName", "affinity", "tolerations", "topologySpreadConstraints", "schedulerName", "schedulingGates",
+	"resources", "imagePullPolicy", "enableServiceLinks", "hostPort", "terminationGracePeriodSeconds",
 	"ephemeralContainers", "activeDeadlineSeconds", // no template can have these
 }
 
@@ -50,9 +50,53 @@ func Template(claimed corev1.PodTemplateSpec, pod *corev1.Pod) (actual corev1.Po
 		return claimed, false, err
 	}
 
+	keepProxiedProbes(claimed.Spec, pod.Spec, actual.Spec)
+	actual.Spec.Tolerations = slices.DeleteFunc(actual.Spec.Tolerations, func(toleration corev1.Toleration) bool {
+		return !slices.ContainsFunc(pod.Spec.Tolerations, func(other corev1.Toleration) bool { return other.MatchToleration(&toleration) })
+	})
 	actual.ObjectMeta = *claimed.ObjectMeta.DeepCopy()
-	maps.DeleteFunc(actual.Annotations, func(key, _ string) bool { return !metav1.HasAnnotation(pod.ObjectMeta, key) })
+	actual.Labels = valuesOfKeys(claimed.Labels, pod.Labels)
+	actual.Annotations = valuesOfKeys(claimed.Annotations, pod.Annotations)
 	return actual, !equality.Semantic.DeepEqual(actual, claimed), nil
+}
+
+// valuesOfKeys ignores the further labels or annotations of a Pod, because many controllers add their own.
+//
+//guard:i6
+func valuesOfKeys(claimed, inPod map[string]string) map[string]string {
+	actual := maps.Clone(inPod)
+	maps.DeleteFunc(actual, func(key, _ string) bool {
+		_, isClaimed := claimed[key]
+		return !isClaimed
+	})
+	return actual
+}
+
+// A mesh points each probe that uses the network at its sidecar. If the Pod has an injected container, keepProxiedProbes gives the
+// containers of actual such probes of the template again.
+//
+//guard:i6
+func keepProxiedProbes(claimed, pod, actual corev1.PodSpec) {
+	containersOf := func(spec corev1.PodSpec) []corev1.Container {
+		return slices.Concat(spec.InitContainers, spec.Containers)
+	}
+	if len(containersOf(pod)) == len(containersOf(actual)) {
+		return
+	}
+	keep := func(from, to *corev1.Probe) {
+		if from != nil && to != nil && from.Exec == nil && to.HTTPGet != nil {
+			to.ProbeHandler = from.ProbeHandler
+		}
+	}
+	for _, to := range containersOf(actual) {
+		for _, from := range containersOf(claimed) {
+			if from.Name == to.Name {
+				keep(from.StartupProbe, to.StartupProbe)
+				keep(from.ReadinessProbe, to.ReadinessProbe)
+				keep(from.LivenessProbe, to.LivenessProbe)
+			}
+		}
+	}
 }
 
 // correctValue returns what the template had in the place of a value of the Pod. It returns nil if the template had nothing there.

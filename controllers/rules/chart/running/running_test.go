@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/controllers/rules/explain/jsondiff"
@@ -57,5 +58,20 @@ func TestThePodSaysWhatRuns(t *testing.T) {
 		if changes := jsondiff.Compare("", want, got.Spec); err != nil || len(changes) > 0 || differs == (name == "nothing") {
 			t.Errorf("%s: differs is %t, the error is %v, and the result has %v", name, differs, err, changes)
 		}
+	}
+}
+
+func TestWithoutAMeshThePodAlsoSaysItsProbesAndAnnotations(t *testing.T) {
+	want := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"mode": "honest"}}}
+	if err := yaml.Unmarshal([]byte(original), &want.Spec); err != nil {
+		t.Fatal(err)
+	}
+	claimed := want.DeepCopy()
+	claimed.Annotations["mode"] = "never-ran"
+	claimed.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+	claimed.Spec.Containers[0].ReadinessProbe.HTTPGet.Path = "/"
+	got, _, err := Template(*claimed, &corev1.Pod{ObjectMeta: want.ObjectMeta, Spec: want.Spec})
+	if changes := jsondiff.Compare("", want, got); err != nil || len(changes) > 0 {
+		t.Errorf("the error is %v, and the result has %v", err, changes)
 	}
 }

@@ -107,3 +107,21 @@ func TestWhatTheApprovalDoesNotFixIsAWarningEachTime(t *testing.T) {
 		}
 	}
 }
+
+func TestAContainerInheritsNoPrivilegeWithAName(t *testing.T) {
+	before, after := newShop(revision.ConfigMaps{}, "1.4"), newShop(revision.ConfigMaps{}, "1.4")
+	root := corev1.Container{Name: "chown", Image: before.app().Image, SecurityContext: &corev1.SecurityContext{RunAsUser: new(int64(0))}}
+	before.pod().InitContainers = []corev1.Container{root}
+	*after.app() = root
+	if got := findWarnings(before.Revision, after.Revision); !slices.Contains(got, "Gets more privileges: securityContext.runAsUser is 0 in container chown") {
+		t.Errorf("the warnings are %q", got)
+	}
+}
+
+func TestTheConfigurationOfAdoptedPodsIsInDoubt(t *testing.T) {
+	first := newShop(revision.ConfigMaps{}, "1.5")
+	first.Adopted = newShop(revision.ConfigMaps{}, "1.4").Revision
+	if got := OfContent(nil, first.Revision, nil).Warnings; len(got) != 1 || !strings.HasSuffix(got[0], "ConfigMap conf, Secret db") {
+		t.Errorf("the warnings are %q", got)
+	}
+}

@@ -42,8 +42,8 @@ func (p pod) hasSamePlace(other pod) bool { return p.place == other.place }
 
 //guard:i1
 func (w *warnings) comparePods(before, after pod) {
-	oldContainers := slices.Concat(before.Spec.Containers, before.Spec.InitContainers)
-	newContainers := slices.Concat(after.Spec.Containers, after.Spec.InitContainers)
+	oldContainers := before.containers()
+	newContainers := after.containers()
 	for _, container := range newContainers {
 		old := counterpartOf(container, oldContainers)
 		path := []string{"spec", "containers", container.Name}
@@ -62,24 +62,44 @@ func (w *warnings) comparePods(before, after pod) {
 	w.compareFields(after.place, []string{"spec"}, withoutContainers(before.Spec), withoutContainers(after.Spec))
 }
 
-// counterpartOf returns the container that is most like another: by its image and then by its name, or else the first.
+// podContainer is a container or an init container.
+type podContainer struct {
+	corev1.Container
+	// endsBeforeApplication is true for an init container that is no sidecar.
+	endsBeforeApplication bool
+}
+
+func (p pod) containers() (all []podContainer) {
+	for _, c := range p.Spec.Containers {
+		all = append(all, podContainer{Container: c})
+	}
+	for _, c := range p.Spec.InitContainers {
+		all = append(all, podContainer{Container: c, endsBeforeApplication: c.RestartPolicy == nil})
+	}
+	return all
+}
+
+// counterpartOf returns the container that is most like another, or else the first. The name counts least.
 //
 //guard:i1
-func counterpartOf(container corev1.Container, others []corev1.Container) corev1.Container {
+func counterpartOf(container podContainer, others []podContainer) podContainer {
 	if len(others) == 0 {
-		return corev1.Container{}
+		return podContainer{}
 	}
-	image := imageref.Parse(container.Image).Name
-	likeness := func(other corev1.Container) (points int) {
-		if imageref.Parse(other.Image).Name == image {
-			points += 2
+	for _, isAlike := range []func(a, b podContainer) bool{
+		func(a, b podContainer) bool { return a.endsBeforeApplication == b.endsBeforeApplication },
+		func(a, b podContainer) bool { return imageref.Parse(a.Image).Name == imageref.Parse(b.Image).Name },
+		func(a, b podContainer) bool {
+			return slices.Equal(a.Command, b.Command) && slices.Equal(a.Args, b.Args)
+		},
+		func(a, b podContainer) bool { return a.Name == b.Name },
+	} {
+		alike := slices.DeleteFunc(slices.Clone(others), func(other podContainer) bool { return !isAlike(container, other) })
+		if len(alike) > 0 {
+			others = alike
 		}
-		if other.Name == container.Name {
-			points++
-		}
-		return points
 	}
-	return slices.MaxFunc(others, func(a, b corev1.Container) int { return likeness(a) - likeness(b) })
+	return others[0]
 }
 
 func withoutContainers(pod corev1.PodSpec) corev1.PodSpec {

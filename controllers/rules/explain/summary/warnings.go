@@ -50,6 +50,9 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 		w.inspectSection(section, before == nil)
 	}
 	w.findWhatCanChange(after)
+	if before != nil && before == after.Adopted {
+		w.doubtAdoptedConfig(before)
+	}
 
 	for _, text := range w.texts {
 		if places := w.places[text]; !slices.Contains(places, application) {
@@ -157,6 +160,23 @@ func (w *warnings) findWhatCanChange(r *revision.Revision) {
 		if config.Rotates {
 			w.add(application, "Lets a trusted program change Secret %s without an approval", config.Name)
 		}
+	}
+}
+
+// A Pod does not say which data it has read at its start. So somebody can edit a ConfigMap, add the Release, and have that edit count as
+// the running version. doubtAdoptedConfig sends the approvers to the whole data.
+//
+//guard:i1
+func (w *warnings) doubtAdoptedConfig(adopted *revision.Revision) {
+	var names []string
+	for _, config := range adopted.Config {
+		if !config.Absent {
+			names = append(names, string(config.Kind)+" "+config.Name)
+		}
+	}
+	if len(names) > 0 {
+		w.add(application, "Also approves data that can have changed since the running Pods started. Read it under Rollback target: %s",
+			wording.Few(names, maxNames))
 	}
 }
 

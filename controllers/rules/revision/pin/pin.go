@@ -60,8 +60,8 @@ func withoutProgram(c corev1.Container, os *corev1.PodOS) corev1.Container {
 		Command:                  []string{Command},
 		SecurityContext:          withoutPrivileges(c.SecurityContext, os),
 		Resources:                corev1.ResourceRequirements{Requests: basic(c.Resources.Requests), Limits: basic(c.Resources.Limits)},
-		TerminationMessagePath:   c.TerminationMessagePath,
-		TerminationMessagePolicy: c.TerminationMessagePolicy,
+		TerminationMessagePath:   corev1.TerminationMessagePathDefault, // the kubelet mounts a file there
+		TerminationMessagePolicy: corev1.TerminationMessageReadFile,
 	}
 }
 

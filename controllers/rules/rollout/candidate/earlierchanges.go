@@ -110,9 +110,6 @@ func (list changeList) afterPromotion() (kept changeList) {
 //
 //guard:i6
 func (c *State) attributeChanges(replaced *v1alpha1.CandidateStatus) {
-	if c.serving.Active == nil {
-		return
-	}
 	content := c.in.NewestRevision()
 	content.SecretKeys = c.in.SecretKeysOf(content.Config)
 	fields := c.hashChangedFields(&content)
@@ -123,16 +120,27 @@ func (c *State) attributeChanges(replaced *v1alpha1.CandidateStatus) {
 	changes := changeList(replaced.Changes).without(withdrawn.fields())
 	c.Status.RepeatsUnknownChange = slices.ContainsFunc(changes, hasUnknownAuthor)
 
+	objects := append(c.in.ChangedConfig(c.serving.Active), c.changedSources(c.serving.Active)...)
+	if len(fields) > maxChangedFields { // Otherwise, the rollback of a large change would make its requester an author of the fix.
+		objects = slices.DeleteFunc(objects, c.isAsInRollbackTarget)
+	}
+
 	// The status does not say which ports the replaced candidate had. So whoever has changed a port gets only the fields that
 	// remain after all other objects.
-	objects := append(c.in.ChangedConfig(c.serving.Active), c.changedSources(c.serving.Active)...)
 	isService := func(object world.ConfigChange) bool { return object.Kind == servicespec.Kind }
-	if active := c.in.ContentOf(&c.serving.Active.RevisionStatus); active != nil && slices.ContainsFunc(objects, isService) {
+	if active := c.activeContent(); active != nil && slices.ContainsFunc(objects, isService) {
 		content.Services = active.Services
 		others := slices.DeleteFunc(slices.Clone(objects), isService)
 		changes = changes.withFieldsBy(c.findLatestWriters(replaced, others), c.hashChangedFields(&content))
 	}
 	c.Status.Changes = changes.withFieldsBy(c.findLatestWriters(replaced, objects), fields)
+}
+
+func (c *State) isAsInRollbackTarget(object world.ConfigChange) bool {
+	target := cmp.Or(c.in.StoredRevision(c.in.Release.Status.RollbackTarget()), &revision.Stored{})
+	return slices.ContainsFunc(withSources(target.Config, target.Sources), func(old v1alpha1.ConfigCopy) bool {
+		return old.Original() == object.ConfigRef && old.Hash == object.Hash
+	})
 }
 
 // withFieldsBy adds nothing if there is no writer or no field.
@@ -162,8 +170,9 @@ func (c *State) HasChangeOfUnknownAuthor() bool {
 //guard:i6
 func (c *State) findLatestWriters(replaced *v1alpha1.CandidateStatus, objects []world.ConfigChange) (change v1alpha1.AuthoredChange) {
 	active := c.serving.Active
-	if c.in.SpecHash != active.SpecHash && c.in.SpecHash != replaced.SpecHash {
-		change.Authors = sortedUnion(nil, c.latestWritersOfSpec())
+	specIsActive := active != nil && active.HasSpecHash(c.in.SpecHash)
+	if !specIsActive && c.in.SpecHash != replaced.SpecHash {
+		change.Authors = sortedUnion(nil, c.latestWritersOfSpec(replaced))
 		change.HasUnknownAuthor = !c.in.Authors.Known
 	}
 
@@ -183,23 +192,20 @@ func (c *State) findLatestWriters(replaced *v1alpha1.CandidateStatus, objects []
 		change.Authors = mergeAuthors(change.Authors, names)
 		change.HasUnknownAuthor = change.HasUnknownAuthor || !areKnown
 	}
+	if active == nil { // The objects are often older than the policy, and people create them again to sign them.
+		change.HasUnknownAuthor = false
+	}
 	return change
 }
 
-// The receipt of a Release lists its authors without an order. latestWritersOfSpec returns all of them, unless a single write has
-// followed the last candidate, and has added a name.
+// latestWritersOfSpec returns who has changed the Release since a candidate. If the operator has missed a write, that can be any author.
 //
 //guard:i6
-func (c *State) latestWritersOfSpec() []string {
-	all := c.in.Authors.Names
-	stored := c.in.Release.Status.Candidate
-	if stored == nil || stored.SpecHash == c.serving.Active.SpecHash || stored.ObservedGeneration+1 != c.in.Release.Generation {
-		return all
+func (c *State) latestWritersOfSpec(replaced *v1alpha1.CandidateStatus) []string {
+	if len(c.in.Authors.Latest) > 0 && replaced.ObservedGeneration+1 == c.in.Release.Generation {
+		return c.in.Authors.Latest
 	}
-	if added := slices.DeleteFunc(slices.Clone(all), sets.New(stored.Authors...).Has); len(added) > 0 {
-		return added
-	}
-	return all
+	return c.in.Authors.Names
 }
 
 // withdrawCandidate ends a candidate because the spec is that of the active revision again.
@@ -219,8 +225,9 @@ func (c *State) withdrawCandidate() {
 func (c *State) forgetChangesIfActive() {
 	active := c.serving.Active
 	if c.Status != nil && active != nil && c.Status.RevisionHash == active.RevisionHash {
-		c.earlierChanges = c.earlierChanges.without(changeList(c.Status.Changes).fields())
-		c.Status.Changes = nil
+		changes := changeList(c.Status.Changes)
+		c.earlierChanges = c.earlierChanges.without(changes.fields())
+		c.Status.Changes = changes.without(changes.fields()) // Only a promotion ends a forgotten change.
 	}
 }
 
@@ -293,9 +300,13 @@ func (c *State) addAuthorsOfRolledBackRevision(failed *v1alpha1.ActiveStatus) {
 //
 //guard:i6
 func (c *State) hashChangedFields(content *revision.Revision) []string {
-	var active *revision.Revision
-	if c.serving.Active != nil {
-		active = c.in.ContentOf(&c.serving.Active.RevisionStatus)
+	return revision.HashChanges(c.activeContent(), content, c.in.Settings)
+}
+
+// activeContent is nil before the first promotion, and if the stored revision is lost.
+func (c *State) activeContent() *revision.Revision {
+	if c.serving.Active == nil {
+		return nil
 	}
-	return revision.HashChanges(active, content, c.in.Settings)
+	return c.in.ContentOf(&c.serving.Active.RevisionStatus)
 }

@@ -257,6 +257,8 @@ type SelfTest struct {
 // Authors are the people who changed the spec since the last promotion.
 type Authors struct {
 	Names []string
+	// Latest are those who made the last change. It is empty if that can be any of them.
+	Latest []string
 	// Known is true when a valid receipt proves Names for the current spec.
 	Known bool
 	// Why they are not known. Empty if they are.
