@@ -56,17 +56,20 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 	isPromoted := func(promoted *v1alpha1.RevisionStatus) bool { return promoted.RevisionHash == w.RevisionHash }
 	isHalted := status.Candidate != nil && status.Candidate.Halted != nil && status.Candidate.RevisionHash == w.RevisionHash
 	hasCandidate := !slices.ContainsFunc(status.PromotedRevisions(), isPromoted) && !isHalted
-	if !hasCandidate || !approval.AcceptsVotes(w.Policies) || w.IsDeleting() || o.Background == nil {
+	w.Application.IsLate = promotionLacksList(w)
+	needsList := hasCandidate || w.Application.IsLate
+	if !needsList || !approval.AcceptsVotes(w.Policies) || w.IsDeleting() || o.Background == nil {
 		return
 	}
 
 	key := objectKey{namespace: w.Release.Namespace}
-	if last, _ := o.Memory.listings.get(key, ""); w.HasPassed(apply.OtherWorkloadsAreDueAt(status.Candidate, last.time)) {
+	if last, _ := o.Memory.listings.get(key, ""); hasCandidate && w.HasPassed(apply.OtherWorkloadsAreDueAt(status.Candidate, last.time)) {
 		o.refreshListing(key, w.Now)
 	}
 	_, w.Application.IsBeingRead = o.Memory.runningListings.Load(key)
 	last, _ := o.Memory.listings.get(key, "")
-	if w.HasPassed(last.time.Add(listingExpiry)) {
+	beganAfterPromotion := w.Application.IsLate && last.time.Truncate(time.Second).After(status.Active.StartTime.Time)
+	if beganAfterPromotion || w.HasPassed(last.time.Add(listingExpiry)) {
 		return
 	}
 	w.Application.ReadTime = last.time
@@ -81,6 +84,15 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 			w.Application.Workloads = append(w.Application.Workloads, object)
 		}
 	}
+}
+
+// promotionLacksList reports whether the promotion of the spec can have been faster than the first list.
+func promotionLacksList(w *world.World) bool {
+	active := w.Release.Status.Active
+	if active == nil || active.RevisionHash != w.RevisionHash {
+		return false
+	}
+	return len(w.Release.Status.OtherWorkloads) == 0 && !w.HasPassed(active.StartTime.Add(listingTimeout))
 }
 
 // refreshListing reads a namespace in the background, so that no vote and no rollback waits for these lists.

@@ -31,11 +31,13 @@ func TestNoDecisionWaitsForTheOtherObjects(t *testing.T) {
 		Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(), Cluster: "c1",
 		Background: func(read func(context.Context)) { pending = append(pending, read) },
 	}
+	var revisionHash string
 	readAfter := func(wait time.Duration) world.Application {
 		w, err := o.Read(t.Context(), rel, nil, noon.Add(wait))
 		if err != nil {
 			t.Fatal(err)
 		}
+		revisionHash = w.RevisionHash
 		return w.Application
 	}
 
@@ -49,5 +51,16 @@ func TestNoDecisionWaitsForTheOtherObjects(t *testing.T) {
 	}
 	if got := readAfter(time.Minute); !got.ReadTime.IsZero() || len(pending) != 2 {
 		t.Errorf("after a minute, it sees %+v", got)
+	}
+
+	rel.Status.Active = &v1alpha1.ActiveStatus{StartTime: metav1.NewTime(noon.Add(time.Minute))}
+	rel.Status.Active.RevisionHash = revisionHash
+	pending[1](t.Context())
+	if got := readAfter(time.Minute + time.Second); !got.IsLate || len(got.Workloads) != 1 {
+		t.Errorf("after a promotion that was faster than the list, it sees %+v", got)
+	}
+	rel.Status.Active.StartTime = metav1.NewTime(noon.Add(time.Minute - time.Second))
+	if got := readAfter(time.Minute + time.Second); len(got.Workloads) > 0 {
+		t.Errorf("a list that began after the promotion counts for it: %+v", got)
 	}
 }

@@ -38,14 +38,17 @@ func (u *State) listOtherWorkloads() {
 		workloads = u.compareWithLastPromotion(workloads)
 	}
 
-	var hooks []v1alpha1.OtherWorkloadStatus
-	if completed := u.traffic.CompletedSwitch; completed != nil && completed.Reason.Promotes() {
+	completed := u.traffic.CompletedSwitch
+	hasPromoted := completed != nil && completed.Reason.Promotes()
+	if hasPromoted || u.in.Application.IsLate {
 		workloads = slices.DeleteFunc(workloads, func(workload v1alpha1.OtherWorkloadStatus) bool { return workload.Hash == "" })
 		for i := range workloads {
 			workloads[i].State = v1alpha1.WorkloadUnchanged
 			workloads[i].PromotedHash = workloads[i].Hash
 		}
-	} else {
+	}
+	var hooks []v1alpha1.OtherWorkloadStatus
+	if !hasPromoted {
 		hooks = u.hooksOutsideApproval()
 	}
 

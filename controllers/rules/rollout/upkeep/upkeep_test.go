@@ -196,3 +196,13 @@ func TestAnIncompleteListOfOtherWorkloadsGetsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestALateListCountsForItsPromotion(t *testing.T) {
+	application := world.Application{ReadTime: time.Unix(1, 0), IsLate: true, Workloads: []world.OtherWorkload{{Kind: "Role", Hash: "a"}}}
+	in := &world.World{Inputs: world.Inputs{Application: application}}
+	u := State{in: in, out: effect.NewOutput(in)}
+	u.listOtherWorkloads()
+	if len(u.otherWorkloads) != 1 || u.otherWorkloads[0].PromotedHash != "a" {
+		t.Errorf("the status has %+v", u.otherWorkloads)
+	}
+}

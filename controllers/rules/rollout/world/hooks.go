@@ -99,6 +99,8 @@ type Application struct {
 	ReadTime time.Time
 	// IsBeingRead is true while the operator reads a newer list.
 	IsBeingRead bool
+	// IsLate is true if the list belongs to a promotion that has just happened without it.
+	IsLate bool
 	// UnreadKinds are the kinds of which Workloads can lack objects, because a read has failed or the namespace has too many.
 	UnreadKinds []string
 }
