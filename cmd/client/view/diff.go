@@ -282,12 +282,12 @@ func (p *page) printRows(s *summary.Summary) {
 	for _, row := range s.Rows() {
 		label := cell{"  " + row.Label() + ":", strong}
 		if len(row.Lines) <= 1 {
-			p.printLine(label, plainCell(row.Values()))
+			p.printLine(label, plainCell("%s", row.Values()))
 			continue
 		}
 		p.printLine(label)
 		for _, text := range row.Texts() {
-			p.printLine(plainCell("    " + text))
+			p.printLine(plainCell("    %s", text))
 		}
 	}
 }

@@ -16,7 +16,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
 // Kind is a kind of object with rules. A cluster need not have it.
@@ -49,7 +48,8 @@ func Has(name string) bool {
 // NewList returns an empty list of this kind.
 func (k Kind) NewList() *unstructured.UnstructuredList {
 	list := &unstructured.UnstructuredList{}
-	list.SetGroupVersionKind(schema.GroupVersionKind{Group: k.Group, Version: k.Version, Kind: k.Name + "List"})
+	list.SetAPIVersion(k.Group + "/" + k.Version)
+	list.SetKind(k.Name + "List")
 	return list
 }
 
