@@ -307,7 +307,7 @@ type RevisionStatus struct {
 	// authors lists the users whose changes were promoted with the revision.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
-	// hasUnknownAuthor is true if nobody knows who wrote one of these changes.
+	// hasUnknownAuthor is true if the author of one of these changes is unknown.
 	// Internal: a later version can change this field.
 	// +optional
 	HasUnknownAuthor bool `json:"hasUnknownAuthor,omitempty"`
@@ -582,7 +582,7 @@ type AuthoredChange struct {
 	// +optional
 	Authors []string `json:"authors,omitempty"`
 
-	// hasUnknownAuthor is true if somebody else may have written a part of the change.
+	// hasUnknownAuthor is true if another person may have written a part of the change.
 	// +optional
 	HasUnknownAuthor bool `json:"hasUnknownAuthor,omitempty"`
 

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rights says to whom RBAC gives a right. Kubernetes answers that only for one user at a time, so the package reads the roles and
+// Package rights finds the holders of an RBAC right. Kubernetes answers that only for one user at a time, so the package reads the roles and
 // their bindings itself. It cannot see the members of a group, or the rights from another authorizer, such as that of a cloud.
 package rights
 

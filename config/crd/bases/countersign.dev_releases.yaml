@@ -1832,7 +1832,7 @@ spec:
                     type: string
                   hasUnknownAuthor:
                     description: |-
-                      hasUnknownAuthor is true if nobody knows who wrote one of these changes.
+                      hasUnknownAuthor is true if the author of one of these changes is unknown.
                       Internal: a later version can change this field.
                     type: boolean
                   images:
@@ -2820,7 +2820,7 @@ spec:
                     type: boolean
                   hasUnknownAuthor:
                     description: |-
-                      hasUnknownAuthor is true if nobody knows who wrote one of these changes.
+                      hasUnknownAuthor is true if the author of one of these changes is unknown.
                       Internal: a later version can change this field.
                     type: boolean
                   images:
@@ -3188,7 +3188,7 @@ spec:
                     type: object
                   hasUnknownAuthor:
                     description: |-
-                      hasUnknownAuthor is true if nobody knows who wrote one of these changes.
+                      hasUnknownAuthor is true if the author of one of these changes is unknown.
                       Internal: a later version can change this field.
                     type: boolean
                   images:

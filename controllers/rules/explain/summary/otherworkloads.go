@@ -47,7 +47,7 @@ func warnOfOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) (warnings []
 	return warnings
 }
 
-// describeOtherWorkloads names what runs Pods, or is empty. Nearly each chart has a route, so only its changes are worth a line.
+// describeOtherWorkloads names the objects with Pods, or is empty. Most charts have a route, so only its changes are worth a line.
 func describeOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) string {
 	var names []string
 	for _, workload := range workloads {

@@ -125,7 +125,7 @@ func (c *State) attributeChanges(replaced *v1alpha1.CandidateStatus) {
 		objects = slices.DeleteFunc(objects, c.isAsInRollbackTarget)
 	}
 
-	// The status does not say which ports the replaced candidate had. So whoever has changed a port gets only the fields that
+	// The status does not say which ports the replaced candidate had. So the author of a port gets only the fields that
 	// remain after all other objects.
 	isService := func(object world.ConfigChange) bool { return object.Kind == servicespec.Kind }
 	if active := c.activeContent(); active != nil && slices.ContainsFunc(objects, isService) {
@@ -157,7 +157,7 @@ func (list changeList) withFieldsBy(writers v1alpha1.AuthoredChange, fields []st
 
 func hasUnknownAuthor(change v1alpha1.AuthoredChange) bool { return change.HasUnknownAuthor }
 
-// HasChangeOfUnknownAuthor reports whether nobody knows who wrote a difference between the candidate and the active revision.
+// HasChangeOfUnknownAuthor reports whether a difference between the candidate and the active revision has an unknown author.
 //
 //guard:i6
 func (c *State) HasChangeOfUnknownAuthor() bool {
