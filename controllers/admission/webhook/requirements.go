@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/process/access"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -68,6 +69,13 @@ func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy)
 	if !approval.AcceptsVotes(policies) {
 		r.warn("Nobody can approve Release %s, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one",
 			r.new.Name, r.new.Namespace)
+		return nil
+	}
+	specHash, err := digest.SpecHash(r.new.Spec)
+	if err != nil {
+		return err
+	}
+	if r.restoresActive(specHash) { // that needs no approval
 		return nil
 	}
 	authors, err := receipt.ParseAuthors(r.annotations[v1alpha1.AuthorsAnnotation])

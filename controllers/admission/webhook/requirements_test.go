@@ -64,6 +64,15 @@ func TestRequirementsOfPolicies(t *testing.T) {
 			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) {
 				s.Rules, s.ChangeFreeze = nil, &v1alpha1.ChangeFreeze{Reason: "INC-1"}
 			})},
+		"FewButRestores": {reason: "a return to the active spec needs no approvers", change: image("shop:2"),
+			was: stored(t, func(rel *v1alpha1.Release) {
+				active := rel.DeepCopy()
+				image("shop:2")(active)
+				rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{SpecHash: revision(t, active.Spec)}}
+			}),
+			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) {
+				s.Rules = []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Users: []string{qa}}}
+			})},
 		"Few": {reason: "too few approvers cause a warning", change: image("shop:2"), warns: "Nobody can approve Release shop as it is: prod/qa needs 1 more approval",
 			policies: policyWith(func(s *v1alpha1.ApprovalPolicySpec) {
 				s.Rules = []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Users: []string{qa}}}
