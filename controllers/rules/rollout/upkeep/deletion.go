@@ -86,6 +86,7 @@ func (u *State) cleanUp() {
 				u.out.WakeBy(u.in.Now.Add(world.PollInterval))
 				return
 			}
+			u.keepDeletable(svc)
 			continue
 		}
 		orphaned := u.orphanServiceIfSafe(svc)
@@ -109,6 +110,23 @@ func (u *State) cleanUp() {
 
 	if !waitsForPods {
 		u.out.Do(effect.RemoveFinalizer{})
+	}
+}
+
+// keepDeletable labels a Service that people may delete. Each switch removes that label for a moment, and without a Release
+// nothing would add it again.
+//
+//guard:i17
+func (u *State) keepDeletable(svc *world.Service) {
+	var removed []string
+	switch pending := u.in.Release.Status.Switch; {
+	case u.serving.Active != nil:
+		removed = u.serving.Active.RemovedServices
+	case pending != nil && pending.Reason == v1alpha1.SwitchRestore:
+		removed = pending.To.RemovedServices
+	}
+	if !svc.Deletable && slices.Contains(removed, svc.Name) {
+		u.out.Do(effect.MarkService{Seen: svc.Seen(), Deletable: true})
 	}
 }
 

@@ -206,3 +206,25 @@ func TestALateListCountsForItsPromotion(t *testing.T) {
 		t.Errorf("the status has %+v", u.otherWorkloads)
 	}
 }
+
+func TestARemovedServiceStaysDeletableWithoutItsRelease(t *testing.T) {
+	withoutAPI := v1alpha1.RevisionStatus{RemovedServices: []string{"api"}}
+	for name, tc := range map[string]struct {
+		active    *v1alpha1.ActiveStatus
+		pending   *v1alpha1.SwitchStatus
+		wantLabel bool
+	}{
+		"just after a switch": {active: &v1alpha1.ActiveStatus{RevisionStatus: withoutAPI}, wantLabel: true},
+		"during a restore":    {pending: &v1alpha1.SwitchStatus{Reason: v1alpha1.SwitchRestore, To: withoutAPI}, wantLabel: true},
+		"still approved":      {active: &v1alpha1.ActiveStatus{}, pending: &v1alpha1.SwitchStatus{To: withoutAPI}},
+	} {
+		in := &world.World{}
+		in.Release.Status.Switch = tc.pending
+		u := State{in: in, out: effect.NewOutput(in)}
+		u.serving.Active = tc.active
+		u.keepDeletable(&world.Service{Name: "api"})
+		if got := u.out.Actions; (len(got) == 1) != tc.wantLabel {
+			t.Errorf("%s: the actions are %v", name, got)
+		}
+	}
+}
