@@ -85,6 +85,7 @@ func (s *sim) runStep(j *batchv1.Job) {
 		if !s.calm {
 			facts.endsAt, facts.fails, facts.hangs = s.clock.Add(seconds(1+app.rng.IntN(14))), app.chance(150), app.chance(80)
 		}
+		facts.hangs = facts.hangs && j.Spec.ActiveDeadlineSeconds != nil // a hook needs no deadline, and would then never end
 		if facts.hangs {
 			facts.endsAt = s.clock.Add(seconds(int(*j.Spec.ActiveDeadlineSeconds)))
 		}
