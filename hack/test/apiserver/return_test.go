@@ -224,6 +224,15 @@ func TestReleaseLeavesGitAndReturns(t *testing.T) {
 	t.Run("sec/821 sec/822 what serves stays protected", protected)
 	t.Run("people can scale it", func(t *testing.T) {
 		eventually(t, "the index no longer lists the Release", func() string { return text(patch("deployments/shop-blue/scale", `{"spec":{"replicas":2}}`)) })
+		// The Release returns with one replica, and Kubernetes can remove either of two Pods of a similar age.
+		eventually(t, "a second Pod joins the others", func() string {
+			now := s.podNames(t)
+			if len(now) <= len(pods) || slices.ContainsFunc(pods, func(pod string) bool { return !slices.Contains(now, pod) }) {
+				return fmt.Sprintf("the Pods are %v, and were %v", now, pods)
+			}
+			pods = now
+			return ""
+		})
 	})
 	t.Run("sec/822 a Release that returns and leaves at once frees nothing", func(t *testing.T) {
 		sync(git[1:])
