@@ -273,7 +273,8 @@ func TestApproversSeeAStatefulSetChange(t *testing.T) {
 	s.allow(t, s.namespace, "edit", email("dev"))
 	hasState := func(state v1alpha1.OtherWorkloadState) func(*v1alpha1.Release) bool {
 		return func(r *v1alpha1.Release) bool {
-			others := r.Status.OtherWorkloads
+			isOfOpenShop := func(other v1alpha1.OtherWorkloadStatus) bool { return other.Kind == "RoleBinding" }
+			others := slices.DeleteFunc(slices.Clone(r.Status.OtherWorkloads), isOfOpenShop)
 			return len(others) == 1 && others[0].Name == "records" && others[0].State == state
 		}
 	}
