@@ -203,6 +203,9 @@ spec:
 			if err != nil || strings.Contains(string(out), "imageUpdate") {
 				t.Errorf("%v: %s", err, out)
 			}
+			if c.author == bot && !strings.Contains(string(out), "needs a review if Git tracks a rendering") {
+				t.Errorf("no note says why the commit of the bot needs a review: %s", out)
+			}
 		})
 	}
 }

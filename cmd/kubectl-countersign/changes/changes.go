@@ -149,17 +149,15 @@ func Read(ctx context.Context, o Options) (r Result, err error) {
 		} else {
 			c.addEmailOwners(host)
 		}
-		update, isUpdate := o.findImageUpdate(ctx, h, i)
+		update, isUpdate, whyNoUpdate := o.findImageUpdate(ctx, h, i)
 		if isUpdate {
 			r.Updates[c.id] = update
 		}
 
 		change := o.describeChange(c, ticketPattern, commitPage)
 		// People expect that a bot's commit needs no review, so the note says why this commit needs one.
-		botChangedMore := !isUpdate && update.Before != nil && update.After != nil
-		if botChangedMore && change.Note != "" {
-			change.Note = "a bot's commit needs a review if it does more than replace a tag or a digest, " +
-				"for example if it adds a digest to a tag; " + change.Note
+		if whyNoUpdate != "" && change.Note != "" {
+			change.Note = whyNoUpdate + "; " + change.Note
 		}
 		r.Changes = append(r.Changes, change)
 
@@ -261,22 +259,22 @@ func (o Options) acceptedReviewers(c *change) (accounts []string, note string) {
 	return o.onlyPeople(c.reviewers), c.whyNoReviewers
 }
 
-// findImageUpdate reports whether only bots wrote h.changes[i], and replaced only versions. If the bots changed
-// more, the Update still has the rendered manifests. Call it before resolveAuthors, which can set whyAuthorUnknown.
+// findImageUpdate reports whether only bots wrote h.changes[i], and replaced only versions. For another change
+// of bots, whyNot says why it needs a review. Call it before resolveAuthors, which can set whyAuthorUnknown.
 //
 //guard:i6
-func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Update, isUpdate bool) {
+func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Update, isUpdate bool, whyNot string) {
 	c := h.changes[i]
 	isOldest := i+1 == len(h.changes)
 	if o.RenderedCommits == "" || isOldest {
-		return u, false
-	}
-	if h.trackedRenderings[c.id] || h.trackedRenderings[h.changes[i+1].id] {
-		return u, false
+		return u, false, ""
 	}
 	accountsKnown := c.whyAuthorUnknown == "" && len(c.accounts) > 0 && !slices.Contains(c.accounts, "")
 	if !accountsKnown || len(o.onlyPeople(c.accounts)) > 0 {
-		return u, false
+		return u, false, ""
+	}
+	if h.trackedRenderings[c.id] || h.trackedRenderings[h.changes[i+1].id] {
+		return u, false, "a bot's commit needs a review if Git tracks a rendering of it or of the commit before it"
 	}
 
 	before, errBefore := os.ReadFile(filepath.Join(o.RenderedCommits, h.changes[i+1].id+".yaml"))
@@ -286,9 +284,13 @@ func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Upda
 		u.Authors = sortedUnique(c.accounts)
 	}
 	if errBefore != nil || errAfter != nil {
-		return u, false
+		return u, false, ""
 	}
-	return u, h.dir.changesOnlyVersions(ctx, c, o.Paths, slices.Concat(before, []byte("\n"), after))
+	if !h.dir.changesOnlyVersions(ctx, c, o.Paths, slices.Concat(before, []byte("\n"), after)) {
+		return u, false, "a bot's commit needs a review if it does more than replace a tag or a digest, " +
+			"for example if it adds a digest to a tag"
+	}
+	return u, true, ""
 }
 
 // isTrustedBot reports whether --bot names the account. If the flag has the ID of an account, only that ID counts.

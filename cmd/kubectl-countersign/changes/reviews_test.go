@@ -209,7 +209,7 @@ func TestTheReviewerWhoMergesAnImageUpdateIsNoAuthor(t *testing.T) {
 	const renovate, alice = "github:renovate[bot]#29139614", "github:alice#1"
 	for reviewers, want := range map[string]string{alice: renovate, "": alice + " " + renovate} {
 		c := &change{accounts: []string{renovate}, reviewers: strings.Fields(reviewers), mergers: []string{alice}}
-		update, _ := Options{RenderedCommits: t.TempDir()}.findImageUpdate(t.Context(), &history{changes: []*change{c, {}}}, 0)
+		update, _, _ := Options{RenderedCommits: t.TempDir()}.findImageUpdate(t.Context(), &history{changes: []*change{c, {}}}, 0)
 		if got := strings.Join(update.Authors, " "); got != want {
 			t.Errorf("with the reviewers %q, the authors are %q, want %q", reviewers, got, want)
 		}
