@@ -232,3 +232,7 @@ func (r *Release) PageURL(site string) string {
 	}
 	return site + "/" + r.Namespace + "/" + r.Name
 }
+
+// DeferredReplicasAnnotation is on a Release, or on the Deployment in a workloadRef, after one write has changed its content and
+// lowered its replicas. It has the new number. While the replicas have that number, they apply only to the new content.
+const DeferredReplicasAnnotation = "countersign.dev/deferred-replicas"

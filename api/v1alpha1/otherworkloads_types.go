@@ -133,6 +133,11 @@ type OtherWorkloadStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	PromotedHash string `json:"promotedHash,omitempty"`
+
+	// changedWith is the digest of the last promoted revision that came with a change of the object. Unset if there is none.
+	// Internal: a later version can change this field.
+	// +optional
+	ChangedWith string `json:"changedWith,omitempty"`
 }
 
 // OtherWorkloadState is what has happened to a workload since the last promotion.

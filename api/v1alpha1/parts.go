@@ -6,6 +6,7 @@ package v1alpha1
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"reflect"
 	"strconv"
 	"strings"
 
@@ -15,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Worker is a Deployment without a Service, such as the consumer of a queue. It has no colors. It
+// Worker is a further Deployment, such as a frontend or the consumer of a queue. It has no colors. It
 // changes after a promotion, and changes back after a rollback.
 type Worker struct {
 	// name identifies the worker among the workers and CronJobs of the Release.
@@ -130,8 +131,17 @@ func (c *Workload) Pod() *corev1.PodTemplateSpec {
 	return &c.Template
 }
 
-// HasServices reports whether the Release switches traffic. Without Services, it has no blue and no green Deployment, only parts.
-func (s *ReleaseSpec) HasServices() bool { return len(s.Services) > 0 }
+// HasColors reports whether the Release has a blue and a green Deployment. For that, it needs Services and a main workload.
+func (s *ReleaseSpec) HasColors() bool { return len(s.Services) > 0 && s.HasMainWorkload() }
+
+// HasMainWorkload reports whether the spec has a template or a workloadRef. A spec without any workload counts as having an empty template.
+func (s *ReleaseSpec) HasMainWorkload() bool {
+	hasParts := len(s.Workers)+len(s.CronJobs) > 0
+	if s.WorkloadRef != nil || s.TemplateError != "" || !hasParts {
+		return true
+	}
+	return !reflect.ValueOf(&s.Template).Elem().IsZero()
+}
 
 // MainWorker is the name of the worker that runs the template or workloadRef of a Release without Services.
 const MainWorker = "main"

@@ -824,6 +824,17 @@ type CandidateStatus struct {
 	// +optional
 	AdoptionDeadline *metav1.Time `json:"adoptionDeadline,omitempty"`
 
+	// routesToWorkers is true if a Service can reach a worker of the candidate. Unset for a candidate of version 0.2.0, because
+	// an upgrade changes no digest.
+	// Internal: a later version can change this field.
+	// +optional
+	RoutesToWorkers bool `json:"routesToWorkers,omitempty"`
+	// startedWorkers lists the new workers that run before the switch. Unset while the gate is closed.
+	// Internal: a later version can change this field.
+	// +optional
+	// +listType=atomic
+	StartedWorkers []string `json:"startedWorkers,omitempty"`
+
 	// vetoTime is when the operator saw a veto of the candidate. Unset without one.
 	// Internal: a later version can change this field.
 	// +optional

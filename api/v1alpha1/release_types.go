@@ -60,11 +60,11 @@ type ReleaseList struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, !has(s.previewName) || !self.services.exists(t, t.name == s.previewName))",message="services[].previewName is the name of an active Service: choose another name, or remove it to get <name>-preview"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, has(s.previewName) || !self.services.exists(t, t.name == s.name + '-preview'))",message="the default preview name <name>-preview is the name of an active Service: set services[].previewName to another name"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, self.services.exists_one(t, (has(t.previewName) ? t.previewName : t.name + '-preview') == (has(s.previewName) ? s.previewName : s.name + '-preview')))",message="two Services have the same preview Service: give each its own services[].previewName"
-// +kubebuilder:validation:XValidation:rule="has(self.template) != has(self.workloadRef) || !has(self.template) && !has(self.services) && (has(self.workers) && self.workers.size() > 0 || has(self.cronJobs) && self.cronJobs.size() > 0)",message="set either spec.workloadRef, which names your Deployment, or spec.template"
-// +kubebuilder:validation:XValidation:rule="has(self.services) == has(oldSelf.services)",message="a Release cannot gain its first Service or lose its last one: create another Release"
+// +kubebuilder:validation:XValidation:rule="has(self.template) != has(self.workloadRef) || !has(self.template) && (has(self.workers) && self.workers.size() > 0 || !has(self.services) && has(self.cronJobs) && self.cronJobs.size() > 0)",message="set either spec.workloadRef, which names your Deployment, or spec.template"
+// +kubebuilder:validation:XValidation:rule="(has(self.services) && (has(self.template) || has(self.workloadRef))) == (has(oldSelf.services) && (has(oldSelf.template) || has(oldSelf.workloadRef)))",message="a Release cannot gain or lose its colors, which need spec.services and a workloadRef or template: create another Release. To list Services without colors, move the workloadRef to spec.workers, with the name main"
 // +kubebuilder:validation:XValidation:rule="!has(self.workers) || !has(self.cronJobs) || self.workers.all(w, !self.cronJobs.exists(c, c.name == w.name))",message="a worker and a CronJob have the same name: rename one of them"
 // +kubebuilder:validation:XValidation:rule="has(self.services) || !has(self.template) && !has(self.workloadRef) || !(has(self.workers) && self.workers.exists(w, w.name == 'main') || has(self.cronJobs) && self.cronJobs.exists(c, c.name == 'main'))",message="without services, the template or workloadRef runs as the worker main: give the other part another name"
-// +kubebuilder:validation:XValidation:rule="has(self.services) || !has(self.checks)",message="checks test the Pods behind a Service: add spec.services, or remove spec.checks and give the workers a readinessProbe"
+// +kubebuilder:validation:XValidation:rule="has(self.services) && (has(self.template) || has(self.workloadRef)) || !has(self.checks)",message="checks test the Pods behind a Service, and need colors: set spec.services and spec.workloadRef, or remove spec.checks and give the workers a readinessProbe"
 type ReleaseSpec struct {
 	// replicas is the number of Pods of the active color, and of the candidate before
 	// it is promoted (see previewReplicas). Autoscalers can set it through the scale
@@ -103,14 +103,16 @@ type ReleaseSpec struct {
 	// TemplateError says why the stored template is not a Pod template. Template is then empty.
 	TemplateError string `json:"-"`
 
-	// services lists the Services that route traffic to the active color. You create them
+	// services lists the Services that route traffic to the active revision. Each one reaches the
+	// active color, unless its selector matches only a worker. You create them
 	// in the Release's namespace, and they cannot belong to another Release. All Services are switched
 	// together. If unset, the Release has no colors, and its template runs as the worker main.
+	// A Release that has only workers can list their Services too, and has no colors either.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MinItems=1
-	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:MaxItems=32
 	Services []ServiceRef `json:"services,omitempty"`
 
 	// steps lists tasks such as a migration. They run in this order, after the approval and
@@ -121,11 +123,11 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:MaxItems=8
 	Steps []Step `json:"steps,omitempty"`
 
-	// workers lists Deployments without a Service. They run the active revision. Defaults to none.
+	// workers lists the other Deployments of the application. They run the active revision. Defaults to none.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:MaxItems=64
 	Workers []Worker `json:"workers,omitempty"`
 
 	// cronJobs lists scheduled tasks. They run the active revision. Defaults to none.
@@ -147,7 +149,7 @@ type ReleaseSpec struct {
 	Checks *Checks `json:"checks,omitempty"`
 
 	// minReadySeconds is the number of seconds for which a Pod of the candidate must be
-	// ready before it counts as available. Defaults to 0.
+	// ready before it counts as available. Defaults to that of the Deployment in workloadRef, or else to 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=3600

@@ -13,7 +13,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// ServiceRef names a Service that routes traffic to the active color.
+// ServiceRef names a Service that routes traffic to the active color, or to the worker that its selector matches.
 // +kubebuilder:validation:XValidation:rule="!has(self.previewName) || self.previewName != self.name",message="services[].previewName must differ from services[].name"
 type ServiceRef struct {
 	// name is the name of the Service in the Release's namespace.
@@ -25,6 +25,7 @@ type ServiceRef struct {
 	// previewName is the name of the Service that routes to the candidate. If it does not exist,
 	// the operator creates it with the ports of the active Service. Defaults to the name of the
 	// active Service with the suffix -preview, for example shop-preview. The operator shortens a name that would be too long.
+	// The Service of a worker has no preview.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
@@ -50,6 +51,9 @@ type RoutedService struct {
 	// Unset if the Service keeps the ports that it has.
 	// +optional
 	SwitchedPorts ServicePorts `json:"switchedPorts,omitempty"`
+	// worker is the name of the worker that gets the traffic of the Service. Unset if the color of the revision gets it.
+	// +optional
+	Worker string `json:"worker,omitempty"`
 }
 
 // Routed converts the Services of a spec to the Services of a revision that changes no ports.
@@ -66,6 +70,14 @@ func (r *RevisionStatus) ServiceRefs() (refs []ServiceRef) {
 		refs = append(refs, s.ServiceRef)
 	}
 	return refs
+}
+
+// WorkerOf returns the worker behind a Service. It is empty if the Service reaches a color, or is not in the list.
+func WorkerOf(services []RoutedService, name string) string {
+	if i := slices.IndexFunc(services, func(s RoutedService) bool { return s.Name == name }); i >= 0 {
+		return services[i].Worker
+	}
+	return ""
 }
 
 // Serves reports whether the application must listen on a port of the Service.

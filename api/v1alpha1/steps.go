@@ -91,6 +91,54 @@ func (s *ReleaseSpec) HookSteps() []Step {
 	return slices.DeleteFunc(slices.Clone(s.Steps), func(step Step) bool { return step.WorkloadRef == nil })
 }
 
+// HookChecks returns the checks that name a hook.
+func (s *ReleaseSpec) HookChecks() []Check {
+	if s.Checks == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.Checks.AfterSwitch), func(check Check) bool { return check.WorkloadRef == nil })
+}
+
+// MaxHooks is how many steps and checks of a Release can name a hook.
+const MaxHooks = 8
+
+// HookUse is a step or a check that names a hook.
+// +kubebuilder:object:generate=false
+type HookUse struct {
+	Name        string
+	WorkloadRef *HookRef
+	IsCheck     bool
+}
+
+// String returns, for example, "step migrate".
+func (u HookUse) String() string {
+	if u.IsCheck {
+		return "check " + u.Name
+	}
+	return "step " + u.Name
+}
+
+// HookUses returns the steps that name a hook, and then the checks that do.
+func (s *ReleaseSpec) HookUses() (uses []HookUse) {
+	for _, step := range s.HookSteps() {
+		uses = append(uses, HookUse{Name: step.Name, WorkloadRef: step.WorkloadRef})
+	}
+	for _, check := range s.HookChecks() {
+		uses = append(uses, HookUse{Name: check.Name, WorkloadRef: check.WorkloadRef, IsCheck: true})
+	}
+	return uses
+}
+
+// UseOfHook returns the first step or check that names a Job, or nil.
+func (s *ReleaseSpec) UseOfHook(job string) *HookUse {
+	for _, use := range s.HookUses() {
+		if use.WorkloadRef.Matches(job) {
+			return &use
+		}
+	}
+	return nil
+}
+
 // StepJob is the Job of a step. The step succeeds if the containers of its template succeed. Injected
 // sidecars do not count.
 type StepJob struct {

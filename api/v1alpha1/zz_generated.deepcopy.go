@@ -612,6 +612,11 @@ func (in *CandidateStatus) DeepCopyInto(out *CandidateStatus) {
 		in, out := &in.AdoptionDeadline, &out.AdoptionDeadline
 		*out = (*in).DeepCopy()
 	}
+	if in.StartedWorkers != nil {
+		in, out := &in.StartedWorkers, &out.StartedWorkers
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.VetoTime != nil {
 		in, out := &in.VetoTime, &out.VetoTime
 		*out = (*in).DeepCopy()
@@ -720,6 +725,11 @@ func (in *Check) DeepCopyInto(out *Check) {
 		in, out := &in.Job, &out.Job
 		*out = new(JobCheck)
 		(*in).DeepCopyInto(*out)
+	}
+	if in.WorkloadRef != nil {
+		in, out := &in.WorkloadRef, &out.WorkloadRef
+		*out = new(HookRef)
+		**out = **in
 	}
 }
 

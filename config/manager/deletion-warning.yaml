@@ -17,8 +17,11 @@ spec:
       operations: [DELETE]
       resources: [releases]
       scope: Namespaced
+  variables:
+  - name: hasColors
+    expression: has(oldObject.spec.services) && (has(oldObject.spec.workloadRef) || has(dyn(oldObject.spec).template))
   validations:
-  - expression: "!dyn(oldObject).?status.?active.hasValue() || !has(oldObject.spec.services)"
+  - expression: "!dyn(oldObject).?status.?active.hasValue() || !variables.hasColors"
     messageExpression: >-
       'The deletion works. Deployment ' + oldObject.metadata.name + '-' + string(dyn(oldObject).?status.?active.?color.orValue('')) +
       ' keeps running as long as one of these Services exists: ' + oldObject.spec.services.map(s, s.name).join(', ')
@@ -29,7 +32,7 @@ spec:
   - expression: "!dyn(oldObject).?status.?parts.hasValue()"
     messageExpression: >-
       'The workers and CronJobs ' + oldObject.metadata.name + '-*-active keep running as long as the ' +
-      (has(oldObject.spec.services) ? 'Services' : 'objects in their workloadRefs') + ' exist'
+      (variables.hasColors ? 'Services' : 'objects in their workloadRefs') + ' exist'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -137,6 +137,15 @@ spec:
     messageExpression: >-
       'You cannot change the labels and annotations that Pod ' + variables.name + ' reads through the downward API, ' +
       'because people approved them: change the Release instead, with kubectl edit release ' + variables.release
+  # Services select a Pod by the labels of its template too, but its ReplicaSet does not. A Pod without such a label would
+  # get no traffic and no successor.
+  - expression: >-
+      !variables.withinLimits || variables.specText == '' || !('pod-template-hash' in variables.oldLabels) ||
+      variables.approvedKeys.all(k, !(k in variables.oldLabels) || variables.newLabels[?k] == variables.oldLabels[?k])
+    messageExpression: >-
+      'You cannot change a label that Pod ' + variables.name + ' has from its template, because it could lose its traffic, and ' +
+      'Kubernetes would not replace it: delete the Pod, or debug a copy with kubectl debug ' + variables.name + ' --copy-to=' +
+      variables.name + '-copy --container=app'
   # If the template itself mounts all labels or annotations, the application also reads each new key. Network plugins
   # still have to add theirs. This policy recognizes them by their right to write the status of Pods in all namespaces.
   - expression: >-

@@ -341,7 +341,8 @@ webhooks:
     operations: [CREATE, UPDATE]
     resources: [poddisruptionbudgets]
     scope: Namespaced
-# This webhook warns if somebody deletes what the active or the previous revision needs to start a Pod. It refuses nothing.
+# This webhook warns if somebody deletes what the active or the previous revision needs to start a Pod, or the template
+# of Pods that keep running. It refuses nothing.
 - name: deletions.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -370,6 +371,11 @@ webhooks:
     apiVersions: ["*"]
     operations: [DELETE]
     resources: [serviceaccounts, persistentvolumeclaims, secrets, configmaps]
+    scope: Namespaced
+  - apiGroups: [apps, batch]
+    apiVersions: ["*"]
+    operations: [DELETE]
+    resources: [deployments, cronjobs]
     scope: Namespaced
 # This webhook records who creates a hook Job, and keeps it from starting Pods if a step names it. If it does not answer, the hook
 # runs, and the status of the Release reports that.

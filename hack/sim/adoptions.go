@@ -57,9 +57,8 @@ func (s *sim) adoptFirst() {
 	s.oneOperator()
 	s.fixEverything()
 
-	// First the policy has no entry that applies, or the candidate has a template that does not run yet.
-	running := rel.Spec.Template
-	switch p.rng.IntN(4) {
+	// First the policy has no entry that applies.
+	switch p.rng.IntN(3) {
 	case 0:
 		s.refuseUnknownAuthors(nil)
 	case 1:
@@ -67,17 +66,15 @@ func (s *sim) adoptFirst() {
 	case 2:
 		s.refuseUnknownAuthors(s.adoption(namespace, time.Minute))
 		s.wait(time.Minute)
-	case 3:
-		s.refuseUnknownAuthors(s.adoption(namespace, 24*time.Hour))
-		s.wait(10 * time.Second)
-		s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.Template = template(s.newImage(good)) })
 	}
 	s.awaitCandidate("the candidate of an adoption")
 	s.approveAll()
 	s.wait(30 * time.Second)
 	s.withdrawAll()
 
-	s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.Template = running })
+	if p.chance(250) { // A template that no Pod runs costs the same extra approval.
+		s.mustEdit(func(rel *v1alpha1.Release) { rel.Spec.Template = template(s.newImage(good)) })
+	}
 	s.refuseUnknownAuthors(s.adoption(namespace, 24*time.Hour))
 	s.awaitCandidate("the candidate of an adoption")
 	s.approveAlone(alice)

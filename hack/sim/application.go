@@ -46,6 +46,9 @@ func (s *sim) fitParts() {
 		s.parts.ports.on, s.parts.start.on = false, false
 		s.parts.budget.on = false
 	}
+	if !s.parts.app.on || s.parts.app.colorless {
+		s.parts.workerService.on = false
+	}
 	if s.parts.start.on {
 		s.parts.tags.on = false
 	}

@@ -21,6 +21,7 @@ func (s *sim) settleDown() {
 	s.insistOnSelector()
 	s.spoilAtEnd()
 	s.changePortAtEnd()
+	s.moveWorkerServiceAtEnd()
 	s.withdrawAtEnd()
 	s.helmAtEnd()
 	switch n, app := s.rng.IntN(5), s.parts.app; {

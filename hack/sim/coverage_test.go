@@ -47,6 +47,7 @@ var reached = []string{
 	"helm rollbacks at the end", "unknown authors after a rollback at the end", "candidates with an object without a receipt",
 	"changes of only a port at the end", budgetsNarrowed, "idle Pods that a budget leaves out", adoptionsExcused,
 	promisesKept, promisesWithheld,
+	workersRouted, "Services moved between a worker and the colors", "new workers started before their promotion",
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds.

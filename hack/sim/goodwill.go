@@ -40,8 +40,7 @@ func (s *sim) atRest() {
 	}
 	for _, ref := range a.Services {
 		svc, _ := s.server.get(serviceKey(ref.Name)).(*corev1.Service)
-		leads := svc != nil && len(route(svc)) == 2 && svc.Spec.Selector[v1alpha1.ReleaseLabel] == releaseName &&
-			svc.Spec.Selector[v1alpha1.ColorLabel] == string(a.Color)
+		leads := svc != nil && maps.Equal(route(svc), s.oracle.routeOf(ref.Name, &a.RevisionStatus))
 		if svc == nil && !names(rel, ref.Name) {
 			continue // removed from the spec, and then deleted
 		}
@@ -69,6 +68,7 @@ func (s *sim) fixEverything() {
 			s.createService(name)
 		}
 	}
+	s.createWorkerService()
 	s.deleteForeign()
 	s.restoreConfig()
 	s.applyBudget()

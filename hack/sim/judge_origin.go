@@ -31,7 +31,7 @@ type origin struct {
 	authors []string
 	// unknown are the objects that arrived without a receipt.
 	unknown []string
-	// onlyAdopts is true for a first revision that has a Pod template which already runs, and no other one without a receipt.
+	// onlyAdopts is true for a first revision unless its hook lacks a receipt. A hook is never older than the policy.
 	onlyAdopts bool
 }
 
@@ -83,6 +83,9 @@ func (o *oracle) originOf(digest, active string) (from origin) {
 	}
 	o.addWritersOfPorts(&from, digest, active)
 	o.addWritersOfHooks(&from, digest, active)
+	if mover := o.offered[digest].mailMovedBy; mover != "" && o.offered[active].mailMovedBy == "" {
+		from.authors = append(from.authors, mover)
+	}
 	if active == "" {
 		o.addUnknownTemplates(&from, digest)
 	}
@@ -156,31 +159,27 @@ func (o *oracle) hookIsPromoted(object key, content, active string) bool {
 // addUnknownTemplates looks at the Deployments and CronJobs that a first revision names. Some are older than Countersign.
 func (o *oracle) addUnknownTemplates(from *origin, digest string) {
 	s, spec := o.sim, o.offered[digest].spec
-	anyRuns := false
-	anyIsNewAndUnknown := slices.Contains(from.unknown, jobKey(hookName).String())
-	add := func(object key, isSigned, runs bool) {
+	from.onlyAdopts = !slices.Contains(from.unknown, jobKey(hookName).String())
+	add := func(object key, isSigned bool) {
 		if !isSigned {
 			from.unknown = append(from.unknown, object.String())
 		}
-		anyRuns = anyRuns || runs
-		anyIsNewAndUnknown = anyIsNewAndUnknown || (!isSigned && !runs)
 	}
 	hasReceipt := func(object key) bool {
 		return s.server.get(object).GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] != ""
 	}
 
 	if spec.WorkloadRef != nil { // nobody knows who created it, whoever has changed it since
-		add(legacyKey, false, o.ranWithoutRelease[legacyName+podLine(&spec.Template)])
+		add(legacyKey, false)
 	}
 	for _, w := range spec.Workers {
 		object := keyOf(s.parts.app.manifests[w.WorkloadRef.Name])
-		add(object, hasReceipt(object), o.ranWithoutRelease[object.Name+podLine(&w.Template)])
+		add(object, hasReceipt(object))
 	}
 	for _, c := range spec.CronJobs {
 		object := keyOf(s.parts.app.manifests[c.WorkloadRef.Name])
-		add(object, hasReceipt(object), s.schedulesOf(&spec.ReleaseSpec)[partKey(kindCronJob, c.Name)] != "")
+		add(object, hasReceipt(object))
 	}
-	from.onlyAdopts = anyRuns && !anyIsNewAndUnknown
 }
 
 // unknownAuthorStays checks I6: as long as a candidate has content that arrived without a receipt, the status says that an author

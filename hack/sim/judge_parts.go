@@ -21,6 +21,10 @@ import (
 type followers struct {
 	// formerly is the digest of the revision that was active before the current one.
 	formerly string
+	// startedEarly is the content of the last worker that has started before its promotion.
+	startedEarly string
+	// mailMovedBy is who has made the manifest of mailService select the web Pods. It is empty while that manifest selects the worker.
+	mailMovedBy string
 	// incompleteAt is since when a worker lacks Pods of its template.
 	incompleteAt map[string]time.Time
 	// starved are the digests of revisions with a worker that lacked Pods for the whole progress deadline.
@@ -103,7 +107,7 @@ func (o *oracle) observePart(r record) {
 		}
 	}
 	active := activeIn(o.sim.release())
-	if o.keepsSchedule(r, now) {
+	if o.startsNewWorker(r, now) || o.keepsSchedule(r, now) {
 		return
 	}
 	if o.notBesideOldWorker(r); o.offered[active].parts[r.key] == now {
@@ -142,7 +146,7 @@ func (o *oracle) partsFollow(rel *v1alpha1.Release) {
 			continue
 		}
 		// The first promotion of a new Release takes over the parts that a deleted one has left.
-		if runs != now && runs != before && o.formerly != "" {
+		if runs != now && runs != before && runs != o.startedEarly && o.formerly != "" {
 			o.sim.violate("I19", "%s runs %s, but the active revision has %q, and the one before had %q", k, runs, now, before)
 		}
 	}
@@ -227,6 +231,9 @@ func (s *sim) partsAtRest(rel *v1alpha1.Release) {
 		}
 	}
 	for _, obj := range s.partObjects() {
+		if o.runsForCandidate(rel, obj) {
+			continue
+		}
 		runs, template := contentIn(obj)
 		if k := keyOf(obj); runs != want[k] {
 			s.violate("I19", "%s runs %s, but the active revision has %q: %s", k, runs, want[k], s.whyNot())

@@ -115,6 +115,7 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.R
 	if !known {
 		spec := o.sim.resolved(&rel.Spec)
 		shown.runs, shown.spec, shown.parts, shown.ports = o.runs(c), spec, partsIn(spec), o.offeredPorts(actor, &rel.Spec)
+		shown.mailMovedBy = o.mailMovedBy
 		shown.version = o.sim.server.version
 		o.offered[c.Digest], o.everOffered[c.Digest] = shown, shown
 	}

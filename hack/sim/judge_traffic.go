@@ -24,7 +24,7 @@ func selectorIn(o client.Object) map[string]string {
 }
 
 func (o *oracle) observeService(r record) {
-	if !isActive(r.key.Name) {
+	if !isActive(r.key.Name) && r.key.Name != mailService {
 		return
 	}
 	if isOurs(r.before) && !isOurs(r.after) {
@@ -44,6 +44,7 @@ func (o *oracle) observeService(r record) {
 		o.sim.violate("I2", "the operator deletes Service %s, which carries traffic", r.key.Name)
 	case r.before == nil:
 		o.sim.violate("I12", "the operator creates Service %s, which people have to write", r.key.Name)
+	case o.isUnpromotedWorkerService(r) && (!changed || maps.Equal(selectorIn(r.after), map[string]string{"app": "mail"})):
 	case changed:
 		o.moved(r)
 	case deletable(r.after) && !deletable(r.before):
@@ -111,6 +112,9 @@ func (o *oracle) moved(r record) {
 	}
 	epoch, _ := number(epochText(after))
 	c := o.commits[epoch]
+	if c != nil && after.Name == mailService {
+		color = o.colorOfWorkerService(r, c)
+	}
 	if c != nil && selectsBoth(after) {
 		o.overlaps(r, c)
 		color = string(c.to.Color)

@@ -93,7 +93,7 @@ func (o *oracle) keepsSchedule(r record, content string) bool {
 func (s *sim) schedulesAtRest(rel *v1alpha1.Release) {
 	want := s.schedulesOf(&rel.Spec)
 	for _, obj := range s.partObjects() {
-		if runs, _ := contentIn(obj); runs != want[keyOf(obj)] {
+		if runs, _ := contentIn(obj); runs != want[keyOf(obj)] && !s.oracle.runsForCandidate(rel, obj) {
 			s.violate("I19", "%s runs %s before the first promotion, but its source ran %q: %s", keyOf(obj), runs, want[keyOf(obj)], s.whyNot())
 		}
 	}

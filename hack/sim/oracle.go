@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // oracle records what happened and checks each write of the operator against it. It uses none of
@@ -38,8 +38,6 @@ type oracle struct {
 	writes map[key][]write
 	// contents has each revision that the operator ever stored, by digest.
 	contents map[string]*shown
-	// ranWithoutRelease has the name and the podLine of each ReplicaSet of a Deployment that people wrote.
-	ranWithoutRelease map[string]bool
 	hookLog
 	authorLog
 	// offered are the revisions that people could vote on, by digest.
@@ -135,6 +133,8 @@ type offer struct {
 	version int64
 	// ports has the port in the manifest of each Service.
 	ports map[string]corev1.ServicePort
+	// mailMovedBy is that of the followers at that time.
+	mailMovedBy string
 	// runs is the image with its digest.
 	runs string
 	spec *fullSpec
@@ -190,7 +190,6 @@ func newOracle(s *sim) *oracle {
 	o.spoiled = map[string]bool{}
 	o.writes = map[key][]write{}
 	o.contents = map[string]*shown{}
-	o.ranWithoutRelease = map[string]bool{}
 	o.mustWait = map[types.UID]bool{}
 	o.open("")
 	return o
@@ -249,9 +248,6 @@ func (o *oracle) observe(r record) {
 	case kindBudget:
 		o.observeBudget(r)
 	case kindReplicaSet:
-		if set, exists := r.after.(*appsv1.ReplicaSet); exists {
-			o.ranWithoutRelease[set.Name+podLine(&set.Spec.Template)] = true
-		}
 		o.oldPodsKept(r)
 	case kindRecord:
 		o.observeStored(r)

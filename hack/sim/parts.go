@@ -58,6 +58,8 @@ type parts struct {
 	tags tags
 	// app has steps, workers and CronJobs.
 	app application
+	// workerService gives one worker a Service.
+	workerService part
 	// start makes candidates wait for their approval.
 	start start
 	// chart has a hook, which Helm sends.
@@ -90,6 +92,8 @@ func newParts(seed uint64) parts {
 		chart:       newChart(seed),
 		budget:      newPart(seed, 0x627564676574, 2),
 		adoptions:   newPart(seed, 0x61646f7074, 3),
+
+		workerService: partOf(seed, 0x6d61696c, seed%3 > 0),
 	}
 }
 
@@ -114,6 +118,7 @@ func (s *sim) runParts() {
 	s.addEndpoints()
 	s.moveTag()
 	s.changeParts()
+	s.changeWorkerService()
 	s.meddleWithParts()
 	s.secondThoughts()
 	s.useHelm()

@@ -76,7 +76,7 @@ func TestSeeds(t *testing.T) {
 		*seeds = min(*seeds, 20)
 	}
 	var played, steps, violations uint64
-	var starts, repeats, hooks, budgets, adoptions int
+	var starts, repeats, hooks, budgets, adoptions, workerServices int
 	seen, began := newCoverage(), time.Now()
 	playAll(*first, *seeds, func(r result) bool {
 		played++
@@ -85,6 +85,7 @@ func TestSeeds(t *testing.T) {
 		hooks += r.seen.events[hooksSent]
 		budgets += r.seen.events[budgetsNarrowed]
 		adoptions += r.seen.events[adoptionsExcused]
+		workerServices += r.seen.events[workersRouted]
 		seen.merge(r.seen)
 		if r.defect != nil {
 			violations++
@@ -103,8 +104,8 @@ func TestSeeds(t *testing.T) {
 		return !*stop || violations == 0
 	})
 	seen.log(t)
-	fmt.Printf("seeds=%d ticks=%d steps_started=%d steps_twice=%d hooks=%d budgets=%d adoptions=%d violations=%d\n",
-		played, steps, starts, repeats, hooks, budgets, adoptions, violations)
+	fmt.Printf("seeds=%d ticks=%d steps_started=%d steps_twice=%d hooks=%d budgets=%d adoptions=%d worker_services=%d violations=%d\n",
+		played, steps, starts, repeats, hooks, budgets, adoptions, workerServices, violations)
 	if violations == 0 && (played >= 200 || *enough > 0) {
 		seen.check(t, played)
 	}

@@ -36,6 +36,7 @@ func (s *sim) addManifest(part string, o client.Object) *v1alpha1.WorkloadRef {
 
 // applySources creates the objects that the parts of a spec name. Like Helm, it creates them before the Release changes.
 func (s *sim) applySources(u user, spec *v1alpha1.ReleaseSpec) {
+	s.listWorkerService(spec)
 	for _, ref := range spec.References() {
 		manifest := s.parts.app.manifests[ref.Name]
 		if manifest == nil || s.server.get(keyOf(manifest)) != nil {

@@ -655,6 +655,28 @@ spec:
                           maximum: 300
                           minimum: 1
                           type: integer
+                        worker:
+                          description: |-
+                            worker names the worker whose Pods the check tests. A worker changes only with the promotion, so only an
+                            afterSwitch check can have it. If unset, the check tests the Pods of the color.
+                          maxLength: 63
+                          type: string
+                        workloadRef:
+                          description: |-
+                            workloadRef names a hook Job of your chart, such as a post-upgrade test. It then runs as this check instead of
+                            during the upgrade. Only an afterSwitch check can have it.
+                          properties:
+                            name:
+                              description: name is the name of the Job. If the end
+                                of that name changes with each upgrade, write a star
+                                for it, as in shop-migrate-*.
+                              maxLength: 63
+                              minLength: 1
+                              pattern: ^[a-z0-9][-.a-z0-9]*\*?$
+                              type: string
+                          required:
+                          - name
+                          type: object
                       required:
                       - name
                       type: object
@@ -663,10 +685,10 @@ spec:
                         rule: '!has(self.timeoutSeconds) || !has(self.periodSeconds)
                           || self.timeoutSeconds <= self.periodSeconds'
                       - message: a check needs exactly one of http, tcp, grpc, readinessProbe,
-                          prometheus, templateRef and job
+                          prometheus, templateRef, job and workloadRef
                         rule: '[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false),
-                          has(self.prometheus), has(self.templateRef), has(self.job)].exists_one(x,
-                          x)'
+                          has(self.prometheus), has(self.templateRef), has(self.job),
+                          has(self.workloadRef)].exists_one(x, x)'
                       - message: 'only a CheckTemplate can have api: ask the platform
                           team for one, and name it in templateRef'
                         rule: '!has(self.api)'
@@ -1231,6 +1253,28 @@ spec:
                           maximum: 300
                           minimum: 1
                           type: integer
+                        worker:
+                          description: |-
+                            worker names the worker whose Pods the check tests. A worker changes only with the promotion, so only an
+                            afterSwitch check can have it. If unset, the check tests the Pods of the color.
+                          maxLength: 63
+                          type: string
+                        workloadRef:
+                          description: |-
+                            workloadRef names a hook Job of your chart, such as a post-upgrade test. It then runs as this check instead of
+                            during the upgrade. Only an afterSwitch check can have it.
+                          properties:
+                            name:
+                              description: name is the name of the Job. If the end
+                                of that name changes with each upgrade, write a star
+                                for it, as in shop-migrate-*.
+                              maxLength: 63
+                              minLength: 1
+                              pattern: ^[a-z0-9][-.a-z0-9]*\*?$
+                              type: string
+                          required:
+                          - name
+                          type: object
                       required:
                       - name
                       type: object
@@ -1239,10 +1283,10 @@ spec:
                         rule: '!has(self.timeoutSeconds) || !has(self.periodSeconds)
                           || self.timeoutSeconds <= self.periodSeconds'
                       - message: a check needs exactly one of http, tcp, grpc, readinessProbe,
-                          prometheus, templateRef and job
+                          prometheus, templateRef, job and workloadRef
                         rule: '[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false),
-                          has(self.prometheus), has(self.templateRef), has(self.job)].exists_one(x,
-                          x)'
+                          has(self.prometheus), has(self.templateRef), has(self.job),
+                          has(self.workloadRef)].exists_one(x, x)'
                       - message: 'only a CheckTemplate can have api: ask the platform
                           team for one, and name it in templateRef'
                         rule: '!has(self.api)'
@@ -1360,7 +1404,7 @@ spec:
               minReadySeconds:
                 description: |-
                   minReadySeconds is the number of seconds for which a Pod of the candidate must be
-                  ready before it counts as available. Defaults to 0.
+                  ready before it counts as available. Defaults to that of the Deployment in workloadRef, or else to 0.
                 format: int32
                 maximum: 3600
                 minimum: 0
@@ -1445,12 +1489,14 @@ spec:
                 type: integer
               services:
                 description: |-
-                  services lists the Services that route traffic to the active color. You create them
+                  services lists the Services that route traffic to the active revision. Each one reaches the
+                  active color, unless its selector matches only a worker. You create them
                   in the Release's namespace, and they cannot belong to another Release. All Services are switched
                   together. If unset, the Release has no colors, and its template runs as the worker main.
+                  A Release that has only workers can list their Services too, and has no colors either.
                 items:
                   description: ServiceRef names a Service that routes traffic to the
-                    active color.
+                    active color, or to the worker that its selector matches.
                   properties:
                     name:
                       description: name is the name of the Service in the Release's
@@ -1479,6 +1525,7 @@ spec:
                         previewName is the name of the Service that routes to the candidate. If it does not exist,
                         the operator creates it with the ports of the active Service. Defaults to the name of the
                         active Service with the suffix -preview, for example shop-preview. The operator shortens a name that would be too long.
+                        The Service of a worker has no preview.
                       maxLength: 63
                       minLength: 1
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -1489,7 +1536,7 @@ spec:
                   x-kubernetes-validations:
                   - message: services[].previewName must differ from services[].name
                     rule: '!has(self.previewName) || self.previewName != self.name'
-                maxItems: 8
+                maxItems: 32
                 minItems: 1
                 type: array
                 x-kubernetes-list-map-keys:
@@ -1630,11 +1677,11 @@ spec:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               workers:
-                description: workers lists Deployments without a Service. They run
-                  the active revision. Defaults to none.
+                description: workers lists the other Deployments of the application.
+                  They run the active revision. Defaults to none.
                 items:
                   description: |-
-                    Worker is a Deployment without a Service, such as the consumer of a queue. It has no colors. It
+                    Worker is a further Deployment, such as a frontend or the consumer of a queue. It has no colors. It
                     changes after a promotion, and changes back after a rollback.
                   properties:
                     name:
@@ -1681,7 +1728,7 @@ spec:
                   - name
                   - workloadRef
                   type: object
-                maxItems: 16
+                maxItems: 64
                 type: array
                 x-kubernetes-list-map-keys:
                 - name
@@ -1729,11 +1776,14 @@ spec:
             - message: set either spec.workloadRef, which names your Deployment, or
                 spec.template
               rule: has(self.template) != has(self.workloadRef) || !has(self.template)
-                && !has(self.services) && (has(self.workers) && self.workers.size()
-                > 0 || has(self.cronJobs) && self.cronJobs.size() > 0)
-            - message: 'a Release cannot gain its first Service or lose its last one:
-                create another Release'
-              rule: has(self.services) == has(oldSelf.services)
+                && (has(self.workers) && self.workers.size() > 0 || !has(self.services)
+                && has(self.cronJobs) && self.cronJobs.size() > 0)
+            - message: 'a Release cannot gain or lose its colors, which need spec.services
+                and a workloadRef or template: create another Release. To list Services
+                without colors, move the workloadRef to spec.workers, with the name
+                main'
+              rule: (has(self.services) && (has(self.template) || has(self.workloadRef)))
+                == (has(oldSelf.services) && (has(oldSelf.template) || has(oldSelf.workloadRef)))
             - message: 'a worker and a CronJob have the same name: rename one of them'
               rule: '!has(self.workers) || !has(self.cronJobs) || self.workers.all(w,
                 !self.cronJobs.exists(c, c.name == w.name))'
@@ -1742,9 +1792,11 @@ spec:
               rule: has(self.services) || !has(self.template) && !has(self.workloadRef)
                 || !(has(self.workers) && self.workers.exists(w, w.name == 'main')
                 || has(self.cronJobs) && self.cronJobs.exists(c, c.name == 'main'))
-            - message: 'checks test the Pods behind a Service: add spec.services,
-                or remove spec.checks and give the workers a readinessProbe'
-              rule: has(self.services) || !has(self.checks)
+            - message: 'checks test the Pods behind a Service, and need colors: set
+                spec.services and spec.workloadRef, or remove spec.checks and give
+                the workers a readinessProbe'
+              rule: has(self.services) && (has(self.template) || has(self.workloadRef))
+                || !has(self.checks)
           status:
             default:
               observedGeneration: -1
@@ -2282,6 +2334,12 @@ spec:
                       approval.
                     format: int64
                     type: integer
+                  routesToWorkers:
+                    description: |-
+                      routesToWorkers is true if a Service can reach a worker of the candidate. Unset for a candidate of version 0.2.0, because
+                      an upgrade changes no digest.
+                      Internal: a later version can change this field.
+                    type: boolean
                   size:
                     description: |-
                       size is the number of Pods that the candidate should have: None (it starts after its
@@ -2303,6 +2361,14 @@ spec:
                     description: startTime is when the operator first saw this revision.
                     format: date-time
                     type: string
+                  startedWorkers:
+                    description: |-
+                      startedWorkers lists the new workers that run before the switch. Unset while the gate is closed.
+                      Internal: a later version can change this field.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   templateHash:
                     description: |-
                       templateHash is the hash of the Deployment's Pod template.
@@ -2602,6 +2668,11 @@ spec:
                   description: OtherWorkloadStatus is an object of the same chart
                     or application as a Release that changes without its approval.
                   properties:
+                    changedWith:
+                      description: |-
+                        changedWith is the digest of the last promoted revision that came with a change of the object. Unset if there is none.
+                        Internal: a later version can change this field.
+                      type: string
                     hash:
                       description: |-
                         hash identifies its Pod template or its rules. Unset for a hook.

@@ -35,6 +35,10 @@ rules:
 - apiGroups: [""]
   resources: [serviceaccounts]
   verbs: [get]
+# It warns of a Service that selects the Pods of a Release, but is not listed.
+- apiGroups: [""]
+  resources: [services]
+  verbs: [list]
 # To check RBAC rights to approve and to read metrics.
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]

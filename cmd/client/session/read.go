@@ -70,7 +70,7 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 		if err != nil {
 			return nil, err
 		}
-		if found && rel.Spec.HasServices() {
+		if found && rel.Spec.HasColors() {
 			w.Deployments[color] = deployment
 		}
 	}

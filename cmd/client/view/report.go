@@ -101,7 +101,7 @@ type Candidate struct {
 
 // Color is a color and its revision.
 type Color struct {
-	// Color is empty for a Release without Services.
+	// Color is empty for a Release without colors.
 	Color          v1alpha1.Color `json:"color,omitempty"`
 	Role           string         `json:"role"`
 	Digest         string         `json:"digest,omitempty"`
@@ -363,7 +363,7 @@ func (w *World) describeColors() (all []Color) {
 	if status.Candidate != nil {
 		all = append(all, w.describeCandidate())
 	}
-	if status.Active != nil && len(all) == 1 && w.Release.Spec.HasServices() {
+	if status.Active != nil && len(all) == 1 && w.Release.Spec.HasColors() {
 		all = append(all, w.describeColor(RoleIdle, status.Active.Color.Other()))
 	}
 	return all
@@ -433,7 +433,7 @@ func (w *World) describeCandidate() Color {
 
 // colorNameOr returns the name of a color, or another text for a Release without colors.
 func (w *World) colorNameOr(c v1alpha1.Color, otherwise string) string {
-	if !w.Release.Spec.HasServices() {
+	if !w.Release.Spec.HasColors() {
 		return otherwise
 	}
 	return string(c)

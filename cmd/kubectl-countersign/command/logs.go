@@ -80,12 +80,12 @@ func selectorForLogs(rel *v1alpha1.Release, ofCandidate bool, part string) (stri
 	switch {
 	case part != "":
 		return ofRelease + v1alpha1.PartLabel + "=" + part, nil
-	case ofCandidate && (status.Candidate == nil || !rel.Spec.HasServices()):
+	case ofCandidate && (status.Candidate == nil || !rel.Spec.HasColors()):
 		return "", fmt.Errorf("Release %s has no candidate with Pods\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
 	case ofCandidate: // while the candidate waits for an observation, its color has the previous revision
 		hash := status.Candidate.RevisionHash
 		return fmt.Sprintf("%s%s in (%s,%s)", ofRelease, v1alpha1.RevisionLabel, hash, hash+v1alpha1.FirstPodSuffix), nil
-	case status.Active != nil && rel.Spec.HasServices():
+	case status.Active != nil && rel.Spec.HasColors():
 		return ofRelease + v1alpha1.ColorLabel + "=" + string(status.Active.Color), nil
 	case status.Active != nil:
 		return ofRelease + v1alpha1.PartLabel, nil

@@ -33,6 +33,9 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 		}
 		versions := summary.VersionsOf(&rel.Status)
 		confirmation := fmt.Sprintf("Requested a rollback from %s to %s.", versions.Active, versions.Previous)
+		if left := summary.DescribeWhatRollbackLeaves(rel.Status.OtherWorkloads, rel.Status.Active.Digest); left != "" {
+			confirmation += " " + left + "."
+		}
 		return p.sendRequest(ctx, s, rel, v1alpha1.RollbackAnnotation, session.WithReason(request, o.batch.Comment), confirmation)
 	}
 	cmd := p.newReleaseCommand("rollback", "Roll back to the previous revision (needs no approval)", withRelease(rollBack))

@@ -121,7 +121,7 @@ func (r *request) warnOfRollbackRisks() {
 	status := &r.old.Status
 	target := status.Active.Retired
 	switch previous := status.Previous; {
-	case previous == nil && r.old.Spec.HasServices():
+	case previous == nil && r.old.Spec.HasColors():
 		r.warn("The previous revision has no Pods any more, so the operator starts them first. Users get the active revision until then")
 	case previous != nil:
 		target = &previous.RevisionStatus

@@ -99,6 +99,9 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 		pausePatch = append(pausePatch, annotateSchedule(annotations, cronJob, stored, release)...)
 	}
 	receiptText, contentChanged, err := w.receiptFor(ctx, req, ref.Kind, sent, stored)
+	if deployment, ok := sent.(*appsv1.Deployment); ok && release != "" {
+		deferReplicas(annotations, stored.(*appsv1.Deployment).Spec.Replicas, deployment.Spec.Replicas, contentChanged)
+	}
 	annotationsPatch, err := patchWithReceipt(sent, annotations, receiptText, err)
 	response := admission.Patched("", append(annotationsPatch, pausePatch...)...)
 	if release == "" {

@@ -31,11 +31,8 @@ import (
 // but not several keys. So the key is only a position, and the webhook sends one request for each position.
 const hookLabelPrefix = "hooks.countersign.dev/"
 
-// These are the limits of the CRD for spec.steps, and for the name in the workloadRef of a step.
-const (
-	maxSteps          = 8
-	maxHookNameLength = 63
-)
+// maxHookNameLength is the limit of the CRD for the name in the workloadRef of a step.
+const maxHookNameLength = 63
 
 func hookLabelKey(position int) string { return hookLabelPrefix + strconv.Itoa(position) }
 
@@ -53,10 +50,10 @@ func hookLabelValuesFor(job string) []string {
 	return values
 }
 
-// releaseStep is a step with the name of its Release.
+// releaseStep is a step or a check with the name of its Release.
 type releaseStep struct {
 	release string
-	name    string
+	use     v1alpha1.HookUse
 }
 
 // stepSearch looks for the step that names one Job.
@@ -104,10 +101,10 @@ func (s stepSearch) findStep(ctx context.Context) (*releaseStep, error) {
 //guard:i20
 func (s stepSearch) findByHookLabels(ctx context.Context) (*releaseStep, error) {
 	values := hookLabelValuesFor(s.job)
-	var steps [maxSteps]*releaseStep
-	var problems [maxSteps]error
+	var steps [v1alpha1.MaxHooks]*releaseStep
+	var problems [v1alpha1.MaxHooks]error
 	var requests sync.WaitGroup
-	for position := range maxSteps {
+	for position := range v1alpha1.MaxHooks {
 		namesJob, err := labels.NewRequirement(hookLabelKey(position), selection.In, values)
 		if err != nil {
 			return nil, err
@@ -135,10 +132,8 @@ func (s stepSearch) findAmong(ctx context.Context, selector labels.Selector, lim
 		if err != nil {
 			return nil, err
 		}
-		for _, step := range rel.Spec.HookSteps() {
-			if rel.DeletionTimestamp == nil && step.WorkloadRef.Matches(s.job) {
-				return &releaseStep{release: rel.Name, name: step.Name}, nil
-			}
+		if use := rel.Spec.UseOfHook(s.job); use != nil && rel.DeletionTimestamp == nil {
+			return &releaseStep{release: rel.Name, use: *use}, nil
 		}
 	}
 	return nil, nil

@@ -7,13 +7,20 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
-	"github.com/countersign/countersign/controllers/rules/chart/budget"
-	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"gomodules.xyz/jsonpatch/v2"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/budget"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
 )
 
 // These are the URL paths of the webhooks for objects that a chart has beside its workloads. Neither webhook refuses a request.
@@ -40,6 +47,14 @@ func HandleBudget(_ context.Context, req admission.Request) admission.Response {
 func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) admission.Response {
 	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
 	defer cancel()
+	var deleted metav1.PartialObjectMetadata
+	_ = json.Unmarshal(req.OldObject.Raw, &deleted) // without its metadata, an object is no hook and no template
+	switch {
+	case hook.IsCreatedAgain(&deleted):
+		return admission.Allowed("")
+	case canBeInWorkloadRef(req.Kind.Kind):
+		return admission.Allowed("").WithWarnings(w.warnOfDeletedSource(ctx, req, &deleted)...)
+	}
 	for rel, err := range firstReleasesIn(ctx, w.Live, req.Namespace) {
 		if err != nil {
 			break // a list that has failed or is incomplete costs only a warning
@@ -55,4 +70,25 @@ func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) adm
 		}
 	}
 	return admission.Allowed("")
+}
+
+// warnOfDeletedSource is for a tool that deletes a Deployment or CronJob that a Release still names. An uninstall ends the application
+// if it also deletes the Release, or all Services of its colors.
+func (w *Webhook) warnOfDeletedSource(ctx context.Context, req admission.Request, deleted metav1.Object) []string {
+	rel := &v1alpha1.Release{}
+	key := client.ObjectKey{Namespace: req.Namespace, Name: deleted.GetLabels()[v1alpha1.TemplateOfLabel]}
+	if w.Live.Get(ctx, key, rel) != nil || rel.Status.Active == nil || rel.DeletionTimestamp != nil {
+		return nil
+	}
+	isDeleted := func(ref v1alpha1.Reference) bool { return string(ref.Kind) == req.Kind.Kind && ref.Name == req.Name }
+	if !slices.ContainsFunc(rel.Spec.References(), isDeleted) {
+		return nil
+	}
+	isInSameChart := application.Of(rel) != "" && application.Of(rel) == application.Of(deleted)
+	if rel.Spec.HasColors() || isInSameChart {
+		return []string{fmt.Sprintf("Release %s still names %s, so it keeps its Pods and promotes nothing. "+
+			"Unless you are uninstalling, change that entry of the Release", rel.Name, kindAndName(req))}
+	}
+	return []string{fmt.Sprintf("The Pods of %s keep running, because Release %s still names it. "+
+		"To end the application: kubectl delete release %[2]s -n %s", kindAndName(req), rel.Name, rel.Namespace)}
 }

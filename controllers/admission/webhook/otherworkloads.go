@@ -131,6 +131,8 @@ func otherWorkloadWarning(req admission.Request, workload *anyWorkload, verdict 
 		result = "it cannot run (ApprovalPolicy " + verdict.RefusedBy + ")"
 	}
 	const ask = "ask the platform team for an exception"
+	hookTime := hook.TimeOf(&workload.Metadata)
+	canWait := req.Kind.Kind == "Job" && (hookTime == hook.BeforeUpgrade || hookTime == hook.AfterUpgrade)
 
 	switch {
 	case release != "":
@@ -146,7 +148,12 @@ func otherWorkloadWarning(req admission.Request, workload *anyWorkload, verdict 
 		return fmt.Sprintf("%s is new, and waits a few seconds for a Release to name it in a workloadRef. Otherwise, %s", name, result)
 	case canBeInWorkloadRef(req.Kind.Kind):
 		return fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in a workloadRef of a Release, or %s", name, result, ask)
-	case hook.IsOfDeployment(&workload.Metadata):
+	case hookTime != hook.NoHook && !canWait:
+		return fmt.Sprintf("%s is a hook that no Release can hold, so %s. Turn it off, or %s", name, result, ask)
+	case hookTime == hook.AfterUpgrade:
+		return fmt.Sprintf("%s is a hook that belongs to no Release, so %s, while the old version serves. If it tests the new version, "+
+			"name it in the workloadRef of an afterSwitch check. Otherwise name it in that of a step", name, result)
+	case hookTime == hook.BeforeUpgrade:
 		return fmt.Sprintf("%s is a hook that belongs to no Release, so %s. "+
 			"A hook does not wait for the promotion: name it in the workloadRef of a step, or %s", name, result, ask)
 	case req.Kind.Kind == "Job":

@@ -44,15 +44,15 @@ func labelReferences(r *request) []jsonpatch.Operation {
 		}
 	}
 	delete(labels, v1alpha1.HookLabel)
-	if len(r.new.Spec.HookSteps()) > 0 {
+	if len(r.new.Spec.HookUses()) > 0 {
 		labels[v1alpha1.HookLabel] = "true"
 	}
 
 	// An approver may not change labels. So a vote must not add those that a Release from version 0.2.0 lacks.
 	if r.isCreate() || r.revisionChanged || !maps.Equal(r.old.Labels, r.new.Labels) {
 		maps.DeleteFunc(labels, func(key, _ string) bool { return strings.HasPrefix(key, hookLabelPrefix) })
-		for position, step := range r.new.Spec.HookSteps() {
-			labels[hookLabelKey(position)] = hookLabelValue(step.WorkloadRef.Name)
+		for position, use := range r.new.Spec.HookUses() {
+			labels[hookLabelKey(position)] = hookLabelValue(use.WorkloadRef.Name)
 		}
 	}
 
@@ -108,7 +108,7 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 	defer cancel()
 
 	for _, ref := range r.newReferences() {
-		isBlueGreen := ref.Part == "" && r.new.Spec.HasServices()
+		isBlueGreen := ref.Part == "" && r.new.Spec.HasColors()
 		if isBlueGreen {
 			continue
 		}

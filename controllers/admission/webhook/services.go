@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"reflect"
 
@@ -20,6 +21,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 )
 
@@ -58,11 +60,15 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 	var options metav1.UpdateOptions
 	_ = json.Unmarshal(req.Options.Raw, &options) // a request needs no field manager
 	admitted := servicespec.Admit(&stored, &sent, options.FieldManager)
-	err = w.signPorts(ctx, req, &stored, admitted)
+	err = w.signRoute(ctx, req, &stored, admitted)
 
 	response := admission.Patched("", patchService(&sent, admitted.Service)...)
 	if admitted.OldPortsHash != admitted.NewPortsHash && servicespec.WaitingPorts(admitted.Service) != nil {
 		response = response.WithWarnings("Service " + req.Name + " gets its new ports with the next promotion of Release " + release)
+	}
+	if fields := servicespec.FieldsThatChangeAtOnce(&stored, admitted.Service); len(fields) > 0 {
+		response = response.WithWarnings(fmt.Sprintf("Service %s gets its new %s at once, and a rollback of Release %s does not undo that",
+			req.Name, wording.Few(fields, 3), release))
 	}
 	return allowConfig(ctx, req, response, err)
 }
@@ -74,13 +80,14 @@ func (w ServiceWebhook) handleUnownedService(ctx context.Context, req admission.
 	if len(req.OldObject.Raw) > 0 {
 		admitted.OldPortsHash = servicespec.ManifestHash(stored)
 	}
-	signErr := w.signPorts(ctx, req, stored, admitted)
+	signErr := w.signRoute(ctx, req, stored, admitted)
 
 	var warnings []string
 	var indexErr error
 	if len(stored.Spec.Selector) == 0 { // never take the Pods from a Service that selects another workload
 		warnings, indexErr = w.withholdSelector(ctx, req.Namespace, admitted.Service)
 	}
+	warnings = append(warnings, warnOfUnlistedService(ctx, w.Live, req.Namespace, admitted.Service)...)
 	response := admission.Patched("", patchService(sent, admitted.Service)...).WithWarnings(warnings...)
 	return allowConfig(ctx, req, response, errors.Join(signErr, indexErr))
 }
@@ -129,16 +136,25 @@ func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, 
 	return []string{"Service " + svc.Name + " selects no Pods until Release " + release + " routes it to its active revision"}, nil
 }
 
-// signPorts gives a Service the receipt that says who changed its ports. If it cannot sign a change, it removes the earlier
+// signRoute gives a Service the receipt that says who changed its ports or its selector. If it cannot sign a change, it removes the earlier
 // receipt, so that the author is unknown.
 //
 //guard:i6
-func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, stored *corev1.Service, admitted servicespec.Admitted) error {
+func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, stored *corev1.Service, admitted servicespec.Admitted) error {
 	receiptText := stored.Annotations[v1alpha1.ConfigAuthorsAnnotation]
 	var err error
-	if admitted.OldPortsHash != admitted.NewPortsHash && !isDryRun(req) {
-		change := configcopy.Change{Hash: admitted.NewPortsHash}
-		receiptText, err = w.signChange(ctx, req, servicespec.Kind, admitted.Service, receiptText, admitted.OldPortsHash, change)
+	oldPortsHash := admitted.OldPortsHash
+	change := configcopy.Change{Hash: admitted.NewPortsHash}
+	if change.Hash == "" { // The ports stay the same.
+		oldPortsHash = servicespec.ManifestHash(stored)
+		change.Hash = oldPortsHash
+	}
+	if selector := servicespec.SelectorHash(admitted.Service); selector != servicespec.SelectorHash(stored) {
+		change.Selector = selector
+	}
+	changesManifest := change.Hash != oldPortsHash || change.Selector != ""
+	if changesManifest && !isDryRun(req) {
+		receiptText, err = w.signChange(ctx, req, servicespec.Kind, admitted.Service, receiptText, oldPortsHash, change)
 	}
 	return setReceipt(admitted.Annotations, receiptText, err)
 }
@@ -147,7 +163,7 @@ func (w ServiceWebhook) signPorts(ctx context.Context, req admission.Request, st
 // GitOps tools delete that Deployment next, and nothing would serve until people approve. Without an answer from the
 // API server, it allows the Release.
 func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
-	if !r.isCreate() || r.new.Spec.WorkloadRef != nil || !r.new.Spec.HasServices() || w.Live == nil {
+	if !r.isCreate() || r.new.Spec.WorkloadRef != nil || !r.new.Spec.HasColors() || w.Live == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)

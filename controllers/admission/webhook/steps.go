@@ -41,10 +41,13 @@ const holdTimeout = 3 * time.Second
 //guard:i20
 func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admission.Response {
 	job := &batchv1.Job{}
-	if len(req.Object.Raw) > maxWorkloadBytes || json.Unmarshal(req.Object.Raw, job) != nil || hook.TimeOf(job) == hook.AtOtherEvents {
+	if len(req.Object.Raw) > maxWorkloadBytes || json.Unmarshal(req.Object.Raw, job) != nil {
 		return admission.Allowed("")
 	}
 	job.Namespace = req.Namespace
+	if hook.TimeOf(job) == hook.AtOtherEvents {
+		return w.handleHookOfOtherEvent(ctx, job)
+	}
 	search := stepSearch{live: w.Live, namespace: job.Namespace, job: cmp.Or(job.Name, job.GenerateName)}
 	step, err := search.findStep(ctx)
 	if step == nil && hook.TimeOf(job) == hook.NoHook {
@@ -56,7 +59,7 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 	}
 	problem := w.findHookProblem(ctx, job)
 	if step != nil && problem != "" {
-		return admission.Denied(fmt.Sprintf("You cannot use this Job as step %s of Release %s.\n%s.", step.name, step.release, problem))
+		return admission.Denied(fmt.Sprintf("You cannot use this Job as %s of Release %s.\n%s.", step.use, step.release, problem))
 	}
 
 	held := job.DeepCopy()
@@ -64,7 +67,7 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 	switch policy := w.findRefusingPolicy(ctx, job); {
 	case step != nil:
 		hook.Hold(held)
-		if hook.TimeOf(job) == hook.AfterUpgrade {
+		if hook.TimeOf(job) == hook.AfterUpgrade && !step.use.IsCheck {
 			warnings = append(warnings, hook.RunsEarlier(job.Name))
 		}
 	case policy != "" && problem != "":
@@ -87,6 +90,26 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 		)
 	}
 	return allowConfig(ctx, req, admission.Patched("", patch...).WithWarnings(warnings...), err)
+}
+
+// handleHookOfOtherEvent keeps a tool from waiting for a hook whose Pods a policy refuses. A rollback or an uninstall goes on without
+// the hook. A test must not pass without running, so the webhook refuses it.
+func (w *Webhook) handleHookOfOtherEvent(ctx context.Context, job *batchv1.Job) admission.Response {
+	policy := w.findRefusingPolicy(ctx, job)
+	if policy == "" {
+		return admission.Allowed("")
+	}
+	message := fmt.Sprintf("Hook %s does not run, because ApprovalPolicy %s refuses its Pods. "+
+		"If you need it, ask the platform team for an exception in spec.otherWorkloads", job.Name, policy)
+	if hook.IsTest(job) {
+		return admission.Denied(message + ".")
+	}
+	job.Annotations[v1alpha1.HookAnnotation] = hook.Completed
+	return admission.Patched("",
+		jsonpatch.NewOperation("add", "/metadata/annotations", job.Annotations),
+		jsonpatch.NewOperation("add", "/spec/parallelism", 0),
+		jsonpatch.NewOperation("add", "/spec/completions", 0),
+	).WithWarnings(message)
 }
 
 // findHookProblem is hook.Problem. Without an answer about the ServiceAccount, the status shows that problem later.
@@ -121,10 +144,10 @@ func (w *Webhook) signHook(ctx context.Context, req admission.Request, job *batc
 
 // newHookRefs returns the hooks that the previous spec does not name.
 func (r *request) newHookRefs() (refs []*v1alpha1.HookRef) {
-	for _, step := range r.new.Spec.HookSteps() {
-		hasSameHook := func(old v1alpha1.Step) bool { return *old.WorkloadRef == *step.WorkloadRef }
-		if r.old == nil || !slices.ContainsFunc(r.old.Spec.HookSteps(), hasSameHook) {
-			refs = append(refs, step.WorkloadRef)
+	for _, use := range r.new.Spec.HookUses() {
+		hasSameHook := func(old v1alpha1.HookUse) bool { return *old.WorkloadRef == *use.WorkloadRef }
+		if r.old == nil || !slices.ContainsFunc(r.old.Spec.HookUses(), hasSameHook) {
+			refs = append(refs, use.WorkloadRef)
 		}
 	}
 	return refs
@@ -145,7 +168,7 @@ func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 		if problem := w.findHookProblem(ctx, job); problem != "" {
 			return refuse("Spec", "You cannot use this Job as a step of Release %s.\n%s.", r.new.Name, problem)
 		}
-		if hook.TimeOf(job) == hook.AfterUpgrade {
+		if hook.TimeOf(job) == hook.AfterUpgrade && !r.new.Spec.UseOfHook(job.Name).IsCheck {
 			r.warn("%s", hook.RunsEarlier(job.Name))
 		}
 	}

@@ -144,7 +144,7 @@ func imageTagWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []appr
 // that returns after its deletion is not new.
 func (w *Webhook) checkStrategy(ctx context.Context, r *request) error {
 	ref := r.new.Spec.WorkloadRef
-	if !r.isCreate() || ref == nil || !r.new.Spec.HasServices() || w.Live == nil {
+	if !r.isCreate() || ref == nil || !r.new.Spec.HasColors() || w.Live == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)

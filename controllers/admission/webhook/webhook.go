@@ -228,10 +228,13 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkTemplate,
 		w.checkParts,
 		w.checkReplacement,
+		w.checkRename,
 		w.checkStrategy,
 		w.checkStepContainers,
 		w.checkHooks,
 
+		deferOwnReplicas,
+		w.warnOfServices,
 		w.warnOfSync,
 		w.announceEffect,
 		w.addLink,

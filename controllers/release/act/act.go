@@ -103,7 +103,8 @@ func isIndependent(action effect.Action) bool {
 	case effect.Delete:
 		return action.Kind == effect.Pod
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
-		effect.RotateSecret, effect.ApplyPart, effect.ShowPods, effect.RunOnce, effect.NarrowBudget:
+		effect.RotateSecret, effect.ApplyPart, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
+		effect.EndDeferral:
 		return true
 	}
 	return false
@@ -172,6 +173,10 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha1.Release, action effe
 		return a.pauseSource(ctx, rel, action)
 	case effect.ShowPods:
 		return a.showPods(ctx, rel, action)
+	case effect.InheritMetadata:
+		return a.inheritMetadata(ctx, rel, action)
+	case effect.EndDeferral:
+		return a.endDeferral(ctx, rel, action)
 	case effect.NarrowBudget:
 		return a.narrowBudget(ctx, rel, action)
 	case effect.RunOnce:

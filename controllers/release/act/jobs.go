@@ -115,8 +115,10 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	if !metav1.HasAnnotation(template.ObjectMeta, istioConfig) {
 		metav1.SetMetaDataAnnotation(&template.ObjectMeta, istioConfig, istioWaits)
 	}
-	// Otherwise, anybody who creates a Service adds environment variables to these Pods.
-	template.Spec.EnableServiceLinks = cmp.Or(template.Spec.EnableServiceLinks, new(false))
+	// Otherwise, anybody who creates a Service adds environment variables to these Pods. A template from a chart may rely on them.
+	if !c.HasDefaults {
+		template.Spec.EnableServiceLinks = cmp.Or(template.Spec.EnableServiceLinks, new(false))
+	}
 	targets := jobrun.FormatTargets(c.Targets)
 	environment := jobrun.Environment(rel, c.Stage, c.Services, c.Color, c.Digest, targets)
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {

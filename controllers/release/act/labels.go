@@ -8,56 +8,24 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// Tools find their own objects by these labels, and delete those that their manifests do not have. A domain
-// includes its subdomains. Labels of Countersign and of kube-proxy would change what an object does.
-var (
-	ownLabels  = []string{"app.kubernetes.io/instance", "tanka.dev/environment"}
-	ownDomains = []string{
-		"countersign.dev", "service.kubernetes.io", "applyset.kubernetes.io", "argocd.argoproj.io", "toolkit.fluxcd.io",
-		"kapp.k14s.io", "objectset.rio.cattle.io", "kluctl.io", "qbec.io", "skaffold.dev", "configsync.gke.io", "configmanagement.gke.io",
-		"generate.kyverno.io", "hnc.x-k8s.io", "reconcile.external-secrets.io", "secrets.hashicorp.com", "secrets-store.csi.k8s.io",
-	}
-)
-
-// managedByLabel names the tool that manages an object.
-const managedByLabel = "app.kubernetes.io/managed-by"
-
-// maxInherited limits the labels from each source, because the admission policies limit those of an object.
-const maxInherited = 64
-
-// inheritedLabels returns the labels of a new object: those of the Release, then those of its original, then ours. Policies
-// of the cluster often require labels, and tools select by them.
+// inheritedLabels returns the labels of a new object: those of the Release, then those of its original, then ours.
 //
 //guard:i2
 func inheritedLabels(rel *v1alpha1.Release, original, ours map[string]string) map[string]string {
-	labels := map[string]string{}
-	for _, from := range []map[string]string{rel.Labels, original} {
-		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(from)), belongsToATool)
-		for _, key := range keys[:min(len(keys), maxInherited)] {
-			labels[key] = from[key]
-		}
-	}
-	if _, has := labels[managedByLabel]; has {
-		labels[managedByLabel] = v1alpha1.FieldManager
-	}
-	maps.Copy(labels, ours)
-	return labels
-}
-
-func belongsToATool(key string) bool {
-	if slices.Contains(ownLabels, key) {
-		return true
-	}
-	domain, _, hasDomain := strings.Cut(key, "/")
-	return hasDomain && slices.ContainsFunc(ownDomains, func(own string) bool { return strings.HasSuffix("."+domain, "."+own) })
+	return labels.Merge(labels.Merge(inherit.Filter(rel.Labels), inherit.Filter(original)), ours)
 }
 
 // labelsOf returns the labels of a Service. The cache has only ours.
@@ -89,18 +57,76 @@ func (a *Actor) ownersOfRelease(ctx context.Context, rel *v1alpha1.Release) ([]m
 	}, nil
 }
 
-// withMetadata adds the current labels and owners to the patch of a candidate's Deployment. One from a backup has no owners.
-// Other writes leave the labels alone, because these can make admission controllers change an approved template.
+// withMetadata adds the current metadata and owners to the patch of a candidate's Deployment. One from a backup has no owners.
+// Other writes of the spec leave the metadata alone, because it can make admission controllers change an approved template.
 //
 //guard:i1
-func (a *Actor) withMetadata(ctx context.Context, rel *v1alpha1.Release, p Patch) (Patch, error) {
-	labels := inheritedLabels(rel, nil, nil)
-	for _, key := range slices.Sorted(maps.Keys(labels)) {
-		p = p.Set(labels[key], "metadata", "labels", key)
+func (a *Actor) withMetadata(ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment, p Patch) (Patch, error) {
+	inherited := inheritedLabels(rel, m.Metadata.Labels, nil)
+	for _, key := range slices.Sorted(maps.Keys(inherited)) {
+		p = p.Set(inherited[key], "metadata", "labels", key)
+	}
+	if m.ChangesMetadata {
+		changes, err := a.metadataPatch(ctx, blankDeployment(rel, m.Color), m.Metadata)
+		if err != nil {
+			return nil, err
+		}
+		p = append(p, changes...)
 	}
 	owners, err := a.ownersOfRelease(ctx, rel)
 	if len(owners) > 0 {
 		p = p.Set(owners, "metadata", "ownerReferences")
 	}
 	return p, err
+}
+
+// metadataPatch reads an object, because the cache has only our keys. It returns the patch that gives it the inherited metadata.
+func (a *Actor) metadataPatch(ctx context.Context, object client.Object, inherited inherit.Metadata) (Patch, error) {
+	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(object), object); err != nil {
+		return nil, fmt.Errorf("get the metadata of %s/%s: %w", object.GetNamespace(), object.GetName(), err)
+	}
+	wanted := &metav1.ObjectMeta{Labels: object.GetLabels(), Annotations: object.GetAnnotations()}
+	inherited.WriteTo(wanted)
+	return Patch{}.Test(object.GetUID(), "metadata", "uid").Test(object.GetGeneration(), "metadata", "generation").
+		changeKeys("labels", object.GetLabels(), wanted.Labels).
+		changeKeys("annotations", object.GetAnnotations(), wanted.Annotations), nil
+}
+
+// changeKeys writes only the labels or annotations that differ.
+func (p Patch) changeKeys(field string, have, want map[string]string) Patch {
+	if len(have) == 0 {
+		return p.Set(want, "metadata", field)
+	}
+	for _, key := range slices.Sorted(maps.Keys(labels.Merge(have, want))) {
+		old, exists := have[key]
+		switch value, isWanted := want[key]; {
+		case !isWanted:
+			p = p.Drop("metadata", field, key)
+		case !exists || old != value:
+			p = p.Set(value, "metadata", field, key)
+		}
+	}
+	return p
+}
+
+// inheritMetadata changes the metadata of an object that runs approved content. A label can make another admission controller change
+// the Pod template, for example to add a sidecar. If a dry run shows that, the metadata has to wait for the next revision.
+//
+//guard:i1
+func (a *Actor) inheritMetadata(ctx context.Context, rel *v1alpha1.Release, m effect.InheritMetadata) error {
+	stored := blankObject(rel, m.Ref)
+	p, err := a.metadataPatch(ctx, stored, m.Metadata)
+	if err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	p = p.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel)
+	tried := blankObject(rel, m.Ref)
+	if err := a.patch(ctx, tried, p, client.DryRunAll, direct); err != nil {
+		return err
+	}
+	if world.StoredHash(tried) != world.StoredHash(stored) {
+		log.FromContext(ctx).Info("New labels or annotations would change an approved template, so they wait", "object", m.Name)
+		return nil
+	}
+	return a.patch(ctx, stored, p)
 }

@@ -56,6 +56,7 @@ func partAnnotations(p effect.ApplyPart) map[string]string {
 func newPart(object client.Object, rel *v1alpha1.Release, p effect.ApplyPart, owners []metav1.OwnerReference) client.Object {
 	object.SetLabels(inheritedLabels(rel, nil, partLabels(rel, p.Seen.Name)))
 	object.SetAnnotations(partAnnotations(p))
+	p.Metadata.WriteTo(object)
 	object.SetOwnerReferences(owners)
 	switch object := object.(type) {
 	case *appsv1.Deployment:

@@ -100,6 +100,12 @@ func (a *Actor) showPods(ctx context.Context, rel *v1alpha1.Release, s effect.Sh
 	return nil
 }
 
+// endDeferral tests the generation, because a newer write can have deferred other replicas.
+func (a *Actor) endDeferral(ctx context.Context, rel *v1alpha1.Release, e effect.EndDeferral) error {
+	p := Patch{}.Test(e.Generation, "metadata", "generation").Drop("metadata", "annotations", v1alpha1.DeferredReplicasAnnotation)
+	return client.IgnoreNotFound(a.patch(ctx, sourceNamed(rel, e.Name, false), p, direct))
+}
+
 // narrowBudget writes only an annotation, from which the webhook computes the selector. If that annotation is right already, the
 // write still reaches the webhook.
 func (a *Actor) narrowBudget(ctx context.Context, rel *v1alpha1.Release, n effect.NarrowBudget) error {

@@ -215,6 +215,9 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effec
 		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
 			to.selector = world.SelectorOfBoth(rel.Name)
 		}
+		if worker := s.Workers[svc.Service]; worker != "" {
+			to.selector = partLabels(rel, worker)
+		}
 		to.selector = servicespec.Join(s.Keys[svc.Service], to.selector)
 		err := a.patchService(ctx, rel.Namespace, svc, to)
 		if err != nil && s.Policies != nil {
@@ -279,7 +282,8 @@ func (a *Actor) markService(ctx context.Context, rel *v1alpha1.Release, m effect
 	if m.Deletable {
 		deletable = "true"
 	}
-	return a.patchService(ctx, rel.Namespace, m.Seen, serviceChange{labels: map[string]string{v1alpha1.DeletableLabel: deletable}})
+	change := serviceChange{labels: map[string]string{v1alpha1.DeletableLabel: deletable}, annotations: m.Annotations}
+	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, m.Seen, change))
 }
 
 func (a *Actor) orphanService(ctx context.Context, rel *v1alpha1.Release, s effect.OrphanService) error {
@@ -288,5 +292,6 @@ func (a *Actor) orphanService(ctx context.Context, rel *v1alpha1.Release, s effe
 		annotations: withoutManifestAnnotations(), selector: s.Restore,
 	}
 	to.annotations[v1alpha1.EpochAnnotation] = ""
+	maps.Copy(to.annotations, s.Annotations)
 	return client.IgnoreNotFound(a.patchService(ctx, rel.Namespace, s.Seen, to))
 }

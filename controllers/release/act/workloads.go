@@ -85,6 +85,7 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ef
 		if want.OwnerReferences, err = a.ownersOfRelease(ctx, rel); err != nil {
 			return err
 		}
+		m.Metadata.WriteTo(want)
 		sent := want.Spec.Template.DeepCopy()
 		if err := a.Client.Create(ctx, want); err != nil {
 			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
@@ -177,7 +178,7 @@ func (a *Actor) replaceSpec(
 	patch = patch.Set(sent, "spec")
 	if m.RevisionNumber > 0 {
 		var err error
-		if patch, err = a.withMetadata(ctx, rel, patch); err != nil {
+		if patch, err = a.withMetadata(ctx, rel, m, patch); err != nil {
 			return err
 		}
 	}

@@ -17,12 +17,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/chart/budget"
-	"github.com/countersign/countersign/controllers/rules/chart/hook"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -37,6 +31,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/budget"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
+	"github.com/countersign/countersign/controllers/rules/chart/pruning"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 )
 
 // maxCachedBytes is the maximum size of a cached object in memory. Larger objects become outlines. Together with the
@@ -132,7 +136,8 @@ func trimPolicy(p *v1alpha1.ApprovalPolicy) {
 }
 
 func trimDeployment(d *appsv1.Deployment) {
-	annotations := pickKeys(d.Annotations, v1alpha1.RestartRequestAnnotation, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation)
+	annotations := pickKeys(d.Annotations, v1alpha1.RestartRequestAnnotation, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation,
+		inherit.Annotation)
 	ownedByServices := IsOwnedByServices(d)
 	trimMetadata(d)
 	d.Annotations = annotations
@@ -171,6 +176,8 @@ func trimService(s *corev1.Service) {
 	if HasDirectLoadBalancer(s) {
 		annotations = labels.Merge(annotations, labels.Set{awsTargetType: "ip"})
 	}
+	annotations = labels.Merge(annotations, pickKeys(s.Annotations, pruning.Annotations()...))
+	labelsOfTool := pickKeys(s.Labels, application.FluxLabel, application.InstanceLabel)
 	trimMetadata(s)
 
 	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
@@ -179,6 +186,7 @@ func trimService(s *corev1.Service) {
 	}
 
 	s.OwnerReferences = owners
+	s.Labels = labels.Merge(s.Labels, labelsOfTool)
 	s.Annotations = annotations
 	s.Status = corev1.ServiceStatus{}
 	if s.Labels[v1alpha1.ReleaseLabel] == "" || footprint.Of(*s) > maxCachedBytes {
@@ -354,18 +362,18 @@ func ConfigKeys(rel *v1alpha1.Release) []string {
 		keys = append(keys, ConfigKey(s.Kind, s.Name))
 	}
 
-	hookSteps := rel.Spec.HookSteps()
-	for _, step := range hookSteps {
-		keys = append(keys, ConfigKey(v1alpha1.JobKind, step.WorkloadRef.Name))
+	hookUses := rel.Spec.HookUses()
+	for _, use := range hookUses {
+		keys = append(keys, ConfigKey(v1alpha1.JobKind, use.WorkloadRef.Name))
 	}
-	if len(hookSteps) > 0 {
+	if len(hookUses) > 0 {
 		keys = append(keys, AnyHookKey)
 	}
 
 	// The spec does not say what the template in a workloadRef uses, but the status does.
 	var inStatus []v1alpha1.ConfigCopy
 	switch st := rel.Status; {
-	case len(rel.Spec.References())+len(hookSteps) == 0:
+	case len(rel.Spec.References())+len(hookUses) == 0:
 	case st.Candidate != nil:
 		inStatus = st.Candidate.Config
 	case st.Active != nil:

@@ -10,16 +10,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // Cached Pods, and the Jobs of parts, have these annotations instead of their specs.
@@ -29,7 +31,7 @@ const (
 )
 
 func trimCronJob(c *batchv1.CronJob) {
-	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, outlineAnnotation)
+	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, inherit.Annotation, outlineAnnotation)
 	trimMetadata(c)
 	c.Annotations = annotations
 	c.Status.Active = make([]corev1.ObjectReference, min(len(c.Status.Active), 1))

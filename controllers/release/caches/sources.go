@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
 	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 )
 
@@ -74,6 +75,7 @@ func trimSource(o client.Object) {
 		v1alpha1.RestartRequestAnnotation,
 		v1alpha1.ScheduledAnnotation,
 		v1alpha1.RunAnnotation,
+		v1alpha1.DeferredReplicasAnnotation,
 		mirror.Annotation,
 		application.HelmAnnotation,
 		application.ArgoAnnotation,
@@ -81,6 +83,7 @@ func trimSource(o client.Object) {
 	if cause := ChangeCause(o); cause != "" {
 		annotations = labels.Merge(annotations, labels.Set{v1alpha1.ChangeCauseAnnotation: cause})
 	}
+	annotations = labels.Merge(annotations, inherit.From(o).Annotations)
 	trimMetadata(o)
 	o.SetLabels(inherited)
 	o.SetAnnotations(annotations)

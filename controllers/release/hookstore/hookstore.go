@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/lru"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -44,6 +45,9 @@ const (
 	maxUnnamed = 32
 )
 
+// maxRemembered limits Reconciler.storedBefore.
+const maxRemembered = 4096
+
 // workers is the number of namespaces that the controller handles at once.
 const workers = 4
 
@@ -60,6 +64,9 @@ type Reconciler struct {
 	Now func() time.Time
 	// Jobs reads the metadata of hook Jobs. SetupWithManager sets it to the cache from caches.NewHookJobCache.
 	Jobs client.Reader
+
+	// storedBefore has the UIDs of the Jobs that this process has seen in a Secret. SetupWithManager creates it.
+	storedBefore *lru.Cache
 }
 
 // SetupWithManager adds the controller to a manager.
@@ -69,6 +76,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager) err
 		return err
 	}
 	r.Jobs = jobs
+	r.storedBefore = lru.New(maxRemembered)
 
 	byNamespace := handler.EnqueueRequestsFromMapFunc(func(_ context.Context, o client.Object) []reconcile.Request {
 		return []reconcile.Request{{NamespacedName: types.NamespacedName{Name: o.GetNamespace()}}}
@@ -104,7 +112,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 
-	wanted := selectWanted(mergeHooks(stored, jobs.Items), refs, r.Now())
+	wanted := selectWanted(mergeHooks(stored, r.withoutUninstalled(jobs.Items, stored, refs)), refs, r.Now())
 	if namespace.Labels[v1alpha1.GovernedLabel] != "true" && len(refs) == 0 {
 		wanted = nil
 	}
@@ -123,9 +131,28 @@ func (r *Reconciler) readRefs(ctx context.Context, namespace string) (refs []*v1
 	var releases v1alpha1.ReleaseList
 	err = r.Client.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
 	for i := range releases.Items {
-		refs = append(refs, caches.HookRefs(&releases.Items[i])...)
+		if releases.Items[i].DeletionTimestamp == nil {
+			refs = append(refs, caches.HookRefs(&releases.Items[i])...)
+		}
 	}
 	return refs, err
+}
+
+// An uninstall deletes the stored hooks of its Release, but Helm leaves their Jobs. withoutUninstalled leaves out such Jobs, so that
+// their Secrets do not return.
+func (r *Reconciler) withoutUninstalled(
+	jobs []metav1.PartialObjectMetadata, stored []hook.Stored, refs []*v1alpha1.HookRef,
+) []metav1.PartialObjectMetadata {
+	if r.storedBefore == nil {
+		return jobs
+	}
+	for _, one := range stored {
+		r.storedBefore.Add(one.UID, nil)
+	}
+	return slices.DeleteFunc(slices.Clone(jobs), func(job metav1.PartialObjectMetadata) bool {
+		_, wasStored := r.storedBefore.Get(string(job.UID))
+		return wasStored && !isNamed(refs, job.Name)
+	})
 }
 
 // mergeHooks adds the hook Jobs that exist to the stored hooks. A Job replaces the stored hook with its name.

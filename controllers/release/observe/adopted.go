@@ -22,7 +22,6 @@ import (
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/imageref"
-	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -42,7 +41,7 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 
 	// Start with the copies that an earlier decision has stored, and that still exist.
 	stored := cmp.Or(w.StoredRevision(w.Release.Status.Arrived), &revision.Stored{})
-	objects := revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Written.Services)}
+	objects := revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Written.Services, w.SpecServices())}
 	for _, c := range stored.Config {
 		metadata, err := o.getMetadata(ctx, w.Release.Namespace, v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
 		if err != nil {
@@ -53,6 +52,7 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 		}
 	}
 	initial := &world.InitialRevision{Revision: revision.New(w.Owner(), spec, w.SpecHash, objects)}
+	initial.WithoutPods = w.SourcesWithoutPods()
 
 	// If people apply this revision again, it has the steps and checks of the Release, and so their ConfigMaps and Secrets.
 	spec.Written.Steps = w.Spec.Written.Steps
@@ -116,21 +116,26 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 }
 
 // When the operator takes over a Service, it narrows the selector to the adopted Pods or to the active color.
-// findOtherWorkloadsBehindServices finds a workload that would then lose its traffic. It looks only until the operator
-// owns the Service.
+// findOtherWorkloadsBehindServices finds a workload that would then lose its traffic. It also finds a workload that
+// takes the place of a removed worker, such as a StatefulSet.
 func (o *Observer) findOtherWorkloadsBehindServices(ctx context.Context, w *world.World) (err error) {
 	adopted := &w.AdoptedDeployment
 	active := w.Release.Status.Active
+	outsideRelease := v1alpha1.ReleaseLabel + "!=" + w.Release.Name
 	for i := range w.Services {
 		svc := &w.Services[i]
 		switch {
 		case w.IsNewService(active, svc):
-			activePod := w.Deployment(active.Color).Template.Spec
-			outsideRelease := v1alpha1.ReleaseLabel + "!=" + w.Release.Name
+			joined := w.WorkloadToJoin(active, svc)
+			activePod := joined.Template.Spec
 			svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, activePod, outsideRelease)
 			if svc.OtherWorkload == "" && err == nil {
-				svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, activePod, v1alpha1.PartLabel)
+				otherWorkers := fmt.Sprintf("%s,%[1]s!=%s", v1alpha1.PartLabel, joined.Name)
+				svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, activePod, otherWorkers)
 			}
+		case w.HasLostItsWorker(active, svc) && len(svc.Manifest.Selector) > 0:
+			asWritten := &world.Service{Name: svc.Name, Selector: svc.Manifest.Selector}
+			svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, asWritten, corev1.PodSpec{}, outsideRelease)
 		case adopted.OtherWorkload == "" && awaitsAdoption(w, svc):
 			notAdopted := fmt.Sprintf("%s!=%s,!%s", servicespec.HashLabel, adopted.PodTemplateHash, v1alpha1.ReleaseLabel)
 			adopted.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, adopted.Template.Spec, notAdopted)
@@ -167,17 +172,9 @@ func (o *Observer) findOtherWorkload(
 			continue
 		}
 		// If not even the kept Pods declare the port, a missing port says nothing about this Pod.
-		if declaresTargetPort(pod.Spec, svc.Ports) || !declaresTargetPort(keptPod, svc.Ports) {
+		if servicespec.DeclaresTargetPort(pod.Spec, svc.Ports) || !servicespec.DeclaresTargetPort(keptPod, svc.Ports) {
 			return otherworkloads.Name(pod), nil
 		}
 	}
 	return "", nil
-}
-
-// declaresTargetPort reports whether a Pod declares a target port of a Service. Charts often give a worker the labels of
-// their web Pods, but not their port. Such a worker loses no traffic that it could answer.
-func declaresTargetPort(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
-	return slices.ContainsFunc(ports, func(port corev1.ServicePort) bool {
-		return checklist.Declares(pod, checklist.PortOf(v1alpha1.Check{TCP: &v1alpha1.TCPCheck{Port: port.TargetPort}}, pod))
-	})
 }

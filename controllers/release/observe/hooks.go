@@ -31,8 +31,8 @@ func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resol
 		return nil, err
 	}
 
-	for _, step := range w.Release.Spec.HookSteps() {
-		i := hook.Newest(w.Hooks.InNamespace, step.WorkloadRef)
+	for _, use := range w.Release.Spec.HookUses() {
+		i := hook.Newest(w.Hooks.InNamespace, use.WorkloadRef)
 		if i < 0 {
 			continue
 		}
@@ -48,7 +48,7 @@ func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resol
 			problems = append(problems, stored.Problem)
 		}
 
-		ref := step.WorkloadRef.Source()
+		ref := use.WorkloadRef.Source()
 		objects.Hooks[ref.Name] = contents.job
 		w.Hooks.OfSteps = append(w.Hooks.OfSteps, stored)
 		w.Changes[ref] = contents.changes

@@ -29,30 +29,41 @@ func (o *Observer) readManifest(w *world.World, svc *corev1.Service) world.Manif
 	manifest.WantedPortsHash, manifest.ServedPortsHash = servicespec.RevisionHashes(svc)
 	ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
 	changes := o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, servicespec.ManifestHash(svc))
-	w.Changes[ref] = configcopy.WithBackup(changes, restorersOf(w))
+	for _, change := range changes {
+		switch change.Selector {
+		case "":
+		case servicespec.SelectorHash(svc):
+			manifest.SelectorAuthors = change.Authors
+		default:
+			manifest.SelectorAuthors = nil
+		}
+	}
+	hasSamePorts := func(a, b configcopy.Change) bool { return a.Hash == b.Hash }
+	w.Changes[ref] = slices.CompactFunc(configcopy.WithBackup(changes, restorersOf(w)), hasSamePorts)
 	w.UIDs[ref] = string(svc.UID)
 	return manifest
 }
 
-// findOtherServices finds the Services that select the Pods of the template, although the Release does not switch them.
+// findOtherServices finds the Services that select the Pods of a Deployment of the spec, although the Release does not switch them.
 func (o *Observer) findOtherServices(ctx context.Context, w *world.World) error {
 	namespace := w.Release.Namespace
-	podLabels := w.Spec.BlueGreenTemplate().Labels
-	for _, key := range slices.Sorted(maps.Keys(podLabels)) {
-		var list corev1.ServiceList
-		err := o.Client.List(ctx, &list, client.InNamespace(namespace), caches.Selecting(key, podLabels[key]), client.UnsafeDisableDeepCopy)
-		if err != nil {
-			return fmt.Errorf("list the Services of namespace %s: %w", namespace, err)
-		}
-		for i := range list.Items {
-			svc := &list.Items[i]
-			hasName := func(known world.Service) bool { return known.Name == svc.Name || known.Preview.Name == svc.Name }
-			if world.SelectorMatches(svc.Spec.Selector, podLabels) && !slices.ContainsFunc(w.Services, hasName) {
-				w.OtherServices = append(w.OtherServices, svc.Name)
+	w.OtherServices = map[string]map[string]string{}
+	for _, workload := range w.Spec.Workloads {
+		podLabels := workload.Template.Labels
+		for _, key := range slices.Sorted(maps.Keys(podLabels)) {
+			var list corev1.ServiceList
+			selecting := caches.Selecting(key, podLabels[key])
+			if err := o.Client.List(ctx, &list, client.InNamespace(namespace), selecting, client.UnsafeDisableDeepCopy); err != nil {
+				return fmt.Errorf("list the Services of namespace %s: %w", namespace, err)
+			}
+			for i := range list.Items {
+				svc := &list.Items[i]
+				hasName := func(known world.Service) bool { return known.Name == svc.Name || known.Preview.Name == svc.Name }
+				if world.SelectorMatches(svc.Spec.Selector, podLabels) && !slices.ContainsFunc(w.Services, hasName) {
+					w.OtherServices[svc.Name] = svc.Spec.Selector
+				}
 			}
 		}
 	}
-	slices.Sort(w.OtherServices)
-	w.OtherServices = slices.Compact(w.OtherServices)
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -32,6 +33,8 @@ type Memory struct {
 	sources versionCache[signedContent]
 	// workersWithoutReplicaSets has the paused Deployments for which the API server has listed no ReplicaSet.
 	workersWithoutReplicaSets versionCache[struct{}]
+	// unusedSources has the times for world.Source.UnusedSince.
+	unusedSources versionCache[time.Time]
 	// config has ConfigMaps and Secrets. configOfHooks has those that only a stored hook still has.
 	config, configOfHooks versionCache[configData]
 	// hookJobs has the stored hooks, by the UIDs of their Jobs.

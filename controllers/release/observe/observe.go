@@ -131,6 +131,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 	// These cannot fail. They need the colors and the hash of the revision.
 	o.findIneffectiveAutoscaler(ctx, &w)
 	o.findPrunedObjects(ctx, &w)
+	o.findPrunedServices(ctx, &w)
 	o.findWorkloadsOfApplication(&w)
 	return w, nil
 }
@@ -185,7 +186,7 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	w.Settings = map[string][]textdiff.Setting{}
 	for _, ref := range written.References() {
 		read := o.readPartSource
-		if ref.Part == "" && written.HasServices() {
+		if ref.Part == "" && written.HasColors() {
 			read = o.readBlueGreenSource
 		}
 		problem, err := read(ctx, w, ref, &objects)

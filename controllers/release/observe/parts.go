@@ -20,6 +20,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -138,6 +139,7 @@ func (o *Observer) readPart(ctx context.Context, w *world.World, id world.PartID
 		part.Pods = podsOfWorker(pods, id.Name)
 	case *batchv1.CronJob:
 		part.Exists = object.DeletionTimestamp == nil
+		part.Inherited = annotations[inherit.Annotation]
 		part.LastRunFailed = lastRunFailed(&object.Status)
 		part.ResourceVersion = object.ResourceVersion
 		part.Generation = object.Generation

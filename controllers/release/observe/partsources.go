@@ -44,7 +44,7 @@ func (o *Observer) readPartSource(
 			}
 		}
 	}
-	// Without Services, the Deployment in spec.workloadRef runs as the main worker.
+	// Without colors, the Deployment in spec.workloadRef runs as the main worker.
 	w.PartSources = append(w.PartSources, world.PartSource{Part: cmp.Or(ref.Part, v1alpha1.MainWorker), Source: source})
 	return problem, err
 }

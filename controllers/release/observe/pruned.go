@@ -11,9 +11,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
+	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
+	"github.com/countersign/countersign/controllers/rules/chart/pruning"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -62,4 +67,60 @@ func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha1.R
 	isGone := apierrors.IsNotFound(err) || metadata.DeletionTimestamp != nil
 	o.Memory.isGone.put(memoryKey, period, isGone)
 	return isGone
+}
+
+// findPrunedServices asks whether the tools still have the marked Services that the Release no longer needs. See package pruning.
+func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
+	active := w.Release.Status.Active
+	for i := range w.Services {
+		svc := &w.Services[i]
+		isUnneeded := w.IsDeleting() || w.MayPrune(active, svc)
+		if !isUnneeded || len(svc.Marks.Added) == 0 {
+			continue
+		}
+		svc.Presence = pruning.MayRemain
+		switch svc.Marks.Tool {
+		case application.Helm:
+			svc.Presence = o.findInHelmRelease(ctx, w.Release.Namespace, svc)
+		case application.Flux: // It forgets an object that it does not prune.
+			hasNoPods := w.HasLostItsWorker(active, svc) && svc.OtherWorkload == ""
+			if hasNoPods || w.IsUninstalled() {
+				svc.Presence = pruning.Gone
+			}
+		}
+	}
+}
+
+// findInHelmRelease looks for a Service in the current version of its Helm release. A rollback must not wait for this read, so an
+// error only leaves the question open.
+//
+//guard:i2
+func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, svc *world.Service) pruning.Presence {
+	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
+	defer cancel()
+	list := &metav1.PartialObjectMetadataList{}
+	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: labels.SelectorFromSet(helmrelease.Labels(svc.Marks.Application))}
+	current := &metav1.PartialObjectMetadata{}
+	for found, err := range paging.List[*metav1.PartialObjectMetadata](ctx, o.Live, list, paging.Limits{PageSize: 32}, filter) {
+		if err != nil {
+			return pruning.Unread
+		}
+		if helmrelease.CurrentVersion(found.Labels) > helmrelease.CurrentVersion(current.Labels) {
+			current = found
+		}
+	}
+	if current.Name == "" { // Helm is uninstalling, or stores its data elsewhere.
+		return pruning.MayRemain
+	}
+
+	secret := &corev1.Secret{}
+	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(current), secret); err != nil {
+		return pruning.Unread
+	}
+	manifests, err := helmrelease.Manifests(secret.Data)
+	if err != nil || helmrelease.MayHave(manifests, "Service", svc.Name) {
+		return pruning.MayRemain
+	}
+	return pruning.Gone
 }

@@ -53,7 +53,7 @@ func restorersOf(w *world.World) []string {
 //guard:i1
 func (o *Observer) readBackupIfRestored(ctx context.Context, w *world.World) error {
 	status := &w.Release.Status
-	hasNameConflict := w.HasNoServices() && w.RevisionOfDeletedRelease.Digest != ""
+	hasNameConflict := w.HasNoColors() && w.RevisionOfDeletedRelease.Digest != ""
 	if status.Active != nil || status.Switch != nil || hasNameConflict {
 		return nil
 	}

@@ -12,16 +12,18 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/chart/pruning"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // readServices reads the Services that the Release routes, and then the other Services that concern it.
@@ -148,11 +150,15 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha1.Relea
 	svc.HasDirectLoadBalancer = caches.HasDirectLoadBalancer(object)
 	svc.Headless = object.Spec.ClusterIP == corev1.ClusterIPNone
 	svc.Ports = object.Spec.Ports
+	svc.Marks = pruning.MarksOf(object)
 
 	svc.Selector = object.Spec.Selector
 	svc.Color, svc.Unrouted = selectedColor(rel.Name, svc.Selector)
 	_, operatorLabels := servicespec.Split(svc.Selector)
 	svc.SelectsBothColors = maps.Equal(operatorLabels, world.SelectorOfBoth(rel.Name))
+	if len(operatorLabels) == 2 && operatorLabels[v1alpha1.ReleaseLabel] == rel.Name {
+		svc.Worker = operatorLabels[v1alpha1.PartLabel]
+	}
 
 	// The Service selects the adopted Pods if it has its original selector, which the operator may have narrowed to their hash.
 	withoutHash := maps.Clone(svc.Selector)
@@ -423,6 +429,13 @@ func countEndpoints(
 		}
 	}
 
+	isOfWorker := map[string]bool{}
+	for i := range w.Parts {
+		for _, pod := range w.Parts[i].Pods {
+			isOfWorker[pod.Name] = true
+		}
+	}
+
 	var counts world.Endpoints
 	seen := map[string]bool{}
 	for i := range endpointSlices {
@@ -444,6 +457,9 @@ func countEndpoints(
 			}
 			if isOutdated[pod] {
 				counts.Outdated++
+			}
+			if isOfWorker[pod] {
+				counts.OfWorkers++
 			}
 			switch colorOfPod[pod] {
 			case v1alpha1.Blue:

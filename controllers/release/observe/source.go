@@ -25,6 +25,7 @@ import (
 	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
 	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 	"github.com/countersign/countersign/controllers/rules/chart/restart"
 	"github.com/countersign/countersign/controllers/rules/chart/running"
@@ -187,6 +188,7 @@ func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.So
 		Generation:   object.GetGeneration(),
 		CreationTime: object.GetCreationTimestamp().Time,
 		Labeled:      object.GetLabels()[v1alpha1.TemplateOfLabel] == rel.Name,
+		Metadata:     inherit.From(object),
 	}
 	switch object := object.(type) {
 	case *appsv1.Deployment:
@@ -196,6 +198,7 @@ func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.So
 		source.UsesRecreate = object.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType
 		source.RestartRequest = restart.Parse(object.Annotations)
 		source.Replicas = ptr.Deref(object.Spec.Replicas, 1)
+		source.DeferredReplicas = object.Annotations[v1alpha1.DeferredReplicasAnnotation]
 		source.MirroredPods = mirror.Parse(object.Annotations)
 		source.StatusMatchesMirror = equality.Semantic.DeepEqual(object.Status, mirror.Status(object, object.Status, time.Time{}))
 	case *batchv1.CronJob:
@@ -353,6 +356,8 @@ func (o *Observer) readFormerSources(ctx context.Context, w *world.World) error 
 		if deployment, isDeployment := object.(*appsv1.Deployment); isDeployment {
 			hash, _ := boundedHash(deployment.Spec.Template)
 			former.Hash = cmp.Or(hash, former.Hash)
+			former.MayRunAlone = !w.OtherWorkloads.Judge(&deployment.Spec.Template.Spec).Refused()
+			former.UnusedSince = o.noteUnusedSource(w, deployment)
 			if _, err := o.readReplicaSets(ctx, deployment, &former, nil); err != nil {
 				return err
 			}
@@ -364,6 +369,17 @@ func (o *Observer) readFormerSources(ctx context.Context, w *world.World) error 
 		w.FormerSources = append(w.FormerSources, former)
 	}
 	return nil
+}
+
+// noteUnusedSource returns since when the Release has had its present spec and revision number, without this Deployment.
+func (o *Observer) noteUnusedSource(w *world.World, deployment *appsv1.Deployment) time.Time {
+	version := string(deployment.UID) + w.SpecHash + fmt.Sprint(w.Release.Status.RevisionNumber)
+	since, isKnown := o.Memory.unusedSources.get(keyOf(deployment), version)
+	if isKnown {
+		return since
+	}
+	o.Memory.unusedSources.put(keyOf(deployment), version, w.Now)
+	return w.Now
 }
 
 // hasEarlierContent reports whether the signed changes of an object show its current content before some other content.

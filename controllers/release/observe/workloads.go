@@ -24,6 +24,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
 	"github.com/countersign/countersign/controllers/rules/chart/restart"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -36,7 +37,7 @@ func (o *Observer) readWorkloads(ctx context.Context, w *world.World) error {
 	if err != nil {
 		return err
 	}
-	if !w.HasNoServices() {
+	if !w.HasNoColors() {
 		for color, deployment := range deploymentsByColor(w) {
 			deployment.Pods = podsOf(pods.Items, color)
 			if err := o.readColor(ctx, rel, color, deployment); err != nil {
@@ -161,6 +162,7 @@ func fillDeployment(deployment *world.Deployment, object *appsv1.Deployment) {
 	deployment.ResourceVersion = object.ResourceVersion
 	deployment.Generation = object.Generation
 	deployment.OwnedByServices = caches.IsOwnedByServices(object)
+	deployment.Inherited = object.Annotations[inherit.Annotation]
 	deployment.RestartRequest = restart.Parse(object.Annotations)
 
 	spec := &object.Spec

@@ -49,10 +49,10 @@ func (s Subject) explainRefusal(refusal Explanation) string {
 		}
 	}
 	if !s.IsFirst && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
-		refusal.Advice = "a person has to apply the active revision and then the change, " +
+		refusal.Advice = "a person has to apply the active revision and then the change, or to create that object again, " +
 			"or the policy has to allow an extra approval instead"
 	}
-	if s.IsFirst && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
+	if s.IsFirst && !s.OnlyAdopts && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
 		refusal.Advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
 	}
 	return refusal.String()

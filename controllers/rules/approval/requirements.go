@@ -39,7 +39,7 @@ func RequiredTemplates(policies []Policy) (names []string) {
 func LacksTemplates(
 	policies []Policy, spec v1alpha1.ReleaseSpec, templates map[string]*v1alpha1.CheckTemplate,
 ) (policy string, problems []string) {
-	if !spec.HasServices() { // it has no Pods to test
+	if !spec.HasColors() { // it has no Pods to test
 		return "", nil
 	}
 	for i := range policies {
@@ -89,7 +89,9 @@ func templateProblems(spec v1alpha1.ReleaseSpec, name string, template *v1alpha1
 		checksInField = checks.BeforeSwitch
 	}
 
-	i := slices.IndexFunc(checksInField, func(c v1alpha1.Check) bool { return c.TemplateRef != nil && c.TemplateRef.Name == name })
+	i := slices.IndexFunc(checksInField, func(c v1alpha1.Check) bool {
+		return c.TemplateRef != nil && c.TemplateRef.Name == name && c.Worker == ""
+	})
 	switch {
 	case i < 0:
 		return []string{fmt.Sprintf("%s does not use CheckTemplate %s; add a check with templateRef: {name: %[2]s}", field, name)}

@@ -82,7 +82,7 @@ type ConfigMaps map[string]*corev1.ConfigMap
 //
 //guard:i1
 func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
-	oldIDs, oldFields := cmp.Or(before, after.Adopted).splitIntoSections(data)
+	oldIDs, oldFields := cmp.Or(before, after.AdoptedAndRunning()).splitIntoSections(data)
 	newIDs, newFields := after.splitIntoSections(data)
 	hasEarlierRevision := len(oldIDs) > 0
 	removedIDs := slices.DeleteFunc(oldIDs, func(id sectionID) bool { return newFields[id] != nil })
@@ -286,16 +286,16 @@ func (r *Revision) remainingFields() map[string]any {
 
 	// Each step has its own section, but the order of the steps matters too.
 	var stepNames []string
-	hooksWithoutStep := maps.Clone(r.Hooks)
+	unusedHooks := maps.Clone(r.Hooks)
 	for _, step := range r.Steps() {
 		stepNames = append(stepNames, step.Name)
-		if step.WorkloadRef != nil {
-			delete(hooksWithoutStep, step.WorkloadRef.Name)
-		}
+	}
+	for _, use := range (*v1alpha1.ReleaseSpec)(&r.Spec).HookUses() {
+		delete(unusedHooks, use.WorkloadRef.Name)
 	}
 	fields["steps"] = stepNames
-	if len(hooksWithoutStep) > 0 {
-		fields["hooks"] = hooksWithoutStep
+	if len(unusedHooks) > 0 {
+		fields["hooks"] = unusedHooks
 	}
 	isWithoutHook := func(step v1alpha1.Step) bool { return !slices.Contains(stepNames, step.Name) }
 	for _, step := range r.Spec.Steps {

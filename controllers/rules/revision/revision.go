@@ -65,6 +65,24 @@ type Revision struct {
 	Sources  []v1alpha1.Source `json:"sources"`
 	// Adopted is what ran before the first promotion, if the approval also makes it the rollback target.
 	Adopted *Revision `json:"adopted,omitempty"`
+	// WithoutPods lists the sources of such an adopted revision for which no Pod has shown that they ran.
+	WithoutPods []v1alpha1.ConfigRef `json:"withoutPods,omitempty"`
+}
+
+// AdoptedAndRunning returns what approvers compare a first revision with: the adopted revision, without the templates that no Pod ran.
+// It is nil without an adopted revision.
+//
+//guard:i6
+func (r *Revision) AdoptedAndRunning() *Revision {
+	if r.Adopted == nil {
+		return nil
+	}
+	running := *r.Adopted
+	running.WithoutPods = nil
+	running.Workloads = slices.DeleteFunc(slices.Clone(running.Workloads), func(w v1alpha1.Workload) bool {
+		return slices.Contains(r.Adopted.WithoutPods, v1alpha1.ConfigRef{Kind: w.Kind.ObjectKind(), Name: w.Source})
+	})
+	return &running
 }
 
 const kind = "countersign.dev/revision/v1"
@@ -87,6 +105,8 @@ type Service struct {
 	Ports []corev1.ServicePort `json:"ports"`
 	// PortsHash is from servicespec.RevisionHashes. It is empty for the ports that the Service began with.
 	PortsHash string `json:"portsHash,omitempty"`
+	// Worker is the worker that gets its traffic. It is empty if the color gets it.
+	Worker string `json:"worker,omitempty"`
 }
 
 // Objects are what a revision takes from other objects than its Release.
@@ -101,23 +121,21 @@ type Objects struct {
 //guard:i1
 func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revision {
 	r := Revision{
-		Kind:     kind,
-		Owner:    owner,
-		Spec:     settingsOf(spec),
-		Services: slices.Clone(objects.Services),
-		Config:   objects.Config,
-		SpecHash: specHash,
-		Sources:  objects.Sources,
+		Kind:      kind,
+		Owner:     owner,
+		Spec:      settingsOf(spec),
+		Workloads: spec.Contents(),
+		Services:  slices.Clone(objects.Services),
+		Config:    objects.Config,
+		SpecHash:  specHash,
+		Sources:   objects.Sources,
 	}
-	for _, workload := range spec.Workloads {
-		r.Workloads = append(r.Workloads, workload.Workload)
-	}
-	for _, step := range spec.Written.HookSteps() {
-		if hook, hasArrived := spec.Hooks[step.WorkloadRef.Name]; hasArrived {
+	for _, use := range spec.Written.HookUses() {
+		if hook, hasArrived := spec.Hooks[use.WorkloadRef.Name]; hasArrived {
 			if r.Hooks == nil {
 				r.Hooks = map[string]v1alpha1.StepJob{}
 			}
-			r.Hooks[step.WorkloadRef.Name] = hook
+			r.Hooks[use.WorkloadRef.Name] = hook
 		}
 	}
 	for i := range r.Services {
@@ -176,6 +194,9 @@ func (r *Revision) textToHash() string {
 	for _, s := range r.Services {
 		if s.PortsHash != "" {
 			fmt.Fprintf(&text, " %q=%q", s.Name, s.PortsHash)
+		}
+		if s.Worker != "" && v1alpha1.HasService(r.Spec.Services, s.Name) { // a restored revision also has the removed Services
+			fmt.Fprintf(&text, " %q->%q", s.Name, s.Worker)
 		}
 	}
 	for _, c := range r.Config {

@@ -90,7 +90,7 @@ func (w *model) readArrived(s *world.World) {
 		return
 	}
 	a := &world.InitialRevision{}
-	a.Revision = revision.New(s.Owner(), spec, s.SpecHash, revision.Objects{Sources: sources, Services: s.ServedPorts(spec.Written.Services)})
+	a.Revision = revision.New(s.Owner(), spec, s.SpecHash, revision.Objects{Sources: sources, Services: s.ServedPorts(spec.Written.Services, nil)})
 	a.Config, a.Missing = w.resolve(spec)
 	for _, was := range cmp.Or(s.StoredRevision(w.rel.Status.Arrived), &revision.Stored{}).Config {
 		ref := v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}

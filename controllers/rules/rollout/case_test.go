@@ -389,7 +389,9 @@ func (w *model) observe() world.World {
 	}
 	s.NotInIndex = w.unlisted
 	s.CheckTemplates = w.tickets.templates
-	s.OtherServices = strings.Fields(w.otherService)
+	if w.otherService != "" {
+		s.OtherServices = map[string]map[string]string{w.otherService: {"app": "shop"}}
+	}
 	s.OperatorVersion = w.operatorVersion
 	if w.changeCause != "" {
 		s.ChangeCauses = []string{w.changeCause}

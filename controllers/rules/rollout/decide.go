@@ -25,7 +25,7 @@ func Decide(w world.World) effect.Decision {
 	w.CheckResults = w.ResultsWithoutStoppedPods()
 	in := &w
 	switch {
-	case in.HasNoServices() && in.RevisionOfDeletedRelease.Digest != "":
+	case in.HasNoColors() && in.RevisionOfDeletedRelease.Digest != "":
 		return decideForNameConflict(in)
 	case in.IsDeleting():
 		return decideForDeletion(in)
@@ -84,7 +84,7 @@ func decideForDeletion(in *world.World) effect.Decision {
 	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, cleanup)
 }
 
-// Somebody can delete a Release whose Services still have traffic, and then create one with the same name and without Services.
+// Somebody can delete a Release whose Services still have traffic, and then create one with the same name and without colors.
 // The new Release cannot continue with that revision, and would delete its objects as unused. So decideForNameConflict only
 // reports the conflict.
 //

@@ -4,6 +4,8 @@
 package rollout
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
 	"github.com/countersign/countersign/controllers/rules/explain/findings"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
 	"github.com/countersign/countersign/controllers/rules/revision/stepjob"
@@ -68,8 +71,14 @@ func (i *inspection) specIsActive() bool {
 
 func (i *inspection) warnOfFindings() {
 	subject := findings.Input{Annotations: i.in.Release.Annotations, Spec: i.in.Spec, Policies: i.in.Policies}
-	subject.UnlistedServices = i.in.OtherServices
+	for _, name := range slices.Sorted(maps.Keys(i.in.OtherServices)) {
+		subject.Services = append(subject.Services, findings.Service{Name: name, Selector: i.in.OtherServices[name]})
+	}
 	for _, svc := range i.in.Services {
+		if v1alpha1.HasService(i.in.Spec.Written.Services, svc.Name) {
+			manifest := findings.Service{Name: svc.Name, Selector: svc.Manifest.Selector, Ports: svc.ManifestPorts()}
+			subject.Services = append(subject.Services, manifest)
+		}
 		if svc.HasDirectLoadBalancer {
 			subject.DirectServices = append(subject.DirectServices, svc.Name)
 		}
@@ -94,14 +103,14 @@ func (i *inspection) findAmbiguousSteps() {
 
 // warnOfHookSteps names the steps that do not run when their authors expect it.
 func (i *inspection) warnOfHookSteps() {
-	for _, step := range i.in.Spec.Written.HookSteps() {
-		if _, hasArrived := i.in.Spec.Hooks[step.WorkloadRef.Name]; !hasArrived {
-			i.out.Warn("Step %s does not run for this candidate, because no hook Job %s has arrived", step.Name, step.WorkloadRef.Name).
+	for _, use := range i.in.Spec.Written.HookUses() {
+		if _, hasArrived := i.in.Spec.Hooks[use.WorkloadRef.Name]; !hasArrived {
+			i.out.Warn("The %s does not run for this candidate, because no hook Job %s has arrived", use, use.WorkloadRef.Name).
 				Advise("If the chart has such a hook, compare its name, and run the upgrade or the sync again")
 		}
 	}
 	for _, stored := range i.in.Hooks.OfSteps {
-		if stored.IsAfterUpgrade {
+		if use := i.in.Spec.Written.UseOfHook(stored.Job); stored.IsAfterUpgrade && use != nil && !use.IsCheck {
 			i.out.Warn("%s", hook.RunsEarlier(stored.Job))
 		}
 	}
@@ -144,12 +153,43 @@ func (i *inspection) inspectServices() {
 			i.findPortFaults(ref, svc)
 		}
 	}
+	i.findRouteFaults()
+	i.warnOfLostServices()
 	if len(i.in.OtherServices) > 0 {
 		i.out.WakeBy(i.in.Now.Add(world.PollInterval)) // no watch reports their changes
 	}
 	if n := len(i.in.ServicesWithActive(i.active, i.in.SpecServices())); n > world.ServiceLimit {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
 			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
+	}
+}
+
+// findRouteFaults reports a listed Service whose worker the spec has removed, and a color without a Service.
+//
+//guard:i4
+func (i *inspection) findRouteFaults() {
+	for _, ref := range i.in.SpecServices() {
+		if i.in.ServicesExist() && ref.Worker != "" && i.in.Spec.Workload(v1alpha1.PartWorker, ref.Worker) == nil {
+			i.out.Block(v1alpha1.ReasonInvalidSpec, "Service %s in spec.services selects no Deployment of the Release", ref.Name).
+				Advise("Remove it from spec.services, or add its Deployment to spec.workers")
+		}
+	}
+	if !i.in.HasNoColors() && len(i.in.PreviewedServices()) == 0 {
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "Each Service in spec.services selects a worker, so blue and green would get no traffic").
+			Advise("Add the Service of the main Deployment, or name one of these workers in spec.workloadRef instead")
+	}
+}
+
+// warnOfLostServices is for a late rollback to a revision whose Service the next upgrade has removed.
+func (i *inspection) warnOfLostServices() {
+	if i.active == nil {
+		return
+	}
+	for _, ref := range cmp.Or(i.in.StoredRevision(i.active.Digest), &revision.Stored{}).Spec.Services {
+		if i.in.Service(ref.Name) == nil {
+			i.out.Warn("The active revision has Service %s, but an upgrade has removed that Service", ref.Name).
+				Advise("If its clients still need it, apply the manifests of the active revision again")
+		}
 	}
 }
 

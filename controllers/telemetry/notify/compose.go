@@ -58,7 +58,7 @@ func (s *Sender) composeMessage(rel *v1alpha1.Release, n effect.Event) (message,
 	var steps []string
 	tested := false
 	if c := rel.Status.Candidate; c != nil {
-		tested = c.TestTime != nil && rel.Spec.HasServices()
+		tested = c.TestTime != nil && rel.Spec.HasColors()
 		for _, step := range rel.Spec.Steps {
 			steps = append(steps, step.Name)
 		}

@@ -56,9 +56,16 @@ type helmShop struct {
 
 func openHelmShop(t *testing.T, template string) *helmShop {
 	t.Helper()
+	s := openDevelopersChart(t, template)
+	s.allow(t, s.namespace, "release-owner", email("dev"))
+	return s
+}
+
+// openDevelopersChart is like openHelmShop, but the developer may not delete Releases.
+func openDevelopersChart(t *testing.T, template string) *helmShop {
+	t.Helper()
 	s := &helmShop{shop: openShop(t), chart: t.TempDir()}
 	s.forAChart(t)
-	s.allow(t, s.namespace, "release-owner", email("dev"))
 	s.helm = &helm{world: s.world, home: t.TempDir(), flags: []string{"--namespace", s.namespace, "--kube-context", "dev"}}
 	root, err := harness.Root()
 	if err != nil {

@@ -45,7 +45,7 @@ func partCases() []schemaCase {
 		{"an empty CronJob", partsAre("cronJobs", empty), "spec.cronJobs[0].workloadRef: Required value"},
 		{"two parts with one name", all(partsAre("workers", referredPart("mail")), partsAre("cronJobs", referredPart("mail"))), "have the same name"},
 		{"a second worker main", all(withoutServices, partsAre("workers", referredPart("main"))), "runs as the worker main"},
-		{"too many workers", partsAre("workers", objects(17, map[string]any{"workloadRef": map[string]any{"name": "mail"}})...), "must have at most 16 items"},
+		{"too many workers", partsAre("workers", objects(65, map[string]any{"workloadRef": map[string]any{"name": "mail"}})...), "must have at most 64 items"},
 		{"too many CronJobs", partsAre("cronJobs", objects(17, map[string]any{"workloadRef": map[string]any{"name": "mail"}})...), "must have at most 16 items"},
 	}
 }

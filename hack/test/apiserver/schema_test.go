@@ -264,7 +264,7 @@ func releaseCases() []schemaCase {
 		{"no template", drop("spec.template"), "set either spec.workloadRef"},
 		{"a template and a workloadRef", set("spec.workloadRef", map[string]any{"name": "shop"}), "set either spec.workloadRef"},
 		{"no Services", set("spec.services", []any{}), "spec.services: Invalid value"},
-		{"too many Services", servicesAre(objects(9, nil)...), "must have at most 8 items"},
+		{"too many Services", servicesAre(objects(33, nil)...), "must have at most 32 items"},
 		{"a Service twice", servicesAre(service("a", ""), service("a", "")), "Duplicate value"},
 		{"an invalid Service name", servicesAre(service("A_b", "")), "spec.services[0].name"},
 		{"too long a name of a Service", servicesAre(service(strings.Repeat("s", 64), "")), "spec.services[0].name"},

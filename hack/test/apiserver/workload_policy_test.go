@@ -109,6 +109,8 @@ func workloadStage(t *testing.T) *stage {
 	s.put(t, "dev", object(t, workloadText("Deployment", "foreign", "{team: shop}", "{app: foreign}")))
 	s.put(t, "dev", object(t, workloadText("Deployment", "source", "{team: shop}", "{app: source}")))
 	s.alter(t, "operator", "deployments/source", all(label("countersign.dev/template-of", "shop"), set("spec.paused", true)))
+	s.put(t, "replicaset-controller", object(t, transform(podText("shop-blue-1-plain", ourLabels, "ReplicaSet"),
+		all(drop("spec.volumes"), label("tier", "web"), label("pod-template-hash", "1"), label("debug", "yes")))))
 	s.put(t, "replicaset-controller", object(t, transform(podText("shop-blue-1-all", ourLabels, "ReplicaSet"), annotate("countersign.dev/approved-keys", "metadata.annotations/* metadata.labels/* tier"))))
 	s.put(t, "job-controller", object(t, transform(podText("shop-invoices-x", "{countersign.dev/release: shop, batch.kubernetes.io/controller-uid: x}", "Job"),
 		annotate("batch.kubernetes.io/job-completion-index", "0"))))
@@ -425,6 +427,16 @@ func podRules() []rule {
 			{what: "an annotation that the Pod does not read", who: "dev", on: "pods/shop-blue-1-x", change: annotate("example.com/seen", "yes")},
 			{what: "changed by the kubelet", who: "kubelet", on: "pods/shop-blue-1-x", change: annotate("account", "other")},
 			{what: "an annotation of another Pod", who: "dev", on: "pods/foreign", change: annotate("account", "other")},
+		},
+	}, {
+		policy: podPolicy,
+		says:   " has from its template",
+		refused: []attempt{
+			{what: "the removal of a label", who: "dev", on: "pods/shop-blue-1-plain", change: drop("metadata.labels.tier")},
+			{what: "another value", who: "dev", on: "pods/shop-blue-1-plain", change: label("tier", "quarantine")},
+		},
+		admitted: []attempt{
+			{what: "a label that people have added", who: "dev", on: "pods/shop-blue-1-plain", change: label("debug", "no")},
 		},
 	}, {
 		policy: podPolicy, row: "sec/103",

@@ -29,7 +29,7 @@ import (
 // AskedRevision is the revision that a request asks about.
 type AskedRevision struct {
 	Namespace, Release, Digest string
-	// Deployment runs the revision. It is empty for a Release without Services.
+	// Deployment runs the revision. It is empty for a Release without colors.
 	Deployment string
 	// Pods is a regular expression for the names of the tested Pods. It is empty for a precondition.
 	Pods string
@@ -37,7 +37,7 @@ type AskedRevision struct {
 	Start time.Time
 	// Images are all images of the revision, as NAME@sha256:...
 	Images Values
-	// ServingImages are those Images that the containers of the Pods behind the Services run. It is empty without Services.
+	// ServingImages are those Images that the containers of the Pods behind the Services run. It is empty without colors.
 	ServingImages []string
 	// Tickets are the attested tickets of the new commits.
 	Tickets Values

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package application says which objects belong to one Helm release or GitOps application. The tools mark their objects, and
-// authors can forge these marks. So they decide only how long a new workload waits, and what approvers are told.
+// authors can forge these marks. So they never decide what runs or gets traffic.
 package application
 
 import (
@@ -18,10 +18,11 @@ const (
 	ArgoAnnotation = "argocd.argoproj.io/tracking-id"
 )
 
+// These labels name the application too.
 const (
-	fluxLabel = "kustomize.toolkit.fluxcd.io/name"
-	// instanceLabel is set by most charts, and by Argo CD before version 3.
-	instanceLabel = "app.kubernetes.io/instance"
+	FluxLabel = "kustomize.toolkit.fluxcd.io/name"
+	// InstanceLabel is set by most charts, and by Argo CD before version 3.
+	InstanceLabel = "app.kubernetes.io/instance"
 )
 
 // maxName is Kubernetes' limit for the name of an Application or a Kustomization.
@@ -32,6 +33,31 @@ func Of(object metav1.Object) string {
 	annotations := object.GetAnnotations()
 	labels := object.GetLabels()
 	argoName, _, _ := strings.Cut(annotations[ArgoAnnotation], ":")
-	name := cmp.Or(annotations[HelmAnnotation], argoName, labels[fluxLabel], labels[instanceLabel])
+	name := cmp.Or(annotations[HelmAnnotation], argoName, labels[FluxLabel], labels[InstanceLabel])
 	return strings.Clone(name[:min(len(name), maxName)])
+}
+
+// Tool is the program that applies and prunes an object.
+type Tool string
+
+// Values of Tool. A HelmRelease of Flux uses Helm.
+const (
+	Helm Tool = "Helm"
+	Argo Tool = "Argo CD"
+	Flux Tool = "Flux"
+)
+
+// ToolOf returns the tool of an object, or an empty string. An object keeps the mark of Helm when a GitOps tool takes it over.
+func ToolOf(object metav1.Object) Tool {
+	switch {
+	case object.GetAnnotations()[ArgoAnnotation] != "":
+		return Argo
+	case object.GetLabels()[FluxLabel] != "":
+		return Flux
+	case object.GetAnnotations()[HelmAnnotation] != "":
+		return Helm
+	case object.GetLabels()[InstanceLabel] != "":
+		return Argo
+	}
+	return ""
 }

@@ -89,7 +89,7 @@ func withConfig(w *world.World, newest world.Newest, kept []v1alpha1.ConfigCopy)
 //guard:i1
 func chooseHooks(w *world.World, newest world.Newest) world.Newest {
 	writes := hookWrites(w)
-	if len(writes) == 0 && len(newest.Spec.Written.HookSteps()) == 0 {
+	if len(writes) == 0 && len(newest.Spec.Written.HookUses()) == 0 {
 		return newest
 	}
 	id := identify(writes)
@@ -161,7 +161,7 @@ func findRevisionWithOtherHooks(w *world.World, newest world.Newest) (earlier wo
 //
 //guard:i1
 func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) world.Newest {
-	newest.Spec.Hooks = maps.Clone(known.Hooks)
+	newest.Spec = newest.Spec.WithHooks(maps.Clone(known.Hooks))
 	newest.Apply = world.Apply{HookHashes: map[string]string{}}
 	for _, source := range known.Sources {
 		if source.Kind == v1alpha1.JobKind {

@@ -128,7 +128,7 @@ func (n *namespace) read() *world.World {
 	w := &world.World{Now: n.now, Release: *n.release.DeepCopy()}
 	objects := resolved.Objects{Hooks: map[string]v1alpha1.StepJob{}}
 	objects.AddSource(&appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: appsv1.DeploymentSpec{Template: n.pod}})
-	if len(w.Release.Spec.HookSteps()) > 0 && len(n.hooks.Writes) > 0 {
+	if len(w.Release.Spec.HookUses()) > 0 && len(n.hooks.Writes) > 0 {
 		objects.Hooks["migrate"] = n.hookContent()
 		w.Hooks = n.hooks
 	}

@@ -92,3 +92,6 @@ func OtherWorkloadsAreDueAt(cand *v1alpha1.CandidateStatus, lastRead time.Time) 
 	}
 	return lastRead.Add(otherWorkloadsPoll)
 }
+
+// PruningSettlesAt returns until when a tool can still delete the objects that a Release has stopped using.
+func PruningSettlesAt(unused time.Time) time.Time { return unused.Add(candidateDelay) }

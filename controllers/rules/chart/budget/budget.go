@@ -14,6 +14,9 @@
 // After the first promotion, the Pods from before the Release are idle too. They have no label of ours, so the annotation names
 // them by the label of their ReplicaSet: shop-green pod-template-hash=5d8f7c9b6.
 //
+// Kubernetes refuses each eviction if a budget with maxUnavailable selects the Pod of a Job. A hook often has the labels of the web
+// Pods, and the Pod of its step stays for its logs. So the selector also leaves out the Pods of steps and checks.
+//
 // The selector still matches the Pods of other applications, and those of a Deployment that has left Countersign.
 package budget
 
@@ -56,6 +59,9 @@ func WrittenSelector(selector *metav1.LabelSelector) *metav1.LabelSelector {
 	}
 	written := selector.DeepCopy()
 	written.MatchExpressions = slices.DeleteFunc(written.MatchExpressions, func(expression metav1.LabelSelectorRequirement) bool {
+		if expression.Key == v1alpha1.JobLabel {
+			return expression.Operator == metav1.LabelSelectorOpDoesNotExist
+		}
 		return slices.Contains(labelsOfIdlePods, expression.Key) && expression.Operator == metav1.LabelSelectorOpNotIn
 	})
 	return written
@@ -78,6 +84,10 @@ func Selector(b *policyv1.PodDisruptionBudget) *metav1.LabelSelector {
 			Operator: metav1.LabelSelectorOpNotIn,
 			Values:   idle[label],
 		})
+	}
+	if len(idle) > 0 {
+		noJob := metav1.LabelSelectorRequirement{Key: v1alpha1.JobLabel, Operator: metav1.LabelSelectorOpDoesNotExist}
+		selector.MatchExpressions = append(selector.MatchExpressions, noJob)
 	}
 	return selector
 }

@@ -104,12 +104,25 @@ func IsOfDeployment(object metav1.Object) bool {
 	return time != NoHook && time != AtOtherEvents
 }
 
+// IsTest reports whether helm test creates an object.
+func IsTest(object metav1.Object) bool {
+	return listsAny(object.GetAnnotations()[helmEvents], "test", "test-success")
+}
+
+// IsCreatedAgain reports whether a tool deletes an object only to create it again, as it does with a hook by default.
+func IsCreatedAgain(object metav1.Object) bool {
+	return IsOfDeployment(object) && !endsWithSuccess(object)
+}
+
+func endsWithSuccess(object metav1.Object) bool {
+	annotations := object.GetAnnotations()
+	return listsAny(annotations[helmDeletePolicy], "hook-succeeded") || listsAny(annotations[argoDeletePolicy], "HookSucceeded")
+}
+
 // Problem says why a Job cannot be a step, and what to do instead. It is empty if the Job can. account is the ServiceAccount of
 // the Job, and has no annotations if it is unknown.
 func Problem(job *batchv1.Job, account metav1.Object) string {
 	const useCommand = "give the step a command or a job.template, and turn the Job off"
-	annotations := account.GetAnnotations()
-	deletesAccount := listsAny(annotations[helmDeletePolicy], "hook-succeeded") || listsAny(annotations[argoDeletePolicy], "HookSucceeded")
 	switch time := TimeOf(job); {
 	case time == NoHook:
 		return fmt.Sprintf("Job %s is no hook, so it would not arrive with each version. "+
@@ -118,12 +131,12 @@ func Problem(job *batchv1.Job, account metav1.Object) string {
 		return fmt.Sprintf("Job %s is no hook for upgrades, but a step runs for each version. Add pre-upgrade to its annotation %s, "+
 			"or remove the step", job.Name, helmEvents)
 	case time == AfterSync:
-		return fmt.Sprintf("Argo CD creates Job %s only after the promotion, which is too late for a step. "+
+		return fmt.Sprintf("Argo CD creates Job %s only after the promotion, so people could not approve it. "+
 			"Annotate it with %s: PreSync, or %s", job.Name, argoPhases, useCommand)
 	case ptr.Deref(job.Spec.Completions, 1) > 1 || ptr.Deref(job.Spec.Parallelism, 1) > 1:
 		return fmt.Sprintf("Job %s runs several Pods, but a step runs one. Remove its completions and parallelism, or %s",
 			job.Name, useCommand)
-	case deletesAccount && TimeOf(account) != NoHook:
+	case endsWithSuccess(account) && TimeOf(account) != NoHook:
 		return fmt.Sprintf("Job %s needs ServiceAccount %s, which the tool deletes before the step can run. "+
 			"Let that ServiceAccount and its roles stay (delete policy before-hook-creation), or %s",
 			job.Name, account.GetName(), useCommand)
@@ -133,7 +146,8 @@ func Problem(job *batchv1.Job, account metav1.Object) string {
 
 // RunsEarlier is the warning for a step that names a post-upgrade hook.
 func RunsEarlier(job string) string {
-	return "Job " + job + " is a post-upgrade hook, but as a step it runs before the switch, while the old version still serves"
+	return "Job " + job + " is a post-upgrade hook, but as a step it runs before the switch, while the old version still serves. " +
+		"If it tests the new version, move its entry to spec.checks.afterSwitch"
 }
 
 // Content returns what a step takes from a Job. It is the same for a manifest with its defaults, and before and after Hold.

@@ -27,6 +27,8 @@ const jobKey = "Job"
 type Stored struct {
 	// Job is the name of the Job.
 	Job string `json:"-"`
+	// ResourceVersion is that of the Secret.
+	ResourceVersion string `json:"-"`
 	// UID is that of the Job, and Time is when the tool created it.
 	UID  string    `json:"uid"`
 	Time time.Time `json:"time"`
@@ -58,6 +60,7 @@ func Describe(secret metav1.Object) (stored Stored, isHook bool) {
 		return Stored{}, false
 	}
 	stored.Job = job
+	stored.ResourceVersion = secret.GetResourceVersion()
 	return stored, true
 }
 

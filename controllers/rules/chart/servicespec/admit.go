@@ -7,13 +7,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // Admitted is a write of a Service as the API server should store it.
@@ -233,4 +237,21 @@ func (w writeRequest) clientSideAppliedPorts() (ports []corev1.ServicePort, ok b
 	}
 	ports = applied.Spec.Ports.WithDefaults()
 	return ports, len(ports) > 0
+}
+
+// FieldsThatChangeAtOnce names the fields of the spec that a write changes, except the selector and the ports. The API server fills in
+// the addresses after admission, so a write that lacks them changes nothing there.
+func FieldsThatChangeAtOnce(stored, admitted *corev1.Service) (changed []string) {
+	before, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(&stored.Spec) // a spec always has an encoding
+	after, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(&admitted.Spec)
+	fields := sets.KeySet(before).Delete("clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "healthCheckNodePort")
+	for _, field := range sets.List(fields.Union(sets.KeySet(after)).Delete("selector", "ports")) {
+		if !reflect.DeepEqual(before[field], after[field]) {
+			changed = append(changed, field)
+		}
+	}
+	if slices.Contains(changed, "type") {
+		return []string{"type"} // The other fields get the defaults of that type.
+	}
+	return changed
 }

@@ -9,7 +9,8 @@
 //	selector: {app: shop}    selector: {app: shop, countersign.dev/release: shop, countersign.dev/color: blue}
 //	ports: [{port: 81}]      ports: [{port: 80}], and 81 in countersign.dev/ports until the next promotion
 //
-// The operator's labels in the selector decide which Pods get traffic, so the chart's labels need no approval.
+// The operator's labels in the selector decide which Pods get traffic. So the chart's labels need an approval only if they
+// choose another Deployment (Selected).
 //
 // The webhook saves the selector and the ports of the manifest in two annotations (Admit), and the operator
 // reads them from there.

@@ -16,12 +16,13 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	"k8s.io/utils/ptr"
 )
 
 // Finding is one risk.
@@ -46,8 +47,8 @@ type Input struct {
 	Policies    []approval.Policy
 	// DirectServices are the Services whose load balancer sends traffic to the addresses of Pods.
 	DirectServices []string
-	// UnlistedServices are the Services that select the Pods of the Release, but are not in spec.services.
-	UnlistedServices []string
+	// Services are those of the namespace that may select a Deployment of the spec, without the preview Services.
+	Services []Service
 }
 
 // Of returns the findings, in the order in which people read them.
@@ -59,10 +60,11 @@ func Of(s Input) []Finding {
 		s.earlyInitContainer(),
 		s.hookWithOtherTag(),
 		s.forcedSync(),
-		s.unusedMinReadySeconds(),
+		s.unusedSurge(),
+		s.unusedDeadline(),
 		s.checksThatOnlyConnect(),
 		s.checksThatBlameTheWrongThing(),
-		s.unlistedServices(),
+		OfServices(s.Spec, s.Services),
 	)
 }
 
@@ -75,7 +77,7 @@ func Introduced(before, after Input) []Finding {
 }
 
 // RecreateAdvice says how to release a Deployment whose versions must not run at the same time.
-const RecreateAdvice = "Use a Release without spec.services, which runs it as a worker and stops the old Pods after the approval. " +
+const RecreateAdvice = "Name it in spec.workers instead of spec.workloadRef, so that its old Pods stop after the approval. " +
 	"If two versions may run together, set the strategy RollingUpdate"
 
 func (s Input) recreateStrategy() []Finding {
@@ -103,17 +105,6 @@ func (s Input) sharedVolumeClaim() []Finding {
 		Advice:      "With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
 		OnlyAtWrite: true,
 	}}
-}
-
-func (s Input) unlistedServices() (found []Finding) {
-	for _, name := range s.UnlistedServices {
-		found = append(found, Finding{
-			ID:      "Service/" + name,
-			Problem: "Service " + name + " selects the Pods of both colors, so it also reaches candidates that nobody approved",
-			Advice:  "Add it to spec.services, unless only monitoring uses it",
-		})
-	}
-	return found
 }
 
 func (s Input) missingOverlap() []Finding {
@@ -170,15 +161,30 @@ func (s Input) forcedSync() []Finding {
 	}}
 }
 
-func (s Input) unusedMinReadySeconds() []Finding {
-	seconds := s.Spec.Unused.MinReadySeconds
-	if seconds == 0 || s.Spec.Written.MinReadySeconds > 0 {
+func (s Input) unusedSurge() []Finding {
+	if !s.Spec.Unused.NoSurge {
 		return nil
 	}
 	return []Finding{{
-		ID:      "MinReadySeconds",
-		Problem: "The Pods of a candidate ignore minReadySeconds of Deployment " + s.Spec.BlueGreenSource(),
-		Advice:  fmt.Sprintf("Set spec.minReadySeconds: %d in the Release", seconds),
+		ID:          "MaxSurge",
+		Problem:     "Deployment " + s.Spec.BlueGreenSource() + " has maxSurge 0, but all Pods of a candidate run beside the active Pods",
+		Advice:      "Make room for twice the Pods (docs/scaling.md)",
+		OnlyAtWrite: true,
+	}}
+}
+
+// defaultDeadline is the progressDeadlineSeconds of a Deployment whose team has not chosen one.
+const defaultDeadline = 600
+
+func (s Input) unusedDeadline() []Finding {
+	seconds := s.Spec.Unused.ProgressDeadlineSeconds
+	if seconds <= max(defaultDeadline, s.Spec.Written.ProgressDeadlineSeconds) {
+		return nil
+	}
+	return []Finding{{
+		ID:      "ProgressDeadlineSeconds",
+		Problem: "A Deployment gives its Pods " + wording.Seconds(seconds) + " to start, but the Release fails them earlier",
+		Advice:  fmt.Sprintf("Set spec.progressDeadlineSeconds: %d in the Release", seconds),
 	}}
 }
 
@@ -200,16 +206,16 @@ func (s Input) checksThatOnlyConnect() []Finding {
 func (s Input) checksThatBlameTheWrongThing() (found []Finding) {
 	checks := ptr.Deref(s.Spec.Checks, v1alpha1.Checks{})
 	runsJobBeforeSwitch := slices.ContainsFunc(checks.BeforeSwitch, func(check v1alpha1.Check) bool { return check.Job != nil })
-	probeTimeout := s.longestProbeTimeout()
 
 	for _, check := range checks.AfterSwitch {
 		finding := Finding{ID: "Check/" + check.Name}
 		port, _ := check.Port()
+		probeTimeout := s.longestProbeTimeout(check)
 		switch query := check.Prometheus; {
 		case query != nil && query.DataQuery == "" && !strings.Contains(query.Query, v1alpha1.QueryPods):
 			finding.Problem = "The query of check " + check.Name + " also measures the previous revision"
 			finding.Advice = `Select the tested Pods with pod=~"${pods}". If the query is not about Pods, set dataQuery: vector(1)`
-		case check.Job != nil && !runsJobBeforeSwitch:
+		case check.Job != nil && check.WorkloadRef == nil && !runsJobBeforeSwitch:
 			finding.Problem = "The Job of check " + check.Name +
 				" first runs after the switch, so a mistake in it rolls back a good revision"
 			finding.Advice = "Also add it to spec.checks.beforeSwitch"
@@ -226,8 +232,8 @@ func (s Input) checksThatBlameTheWrongThing() (found []Finding) {
 	return found
 }
 
-func (s Input) longestProbeTimeout() (seconds int32) {
-	for _, container := range s.Spec.BlueGreenTemplate().Spec.Containers {
+func (s Input) longestProbeTimeout(check v1alpha1.Check) (seconds int32) {
+	for _, container := range s.Spec.TestedPod(check).Containers {
 		if probe := container.ReadinessProbe; probe != nil && probe.Exec == nil {
 			seconds = max(seconds, probe.TimeoutSeconds)
 		}

@@ -5,15 +5,19 @@ package findings_test
 
 import (
 	"errors"
+	"fmt"
+	"reflect"
 	"strings"
 	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/findings"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	appsv1 "k8s.io/api/apps/v1"
-	"sigs.k8s.io/yaml"
 )
 
 // subjectOf returns a Release of Deployment shop. Both arguments are YAML that changes an ordinary spec.
@@ -62,8 +66,9 @@ func TestFindings(t *testing.T) {
 		"an init container":             {"", withInit, "InitContainer/migrate"},
 		"it starts after the approval":  {"previewReplicas: 0", withInit, ""},
 		"a sidecar":                     {"", "template: {spec: {initContainers: [{name: proxy, image: 'shop:1', restartPolicy: Always}]}}", ""},
-		"minReadySeconds":               {"", "minReadySeconds: 20", "MinReadySeconds"},
-		"the Release has it too":        {"minReadySeconds: 20", "minReadySeconds: 20", ""},
+		"no surge":                      {"", "strategy: {rollingUpdate: {maxSurge: 0%}}", "MaxSurge"},
+		"a long deadline":               {"", "progressDeadlineSeconds: 1800", "ProgressDeadlineSeconds"},
+		"the Release has it too":        {"progressDeadlineSeconds: 1800", "progressDeadlineSeconds: 1800", ""},
 		"only tcp":                      {"checks: {afterSwitch: [{name: live, tcp: {port: 80}}]}", "", "OnlyConnects"},
 		"tcp beside http":               {"checks: {beforeSwitch: [{name: smoke, http: {port: 80}}], afterSwitch: [{name: live, tcp: {port: 80}}]}", "", ""},
 		"a query about all Pods":        {"checks: {afterSwitch: [{name: errors, prometheus: {query: 'sum(errors)'}}]}", "", "Check/errors"},
@@ -103,4 +108,47 @@ func TestAWriteWarnsOnlyOfWhatItIntroduces(t *testing.T) {
 	if got := idsOf(findings.Introduced(subjectOf(t, "", "minReadySeconds: 5"), subjectOf(t, "", "{minReadySeconds: 5, strategy: {type: Recreate}}"))); got != "Recreate" {
 		t.Errorf("got %q, want only Recreate", got)
 	}
+}
+
+// A new field of Kubernetes fails this test until somebody has decided what it means for the colors.
+func TestEachFieldOfADeploymentHasAPlace(t *testing.T) {
+	type place struct {
+		// example changes the field. It has to change the resolved spec, or to cause a finding.
+		example string
+		// harmless says why neither is needed.
+		harmless string
+	}
+	places := map[string]place{
+		"Replicas":                              {example: "replicas: 3"},
+		"Template":                              {example: "template: {metadata: {labels: {a: b}}}"},
+		"MinReadySeconds":                       {example: "minReadySeconds: 20"},
+		"ProgressDeadlineSeconds":               {example: "progressDeadlineSeconds: 1800"},
+		"Strategy.Type":                         {example: "strategy: {type: Recreate}"},
+		"Strategy.RollingUpdate.MaxSurge":       {example: "strategy: {rollingUpdate: {maxSurge: 0}}"},
+		"Strategy.RollingUpdate.MaxUnavailable": {harmless: "a switch makes no Pod unavailable"},
+		"Selector":                              {harmless: "the Pods have its labels, and nobody can remove them"},
+		"RevisionHistoryLimit":                  {harmless: "rollbacks use ControllerRevisions"},
+		"Paused":                                {harmless: "the operator sets it, and the webhook warns of a resume"},
+	}
+	describe := func(deployment string) string {
+		subject := subjectOf(t, "", deployment)
+		return fmt.Sprint(ptr.Deref(subject.Spec.Replicas, 1), subject.Spec.MinReadySeconds, subject.Spec.BlueGreenTemplate().Labels, findings.Of(subject))
+	}
+
+	var walk func(prefix string, of reflect.Type)
+	walk = func(prefix string, of reflect.Type) {
+		for field := range of.Fields() {
+			inner := field.Type
+			if inner.Kind() == reflect.Pointer {
+				inner = inner.Elem()
+			}
+			switch p, hasPlace := places[prefix+field.Name]; {
+			case !hasPlace && inner.Kind() == reflect.Struct && inner.PkgPath() == of.PkgPath():
+				walk(prefix+field.Name+".", inner)
+			case p.harmless == "" && describe(p.example) == describe(""):
+				t.Errorf("%s%s neither reaches the colors nor gets a warning", prefix, field.Name)
+			}
+		}
+	}
+	walk("", reflect.TypeFor[appsv1.DeploymentSpec]())
 }

@@ -77,7 +77,7 @@ const maxEdits = 4096
 //guard:i1
 func Compare(before, after *revision.Revision, data revision.ConfigMaps) []Change {
 	sections := revision.Diff(before, after, data)
-	c := comparison{sections: sections, oldTags: tagsOf(cmp.Or(before, after.Adopted)), newTags: tagsOf(after)}
+	c := comparison{sections: sections, oldTags: tagsOf(cmp.Or(before, after.AdoptedAndRunning())), newTags: tagsOf(after)}
 	for _, section := range sections {
 		if len(section.Changes) > 0 {
 			c.addSection(section)

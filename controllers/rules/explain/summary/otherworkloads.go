@@ -65,3 +65,18 @@ func describeOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) string {
 	}
 	return "The approval does not cover " + wording.Few(names, 2*maxNames)
 }
+
+// DescribeWhatRollbackLeaves names the objects that came with a revision, and that its rollback does not change. It can be empty.
+func DescribeWhatRollbackLeaves(workloads []v1alpha1.OtherWorkloadStatus, digest string) string {
+	var names []string
+	for _, workload := range workloads {
+		if workload.ChangedWith == digest {
+			names = append(names, workload.Kind+" "+workload.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "The rollback leaves " + wording.Few(names, 2*maxNames) + " on the new version, outside the Release. " +
+		"Apply the earlier manifests too, for example with helm rollback"
+}

@@ -96,7 +96,7 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 	s.Answers = append(s.Answers,
 		Answer{"Why", facts.describeReason()},
 		Answer{"Who wrote it", facts.describeAuthors()},
-		Answer{"What was tested", facts.describeTests()},
+		Answer{"What was tested", facts.describeTests() + describeUntestedWorkers(after)},
 		Answer{"Can it be undone", undo},
 	)
 	if len(facts.Preconditions) > 0 {
@@ -125,9 +125,8 @@ func DescribeMissingObject(object v1alpha1.RequiredObject) string {
 
 // OfContent is like Of, for a revision about which nothing else is known. It answers only what changes.
 func OfContent(before, after *revision.Revision, changes []Change) Summary {
-	before = cmp.Or(before, after.Adopted)
 	return Summary{
-		Title:    titleOf(before, after),
+		Title:    titleOf(cmp.Or(before, after.Adopted), after),
 		Warnings: findWarnings(before, after),
 		Answers:  []Answer{{"What changes", countChanges(changes)}},
 		Changes:  changes,
@@ -204,7 +203,7 @@ func FactsOf(status *v1alpha1.ReleaseStatus) Facts {
 	}
 
 	switch {
-	case candidate.Size == v1alpha1.NoSize || candidate.TemplateHash == "": // without Services, it has no Deployment of its own
+	case candidate.Size == v1alpha1.NoSize || candidate.TemplateHash == "": // without colors, it has no Deployment of its own
 		facts.Untested = "It starts only after the approval"
 	case candidate.TestTime != nil:
 	case candidate.Halted != nil || candidate.VetoTime != nil:
@@ -325,6 +324,20 @@ func (f Facts) describeTests() string {
 		return "Only that it starts. It has no checks"
 	}
 	return "Nothing yet. " + f.Untested
+}
+
+// describeUntestedWorkers is a further sentence about the workers with a Service, or empty.
+func describeUntestedWorkers(r *revision.Revision) string {
+	var workers []string
+	for _, service := range r.Services {
+		if service.Worker != "" && !slices.Contains(workers, service.Worker) {
+			workers = append(workers, service.Worker)
+		}
+	}
+	if len(workers) == 0 {
+		return ""
+	}
+	return ". Requests also go to " + nameFew("worker", workers) + ", which nothing tests before the switch"
 }
 
 // nameFew returns, for example, "the checks smoke, load".

@@ -39,6 +39,8 @@ func (w *warnings) add(place, format string, args ...any) {
 //
 //guard:i1
 func findWarnings(before, after *revision.Revision) (sentences []string) {
+	adopts := before == nil && after.Adopted != nil
+	before = cmp.Or(before, after.AdoptedAndRunning())
 	w := warnings{places: map[string][]string{}}
 	if before != nil {
 		w.compareAccess(podsOf(before), podsOf(after))
@@ -50,7 +52,7 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 		w.inspectSection(section, before == nil)
 	}
 	w.findWhatCanChange(after)
-	if before != nil && before == after.Adopted {
+	if adopts {
 		w.doubtAdoptedConfig(before)
 	}
 

@@ -19,6 +19,8 @@ type Change struct {
 	Keys []string `json:"keys,omitempty"`
 	// OtherKeys is true if the change may have added or removed a key of an existing Secret.
 	OtherKeys bool `json:"otherKeys,omitempty"`
+	// Selector is the hash of the selector of a Service, if the change wrote that selector. Hash covers only its ports.
+	Selector string `json:"selector,omitempty"`
 	// Backup has the earlier changes, if this change created the object from a backup. The webhook has not verified them.
 	Backup []Change `json:"backup,omitempty"`
 	// Rotation is true if the change needs no approval, so nobody counts as its author. MarkRotations sets this

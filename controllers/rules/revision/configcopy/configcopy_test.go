@@ -22,6 +22,7 @@ func pod(change func(*corev1.PodSpec)) corev1.PodTemplateSpec {
 	t := corev1.PodTemplateSpec{Spec: corev1.PodSpec{
 		InitContainers: []corev1.Container{{Name: "init"}}, Containers: []corev1.Container{{Name: "app"}}, Volumes: []corev1.Volume{{Name: "v"}},
 	}}
+	t.Spec.InitContainers[0].VolumeMounts = []corev1.VolumeMount{{Name: "v"}}
 	change(&t.Spec)
 	return t
 }
@@ -355,5 +356,15 @@ func TestSplitJobs(t *testing.T) {
 	spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "login"}}}
 	if copied, live := Split(resolved.From(spec, resolved.Objects{})); len(copied) > 0 || len(live) != 1 {
 		t.Errorf("copied are %+v, live %+v", copied, live)
+	}
+}
+
+func TestAVolumeThatNobodyMountsRequiresNothing(t *testing.T) {
+	used := Sources(pod(func(p *corev1.PodSpec) {
+		p.InitContainers[0].VolumeMounts = nil
+		p.Volumes[0].Secret = &corev1.SecretVolumeSource{SecretName: "x", Items: []corev1.KeyToPath{{Key: "k"}}}
+	}))
+	if len(used) != 1 || used[0].Required != "" || used[0].Keys != nil {
+		t.Errorf("the template uses %+v", used)
 	}
 }

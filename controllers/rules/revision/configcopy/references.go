@@ -5,9 +5,11 @@ package configcopy
 
 import (
 	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // reference is a field of a template that names an object.
@@ -34,9 +36,19 @@ func visitReferences(pod *corev1.PodSpec, at string, f func(reference)) {
 		c := &pod.Containers[i]
 		visitContainer(c, fmt.Sprintf("%s.containers[name=%s]", at, c.Name), f)
 	}
+
+	mounted := map[string]bool{}
+	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+		for _, mount := range c.VolumeMounts {
+			mounted[mount.Name] = true
+		}
+	}
 	for i := range pod.Volumes {
 		v := &pod.Volumes[i]
-		visitVolume(v, fmt.Sprintf("%s.volumes[name=%s]", at, v.Name), f)
+		visitVolume(v, fmt.Sprintf("%s.volumes[name=%s]", at, v.Name), func(ref reference) {
+			ref.optional = ref.optional || !mounted[v.Name] // the kubelet ignores such a volume
+			f(ref)
+		})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
@@ -47,15 +48,15 @@ func sourcesOfSpec(spec resolved.Spec) []Source {
 	return all.sorted()
 }
 
-// isTurnedOff reports whether a workload is a worker whose Deployment has zero replicas. Charts often render such a
-// worker, and leave out its Secret.
+// isTurnedOff reports whether a workload is a worker whose Deployment has zero replicas, or a suspended CronJob. Charts
+// often render such a workload, and leave out its Secret.
 //
 //guard:i1
 func isTurnedOff(workload *resolved.Workload) bool {
 	if workload == nil || workload.Source == "" {
 		return false
 	}
-	return workload.Replicas != nil && *workload.Replicas == 0
+	return ptr.Deref(workload.Replicas, 1) == 0 || ptr.Deref(workload.Suspend, false)
 }
 
 // sourceSet collects sources. It is a map, because a template can have thousands of references.
@@ -157,34 +158,33 @@ func Resolve(owner Owner, sources []Source, found map[v1alpha1.ConfigRef]Found) 
 	return copies, missing
 }
 
-// createdByPodAdvice is for objects that exist only after a Pod has started, such as those of the Secrets Store CSI driver.
-const createdByPodAdvice = "If a starting Pod creates it, add it to spec.config.live. "
-
 // findProblem says why the operator cannot copy a source, and what to do. It is empty if nothing is wrong.
 //
 //guard:i8
 func (s Source) findProblem(namespace string, original Found) string {
 	kind := strings.ToLower(string(s.Kind))
+	// A starting Pod can create a Secret through the Secrets Store CSI driver.
+	liveAdvice := fmt.Sprintf("If a step or a starting Pod creates it, add {kind: %s, name: %s} to spec.config.live", s.Kind, s.Name)
 	switch {
 	case original.Denied != "":
 		return fmt.Sprintf("The operator cannot read %s %s, which the template uses: %s. "+
 			"Allow it to, or add the object to spec.config.live",
 			s.Kind, s.Name, original.Denied)
 	case !original.Exists && s.IsRequiredByHook:
-		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+
-			"If it is a hook too, the tool has deleted it early: run the upgrade or the sync again", s.Kind, s.Name, s.Required)
+		return fmt.Sprintf("%s %s does not exist, but %s needs it. %s. "+
+			"If it is a hook too, the tool has deleted it early: run the upgrade or the sync again", s.Kind, s.Name, s.Required, liveAdvice)
 	case !original.Exists && s.Required != "":
-		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+createdByPodAdvice+
+		return fmt.Sprintf("%s %s does not exist, but %s needs it. %s. "+
 			"Otherwise set optional: true there, or create it: kubectl create %s %s -n %s",
-			s.Kind, s.Name, s.Required, createSubcommand(kind), s.Name, namespace)
+			s.Kind, s.Name, s.Required, liveAdvice, createSubcommand(kind), s.Name, namespace)
 	case original.Hash == "":
 		return fmt.Sprintf("The data of %s %s is unknown", s.Kind, s.Name)
 	}
 	for _, key := range s.Keys {
 		if !original.Keys[key.Name] {
-			return fmt.Sprintf("%s %s has no key %s, but %s needs it. "+createdByPodAdvice+
+			return fmt.Sprintf("%s %s has no key %s, but %s needs it. %s. "+
 				"Otherwise set optional: true there, or add it: kubectl edit %s %s -n %s",
-				s.Kind, s.Name, key.Name, key.Field, kind, s.Name, namespace)
+				s.Kind, s.Name, key.Name, key.Field, liveAdvice, kind, s.Name, namespace)
 		}
 	}
 	return ""

@@ -51,8 +51,8 @@ func (l Live) Difference(attested json.RawMessage) string {
 			return "the attested manifests lack " + objectKey(ref.Kind, ref.Name)
 		}
 	}
-	for _, step := range l.form.Spec.HookSteps() {
-		key := objectKey(v1alpha1.JobKind, step.WorkloadRef.Name)
+	for _, use := range l.form.Spec.HookUses() {
+		key := objectKey(v1alpha1.JobKind, use.WorkloadRef.Name)
 		_, hasArrived := l.form.Objects[key]
 		_, isAttested := want.Objects[key]
 		if hasArrived && !isAttested {

@@ -51,6 +51,8 @@ type object struct {
 	Spec objectSpec `json:"spec,omitzero"`
 	// Data is the hash of the data of a ConfigMap.
 	Data string `json:"data,omitempty"`
+	// Worker is the worker that a Service selects.
+	Worker string `json:"worker,omitempty"`
 }
 
 // objectSpec has the names of the fields in these objects, so that a difference has their path.
@@ -74,6 +76,8 @@ type Input struct {
 	Config []v1alpha1.ConfigCopy
 	// Ports are those in the manifests of the Services, by name.
 	Ports map[string][]corev1.ServicePort
+	// Routes says which Services reach a worker.
+	Routes []v1alpha1.RoutedService
 	// CheckTemplates are those whose content Spec has, by name.
 	CheckTemplates map[string]*v1alpha1.CheckTemplate
 }
@@ -88,9 +92,9 @@ func normalForm(in Input) form {
 			f.Objects[objectKey(workload.Kind.ObjectKind(), workload.Source)] = normalSource(workload.Workload)
 		}
 	}
-	for _, step := range in.Spec.Written.HookSteps() {
-		if job, hasArrived := in.Spec.Hooks[step.WorkloadRef.Name]; hasArrived {
-			f.Objects[objectKey(v1alpha1.JobKind, step.WorkloadRef.Name)] = normalHook(job)
+	for _, use := range in.Spec.Written.HookUses() {
+		if job, hasArrived := in.Spec.Hooks[use.WorkloadRef.Name]; hasArrived {
+			f.Objects[objectKey(v1alpha1.JobKind, use.WorkloadRef.Name)] = normalHook(job)
 		}
 	}
 	for _, c := range in.Config {
@@ -104,7 +108,7 @@ func normalForm(in Input) form {
 			slices.SortFunc(ports, func(a, b corev1.ServicePort) int {
 				return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 			})
-			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}}
+			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}, Worker: v1alpha1.WorkerOf(in.Routes, ref.Name)}
 		}
 	}
 	return f
@@ -115,11 +119,15 @@ func normalForm(in Input) form {
 //guard:i6
 func normalSpec(from resolved.Spec) v1alpha1.ReleaseSpec {
 	spec := from.Written.DeepCopy()
-	spec.Checks = from.Checks.DeepCopy()
-	resolved.UseProbes(spec.Checks, corev1.PodSpec{}) // the Pod template in the form already has the probes
+	hookChecks := spec.HookChecks() // the form has their Jobs among its objects
+	spec.Checks = from.WithHooks(nil).Checks.DeepCopy()
+	if len(hookChecks) > 0 {
+		spec.Checks.AfterSwitch = append(spec.Checks.AfterSwitch, hookChecks...)
+	}
+	resolved.Spec{}.UseProbes(spec.Checks) // the Pod template in the form already has the probes
 	hideChecksums(&spec.Template)
 
-	// Attestations list the main worker of a Release without Services like each other worker, with the workloadRef.
+	// Attestations list the main worker of a Release without colors like each other worker, with the workloadRef.
 	hasMainWorker := len(from.Parts()) > len(spec.Workers)+len(spec.CronJobs)
 	if hasMainWorker {
 		spec.Workers = slices.Insert(spec.Workers, 0, v1alpha1.Worker{Name: v1alpha1.MainWorker, WorkloadRef: spec.WorkloadRef})

@@ -22,6 +22,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval/attestation"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
@@ -184,6 +185,10 @@ func (r *rendered) readInput(release objectID) (in Input, err error) {
 		if found {
 			in.Ports[ref.Name] = svc.Spec.Ports
 		}
+		ports := v1alpha1.PortsOf(svc.Spec.Ports).WithDefaults()
+		if selected := servicespec.Selected(svc.Spec.Selector, ports, in.Spec.Contents()); len(selected) > 0 {
+			in.Routes = append(in.Routes, v1alpha1.RoutedService{ServiceRef: ref, Worker: selected[0].Name})
+		}
 	}
 	return in, nil
 }
@@ -223,18 +228,18 @@ func (r *rendered) readSources(spec v1alpha1.ReleaseSpec, namespace string) (sou
 // readHooks returns the Jobs that the steps of a spec name. A chart can have turned off such a Job.
 func (r *rendered) readHooks(spec v1alpha1.ReleaseSpec, namespace string) (map[string]v1alpha1.StepJob, error) {
 	hooks := map[string]v1alpha1.StepJob{}
-	for _, step := range spec.HookSteps() {
+	for _, use := range spec.HookUses() {
 		for id := range r.objects {
-			if id.apiVersion != "batch/v1" || id.kind != "Job" || id.namespace != namespace || !step.WorkloadRef.Matches(id.name) {
+			if id.apiVersion != "batch/v1" || id.kind != "Job" || id.namespace != namespace || !use.WorkloadRef.Matches(id.name) {
 				continue
 			}
-			if _, isAmbiguous := hooks[step.WorkloadRef.Name]; isAmbiguous {
-				return nil, fmt.Errorf("step %s names several Jobs. Make the name in its workloadRef longer", step.Name)
+			if _, isAmbiguous := hooks[use.WorkloadRef.Name]; isAmbiguous {
+				return nil, fmt.Errorf("step %s names several Jobs. Make the name in its workloadRef longer", use.Name)
 			}
 			var job batchv1.Job
 			_, err := r.decodeObject(id, &job)
 			if err == nil {
-				hooks[step.WorkloadRef.Name], err = hook.Content(&job)
+				hooks[use.WorkloadRef.Name], err = hook.Content(&job)
 			}
 			if err != nil {
 				return nil, err

@@ -14,17 +14,17 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// UseProbes gives each check with readinessProbe the request that follows from a Pod. It takes the first readiness
+// UseProbes gives each check with readinessProbe the request that follows from its Pods. It takes the first readiness
 // probe that the operator can send, or else a connection to the first TCP port. For a Pod without containers, it
 // removes that request again.
-func UseProbes(checks *v1alpha1.Checks, pod corev1.PodSpec) {
+func (s Spec) UseProbes(checks *v1alpha1.Checks) {
 	if checks == nil {
 		return
 	}
 	for _, stage := range [][]v1alpha1.Check{checks.BeforeSwitch, checks.AfterSwitch} {
 		for i := range stage {
 			if stage[i].ReadinessProbe {
-				useProbe(&stage[i], pod)
+				useProbe(&stage[i], s.TestedPod(stage[i]))
 			}
 		}
 	}

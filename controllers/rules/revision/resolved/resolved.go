@@ -17,8 +17,8 @@ package resolved
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -43,15 +43,20 @@ type Spec struct {
 	Replicas *int32
 	// Hooks has the content of the hook Jobs that steps name, by the name in their workloadRef.
 	Hooks map[string]v1alpha1.StepJob
-	// Unused has settings of the Deployment in spec.workloadRef that the colors do not take.
+	// MinReadySeconds is that of the Release, or else that of the Deployment in spec.workloadRef.
+	MinReadySeconds int32
+	// Unused has settings of the Deployments that the operator does not take.
 	Unused UnusedSettings
 }
 
 // UnusedSettings say how Kubernetes would replace the Pods of a Deployment.
 type UnusedSettings struct {
 	// Recreate is true if its strategy is Recreate.
-	Recreate        bool
-	MinReadySeconds int32
+	Recreate bool
+	// NoSurge is true if its maxSurge allows no further Pod.
+	NoSurge bool
+	// ProgressDeadlineSeconds is the longest one of all Deployments, including the workers.
+	ProgressDeadlineSeconds int32
 }
 
 // Workload is the blue/green workload, a worker or a CronJob.
@@ -104,16 +109,18 @@ func (o *Objects) AddSource(object any) {
 //
 //guard:i1
 func From(written v1alpha1.ReleaseSpec, objects Objects) Spec {
-	spec := Spec{Written: written, Replicas: written.Replicas, Hooks: objects.Hooks}
+	spec := Spec{Written: written, Replicas: written.Replicas, MinReadySeconds: written.MinReadySeconds}
 
-	if written.HasServices() {
+	if written.HasColors() {
 		spec.Workloads = append(spec.Workloads, objects.blueGreenWorkload(written))
 		if deployment := objects.deploymentOf(written.WorkloadRef); deployment != nil {
 			spec.Replicas = cmp.Or(written.Replicas, deployment.Spec.Replicas)
 			spec.Unused.Recreate = deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType
-			spec.Unused.MinReadySeconds = deployment.Spec.MinReadySeconds
+			spec.MinReadySeconds = cmp.Or(written.MinReadySeconds, deployment.Spec.MinReadySeconds)
+			rolling := ptr.Deref(deployment.Spec.Strategy.RollingUpdate, appsv1.RollingUpdateDeployment{})
+			spec.Unused.NoSurge = strings.TrimSuffix(rolling.MaxSurge.String(), "%") == "0"
 		}
-	} else if hasMainWorker(written) {
+	} else if written.HasMainWorkload() {
 		spec.Workloads = append(spec.Workloads, objects.mainWorker(written))
 	}
 	for _, worker := range written.Workers {
@@ -123,17 +130,51 @@ func From(written v1alpha1.ReleaseSpec, objects Objects) Spec {
 		spec.Workloads = append(spec.Workloads, objects.resolveCronJob(cronJob))
 	}
 
+	for _, deployment := range objects.Deployments {
+		spec.Unused.ProgressDeadlineSeconds = max(spec.Unused.ProgressDeadlineSeconds, ptr.Deref(deployment.Spec.ProgressDeadlineSeconds, 0))
+	}
 	spec.Checks = written.Checks.Resolve(objects.CheckTemplates)
-	UseProbes(spec.Checks, spec.BlueGreenTemplate().Spec)
-	return spec
+	spec.UseProbes(spec.Checks)
+	return spec.WithHooks(objects.Hooks)
 }
 
-// hasMainWorker reports whether a Release without Services has spec.template or spec.workloadRef. A spec without any
-// workload gets an empty main worker, so that package speccheck asks for a container.
-func hasMainWorker(written v1alpha1.ReleaseSpec) bool {
-	hasParts := len(written.Workers)+len(written.CronJobs) > 0
-	hasTemplate := !reflect.ValueOf(written.Template).IsZero()
-	return written.WorkloadRef != nil || hasTemplate || !hasParts
+// WithHooks returns a copy of the Spec with other hook Jobs. A check that names a hook gets that Job. Like a step, such a
+// check is left out until its hook has arrived.
+//
+//guard:i8
+func (s Spec) WithHooks(hooks map[string]v1alpha1.StepJob) Spec {
+	s.Hooks = hooks
+	written := s.Written.HookChecks()
+	if len(written) == 0 {
+		return s
+	}
+	s.Checks = s.Checks.DeepCopy()
+	s.Checks.AfterSwitch = slices.DeleteFunc(s.Checks.AfterSwitch, func(check v1alpha1.Check) bool { return check.WorkloadRef != nil })
+	for _, check := range written {
+		if hook, hasArrived := hooks[check.WorkloadRef.Name]; hasArrived {
+			check.Job = &v1alpha1.JobCheck{
+				Template:       hook.Template,
+				TimeoutSeconds: cmp.Or(hook.TimeoutSeconds, hookTimeoutSeconds),
+				BackoffLimit:   min(hook.BackoffLimit, maxHookRetries),
+			}
+			s.Checks.AfterSwitch = append(s.Checks.AfterSwitch, check)
+		}
+	}
+	return s
+}
+
+// These are the default timeout and the largest backoffLimit of a check's Job in the CRD.
+const (
+	hookTimeoutSeconds = 300
+	maxHookRetries     = 10
+)
+
+// TestedPod returns the spec of the Pods that a check tests. It is empty if their workload is missing or Unread.
+func (s Spec) TestedPod(check v1alpha1.Check) corev1.PodSpec {
+	if check.Worker != "" {
+		return ptr.Deref(s.Workload(v1alpha1.PartWorker, check.Worker), Workload{}).Template.Spec
+	}
+	return s.BlueGreenTemplate().Spec
 }
 
 // deploymentOf returns the Deployment in a workloadRef. It returns nil if ref is nil, or if the caller has not read the Deployment.
@@ -252,17 +293,25 @@ func (s Spec) Workload(kind v1alpha1.PartKind, name string) *Workload {
 	return &s.Workloads[i]
 }
 
-// BlueGreen returns the workload that runs in the colors. It is nil if the Release has no Services.
+// Contents returns what people approve of each workload.
+func (s Spec) Contents() (contents []v1alpha1.Workload) {
+	for _, workload := range s.Workloads {
+		contents = append(contents, workload.Workload)
+	}
+	return contents
+}
+
+// BlueGreen returns the workload that runs in the colors. It is nil if the Release has no colors.
 func (s Spec) BlueGreen() *Workload { return s.Workload(v1alpha1.BlueGreen, "") }
 
-// BlueGreenTemplate returns the Pod template of the colors. It is empty if the Release has no Services, or if the
+// BlueGreenTemplate returns the Pod template of the colors. It is empty if the Release has no colors, or if the
 // caller has not read the Deployment in spec.workloadRef.
 func (s Spec) BlueGreenTemplate() corev1.PodTemplateSpec {
 	return ptr.Deref(s.BlueGreen(), Workload{}).Template
 }
 
 // BlueGreenSource returns the name of the Deployment from which the colors take their Pod template. It is empty
-// if the Release has no Services, or if it has spec.template.
+// if the Release has no colors, or if it has spec.template.
 func (s Spec) BlueGreenSource() string { return ptr.Deref(s.BlueGreen(), Workload{}).Source }
 
 // Parts returns the workers and CronJobs, including those that are Unread.

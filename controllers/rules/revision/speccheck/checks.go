@@ -16,22 +16,36 @@ import (
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 )
 
+// maxHookBytes limits the Pod template of a hook that a check names, because the status has the checks of several revisions.
+const maxHookBytes = 32 << 10
+
 // checksProblems returns the mistakes in spec.checks.
 func checksProblems(spec resolved.Spec) (problems []string) {
 	if spec.Checks == nil {
 		return nil
 	}
-	pod := spec.BlueGreenTemplate().Spec
 	problems = slices.Concat(repeatedAPIs("beforeSwitch", spec.Checks.BeforeSwitch), repeatedAPIs("afterSwitch", spec.Checks.AfterSwitch))
+	if count := len(spec.Written.HookUses()); count > v1alpha1.MaxHooks {
+		problems = append(problems, fmt.Sprintf("%d steps and checks name a hook; combine some, because the limit is %d", count, v1alpha1.MaxHooks))
+	}
 	for _, c := range spec.Checks.BeforeSwitch {
 		field := fmt.Sprintf("spec.checks.beforeSwitch[name=%s]", c.Name)
-		problems = append(problems, checkProblems(field, c, pod)...)
+		problems = append(problems, checkProblems(field, c, spec.TestedPod(c))...)
 		problems = append(problems, durationProblems(field, c, spec.Written.ProgressDeadlineSeconds)...)
+		if c.Worker != "" || c.WorkloadRef != nil {
+			problems = append(problems, field+" would reach the old version through its worker or its hook; move it to spec.checks.afterSwitch")
+		}
 	}
 	for _, c := range spec.Checks.AfterSwitch {
 		field := fmt.Sprintf("spec.checks.afterSwitch[name=%s]", c.Name)
-		problems = append(problems, checkProblems(field, c, pod)...)
+		problems = append(problems, checkProblems(field, c, spec.TestedPod(c))...)
 
+		if c.Worker != "" && spec.Workload(v1alpha1.PartWorker, c.Worker) == nil {
+			problems = append(problems, fmt.Sprintf("%s.worker is %q; write a name from spec.workers", field, c.Worker))
+		}
+		if c.WorkloadRef != nil && c.Job != nil && len(c.Job.Template.Raw) > maxHookBytes {
+			problems = append(problems, fmt.Sprintf("%s names a hook with more than %d KiB; move its scripts to a ConfigMap", field, maxHookBytes>>10))
+		}
 		observationSeconds := spec.Written.ObservationSeconds
 		startsAfterObservation := observationSeconds > 0 && c.InitialDelaySeconds >= observationSeconds
 		if startsAfterObservation && c.Job == nil {

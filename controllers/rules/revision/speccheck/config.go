@@ -37,7 +37,7 @@ func configProblems(spec resolved.Spec) (problems []string) {
 		}
 	}
 
-	lacksHooks := len(spec.Steps()) < len(spec.Written.Steps)
+	lacksHooks := len(spec.Hooks) < len(spec.Written.HookUses())
 	if spec.Written.Config == nil || spec.HasUnread() || lacksHooks { // an unread template may use the object
 		return problems
 	}

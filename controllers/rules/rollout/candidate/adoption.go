@@ -4,15 +4,14 @@
 package candidate
 
 import (
-	"slices"
-
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // An application that is older than its policy has an unknown author, and the policy can refuse unknown authors. So its owner
-// can list the namespace in spec.adoptions. excuseAdoptedWorkloads marks a first candidate whose unknown authors have written
-// no Pod template but those that already run. Package approval then asks for one more approval instead.
+// can list the namespace in spec.adoptions. excuseAdoptedWorkloads marks a first candidate during that time.
+// Package approval then asks for one more approval instead. Approvers see each template that no Pod runs as new.
 //
 //guard:i6
 func (c *State) excuseAdoptedWorkloads() {
@@ -25,14 +24,14 @@ func (c *State) excuseAdoptedWorkloads() {
 		return
 	}
 
-	sources := c.changedSources(nil)
-	alreadyRuns := func(source world.ConfigChange) bool { return c.in.AlreadyRuns(source.ConfigRef) }
-	isNewAndUnknown := func(source world.ConfigChange) bool {
-		_, unsigned := c.traceChange(source)
-		return unsigned != nil && !alreadyRuns(source)
+	// A tool creates its hooks again in each apply, so a hook is never older than the policy. The status names that hook,
+	// and not an object that the entry excuses.
+	for _, content := range c.Status.Unsigned {
+		if content.Kind == v1alpha1.JobKind && c.Status.UnknownAuthor != nil {
+			c.Status.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged, Kind: content.Kind, Name: content.Name}
+			return
+		}
 	}
-	if slices.ContainsFunc(sources, alreadyRuns) && !slices.ContainsFunc(sources, isNewAndUnknown) {
-		c.Status.AdoptionDeadline = world.WholeSeconds(deadline)
-		c.out.WakeBy(deadline)
-	}
+	c.Status.AdoptionDeadline = world.WholeSeconds(deadline)
+	c.out.WakeBy(deadline)
 }

@@ -149,7 +149,7 @@ func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.C
 	activeHashes := map[v1alpha1.ConfigRef]string{}
 	if active != nil {
 		for _, source := range active.Sources {
-			activeHashes[source.ConfigRef] = source.Hash
+			activeHashes[source.ConfigRef] = c.in.HashInPresentRole(source.ConfigRef, source.Hash)
 		}
 	}
 	for _, source := range c.in.Sources() {

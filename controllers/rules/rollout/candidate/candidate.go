@@ -12,14 +12,14 @@
 //	Advance           selects the candidate, and deploys it          select.go, halt.go, pins.go, deploy.go, digest.go
 //	StopIfUnapproved  stops Pods that may run only when approved     start.go
 //	RunChecks         tests the Pods                                 checks.go, ports.go, jobs.go
-//	Proceed           does what the gate permits                     steps.go, start.go, size.go
+//	Proceed           does what the gate permits                     steps.go, start.go, workers.go, size.go
 //
 // A candidate has two hashes. The revision hash covers the spec with the data of its ConfigMaps and Secrets, and is
 // known at once. The digest covers everything that people approve. Other admission controllers can change a Pod
 // template, and people have to approve what really runs. So the operator creates the Deployment first, and computes the
 // digest from the result. If the Pods may start only after the approval, it creates that Deployment with zero replicas.
 //
-// A Release without Services, such as a queue consumer, has no colors, because both colors would take work from
+// A Release with only workers, such as a queue consumer, has no colors, because both colors would take work from
 // the queue. Its template runs as a worker, which the operator updates at the promotion.
 package candidate
 
@@ -134,6 +134,7 @@ func Advance(in *world.World, faults []*effect.Wait, services traffic.State, act
 	c.stopIfVetoed()
 
 	// 4. Deploy it. This comes last, because each call above can replace, halt or stop the candidate.
+	c.returnPreviewsIfUnserved()
 	c.deployToIdleColor()
 	c.warnIfCompetingWithActivePods()
 	if c.WaitsForRestOfApply() {
@@ -148,6 +149,9 @@ type Permits struct {
 	RunSteps *effect.VerifyGate
 	// StartPods is nil while the gate is closed for Pods that start after the approval.
 	StartPods *effect.VerifyGate
+	// StartWorkers is nil while the gate is closed for new workers. IsClosed is true if those that run have to end.
+	StartWorkers *effect.VerifyGate
+	IsClosed     bool
 	// ScaleUp is true if only its size keeps the candidate from its promotion.
 	ScaleUp bool
 	// IgnoredRequests are the break-glass requests that do not count.
@@ -161,6 +165,7 @@ func Proceed(c State, permits Permits) State {
 	c.reportIgnoredRequests(permits.IgnoredRequests)
 	c.runStepsIfPermitted(permits.RunSteps)
 	c.startPodsIfPermitted(permits.StartPods)
+	c.runNewWorkersIfPermitted(permits)
 	if permits.ScaleUp {
 		c.growToFullSize()
 	}

@@ -44,7 +44,7 @@ func RunChecks(c State, active serving.State) State {
 // testAvailablePods asks for the checks to run, reads their results, and halts the candidate or marks it as tested.
 func (c *State) testAvailablePods() {
 	cand := c.Status
-	if !c.MayChangeIdleColor() || cand.Digest == "" || c.in.HasNoServices() || c.WaitsForApprovalToStart() {
+	if !c.MayChangeIdleColor() || cand.Digest == "" || c.in.HasNoColors() || c.WaitsForApprovalToStart() {
 		return
 	}
 	deployment := c.deployment()
@@ -131,5 +131,5 @@ func (c *State) haltIfDeadlineExceeded() {
 		advice = adviceToRetry + fmt.Sprintf(". To see what was wrong: kubectl events -n %s --for pod/%s",
 			c.in.Release.Namespace, unready.Name)
 	}
-	c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, unfinishedCheck, advice))
+	c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, unfinishedCheck, c.AdviceOnHeldParts(), advice))
 }

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -15,7 +17,7 @@ import (
 )
 
 // IsDeployed reports whether a Deployment has the template of the candidate, unchanged since the digest was computed.
-// A Release without Services needs no Deployment, so its candidate always counts as deployed.
+// A Release without colors needs no Deployment, so its candidate always counts as deployed.
 //
 //guard:i2
 func IsDeployed(cand *v1alpha1.CandidateStatus, deployment world.Deployment) bool {
@@ -75,7 +77,7 @@ func (c *State) deployToIdleColor() {
 	}
 	deployment := c.deployment()
 	if deployment.NotNeeded {
-		c.prepareWithoutServices()
+		c.prepareWithoutColors()
 		return
 	}
 
@@ -178,6 +180,7 @@ func (c *State) writeTemplate(deployment world.Deployment) {
 func (c *State) newApplyDeployment(revisionHash string, replicas int32) effect.ApplyDeployment {
 	apply := effect.NewApplyDeployment(c.in, c.revisionContent(), revisionHash, c.Status.Color, replicas)
 	apply.RevisionNumber = c.revisionNumber
+	apply.MinReadySeconds = c.in.Spec.MinReadySeconds // That of a Deployment needs no approval, because it can only delay the candidate.
 	return apply
 }
 
@@ -244,15 +247,39 @@ func revisionWithTraffic(pods []world.Pod) string {
 func (c *State) routePreviews(color v1alpha1.Color) {
 	for i := range c.in.Services {
 		svc := &c.in.Services[i]
-		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.serving.Active, svc.Name) {
-			c.routePreview(svc, color)
+		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.serving.Active, svc.Name) && c.in.NewestWorkerOf(svc) == "" {
+			c.routePreview(svc, color, world.PortsWith(c.in.SpecServices(), svc))
+		}
+	}
+}
+
+// returnPreviewsIfUnserved makes the preview Services select the active color, if the idle color has no Pods for them or is
+// about to lose them. The Job of a check must never reach the active revision, so a candidate keeps the previews during its tests.
+//
+//guard:i8
+func (c *State) returnPreviewsIfUnserved() {
+	active := c.serving.Active
+	if active == nil || c.traffic.IsSwitching() || c.serving.ReadyPods() == 0 {
+		return
+	}
+	idle := c.in.Deployment(active.Color.Other())
+	if cand := c.Status; cand != nil && IsDeployed(cand, idle) && idle.Replicas > 0 {
+		isBeingTested := cand.TestTime == nil && cand.Halted == nil
+		if isBeingTested || idle.Ready > 0 || idle.Available > 0 {
+			return
+		}
+	}
+	for i := range c.in.Services {
+		svc := &c.in.Services[i]
+		if svc.Owner == c.in.Release.Name && svc.Preview.Color == active.Color.Other() && active.Routes(svc.Name) {
+			c.routePreview(svc, active.Color, svc.Ports)
 		}
 	}
 }
 
 // routePreview makes the preview of one Service select a color. If the operator has created the preview, it also gives it
-// the ports of the candidate.
-func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
+// these ports.
+func (c *State) routePreview(svc *world.Service, color v1alpha1.Color, ports []corev1.ServicePort) {
 	preview := svc.Preview
 	route := effect.RoutePreview{
 		Service:  svc.Name,
@@ -264,7 +291,7 @@ func (c *State) routePreview(svc *world.Service, color v1alpha1.Color) {
 		Keys:     c.in.SelectorKeysFor(preview.Manifest.Selector, color),
 	}
 	if !preview.HasManifest {
-		route.Ports = world.PortsWith(c.in.SpecServices(), svc)
+		route.Ports = ports
 	}
 
 	if preview.Foreign { // The Release does not own the Service with this name.

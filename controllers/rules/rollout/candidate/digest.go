@@ -64,7 +64,7 @@ func (c *State) mayComputeDigest(deployment world.Deployment) bool {
 	switch {
 	case !IsDeployed(c.Status, deployment):
 		return false
-	case deployment.NotNeeded && c.WaitsForRestOfApply(): // Without Services, a candidate counts as deployed from the start.
+	case deployment.NotNeeded && c.WaitsForRestOfApply(): // Without colors, a candidate counts as deployed from the start.
 		return false
 	case c.IsUndoingRollback(): // It keeps the digest that people have approved.
 		return false

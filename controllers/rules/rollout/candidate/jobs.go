@@ -39,7 +39,7 @@ func (c *State) runJobChecks(declared []v1alpha1.Check, deployment world.Deploym
 				Spec:     check.Job,
 				Stage:    v1alpha1.StageBeforeSwitch,
 				Color:    cand.Color,
-				Services: c.in.Spec.Written.Services,
+				Services: c.in.PreviewedServices(),
 				Targets:  pods,
 				Config:   cand.Config,
 				Images:   cand.Images,
@@ -66,7 +66,7 @@ func (c *State) waitBeforeJob(check v1alpha1.Check, pods []jobrun.Target) string
 	switch {
 	case len(pods) == 0:
 		return "Some Pods to test are not ready"
-	case !c.in.PreviewsComplete(c.in.Spec.Written.Services, c.Status.Color, c.DesiredReplicas()):
+	case !c.in.PreviewsComplete(c.in.PreviewedServices(), c.Status.Color, c.DesiredReplicas()):
 		return "The endpoints of the preview Services are not complete"
 	}
 	return ""

@@ -23,7 +23,7 @@ import (
 func (c *State) testConnections(deployment world.Deployment) {
 	for _, service := range c.in.SpecServices() {
 		for _, port := range c.in.ApprovedPorts(service) {
-			if service.Serves(port) {
+			if service.Worker == "" && service.Serves(port) {
 				c.testTargetPort(deployment, service.Name, port)
 			}
 		}

@@ -113,6 +113,7 @@ func (c *State) replaceCandidate() {
 		next.Contributors = replaced.Contributors
 		next.UnknownAuthor = replaced.UnknownAuthor
 		next.Unsigned = replaced.Unsigned
+		next.StartedWorkers = replaced.StartedWorkers // It has no digest yet, so it ends them.
 		replacedConfig = withSources(replaced.Config, replaced.Sources)
 	}
 	c.Status = next
@@ -134,6 +135,7 @@ func (c *State) newCandidate(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 		Config:             slices.Clone(c.in.Config.Wanted),
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          c.in.Timestamp(),
+		RoutesToWorkers:    true,
 	}
 	usesSecrets := len(c.in.Secrets.Originals) > 0
 	next.MayStartRotating = usesSecrets && len(c.in.Secrets.Rotators) == 0

@@ -45,7 +45,8 @@ func (c *State) DesiredReplicas() int32 {
 //
 //guard:i1
 func (c *State) RequiredReplicas() int32 {
-	if c.Status.Size != v1alpha1.FullSize {
+	needsFewerPods := c.serving.Replicas() > c.in.Replicas() // Its replicas have come with its template.
+	if c.Status.Size != v1alpha1.FullSize || needsFewerPods {
 		return c.DesiredReplicas()
 	}
 	return max(c.FullReplicas(), c.serving.ReadyPods())

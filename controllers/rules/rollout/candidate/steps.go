@@ -268,7 +268,7 @@ func (c *State) planStepJob(step *v1alpha1.Step) effect.JobPlan {
 		Spec:        spec,
 		HasDefaults: step.IsCommand() || step.WorkloadRef != nil,
 		Color:       c.Status.Color,
-		Services:    c.in.Spec.Written.Services,
+		Services:    c.in.PreviewedServices(),
 		Config:      c.Status.Config,
 		Images:      c.Status.Images,
 	}}
@@ -281,7 +281,7 @@ func (c *State) planStepJob(step *v1alpha1.Step) effect.JobPlan {
 func (c *State) ensureStepIsListed(step *v1alpha1.Step, job v1alpha1.JobStatus) *v1alpha1.StepStatus {
 	if c.OwnSteps() == nil {
 		c.Steps = nil
-		if !c.in.HasNoServices() {
+		if !c.in.HasNoColors() {
 			c.restartChecks() // The earlier results are about the data before the steps.
 			c.Status.ProgressTime = nil
 		}

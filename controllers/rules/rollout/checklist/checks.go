@@ -34,11 +34,11 @@ func AfterSwitch(spec resolved.Spec) []v1alpha1.Check {
 	return slices.Clone(ptr.Deref(spec.Checks, v1alpha1.Checks{}).AfterSwitch)
 }
 
-// PodChecks are those checks that connect to Pods.
+// PodChecks are those checks that connect to the Pods of a color.
 func PodChecks(checks []v1alpha1.Check) []v1alpha1.Check {
 	return slices.DeleteFunc(slices.Clone(checks), func(check v1alpha1.Check) bool {
 		port, _ := check.Port()
-		return port == nil
+		return port == nil || check.Worker != ""
 	})
 }
 

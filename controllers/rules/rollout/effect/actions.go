@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
 	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -44,6 +45,8 @@ type TakeOwnership struct {
 type MarkService struct {
 	world.Seen
 	Deletable bool
+	// Annotations changes the marks of package pruning. An empty value removes a key.
+	Annotations map[string]string
 }
 
 // ApplyDeployment deploys a revision to a color. Generation 0 means that the Deployment does not exist yet.
@@ -63,6 +66,21 @@ type ApplyDeployment struct {
 	Restarts int64
 	// EndOld ends the old Pods of the color at once, and not when the new ones are ready.
 	EndOld bool
+	// Metadata comes from the team's Deployment. ChangesMetadata is true if the color has inherited other metadata.
+	Metadata        inherit.Metadata
+	ChangesMetadata bool
+}
+
+// InheritMetadata gives a Deployment or CronJob the metadata of the team's object, and keeps its spec.
+type InheritMetadata struct {
+	Ref
+	Metadata inherit.Metadata
+}
+
+// EndDeferral removes v1alpha1.DeferredReplicasAnnotation from the Deployment in a workloadRef.
+type EndDeferral struct {
+	Name       string
+	Generation int64
 }
 
 // StoreRevision creates the ControllerRevision of a revision.
@@ -160,6 +178,8 @@ type ShiftTraffic struct {
 	Ports map[string][]corev1.ServicePort
 	// Keys are the keys of their manifests that the selectors keep, by the names of the Services.
 	Keys map[string]map[string]string
+	// Workers has the worker of each Service that does not select the color.
+	Workers map[string]string
 }
 
 // Fence raises the epoch of Services but keeps their selectors. So a slow process cannot carry out a
@@ -228,6 +248,8 @@ type RemoveAnnotations struct {
 // to people from then on.
 type OrphanService struct {
 	world.Seen
+	// Annotations removes the marks of package pruning.
+	Annotations map[string]string
 	// Restore, if not nil, is the selector of its manifest.
 	Restore map[string]string
 }

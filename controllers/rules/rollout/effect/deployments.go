@@ -57,6 +57,8 @@ func NewApplyDeployment(in *world.World, r *revision.Revision, hash string, c v1
 		MinReadySeconds:         r.Spec.MinReadySeconds,
 		ProgressDeadlineSeconds: r.Spec.ProgressDeadlineSeconds,
 		EndOld:                  true,
+		Metadata:                in.Source.Metadata,
+		ChangesMetadata:         in.Source.Metadata.Stamp() != in.Deployment(c).Inherited,
 	}
 }
 

@@ -5,6 +5,7 @@ package effect
 
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -23,6 +24,10 @@ type ApplyPart struct {
 	Replicas *int32
 	// Suspend is for a CronJob.
 	Suspend bool
+	// Metadata is what a new object inherits.
+	Metadata inherit.Metadata
+	// IsOfCandidate is true for a new worker that starts before its promotion.
+	IsOfCandidate bool
 }
 
 // SeenPart is what a write compares with the object of a part.

@@ -33,3 +33,11 @@ func EndPreview(pv world.Preview) Action {
 	seen := world.Seen{Service: pv.Name, Selector: pv.Selector, ResourceVersion: pv.ResourceVersion}
 	return OrphanService{Seen: seen, Restore: servicespec.Join(pv.Manifest.Selector, nil)}
 }
+
+// PruneService deletes a Service in the place of the tool that has left it.
+func PruneService(svc *world.Service) Delete {
+	return Delete{
+		Ref:     Ref{Kind: Service, Name: svc.Name, UID: svc.UID},
+		Because: "the chart no longer has this Service, and no revision needs it",
+	}
+}

@@ -99,3 +99,13 @@ func (a MarkConfig) Why() string {
 	}
 	return "a revision uses this copy again"
 }
+
+// Why implements Action.
+func (InheritMetadata) Why() string {
+	return "the team has changed the labels or annotations of its object"
+}
+
+// Why implements Action.
+func (EndDeferral) Why() string {
+	return "the replicas of this Deployment apply to the active revision again"
+}

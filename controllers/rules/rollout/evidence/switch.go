@@ -138,11 +138,15 @@ func (t *tracker) cancellationRecord() record.Record {
 	return r
 }
 
-// startNeedsRecord reports whether the actions start code without votes, or start the first step of a revision.
+// startNeedsRecord reports whether the actions start code without votes, a new worker, or the first step of a revision.
 //
 //guard:i22
 func (t *tracker) startNeedsRecord(start *effect.VerifyGate, actions []effect.Action) bool {
-	if start.Reason != v1alpha1.SwitchPromote {
+	startsWorker := func(action effect.Action) bool {
+		write, isPart := action.(effect.ApplyPart)
+		return isPart && write.IsOfCandidate
+	}
+	if start.Reason != v1alpha1.SwitchPromote || slices.ContainsFunc(actions, startsWorker) {
 		return true
 	}
 	return len(t.after.Steps) == 1 && slices.ContainsFunc(actions, startsStep)

@@ -39,7 +39,7 @@ func (g *State) Obstacles() []*effect.Wait {
 	steps := listOf(g.candidate.WaitForSteps())
 	permission := g.waitsForPermission()
 	tests := g.waitsForTests()
-	size := listOf(g.waitForFullSize())
+	size := listOf(g.waitForFullSize(), g.candidate.WaitForNewWorkers())
 	switch {
 	case g.candidate.StepRuns(): // It ends also if the gate has closed meanwhile.
 		return slices.Concat(preparation, steps, permission, tests, size)
@@ -111,7 +111,7 @@ func (g *State) waitForPreparation() *effect.Wait {
 
 // waitForDeployment waits until the idle color has the template of the candidate. A first Pod may have to resolve its tags.
 func (g *State) waitForDeployment() *effect.Wait {
-	if g.in.HasNoServices() || g.candidate.WaitsForApprovalToStart() {
+	if g.in.HasNoColors() || g.candidate.WaitsForApprovalToStart() {
 		return effect.WaitFor("the candidate to be prepared")
 	}
 	return g.waitForPods()
@@ -128,7 +128,7 @@ func (g *State) waitsForTests() []*effect.Wait {
 	}
 
 	var waits []*effect.Wait
-	if !g.in.HasNoServices() {
+	if !g.in.HasNoColors() {
 		waits = append(waits, g.waitForPods())
 	}
 	if len(checklist.BeforeSwitch(g.in.Spec)) > 0 {
@@ -149,6 +149,7 @@ func (g *State) waitForPods() *effect.Wait {
 	if g.candidate.YieldsCapacity() {
 		return g.candidate.WaitBeforeDeploying()
 	}
+	wait.Advice = g.candidate.AdviceOnHeldParts()
 	if trouble := g.in.TroubleSuffix(cand.Color); trouble != "" {
 		return wait.UnlessTroubled(trouble)
 	}
@@ -187,7 +188,7 @@ func (g *State) waitForRouting() *effect.Wait {
 	cand := g.candidate.Status
 	otherColor := cand.Color.Other()
 	switch {
-	case !g.in.PreviewsComplete(g.in.Spec.Written.Services, cand.Color, g.candidate.DesiredReplicas()):
+	case !g.in.PreviewsComplete(g.in.PreviewedServices(), cand.Color, g.candidate.DesiredReplicas()):
 		return effect.WaitFor("the endpoints of the preview Services").Briefly()
 	case cand.Size == v1alpha1.FullSize && g.serving.WaitsForCopy(otherColor): // the copy starts when the candidate is scaled up
 		waitForCopy := effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback",

@@ -109,9 +109,10 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 	// The switch also moves those Services of the active revision that the spec no longer names.
 	services := g.in.ServicesWithActive(g.serving.Active, g.in.SpecServices())
 	var removed []string
-	for _, service := range services {
+	for i, service := range services {
 		if !v1alpha1.HasService(g.in.Spec.Written.Services, service.Name) {
 			removed = append(removed, service.Name)
+			services[i].Worker = g.in.NewestWorkerOf(g.in.Service(service.Name))
 		}
 	}
 	target.Services = services

@@ -22,7 +22,22 @@ func IsClosedForPods(in *world.World, services traffic.State, active serving.Sta
 		return false
 	}
 	g := CountVotes(in, services, active, cand)
-	return g.PromotionReason() == "" && !g.awaitsOnlyRepeatedYes()
+	return g.isClosedForRunningCode()
+}
+
+//guard:i21
+func (g *State) isClosedForRunningCode() bool {
+	return g.candidate.Status != nil && g.PromotionReason() == "" && !g.awaitsOnlyRepeatedYes()
+}
+
+// workerPermit returns the Verification for the new workers that start before the switch. It is nil if they have to wait.
+//
+//guard:i22
+func (g *State) workerPermit() *effect.VerifyGate {
+	if len(g.in.Spec.Written.Workers) == 0 || !g.MayStart() || g.awaitsAuditRecords() {
+		return nil
+	}
+	return new(g.Verification())
 }
 
 // Permits returns what the candidate may do in this decision.
@@ -30,6 +45,8 @@ func (g *State) Permits() candidate.Permits {
 	return candidate.Permits{
 		RunSteps:        g.stepPermit(),
 		StartPods:       g.podPermit(),
+		StartWorkers:    g.workerPermit(),
+		IsClosed:        g.isClosedForRunningCode(),
 		ScaleUp:         g.needsOnlyScaleUp(),
 		IgnoredRequests: g.IgnoredRequests,
 	}

@@ -114,7 +114,7 @@ func (s *State) syncParts(wanted []v1alpha1.Workload, objects []world.Part) {
 	}
 	for _, object := range objects {
 		isWanted := slices.ContainsFunc(wanted, func(part v1alpha1.Workload) bool { return world.IDOf(part) == object.ID })
-		if object.Exists && object.Labeled && !isWanted {
+		if object.Exists && object.Labeled && !isWanted && !s.in.IsOfCandidate(object.ID) {
 			s.removePart(object, awaitsRestoredWorker)
 		}
 	}
@@ -277,6 +277,7 @@ func (s *State) updateObject(part *v1alpha1.Workload, object world.Part, status 
 		status.Message = "the old Pods of Deployment " + part.Source + " still run"
 	default:
 		write.Content = wanted
+		write.Metadata = s.metadataFor(part.Name)
 		s.out.Do(write)
 		if s.in.RefusedWrite == "" {
 			s.out.WakeBy(s.in.Now.Add(recheckDelay))
@@ -338,6 +339,9 @@ func copiesOf(rendered *v1alpha1.Workload, config []v1alpha1.ConfigCopy) []v1alp
 // If the spec has no size for a worker that a rollback restores, the worker starts with the size that it had.
 func (s *State) desiredReplicas(id world.PartID) *int32 {
 	if worker := s.in.Spec.Workload(id.Kind, id.Name); worker != nil && worker.Replicas != nil {
+		if s.in.DefersReplicas(s.active, id.Name) {
+			return new(max(*worker.Replicas, s.in.Part(id).Replicas))
+		}
 		return worker.Replicas
 	}
 	if former, isKnown := s.WorkerReplicas[id.Name]; isKnown && !s.in.Part(id).Exists {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
 	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -28,7 +29,7 @@ const rolloutPoll = 2 * time.Second
 //guard:i1
 func (s *State) pauseSources() {
 	for _, former := range s.in.FormerSources {
-		s.out.DoLater(effect.NewOrphanSource(former, former.MayResume(s.Active)))
+		s.releaseFormerSource(former)
 	}
 	for _, source := range s.in.AllSources() {
 		if source.PausedByRelease() {
@@ -48,6 +49,24 @@ func (s *State) pauseSources() {
 		default:
 			s.out.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
 		}
+	}
+}
+
+// releaseFormerSource gives back a Deployment or CronJob that the spec no longer names. If the policies allow it, a Deployment then
+// runs as in plain Kubernetes. It must not run beside its own copy, or start just before the same apply deletes it.
+//
+//guard:i19
+func (s *State) releaseFormerSource(former world.Source) {
+	settlesAt := apply.PruningSettlesAt(former.UnusedSince)
+	switch {
+	case former.MayResume(s.Active) || !former.MayRunAlone:
+		s.out.DoLater(effect.NewOrphanSource(former, former.MayResume(s.Active)))
+	case s.isSwitching() || (s.Active != nil && s.activeHasSource(former.Name)):
+		// Wait for the promotion.
+	case !s.in.HasPassed(settlesAt):
+		s.out.WakeBy(settlesAt)
+	default:
+		s.out.DoLater(effect.NewOrphanSource(former, true))
 	}
 }
 
@@ -237,7 +256,7 @@ func (s *State) AwaitsAdoptedImages() bool {
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
 // false when that Deployment has no ready Pod: then a promotion loses nothing that a rollback could restore.
 func (s *State) WaitsForCopy(color v1alpha1.Color) bool {
-	hasTargetWithoutPods := s.in.HasNoServices() && s.firstRollbackTarget != nil
+	hasTargetWithoutPods := s.in.HasNoColors() && s.firstRollbackTarget != nil
 	return (s.needsCopy() || hasTargetWithoutPods) && !s.copyIsReady(color)
 }
 

@@ -70,7 +70,7 @@ func (s *State) storeInitialRevision() {
 	s.firstRollbackTarget = nil
 	hash := s.in.InitialRevision.Hash()
 	servicesSelectOldPods := s.in.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0
-	isInUse := s.in.HasNoServices() || servicesSelectOldPods
+	isInUse := s.in.HasNoColors() || servicesSelectOldPods
 	if hash == s.in.RevisionHash || !isInUse { // a rollback would restore nothing
 		s.setRevisionOfCopy("")
 		return

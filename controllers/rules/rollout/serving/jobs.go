@@ -93,7 +93,7 @@ func (s *State) runJobChecks(previous previousHealth) {
 //guard:i11
 func (s *State) planJob(check v1alpha1.Check) effect.JobPlan {
 	active := s.Active
-	pods := checklist.JobTargets(s.in.Deployment(active.Color), 1)
+	pods := checklist.JobTargets(s.deploymentToTest(check), 1)
 	isRemoved := func(ref v1alpha1.ServiceRef) bool { return slices.Contains(active.RemovedServices, ref.Name) }
 	plan := effect.JobPlan{
 		Epoch: active.Epoch,
@@ -106,6 +106,8 @@ func (s *State) planJob(check v1alpha1.Check) effect.JobPlan {
 			Targets:  pods,
 			Config:   active.Config,
 			Images:   active.Images,
+
+			HasDefaults: check.WorkloadRef != nil,
 		},
 	}
 
@@ -118,8 +120,16 @@ func (s *State) planJob(check v1alpha1.Check) effect.JobPlan {
 		plan.WaitingFor = noPodToTest
 	case !s.trafficIsSettled() || s.traffic.IsOverlapping() || len(s.driftedServices()) > 0:
 		plan.WaitingFor = "The Job starts when the Services select only " + string(active.Color)
+	case slices.ContainsFunc(s.Parts.Status, s.servesOldContent):
+		plan.WaitingFor = "The Job starts when the workers behind the Services have replaced their Pods"
 	}
 	return plan
+}
+
+// servesOldContent reports whether a Service of the active revision reaches a worker that is not up to date and available yet.
+func (s *State) servesOldContent(part v1alpha1.PartStatus) bool {
+	hasService := slices.ContainsFunc(s.Active.Services, func(ref v1alpha1.RoutedService) bool { return ref.Worker == part.Name })
+	return hasService && (!part.UpToDate || part.AvailableReplicas < min(1, part.Replicas))
 }
 
 // awaitsFreshResultsOfPrevious reports whether a Job has just failed, and the checks of the previous revision have yet to

@@ -12,9 +12,10 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
-// MirroredPods returns the Pods that serve in the place of a Deployment in a workloadRef.
-func (s *State) MirroredPods(source world.PartSource) mirror.Pods {
-	shown, isReplaced := s.deploymentShownBy(source)
+// MirroredPods returns the Pods that serve in the place of a Deployment in a workloadRef. candidateWaits is true
+// while the candidate waits for people, or for anything else than its own start.
+func (s *State) MirroredPods(source world.PartSource, candidateWaits bool) mirror.Pods {
+	shown, isReplaced := s.deploymentShownBy(source, candidateWaits)
 	pods := mirror.Pods{Generation: source.Generation, Own: !isReplaced}
 	if isReplaced {
 		pods.Ready = scaleToSource(shown.Ready, shown, source)
@@ -34,19 +35,19 @@ func (s *State) ServesTemplateOf(source world.Source) bool {
 
 // deploymentShownBy returns the Deployment whose Pods a source shows. isReplaced is false if the source shows its own Pods.
 //
-// A new worker has no Pods until its promotion, so it shows those of the application. Otherwise Helm and Flux would
-// wait for people, and then undo the upgrade.
-func (s *State) deploymentShownBy(source world.PartSource) (shown world.Deployment, isReplaced bool) {
+// A new worker has no Pods until its promotion, and shows none. But Helm and Flux would wait for people, and then undo the
+// upgrade. They look only at the numbers. So while the candidate waits, the worker shows the Pods of the application.
+func (s *State) deploymentShownBy(source world.PartSource, candidateWaits bool) (shown world.Deployment, isReplaced bool) {
 	isWorker := source.Part != ""
 	worker := s.in.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Deployment
 	switch {
 	case isWorker && s.Active != nil && worker.Exists && !worker.Foreign:
 		return worker, true
-	case isWorker && (len(source.ReplicaSets) > 0 || s.runsPart(source.Part)):
+	case isWorker && (len(source.ReplicaSets) > 0 || s.runsPart(source.Part) || !candidateWaits):
 		return worker, false
 	case s.Active == nil:
 		return s.in.AdoptedDeployment.Deployment, isWorker
-	case s.in.HasNoServices():
+	case s.in.HasNoColors():
 		running := world.Find(s.in.Parts, func(part *world.Part) bool { return part.Total > 0 })
 		return cmp.Or(running, &world.Part{}).Deployment, true
 	}

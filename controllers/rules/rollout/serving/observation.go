@@ -95,8 +95,13 @@ func (s *State) observeActiveRevision() {
 		minReadyPods = 1
 	)
 	active := s.Active
-	deployment := s.in.Deployment(active.Color)
-	s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, attempt, active.AfterSwitch, deployment, minReadyPods, s.Checks)
+	for _, check := range active.AfterSwitch {
+		tested := s.deploymentToTest(check)
+		workerIsTurnedOff := check.Worker != "" && tested.Exists && tested.Replicas == 0
+		if !workerIsTurnedOff {
+			s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, attempt, []v1alpha1.Check{check}, tested, minReadyPods, s.Checks)
+		}
+	}
 	s.out.DescribeRevision(active.Digest, active.Color, active.StartTime.Time)
 	if s.in.IsScaledToZero() {
 		s.pauseObservation()
@@ -115,6 +120,21 @@ func (s *State) observeActiveRevision() {
 	s.reportOutage()
 	s.deletePodsOfBrokenPrevious(previous)
 	s.addObservedTime()
+}
+
+// deploymentToTest returns the Deployment that a check of the active revision tests. It is the zero value while a worker has
+// the content of another revision.
+//
+//guard:i11
+func (s *State) deploymentToTest(check v1alpha1.Check) world.Deployment {
+	if check.Worker == "" {
+		return s.in.Deployment(s.Active.Color)
+	}
+	hasActiveContent := func(part v1alpha1.PartStatus) bool { return part.Name == check.Worker && part.Written != "" }
+	if !slices.ContainsFunc(s.Parts.Status, hasActiveContent) {
+		return world.Deployment{}
+	}
+	return s.in.Worker(check.Worker).Deployment
 }
 
 // findFailure says why the active revision fails. A failure that Kubernetes reports wins over a failed check, because the
@@ -184,7 +204,7 @@ func (s *State) pauseObservation() {
 func (s *State) watchPods() failure {
 	active := s.Active
 	deployment := s.in.Deployment(active.Color)
-	if deployment.NotNeeded { // a Release without Services has no colors
+	if deployment.NotNeeded { // the Release has no colors
 		return failure{}
 	}
 	health := s.activeHealth()
@@ -245,7 +265,9 @@ func (s *State) judgeChecks(previous previousHealth) string {
 	for _, run := range s.out.CheckRuns {
 		result := run.Result(s.in)
 		hasFailed := run.Stage == v1alpha1.StageAfterSwitch && result.State == v1alpha1.CheckFailed
-		if hasFailed && previous.networkMayHaveCaused(result.Unreachable) {
+		// A NetworkPolicy can hide a worker alone, and no previous Pod of that worker can show the opposite.
+		workerIsSilent := run.Check.Worker != "" && result.Unreachable == world.NoAnswer
+		if hasFailed && (workerIsSilent || previous.networkMayHaveCaused(result.Unreachable)) {
 			result.State = v1alpha1.CheckInconclusive
 			s.Checks.SetResult(result)
 			s.UnreachableCheck = effect.NewWait(v1alpha1.ReasonChecksUnreachable,
@@ -254,7 +276,7 @@ func (s *State) judgeChecks(previous previousHealth) string {
 	}
 	if s.UnreachableCheck != nil {
 		s.UnreachableCheck.Advice = "The operator cannot see whether the active revision is healthy"
-		if previous.isWatched {
+		if previous.isWatched && (previous.isSilent || previous.awaitsResults) {
 			s.UnreachableCheck.Advice = "The previous revision does not answer either, so the operator does not roll back"
 		}
 		s.out.Report(effect.Alarm, s.UnreachableCheck).Advise(effect.UnreachableAdvice)

@@ -214,7 +214,8 @@ func (s *State) tcpTargetPorts(refs []v1alpha1.RoutedService) []intstr.IntOrStri
 	var targets []intstr.IntOrString
 	for _, ref := range refs {
 		for _, port := range s.in.ApprovedPorts(ref) {
-			if ref.Serves(port) && port.Protocol == corev1.ProtocolTCP && !slices.Contains(targets, port.TargetPort) {
+			reachesColor := ref.Worker == "" && ref.Serves(port)
+			if reachesColor && port.Protocol == corev1.ProtocolTCP && !slices.Contains(targets, port.TargetPort) {
 				targets = append(targets, port.TargetPort)
 			}
 		}

@@ -124,7 +124,7 @@ func (s *State) advanceRedeployment(to v1alpha1.RevisionStatus, content *revisio
 	if isWritten && lastWrite.LostDigest == "" {
 		to.TemplateHash = lastWrite.Stored
 	}
-	if idle.NotNeeded { // a Release without Services has no Pods to wait for
+	if idle.NotNeeded { // a Release without colors has no Pods to wait for
 		s.startRequestedRollback(to)
 		return
 	}
@@ -140,7 +140,7 @@ func (s *State) advanceRedeployment(to v1alpha1.RevisionStatus, content *revisio
 	hasTemplate := idle.Exists && idle.RevisionHash == to.RevisionHash && idle.TemplateHash == to.TemplateHash
 	if !hasTemplate || idle.Restarts != 0 {
 		s.retirePrevious()
-		write := effect.NewApplyDeployment(s.in, content, to.RevisionHash, to.Color, s.in.Replicas())
+		write := effect.NewApplyDeployment(s.in, content, to.RevisionHash, to.Color, s.Replicas())
 		write.Digest = to.Digest
 		s.out.Do(write)
 		return
@@ -154,8 +154,8 @@ func (s *State) advanceRedeployment(to v1alpha1.RevisionStatus, content *revisio
 //
 //guard:i1
 func (s *State) rollBackIfPodsAreAvailable(to v1alpha1.RevisionStatus, idle world.Deployment, requester string) {
-	if idle.Replicas != s.in.Replicas() {
-		s.out.Scale(to.Color, s.in.Replicas(), "a requested rollback needs these Pods")
+	if idle.Replicas != s.Replicas() {
+		s.out.Scale(to.Color, s.Replicas(), "a requested rollback needs these Pods")
 	}
 	requiredPods := max(1, s.ReadyPods()) // and not spec.replicas, which anybody can increase
 	if s.in.IsScaledToZero() {

@@ -56,8 +56,8 @@ func (s *State) beginRestartIfRequested(deployment world.Deployment) {
 func (s *State) watchRestart(deployment world.Deployment) {
 	active := s.Active
 	restart := active.Restart
-	colorHasRestarted := deployment.Restarts == restart.Number && deployment.IsComplete(s.in.Replicas())
-	// A Release without Services has only its workers to restart.
+	colorHasRestarted := deployment.Restarts == restart.Number && deployment.IsComplete(s.Replicas())
+	// A Release without colors has only its workers to restart.
 	workersHaveRestarted := deployment.NotNeeded && s.Parts.WorkersHaveRestarted(restart)
 	if colorHasRestarted || workersHaveRestarted {
 		restart.CompletionTime = s.in.TimestampPtr()

@@ -162,6 +162,12 @@ func (s *State) deleteMisadoptedReplicaSets() (found bool) {
 func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.RevisionStatus, err error) {
 	content := s.in.RestoredRevision()
 	services, removed := s.servicesInBackup(content.Spec.Services)
+	for i, ref := range services {
+		services[i].Worker = cmp.Or(s.in.Service(ref.Name), &world.Service{}).Worker
+		if approved := world.Find(content.Services, func(svc *revision.Service) bool { return svc.Name == ref.Name }); approved != nil {
+			services[i].Worker = approved.Worker // Somebody may have replaced the Service.
+		}
+	}
 	content.Config = s.in.Restore.Config
 	content.Services = s.portsInBackup(content.Spec.Services, content.Services, services)
 	restored, err = s.in.SealRevision(content, "")
@@ -193,7 +199,7 @@ func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revis
 func (s *State) portsInBackup(
 	listed []v1alpha1.ServiceRef, approved []revision.Service, routed []v1alpha1.RoutedService,
 ) []revision.Service {
-	services := s.in.ServedPorts(listed)
+	services := s.in.ServedPorts(listed, routed)
 
 	// Somebody may have replaced a Service while there was no Release. The revision keeps the approved ports of that
 	// Service, so that the next diff shows the new ones.
@@ -206,13 +212,14 @@ func (s *State) portsInBackup(
 
 	for _, ref := range routed {
 		if !v1alpha1.HasService(listed, ref.Name) {
-			services = append(services, revision.Service{Name: ref.Name, Ports: digest.ApprovedPorts(s.in.ApprovedPorts(ref))})
+			ports := digest.ApprovedPorts(s.in.ApprovedPorts(ref))
+			services = append(services, revision.Service{Name: ref.Name, Ports: ports, Worker: ref.Worker})
 		}
 	}
 	return services
 }
 
-// servicesInBackup adds the Services that select a color to the approved ones. removed are those that people may delete.
+// servicesInBackup adds the Services that select a color or a worker to the approved ones. removed are those that people may delete.
 //
 //guard:i1
 func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (services []v1alpha1.RoutedService, removed []string) {
@@ -220,7 +227,8 @@ func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (services []v1a
 	for i := range s.in.Services {
 		svc := &s.in.Services[i]
 		selectsAColor := svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.SelectsBothColors
-		if svc.Owner != s.in.Release.Name || !selectsAColor || v1alpha1.HasService(refs, svc.Name) {
+		isRouted := selectsAColor || svc.Worker != ""
+		if svc.Owner != s.in.Release.Name || !isRouted || v1alpha1.HasService(refs, svc.Name) {
 			continue
 		}
 		refs = append(refs, v1alpha1.ServiceRef{Name: svc.Name, PreviewName: svc.Preview.Name})

@@ -94,7 +94,7 @@ func (s *State) startPreviousAfterReturn() {
 	}
 	canRestoreCopies := s.restoreConfigCopies(previous.Config)
 	if canRestoreCopies && s.in.CopiesAreUsable(previous.Config) {
-		write := effect.NewApplyDeployment(s.in, content, previous.RevisionHash, previous.Color, s.in.Replicas())
+		write := effect.NewApplyDeployment(s.in, content, previous.RevisionHash, previous.Color, s.Replicas())
 		write.Digest = previous.Digest
 		s.out.Do(write)
 	}

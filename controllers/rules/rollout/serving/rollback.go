@@ -27,7 +27,7 @@ func (s *State) RollbackTarget() *v1alpha1.RevisionStatus {
 		return nil
 	}
 	deployment := s.in.Deployment(previous.Color)
-	hasEnoughPods := deployment.Ready > 0 || s.in.IsScaledToZero() || s.in.HasNoServices()
+	hasEnoughPods := deployment.Ready > 0 || s.in.IsScaledToZero() || s.in.HasNoColors()
 	if !hasEnoughPods || deployment.OutdatedPod(world.Pod.IsServing) != nil {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (s *State) announceRollback(to v1alpha1.RevisionStatus, why string, request
 		isNeededAgain := func(name string) bool {
 			return v1alpha1.HasService(approved, name) && !slices.Contains(to.RemovedServices, name)
 		}
-		to.Services = s.rollbackServices(approved)
+		to.Services = s.rollbackServices(&to)
 		to.PortHashes = maps.Clone(active.PortHashes)
 		to.RemovedServices = slices.DeleteFunc(slices.Clone(active.RemovedServices), isNeededAgain)
 	}
@@ -103,8 +103,13 @@ func collectEvidence(why string, pods []world.Pod) v1alpha1.RollbackEvidence {
 // Service, somebody has deleted it since, and its name may belong to another user now.
 //
 //guard:i1
-func (s *State) rollbackServices(ofTarget []v1alpha1.RoutedService) []v1alpha1.RoutedService {
-	services := s.in.ServicesWithActive(s.Active, ofTarget)
+func (s *State) rollbackServices(target *v1alpha1.RevisionStatus) []v1alpha1.RoutedService {
+	services := s.in.ServicesWithActive(s.Active, target.Services)
+	for i, ref := range services {
+		if !v1alpha1.HasService(target.Services, ref.Name) {
+			services[i].Worker = world.CounterpartOf(ref.Worker, s.in.WorkloadsOf(&s.Active.RevisionStatus), s.in.WorkloadsOf(target))
+		}
+	}
 	return slices.DeleteFunc(services, func(ref v1alpha1.RoutedService) bool { return !s.Active.Routes(ref.Name) })
 }
 

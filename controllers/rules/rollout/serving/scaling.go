@@ -13,6 +13,9 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
+// Replicas is the number of Pods that the active and the previous revision should have.
+func (s *State) Replicas() int32 { return s.in.ServingReplicas(s.Active) }
+
 // ReadyPods is the number of ready Pods of the active revision.
 func (s *State) ReadyPods() int32 {
 	if s.Active == nil {
@@ -40,7 +43,7 @@ func canScaleDown(deployment world.Deployment) bool {
 }
 
 // retirePreviousIfDue gives up the Pods of the previous revision, scaleDownDelaySeconds after the observation. In a
-// Release without Services, the previous revision has no Pods, and stays the rollback target.
+// Release without colors, the previous revision has no Pods, and stays the rollback target.
 //
 //guard:i2
 func (s *State) retirePreviousIfDue() {
@@ -51,7 +54,7 @@ func (s *State) retirePreviousIfDue() {
 		return
 	}
 	previous := s.Previous
-	if previous == nil || s.in.HasNoServices() {
+	if previous == nil || s.in.HasNoColors() {
 		return
 	}
 	if !s.trafficIsSettled() || s.IsObserving() || s.RedeployingPrevious {
@@ -153,14 +156,14 @@ func (s *State) mayScaleDownIdleColor(idleUse effect.IdleColorUse) bool {
 //guard:i2
 func (s *State) scalePreviousDeployment(idleUse effect.IdleColorUse) {
 	previous := s.Previous
-	if s.Active == nil || previous == nil || s.in.HasNoServices() || s.isSwitching() {
+	if s.Active == nil || previous == nil || s.in.HasNoColors() || s.isSwitching() {
 		return
 	}
 	deployment := s.in.Deployment(previous.Color)
 	if !deployment.Exists || deployment.TemplateHash != previous.TemplateHash {
 		return
 	}
-	replicas := s.LimitIdleReplicas(s.in.Replicas())
+	replicas := s.LimitIdleReplicas(s.Replicas())
 	if s.mayReplacePreviousPods(idleUse) {
 		needsSuccessor := s.replaceNextPreviousPod(deployment, replicas)
 		if needsSuccessor {
@@ -178,7 +181,7 @@ func (s *State) scalePreviousDeployment(idleUse effect.IdleColorUse) {
 //guard:i2
 func (s *State) syncActiveDeployment() {
 	active := s.Active
-	if active == nil || s.in.HasNoServices() {
+	if active == nil || s.in.HasNoColors() {
 		return
 	}
 	deployment := s.in.Deployment(active.Color)
@@ -188,8 +191,8 @@ func (s *State) syncActiveDeployment() {
 			Advise("Promote a new revision, or roll back")
 	}
 	switch {
-	case deployment.Exists && (deployment.Paused || deployment.Replicas != s.in.Replicas()):
-		s.out.Scale(active.Color, s.in.Replicas(), "the active color follows the replicas of the Release")
+	case deployment.Exists && (deployment.Paused || deployment.Replicas != s.Replicas()):
+		s.out.Scale(active.Color, s.Replicas(), "the active color follows the replicas of the Release")
 	case deployment.IsTerminating() || s.isSwitching():
 		// Wait.
 	case deployment.Exists:
@@ -220,7 +223,7 @@ func (s *State) recreateActiveDeployment() {
 		return
 	}
 	if s.in.CopiesAreUsable(active.Config) {
-		write := effect.NewApplyDeployment(s.in, content, active.RevisionHash, active.Color, s.in.Replicas())
+		write := effect.NewApplyDeployment(s.in, content, active.RevisionHash, active.Color, s.Replicas())
 		write.Digest = active.Digest
 		write.Restarts = active.Restart.LastNumber()
 		write.EndOld = false

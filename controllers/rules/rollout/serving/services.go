@@ -4,6 +4,7 @@
 package serving
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,6 +34,11 @@ func (s *State) forgetDeletedServices() {
 		if svc == nil || !svc.Exists {
 			return slices.Contains(active.RemovedServices, ref.Name)
 		}
+		if s.in.HasLostItsWorker(active, svc) { // Stage traffic then gives it its own selector, unless it prunes the Service.
+			s.out.WakeBy(s.in.Now.Add(rolloutPoll)) // no watch reports the Pods of other workloads
+			isUnneeded := s.in.MayPrune(active, svc) && len(svc.Marks.Added) == 0
+			return !s.isSwitching() && (isUnneeded || svc.OtherWorkload != "")
+		}
 		return !s.in.MayRoute(active, svc)
 	}
 	active.Services = slices.DeleteFunc(slices.Clone(active.Services), isGone)
@@ -45,7 +51,7 @@ func (s *State) forgetDeletedServices() {
 	})
 }
 
-// routeNewServices routes new Services of the spec to the active color. Users rely on such a Service from this moment on, so it
+// routeNewServices routes new Services of the spec to the active revision. Users rely on such a Service from this moment on, so it
 // gets the same protection as an approved one, until a promotion removes it. So does a Service that a promotion has removed, and
 // that the spec lists again.
 //
@@ -86,7 +92,8 @@ func (s *State) routeNewServices() {
 func (s *State) protectService(ref v1alpha1.ServiceRef, svc *world.Service) {
 	active := s.Active
 	if !active.Routes(ref.Name) {
-		active.Services = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref})
+		joined := s.in.WorkloadToJoin(active, svc)
+		active.Services = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref, Worker: joined.Name})
 	}
 	active.RemovedServices = slices.DeleteFunc(slices.Clone(active.RemovedServices), func(name string) bool { return name == ref.Name })
 
@@ -140,16 +147,17 @@ func (s *State) repairDriftedServices() {
 // describeRepair says what a repair restores, and who changed it. That can also be a slow process of the operator, which
 // still carried out a canceled switch.
 func (s *State) describeRepair(svc *world.Service) string {
-	if svc.Color == s.Active.Color && world.PortsDiffer(s.Active.Services, svc) {
+	if svc.Selects(&s.Active.RevisionStatus) && world.PortsDiffer(s.Active.Services, svc) {
 		return fmt.Sprintf("Somebody changed the ports of Service %s. The operator restores the approved ports", svc.Name)
 	}
 	who := "Somebody"
 	sw := s.traffic.Switch
 	wasCanceled := sw != nil && sw.CancelTime != nil
-	if wasCanceled && svc.Epoch == sw.Epoch && svc.Color == sw.To.Color {
+	if wasCanceled && svc.Epoch == sw.Epoch && svc.Selects(&sw.To) {
 		who = fmt.Sprintf("The canceled switch of epoch %d", sw.Epoch)
 	}
-	return fmt.Sprintf("%s changed the selector of Service %s. The operator restores it to %s", who, svc.Name, s.Active.Color)
+	target := cmp.Or(v1alpha1.WorkerOf(s.Active.Services, svc.Name), string(s.Active.Color))
+	return fmt.Sprintf("%s changed the selector of Service %s. The operator restores it to %s", who, svc.Name, target)
 }
 
 // driftedServices returns the Services of the active revision that somebody changed, or deleted and created again.
@@ -169,12 +177,13 @@ func (s *State) serviceHasDrifted(svc *world.Service) bool {
 	if !s.in.MayWriteSelector(svc) {
 		return false
 	}
-	wrongColor := svc.Color != s.Active.Color && !s.traffic.ServiceOverlaps(svc)
+	selectsOtherPods := !svc.Selects(&s.Active.RevisionStatus) && !s.traffic.ServiceOverlaps(svc)
 	recreatedOrReset := svc.Owner == "" || svc.Epoch < s.Active.Epoch
-	if wrongColor || recreatedOrReset {
+	if selectsOtherPods || recreatedOrReset {
 		return true
 	}
-	return world.PortsDiffer(s.Active.Services, svc) || s.in.SelectorMissesPods(svc.Selector, s.Active.Color)
+	missesPods := svc.Worker == "" && s.in.SelectorMissesPods(svc.Selector, s.Active.Color)
+	return missesPods || world.PortsDiffer(s.Active.Services, svc)
 }
 
 // countRecentRepairs counts the repairs within traffic.RepairWindow, and says when the oldest of them stops counting.

@@ -62,7 +62,7 @@ func (s *State) followRollback(sw *v1alpha1.SwitchStatus) {
 	next := &v1alpha1.ActiveStatus{RevisionStatus: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Timestamp()}
 	s.cancelRestart(&next.RevisionStatus)
 	if before := s.Active; before != nil {
-		next.Services = s.rollbackServices(next.Services)
+		next.Services = s.rollbackServices(&next.RevisionStatus)
 		if before.Color == next.Color { // the promotion did not finish, so the same revision stays active
 			next.Replaced = before.Replaced
 			next.Retired = s.redeployableRevision()

@@ -18,7 +18,7 @@ import (
 // availableCondition says whether the application serves traffic, whatever happens to the candidate.
 func (r *report) availableCondition() condition {
 	switch {
-	case r.in.HasNoServices():
+	case r.in.HasNoColors():
 		return r.availableConditionOfParts()
 	case r.in.Restore != nil:
 		return r.availableConditionOfRestore()
@@ -73,7 +73,7 @@ func (r *report) availableConditionBeforeFirstPromotion() condition {
 // earlierPodsMessage says which Pods from before this Release serve traffic: those of a deleted Release with the same name,
 // or those that a Service selected before. It is empty if there are no such Pods.
 func (r *report) earlierPodsMessage() string {
-	for _, ref := range r.in.Spec.Written.Services {
+	for _, ref := range r.in.PreviewedServices() {
 		svc := r.in.Service(ref.Name)
 		if svc == nil || (svc.Owner != "" && svc.Owner != r.in.Release.Name) {
 			continue
@@ -98,7 +98,8 @@ func (r *report) whyServiceIsUnavailable() string {
 	active := r.status.Active
 	for i := range r.in.Services {
 		svc := &r.in.Services[i]
-		if r.in.MayWriteSelector(svc) && active.Routes(svc.Name) && !hasReadyEndpoint(svc, active.Color) {
+		reachesColor := active.Routes(svc.Name) && v1alpha1.WorkerOf(active.Services, svc.Name) == "" // status.parts has the workers
+		if r.in.MayWriteSelector(svc) && reachesColor && !hasReadyEndpoint(svc, active.Color) {
 			return fmt.Sprintf("Service %s has no ready endpoint in %s", svc.Name, active.Color)
 		}
 	}

@@ -139,7 +139,7 @@ func (r *report) readyCondition() condition {
 	switch {
 	case r.status.Phase == v1alpha1.PhaseRollingBack && !rollbackIsRefused:
 		return conditionFalse(v1alpha1.ReasonRollingBack, r.status.Switch.Message)
-	case isUnexplainedOutage && r.in.HasNoServices():
+	case isUnexplainedOutage && r.in.HasNoColors():
 		return r.availableConditionOfParts()
 	case isUnexplainedOutage:
 		return conditionFalse(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of the active revision in %s is ready. Check its Pods: %s",

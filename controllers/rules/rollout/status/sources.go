@@ -22,11 +22,12 @@ func (r *report) reportToSources() {
 	if !r.serving.KnowsPods {
 		return
 	}
+	candidateWaits := !slices.Contains([]v1alpha1.Phase{v1alpha1.PhasePreparing, v1alpha1.PhaseTesting, v1alpha1.PhaseHalted}, r.status.Phase)
 	for _, source := range r.in.AllSources() {
 		if source.CronJob || !source.PausedByRelease() {
 			continue
 		}
-		pods := r.serving.MirroredPods(source)
+		pods := r.serving.MirroredPods(source, candidateWaits)
 		// The Deployment of a worker is always complete, because its Pods start only with the promotion.
 		if source.Part == "" && !r.serving.ServesTemplateOf(source.Source) {
 			pods.StalledSince = r.stalledSince(source.Source)

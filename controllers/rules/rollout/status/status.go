@@ -130,7 +130,7 @@ func (r *report) fillSummary() {
 		status.Replicas = r.in.Deployment(active.Color).Total
 		status.Selector = r.in.SelectorOf(active.Color)
 	}
-	if r.in.HasNoServices() {
+	if r.in.HasNoColors() {
 		status.Replicas, status.Selector = r.scaleOfMainWorker()
 	}
 
@@ -212,7 +212,7 @@ func (r *report) candidateHasItsPods() bool {
 
 // isUnavailable reports whether the active revision should have Pods, and has no ready one.
 func (r *report) isUnavailable() bool {
-	if r.in.HasNoServices() {
+	if r.in.HasNoColors() {
 		return r.stoppedWorker() != ""
 	}
 	return r.status.Active != nil && !r.in.IsScaledToZero() && r.in.Deployment(r.status.Active.Color).Ready == 0

@@ -27,7 +27,7 @@ func (r *report) waitingFor() string {
 	}
 
 	if r.isUnavailable() { // an outage comes first
-		if r.in.HasNoServices() {
+		if r.in.HasNoColors() {
 			return joinPhrases("an available Pod of worker "+r.stoppedWorker(), r.progressPhrase())
 		}
 		color := r.status.Active.Color

@@ -78,22 +78,25 @@ func (t *State) followManifests() {
 // While new ports wait for their approval, the selector has no key of the manifest. Helm 3 sends nothing for a manifest that the
 // Service matches, so it could not withdraw those ports otherwise.
 func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
-	selectsActiveColor := t.active.Routes(svc.Name) && svc.HasOwnerAndEpoch && svc.Color == t.active.Color
-	if !selectsActiveColor || !t.in.Deployment(svc.Color).Exists || t.in.SelectorMissesPods(svc.Selector, svc.Color) {
+	if !t.active.Routes(svc.Name) || !svc.HasOwnerAndEpoch || !svc.Selects(&t.active.RevisionStatus) {
+		return svc.Selector
+	}
+	needsRepair := !t.in.Deployment(svc.Color).Exists || t.in.SelectorMissesPods(svc.Selector, svc.Color)
+	if svc.Worker == "" && needsRepair {
 		return svc.Selector
 	}
 	_, operatorKeys := servicespec.Split(svc.Selector)
 	if t.in.AwaitsPorts(svc) {
 		return operatorKeys
 	}
-	return servicespec.Join(t.in.SelectorKeysFor(svc.Manifest.Selector, svc.Color), operatorKeys)
+	return servicespec.Join(t.in.ManifestKeysIn(&t.active.RevisionStatus, svc), operatorKeys)
 }
 
 // manifestKeysAfter returns the keys of its manifest that a Service keeps in a switch. During an overlap, the Pods of both
 // colors must have them.
 func (t *State) manifestKeysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[string]string {
-	keys := t.in.SelectorKeysFor(svc.Manifest.Selector, sw.To.Color)
-	if sw.OverlapSeconds > 0 {
+	keys := t.in.ManifestKeysIn(&sw.To, svc)
+	if sw.OverlapSeconds > 0 && svc.Worker == "" {
 		return t.in.SelectorKeysFor(keys, sw.To.Color.Other())
 	}
 	return keys
@@ -104,9 +107,10 @@ func (t *State) manifestKeysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service)
 //
 //guard:i1
 func (t *State) orphanService(svc *world.Service) {
-	orphan := effect.OrphanService{Seen: svc.Seen()}
+	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
 	wouldSelectCandidate := svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)
-	if svc.SelectorIsWithheld() && !wouldSelectCandidate {
+	needsOwnSelector := svc.SelectorIsWithheld() || svc.Worker != ""
+	if needsOwnSelector && !wouldSelectCandidate {
 		orphan.Restore = svc.Manifest.Selector
 	}
 	t.out.DoLater(orphan)

@@ -6,6 +6,7 @@ package traffic
 import (
 	"slices"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
@@ -14,7 +15,7 @@ import (
 // with an overlap takes two steps: the Services first select both colors, and after
 // overlapSeconds only the target. Both colors run promoted revisions.
 
-// overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports
+// overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports or workers
 // change, or if the Services already select both colors. It is also 0 if the color that loses the traffic has no ready Pod, or
 // if somebody changed its Deployment.
 //
@@ -28,7 +29,8 @@ func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
 		return 0
 	}
 	preventsOverlap := func(svc world.Service) bool {
-		return svc.SelectsBothColors || world.PortsDiffer(request.To.Services, &svc)
+		changesWorker := svc.Worker != v1alpha1.WorkerOf(request.To.Services, svc.Name) && from.Routes(svc.Name)
+		return svc.SelectsBothColors || changesWorker || world.PortsDiffer(request.To.Services, &svc)
 	}
 	if slices.ContainsFunc(t.in.Services, preventsOverlap) {
 		return 0

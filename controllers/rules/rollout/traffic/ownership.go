@@ -6,7 +6,6 @@ package traffic
 import (
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -26,7 +25,7 @@ func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest
 		t.takeOwnership(routes.Adopted)
 		t.orphanServices()
 	}
-	t.allowDeletion()
+	t.manageRemovals()
 	t.followManifests()
 	t.out.WakeBy(t.canceledSwitchRoutesUntil()) // it depends on the epoch, which the calls above can raise
 	return t
@@ -90,6 +89,9 @@ func (t *State) takeOwnershipOf(adopted *v1alpha1.AdoptedStatus, svc *world.Serv
 		t.out.Block(v1alpha1.ReasonSelectorConflict,
 			"Service %s has no selector, so the operator cannot keep its traffic on the old Pods", svc.Name).
 			Advise("Add the selector to its manifest again")
+	case t.selectsUnpromotedWorker(svc):
+		t.epoch = t.nextEpoch()
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: svc.Manifest.Selector, Epoch: t.epoch})
 	case selectsAllowedColor, !matchesCandidate && len(svc.Selector) > 0:
 		// The selector can stay.
 		if svc.Owner == "" {
@@ -104,6 +106,16 @@ func (t *State) takeOwnershipOf(adopted *v1alpha1.AdoptedStatus, svc *world.Serv
 	default:
 		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Epoch: svc.Epoch, Unroute: true})
 	}
+}
+
+// selectsUnpromotedWorker reports whether an unfinished promotion has switched a Service to a worker, and the Service may have its own
+// selector again. That worker can end, while the old Pods of its Deployment still run.
+//
+//guard:i4
+func (t *State) selectsUnpromotedWorker(svc *world.Service) bool {
+	wasPromoted := t.active.PromotedPorts()[svc.Name] != "" || t.in.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""
+	hasSafeSelector := len(svc.Manifest.Selector) > 0 && !t.selectsCandidate(svc.Manifest.Selector)
+	return svc.Worker != "" && svc.Owner != "" && !wasPromoted && hasSafeSelector
 }
 
 // writeOwnership adds the write, and notes that the Release does not own all its Services yet.
@@ -145,6 +157,10 @@ func (t *State) hasOtherEndpoints(svc *world.Service) bool {
 func (t *State) orphanServices() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
+		hasMovedToWorker := svc.Worker != "" && t.active.Routes(svc.Name) && t.in.NewestWorkerOf(svc) != ""
+		if hasMovedToWorker && svc.Preview.Exists && !svc.Preview.Foreign {
+			t.out.DoLater(effect.EndPreview(svc.Preview))
+		}
 		if svc.Owner != t.in.Release.Name || t.in.NamesService(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "" {
 			continue
 		}
@@ -159,26 +175,6 @@ func (t *State) orphanServices() {
 		t.orphanService(svc)
 	}
 	t.out.DeleteUnusedPreviews()
-}
-
-// allowDeletion labels the Services that the approved spec no longer names, so that people can delete them.
-// Until then they follow the active revision. Otherwise they would lose their endpoints, or select an
-// unapproved revision.
-//
-//guard:i2
-func (t *State) allowDeletion() {
-	if t.active == nil {
-		return
-	}
-	for i := range t.in.Services {
-		svc := &t.in.Services[i]
-		wasRemoved := slices.Contains(t.active.RemovedServices, svc.Name)
-		isInSpec := v1alpha1.HasService(t.in.Spec.Written.Services, svc.Name)
-		deletable := wasRemoved && (svc.Deletable || !isInSpec)
-		if svc.Owner == t.in.Release.Name && svc.Deletable != deletable {
-			t.out.DoLater(effect.MarkService{Seen: svc.Seen(), Deletable: deletable})
-		}
-	}
 }
 
 // OwnsServices reports whether the Release owns all Services of the spec.
@@ -202,7 +198,7 @@ func (t *State) OwnsServices() bool {
 func (t *State) selectorAdvice(svc *world.Service) string {
 	if svc.OtherWorkload != "" {
 		return fmt.Sprintf("It also selects %s, which would lose its traffic. "+
-			"Give the Service a selector that matches only one of them", svc.OtherWorkload)
+			"Give the Service a selector that matches only one of them, or remove it from spec.services", svc.OtherWorkload)
 	}
 	if t.in.MatchesCandidate(svc.Selector, nil) {
 		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: "+

@@ -59,8 +59,8 @@ func (t *State) switchedServices(sw *v1alpha1.SwitchStatus) (all, some bool) {
 // awaitsNoService reports whether a switch has no Service to wait for. That also holds for a rollback or a repair
 // after somebody has replaced each Service of the active revision with one that has other ports.
 func (t *State) awaitsNoService(sw *v1alpha1.SwitchStatus) bool {
-	if t.in.HasNoServices() {
-		return true
+	if t.in.HasNoColors() { // Its workers can roll back without their Services.
+		return len(sw.To.Services) == 0 || !sw.Reason.Promotes()
 	}
 	isAwaited := func(ref v1alpha1.RoutedService) bool {
 		svc := t.in.Service(ref.Name)
@@ -101,7 +101,7 @@ func (t *State) recordSwitchEvents(sw *v1alpha1.SwitchStatus) {
 		selected = fmt.Sprintf("both colors for %s, and then %s", wording.Seconds(sw.OverlapSeconds), selected)
 	}
 	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, wording.ShortDigest(sw.To.Digest), sw.Epoch, sw.Reason)
-	if t.in.HasNoServices() {
+	if t.in.HasNoColors() {
 		message = fmt.Sprintf("The workers and CronJobs follow %s (epoch %d, %s)", wording.ShortDigest(sw.To.Digest), sw.Epoch, sw.Reason)
 	}
 	if sw.Reason == v1alpha1.SwitchPromote {
@@ -125,7 +125,7 @@ func (t *State) settleIfEndpointsFollow(sw *v1alpha1.SwitchStatus) {
 		return
 	}
 	sw.SettleTime = t.in.MicroTimestamp()
-	if sw.OverlapSeconds == 0 && !t.in.HasNoServices() {
+	if sw.OverlapSeconds == 0 && !t.in.HasNoColors() {
 		t.out.RecordEvent(effect.EventTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
 	}
 }
@@ -147,7 +147,11 @@ func (t *State) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 		if svc.SelectsBothColors {
 			endpoints = endpoints.Without(sw.To.Color.Other())
 		}
-		if svc.ForeignEndpoints != "" || !endpoints.AllBelongTo(sw.To.Color, minEndpoints) {
+		follows := endpoints.AllBelongTo(sw.To.Color, minEndpoints)
+		if svc.Worker != "" { // A switch waits for no worker.
+			follows = endpoints.Blue+endpoints.Green == 0
+		}
+		if svc.ForeignEndpoints != "" || !follows {
 			return false
 		}
 		followed = true
@@ -179,7 +183,7 @@ func (t *State) HasJustLeft(color v1alpha1.Color) bool {
 //guard:i2
 func (t *State) forwardsUntil() time.Time {
 	sw := t.Switch
-	if sw == nil || sw.SettleTime == nil || t.in.HasNoServices() {
+	if sw == nil || sw.SettleTime == nil || t.in.HasNoColors() {
 		return time.Time{}
 	}
 	if sw.From == nil || *sw.From == sw.To.Color {

@@ -6,9 +6,11 @@ package traffic
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -96,12 +98,13 @@ func (t *State) serviceChangedAfter(sw *v1alpha1.SwitchStatus) *world.Service {
 //guard:i12
 func (t *State) shiftTraffic(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	_, some := t.switchedServices(sw)
+	hasNoServices := t.in.HasNoColors() && len(sw.To.Services) == 0
 	shift := effect.ShiftTraffic{
 		Epoch:   sw.Epoch,
 		To:      sw.To.Color,
 		Overlap: sw.OverlapSeconds > 0,
 		Urgent:  sw.Reason == v1alpha1.SwitchRollback && sw.Request != v1alpha1.ByApply,
-		Begun:   some && !t.in.HasNoServices(),
+		Begun:   some && !hasNoServices,
 	}
 
 	// Before the operator patches a Service for a promotion, it verifies again what the approval depends on.
@@ -123,14 +126,18 @@ func (t *State) shiftTraffic(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 		}
 	}
 
+	// The Services of the color are first, because those of workers mostly get just the epoch.
+	slices.SortStableFunc(shift.Services, func(a, b world.Seen) int {
+		return cmp.Compare(shift.Workers[a.Service], shift.Workers[b.Service])
+	})
 	// A Release without Services has nothing to patch, but this action makes the operator confirm its promotion.
-	promotesWithoutServices := t.in.HasNoServices() && sw.Reason.Promotes()
+	promotesWithoutServices := hasNoServices && sw.Reason.Promotes()
 	if len(shift.Services) > 0 || promotesWithoutServices {
 		t.out.Do(shift)
 	}
 }
 
-// addServiceToShift adds a Service to the action, with the keys of its manifest that the selector keeps, and with its new ports.
+// addServiceToShift adds a Service to the action, with the keys of its manifest that the selector keeps, its worker, and its new ports.
 //
 //guard:i12
 func (t *State) addServiceToShift(shift *effect.ShiftTraffic, sw *v1alpha1.SwitchStatus, svc *world.Service) {
@@ -140,6 +147,9 @@ func (t *State) addServiceToShift(shift *effect.ShiftTraffic, sw *v1alpha1.Switc
 			shift.Keys = map[string]map[string]string{}
 		}
 		shift.Keys[svc.Name] = keys
+	}
+	if worker := v1alpha1.WorkerOf(sw.To.Services, svc.Name); worker != "" {
+		shift.Workers = labels.Merge(shift.Workers, labels.Set{svc.Name: worker})
 	}
 	if world.PortsDiffer(sw.To.Services, svc) {
 		if shift.Ports == nil {
@@ -166,5 +176,5 @@ func hasSwitched(svc *world.Service, sw *v1alpha1.SwitchStatus) bool {
 // selectsTarget reports whether a Service has the selector that a switch gives it.
 func selectsTarget(svc *world.Service, sw *v1alpha1.SwitchStatus) bool {
 	overlaps := svc.SelectsBothColors && sw.OverlapSeconds > 0
-	return svc.Color == sw.To.Color || overlaps
+	return svc.Selects(&sw.To) || overlaps
 }

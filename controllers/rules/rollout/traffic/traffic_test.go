@@ -6,8 +6,12 @@ package traffic
 import (
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/pruning"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -102,7 +106,7 @@ func TestTakingOwnership(t *testing.T) {
 }
 
 func TestAllowingTheDeletionOfAService(t *testing.T) {
-	step := func(p *Case, s *State) { s.allowDeletion() }
+	step := func(p *Case, s *State) { s.manageRemovals() }
 	tables.Step(t, func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }, step, []Row{
 		{"its removal was approved", func(p *Case) { p.Release.Spec.Services = nil }, "MarkService(shop Deletable)"},
 		{"it has joined, and the spec names it", AsIs, NoEffect},
@@ -250,5 +254,33 @@ func TestTimersOfASwitch(t *testing.T) {
 		{"nodes still forward", JustLeftGreen, "wake 2s"},
 		{"the next try", Canceled, "Fence, wake 9s"},
 		{"a late switch", All(LateSwitchUndone, func(p *Case) { p.Status.Switch.CancelTime = MicroAgo(10) }), "wake 20s"},
+	})
+}
+
+func TestPruningAService(t *testing.T) {
+	removed := func(p *Case) {
+		ActiveStored(p)
+		p.Revisions[0].Stored.Spec.Services = nil
+		p.Release.Spec.Services = nil
+		p.Status.Active.RemovedServices = []string{"shop"}
+		marks := []string{"helm.sh/resource-policy"}
+		p.Services[0].Marks = pruning.Marks{Tool: application.Helm, Added: marks, Wanted: marks}
+		p.Services[0].Presence = pruning.Gone
+		p.Services[0].Deletable = true
+	}
+	joined := func(p *Case) {
+		p.Status.Active.RemovedServices = nil
+		p.Status.Active.PortHashes = map[string]string{"shop": "p"}
+		p.Services[0].Deletable = false
+	}
+	tables.Step(t, removed, func(_ *Case, s *State) { s.manageRemovals() }, []Row{
+		{"the chart no longer has it", AsIs, "DeleteService"},
+		{"a rollback can need it", Observed, NoEffect},
+		{"the chart still has it", func(p *Case) { p.Services[0].Presence = pruning.MayRemain }, "MarkService(shop Deletable)"},
+		{"the read has failed", func(p *Case) { p.Services[0].Presence = pruning.Unread }, "wake 30s"},
+		{"the spec lists it again", func(p *Case) { p.Release.Spec.Services = ServiceRefs("shop") }, NoEffect},
+		{"its removal waits for votes", All(joined, func(p *Case) { p.Revisions[0].Stored.Spec.Services = ServiceRefs("shop") }), NoEffect},
+		{"it has only joined", joined, "DeleteService"},
+		{"it has joined with a node port", All(joined, func(p *Case) { p.Services[0].Ports = []corev1.ServicePort{{NodePort: 30080}} }), NoEffect},
 	})
 }

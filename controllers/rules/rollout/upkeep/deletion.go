@@ -6,11 +6,15 @@ package upkeep
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/chart/application"
+	"github.com/countersign/countersign/controllers/rules/chart/apply"
+	"github.com/countersign/countersign/controllers/rules/chart/pruning"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
@@ -21,7 +25,7 @@ import (
 
 // PlanDeletion cleans up after a Release. It leaves each Deployment with traffic to its Services: the application keeps
 // running until the last of them is deleted, whether before the Release or after it. It deletes the other
-// Deployment and the preview Services, but never an active Service.
+// Deployment and the preview Services, but an active Service only if its tool has removed it.
 //
 // A pipeline may delete Releases. So the objects that stay keep the labels by which the admission policies protect them, and only
 // their owners change. They lose these labels only if a person has set v1alpha1.LeaveAnnotation, or before the first promotion.
@@ -65,6 +69,10 @@ func (u *State) cleanUp() {
 		u.deleteJobs()
 		return
 	}
+	if until := u.endOfUninstall(); !u.in.HasPassed(until) {
+		u.out.WakeBy(until)
+		return
+	}
 	if u.awaitsCopyOfReviews() {
 		u.out.WakeBy(u.in.Now.Add(world.PollInterval))
 		return
@@ -81,12 +89,16 @@ func (u *State) cleanUp() {
 		if svc.Owner != u.in.Release.Name {
 			continue
 		}
+		if svc.Presence == pruning.Gone && u.in.LeaveRequester() == "" { // One upgrade has removed both the Release and this Service.
+			u.out.Do(effect.PruneService(svc))
+			continue
+		}
 		if protected && u.belongsToApplication(svc) {
 			if u.awaitsReleaseIndex(svc) {
 				u.out.WakeBy(u.in.Now.Add(world.PollInterval))
 				return
 			}
-			u.keepDeletable(svc)
+			u.leaveProtectedService(svc)
 			continue
 		}
 		orphaned := u.orphanServiceIfSafe(svc)
@@ -106,6 +118,7 @@ func (u *State) cleanUp() {
 		u.out.Do(orphan)
 	}
 	u.deleteJobs()
+	u.deleteHooksIfUninstalled()
 	u.leaveRevisions(protectedDeployments)
 
 	if !waitsForPods {
@@ -113,11 +126,39 @@ func (u *State) cleanUp() {
 	}
 }
 
-// keepDeletable labels a Service that people may delete. Each switch removes that label for a moment, and without a Release
-// nothing would add it again.
+// Flux deletes a Release before the other objects, and leaves the marked Services. Only the rest of its writes shows whether it
+// uninstalls the application. endOfUninstall returns until when these writes can follow, or zero if no Service depends on them.
+func (u *State) endOfUninstall() time.Time {
+	for _, svc := range u.in.Services {
+		if svc.Marks.Tool == application.Flux && svc.Presence == pruning.MayRemain {
+			return apply.PruningSettlesAt(u.in.Release.DeletionTimestamp.Time)
+		}
+	}
+	return time.Time{}
+}
+
+// deleteHooksIfUninstalled deletes the stored hooks of an application whose Deployments and CronJobs are all gone. They can have
+// copies of its Secrets. In other cases, a new Release may still come for them.
+func (u *State) deleteHooksIfUninstalled() {
+	sources := u.in.AllSources()
+	if len(sources) == 0 || slices.ContainsFunc(sources, func(source world.PartSource) bool { return !source.Gone }) {
+		return
+	}
+	for _, stored := range u.in.Hooks.InNamespace {
+		isUnusedHookOfChart := !stored.IsNamed && u.in.Application.Name != "" && u.isOfApplication(stored)
+		isOwn := isUnusedHookOfChart || u.in.Spec.Written.UseOfHook(stored.Job) != nil
+		if isOwn && !stored.Time.After(u.in.Release.DeletionTimestamp.Time) {
+			ref := effect.Ref{Kind: effect.Secret, Name: stored.SecretName(), ResourceVersion: stored.ResourceVersion}
+			u.out.Do(effect.Delete{Ref: ref, Because: "the application of this hook is uninstalled"})
+		}
+	}
+}
+
+// leaveProtectedService lets its tool prune a Service again, because the operator can no longer do that. It also labels a Service that
+// people may delete. Each switch removes that label for a moment, and without a Release nothing would add it again.
 //
 //guard:i17
-func (u *State) keepDeletable(svc *world.Service) {
+func (u *State) leaveProtectedService(svc *world.Service) {
 	var removed []string
 	switch pending := u.in.Release.Status.Switch; {
 	case u.serving.Active != nil:
@@ -125,8 +166,10 @@ func (u *State) keepDeletable(svc *world.Service) {
 	case pending != nil && pending.Reason == v1alpha1.SwitchRestore:
 		removed = pending.To.RemovedServices
 	}
-	if !svc.Deletable && slices.Contains(removed, svc.Name) {
-		u.out.Do(effect.MarkService{Seen: svc.Seen(), Deletable: true})
+	mark := effect.MarkService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
+	mark.Deletable = svc.Deletable || slices.Contains(removed, svc.Name)
+	if mark.Deletable != svc.Deletable || len(mark.Annotations) > 0 {
+		u.out.Do(mark)
 	}
 }
 
@@ -139,7 +182,7 @@ func (u *State) staysProtected() bool {
 	if u.in.LeaveRequester() != "" {
 		return false
 	}
-	if u.in.HasNoServices() {
+	if u.in.HasNoColors() {
 		return true
 	}
 	wasPromoted := u.serving.Active != nil || u.in.Restore != nil || u.in.RevisionOfDeletedRelease.Digest != ""
@@ -155,6 +198,9 @@ func (u *State) isRouted(svc world.Service) bool {
 //
 //guard:i17
 func (u *State) belongsToApplication(svc *world.Service) bool {
+	if u.in.HasNoColors() {
+		return false // The ReleaseIndex keeps a deleted Release only while a Service selects a color.
+	}
 	wasApproved := u.serving.Active.PromotedPorts()[svc.Name] != "" || u.in.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""
 	return u.isRouted(*svc) || wasApproved
 }
@@ -244,7 +290,7 @@ func (u *State) servicesOf(color v1alpha1.Color) (services []effect.Ref) {
 	isActiveColor := active != nil && active.Color == color
 	for i := range u.in.Services {
 		svc := &u.in.Services[i]
-		belongsToRevision := isActiveColor && svc.Exists && active.Routes(svc.Name)
+		belongsToRevision := isActiveColor && svc.Exists && active.Routes(svc.Name) && svc.Worker == ""
 		if u.in.ServiceReaches(svc, color) || belongsToRevision {
 			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
 		}

@@ -43,6 +43,9 @@ func (u *State) listOtherWorkloads() {
 	if hasPromoted || u.in.Application.IsLate {
 		workloads = slices.DeleteFunc(workloads, func(workload v1alpha1.OtherWorkloadStatus) bool { return workload.Hash == "" })
 		for i := range workloads {
+			if state := workloads[i].State; state == v1alpha1.WorkloadChanged || state == v1alpha1.WorkloadAdded {
+				workloads[i].ChangedWith = u.serving.Active.Digest
+			}
 			workloads[i].State = v1alpha1.WorkloadUnchanged
 			workloads[i].PromotedHash = workloads[i].Hash
 		}
@@ -63,13 +66,24 @@ func (u *State) listOtherWorkloads() {
 	}
 
 	for _, job := range hooks {
-		switch step := u.stepNaming(job.Name); {
+		switch use := u.in.Spec.Written.UseOfHook(job.Name); {
 		case job.State == v1alpha1.HookSkipped:
 			u.out.Warn("%s", summary.DescribeOtherWorkload(job)).Advise("Name it in the workloadRef of a step, or turn it off")
-		case step != nil:
+		case use != nil:
 			u.out.Warn("%s", summary.DescribeOtherWorkload(job)).
-				Advise("The Release did not name it yet, or the webhook did not answer. That run does not count for step %s", step.Name)
+				Advise("The Release did not name it yet, or the webhook did not answer. That run does not count for %s", use)
 		}
+	}
+}
+
+// warnOfWhatRollbackLeaves lasts until somebody applies other manifests than those of the revision that was rolled back.
+func (u *State) warnOfWhatRollbackLeaves() {
+	rolledBack := u.candidate.RolledBack
+	if rolledBack == nil || rolledBack.RevisionHash != u.in.RevisionHash {
+		return
+	}
+	if warning := summary.DescribeWhatRollbackLeaves(u.otherWorkloads, rolledBack.Digest); warning != "" {
+		u.out.Warn("%s", warning)
 	}
 }
 
@@ -79,6 +93,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha1.OtherWorkloadStatus) 
 		isSame := func(old *v1alpha1.OtherWorkloadStatus) bool { return old.Kind == found.Kind && old.Name == found.Name }
 		if old := world.Find(stored, isSame); old != nil {
 			workload.PromotedHash = old.PromotedHash
+			workload.ChangedWith = old.ChangedWith
 		}
 		switch {
 		case workload.PromotedHash == workload.Hash:
@@ -120,7 +135,7 @@ func (u *State) hooksOutsideApproval() (hooks []v1alpha1.OtherWorkloadStatus) {
 	for _, stored := range inNamespace {
 		isOlderThanSwitch := u.serving.Active != nil && !stored.Time.After(u.serving.Active.StartTime.Time)
 		isOfStep := slices.ContainsFunc(u.in.Hooks.OfSteps, func(other hook.Stored) bool { return other.Job == stored.Job })
-		concernsCandidate := u.candidate.Status != nil && u.stepNaming(stored.Job) == nil && u.isOfApplication(stored)
+		concernsCandidate := u.candidate.Status != nil && u.in.Spec.Written.UseOfHook(stored.Job) == nil && u.isOfApplication(stored)
 		entry := v1alpha1.OtherWorkloadStatus{Kind: string(v1alpha1.JobKind), Name: stored.Job, State: v1alpha1.HookRan}
 		switch {
 		case isOlderThanSwitch:
@@ -139,10 +154,6 @@ func (u *State) hooksOutsideApproval() (hooks []v1alpha1.OtherWorkloadStatus) {
 		}
 	}
 	return hooks
-}
-
-func (u *State) stepNaming(job string) *v1alpha1.Step {
-	return world.Find(u.in.Spec.Written.Steps, func(step *v1alpha1.Step) bool { return step.WorkloadRef.Matches(job) })
 }
 
 // isOfApplication goes by the name if a hook has no mark. Charts begin their names with that of the Helm release.

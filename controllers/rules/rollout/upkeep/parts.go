@@ -27,7 +27,8 @@ func (u *State) addOutputOfParts() {
 }
 
 // leaveParts keeps the workers and CronJobs of a deleted Release running for as long as the application exists. That is
-// while it has a Service or, if it never had one, while the part has its source. It returns the parts that stay.
+// while a Service selects its color or, without colors, while the part has its source.
+// It returns the parts that stay.
 //
 //guard:i17
 func (u *State) leaveParts(protected bool) (staying []world.Part) {
@@ -43,15 +44,15 @@ func (u *State) leaveParts(protected bool) (staying []world.Part) {
 		orphan := effect.Orphan{Ref: refOf(have), Part: true, Protected: protected}
 		if color != "" && have.Hash != "" {
 			orphan.Owners = u.servicesOf(color)
-			if source := u.in.SourceOfPart(have.ID.Name); u.in.HasNoServices() && source.Name != "" {
+			if source := u.in.SourceOfPart(have.ID.Name); u.in.HasNoColors() && source.Name != "" {
 				orphan.Owners = append(orphan.Owners, effect.Ref{Kind: string(source.Kind()), Name: source.Name, UID: source.UID})
 			}
 		}
 		switch {
 		case have.Foreign || !have.Exists:
-		case !have.Labeled, active == nil && u.in.HasNoServices():
+		case !have.Labeled, active == nil && u.in.HasNoColors():
 			staying = append(staying, have) // an earlier Release has left it
-		case len(orphan.Owners) > 0:
+		case len(orphan.Owners) > 0 && !u.isUnpromoted(have):
 			staying = append(staying, have)
 			u.out.Do(orphan)
 		default:
@@ -59,6 +60,14 @@ func (u *State) leaveParts(protected bool) (staying []world.Part) {
 		}
 	}
 	return staying
+}
+
+// isUnpromoted reports whether a worker has started for the candidate, and no Service has switched to it.
+//
+//guard:i19
+func (u *State) isUnpromoted(worker world.Part) bool {
+	isSelected := slices.ContainsFunc(u.in.Services, func(svc world.Service) bool { return svc.Worker == worker.ID.Name })
+	return u.candidate.Status != nil && u.in.IsOfCandidate(worker.ID) && !isSelected
 }
 
 // partsUsing returns the parts that become the owners of a copy. If only older Pods or Jobs use the copy, all staying parts own it.

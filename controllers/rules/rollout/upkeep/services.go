@@ -20,9 +20,11 @@ const podsEndWithin = 5 * time.Minute
 //
 //guard:i1
 func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
-	orphan := effect.OrphanService{Seen: svc.Seen()}
+	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
 	deadline := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
 	switch {
+	case svc.Worker != "": // Its own selector also matches the Pods of that worker.
+		orphan.Restore = svc.Manifest.Selector
 	case !svc.SelectorIsWithheld():
 	case !u.mayRunUnapprovedPods(v1alpha1.Blue) && !u.mayRunUnapprovedPods(v1alpha1.Green):
 		orphan.Restore = svc.Manifest.Selector

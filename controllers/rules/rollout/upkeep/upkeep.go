@@ -90,6 +90,8 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	}
 	u.warnOfPrunedObjects(&status)
 	u.narrowBudgets()
+	u.inheritMetadata()
+	u.endDeferrals()
 	u.rotateSecrets()
 	u.warnOfOutdatedSecrets()
 	u.warnOfUnapprovedRotations()
@@ -105,6 +107,7 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	u.addOutputOfParts()
 	u.warnOfAutoscaler()
 	u.listOtherWorkloads()
+	u.warnOfWhatRollbackLeaves()
 	return u
 }
 

@@ -222,7 +222,7 @@ func TestARemovedServiceStaysDeletableWithoutItsRelease(t *testing.T) {
 		in.Release.Status.Switch = tc.pending
 		u := State{in: in, out: effect.NewOutput(in)}
 		u.serving.Active = tc.active
-		u.keepDeletable(&world.Service{Name: "api"})
+		u.leaveProtectedService(&world.Service{Name: "api"})
 		if got := u.out.Actions; (len(got) == 1) != tc.wantLabel {
 			t.Errorf("%s: the actions are %v", name, got)
 		}

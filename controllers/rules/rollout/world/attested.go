@@ -19,7 +19,8 @@ import (
 //guard:i6
 func (w *World) Manifests() manifests.Live {
 	in := manifests.Input{Spec: w.Spec, Config: w.Config.Wanted, CheckTemplates: w.CheckTemplates, Ports: map[string][]corev1.ServicePort{}}
-	for _, ref := range w.SpecServices() {
+	in.Routes = w.SpecServices()
+	for _, ref := range in.Routes {
 		if svc := w.Service(ref.Name); svc != nil && svc.Exists {
 			in.Ports[ref.Name] = w.ApprovedPorts(ref)
 		}

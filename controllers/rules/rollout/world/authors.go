@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
 
 // AuthorsSince returns the users who have changed an object of the newest revision since it had a hash. With an empty hash, it returns
@@ -18,6 +20,7 @@ func (w *World) AuthorsSince(ref v1alpha1.ConfigRef, hash string) (authors []str
 	if slices.Contains(w.Apply.Kept, ref) {
 		return nil, true // The status has the authors of the known revision, and remembers those who are unknown.
 	}
+	hash = w.HashInPresentRole(ref, hash)
 	changes := w.Changes[ref]
 	if w.rotatesWithoutAuthor(ref) {
 		changes = w.Secrets.MarkRotations(changes)
@@ -29,7 +32,39 @@ func (w *World) AuthorsSince(ref v1alpha1.ConfigRef, hash string) (authors []str
 	if w.wasCreatedAgain(ref) && !slices.ContainsFunc(changes, hasHash) {
 		hash = ""
 	}
-	return configcopy.AuthorsSince(changes, hash)
+	authors, known = configcopy.AuthorsSince(changes, hash)
+
+	svc := w.Service(ref.Name)
+	if ref.Kind != servicespec.Kind || svc == nil || !w.selectorChoosesAnew(w.Release.Status.Active, svc) {
+		return authors, known
+	}
+	portsAreKnown := known || hash == servicespec.Hash(svc.ManifestPorts())
+	return append(authors, svc.Manifest.SelectorAuthors...), portsAreKnown && len(svc.Manifest.SelectorAuthors) > 0
+}
+
+// HashInPresentRole converts an earlier hash of a Deployment that has changed its role, and returns any other hash as it is. The hash
+// of the blue/green Deployment covers only its Pod template, and that of a worker also covers its strategy.
+//
+//guard:i6
+func (w *World) HashInPresentRole(ref v1alpha1.ConfigRef, hash string) string {
+	if ref.Kind != v1alpha1.Deployment || hash == "" {
+		return hash
+	}
+	if ref.Name == w.Source.Name {
+		return digest.TemplateOfSource(hash)
+	}
+
+	// The change that last wrote this template stands for it. Each later change of the strategy then has its author.
+	converted := hash
+	hadTemplate := false
+	for _, change := range w.Changes[ref] {
+		hasTemplate := digest.TemplateOfSource(change.Hash) == hash
+		if hasTemplate && !hadTemplate {
+			converted = change.Hash
+		}
+		hadTemplate = hasTemplate
+	}
+	return converted
 }
 
 // wasCreatedAgain reports whether the active revision took its content from another object with this name. If the object is the same,

@@ -18,7 +18,7 @@ import (
 
 // Deployment is a color's Deployment and its Pods.
 type Deployment struct {
-	// NotNeeded is true for a Release without Services, which has no colors. All other fields are then empty. Such a
+	// NotNeeded is true for a Release without colors. All other fields are then empty. Such a
 	// workload is always complete, so each stage goes on without waiting for Pods.
 	NotNeeded bool
 	// Exists is false as soon as its deletion starts. It has a ResourceVersion until it is gone.
@@ -29,6 +29,8 @@ type Deployment struct {
 	ResourceVersion string
 	// OwnedByServices is true while Services own the Deployment, because a deleted Release has left it to them.
 	OwnedByServices bool
+	// Inherited is the value of inherit.Annotation.
+	Inherited string
 	// Generation grows with each change of its spec.
 	Generation int64
 	// RevisionHash is that of the spec that its template was made from.
@@ -115,12 +117,12 @@ func (p Pod) IsServing() bool { return p.Ready && !p.Terminating }
 // HasNoOwner reports whether no ReplicaSet controls the Pod.
 func (p Pod) HasNoOwner() bool { return p.RevisionHash == "" }
 
-// HasNoServices reports whether the Release has only workers and CronJobs. A switch then only changes the status.
-func (w *World) HasNoServices() bool { return !w.Spec.Written.HasServices() }
+// HasNoColors reports whether the Release has only workers and CronJobs. Its Services, if it has any, reach workers.
+func (w *World) HasNoColors() bool { return !w.Spec.Written.HasColors() }
 
 // InColorPhrase returns " in blue" or " in green" for a message, and nothing for a Release without colors.
 func (w *World) InColorPhrase(c v1alpha1.Color) string {
-	if w.HasNoServices() {
+	if w.HasNoColors() {
 		return ""
 	}
 	return " in " + string(c)
@@ -128,7 +130,7 @@ func (w *World) InColorPhrase(c v1alpha1.Color) string {
 
 // ServesPhrase says in a message what an active revision does.
 func (w *World) ServesPhrase() string {
-	if w.HasNoServices() {
+	if w.HasNoColors() {
 		return "is active"
 	}
 	return "serves traffic"
@@ -136,7 +138,7 @@ func (w *World) ServesPhrase() string {
 
 // Deployment of a color.
 func (w *World) Deployment(c v1alpha1.Color) Deployment {
-	if w.HasNoServices() {
+	if w.HasNoColors() {
 		return Deployment{NotNeeded: true}
 	}
 	switch c {

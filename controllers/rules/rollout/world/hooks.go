@@ -70,8 +70,8 @@ func (w *World) ConfigOfHooks() map[v1alpha1.ConfigRef]string {
 //
 //guard:i1
 func (w *World) hookSources() (sources []v1alpha1.Source) {
-	for _, step := range w.Spec.Written.HookSteps() {
-		source := v1alpha1.Source{ConfigRef: step.WorkloadRef.Source(), Hash: w.Apply.HookHashes[step.WorkloadRef.Name]}
+	for _, use := range w.Spec.Written.HookUses() {
+		source := v1alpha1.Source{ConfigRef: use.WorkloadRef.Source(), Hash: w.Apply.HookHashes[use.WorkloadRef.Name]}
 		if source.Hash != "" && !slices.Contains(sources, source) {
 			sources = append(sources, source)
 		}

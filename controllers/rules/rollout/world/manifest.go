@@ -4,8 +4,6 @@
 package world
 
 import (
-	"maps"
-
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
@@ -15,6 +13,8 @@ import (
 type Manifest struct {
 	// Selector has none of the operator's keys.
 	Selector map[string]string
+	// SelectorAuthors are the users who may have written that selector. It is empty if they are unknown.
+	SelectorAuthors []string
 	// Ports is nil unless the Service has others.
 	Ports v1alpha1.ServicePorts
 	// WantedPortsHash and ServedPortsHash are what the ports of the manifest and those of the Service add to the hash of a revision.
@@ -23,12 +23,13 @@ type Manifest struct {
 	OperatorEntry int
 }
 
-// SpecServices are the Services of the spec, each with the ports that its manifest waits for.
+// SpecServices are the Services of the spec, each with its worker, and with the ports that its manifest waits for.
 func (w *World) SpecServices() []v1alpha1.RoutedService {
 	services := v1alpha1.Routed(w.Spec.Written.Services)
 	for i, ref := range services {
 		if svc := w.Service(ref.Name); svc != nil {
 			services[i].SwitchedPorts = svc.Manifest.Ports
+			services[i].Worker = w.NewestWorkerOf(svc)
 		}
 	}
 	return services
@@ -39,7 +40,7 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec.Written.Services, svc.Name)
 }
 
-// changedPorts returns the Services of the spec whose ports the active revision lacks. The same rules find their authors as for a
+// changedPorts returns the Services of the spec whose ports or worker the active revision lacks. The same rules find their authors as for a
 // ConfigMap: the authors are those since the approved ports, or all if people have not approved this Service with its ports.
 //
 //guard:i6
@@ -49,12 +50,12 @@ func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigCha
 		if svc == nil || !svc.Exists {
 			continue
 		}
-		ports := w.ApprovedPorts(v1alpha1.RoutedService{ServiceRef: listed, SwitchedPorts: svc.Manifest.Ports})
+		ports := svc.ManifestPorts()
 		wanted := v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, Hash: servicespec.Hash(ports)}
 		switch {
 		case !w.hasApprovedPorts(active, svc):
 			changed = append(changed, ConfigChange{Source: wanted})
-		case w.AwaitsPorts(svc):
+		case w.AwaitsPorts(svc) || w.selectorChoosesAnew(active, svc):
 			changed = append(changed, ConfigChange{Source: wanted, ActiveHash: servicespec.Hash(svc.Ports)})
 		}
 	}
@@ -82,14 +83,7 @@ func (w *World) hasApprovedPorts(active *v1alpha1.ActiveStatus, svc *Service) bo
 //guard:i2
 func (w *World) SelectorKeysFor(selector map[string]string, c v1alpha1.Color) map[string]string {
 	keys, _ := servicespec.Split(selector)
-	maps.DeleteFunc(keys, func(key, value string) bool {
-		has, is := w.Deployment(c).Template.Labels[key]
-		return !is || has != value
-	})
-	if len(keys) == 0 {
-		return nil
-	}
-	return keys
+	return sharedKeys(keys, w.Deployment(c).Template.Labels)
 }
 
 // SelectorMissesPods reports whether a selector has a key of people that the Pods of a color lack.

@@ -4,10 +4,13 @@
 package world
 
 import (
+	"slices"
+
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	"k8s.io/utils/ptr"
 )
 
 // PartID identifies a worker or CronJob of a Release. Another revision can give its name to the other kind.
@@ -60,4 +63,15 @@ func Fingerprint(sent, stored string) string { return sent + "/" + stored }
 // Part returns the object of a part. It is the zero value if there is none.
 func (w *World) Part(id PartID) Part {
 	return ptr.Deref(Find(w.Parts, func(p *Part) bool { return p.ID == id }), Part{})
+}
+
+// Worker returns the Deployment of a worker. It is the zero value if there is none.
+func (w *World) Worker(name string) Part {
+	return w.Part(PartID{Kind: v1alpha1.PartWorker, Name: name})
+}
+
+// IsOfCandidate reports whether a part is a new worker that stage candidate has started before its promotion.
+func (w *World) IsOfCandidate(id PartID) bool {
+	cand := w.Release.Status.Candidate
+	return cand != nil && id.Kind == v1alpha1.PartWorker && slices.Contains(cand.StartedWorkers, id.Name)
 }

@@ -85,7 +85,8 @@ func (r CheckResult) WithoutFailures() CheckResult {
 //guard:i11
 func (w *World) CheckedPodWasStopped(r CheckResult) bool {
 	runs := func(pod Pod) bool { return pod.Name == r.Pod && !pod.Terminating && (pod.Ready || pod.Failed) }
-	return r.Pod != "" && !slices.ContainsFunc(w.Blue.Pods, runs) && !slices.ContainsFunc(w.Green.Pods, runs)
+	isOfWorker := slices.ContainsFunc(w.Parts, func(part Part) bool { return slices.ContainsFunc(part.Pods, runs) })
+	return r.Pod != "" && !isOfWorker && !slices.ContainsFunc(w.Blue.Pods, runs) && !slices.ContainsFunc(w.Green.Pods, runs)
 }
 
 // ResultsWithoutStoppedPods returns the results without the failures of stopped Pods. A check keeps asking such a Pod until the

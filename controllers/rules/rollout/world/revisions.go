@@ -90,7 +90,7 @@ func (w *World) NewestRevision() revision.Revision {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
 		ports := ref.ApprovedPorts(svc.Ports)
 		hash := w.promotedHash(ref.Name, ports, svc.Manifest.WantedPortsHash)
-		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: hash})
+		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: hash, Worker: ref.Worker})
 	}
 	newest := revision.New(w.Owner(), w.Spec, w.SpecHash, objects)
 	for i, service := range newest.Services {
@@ -140,12 +140,16 @@ func (w *World) promotedHash(service string, ports []corev1.ServicePort, recorde
 	return recorded
 }
 
-// ServedPorts returns Services with the ports that they have now.
-func (w *World) ServedPorts(refs []v1alpha1.ServiceRef) (services []revision.Service) {
+// ServedPorts returns Services with the ports that they have now. routes says which of them reach a worker.
+func (w *World) ServedPorts(refs []v1alpha1.ServiceRef, routes []v1alpha1.RoutedService) (services []revision.Service) {
 	for _, ref := range refs {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
-		ports := digest.ApprovedPorts(svc.Ports)
-		services = append(services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: svc.Manifest.ServedPortsHash})
+		services = append(services, revision.Service{
+			Name:      ref.Name,
+			Ports:     digest.ApprovedPorts(svc.Ports),
+			PortsHash: svc.Manifest.ServedPortsHash,
+			Worker:    v1alpha1.WorkerOf(routes, ref.Name),
+		})
 	}
 	return services
 }

@@ -10,11 +10,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/pruning"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
 
 // ServiceLimit is the largest number of Services that one Release can switch.
-const ServiceLimit = 16
+const ServiceLimit = 64
 
 // Service is an active Service and its preview.
 type Service struct {
@@ -36,6 +37,8 @@ type Service struct {
 	Selector             map[string]string
 	// Color that it selects, or Adopted if it selects the adopted Deployment, or empty.
 	Color v1alpha1.Color
+	// Worker is the worker that it selects instead of a color, or empty.
+	Worker string
 	// SelectsBothColors is true when it selects both colors (spec.overlapSeconds).
 	SelectsBothColors bool
 	// Unrouted is true when the operator made it select nothing.
@@ -50,12 +53,16 @@ type Service struct {
 	// HasUnlabeledSlices is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
 	// People can still write the others.
 	HasUnlabeledSlices bool
-	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service.
+	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service,
+	// and for a Service that has lost its worker.
 	OtherWorkload string
 	// HasDirectLoadBalancer is true if an annotation shows that its load balancer sends traffic to the addresses of Pods.
 	HasDirectLoadBalancer bool
 	// Headless is true when it has no cluster IP.
 	Headless bool
+	// Marks keep its tool from pruning it. Presence says whether that tool still has it.
+	Marks    pruning.Marks
+	Presence pruning.Presence
 	Manifest Manifest
 	Preview  Preview
 }
@@ -107,6 +114,8 @@ type Preview struct {
 // a preview Service, only ready ones count.
 type Endpoints struct {
 	Blue, Green, Other int
+	// OfWorkers are those of Other that belong to the workers of the Release.
+	OfWorkers int
 	// Terminating are the terminating ones among them. Nodes send traffic to these when no other
 	// endpoint is ready.
 	Terminating int
@@ -121,7 +130,7 @@ func (e Endpoints) Of(c v1alpha1.Color) int {
 	case v1alpha1.Blue:
 		return e.Blue
 	case v1alpha1.Adopted:
-		return e.Other
+		return e.Other - e.OfWorkers
 	}
 	return e.Green
 }
@@ -190,14 +199,10 @@ func (w *World) IsNewService(active *v1alpha1.ActiveStatus, svc *Service) bool {
 		return false
 	}
 	wasNeverRouted := svc.Owner == "" && svc.Color == "" && active.PromotedPorts()[svc.Name] == ""
-	if !wasNeverRouted || !w.MayWriteSelector(svc) {
-		return false
-	}
-	selectsActive := SelectorMatches(svc.Selector, w.Deployment(active.Color).Template.Labels)
-	return selectsActive || w.MatchesCandidate(svc.Selector, w.Spec.BlueGreenTemplate().Labels)
+	return wasNeverRouted && w.MayWriteSelector(svc) && w.WorkloadToJoin(active, svc) != nil
 }
 
-// JoinsActiveRevision reports whether the operator routes a new Service to the active color without an approval. Anybody can create a
+// JoinsActiveRevision reports whether the operator routes a new Service to the active revision without an approval. Anybody can create a
 // Service that selects these Pods. But if the Service also selects another workload, that workload would lose its traffic.
 //
 //guard:i1

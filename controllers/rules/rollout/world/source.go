@@ -4,14 +4,17 @@
 package world
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/inherit"
 	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 	"github.com/countersign/countersign/controllers/rules/chart/restart"
+	"github.com/countersign/countersign/controllers/rules/revision"
 )
 
 // Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no
@@ -35,6 +38,14 @@ type Source struct {
 	RollingOut bool
 	// Replicas is the number in the spec of a Deployment.
 	Replicas int32
+	// DeferredReplicas is the value of v1alpha1.DeferredReplicasAnnotation.
+	DeferredReplicas string
+	// Metadata is what the operator's Deployments and CronJobs inherit from the object.
+	Metadata inherit.Metadata
+	// UnusedSince is since when this process has seen the spec without a former source, or zero.
+	UnusedSince time.Time
+	// MayRunAlone is true if the policies let a former source run its Pods without a Release.
+	MayRunAlone bool
 	// MirroredPods is what the operator last told the Deployment to show in its status.
 	MirroredPods mirror.Pods
 	// StatusMatchesMirror is true if its status shows the MirroredPods.
@@ -107,16 +118,26 @@ func (w *World) Sources() (all []v1alpha1.Source) {
 	return append(all, w.hookSources()...)
 }
 
-// AlreadyRuns reports whether the object in a workloadRef has run its current content without the Release.
+// SourcesWithoutPods lists the objects in workloadRefs for which no Pod shows what ran before the Release. Once the operator has stored the
+// initial revision, each of its sources keeps that answer, so that scaling changes no digest.
 //
 //guard:i6
-func (w *World) AlreadyRuns(ref v1alpha1.ConfigRef) bool {
-	if w.Source.Name != "" && w.Source.Ref().ConfigRef == ref {
-		return w.AdoptedDeployment.Total > 0 && w.AdoptedDeployment.TemplateHash == w.Source.Hash
+func (w *World) SourcesWithoutPods() (refs []v1alpha1.ConfigRef) {
+	stored := cmp.Or(w.StoredRevision(w.Release.Status.Arrived), &revision.Stored{})
+	for _, source := range w.AllSources() {
+		ref := source.Ref().ConfigRef
+		lacksPods := source.InitialContent == nil || source.InitialPodsAreMissing
+		if source.Part == "" {
+			lacksPods = w.AdoptedDeployment.Total == 0
+		}
+		if slices.ContainsFunc(stored.Sources, func(old v1alpha1.Source) bool { return old.ConfigRef == ref }) {
+			lacksPods = slices.Contains(stored.WithoutPods, ref)
+		}
+		if lacksPods {
+			refs = append(refs, ref)
+		}
 	}
-	return slices.ContainsFunc(w.PartSources, func(s PartSource) bool {
-		return s.Ref().ConfigRef == ref && s.InitialHash == s.Hash && !s.InitialPodsAreMissing
-	})
+	return refs
 }
 
 // SourceGenerations is the sum of the generations of all sources. It grows with each change of one of them.
@@ -190,7 +211,8 @@ func (w *World) RefusesRecreate() bool {
 //
 //guard:i2
 func (w *World) IsUninstalled() bool {
-	return w.Source.Gone && len(w.OrphanedServices) == 0 && !slices.ContainsFunc(w.Services, func(svc Service) bool { return svc.Exists })
+	mayReachColor := func(svc Service) bool { return svc.Exists && svc.Worker == "" }
+	return w.Source.Gone && len(w.OrphanedServices) == 0 && !slices.ContainsFunc(w.Services, mayReachColor)
 }
 
 // Kind is the kind of the object.

@@ -24,7 +24,7 @@ func (w *World) SubjectOfCheck(digest string, color v1alpha1.Color, start time.T
 		Tickets:   apirequest.Values{Problem: "only a precondition can ask about the tickets of a candidate"},
 	}
 	subject.Images, subject.ServingImages = w.ImagesByDigest(digest)
-	if !w.HasNoServices() {
+	if !w.HasNoColors() {
 		subject.Deployment = DeploymentName(w.Release.Name, color)
 	}
 	return subject

@@ -44,7 +44,7 @@ type World struct {
 
 // Inputs are the objects besides the Release that people write for a revision, as they are now.
 type Inputs struct {
-	// Source is the Deployment in spec.workloadRef. It is the zero value if the Release has no Services.
+	// Source is the Deployment in spec.workloadRef. It is the zero value if the Release has no colors.
 	Source Source
 	// PartSources are the objects in the workloadRefs of workers and CronJobs. Spec has their content.
 	PartSources []PartSource
@@ -133,8 +133,8 @@ type Routing struct {
 	Services []Service
 	// OrphanedServices are Services that the Release does not own, but that select a color, whatever runs there.
 	OrphanedServices []Service
-	// OtherServices are the names of Services that select the Pods of the template, but that the Release does not switch.
-	OtherServices []string
+	// OtherServices has the selector of each Service that matches a Deployment of the spec, but that the Release does not switch.
+	OtherServices map[string]map[string]string
 	// UnusedPreviews are preview Services that the Release no longer needs.
 	UnusedPreviews []Preview
 }
@@ -265,7 +265,7 @@ type Authors struct {
 	Why string
 }
 
-// Replicas is the number of Pods that a color with traffic should have.
+// Replicas is the number of Pods that the newest revision should have with traffic. See also ServingReplicas.
 func (w *World) Replicas() int32 {
 	if w.IsUninstalled() {
 		return 0
@@ -277,14 +277,16 @@ func (w *World) Replicas() int32 {
 }
 
 // IsScaledToZero reports whether people or an autoscaler have stopped the application. Only a candidate has a Pod then.
-func (w *World) IsScaledToZero() bool { return w.Replicas() == 0 && !w.HasNoServices() }
+func (w *World) IsScaledToZero() bool {
+	return w.Replicas() == 0 && w.ServingReplicas(w.Release.Status.Active) == 0 && !w.HasNoColors()
+}
 
 // StartsAfterApproval reports whether a candidate may have Pods and Jobs only while the gate is open. Without
 // Services, a candidate has no Pods at all.
 //
 //guard:i21
 func (w *World) StartsAfterApproval() bool {
-	if w.HasNoServices() {
+	if w.HasNoColors() {
 		return false
 	}
 	return ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != ""

@@ -224,7 +224,7 @@ func WithCandidate(p *Case) {
 	p.RevisionHash, p.Green, p.Status.RevisionNumber = "r2", Running("2"), 2
 	p.Status.Candidate = &v1alpha1.CandidateStatus{
 		Color: Green, RevisionHash: "r2", Digest: "d2", TemplateHash: "h2", RevisionNumber: 2, Authors: []string{"dev"}, StartTime: *Ago(30),
-		Size: v1alpha1.FullSize, ReadyTime: Ago(20), TestTime: Ago(10), TestedReplicas: 3,
+		Size: v1alpha1.FullSize, ReadyTime: Ago(20), TestTime: Ago(10), TestedReplicas: 3, RoutesToWorkers: true,
 	}
 	store(p, "2")
 	p.Services[0].Preview = world.Preview{Name: "shop-preview", Exists: true, Color: Green, Endpoints: world.Endpoints{Green: 3}}

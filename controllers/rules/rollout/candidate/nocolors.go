@@ -12,11 +12,11 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
-// prepareWithoutServices prepares the candidate of a Release without Services. Nothing of it runs before the promotion.
+// prepareWithoutColors prepares the candidate of a Release without colors. Nothing of it runs before the promotion.
 // So it is ready as soon as it has a digest, and the ReleaseIndex has the Release, which protects its workers.
 //
 //guard:i19
-func (c *State) prepareWithoutServices() {
+func (c *State) prepareWithoutColors() {
 	cand := c.Status
 	cand.Size = v1alpha1.FullSize
 	cand.ProgressTime = nil

@@ -20,7 +20,7 @@ func (r *report) stoppedWorker() string {
 	return ""
 }
 
-// scaleOfMainWorker returns what the scale subresource says about a Release without Services.
+// scaleOfMainWorker returns what the scale subresource says about a Release without colors.
 func (r *report) scaleOfMainWorker() (replicas int32, selector string) {
 	for _, part := range r.status.Parts {
 		if part.Name == v1alpha1.MainWorker {
@@ -30,7 +30,7 @@ func (r *report) scaleOfMainWorker() (replicas int32, selector string) {
 	return 0, ""
 }
 
-// availableConditionOfParts returns the condition Available of a Release without Services.
+// availableConditionOfParts returns the condition Available of a Release without colors.
 func (r *report) availableConditionOfParts() condition {
 	if r.status.Active == nil {
 		return conditionFalse(v1alpha1.ReasonNothingPromoted,

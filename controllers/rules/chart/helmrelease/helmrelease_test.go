@@ -1,0 +1,30 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package helmrelease
+
+import (
+	"testing"
+)
+
+func TestMayHave(t *testing.T) {
+	for manifests, want := range map[string]bool{
+		"kind: Secret\n---\nkind: Service\nmetadata: {name: api}":                           true,
+		"kind: List\nitems: [{kind: Service, metadata: {name: 'api'}}]":                     true,
+		"kind: Service\nmetadata: {name: api":                                               true,
+		"kind: Service\nmetadata: {name: api-v2}\n---\nkind: Secret\nmetadata: {name: api}": false,
+		"kind: ServiceAccount\nmetadata: {name: api}":                                       false,
+	} {
+		if got := MayHave(manifests, "Service", "api"); got != want {
+			t.Errorf("got %t for:\n%s", got, manifests)
+		}
+	}
+}
+
+func TestAFailedUpgradeIsNotCurrent(t *testing.T) {
+	for status, want := range map[string]int{"deployed": 7, "pending-upgrade": 7, "failed": 0, "superseded": 0, "uninstalling": 0} {
+		if got := CurrentVersion(map[string]string{"status": status, "version": "7"}); got != want {
+			t.Errorf("%s has the version %d", status, got)
+		}
+	}
+}

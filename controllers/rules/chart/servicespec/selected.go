@@ -1,0 +1,63 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package servicespec
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// Selected returns the Deployments among some workloads whose Pods a selector matches. A listed Service reaches only the first one.
+// That is the blue/green workload, or else a worker that declares a target port, or else any worker.
+//
+//guard:i4
+func Selected(selector map[string]string, ports []corev1.ServicePort, workloads []v1alpha1.Workload) []v1alpha1.Workload {
+	if len(selector) == 0 {
+		return nil
+	}
+	var blueGreen, withPort, others []v1alpha1.Workload
+	for _, workload := range workloads {
+		switch {
+		case !labels.SelectorFromValidatedSet(selector).Matches(labels.Set(workload.Template.Labels)):
+		case workload.Kind == v1alpha1.BlueGreen:
+			blueGreen = append(blueGreen, workload)
+		case DeclaresTargetPort(workload.Template.Spec, ports):
+			withPort = append(withPort, workload)
+		default:
+			others = append(others, workload)
+		}
+	}
+	return slices.Concat(blueGreen, withPort, others)
+}
+
+// DeclaresTargetPort reports whether a Pod declares a target port of a Service. Charts often give a worker the labels of
+// their web Pods, but not their port. Such a worker gets no traffic that it could answer.
+func DeclaresTargetPort(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
+	for _, container := range slices.Concat(pod.Containers, pod.InitContainers) {
+		for _, declared := range container.Ports {
+			isTarget := func(port corev1.ServicePort) bool {
+				return port.TargetPort == intstr.FromInt32(declared.ContainerPort) || port.TargetPort == intstr.FromString(declared.Name)
+			}
+			if slices.ContainsFunc(ports, isTarget) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// SelectorHash identifies the selector that people wrote last. The receipt for a change of that selector names this hash.
+//
+//guard:i6
+func SelectorHash(svc *corev1.Service) string {
+	sum := sha256.Sum256([]byte(EncodeSelector(Selector(svc))))
+	return hex.EncodeToString(sum[:16])
+}
