@@ -82,6 +82,7 @@ func newRESTMapper() meta.RESTMapper {
 		batchv1.SchemeGroupVersion.WithKind("CronJob"),
 		corev1.SchemeGroupVersion.WithKind("Service"),
 		corev1.SchemeGroupVersion.WithKind("ConfigMap"),
+		corev1.SchemeGroupVersion.WithKind("Secret"),
 		appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
 		policyv1.SchemeGroupVersion.WithKind("PodDisruptionBudget"),
 		rbacv1.SchemeGroupVersion.WithKind("Role"),

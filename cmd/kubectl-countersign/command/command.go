@@ -76,6 +76,7 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 	root.SetOut(streams.Out)
 	root.SetErr(streams.ErrOut)
 	root.AddCommand(
+		p.initCommand(),
 		p.statusCommand(),
 		p.explainCommand(),
 		p.diffCommand(),

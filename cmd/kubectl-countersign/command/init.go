@@ -1,0 +1,92 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
+)
+
+func (p *plugin) initCommand() *cobra.Command {
+	var file string
+	var options scaffold.Options
+	cmd := &cobra.Command{
+		Use:   "init (HELM-RELEASE | -f FILE)",
+		Short: "Print the Release for a Helm release, or for rendered manifests",
+		Args: func(_ *cobra.Command, args []string) error {
+			fromHelm := len(args) == 1 && file == ""
+			fromFile := len(args) == 0 && file != ""
+			if !fromHelm && !fromFile {
+				return errors.New("name either a Helm release or a file\nUsage: kubectl countersign init (HELM-RELEASE | -f FILE)")
+			}
+			if p.output == "json" {
+				return errors.New("init prints only YAML, because JSON has no comments: remove --output")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			manifests, err := p.readApplication(cmd.Context(), file, args)
+			if err != nil {
+				return err
+			}
+			text, err := scaffold.Write(manifests, options)
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprint(p.Out, text)
+			return err
+		},
+	}
+	cmd.Long = cmd.Short + ".\n\n" +
+		"The Release lists the Services, workers, CronJobs and hooks. Its comments say what stays outside the gate.\n" +
+		"The command changes nothing. With a file, it needs no cluster."
+	cmd.Flags().StringVarP(&file, "filename", "f", "", "File with the rendered manifests, or - for the standard input")
+	cmd.Flags().StringVar(&options.Main, "main", "", "Deployment that runs as blue and green. Defaults to the only one with a Service")
+	cmd.Flags().StringVar(&options.Name, "name", "", "Name of the Release. Defaults to the name of the main Deployment")
+	return cmd
+}
+
+func (p *plugin) readApplication(ctx context.Context, file string, args []string) (scaffold.Manifests, error) {
+	switch file {
+	case "":
+		return p.readHelmRelease(ctx, args[0])
+	case "-":
+		return scaffold.Read(p.In)
+	}
+	stream, err := os.Open(file)
+	if err != nil {
+		return nil, err
+	}
+	defer stream.Close()
+	return scaffold.Read(stream)
+}
+
+// readHelmRelease reads the last revision that Helm has deployed successfully.
+func (p *plugin) readHelmRelease(ctx context.Context, name string) (scaffold.Manifests, error) {
+	s, err := p.connect()
+	if err != nil {
+		return nil, err
+	}
+	var secrets corev1.SecretList
+	deployed := client.MatchingLabels{"owner": "helm", "name": name, "status": "deployed"}
+	if err := s.Client.List(ctx, &secrets, client.InNamespace(s.Namespace), deployed); err != nil {
+		return nil, fmt.Errorf("cannot read the Secrets of Helm: %w\nPass the output of helm template to --filename instead", err)
+	}
+	if len(secrets.Items) == 0 {
+		return nil, fmt.Errorf("namespace %s has no deployed Helm release %s. "+
+			"Choose another namespace, or pass the rendered manifests to --filename", s.Namespace, name)
+	}
+	// An interrupted upgrade can leave two deployed revisions.
+	newest := slices.MaxFunc(secrets.Items, func(a, b corev1.Secret) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	return scaffold.ReadHelmRelease(newest.Data)
+}

@@ -1,0 +1,118 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package scaffold
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// These are the limits of a Release.
+const (
+	maxServices = 32
+	maxWorkers  = 64
+	maxCronJobs = 16
+	maxSteps    = 8
+	// maxEntryName is the limit for the name of a step. Workers and CronJobs may have longer names.
+	maxEntryName = 40
+)
+
+// draft collects the text of a Release.
+type draft struct {
+	// baseName is the name of the main workload. The names of the other objects usually begin like it.
+	baseName string
+	// outside has the comments about the objects that the Release does not list.
+	outside strings.Builder
+	spec    strings.Builder
+}
+
+// entry is one item of a list in the spec.
+type entry struct {
+	object          Object
+	fields, comment string
+}
+
+func (d *draft) printRelease(name string) string {
+	text := fmt.Sprintf("apiVersion: %s\nkind: Release\nmetadata:\n  name: %s\nspec:\n%s", v1alpha1.GroupVersion, quoteName(name), &d.spec)
+	if d.outside.Len() == 0 {
+		return text
+	}
+	return "# These objects stay outside the gate, so no approval covers them:\n" + d.outside.String() + text
+}
+
+func (d *draft) addLine(line string) { d.spec.WriteString("  " + line + "\n") }
+
+func (d *draft) addComment(text string) { d.addLine("# " + breakLines(text, "  # ")) }
+
+func (d *draft) leaveOutside(object Object, why string) {
+	text := KindOf(object) + " " + cmp.Or(object.GetName(), object.GetGenerateName()+"*") + " " + why
+	d.outside.WriteString("# - " + breakLines(text, "#   ") + "\n")
+}
+
+// breakLines gives each sentence its own line, and begins each further line with a prefix.
+func breakLines(text, prefix string) string {
+	return strings.NewReplacer(". ", ".\n"+prefix, "\n", "\n"+prefix).Replace(text)
+}
+
+func (d *draft) addList(field string, limit int, entries []entry) {
+	if len(entries) > 0 {
+		d.addLine(field + ":")
+	}
+	for i, e := range entries {
+		if i >= limit {
+			d.leaveOutside(e.object, fmt.Sprintf("needs another Release, because spec.%s can have only %d entries.", field, limit))
+			continue
+		}
+		if e.comment != "" {
+			d.addComment(e.comment)
+		}
+		d.addLine("- {" + e.fields + "}")
+	}
+}
+
+// newEntry returns a worker, a CronJob or a step, and adds its name to the names that are taken.
+func (d *draft) newEntry(object Object, reference string, taken map[string]bool) entry {
+	short := d.shortenName(reference)
+	name := short
+	for number := 2; taken[name]; number++ {
+		name = toLabel(fmt.Sprint(short, "-", number), maxEntryName)
+	}
+	taken[name] = true
+	return entry{object: object, fields: "name: " + quoteName(name) + ", " + referTo(reference)}
+}
+
+// shortenName leaves out the first words that a name shares with the main workload. Beside shop-web, shop-mail becomes mail.
+func (d *draft) shortenName(name string) string {
+	name = strings.TrimRight(name, "-.*")
+	for word := range strings.SplitSeq(d.baseName, "-") {
+		rest, isShared := strings.CutPrefix(name, word+"-")
+		if !isShared {
+			break
+		}
+		name = rest
+	}
+	return toLabel(name, maxEntryName)
+}
+
+// toLabel turns the name of an object into a DNS label with at most limit characters.
+func toLabel(name string, limit int) string {
+	return v1alpha1.ShortName(strings.Trim(strings.ReplaceAll(name, ".", "-"), "-"), name, "", limit)
+}
+
+func referTo(name string) string { return "workloadRef: {name: " + quoteName(name) + "}" }
+
+// needsQuotes matches the names that YAML may read as something other than a string.
+var needsQuotes = regexp.MustCompile(`^[^a-z]|[^-.*a-z0-9]|^(y|n|yes|no|on|off|true|false|null)$`)
+
+func quoteName(name string) string {
+	if needsQuotes.MatchString(name) {
+		return strconv.Quote(name)
+	}
+	return name
+}

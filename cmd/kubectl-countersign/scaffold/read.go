@@ -1,0 +1,117 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package scaffold
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/countersign/countersign/cmd/client/session"
+)
+
+// Object is one manifest. It has its Go type, such as *appsv1.Deployment, unless it is a custom resource of another project.
+type Object interface {
+	metav1.Object
+	runtime.Object
+}
+
+// Manifests are the objects of an application, in the order of their file.
+type Manifests []Object
+
+// All returns the manifests of one type.
+func All[T Object](manifests Manifests) (all []T) {
+	for _, object := range manifests {
+		if typed, ok := object.(T); ok {
+			all = append(all, typed)
+		}
+	}
+	return all
+}
+
+// Find returns the object with a kind and a name, or nil.
+func (m Manifests) Find(kind, name string) Object {
+	for _, object := range m {
+		if KindOf(object) == kind && object.GetName() == name {
+			return object
+		}
+	}
+	return nil
+}
+
+// KindOf returns the kind that a manifest names.
+func KindOf(object Object) string { return object.GetObjectKind().GroupVersionKind().Kind }
+
+// Read reads a stream of YAML or JSON.
+func Read(stream io.Reader) (manifests Manifests, err error) {
+	decoder := yaml.NewYAMLOrJSONDecoder(stream, 4096)
+	for number := 1; ; number++ {
+		var document unstructured.Unstructured
+		err := decoder.Decode(&document.Object)
+		if errors.Is(err, io.EOF) {
+			return manifests, nil
+		}
+		if err == nil {
+			err = manifests.addDocument(&document)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("document %d of the manifests is not valid: %w", number, err)
+		}
+	}
+}
+
+func (m *Manifests) addDocument(document *unstructured.Unstructured) error {
+	if len(document.Object) == 0 { // it has only comments
+		return nil
+	}
+	if document.IsList() {
+		return document.EachListItem(func(item runtime.Object) error { return m.addDocument(item.(*unstructured.Unstructured)) })
+	}
+	empty, _ := session.Scheme().New(document.GroupVersionKind()) // nil for an unknown kind
+	object, isKnown := empty.(Object)
+	if !isKnown {
+		*m = append(*m, document)
+		return nil
+	}
+	*m = append(*m, object)
+	text, err := document.MarshalJSON()
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, object)
+}
+
+// maxHelmBytes limits the size of a Helm release after its decompression.
+const maxHelmBytes = 64 << 20
+
+// ReadHelmRelease reads the manifests and the hooks in the data of Helm's Secret. Helm 3 and Helm 4 both store JSON, which they
+// compress with gzip and encode with base64.
+func ReadHelmRelease(data map[string][]byte) (Manifests, error) {
+	var stored struct {
+		Manifest string
+		Hooks    []struct{ Manifest string }
+	}
+	stream, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, bytes.NewReader(data["release"])))
+	if err == nil {
+		err = json.NewDecoder(io.LimitReader(stream, maxHelmBytes)).Decode(&stored)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the Secret of the Helm release: %w. Pass the output of helm template to --filename", err)
+	}
+	documents := []string{stored.Manifest}
+	for _, hook := range stored.Hooks {
+		documents = append(documents, hook.Manifest)
+	}
+	return Read(strings.NewReader(strings.Join(documents, "\n---\n")))
+}

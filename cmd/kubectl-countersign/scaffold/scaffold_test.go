@@ -1,0 +1,188 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package scaffold
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+func manifest(apiVersion, kind, metadata, spec string) string {
+	return fmt.Sprintf("---\napiVersion: %s\nkind: %s\nmetadata: {%s}\nspec: {%s}\n", apiVersion, kind, metadata, spec)
+}
+
+func deployment(name string) string { return deploymentWith(name, "", "") }
+
+func deploymentWith(name, inSpec, inPod string) string {
+	pod := "containers: [{name: app, ports: [{name: http, containerPort: 8080}]}], " + inPod
+	return manifest("apps/v1", "Deployment", "name: "+name, "template: {metadata: {labels: {app: "+name+"}}, spec: {"+pod+"}}, "+inSpec)
+}
+
+func service(name, app string) string { return serviceWith(name, app, "{port: 80, targetPort: http}") }
+
+func serviceWith(name, app, ports string) string {
+	return manifest("v1", "Service", "name: "+name, "selector: {app: "+app+"}, ports: ["+ports+"]")
+}
+
+func job(name, annotations string) string {
+	return manifest("batch/v1", "Job", "name: "+name+", annotations: {"+annotations+"}", "")
+}
+
+func shopWithVolume(mode string) string {
+	return deploymentWith("shop", "", "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]") + service("shop", "shop") +
+		manifest("v1", "PersistentVolumeClaim", "name: data", "accessModes: ["+mode+"]")
+}
+
+const preUpgrade = "helm.sh/hook: pre-upgrade"
+
+var (
+	shop = deployment("shop") + service("shop", "shop")
+	api  = deployment("shop-api") + service("shop-api", "shop-api")
+)
+
+// write returns the Release or the error, and checks that a Release has only known fields and valid names.
+func write(t *testing.T, input string, options Options) string {
+	t.Helper()
+	manifests, err := Read(strings.NewReader(input))
+	if err != nil {
+		return err.Error()
+	}
+	text, err := Write(manifests, options)
+	if err != nil {
+		return err.Error()
+	}
+	var release v1alpha1.Release
+	if err := yaml.UnmarshalStrict([]byte(text+"  observationSeconds: 60\n"), &release); err != nil {
+		t.Fatalf("%v in\n%s", err, text)
+	}
+	names := []string{release.Name}
+	for _, worker := range release.Spec.Workers {
+		names = append(names, worker.Name)
+	}
+	for _, name := range names {
+		if problems := validation.IsDNS1123Label(name); len(problems) > 0 {
+			t.Errorf("the name %s is not valid: %v", name, problems)
+		}
+	}
+	return text
+}
+
+func TestWholeChart(t *testing.T) {
+	input := shop + api + service("cache", "cache") +
+		deploymentWith("shop-mail", "", "volumes: [{name: key, secret: {secretName: key}}]") +
+		manifest("apps/v1", "StatefulSet", "name: cache", "") +
+		manifest("batch/v1", "CronJob", "name: shop-invoices", "") +
+		manifest("example.com/v1", "Monitor", "name: shop", "") +
+		job("shop-index", "helm.sh/hook: post-upgrade") +
+		job("shop-migrate-17", preUpgrade) +
+		job("shop-schema", preUpgrade+", helm.sh/hook-weight: '-1'") +
+		job("shop-seed", "helm.sh/hook: post-install") +
+		job("shop-smoke", "argocd.argoproj.io/hook: PostSync") +
+		job("shop-test", "helm.sh/hook: test")
+	const want = `# These objects stay outside the gate, so no approval covers them:
+# - Job shop-smoke runs after the promotion.
+#   If it tests the new version, it belongs here instead:
+#   checks.afterSwitch: [{name: smoke, job: {workloadRef: {name: shop-smoke}}}]
+# - Job shop-seed runs only at the installation, before anybody has approved.
+# - StatefulSet cache changes at once, and Countersign does not roll it back.
+apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata:
+  name: shop
+spec:
+  workloadRef: {name: shop}
+  services:
+  - {name: shop}
+  - {name: shop-api}
+  workers:
+  - {name: api, workloadRef: {name: shop-api}}
+  - {name: mail, workloadRef: {name: shop-mail}}
+  cronJobs:
+  - {name: invoices, workloadRef: {name: shop-invoices}}
+  # If the end of a Job's name changes with each upgrade, write a star for that end.
+  steps:
+  - {name: schema, workloadRef: {name: shop-schema}}
+  - {name: migrate, workloadRef: {name: shop-migrate-*}}
+  # As a step, this post-upgrade hook runs before the switch.
+  # If it tests the new version, it belongs here instead:
+  # checks.afterSwitch: [{name: index, job: {workloadRef: {name: shop-index}}}]
+  - {name: index, workloadRef: {name: shop-index}}
+  # The Pods need these objects, which the manifests lack.
+  # If a step creates an object, list it as live:
+  # config:
+  #   live:
+  #   - {kind: Secret, name: key}
+`
+	if got := write(t, input, Options{Main: "shop"}); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestWrite(t *testing.T) {
+	var nineHooks string
+	for _, letter := range "abcdefghi" {
+		nineHooks += job("hook-"+string(letter), preUpgrade)
+	}
+	long := strings.Repeat("long.", 20)
+	deletedAccount := manifest("v1", "ServiceAccount", "name: default, annotations: {"+preUpgrade+", helm.sh/hook-delete-policy: hook-succeeded}", "")
+	for _, row := range []struct {
+		name, input string
+		options     Options
+		has, lacks  string
+	}{
+		{name: "one Deployment with a Service", input: deployment("mail") + shop, has: "\n  workloadRef: {name: shop}", lacks: "#"},
+		{name: "two of them", input: shop + api + deployment("mail"), has: "\n  --main shop\n  --main shop-api", lacks: "mail"},
+		{name: "wrong flag", input: shop, options: Options{Main: "web"}, has: "no Deployment web. The choices are:\n  --main shop"},
+		{name: "another name", input: shop, options: Options{Name: "store"}, has: "metadata:\n  name: store"},
+		{
+			name:  "earlier Release",
+			input: shop + api + manifest("countersign.dev/v1alpha1", "Release", "name: store", "workloadRef: {name: shop-api}"),
+			has:   "name: store\nspec:\n  workloadRef: {name: shop-api}",
+		},
+		{name: "only workers", input: deployment("a") + deployment("b"), has: "spec:\n  workers:"},
+		{name: "nothing to run", input: "# a comment\n" + service("shop", "shop"), has: "no Deployment and no CronJob"},
+		{name: "invalid manifest", input: shop + deploymentWith("mail", "replicas: many", ""), has: "document 3"},
+		{name: "List", input: "kind: List\nitems: [{apiVersion: batch/v1, kind: CronJob, metadata: {name: a}}]", has: "cronJobs:"},
+		{
+			name:  "Recreate",
+			input: deploymentWith("shop", "strategy: {type: Recreate}", "") + service("shop", "shop"),
+			has:   "Service shop changes at once", lacks: "services:",
+		},
+		{name: "ReadWriteOncePod", input: shopWithVolume("ReadWriteOncePod"), has: "Only one Pod", lacks: "services:"},
+		{name: "ReadWriteOnce", input: shopWithVolume("ReadWriteOnce"), has: "need the same node", lacks: "outside"},
+		{
+			name:  "undeclared ports",
+			input: shop + serviceWith("more", "shop", "{port: 81, targetPort: 9000}, {port: 82, targetPort: metrics}"),
+			has:   "{name: more, ports: [81]}",
+		},
+		{name: "taken preview", input: shop + service("shop-preview", "shop"), has: "{name: shop, previewName: shop-candidate}"},
+		{name: "long names", input: deployment(long+"a") + deployment(long+"b"), has: "{name: " + long + "b}"},
+		{name: "same short name", input: shop + deployment("mail") + deployment("shop-mail"), has: "{name: mail-2, "},
+		{name: "name that is no string", input: shop + deployment("shop-1"), has: `{name: "1", `},
+		{name: "time in a name", input: shop + job("migrate-2027-01-15-18", preUpgrade), has: "{name: migrate-*}"},
+		{name: "hash in a name", input: shop + job("migrate-fa81c0de", preUpgrade), has: "{name: migrate-*}"},
+		{name: "word with a digit", input: shop + job("create-s3", preUpgrade), has: "{name: create-s3}"},
+		{name: "numbered hooks", input: shop + job("migrate-1", preUpgrade) + job("migrate-2", preUpgrade), has: "{name: migrate-2}", lacks: "*"},
+		{name: "generateName", input: shop + job("'', generateName: migrate-", preUpgrade), has: "{name: migrate-*}"},
+		{name: "plain Job", input: shop + job("migrate", ""), has: "Job migrate runs at once", lacks: "steps:"},
+		{name: "deleted account", input: shop + job("migrate", preUpgrade) + deletedAccount, has: "cannot be a step", lacks: "steps:"},
+		{name: "too many hooks", input: shop + nineHooks, has: "Job hook-i needs another Release", lacks: "{name: hook-i}"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			got := write(t, row.input, row.options)
+			if !strings.Contains(got, row.has) {
+				t.Errorf("want %q in\n%s", row.has, got)
+			}
+			if row.lacks != "" && strings.Contains(got, row.lacks) {
+				t.Errorf("want no %q in\n%s", row.lacks, got)
+			}
+		})
+	}
+}

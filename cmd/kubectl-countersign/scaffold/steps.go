@@ -1,0 +1,114 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package scaffold
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+)
+
+// addSteps lists the hooks of an upgrade, in the order in which Helm or Argo CD would run them.
+func (a *application) addSteps() {
+	jobs := All[*batchv1.Job](a.manifests)
+	slices.SortStableFunc(jobs, func(x, y *batchv1.Job) int {
+		return cmp.Or(cmp.Compare(hook.TimeOf(x), hook.TimeOf(y)), cmp.Compare(weightOf(x), weightOf(y)), cmp.Compare(x.Name, y.Name))
+	})
+	taken := map[string]bool{}
+	var steps []entry
+	for _, job := range jobs {
+		pattern := namePattern(job, jobs)
+		asCheck := "If it tests the new version, it belongs here instead:\n" +
+			"checks.afterSwitch: [{name: " + a.shortenName(pattern) + ", job: {" + referTo(pattern) + "}}]"
+		problem := hook.Problem(job, a.accountOf(job))
+		switch time := hook.TimeOf(job); {
+		case time == hook.AtOtherEvents: // such as helm test, which is no part of a new version
+		case time == hook.NoHook:
+			a.leaveOutside(job, "runs at once, because it is no hook.")
+		case time == hook.AtInstallation:
+			a.leaveOutside(job, "runs only at the installation, before anybody has approved.")
+		case time == hook.AfterSync:
+			a.leaveOutside(job, "runs after the promotion. "+asCheck)
+		case problem != "":
+			a.leaveOutside(job, "cannot be a step. "+problem+".")
+		default:
+			step := a.newEntry(job, pattern, taken)
+			if time == hook.AfterUpgrade {
+				step.comment = "As a step, this post-upgrade hook runs before the switch. " + asCheck
+			}
+			steps = append(steps, step)
+		}
+	}
+	if len(steps) == 0 {
+		return
+	}
+	a.addComment("If the end of a Job's name changes with each upgrade, write a star for that end.")
+	a.addList("steps", maxSteps, steps)
+	a.nameMissingConfig()
+}
+
+func weightOf(job *batchv1.Job) int {
+	text := cmp.Or(job.Annotations["argocd.argoproj.io/sync-wave"], job.Annotations["helm.sh/hook-weight"])
+	weight, _ := strconv.Atoi(text) // both tools default to 0
+	return weight
+}
+
+func (a *application) accountOf(job *batchv1.Job) Object {
+	unknown := hook.AccountOf(job)
+	return cmp.Or[Object](a.manifests.Find("ServiceAccount", unknown.Name), unknown)
+}
+
+// changingEnd matches the last words of a name if they look like a revision, a version, a time or a hash.
+var changingEnd = regexp.MustCompile(`(-(v?[0-9][.0-9a-z]*|[a-z]+[0-9][0-9a-z]{2,}|[a-z]{3,}[0-9][0-9a-z]))+$`)
+
+// namePattern returns the name by which a step finds its Job in each upgrade: shop-migrate-* for shop-migrate-17. It returns the
+// whole name if the star would also match another Job, as with shop-migrate-1 and shop-migrate-2.
+func namePattern(job *batchv1.Job, all []*batchv1.Job) string {
+	if job.Name == "" {
+		return job.GenerateName + "*"
+	}
+	ref := v1alpha1.HookRef{Name: changingEnd.ReplaceAllString(job.Name, "-*")}
+	if slices.ContainsFunc(all, func(other *batchv1.Job) bool { return other.Name != job.Name && ref.Matches(other.Name) }) {
+		return job.Name
+	}
+	return ref.Name
+}
+
+// nameMissingConfig names the ConfigMaps and Secrets that a step may create. The operator copies such objects before the approval,
+// and runs the steps after the approval, so the Release would wait for itself.
+func (a *application) nameMissingConfig() {
+	var templates []corev1.PodTemplateSpec
+	for _, deployment := range a.deployments {
+		templates = append(templates, deployment.Spec.Template)
+	}
+	for _, cronJob := range a.cronJobs {
+		templates = append(templates, cronJob.Spec.JobTemplate.Spec.Template)
+	}
+	var missing []v1alpha1.ConfigRef
+	for _, template := range templates {
+		for _, source := range configcopy.Sources(template) {
+			if source.Required != "" && a.manifests.Find(string(source.Kind), source.Name) == nil {
+				missing = append(missing, source.ConfigRef)
+			}
+		}
+	}
+	if len(missing) == 0 {
+		return
+	}
+	a.addComment("The Pods need these objects, which the manifests lack. If a step creates an object, list it as live:")
+	a.addLine("# config:")
+	a.addLine("#   live:")
+	slices.SortFunc(missing, v1alpha1.ConfigRef.Compare)
+	for _, ref := range slices.Compact(missing) {
+		a.addLine("#   - {kind: " + string(ref.Kind) + ", name: " + quoteName(ref.Name) + "}")
+	}
+}
