@@ -22,7 +22,7 @@ export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell PATH="$(PAT
 demo demo-helm demo-app demo-audit demo-reviews demo-change cluster test: export COUNTERSIGN_KUBERNETES ?= packaged
 
 .DEFAULT_GOAL := help
-.PHONY: demo demo-helm demo-app demo-audit demo-reviews demo-change cluster try build check test test-all verify generate sim mutants upgrades test-gitops docs-test picture screenshots soak outage flood bench publish help
+.PHONY: demo demo-helm demo-app demo-audit demo-reviews demo-change cluster try build check test test-all verify generate sim mutants upgrades charts test-gitops docs-test picture screenshots soak outage flood bench publish help
 
 ##@ Try it
 
@@ -99,6 +99,9 @@ mutants: ## Break each guard and each expression of the policies in turn, and ch
 
 upgrades: ## Play SEEDS (default 100) random stories of Helm upgrades, and compare each result with plain Kubernetes.
 	COUNTERSIGN_KUBERNETES=newest hack/run test/upgrades --seeds $(if $(filter file,$(origin SEEDS)),100,$(SEEDS)) $(FLAGS)
+
+charts: ## Play the Helm charts in the directory CHARTS (default: our own) beside a twin without Countersign (root on Linux).
+	COUNTERSIGN_KUBERNETES=newest hack/run test/charts $(if $(CHARTS),--dir $(CHARTS)) $(FLAGS)
 
 test-gitops: ## Run the controllers of Argo CD and Flux on a real cluster, under load (root on Linux). ONLY=flux/,veto plays the scenarios with these words.
 	hack/run test/gitops -only "$(ONLY)" $(FLAGS)

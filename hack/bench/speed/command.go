@@ -86,8 +86,8 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	if o.realistic {
-		if os.Getenv(isolated) == "" {
-			return runIsolated(ctx, out)
+		if !stand.IsIsolated() {
+			return stand.RunIsolated(ctx, out)
 		}
 		pods, err := servePods()
 		if err != nil {

@@ -10,14 +10,9 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/netip"
-	"os"
-	"os/exec"
 	"strings"
 
 	"github.com/countersign/countersign/hack/bench/stand"
-	"github.com/countersign/countersign/hack/cluster/build"
-	"github.com/countersign/countersign/hack/cluster/local"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -66,26 +61,6 @@ func (w workload) configure(ctx context.Context, dev client.Client, a app) error
 		ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: a.name},
 		Data:       map[string]string{"config.yaml": strings.Repeat("# a line of the configuration\n", 50)},
 	})
-}
-
-// isolated is a variable that is set in the network of runIsolated.
-const isolated = "COUNTERSIGN_BENCH_ISOLATED"
-
-// runIsolated runs this command again in a new network namespace. There, the addresses of all simulated
-// Pods belong to the loopback device, so that checks reach servePods. All programs have to be built.
-func runIsolated(ctx context.Context, out io.Writer) error {
-	if _, err := build.Ensure(ctx, build.Fake, build.SelectedKubernetes(), os.Stderr); err != nil {
-		return err
-	}
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	script := fmt.Sprintf(`ip link set lo up && ip route add local %s dev lo && exec "$0" "$@"`, netip.MustParsePrefix(local.FakePods).Masked())
-	cmd := exec.CommandContext(ctx, "unshare", append([]string{"--net", "sh", "-c", script, self}, os.Args[1:]...)...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), isolated+"=1"), out, os.Stderr
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	return cmd.Run()
 }
 
 // checkPort is the port of container app.
