@@ -1,0 +1,5 @@
+apiVersion: v2
+name: shared-service
+version: 1.0.0
+description: >-
+  One Service for metrics selects the web Pods and a worker. It has to keep both.
