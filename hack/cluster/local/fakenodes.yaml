@@ -1,6 +1,6 @@
 # Rules for kwok, which simulates nodes and their Pods. They are based on kwok's own stages
-# pod-fast, node-fast and heartbeat-with-lease (Apache-2.0), with two changes: Pods report an
-# imageID, and an annotation keeps a Pod from becoming ready.
+# pod-fast, node-fast and heartbeat-with-lease (Apache-2.0), with three changes: Pods report an
+# imageID, an annotation keeps a Pod from becoming ready, and nodes have ephemeral storage.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -67,6 +67,7 @@ spec:
       {{ else }}
         cpu: 1k
         memory: 1Ti
+        ephemeral-storage: 1Pi
         pods: 1M
       {{ end }}
       capacity:
@@ -75,6 +76,7 @@ spec:
       {{ else }}
         cpu: 1k
         memory: 1Ti
+        ephemeral-storage: 1Pi
         pods: 1M
       {{ end }}
 

@@ -376,6 +376,9 @@ func (s snapshot) findTrouble() string {
 		}
 	}
 	for _, pod := range slices.DeleteFunc(objectsOf[*corev1.Pod](s), isFinishing) {
+		if account := "ServiceAccount " + pod.Spec.ServiceAccountName; s[account] == nil {
+			return s.workloadOf(pod) + " needs the missing " + account
+		}
 		for _, source := range configcopy.Sources(*withoutUnusedVolumes(templateOf(pod))) {
 			object := s.findConfig(source.ConfigRef)
 			if object == nil && source.Required != "" {

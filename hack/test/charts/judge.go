@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -13,6 +14,8 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -160,9 +163,9 @@ func judgeUnapproved(s snapshot, pods []*corev1.Pod, approved sets.Set[string]) 
 	return findings
 }
 
-var mentionedObject = regexp.MustCompile(`\b(Service|Deployment|CronJob|Job|ConfigMap|Secret|ServiceAccount) [-.a-z0-9]*[a-z0-9]`)
+var mentionedObject = regexp.MustCompile(`\b(Service|Deployment|CronJob|Job|ConfigMap|Secret|ServiceAccount|PersistentVolumeClaim) [-.a-z0-9]*[a-z0-9]`)
 
-// judgeStuck holds if the Release is stable. Its finding is about the object that the status blames, or else about the Release.
+// judgeStuck holds if the Release is stable and ready. Its finding is about the object that the status blames, or else about the Release.
 func judgeStuck(s snapshot, name string) []finding {
 	id := "Release " + name
 	release, exists := s[id].(*v1alpha1.Release)
@@ -170,15 +173,14 @@ func judgeStuck(s snapshot, name string) []finding {
 		return []finding{{stuck, id, []string{"does not exist"}}}
 	}
 	status := release.Status
-	if status.Phase == v1alpha1.PhaseStable && status.Candidate == nil && status.ObservedGeneration == release.Generation {
+	isStable := status.Phase == v1alpha1.PhaseStable && status.Candidate == nil && status.ObservedGeneration == release.Generation
+	ready := cmp.Or(meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady), &metav1.Condition{})
+	if isStable && ready.Status == metav1.ConditionTrue {
 		return nil
 	}
-	for _, condition := range status.Conditions {
-		if blamed := mentionedObject.FindString(condition.Message); blamed != "" && condition.Reason == status.WaitingReason {
-			id = blamed
-		}
-	}
-	return []finding{{stuck, id, []string{fmt.Sprintf("the Release is %s, and waits for %q", status.Phase, status.WaitingFor)}}}
+	blamed := cmp.Or(mentionedObject.FindString(ready.Message), id)
+	detail := fmt.Sprintf("the Release is %s with Ready=%s, and waits for %q", status.Phase, ready.Status, status.WaitingFor)
+	return []finding{{stuck, blamed, []string{detail}}}
 }
 
 // judgeAfter holds if users get the same from both namespaces.

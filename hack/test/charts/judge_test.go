@@ -54,7 +54,7 @@ var releasedShop = strings.NewReplacer(
   kind: Release
   metadata: {name: app}
   spec: {workloadRef: {name: shop}}
-  status: {phase: Stable, active: {color: blue}}
+  status: {phase: Stable, active: {color: blue}, conditions: [{type: Ready, status: "True"}]}
 `
 
 func readSnapshot(t *testing.T, text string, replacements ...string) snapshot {
@@ -85,6 +85,7 @@ func TestEachFaultFailsItsJudges(t *testing.T) {
 		{"suspended CronJob", "suspend: false", "suspend: true", "[after]"},
 		{"left worker", "countersign.dev/color: green", "countersign.dev/part: mail", "[after gone]"},
 		{"halted Release", "phase: Stable", "phase: Halted", "[stuck]"},
+		{"invalid Release", "True", "False", "[stuck]"},
 		{"outdated status", "metadata: {name: app}", "metadata: {name: app, generation: 2}", "[stuck]"},
 	} {
 		t.Run(row.fault, func(t *testing.T) {

@@ -4,10 +4,13 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -45,6 +48,7 @@ type lab struct {
 	admin           client.Client
 	cache           cache.Cache
 	kubeconfig, dir string
+	serverLog       string
 	pairs           atomic.Int64
 
 	mu sync.Mutex
@@ -60,6 +64,7 @@ func newLab(ctx context.Context, s *stand.Stand, dir string) (l *lab, err error)
 			return nil, err
 		}
 	}
+	l.serverLog = filepath.Join(s.Plane.Dir(), "logs", "kube-apiserver.log")
 	l.admin = l.as[identity.Admin]
 	for _, command := range []string{
 		"create --filename=hack/test/charts/cluster.yaml",
@@ -113,6 +118,12 @@ func (l *lab) takeNewPods(namespace string) []*corev1.Pod {
 	pods := l.newPods[namespace]
 	delete(l.newPods, namespace)
 	return pods
+}
+
+// countSkippedWebhooks returns how often the API server has gone on without the answer of a webhook that Helm can call.
+func (l *lab) countSkippedWebhooks() int {
+	log, _ := os.ReadFile(l.serverLog) // without the log, no change is played again
+	return bytes.Count(log, []byte("failing open ")) - bytes.Count(log, []byte("failing open deployment-status."))
 }
 
 // provideVolume does the work of a storage driver. Without a volume, the scheduler would not place the Pod.

@@ -10,7 +10,8 @@
 // kubectl countersign init writes. Its twin has no Countersign. Real Helm makes each change in both namespaces.
 //
 // chart.go reads and renders a chart, and plan.go finds its changes. lab.go and pair.go prepare the cluster and the namespaces.
-// play.go makes the changes and votes. facts.go says what users get from a namespace, judge.go compares, and report.go counts.
+// play.go goes through the changes, and turn.go makes one change and votes. facts.go says what users get from a namespace,
+// judge.go compares, and report.go counts.
 package main
 
 import (

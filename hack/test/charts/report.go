@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,6 +32,8 @@ type result struct {
 	votes       int
 	refusedVote error
 	findings    []finding
+	// webhookWasSkipped is true if a webhook has timed out in any namespace while Helm ran.
+	webhookWasSkipped bool
 	// ours and plain are the newest snapshots of the namespace with Countersign and of its twin.
 	ours, plain snapshot
 	// evidence has the value of ours at the moment of each judge's findings.
@@ -70,11 +73,11 @@ type report struct {
 	out   io.Writer
 	start time.Time
 
-	allCharts, finishedCharts    int
-	playedCharts                 sets.Set[string]
-	changes, differences, silent int
-	skipped, refusals, errors    int
-	byJudge                      map[judge]int
+	allCharts, finishedCharts          int
+	playedCharts                       sets.Set[string]
+	changes, differences, silent       int
+	skipped, refusals, replays, errors int
+	byJudge                            map[judge]int
 }
 
 func newReport(out io.Writer, charts int) *report {
@@ -93,6 +96,13 @@ func (r *report) finishChart(c *chart, err error) {
 		r.errors++
 		r.printProgress(c, "ERROR: "+err.Error())
 	}
+}
+
+func (r *report) addReplay(c *chart, failed change) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.replays++
+	r.printProgress(c, failed.name+": playing it again, because a webhook has timed out")
 }
 
 func (r *report) addResult(c *chart, res *result) {
@@ -158,7 +168,10 @@ func (r *report) printDetails(c *chart, res *result) {
 		}
 		r.printSection(title, f.details, few)
 	}
-	r.printSection(fmt.Sprintf("Helm (failed: %t):", res.helmFailed), strings.Split(res.messages, "\n"), many)
+	r.printSection(fmt.Sprintf("Helm (failed: %t):", res.helmFailed), strings.Split(res.messages, "\n"), math.MaxInt)
+	if res.webhookWasSkipped {
+		fmt.Fprintln(r.out, "    a webhook has timed out while Helm ran")
+	}
 	if res.refusedVote != nil {
 		r.printSection("a vote was refused:", []string{res.refusedVote.Error()}, few)
 	}
@@ -234,7 +247,7 @@ func (r *report) printTotals() error {
 	for _, j := range []judge{waiting, unapproved, stuck, after, gone, refused} {
 		fmt.Fprintf(r.out, " %s=%d", j, r.byJudge[j])
 	}
-	fmt.Fprintf(r.out, "\nothers: refusals=%d skipped=%d errors=%d\n", r.refusals, r.skipped, r.errors)
+	fmt.Fprintf(r.out, "\nothers: refusals=%d skipped=%d replays=%d errors=%d\n", r.refusals, r.skipped, r.replays, r.errors)
 	line := fmt.Sprintf("charts: charts=%d changes=%d differences=%d silent=%d stuck=%d",
 		r.playedCharts.Len(), r.changes, r.differences, r.silent, r.byJudge[stuck])
 	failures := r.silent + r.errors + r.byJudge[waiting] + r.byJudge[unapproved] + r.byJudge[stuck] + r.byJudge[refused]
