@@ -136,7 +136,7 @@ func selectsPodsOf(service *corev1.Service, deployment *appsv1.Deployment) bool 
 	return usesSelector && labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(deployment.Spec.Template.Labels))
 }
 
-// servedPorts returns the ports of a Service that lead to a Deployment. A target port with a name leads nowhere unless a container
+// servedPorts returns the ports of a Service that route to a Deployment. A target port with a name reaches no Pod unless a container
 // declares that name. A number needs no declaration.
 func servedPorts(service *corev1.Service, deployment *appsv1.Deployment) (ports []string) {
 	if !selectsPodsOf(service, deployment) {

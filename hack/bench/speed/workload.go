@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/hack/bench/stand"
+	"github.com/countersign/countersign/hack/cluster/local"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
