@@ -48,6 +48,7 @@ type lab struct {
 	admin           client.Client
 	cache           cache.Cache
 	kubeconfig, dir string
+	operator        *stand.Part
 	serverLog       string
 	pairs           atomic.Int64
 
@@ -65,6 +66,7 @@ func newLab(ctx context.Context, s *stand.Stand, dir string) (l *lab, err error)
 		}
 	}
 	l.serverLog = filepath.Join(s.Plane.Dir(), "logs", "kube-apiserver.log")
+	l.operator = s.Operator
 	l.admin = l.as[identity.Admin]
 	for _, command := range []string{
 		"create --filename=hack/test/charts/cluster.yaml",
@@ -120,10 +122,10 @@ func (l *lab) takeNewPods(namespace string) []*corev1.Pod {
 	return pods
 }
 
-// countSkippedWebhooks returns how often the API server has gone on without the answer of a webhook that Helm can call.
-func (l *lab) countSkippedWebhooks() int {
+// countWebhookTimeouts returns how often the API server has got no answer from a webhook that Helm can call.
+func (l *lab) countWebhookTimeouts() int {
 	log, _ := os.ReadFile(l.serverLog) // without the log, no change is played again
-	return bytes.Count(log, []byte("failing open ")) - bytes.Count(log, []byte("failing open deployment-status."))
+	return bytes.Count(log, []byte("Failed calling webhook, ")) - bytes.Count(log, []byte("failing open deployment-status."))
 }
 
 // provideVolume does the work of a storage driver. Without a volume, the scheduler would not place the Pod.

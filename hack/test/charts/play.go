@@ -50,8 +50,8 @@ type series struct {
 	counted        sets.Set[string]
 }
 
-// playInTime plays a change again if it fails after a busy machine has made the API server skip the webhook. The operator then
-// rightly knows no author, and Helm prints no warning. The third attempt counts in any case.
+// playInTime plays a change again if it fails on a machine that was too busy. For example, after a timeout of the webhook,
+// the operator rightly knows no author, and Helm prints no warning. The third attempt counts in any case.
 func (s *series) playInTime(ctx context.Context, c change) (*result, error) {
 	for attempt := 1; ; attempt++ {
 		if err := s.prepareFor(ctx, c); err != nil {
@@ -64,9 +64,9 @@ func (s *series) playInTime(ctx context.Context, c change) (*result, error) {
 		if err != nil {
 			return nil, err
 		}
-		mayRepeat := played.webhookWasSkipped && attempt < 3 && c.verb != rollback
+		mayRepeat := played.disturbance != "" && attempt < 3 && c.verb != rollback
 		if len(played.findings) > 0 && mayRepeat {
-			s.report.addReplay(s.chart, c)
+			s.report.addReplay(s.chart, played)
 			s.state = nil
 			continue
 		}

@@ -32,8 +32,8 @@ type result struct {
 	votes       int
 	refusedVote error
 	findings    []finding
-	// webhookWasSkipped is true if a webhook has timed out in any namespace while Helm ran.
-	webhookWasSkipped bool
+	// disturbance names a sign that the machine was too busy during the change, or is empty.
+	disturbance string
 	// ours and plain are the newest snapshots of the namespace with Countersign and of its twin.
 	ours, plain snapshot
 	// evidence has the value of ours at the moment of each judge's findings.
@@ -98,11 +98,11 @@ func (r *report) finishChart(c *chart, err error) {
 	}
 }
 
-func (r *report) addReplay(c *chart, failed change) {
+func (r *report) addReplay(c *chart, failed *result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.replays++
-	r.printProgress(c, failed.name+": playing it again, because a webhook has timed out")
+	r.printProgress(c, failed.change.name+": playing it again, because "+failed.disturbance)
 }
 
 func (r *report) addResult(c *chart, res *result) {
@@ -169,8 +169,8 @@ func (r *report) printDetails(c *chart, res *result) {
 		r.printSection(title, f.details, few)
 	}
 	r.printSection(fmt.Sprintf("Helm (failed: %t):", res.helmFailed), strings.Split(res.messages, "\n"), math.MaxInt)
-	if res.webhookWasSkipped {
-		fmt.Fprintln(r.out, "    a webhook has timed out while Helm ran")
+	if res.disturbance != "" {
+		fmt.Fprintln(r.out, "    during this change,", res.disturbance)
 	}
 	if res.refusedVote != nil {
 		r.printSection("a vote was refused:", []string{res.refusedVote.Error()}, few)

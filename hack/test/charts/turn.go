@@ -52,10 +52,15 @@ type turn struct {
 func (p *pair) playChange(ctx context.Context, c change) (*result, error) {
 	t := &turn{pair: p, result: result{change: c}, voters: map[string]int{}}
 	p.state = nil
+	restarts := p.lab.operator.Restarts()
 	for _, step := range []func(context.Context) error{t.prepareNamespaces, t.changeTwin, t.changeOurs, t.judgeResult} {
 		if err := step(ctx); err != nil || t.skipped != "" {
 			return &t.result, err
 		}
+	}
+
+	if p.lab.operator.Restarts() > restarts {
+		t.disturbance = "the operator has restarted"
 	}
 
 	// Another installation would have the same differences, so the play continues with them.
@@ -141,9 +146,11 @@ func (t *turn) changeOurs(ctx context.Context) (err error) {
 	}
 	t.before = t.ours
 	t.lab.takeNewPods(t.namespace)
-	skips := t.lab.countSkippedWebhooks()
+	timeouts := t.lab.countWebhookTimeouts()
 	t.messages, err = t.applyChange(ctx, t.change, t.namespace, dir)
-	t.webhookWasSkipped = t.lab.countSkippedWebhooks() > skips
+	if t.lab.countWebhookTimeouts() > timeouts {
+		t.disturbance = "a webhook has timed out"
+	}
 	t.helmFailed = err != nil
 	return ctx.Err()
 }
