@@ -4,9 +4,6 @@
 package scaffold
 
 import (
-	"bytes"
-	"compress/gzip"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
 )
 
 // Object is one manifest. It has its Go type, such as *appsv1.Deployment, unless it is a custom resource of another project.
@@ -92,26 +90,11 @@ func (m *Manifests) addDocument(document *unstructured.Unstructured) error {
 	return json.Unmarshal(text, object)
 }
 
-// maxHelmBytes limits the size of a Helm release after its decompression.
-const maxHelmBytes = 64 << 20
-
-// ReadHelmRelease reads the manifests and the hooks in the data of Helm's Secret. Helm 3 and Helm 4 both store JSON, which they
-// compress with gzip and encode with base64.
+// ReadHelmRelease reads the manifests and the hooks in the data of Helm's Secret.
 func ReadHelmRelease(data map[string][]byte) (Manifests, error) {
-	var stored struct {
-		Manifest string
-		Hooks    []struct{ Manifest string }
-	}
-	stream, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, bytes.NewReader(data["release"])))
-	if err == nil {
-		err = json.NewDecoder(io.LimitReader(stream, maxHelmBytes)).Decode(&stored)
-	}
+	text, err := helmrelease.Manifests(data)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the Secret of the Helm release: %w. Pass the output of helm template to --filename", err)
 	}
-	documents := []string{stored.Manifest}
-	for _, hook := range stored.Hooks {
-		documents = append(documents, hook.Manifest)
-	}
-	return Read(strings.NewReader(strings.Join(documents, "\n---\n")))
+	return Read(strings.NewReader(text))
 }

@@ -25,6 +25,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 )
 
@@ -44,6 +45,8 @@ type application struct {
 	services    []*corev1.Service
 	// main is nil if the application has only workers and CronJobs.
 	main *appsv1.Deployment
+	// hasColors is true if two versions of main can run behind a Service. Otherwise main is a worker.
+	hasColors bool
 	draft
 }
 
@@ -74,7 +77,9 @@ func Write(manifests Manifests, options Options) (string, error) {
 		return "", errors.New("the manifests have no Deployment and no CronJob, so a Release would have nothing to run")
 	}
 
-	a.addMainWithServices()
+	a.hasColors = a.main != nil && a.explainNoColors() == ""
+	a.addWorkloadRef()
+	a.addServices()
 	a.addWorkersAndCronJobs()
 	a.addSteps()
 	a.nameOtherWorkloads()
@@ -89,8 +94,11 @@ func withEarlierChoices(options Options, manifests Manifests) Options {
 		return options
 	}
 	options.Name = cmp.Or(options.Name, releases[0].Name)
-	if ref := releases[0].Spec.WorkloadRef; ref != nil && manifests.Find("Deployment", ref.Name) != nil {
-		options.Main = cmp.Or(options.Main, ref.Name)
+	for _, ref := range releases[0].Spec.References() {
+		isMain := ref.Part == "" || ref.Part == v1alpha1.MainWorker
+		if isMain && manifests.Find("Deployment", ref.Name) != nil {
+			options.Main = cmp.Or(options.Main, ref.Name)
+		}
 	}
 	return options
 }
@@ -152,22 +160,40 @@ func servedPorts(service *corev1.Service, deployment *appsv1.Deployment) (ports 
 	return ports
 }
 
-func (a *application) addMainWithServices() {
-	hasColors := a.main != nil && a.addMain()
+// selectedBy returns the Deployments that a Service selects. The operator routes a listed Service to the first one.
+func (a *application) selectedBy(service *corev1.Service) (selected []*appsv1.Deployment) {
+	var workloads []v1alpha1.Workload
+	for _, deployment := range a.deployments {
+		workload := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Source: deployment.Name, Template: deployment.Spec.Template}
+		if a.hasColors && deployment == a.main {
+			workload.Kind = v1alpha1.BlueGreen
+		}
+		if selectsPodsOf(service, deployment) {
+			workloads = append(workloads, workload)
+		}
+	}
+	for _, workload := range servicespec.Selected(service.Spec.Selector, service.Spec.Ports, workloads) {
+		i := slices.IndexFunc(a.deployments, func(deployment *appsv1.Deployment) bool { return deployment.Name == workload.Source })
+		selected = append(selected, a.deployments[i])
+	}
+	return selected
+}
+
+func (a *application) addServices() {
 	var entries []entry
 	for _, service := range a.services {
-		first := slices.IndexFunc(a.deployments, func(d *appsv1.Deployment) bool { return selectsPodsOf(service, d) })
-		if first < 0 {
+		selected := a.selectedBy(service)
+		if len(selected) == 0 {
 			continue
 		}
-		if !hasColors {
-			a.leaveOutside(service, "changes at once, because this Release has no colors.")
+		target := selected[0]
+		isShared := len(selected) > 1 && servicespec.DeclaresTargetPort(selected[1].Spec.Template.Spec, service.Spec.Ports)
+		wouldReachCandidates := a.hasColors && target == a.main
+		if isShared && !wouldReachCandidates {
+			a.leaveOutside(service, "changes at once, because it selects several workers. A listed Service would reach only one of them.")
 			continue
 		}
-		target := a.deployments[first]
-		if selectsPodsOf(service, a.main) {
-			target = a.main
-		}
+
 		e := entry{object: service, fields: "name: " + quoteName(service.Name)}
 		if a.manifests.Find("Service", service.Name+"-preview") != nil {
 			e.fields += ", previewName: " + v1alpha1.ShortName(service.Name, service.Name, "-candidate", v1alpha1.MaxName)
@@ -181,31 +207,37 @@ func (a *application) addMainWithServices() {
 			e.fields += ", ports: [" + strings.Join(slices.Compact(ports), ", ") + "]"
 			e.comment = "No container declares the targetPort of the other ports of this Service."
 		}
+		if isShared {
+			e.comment = "This Service no longer reaches Deployment " + selected[1].Name + ". If only monitoring uses it, remove this entry."
+		}
 		entries = append(entries, e)
 	}
 	a.addList("services", maxServices, entries)
 }
 
-// addMain writes the workloadRef, and reports whether two versions of that Deployment can run behind a Service.
-func (a *application) addMain() (hasColors bool) {
-	const runsAsWorker = "So it has no blue and green, and replaces its Pods after the approval."
+// explainNoColors says why the main Deployment cannot run as blue and green. It is empty if it can.
+func (a *application) explainNoColors() string {
 	exclusiveClaim := a.findClaim(corev1.ReadWriteOncePod)
 	switch {
 	case !a.hasService(a.main):
-		a.addComment("No Service reaches this Deployment. " + runsAsWorker)
+		return "No Service reaches this Deployment."
 	case a.main.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType:
-		a.addComment("This Deployment has the strategy Recreate. " + runsAsWorker)
+		return "This Deployment has the strategy Recreate."
 	case exclusiveClaim != "":
-		a.addComment("Only one Pod of this Deployment can use PersistentVolumeClaim " + exclusiveClaim + ". " + runsAsWorker)
-	default:
-		hasColors = true
+		return "Only one Pod of this Deployment can use PersistentVolumeClaim " + exclusiveClaim + "."
 	}
-	if claim := a.findClaim(corev1.ReadWriteOnce); hasColors && claim != "" {
+	return ""
+}
+
+func (a *application) addWorkloadRef() {
+	if !a.hasColors {
+		return
+	}
+	if claim := a.findClaim(corev1.ReadWriteOnce); claim != "" {
 		a.addComment("Blue and green share PersistentVolumeClaim " + claim + ", so they need the same node. " +
 			"If two versions must not use its data at once, set the strategy Recreate, and write this Release again.")
 	}
 	a.addLine(referTo(a.main.Name))
-	return hasColors
 }
 
 // findClaim returns a PersistentVolumeClaim of the main Deployment that has only this access mode, or an empty string.
@@ -225,6 +257,13 @@ func (a *application) findClaim(mode corev1.PersistentVolumeAccessMode) string {
 func (a *application) addWorkersAndCronJobs() {
 	taken := map[string]bool{v1alpha1.MainWorker: true}
 	var workers, cronJobs []entry
+	if a.main != nil && !a.hasColors {
+		workers = append(workers, entry{
+			object:  a.main,
+			fields:  "name: " + v1alpha1.MainWorker + ", " + referTo(a.main.Name),
+			comment: a.explainNoColors() + " So it has no blue and green, and replaces its Pods after the approval.",
+		})
+	}
 	for _, deployment := range a.deployments {
 		if deployment != a.main {
 			workers = append(workers, a.newEntry(deployment, deployment.Name, taken))

@@ -88,8 +88,7 @@ func TestWholeChart(t *testing.T) {
 		job("shop-test", "helm.sh/hook: test")
 	const want = `# These objects stay outside the gate, so no approval covers them:
 # - Job shop-smoke runs after the promotion.
-#   If it tests the new version, it belongs here instead:
-#   checks.afterSwitch: [{name: smoke, job: {workloadRef: {name: shop-smoke}}}]
+#   A step or a check can name it if you make it a Sync hook.
 # - Job shop-seed runs only at the installation, before anybody has approved.
 # - StatefulSet cache changes at once, and Countersign does not roll it back.
 apiVersion: countersign.dev/v1alpha1
@@ -112,7 +111,7 @@ spec:
   - {name: migrate, workloadRef: {name: shop-migrate-*}}
   # As a step, this post-upgrade hook runs before the switch.
   # If it tests the new version, it belongs here instead:
-  # checks.afterSwitch: [{name: index, job: {workloadRef: {name: shop-index}}}]
+  # checks.afterSwitch: [{name: index, workloadRef: {name: shop-index}}]
   - {name: index, workloadRef: {name: shop-index}}
   # The Pods need these objects, which the manifests lack.
   # If a step creates an object, list it as live:
@@ -153,9 +152,9 @@ func TestWrite(t *testing.T) {
 		{
 			name:  "Recreate",
 			input: deploymentWith("shop", "strategy: {type: Recreate}", "") + service("shop", "shop"),
-			has:   "Service shop changes at once", lacks: "services:",
+			has:   "spec:\n  services:\n  - {name: shop}\n  workers:", lacks: "outside",
 		},
-		{name: "ReadWriteOncePod", input: shopWithVolume("ReadWriteOncePod"), has: "Only one Pod", lacks: "services:"},
+		{name: "ReadWriteOncePod", input: shopWithVolume("ReadWriteOncePod"), has: "Only one Pod", lacks: "\n  workloadRef:"},
 		{name: "ReadWriteOnce", input: shopWithVolume("ReadWriteOnce"), has: "need the same node", lacks: "outside"},
 		{
 			name:  "undeclared ports",

@@ -27,8 +27,6 @@ func (a *application) addSteps() {
 	var steps []entry
 	for _, job := range jobs {
 		pattern := namePattern(job, jobs)
-		asCheck := "If it tests the new version, it belongs here instead:\n" +
-			"checks.afterSwitch: [{name: " + a.shortenName(pattern) + ", job: {" + referTo(pattern) + "}}]"
 		problem := hook.Problem(job, a.accountOf(job))
 		switch time := hook.TimeOf(job); {
 		case time == hook.AtOtherEvents: // such as helm test, which is no part of a new version
@@ -37,13 +35,13 @@ func (a *application) addSteps() {
 		case time == hook.AtInstallation:
 			a.leaveOutside(job, "runs only at the installation, before anybody has approved.")
 		case time == hook.AfterSync:
-			a.leaveOutside(job, "runs after the promotion. "+asCheck)
+			a.leaveOutside(job, "runs after the promotion. A step or a check can name it if you make it a Sync hook.")
 		case problem != "":
 			a.leaveOutside(job, "cannot be a step. "+problem+".")
 		default:
 			step := a.newEntry(job, pattern, taken)
 			if time == hook.AfterUpgrade {
-				step.comment = "As a step, this post-upgrade hook runs before the switch. " + asCheck
+				step.comment = a.explainPostUpgrade(pattern)
 			}
 			steps = append(steps, step)
 		}
@@ -54,6 +52,15 @@ func (a *application) addSteps() {
 	a.addComment("If the end of a Job's name changes with each upgrade, write a star for that end.")
 	a.addList("steps", maxSteps, steps)
 	a.nameMissingConfig()
+}
+
+func (a *application) explainPostUpgrade(pattern string) string {
+	const runsEarlier = "As a step, this post-upgrade hook runs before the switch."
+	if !a.hasColors { // checks need colors
+		return runsEarlier
+	}
+	return runsEarlier + " If it tests the new version, it belongs here instead:\n" +
+		"checks.afterSwitch: [{name: " + a.shortenName(pattern) + ", " + referTo(pattern) + "}]"
 }
 
 func weightOf(job *batchv1.Job) int {

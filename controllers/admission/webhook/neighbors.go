@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"gomodules.xyz/jsonpatch/v2"
+	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,6 +22,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/chart/budget"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/controllers/rules/revision/resolved"
 )
 
 // These are the URL paths of the webhooks for objects that a chart has beside its workloads. Neither webhook refuses a request.
@@ -91,4 +93,22 @@ func (w *Webhook) warnOfDeletedSource(ctx context.Context, req admission.Request
 	}
 	return []string{fmt.Sprintf("The Pods of %s keep running, because Release %s still names it. "+
 		"To end the application: kubectl delete release %[2]s -n %s", kindAndName(req), rel.Name, rel.Namespace)}
+}
+
+// Kubernetes deletes a PersistentVolumeClaim only when no Pod uses it, and the Pods of an earlier revision can run for hours. If a chart
+// gets the claim back meanwhile, its tool does not create it again. returningClaimWarnings says so at the write of a template.
+func returningClaimWarnings(rel *v1alpha1.Release, source client.Object) (warnings []string) {
+	content := resolved.ContentOf(source)
+	for _, object := range rel.Status.RequiredObjects {
+		usesClaim := func(volume corev1.Volume) bool {
+			return volume.PersistentVolumeClaim != nil && volume.PersistentVolumeClaim.ClaimName == object.Name
+		}
+		hasPods := !object.OnlyForRollback || (rel.Status.Previous != nil && rel.Spec.HasColors())
+		isHeldByPods := object.Kind == "PersistentVolumeClaim" && object.Missing && hasPods
+		if isHeldByPods && slices.ContainsFunc(content.Pod().Spec.Volumes, usesClaim) {
+			warnings = append(warnings, "PersistentVolumeClaim "+object.Name+" has been deleted, and ends with the last Pod that uses it. "+
+				"Save its data now. When it is gone, apply again")
+		}
+	}
+	return warnings
 }

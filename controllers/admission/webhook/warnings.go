@@ -80,6 +80,7 @@ func (w *DeploymentWebhook) warnOfSource(
 	}
 	warnings := templateWarnings(rel, rel, resolveWith(stored), resolveWith(sent), policies)
 	warnings = append(warnings, ambiguousStepWarnings(rel, sent)...)
+	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
 
 	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
 	effects := announcer{people: w.People, logins: w.Logins, recent: w.recentApplies}

@@ -248,7 +248,7 @@ func TestRetry(t *testing.T) {
 			w.colors[green].template = template("evil")
 			w.askOf(v1alpha1.RetryAnnotation, "dave")
 			w.run()
-			w.wantsActions("ApplyDeployment green 3")
+			w.wantsActions("RoutePreview shop-preview blue", "ApplyDeployment green 3", "RoutePreview shop-preview green")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
 		"a request for another revision is ignored": func(t *testing.T) {

@@ -259,7 +259,7 @@ func TestTakeOver(t *testing.T) {
 			w := observing(t, withAdopted)
 			w.colors[blue].missing = 3
 			w.run()
-			w.wantsActions("Shift green epoch 2")
+			w.wantsActions("Shift green epoch 2", "RoutePreview shop-preview green")
 			w.wantsTraffic(green) // by labels that only the operator can write
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "No Pod of blue is ready")
@@ -420,7 +420,9 @@ func TestTakeOver(t *testing.T) {
 		},
 		"a Deployment whose configuration is missing cannot be copied": func(t *testing.T) {
 			w := newModel(t, withAdopted)
-			w.adopted.template.Spec.Volumes = volumesOf("gone", false)
+			pod := &w.adopted.template.Spec
+			pod.Volumes = volumesOf("gone", false)
+			pod.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: pod.Volumes[0].Name, MountPath: "/etc/shop"}}
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonAdoptedUnusable, "cannot copy the old Pods for a rollback: ConfigMap gone")
 		},

@@ -77,21 +77,22 @@ func (w *model) approveIfAny() {
 
 func TestMoreServicesThanCanFollow(t *testing.T) {
 	w := stable(t, func(w *model) {
-		w.rel.Spec.Services = nil
-		for _, name := range []string{"shop", "a", "b", "c", "d", "e", "f", "g", "h"} {
+		for i := range 32 {
+			name := fmt.Sprint("old", i)
 			w.addService(name)
 			w.rel.Spec.Services = append(w.rel.Spec.Services, v1alpha1.ServiceRef{Name: name})
 		}
 	})
 	w.respec(func(s *v1alpha1.ReleaseSpec) {
 		s.Services = nil
-		for _, name := range []string{"i", "j", "k", "l", "m", "n", "o", "p"} {
+		for i := range 32 {
+			name := fmt.Sprint("new", i)
 			w.addService(name)
 			s.Services = append(s.Services, v1alpha1.ServiceRef{Name: name})
 		}
 	})
 	w.run()
-	w.wantsStalled(v1alpha1.ReasonInvalidSpec, "switches 17 Services")
+	w.wantsStalled(v1alpha1.ReasonInvalidSpec, "switches 65 Services")
 }
 
 // The status says why the Pods of a candidate cannot start, both while the operator waits

@@ -72,7 +72,7 @@ func TestOverlap(t *testing.T) {
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsActions("Shift blue epoch 3")
+			w.wantsActions("Shift blue epoch 3", "RoutePreview shop-preview blue")
 		},
 		"a requested rollback afterwards also overlaps": func(t *testing.T) {
 			w := overlapping(t)
@@ -92,7 +92,7 @@ func TestOverlap(t *testing.T) {
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsActions("Shift blue epoch 4")
+			w.wantsActions("Shift blue epoch 4", "RoutePreview shop-preview blue")
 		},
 		"I1 a new candidate waits until the overlap of a rollback ends": func(t *testing.T) {
 			w := overlapping(t)

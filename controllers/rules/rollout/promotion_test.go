@@ -194,7 +194,7 @@ func TestPromotion(t *testing.T) {
 			w.wantsNotice("SwitchCanceled")
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseAwaitingApproval)
-			w.wantsActions("Fence epoch 2", "ApplyDeployment green 3")
+			w.wantsActions("Fence epoch 2", "RoutePreview shop-preview blue", "ApplyDeployment green 3", "RoutePreview shop-preview green")
 		},
 		"sec/35 authors add up while the candidate changes": func(t *testing.T) {
 			w := stable(t)

@@ -350,7 +350,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.release("v2")
 			fails(w)
 			w.wantsTraffic(blue)
-			w.wantsActions("Shift blue epoch 3")
+			w.wantsActions("Shift blue epoch 3", "RoutePreview shop-preview blue")
 			w.wantsRestart(5, true)
 			w.askRestart(6, "olga")
 			w.run()
@@ -361,7 +361,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.ask(v1alpha1.RestartAnnotation, w.rel.Status.Previous.Digest+"/1", "olga")
 			fails(w)
 			w.wantsTraffic(blue)
-			w.wantsActions("Shift blue epoch 3")
+			w.wantsActions("Shift blue epoch 3", "RoutePreview shop-preview blue")
 			w.wantsNotice("RestartCanceled")
 			w.wantsRestart(1, false)
 			w.pass(time.Hour)
@@ -380,7 +380,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsNotice("RestartCanceled")
 			fails(w)
 			w.wantsTraffic(blue)
-			w.wantsActions("Shift blue epoch 3")
+			w.wantsActions("Shift blue epoch 3", "RoutePreview shop-preview blue")
 		},
 		"recorded but not begun when traffic moves away": func(t *testing.T) {
 			w := stable(t)
@@ -425,7 +425,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w := secondObserved(t)
 			w.askRestart(1, "olga")
 			fails(w)
-			w.wantsActions("Shift blue epoch 3")
+			w.wantsActions("Shift blue epoch 3", "RoutePreview shop-preview blue")
 			w.wantsTraffic(blue)
 		},
 		"a partial promotion is rolled back": func(t *testing.T) {
@@ -470,7 +470,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.run()
 			w.pass(time.Hour)
 			w.wantsTraffic(blue)
-			w.wantsActions("ApplyDeployment blue 3", "Shift blue epoch 3", "Scale green 0")
+			w.wantsActions("ApplyDeployment blue 3", "Shift blue epoch 3", "Scale green 0", "RoutePreview shop-preview blue")
 			if n := w.restarts(blue); n != "" {
 				t.Errorf("it has number %s, want none", n)
 			}

@@ -29,7 +29,7 @@ func TestRollback(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonRolledBack, "To try again, apply a fixed template")
 			w.wantsNotice("RollbackStarted")
 			w.wantsNotice("RolledBack")
-			w.wantsActions("Shift blue epoch 3")
+			w.wantsActions("Shift blue epoch 3", "RoutePreview shop-preview blue")
 		},
 		"a Service that could not be taken over today": func(t *testing.T) {
 			w := secondObserved(t)
@@ -146,7 +146,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseHalted)
-			w.wantsActions("Shift blue epoch 3")
+			w.wantsActions("Shift blue epoch 3", "RoutePreview shop-preview blue", "RoutePreview admin-preview blue")
 			if a := w.rel.Status.Active; a.RevisionNumber != 1 || a.Epoch != 3 {
 				t.Errorf("active is %+v, want the first revision", a)
 			}

@@ -128,7 +128,7 @@ func TestWarnings(t *testing.T) {
 			w := stable(t)
 			w.otherService = "team"
 			w.run()
-			w.wantsWarning("Service team", "Add it to spec.services")
+			w.wantsWarning("Service team", "Add {name: team} to spec.services")
 			w.wantsNotice(effect.EventRiskDetected)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.reported = nil

@@ -291,7 +291,7 @@ func TestUndoingARollback(t *testing.T) {
 			w.policies[0].ChangeFreeze = "INC-1"
 			w.askUndo("olga")
 			w.run()
-			w.wantsActions("VerifyGate", "Scale green 3", "Shift green epoch 4")
+			w.wantsActions("VerifyGate", "Scale green 3", "RoutePreview shop-preview green", "Shift green epoch 4")
 			if h := w.rel.Status.History[0]; h.Reason != v1alpha1.SwitchUndo || h.AskedBy != "olga" || h.Digest != approved || !slices.Equal(h.Approvers, []string{"bob"}) {
 				t.Errorf("the history has %+v", h)
 			}

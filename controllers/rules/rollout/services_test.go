@@ -67,7 +67,7 @@ func TestServicesOfTheTeam(t *testing.T) {
 					t.Fatalf("Service %s selects %v", name, w.services[name].selector)
 				}
 			}
-			w.wantsStalled(v1alpha1.ReasonInvalidSpec, "The Release switches 17 Services")
+			w.wantsStalled(v1alpha1.ReasonInvalidSpec, "The Release switches 65 Services")
 		},
 		"the first revision waits for a missing Service": func(t *testing.T) {
 			w := newModel(t, (*model).deleteShop)

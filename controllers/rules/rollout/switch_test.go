@@ -79,7 +79,7 @@ func TestCanceledPromotion(t *testing.T) {
 			w.colors[green].missing = 0
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsActions("Fence epoch 2", "Shift green epoch 3")
+			w.wantsActions("Fence epoch 2", "RoutePreview shop-preview blue", "RoutePreview shop-preview green", "Shift green epoch 3")
 		},
 		"sec/216 a rollback that is requested meanwhile comes first": func(t *testing.T) {
 			w := finished(t)

@@ -39,6 +39,7 @@ func scenarios() []scenario {
 		{title: "hashed-config", play: hashedConfig},
 		{title: "new-service", play: newService},
 		{title: "new-worker", play: newWorker},
+		{title: "removed-worker", play: removedWorker},
 		{title: "deletion", play: deletion},
 	} {
 		for _, s.tool = range []tool{argoCD, flux, helm} {
@@ -206,6 +207,20 @@ func newWorker(s *story) {
 		pods := s.pods(mail)
 		return len(pods) == 1 && pods[0].Labels[v1alpha1.PartLabel] == "mail" && ready(pods[0]), names(pods)
 	})
+}
+
+// removedWorker removes a worker with its Service. The Service answers until the promotion, and is gone after the observation.
+func removedWorker(s *story) {
+	withAPI := app{Image: "v1", API: true}
+	s.start(withAPI)
+	s.commit(v2)
+	s.gone(s.deployment("shop-api"))
+	s.candidate()
+	s.serves("api", withAPI)
+	s.approveSlowly(v2)
+	s.resync()
+	s.gone(&corev1.Service{ObjectMeta: s.named("api")})
+	s.shows(s.tool.stable)
 }
 
 // deletion prunes only the Release, and reverts that. Then it deletes the whole application.

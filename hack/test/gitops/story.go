@@ -53,7 +53,7 @@ type app struct {
 	Replicas, Observation int
 	DeploymentField       string
 
-	NoRelease, Checked, SecondService, Worker, CronJob, Hook, Migration, Waves bool
+	NoRelease, Checked, SecondService, Worker, API, CronJob, Hook, Migration, Waves bool
 }
 
 func (a app) version() string { return cmp.Or(a.Setting, a.Image) }

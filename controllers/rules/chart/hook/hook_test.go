@@ -72,3 +72,16 @@ func TestHoldKeepsTheContent(t *testing.T) {
 		}
 	}
 }
+
+func TestIsCreatedAgain(t *testing.T) {
+	for annotations, want := range map[string]bool{
+		`{}`:                          false,
+		`{helm.sh/hook: pre-upgrade}`: true,
+		`{helm.sh/hook: pre-delete}`:  false,
+		`{helm.sh/hook: pre-upgrade, helm.sh/hook-delete-policy: hook-succeeded}`: false,
+	} {
+		if got := hook.IsCreatedAgain(decode[corev1.ServiceAccount](t, "metadata: {annotations: "+annotations+"}")); got != want {
+			t.Errorf("%s: got %t, want %t", annotations, got, want)
+		}
+	}
+}

@@ -54,6 +54,23 @@ spec:
     spec:
       containers: [{name: app, image: "countersign.local/demoapp:{{.Image}}", imagePullPolicy: Never, args: [work]}]
 {{- end}}
+{{- if .API}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop-api}
+spec:
+  selector: {matchLabels: {app: api}}
+  template:
+    metadata: {labels: {app: api}}
+    spec:
+      containers: [{name: app, image: "countersign.local/demoapp:{{.Image}}", imagePullPolicy: Never, ports: [{containerPort: 8080}]}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: api}
+spec: {selector: {app: api}, ports: [{name: http, port: 80, targetPort: 8080}]}
+{{- end}}
 {{- if .CronJob}}
 ---
 apiVersion: batch/v1
@@ -100,7 +117,7 @@ kind: Release
 metadata: {name: shop, labels: {team: shop}}
 spec:
   workloadRef: {name: shop}
-  services: [{name: shop}{{if .SecondService}}, {name: admin}{{end}}]
+  services: [{name: shop}{{if .SecondService}}, {name: admin}{{end}}{{if .API}}, {name: api}{{end}}]
   observationSeconds: {{or .Observation 2}}
   {{- if .Checked}}
   checks: {afterSwitch: [{name: live, http: {path: /healthz, port: 8080}}]}
@@ -110,6 +127,8 @@ spec:
   {{- end}}
   {{- if .Worker}}
   workers: [{name: mail, workloadRef: {name: shop-mail}}]
+  {{- else if .API}}
+  workers: [{name: api, workloadRef: {name: shop-api}}]
   {{- end}}
   {{- if .CronJob}}
   cronJobs: [{name: invoices, workloadRef: {name: shop-invoices}}]

@@ -198,7 +198,7 @@ func describeAction(a effect.Action) string {
 			}
 		}
 	}
-	for _, name := range strings.Fields("Service Color To RevisionHash Replicas Config Restore Unroute Deletable Protected Unused Now Begun Policies") {
+	for _, name := range strings.Fields("Service Color To RevisionHash Replicas Config Restore Resume Unroute Deletable Protected Unused Now Begun Policies") {
 		switch f := v.FieldByName(name); {
 		case !f.IsValid() || f.IsZero() && name != "Replicas":
 		case f.Kind() == reflect.String || f.CanInt():
