@@ -178,7 +178,8 @@ func judgeStuck(s snapshot, name string) []finding {
 	if isStable && ready.Status == metav1.ConditionTrue {
 		return nil
 	}
-	blamed := cmp.Or(mentionedObject.FindString(ready.Message), id)
+	message := strings.ReplaceAll(ready.Message, " of ", ", ") // "a Service of the Release" names no Service
+	blamed := cmp.Or(mentionedObject.FindString(message), id)
 	detail := fmt.Sprintf("the Release is %s with Ready=%s, and waits for %q", status.Phase, ready.Status, status.WaitingFor)
 	return []finding{{stuck, blamed, []string{detail}}}
 }
