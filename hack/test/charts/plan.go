@@ -329,13 +329,17 @@ var commentLine = regexp.MustCompile(`(?m)^ *#.*\n`)
 
 // planForgottenRelease flips a switch that changes the Release, but keeps the Release as it is.
 func (p *planner) planForgottenRelease(ctx context.Context, switches []string) {
+	var settings []string
 	for _, path := range switches {
-		next, err := p.deriveState(ctx, *p.current, p.flip(path))
+		settings = append(settings, path+"=true", path+"=false") // an earlier change may have flipped the switch
+	}
+	for _, setting := range settings {
+		next, err := p.deriveState(ctx, *p.current, setting)
 		if err != nil || commentLine.ReplaceAllString(next.release, "") == commentLine.ReplaceAllString(p.current.release, "") {
 			continue
 		}
 		next.release = p.current.release
-		p.addChange(change{name: "forget the Release with " + p.flip(path), verb: upgrade, to: next, forgetful: true})
+		p.addChange(change{name: "forget the Release with " + setting, verb: upgrade, to: next, forgetful: true})
 		return
 	}
 }

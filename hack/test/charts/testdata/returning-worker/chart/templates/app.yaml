@@ -41,9 +41,9 @@ spec:
         - containerPort: 8080
         envFrom:
         - configMapRef: {name: mail}
+{{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: mail}
 data: {MODE: fast}
-{{- end }}
