@@ -76,7 +76,7 @@ func write(t *testing.T, input string, options Options) string {
 
 func TestWholeChart(t *testing.T) {
 	input := shop + api + service("cache", "cache") +
-		deploymentWith("shop-mail", "", "volumes: [{name: key, secret: {secretName: key}}]") +
+		deploymentWith("shop-mail", "", "initContainers: [{name: init, envFrom: [{secretRef: {name: key}}]}]") +
 		manifest("apps/v1", "StatefulSet", "name: cache", "") +
 		manifest("batch/v1", "CronJob", "name: shop-invoices", "") +
 		manifest("example.com/v1", "Monitor", "name: shop", "") +

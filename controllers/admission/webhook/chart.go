@@ -77,7 +77,8 @@ func (w *Webhook) warnOfServices(ctx context.Context, r *request) error {
 	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
 	defer cancel()
 	spec := specWithDeployments(ctx, w.Live, r.new)
-	for svc, err := range paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, client.InNamespace(r.new.Namespace)) {
+	services := paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, client.InNamespace(r.new.Namespace))
+	for svc, err := range services {
 		if err != nil {
 			break // a list that has failed or is incomplete costs only a warning, which the status has too
 		}

@@ -108,7 +108,8 @@ func normalForm(in Input) form {
 			slices.SortFunc(ports, func(a, b corev1.ServicePort) int {
 				return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 			})
-			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}, Worker: v1alpha1.WorkerOf(in.Routes, ref.Name)}
+			worker := v1alpha1.WorkerOf(in.Routes, ref.Name)
+			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}, Worker: worker}
 		}
 	}
 	return f

@@ -131,7 +131,8 @@ func From(written v1alpha1.ReleaseSpec, objects Objects) Spec {
 	}
 
 	for _, deployment := range objects.Deployments {
-		spec.Unused.ProgressDeadlineSeconds = max(spec.Unused.ProgressDeadlineSeconds, ptr.Deref(deployment.Spec.ProgressDeadlineSeconds, 0))
+		deadline := ptr.Deref(deployment.Spec.ProgressDeadlineSeconds, 0)
+		spec.Unused.ProgressDeadlineSeconds = max(spec.Unused.ProgressDeadlineSeconds, deadline)
 	}
 	spec.Checks = written.Checks.Resolve(objects.CheckTemplates)
 	spec.UseProbes(spec.Checks)

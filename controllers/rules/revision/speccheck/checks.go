@@ -26,14 +26,16 @@ func checksProblems(spec resolved.Spec) (problems []string) {
 	}
 	problems = slices.Concat(repeatedAPIs("beforeSwitch", spec.Checks.BeforeSwitch), repeatedAPIs("afterSwitch", spec.Checks.AfterSwitch))
 	if count := len(spec.Written.HookUses()); count > v1alpha1.MaxHooks {
-		problems = append(problems, fmt.Sprintf("%d steps and checks name a hook; combine some, because the limit is %d", count, v1alpha1.MaxHooks))
+		problems = append(problems,
+			fmt.Sprintf("%d steps and checks name a hook; combine some, because the limit is %d", count, v1alpha1.MaxHooks))
 	}
 	for _, c := range spec.Checks.BeforeSwitch {
 		field := fmt.Sprintf("spec.checks.beforeSwitch[name=%s]", c.Name)
 		problems = append(problems, checkProblems(field, c, spec.TestedPod(c))...)
 		problems = append(problems, durationProblems(field, c, spec.Written.ProgressDeadlineSeconds)...)
 		if c.Worker != "" || c.WorkloadRef != nil {
-			problems = append(problems, field+" would reach the old version through its worker or its hook; move it to spec.checks.afterSwitch")
+			problems = append(problems,
+				field+" would reach the old version through its worker or its hook; move it to spec.checks.afterSwitch")
 		}
 	}
 	for _, c := range spec.Checks.AfterSwitch {
@@ -44,7 +46,8 @@ func checksProblems(spec resolved.Spec) (problems []string) {
 			problems = append(problems, fmt.Sprintf("%s.worker is %q; write a name from spec.workers", field, c.Worker))
 		}
 		if c.WorkloadRef != nil && c.Job != nil && len(c.Job.Template.Raw) > maxHookBytes {
-			problems = append(problems, fmt.Sprintf("%s names a hook with more than %d KiB; move its scripts to a ConfigMap", field, maxHookBytes>>10))
+			problems = append(problems,
+				fmt.Sprintf("%s names a hook with more than %d KiB; move its scripts to a ConfigMap", field, maxHookBytes>>10))
 		}
 		observationSeconds := spec.Written.ObservationSeconds
 		startsAfterObservation := observationSeconds > 0 && c.InitialDelaySeconds >= observationSeconds

@@ -22,7 +22,8 @@ func (r *report) reportToSources() {
 	if !r.serving.KnowsPods {
 		return
 	}
-	candidateWaits := !slices.Contains([]v1alpha1.Phase{v1alpha1.PhasePreparing, v1alpha1.PhaseTesting, v1alpha1.PhaseHalted}, r.status.Phase)
+	otherPhases := []v1alpha1.Phase{v1alpha1.PhasePreparing, v1alpha1.PhaseTesting, v1alpha1.PhaseHalted}
+	candidateWaits := !slices.Contains(otherPhases, r.status.Phase)
 	for _, source := range r.in.AllSources() {
 		if source.CronJob || !source.PausedByRelease() {
 			continue
