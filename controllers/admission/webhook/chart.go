@@ -139,7 +139,11 @@ const componentLabel = "app.kubernetes.io/component"
 func (w *Webhook) runSameComponent(ctx context.Context, a, b *v1alpha1.Release) bool {
 	identify := func(rel *v1alpha1.Release) []string {
 		deployment := &appsv1.Deployment{}
-		if ref := rel.Spec.WorkloadRef; ref == nil {
+		ref := rel.Spec.WorkloadRef
+		if !rel.Spec.HasMainWorkload() && len(rel.Spec.Workers) > 0 {
+			ref = rel.Spec.Workers[0].WorkloadRef
+		}
+		if ref == nil {
 			deployment.Spec.Template = rel.Spec.Template
 		} else if w.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}, deployment) != nil {
 			return nil

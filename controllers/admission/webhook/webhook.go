@@ -215,6 +215,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkSpec,
 		w.checkRights,
 		w.checkReleaseCount,
+		w.checkRename,
 
 		// Sign or protect the annotations of Countersign.
 		w.signStatement,
@@ -228,7 +229,6 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkTemplate,
 		w.checkParts,
 		w.checkReplacement,
-		w.checkRename,
 		w.checkStrategy,
 		w.checkStepContainers,
 		w.checkHooks,

@@ -382,6 +382,9 @@ func TestAdoptionUnderARefusal(t *testing.T) {
 		}})(deployment)
 		w.install(t, []*unstructured.Unstructured{deployment})
 	}
+	idle := old.workload("Deployment", "idle", "countersign.local/demoapp:v1", "")
+	set("spec.replicas", int64(0))(idle)
+	w.install(t, []*unstructured.Unstructured{idle})
 	label := []byte(`{"metadata":{"labels":{"countersign.dev/governed":"true"}}}`)
 	if _, err := w.admin.resource("namespaces", "").Patch(within(t), old.namespace, types.MergePatchType, label, metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
@@ -402,6 +405,7 @@ func TestAdoptionUnderARefusal(t *testing.T) {
 	s.regulate(t, "")
 	s.mustApply(t, "dev", s.object("countersign.dev/v1alpha1", "Release", shopName, fieldsOf{}, fieldsOf{"spec": fieldsOf{
 		"workloadRef": fieldsOf{"name": "shop"}, "services": []any{fieldsOf{"name": "shop"}},
+		"workers": []any{fieldsOf{"name": "idle", "workloadRef": fieldsOf{"name": "idle"}}}, // no Pod runs its template
 	}}))
 	s.await(t, "the status names the way out", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "spec.adoptions") })
 

@@ -36,8 +36,8 @@ func partCases() []schemaCase {
 	empty := map[string]any{"name": "mail"}
 	return []schemaCase{
 		{"nothing to run", all(withoutServices, drop("spec.template")), "set either spec.workloadRef"},
-		{"Services and only a worker", all(drop("spec.template"), partsAre("workers", referredPart("mail"))), "set either spec.workloadRef"},
-		{"checks without Services", all(drop("spec.services"), checks("beforeSwitch", check(nil))), "add spec.services, or remove spec.checks"},
+		{"Services and only a CronJob", all(drop("spec.template"), partsAre("cronJobs", referredPart("mail"))), "set either spec.workloadRef"},
+		{"checks without Services", all(drop("spec.services"), checks("beforeSwitch", check(nil))), "or remove spec.checks"},
 		{"a CronJob as the template", all(drop("spec.template"), set("spec.workloadRef", fieldsOf{"kind": "CronJob", "name": "a"})), "kind must be Deployment"},
 		{"a CronJob as a worker", partsAre("workers", fieldsOf{"name": "a", "workloadRef": fieldsOf{"kind": "CronJob", "name": "a"}}), "kind must be Deployment"},
 		{"a Deployment as a CronJob", partsAre("cronJobs", fieldsOf{"name": "a", "workloadRef": fieldsOf{"kind": "Deployment", "name": "a"}}), "kind must be CronJob"},

@@ -489,15 +489,20 @@ func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
 	s.awaitReached(t, "shop", "no Service")
 
 	t.Log("and get one again, which it gives back at its deletion")
-	s.ship(t, "v4", `apps: {shop: {strategy: Recreate}}, `+withService)
-	s.awaitReached(t, "shop", "shop:v4")
+	s.ship(t, "v4", `apps: {shop: {replicas: 2, strategy: Recreate}}, `+withService)
+	s.awaitReached(t, "shop", "shop:v4 shop:v4")
+	s.deploy(t, "v5", `apps: {shop: {strategy: Recreate}}, `+withService)
+	s.awaitGate(t)
+	s.wantsReached(t, "shop", "shop:v4 shop:v4")
+	output, err := s.tryUpgrade(t, "v5", `name: store, apps: {shop: {strategy: Recreate}}, `+withService)
+	wantsOutput(t, output, err != nil, []string{"You cannot rename Release shop"})
 	if err := s.admin.resource("releases", s.namespace).Delete(within(t), "shop", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the Release is gone", func() string { return strings.Repeat("it exists", len(s.list(t, "releases"))) })
-	s.wantsReached(t, "shop", "shop:v4")
-	if _, err := s.helm.try(t, "uninstall", "shop"); s.reached(t, "shop") != "no Service" {
-		t.Errorf("a developer cannot delete the Service afterwards: %v", err)
+	s.wantsReached(t, "shop", "shop:v4 shop:v4")
+	if owned := s.countWith(t, "services", v1alpha1.ReleaseLabel); owned > 0 {
+		t.Errorf("%d Services still have the label of the Release", owned)
 	}
 }
 

@@ -178,7 +178,8 @@ func judgeStuck(s snapshot, name string) []finding {
 	if isStable && ready.Status == metav1.ConditionTrue {
 		return nil
 	}
-	message := strings.ReplaceAll(ready.Message, " of ", ", ") // "a Service of the Release" names no Service
+	message := strings.ReplaceAll(ready.Message, " of ", ", ")                                 // "a Service of the Release" names no Service
+	message = strings.ReplaceAll(message, `persistentvolumeclaim "`, "PersistentVolumeClaim ") // as the scheduler words it
 	blamed := cmp.Or(mentionedObject.FindString(message), id)
 	detail := fmt.Sprintf("the Release is %s with Ready=%s, and waits for %q", status.Phase, ready.Status, status.WaitingFor)
 	return []finding{{stuck, blamed, []string{detail}}}

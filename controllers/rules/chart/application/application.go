@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package application says which objects belong to one Helm release or GitOps application. The tools mark their objects, and
-// authors can forge these marks. So they never decide what runs or gets traffic.
+// authors can forge these marks. So they never decide which code runs or gets traffic.
 package application
 
 import (

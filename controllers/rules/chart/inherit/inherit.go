@@ -113,7 +113,7 @@ func (m Metadata) Stamp() string {
 	return string(text)
 }
 
-// WriteTo gives an object this metadata, and removes what it has inherited before.
+// WriteTo gives an object this metadata, and removes the other keys of its last Stamp.
 func (m Metadata) WriteTo(object metav1.Object) {
 	var earlier stamp
 	_ = json.Unmarshal([]byte(object.GetAnnotations()[Annotation]), &earlier) // without a stamp, there is nothing to remove

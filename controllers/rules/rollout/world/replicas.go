@@ -30,7 +30,8 @@ func (w *World) ServingReplicas(active *v1alpha1.ActiveStatus) int32 {
 //guard:i2
 func (w *World) DefersReplicas(active *v1alpha1.ActiveStatus, worker string) bool {
 	written := &w.Spec.Written
-	isMain := worker == "" || (worker == v1alpha1.MainWorker && w.HasNoColors())
+	hasMainWorker := w.HasNoColors() && written.HasMainWorkload()
+	isMain := worker == "" || (worker == v1alpha1.MainWorker && hasMainWorker)
 	if isMain && written.Replicas != nil {
 		isDeferred := w.Release.Annotations[v1alpha1.DeferredReplicasAnnotation] == strconv.Itoa(int(*written.Replicas))
 		return isDeferred && active.SpecHash != w.SpecHash
