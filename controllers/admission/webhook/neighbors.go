@@ -14,10 +14,12 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
 	"github.com/countersign/countersign/controllers/rules/chart/budget"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
@@ -88,11 +90,25 @@ func (w *Webhook) warnOfDeletedSource(ctx context.Context, req admission.Request
 	}
 	isInSameChart := application.Of(rel) != "" && application.Of(rel) == application.Of(deleted)
 	if rel.Spec.HasColors() || isInSameChart {
+		if w.hasLostAllServices(ctx, rel) { // Helm deletes the Services first when it uninstalls.
+			return nil
+		}
 		return []string{fmt.Sprintf("Release %s still names %s, so it keeps its Pods and promotes nothing. "+
 			"Unless you are uninstalling, change that entry of the Release", rel.Name, kindAndName(req))}
 	}
 	return []string{fmt.Sprintf("The Pods of %s keep running, because Release %s still names it. "+
 		"To end the application: kubectl delete release %[2]s -n %s", kindAndName(req), rel.Name, rel.Namespace)}
+}
+
+// hasLostAllServices reports whether a Release lists Services, and none of them exists. An incomplete list counts as no.
+func (w *Webhook) hasLostAllServices(ctx context.Context, rel *v1alpha1.Release) bool {
+	owned := &client.ListOptions{Namespace: rel.Namespace, LabelSelector: labels.Set{v1alpha1.ReleaseLabel: rel.Name}.AsSelector()}
+	for svc, err := range paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, owned) {
+		if err != nil || v1alpha1.HasService(rel.Spec.Services, svc.Name) {
+			return false
+		}
+	}
+	return len(rel.Spec.Services) > 0
 }
 
 // Kubernetes deletes a PersistentVolumeClaim only when no Pod uses it, and the Pods of an earlier revision can run for hours. If a chart
