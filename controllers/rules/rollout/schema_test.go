@@ -40,7 +40,7 @@ var longest = map[string]int{
 	"why": 512, "reason": 512, "image": 512, "images[]": 512, "trouble": 384, "waitingFor": 512, "advice": 512, "obstacles": 16,
 	"unsigned": 256, // one for each object of a candidate, and of the revision that it adopts
 	"votes":    32, "checks": 32, "services": 64, "removedServices": 64, "history": 8,
-	"fields": 128, "ignored": 8, "replacedPorts": 32, "reviews": 4,
+	"fields": 1024, "ignored": 8, "replacedPorts": 32, "reviews": 4,
 	"authors": 65, // one more than approval.MaxAuthors shows that names are missing
 }
 

@@ -217,7 +217,7 @@ func TestKeepingTheDeployments(t *testing.T) {
 		{"nothing changed", AsIs, NoEffect},
 		{"no active revision", NoActive, NoEffect},
 		{"both follow spec.replicas", ScaledUp, "Scale(green 5), Scale(blue 5)"},
-		{"both are paused", func(p *Case) { p.Blue.Paused, p.Green.Paused = true, true }, "Scale(green 3), Scale(blue 3)"},
+		{"both are paused", func(p *Case) { p.Blue.Paused, p.Green.Paused = true, true }, "Scale(green 3 Resume), Scale(blue 3 Resume)"},
 		{"only the active one scales during a switch", All(ScaledUp, Promoting), "Scale(blue 5)"},
 		{"no previous revision", All(ScaledUp, NoPrevious), "Scale(blue 5)"},
 		{"the previous one is changed", All(ScaledUp, GreenChanged), "Scale(blue 5)"},
