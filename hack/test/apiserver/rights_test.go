@@ -31,6 +31,7 @@ var rights = map[string][]string{
 		"cluster: get batch/jobs",
 		"cluster: get /serviceaccounts",
 		"cluster: get,list countersign.dev/releases",
+		"cluster: list /services",
 		"cluster: list,watch countersign.dev/releaseindexes",
 		"countersign-probe: create apps/deployments",
 		"countersign-probe: create batch/cronjobs",
