@@ -12,7 +12,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
-// prepareWithoutColors prepares the candidate of a Release without colors. Nothing of it runs before the promotion.
+// prepareWithoutColors prepares the candidate of a Release without colors. It has no Pods to test.
 // So it is ready as soon as it has a digest, and the ReleaseIndex has the Release, which protects its workers.
 //
 //guard:i19
