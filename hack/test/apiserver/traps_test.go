@@ -239,7 +239,7 @@ func TestANewReleaseRefusesRecreate(t *testing.T) {
 	s.mustApply(t, "dev", s.deployment(t, "shop", "v1", set("spec.strategy.type", "Recreate")))
 	release := s.releaseWith(t, "mail")
 	drop("spec.workers")(release)
-	refused(t, "blue/green", s.apply(t, "dev", release), "its strategy Recreate", "runs it as a worker")
+	refused(t, "blue/green", s.apply(t, "dev", release), "its strategy Recreate", "Name it in spec.workers")
 	drop("spec.services")(release)
 	s.mustApply(t, "dev", release)
 }
