@@ -74,12 +74,14 @@ func guardRelease(actor string, before, after client.Object) string {
 		return ""
 	}
 	was, now := before.(*v1alpha1.Release), after.(*v1alpha1.Release)
+	withoutDeferral := maps.Clone(was.Annotations)
+	delete(withoutDeferral, v1alpha1.DeferredReplicasAnnotation)
 	switch {
 	case !isOperator(actor) && !equality.Semantic.DeepEqual(was.Status, now.Status):
 		return "only the operator writes the status"
 	case isOperator(actor) && !equality.Semantic.DeepEqual(was.Spec, now.Spec):
 		return "the operator does not write the spec"
-	case isOperator(actor) && !maps.Equal(was.Annotations, now.Annotations):
+	case isOperator(actor) && !maps.Equal(was.Annotations, now.Annotations) && !maps.Equal(withoutDeferral, now.Annotations):
 		return "the operator does not write annotations"
 	}
 	return ""

@@ -142,10 +142,13 @@ func (t *State) selectsCandidate(selector map[string]string) bool {
 	return t.in.MatchesCandidate(selector, t.in.Spec.BlueGreenTemplate().Labels)
 }
 
-// hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate.
+// hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate. The Pods that a deleted Release has left
+// count as soon as the selector matches them, because their endpoints can appear before the operator's write arrives.
 func (t *State) hasOtherEndpoints(svc *world.Service) bool {
 	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		if svc.Endpoints.Of(color) > 0 && t.in.MayServe(t.active, color) {
+		deployment := t.in.Deployment(color)
+		selectsOrphanedPods := deployment.Foreign && deployment.Ready > 0 && world.SelectorMatches(svc.Selector, deployment.Template.Labels)
+		if (svc.Endpoints.Of(color) > 0 || selectsOrphanedPods) && t.in.MayServe(t.active, color) {
 			return true
 		}
 	}
