@@ -133,6 +133,7 @@ func (s *sim) await(done func() bool) bool {
 		case !round.IsZero() && round.Sub(changed) < checksSettle && (next.IsZero() || round.Before(next)):
 			next = round
 			quiet--
+			began++ // An inconclusive check runs for hours without a write, and an approval can expire meanwhile.
 		case next.IsZero():
 			return true
 		default:

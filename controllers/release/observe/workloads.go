@@ -38,7 +38,9 @@ func (o *Observer) readWorkloads(ctx context.Context, w *world.World) error {
 		return err
 	}
 	if !w.HasNoColors() {
-		for color, deployment := range deploymentsByColor(w) {
+		deployments := deploymentsByColor(w)
+		for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} { // A fixed order makes the requests repeatable.
+			deployment := deployments[color]
 			deployment.Pods = podsOf(pods.Items, color)
 			if err := o.readColor(ctx, rel, color, deployment); err != nil {
 				return err
