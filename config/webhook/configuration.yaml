@@ -175,8 +175,9 @@ webhooks:
     matchLabels:
       countersign.dev/governed: "true"
   matchConditions:
-  - name: no-data-of-helm
-    expression: "!has(object.type) || object.type != 'helm.sh/release.v1'"
+  # Helm stores the manifests of an upgrade first. The webhook reads them once, to name the Services that stay.
+  - name: no-update-of-helms-data
+    expression: "!has(object.type) || object.type != 'helm.sh/release.v1' || request.operation == 'CREATE'"
   rules:
   - apiGroups: [""]
     apiVersions: ["*"]

@@ -21,7 +21,7 @@ import (
 type followers struct {
 	// formerly is the digest of the revision that was active before the current one.
 	formerly string
-	// startedEarly is the content of the last worker that has started before its promotion.
+	// startedEarly is the content with which the worker mail has started before its promotion, until the operator replaces it.
 	startedEarly string
 	// mailMovedBy is who has made the manifest of mailService select the web Pods. It is empty while that manifest selects the worker.
 	mailMovedBy string
@@ -98,6 +98,7 @@ func (o *oracle) observePart(r record) {
 		return
 	case r.after == nil:
 		o.partDeleted(r)
+		o.forgetEarlyStart(r.key)
 		return
 	}
 	now, _ := contentIn(r.after)
@@ -106,6 +107,7 @@ func (o *oracle) observePart(r record) {
 			return
 		}
 	}
+	o.forgetEarlyStart(r.key)
 	active := activeIn(o.sim.release())
 	if o.startsNewWorker(r, now) || o.keepsSchedule(r, now) {
 		return
@@ -146,7 +148,8 @@ func (o *oracle) partsFollow(rel *v1alpha1.Release) {
 			continue
 		}
 		// The first promotion of a new Release takes over the parts that a deleted one has left.
-		if runs != now && runs != before && runs != o.startedEarly && o.formerly != "" {
+		isNewWorker := k == partKey(kindDeployment, "mail") && runs == o.startedEarly
+		if runs != now && runs != before && !isNewWorker && o.formerly != "" {
 			o.sim.violate("I19", "%s runs %s, but the active revision has %q, and the one before had %q", k, runs, now, before)
 		}
 	}

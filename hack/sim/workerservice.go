@@ -144,6 +144,12 @@ func (o *oracle) startsNewWorker(r record, content string) bool {
 	return true
 }
 
+func (o *oracle) forgetEarlyStart(part key) {
+	if part == partKey(kindDeployment, "mail") {
+		o.startedEarly = ""
+	}
+}
+
 // runsForCandidate reports whether a worker has started for the present candidate, which is still approved and has not failed.
 // In a cluster at rest, no other worker may differ from the active revision.
 func (o *oracle) runsForCandidate(rel *v1alpha1.Release, worker client.Object) bool {

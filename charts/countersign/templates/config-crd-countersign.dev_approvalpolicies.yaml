@@ -70,9 +70,9 @@ spec:
               adoptions:
                 description: |-
                   adoptions lists the namespaces whose running applications are moving to Releases. Until the given time, Kubernetes can
-                  replace the Pods that ran when you added the entry, even if otherWorkloads refuses them. A first candidate with the Pod
-                  templates that already run needs one more approval if their author is unknown, even if unknownAuthorPolicy is Refuse.
-                  Defaults to none.
+                  replace the Pods that ran when you added the entry, even if otherWorkloads refuses them. If an author of the first
+                  candidate is unknown, it needs one more approval, even if unknownAuthorPolicy is Refuse. The same holds for a ConfigMap or
+                  Secret of the previous revision that a candidate uses again. Defaults to none.
                 items:
                   description: Adoption gives the applications that already run in
                     a namespace the time to get their Releases.

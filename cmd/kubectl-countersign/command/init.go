@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
+	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
 )
 
 func (p *plugin) initCommand() *cobra.Command {
@@ -78,7 +79,8 @@ func (p *plugin) readHelmRelease(ctx context.Context, name string) (scaffold.Man
 		return nil, err
 	}
 	var secrets corev1.SecretList
-	deployed := client.MatchingLabels{"owner": "helm", "name": name, "status": "deployed"}
+	deployed := client.MatchingLabels(helmrelease.Labels(name))
+	deployed["status"] = "deployed"
 	if err := s.Client.List(ctx, &secrets, client.InNamespace(s.Namespace), deployed); err != nil {
 		return nil, fmt.Errorf("cannot read the Secrets of Helm: %w\nPass the output of helm template to --filename instead", err)
 	}

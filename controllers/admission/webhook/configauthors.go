@@ -7,16 +7,19 @@ import (
 	"context"
 	"errors"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/identity"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"golang.org/x/sync/semaphore"
 	"gomodules.xyz/jsonpatch/v2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
+	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 )
 
 // ConfigPath is the URL path of the webhook for ConfigMaps and Secrets.
@@ -39,6 +42,8 @@ type ConfigWebhook struct {
 	// live finds the Release that uses an object, and announcer says what a change causes. Without live, nothing is announced.
 	live      client.Reader
 	announcer announcer
+	// unpacking lets one request at a time unpack the data of Helm, which can be much larger than the request.
+	unpacking *semaphore.Weighted
 }
 
 // Handle reviews one request. If it cannot sign a change, it removes the earlier receipt. That receipt
@@ -48,6 +53,9 @@ func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admis
 	sent := blankConfig(req.Kind.Kind)
 	if err := decodeObjects(req, req.Kind.Kind, stored, sent); err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
+	}
+	if secret, ok := sent.(*corev1.Secret); ok && secret.Type == helmrelease.SecretType {
+		return allowConfig(ctx, req, admission.Allowed("").WithWarnings(w.warnOfKeptServices(ctx, req.Namespace, secret)...), nil)
 	}
 	receiptText, err := w.receiptFor(ctx, req, sent, stored)
 	patch, err := patchWithReceipt(sent, editableCopy(sent.GetAnnotations()), receiptText, err)

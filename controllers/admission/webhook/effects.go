@@ -95,8 +95,8 @@ func (a announcer) describeEffect(w objectChange, policies []approval.Policy) st
 	case active != nil && w.isPartOf(&active.RevisionStatus):
 		return fmt.Sprintf("Release %s already runs this in %s", rel.Name, versions.Active)
 	case target != nil && w.isPartOf(target):
-		return fmt.Sprintf("Release %s rolls back to %s without approval, if all its other objects are as in that version too",
-			rel.Name, versions.Previous)
+		return fmt.Sprintf("Release %s rolls back to %s without approval, if all its other objects are as in that version too%s",
+			rel.Name, versions.Previous, describeRestoredConfig(active, target))
 	case rel.Spec.Paused:
 		return fmt.Sprintf("This starts nothing, because Release %s is paused. To continue: %s",
 			rel.Name, wording.PluginCommand(rel, "resume"))
@@ -110,6 +110,24 @@ func (a announcer) describeEffect(w objectChange, policies []approval.Policy) st
 	}
 	return fmt.Sprintf("Users do not get this change yet. Release %s makes it a candidate, which %s. Follow it: %s",
 		rel.Name, needs, wording.PluginCommand(rel, "status"))
+}
+
+// helm rollback leaves a ConfigMap or Secret as it is if that object is a hook. The restored Pods still get the data that people approved.
+// describeRestoredConfig returns a sentence with the objects whose data differs, or is empty.
+func describeRestoredConfig(active *v1alpha1.ActiveStatus, target *v1alpha1.RevisionStatus) string {
+	var names []string
+	for _, earlier := range target.Config {
+		hasOtherData := func(now v1alpha1.ConfigCopy) bool {
+			return now.Original() == earlier.Original() && now.Hash != earlier.Hash
+		}
+		if slices.ContainsFunc(active.Config, hasOtherData) {
+			names = append(names, string(earlier.Kind)+" "+earlier.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return ". Its Pods then have the earlier data of " + wording.Few(names, 4)
 }
 
 // describeApprovals completes "a candidate, which". It asks the code that will count the votes.

@@ -38,6 +38,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/identity"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"golang.org/x/sync/semaphore"
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -101,6 +102,7 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 		Cluster:      w.Cluster,
 		Reader:       w.Reader,
 		Key:          w.ConfigKey,
+		unpacking:    semaphore.NewWeighted(1),
 		OperatorUser: w.OperatorUser,
 		live:         w.Live,
 		announcer:    w.newAnnouncer(),

@@ -36,6 +36,7 @@ import (
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
 	"github.com/countersign/countersign/controllers/rules/chart/budget"
+	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
 	"github.com/countersign/countersign/controllers/rules/chart/inherit"
 	"github.com/countersign/countersign/controllers/rules/chart/pruning"
@@ -82,7 +83,7 @@ func Options() (cache.Options, error) {
 				Field: fields.OneTermNotEqualSelector("metadata.name", "kube-root-ca.crt"), Transform: transformConfig,
 			},
 			&corev1.Secret{}: {
-				Field: fields.OneTermNotEqualSelector("type", "helm.sh/release.v1"), Transform: transformConfig,
+				Field: fields.OneTermNotEqualSelector("type", helmrelease.SecretType), Transform: transformConfig,
 			},
 		},
 	}, nil

@@ -124,3 +124,15 @@ func trimOtherJob(job client.Object) {
 		job.SetAnnotations(map[string]string{v1alpha1.HookAnnotation: state})
 	}
 }
+
+// HookRefsIn returns the HookRefs of all Releases in a namespace, except for the Releases that are being deleted.
+func HookRefsIn(ctx context.Context, cache client.Reader, namespace string) (refs []*v1alpha1.HookRef, err error) {
+	var releases v1alpha1.ReleaseList
+	err = cache.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	for i := range releases.Items {
+		if releases.Items[i].DeletionTimestamp == nil {
+			refs = append(refs, HookRefs(&releases.Items[i])...)
+		}
+	}
+	return refs, err
+}

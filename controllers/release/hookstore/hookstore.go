@@ -107,7 +107,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil || len(jobs.Items)+len(stored) == 0 {
 		return reconcile.Result{}, err
 	}
-	refs, err := r.readRefs(ctx, req.Name)
+	refs, err := caches.HookRefsIn(ctx, r.Client, req.Name)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
@@ -127,17 +127,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	return reconcile.Result{RequeueAfter: keptFor / 4}, nil
 }
 
-func (r *Reconciler) readRefs(ctx context.Context, namespace string) (refs []*v1alpha1.HookRef, err error) {
-	var releases v1alpha1.ReleaseList
-	err = r.Client.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
-	for i := range releases.Items {
-		if releases.Items[i].DeletionTimestamp == nil {
-			refs = append(refs, caches.HookRefs(&releases.Items[i])...)
-		}
-	}
-	return refs, err
-}
-
 // An uninstall deletes the stored hooks of its Release, but Helm leaves their Jobs. withoutUninstalled leaves out such Jobs, so that
 // their Secrets do not return.
 func (r *Reconciler) withoutUninstalled(
@@ -151,7 +140,7 @@ func (r *Reconciler) withoutUninstalled(
 	}
 	return slices.DeleteFunc(slices.Clone(jobs), func(job metav1.PartialObjectMetadata) bool {
 		_, wasStored := r.storedBefore.Get(string(job.UID))
-		return wasStored && !isNamed(refs, job.Name)
+		return wasStored && !hook.IsNamed(refs, job.Name)
 	})
 }
 
@@ -178,14 +167,10 @@ func selectWanted(all []hook.Stored, refs []*v1alpha1.HookRef, now time.Time) (w
 		}
 	}
 
-	isNamedOrOld := func(one hook.Stored) bool { return isNamed(refs, one.Job) || now.Sub(one.Time) > keptFor }
+	isNamedOrOld := func(one hook.Stored) bool { return hook.IsNamed(refs, one.Job) || now.Sub(one.Time) > keptFor }
 	unnamed := slices.DeleteFunc(slices.Clone(all), isNamedOrOld)
 	slices.SortStableFunc(unnamed, func(a, b hook.Stored) int { return b.Time.Compare(a.Time) })
 	return append(wanted, unnamed[:min(len(unnamed), maxUnnamed)]...)
-}
-
-func isNamed(refs []*v1alpha1.HookRef, job string) bool {
-	return slices.ContainsFunc(refs, func(ref *v1alpha1.HookRef) bool { return ref.Matches(job) })
 }
 
 func hasJob(hooks []hook.Stored, job string) bool {
@@ -205,7 +190,7 @@ func (r *Reconciler) handleJob(
 		if err != nil {
 			return client.IgnoreNotFound(err)
 		}
-		if err := r.storeJob(ctx, job, isNamed(refs, job.Name)); err != nil {
+		if err := r.storeJob(ctx, job, hook.IsNamed(refs, job.Name)); err != nil {
 			return fmt.Errorf("store hook %s/%s: %w", job.Namespace, job.Name, err)
 		}
 	}

@@ -31,6 +31,11 @@ func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resol
 		return nil, err
 	}
 
+	if w.IsDeleting() && len(w.Hooks.InNamespace) > 0 {
+		if w.Hooks.OfOtherReleases, err = caches.HookRefsIn(ctx, o.Client, w.Release.Namespace); err != nil {
+			return nil, err
+		}
+	}
 	for _, use := range w.Release.Spec.HookUses() {
 		i := hook.Newest(w.Hooks.InNamespace, use.WorkloadRef)
 		if i < 0 {

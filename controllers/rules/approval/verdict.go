@@ -33,7 +33,7 @@ type Subject struct {
 	UnknownAuthor *v1alpha1.UnknownAuthor
 	// IsFirst is true if the Release has no active revision.
 	IsFirst bool
-	// OnlyAdopts is true while the policies allow an adoption, if the unknown authors have written no Pod template but those that run.
+	// OnlyAdopts is true while the policies allow an adoption, and the unsigned objects can be older than the policies.
 	OnlyAdopts bool
 	// PreconditionsMetUntil says when the last yes of each precondition expires. Only the operator knows that.
 	PreconditionsMetUntil map[string]time.Time

@@ -509,6 +509,6 @@ func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
 func TestTheApplyNamesAWorkerThatOnlyTheReleaseStillHas(t *testing.T) {
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
-	s.deploy(t, "v1", `apps: {shop: {}}, release: {`+listsAPI+`}`, "Release shop still names Deployment api")
+	s.deploy(t, "v1", `apps: {shop: {}}, release: {`+listsAPI+`}`, "Release shop still names Deployment api", "no longer has Service api")
 	s.wantsReached(t, "api", "api:v1")
 }

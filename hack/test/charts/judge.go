@@ -11,12 +11,15 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/revision/pin"
@@ -124,7 +127,7 @@ func judgeWaiting(before, now snapshot) (findings []finding) {
 				break
 			}
 			has := slices.DeleteFunc(now.endpointsOf(current)[port], isOutside)
-			details = append(details, compareEndpoints(port, had, has)...)
+			details = append(details, compareEndpoints(port, had, has, countOwedPods(before, now, had))...)
 			if len(has) > 0 && !isAdoption {
 				details = append(details, compareFacts("before", before.describeContent(podsOf(had)), now.describeContent(podsOf(has)), nil)...)
 			}
@@ -136,8 +139,26 @@ func judgeWaiting(before, now snapshot) (findings []finding) {
 	return findings
 }
 
-func compareEndpoints(port string, had, has []endpoint) (lines []string) {
-	if len(has) < len(had) {
+// countOwedPods returns how many of some endpoints have to remain. That is all of them, unless a write has changed only the replicas of
+// their Deployment. Such a write acts at once, like that of an autoscaler.
+func countOwedPods(before, now snapshot, had []endpoint) (owed int) {
+	pods := map[string]int{}
+	for _, e := range had {
+		pods[before.workloadOf(e.pod)]++
+	}
+	for id, count := range pods {
+		old, existed := before[id].(*appsv1.Deployment)
+		current, exists := now[id].(*appsv1.Deployment)
+		if existed && exists && equality.Semantic.DeepEqual(old.Spec.Template, current.Spec.Template) {
+			count -= int(max(0, ptr.Deref(old.Spec.Replicas, 1)-ptr.Deref(current.Spec.Replicas, 1)))
+		}
+		owed += count
+	}
+	return owed
+}
+
+func compareEndpoints(port string, had, has []endpoint, owed int) (lines []string) {
+	if len(has) < owed {
 		lines = append(lines, fmt.Sprintf("Pods behind %s = %d, but before %d", port, len(has), len(had)))
 	}
 	for _, e := range has {
@@ -245,8 +266,20 @@ func judgeRefused(messages string) []finding {
 
 // isSilent reports whether Helm's messages fail to name the object. A chart gives many objects the same name, so the kind has to be
 // there too, as in "Service shop", "service/shop" or "Services mail and shop". Nearly each warning names the Release, so that says nothing.
+//
+// If the Pods of a workload only have other data, the objects that differ are those with the data.
 func (f finding) isSilent(messages string) bool {
-	kind, name, _ := strings.Cut(f.object, " ")
+	isAboutUnnamedObject := func(detail string) bool {
+		object, _, _ := strings.Cut(detail, ": ")
+		hasData := strings.HasPrefix(object, "ConfigMap ") || strings.HasPrefix(object, "Secret ")
+		return !hasData || isUnnamed(object, messages)
+	}
+	namesAllData := len(f.details) > 0 && !slices.ContainsFunc(f.details, isAboutUnnamedObject)
+	return isUnnamed(f.object, messages) && !namesAllData
+}
+
+func isUnnamed(object, messages string) bool {
+	kind, name, _ := strings.Cut(object, " ")
 	pattern := `(?i)\b` + kind + `s?[ /"\\]+([-.\w]+(, | and |, and ))*` + regexp.QuoteMeta(name) + `\.?([^-.\w]|$)`
 	return kind == "Release" || !regexp.MustCompile(pattern).MatchString(messages)
 }

@@ -18,11 +18,17 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 )
 
-// maxBytes limits a Helm release after its decompression, and maxDocumentBytes limits a manifest that MayHave parses.
+// maxBytes limits a Helm release after its decompression, and maxParsedBytes limits what one call of MayHave parses.
 const (
-	maxBytes         = 16 << 20
-	maxDocumentBytes = 64 << 10
+	maxBytes       = 16 << 20
+	maxParsedBytes = 256 << 10
 )
+
+// SecretType is the type of these Secrets.
+const SecretType = "helm.sh/release.v1"
+
+// NameOf returns the name of the Helm release in a Secret with these labels.
+func NameOf(labels map[string]string) string { return labels["name"] }
 
 // Labels returns the labels that all Secrets of a Helm release have.
 func Labels(name string) map[string]string { return map[string]string{"owner": "helm", "name": name} }
@@ -78,12 +84,14 @@ func (m manifest) has(kind, name string) bool {
 
 // MayHave reports whether a result of Manifests has an object. It is also true if it cannot read a manifest that may be this object.
 func MayHave(manifests, kind, name string) bool {
+	parsedBytes := 0
 	for document := range strings.SplitSeq(manifests, "\n---\n") {
 		if !strings.Contains(document, kind) || !strings.Contains(document, name) {
 			continue
 		}
+		parsedBytes += len(document)
 		var parsed manifest
-		if len(document) > maxDocumentBytes || yaml.Unmarshal([]byte(document), &parsed) != nil || parsed.has(kind, name) {
+		if parsedBytes > maxParsedBytes || yaml.Unmarshal([]byte(document), &parsed) != nil || parsed.has(kind, name) {
 			return true
 		}
 	}

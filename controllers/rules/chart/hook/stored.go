@@ -129,3 +129,8 @@ func WithConfig(all []Stored, ref v1alpha1.ConfigRef) *Stored {
 	}
 	return &all[i]
 }
+
+// IsNamed reports whether one of some references names a Job.
+func IsNamed(refs []*v1alpha1.HookRef, job string) bool {
+	return slices.ContainsFunc(refs, func(ref *v1alpha1.HookRef) bool { return ref.Matches(job) })
+}

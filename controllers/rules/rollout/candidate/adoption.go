@@ -4,6 +4,8 @@
 package candidate
 
 import (
+	"slices"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
@@ -20,7 +22,10 @@ func (c *State) excuseAdoptedWorkloads() {
 	}
 	c.Status.AdoptionDeadline = nil
 	deadline := approval.EndOfGracePeriod(c.in.Policies)
-	if deadline.IsZero() || c.in.HasPassed(deadline) || c.serving.Active != nil || !c.matchesSpec() {
+	if deadline.IsZero() || c.in.HasPassed(deadline) || !c.matchesSpec() {
+		return
+	}
+	if c.serving.Active != nil && !c.onlyReturningConfigIsUnsigned() {
 		return
 	}
 
@@ -34,4 +39,22 @@ func (c *State) excuseAdoptedWorkloads() {
 	}
 	c.Status.AdoptionDeadline = world.WholeSeconds(deadline)
 	c.out.WakeBy(deadline)
+}
+
+// A team can turn off an adopted worker, and turn it on again. Its ConfigMap is then still older than the policy.
+// onlyReturningConfigIsUnsigned reports whether such objects are the only reason for an unknown author.
+//
+//guard:i6
+func (c *State) onlyReturningConfigIsUnsigned() bool {
+	if len(c.Status.Unsigned) == 0 || len(c.Status.Authors) == 0 || c.objectsFromGit().Release {
+		return false
+	}
+	for _, content := range c.Status.Unsigned {
+		isObject := func(config v1alpha1.ConfigCopy) bool { return config.Original() == content.ConfigRef }
+		isNewConfig := slices.ContainsFunc(c.Status.Config, isObject) && !slices.ContainsFunc(c.serving.Active.Config, isObject)
+		if !isNewConfig || !c.isAsInRollbackTarget(world.ConfigChange{Source: content.Source}) {
+			return false
+		}
+	}
+	return true
 }

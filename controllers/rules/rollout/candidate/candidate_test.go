@@ -429,3 +429,26 @@ var tables = Tables[*State](func(p *Case) *State {
 	}
 	return &c
 })
+
+func TestAnAdoptionExcusesAConfigMapThatReturns(t *testing.T) {
+	returns := func(p *Case) {
+		p.Policies[0].RefuseUnknownAuthor = true
+		p.Policies[0].AdoptionUntil = Ago(-60).Time
+		p.Revisions[0].Stored.Config = SettingsOnly
+		p.Status.Candidate.Config = SettingsOnly
+		p.Status.Candidate.Unsigned = []v1alpha1.UnsignedContent{{Source: v1alpha1.Source{ConfigRef: Settings.Original(), Hash: Settings.Hash}}}
+	}
+	alsoUnsigned := func(p *Case) {
+		p.Status.Candidate.Unsigned = append(p.Status.Candidate.Unsigned, v1alpha1.UnsignedContent{})
+	}
+	tables.Step(t, All(ReplacedStored, WithCandidate, returns), func(_ *Case, c *State) { c.excuseAdoptedWorkloads() }, []Row{
+		{"it has the approved data", AsIs, "wake 1m0s, candidate.adoptionDeadline=now+1m0s"},
+		{"it has other data", func(p *Case) { p.Status.Candidate.Unsigned[0].Hash = "other" }, NoEffect},
+		{"the active revision uses it too", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
+		{"it is no ConfigMap of the candidate", func(p *Case) { p.Status.Candidate.Config = nil }, NoEffect},
+		{"another object is unsigned", alsoUnsigned, NoEffect},
+		{"no object is unsigned", func(p *Case) { p.Status.Candidate.Unsigned = nil }, NoEffect},
+		{"it is unknown who uses it again", func(p *Case) { p.Status.Candidate.Authors = nil }, NoEffect},
+		{"the entry has ended", func(p *Case) { p.Policies[0].AdoptionUntil = Ago(1).Time }, NoEffect},
+	})
+}

@@ -65,6 +65,13 @@ func (s *State) retirePreviousIfDue() {
 	if previous.ScaleDownTime == nil {
 		previous.ScaleDownTime = world.WholeSeconds(s.Active.CompletionTime.Add(world.Seconds(delay)))
 	}
+	if claim := s.in.DeletedClaimOf(previous.Color); claim != "" {
+		// Until these Pods end, the claim keeps its name, so an upgrade could not create it again.
+		s.retirePrevious()
+		s.out.RecordEvent(effect.EventColorRetired,
+			fmt.Sprintf("The operator scales %s to zero, because its PersistentVolumeClaim %s has been deleted", previous.Color, claim))
+		return
+	}
 	s.out.WakeBy(previous.ScaleDownTime.Time)
 	if s.in.HasPassed(previous.ScaleDownTime.Time) {
 		s.retirePrevious()

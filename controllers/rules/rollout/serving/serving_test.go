@@ -9,11 +9,14 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 func TestForgettingDeletedServices(t *testing.T) {
@@ -328,4 +331,19 @@ func causeOf(s *State) string {
 		}
 	}
 	return alarm.String()
+}
+
+func TestPreviousPodsDoNotHoldADeletedClaim(t *testing.T) {
+	usesDeletedClaim := func(p *Case) {
+		p.Status.Active.ScaleDownDelaySeconds = 120
+		p.Status.Previous.ScaleDownTime = Ago(-60)
+		claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "media"}
+		p.Green.Template.Spec.Volumes = []corev1.Volume{{}, {VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: claim}}}
+		p.PrunedObjects = map[world.ObjectName]bool{{Kind: "PersistentVolumeClaim", Name: "media"}: true}
+	}
+	tables.Step(t, All(WithPrevious, usesDeletedClaim), func(_ *Case, s *State) { s.retirePreviousIfDue() }, []Row{
+		{"after the observation", AsIs, "event ColorRetired, +active.retired, -previous"},
+		{"during the observation", Observed, NoEffect},
+		{"the claim exists", func(p *Case) { p.PrunedObjects = nil }, "wake 1m0s"},
+	})
 }

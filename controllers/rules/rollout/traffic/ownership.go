@@ -113,9 +113,8 @@ func (t *State) takeOwnershipOf(adopted *v1alpha1.AdoptedStatus, svc *world.Serv
 //
 //guard:i4
 func (t *State) selectsUnpromotedWorker(svc *world.Service) bool {
-	wasPromoted := t.active.PromotedPorts()[svc.Name] != "" || t.in.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""
 	hasSafeSelector := len(svc.Manifest.Selector) > 0 && !t.selectsCandidate(svc.Manifest.Selector)
-	return svc.Worker != "" && svc.Owner != "" && !wasPromoted && hasSafeSelector
+	return svc.Worker != "" && svc.Owner != "" && !t.in.WasPromoted(t.active, svc) && hasSafeSelector
 }
 
 // writeOwnership adds the write, and notes that the Release does not own all its Services yet.

@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
 	"github.com/countersign/countersign/controllers/rules/chart/apply"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
 	"github.com/countersign/countersign/controllers/rules/chart/pruning"
 	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
@@ -145,9 +146,10 @@ func (u *State) deleteHooksIfUninstalled() {
 		return
 	}
 	for _, stored := range u.in.Hooks.InNamespace {
-		isUnusedHookOfChart := !stored.IsNamed && u.in.Application.Name != "" && u.isOfApplication(stored)
-		isOwn := isUnusedHookOfChart || u.in.Spec.Written.UseOfHook(stored.Job) != nil
-		if isOwn && !stored.Time.After(u.in.Release.DeletionTimestamp.Time) {
+		isOfChart := u.in.Application.Name != "" && u.isOfApplication(stored)
+		isOwn := isOfChart || u.in.Spec.Written.UseOfHook(stored.Job) != nil
+		mayBeNeeded := hook.IsNamed(u.in.Hooks.OfOtherReleases, stored.Job) || stored.Time.After(u.in.Release.DeletionTimestamp.Time)
+		if isOwn && !mayBeNeeded {
 			ref := effect.Ref{Kind: effect.Secret, Name: stored.SecretName(), ResourceVersion: stored.ResourceVersion}
 			u.out.Do(effect.Delete{Ref: ref, Because: "the application of this hook is uninstalled"})
 		}
@@ -201,8 +203,7 @@ func (u *State) belongsToApplication(svc *world.Service) bool {
 	if u.in.HasNoColors() {
 		return false // The ReleaseIndex keeps a deleted Release only while a Service selects a color.
 	}
-	wasApproved := u.serving.Active.PromotedPorts()[svc.Name] != "" || u.in.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""
-	return u.isRouted(*svc) || wasApproved
+	return u.isRouted(*svc) || u.in.WasPromoted(u.serving.Active, svc)
 }
 
 // The ReleaseIndex keeps the active revision of a deleted Release, and copies it from the status. awaitsReleaseIndex reports whether

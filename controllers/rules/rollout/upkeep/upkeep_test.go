@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/chart/hook"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
@@ -227,4 +228,17 @@ func TestARemovedServiceStaysDeletableWithoutItsRelease(t *testing.T) {
 			t.Errorf("%s: the actions are %v", name, got)
 		}
 	}
+}
+
+func TestAnUninstallDeletesTheHookOfARemovedStep(t *testing.T) {
+	uninstalled := func(p *Case) {
+		p.Source.Gone = true
+		p.Application.Name = "shop"
+		p.Hooks.InNamespace = []hook.Stored{{Job: "shop-migrate", IsNamed: true}}
+	}
+	tables.Step(t, All(Referencing, ReleaseDeleted, uninstalled), func(_ *Case, u *State) { u.deleteHooksIfUninstalled() }, []Row{
+		{"no Release names it", AsIs, "DeleteSecret"},
+		{"another Release names it", func(p *Case) { p.Hooks.OfOtherReleases = []*v1alpha1.HookRef{{Name: "shop-migrate"}} }, NoEffect},
+		{"it belongs to another chart", func(p *Case) { p.Application.Name = "store" }, NoEffect},
+	})
 }

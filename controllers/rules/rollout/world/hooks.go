@@ -15,6 +15,8 @@ import (
 type Hooks struct {
 	// InNamespace are all hook Jobs that the operator has stored. OfSteps has the newest one for each step that names a hook.
 	InNamespace, OfSteps []hook.Stored
+	// OfOtherReleases names the hooks that the other Releases of the namespace use. It is read only for a deletion.
+	OfOtherReleases []*v1alpha1.HookRef
 	// Writes identifies the Jobs of OfSteps, by the name in the workloadRef of their step.
 	Writes map[string]HookWrite
 	// Runs are the hook Jobs with Pods that the apply of these steps can still wait for. apply.HooksToWatch names them.

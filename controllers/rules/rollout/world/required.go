@@ -57,6 +57,18 @@ func (w *World) ActiveLacksObject() bool {
 	return slices.ContainsFunc(w.RequiredObjects(&w.Release.Status), isMissing)
 }
 
+// DeletedClaimOf names a PersistentVolumeClaim that an upgrade has deleted, and that the Pods of a color still use. It is empty if
+// there is no such claim.
+func (w *World) DeletedClaimOf(color v1alpha1.Color) string {
+	for _, volume := range w.Deployment(color).Template.Spec.Volumes {
+		claim := volume.PersistentVolumeClaim
+		if claim != nil && w.PrunedObjects[ObjectName{"PersistentVolumeClaim", claim.ClaimName}] {
+			return claim.ClaimName
+		}
+	}
+	return ""
+}
+
 // ObjectsThatPodsNeed lists the objects that the workloads of a spec name, except for those that the operator copies. The
 // result can have duplicates.
 func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {

@@ -283,3 +283,10 @@ func (w *World) MatchesCandidate(selector, by map[string]string) bool {
 func SelectorMatches(selector, of map[string]string) bool {
 	return len(selector) > 0 && labels.SelectorFromValidatedSet(selector).Matches(labels.Set(of))
 }
+
+// WasPromoted reports whether a Service belongs to the active revision, or to the revision that a deleted Release has left.
+//
+//guard:i17
+func (w *World) WasPromoted(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return active.PromotedPorts()[svc.Name] != "" || w.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""
+}
