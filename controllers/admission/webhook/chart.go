@@ -72,8 +72,8 @@ func serviceWarnings(rel *v1alpha1.Release, spec resolved.Spec, svc *corev1.Serv
 	return warnings
 }
 
-// warnOfServices compares the Services of the namespace with a Release that names new Deployments or Services.
-func (w *Webhook) warnOfServices(ctx context.Context, r *request) error {
+// compareServices compares the Services of the namespace with a Release that names new Deployments or Services.
+func (w *Webhook) compareServices(ctx context.Context, r *request) error {
 	namesMore := len(r.newReferences())+len(r.newServices()) > 0
 	if !namesMore || len(r.new.Spec.References()) == 0 || w.Live == nil {
 		return nil
@@ -86,9 +86,33 @@ func (w *Webhook) warnOfServices(ctx context.Context, r *request) error {
 		if err != nil {
 			break // a list that has failed or is incomplete costs only a warning, which the status has too
 		}
+		if err := w.checkSharedService(ctx, r, spec, svc); err != nil {
+			return err
+		}
 		r.warnings = append(r.warnings, serviceWarnings(r.new, spec, svc)...)
 	}
 	return nil
+}
+
+// checkSharedService refuses a new Release that would take a Service from the running Pods of a worker. The operator never
+// does that, so the adoption could only wait.
+func (w *Webhook) checkSharedService(ctx context.Context, r *request, spec resolved.Spec, svc *corev1.Service) error {
+	isAdopted := r.isCreate() && v1alpha1.HasService(r.new.Spec.Services, svc.Name) && svc.Labels[v1alpha1.ReleaseLabel] == ""
+	selected := servicespec.Selected(svc.Spec.Selector, svc.Spec.Ports, spec.Contents())
+	if !isAdopted || len(selected) < 2 || selected[0].Kind != v1alpha1.BlueGreen {
+		return nil
+	}
+	worker := &appsv1.Deployment{}
+	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: svc.Namespace, Name: selected[1].Source}, worker); err != nil {
+		return nil
+	}
+	hasOwnPods := worker.Status.ReadyReplicas > 0 && !worker.Spec.Paused
+	if !hasOwnPods || !servicespec.DeclaresTargetPort(worker.Spec.Template.Spec, svc.Spec.Ports) {
+		return nil
+	}
+	return refuse("Spec", "Service %s also reaches Deployment %s, which would lose that traffic.\n"+
+		"If only monitoring uses this Service, remove it from spec.services. Otherwise give each Deployment a Service of its own.",
+		svc.Name, worker.Name)
 }
 
 // warnOfUnlistedService is for the write of a chart's Service that no Release owns.

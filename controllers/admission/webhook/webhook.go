@@ -236,7 +236,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkHooks,
 
 		deferOwnReplicas,
-		w.warnOfServices,
+		w.compareServices,
 		w.warnOfSync,
 		w.announceEffect,
 		w.addLink,
