@@ -14,15 +14,18 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
 	"github.com/countersign/countersign/controllers/rules/chart/hook"
 	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // OtherWorkloadsPath is the URL path of the webhook for workloads that belong to no Release.
@@ -119,7 +122,34 @@ func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request
 			"Kubernetes would end the running ones, and the ApprovalPolicies refuse the new ones.\n"+
 			"First ask the platform team for an exception in spec.otherWorkloads that allows the new Pods.", kindAndName(req)))
 	}
-	return allowed.WithWarnings(otherWorkloadWarning(req, &workload, verdict, release))
+	warning := otherWorkloadWarning(req, &workload, verdict, release)
+	if verdict.Refused() && req.Operation == admissionv1.Create && req.Kind.Kind != "Job" {
+		warning += w.describeServicesOf(ctx, req.Namespace, workload.Spec.Template)
+	}
+	return allowed.WithWarnings(warning)
+}
+
+// describeServicesOf returns a sentence with the Services that wait for the Pods of a template, or is empty. template can be nil.
+func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, template *corev1.PodTemplateSpec) string {
+	if template == nil || w.Live == nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	defer cancel()
+
+	var names []string
+	for svc, err := range paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, client.InNamespace(namespace)) {
+		if err != nil {
+			break // a list that has failed or is incomplete costs only a warning
+		}
+		if len(svc.Spec.Selector) > 0 && labels.SelectorFromValidatedSet(svc.Spec.Selector).Matches(labels.Set(template.Labels)) {
+			names = append(names, "Service "+svc.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return ". Its Pods are needed by " + wording.Few(names, 3)
 }
 
 // otherWorkloadWarning says what happens to a workload that the policies do not allow, and what to do instead. release is
