@@ -99,13 +99,14 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 		pausePatch = append(pausePatch, annotateSchedule(annotations, cronJob, stored, release)...)
 	}
 	receiptText, contentChanged, err := w.receiptFor(ctx, req, ref.Kind, sent, stored)
-	if deployment, ok := sent.(*appsv1.Deployment); ok && release != "" {
+	former := formerReleaseOf(sent.GetAnnotations(), pauseFieldOf(sent).isSet)
+	if deployment, ok := sent.(*appsv1.Deployment); ok && cmp.Or(release, former) != "" {
 		deferReplicas(annotations, stored.(*appsv1.Deployment).Spec.Replicas, deployment.Spec.Replicas, contentChanged)
 	}
 	annotationsPatch, err := patchWithReceipt(sent, annotations, receiptText, err)
 	response := admission.Patched("", append(annotationsPatch, pausePatch...)...)
 	if release == "" {
-		if former := formerReleaseOf(sent.GetAnnotations(), pauseFieldOf(sent).isSet); former != "" && contentChanged {
+		if former != "" && contentChanged {
 			response = response.WithWarnings(leftPausedWarning(ref, client.ObjectKey{Namespace: req.Namespace, Name: former}))
 		}
 		return allowConfig(ctx, req, response, errors.Join(err, lookupErr))

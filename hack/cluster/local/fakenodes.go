@@ -49,7 +49,7 @@ func (c *ControlPlane) startFakeNodes(ctx context.Context) error {
 		name := fmt.Sprintf("fake-%d", i)
 		err := ignoreExists(client.CoreV1().Nodes().Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{
 			Name:        name,
-			Labels:      map[string]string{corev1.LabelHostname: name, corev1.LabelOSStable: "linux"},
+			Labels:      map[string]string{corev1.LabelHostname: name, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64"},
 			Annotations: map[string]string{"kwok.x-k8s.io/node": "fake"},
 		}}, metav1.CreateOptions{}))
 		if err != nil {

@@ -174,6 +174,10 @@ func (p *play) intended(have, twin map[string][]string) {
 		switch {
 		case name != "" && listed != approved: // the tool has created or deleted the object itself, before the approval
 		case kind == "Deployment" && !p.written.Release: // without a Release, nothing reports the Pods
+		case kind == "Deployment" && p.inTwin.keptReplicas[name] > 0: // it reports no more Pods than its spec has
+			pods := p.written.Replicas
+			twin[key] = []string{fmt.Sprint(true, pods, pods, pods, pods)}
+			continue
 		default:
 			continue
 		}

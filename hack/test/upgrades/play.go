@@ -44,6 +44,8 @@ type play struct {
 	// written is what the tool wrote last, and approved is what the twin runs. previous is the target of a rollback, or nil.
 	written, approved *values
 	previous          *values
+	// inTwin is what the twin has got last.
+	inTwin *values
 	// revisions are the values of each revision of Helm.
 	revisions []values
 	// generation is that of the Release after the last write, and took is how long the tool needed for that write.
@@ -181,14 +183,32 @@ func (p *play) allow(ctx context.Context, v values) error {
 		p.bounds.code.Insert(v.allCode()...)
 		p.bounds.workers = slices.DeleteFunc(slices.Clone(p.bounds.workers), func(name string) bool { return !slices.Contains(v.Workers, name) })
 	})
-	var was *values
-	if p.approved != nil {
-		was = new(*p.approved)
-		was.Release = false
-	}
 	p.approved = new(v)
+	p.approved.keptReplicas = nil
+	return p.writeTwin(ctx, v)
+}
+
+func (p *play) writeTwin(ctx context.Context, v values) error {
 	v.Release = false
+	was := p.inTwin
+	p.inTwin = &v
 	return apply(ctx, p.as["dev"], p.twin, was, v, nil)
+}
+
+// replicasKeptDespite returns the Deployments that keep more Pods than some new values ask for, until people approve those values.
+// That happens if one write changes the template and lowers the replicas.
+func (p *play) replicasKeptDespite(next values) map[string]int {
+	kept := map[string]int{}
+	for _, name := range append([]string{"shop"}, p.approved.Workers...) {
+		template := next.templateOf(name)
+		isCreated := template != "" && p.written.templateOf(name) == ""
+		onlyScales := template == p.written.templateOf(name) && next.Replicas != p.written.Replicas
+		waits := template != p.approved.templateOf(name) && !onlyScales && !isCreated
+		if serving := cmp.Or(p.inTwin.keptReplicas[name], p.inTwin.Replicas); waits && serving > next.Replicas {
+			kept[name] = serving
+		}
+	}
+	return kept
 }
 
 // arrive installs the chart, or adds the Release to it. Until the first promotion, Kubernetes runs what the tool writes.
@@ -256,6 +276,7 @@ func (p *play) release(ctx context.Context, v values, back bool, verdict verdict
 		slices.ContainsFunc(active.CronJobs, func(name string) bool { return !slices.Contains(v.CronJobs, name) }) && v.Suspend != active.Suspend {
 		v.Replicas, v.Suspend, unchanged = active.Replicas, active.Suspend, active // the chart cannot scale or suspend what it removes
 	}
+	unchanged.keptReplicas = p.replicasKeptDespite(v)
 	if waiting == v.content() {
 		p.offered = "the same candidate"
 	}
@@ -299,11 +320,10 @@ func (p *play) breakImage(ctx context.Context, n int) error {
 	broken := active
 	broken.Tag = fmt.Sprint("missing", n)
 	broken.Broken = true
-	plain, plainBroken := active.withoutRelease(), broken.withoutRelease()
-	if err := cmp.Or(apply(ctx, p.as["dev"], p.twin, &plain, plainBroken, nil), p.write(ctx, broken, false)); err != nil {
+	if err := cmp.Or(p.writeTwin(ctx, broken), p.write(ctx, broken, false)); err != nil {
 		return err
 	}
-	if err := cmp.Or(p.compareRollouts(ctx, rolloutFailed), apply(ctx, p.as["dev"], p.twin, &plainBroken, plain, nil)); err != nil {
+	if err := cmp.Or(p.compareRollouts(ctx, rolloutFailed), p.writeTwin(ctx, active)); err != nil {
 		return err
 	}
 	p.offered = "a broken candidate"

@@ -42,6 +42,9 @@ type values struct {
 	// Broken is true for an image whose Pods never become ready. The deadline is then short, so that the story does not
 	// wait for ten minutes.
 	Broken bool
+
+	// keptReplicas replaces Replicas for some Deployments. Only the twin has it.
+	keptReplicas map[string]int
 }
 
 var firstValues = values{
@@ -55,11 +58,6 @@ func (v values) ConfigMap() string {
 		return "settings-" + v.Setting
 	}
 	return "settings"
-}
-
-func (v values) withoutRelease() values {
-	v.Release = false
-	return v
 }
 
 // content identifies what needs an approval.
@@ -86,9 +84,21 @@ func (v values) objects(namespace string) map[string]*unstructured.Unstructured 
 		o := &unstructured.Unstructured{}
 		utilruntime.Must(yaml.Unmarshal([]byte(text), o))
 		o.SetNamespace(namespace)
+		if kept, has := v.keptReplicas[o.GetName()]; has && o.GetKind() == "Deployment" {
+			utilruntime.Must(unstructured.SetNestedField(o.Object, int64(kept), "spec", "replicas"))
+		}
 		all[o.GetKind()+"/"+o.GetName()] = o
 	}
 	return all
+}
+
+// templateOf returns the Pod template of a Deployment as text. It is empty if these values have no such Deployment.
+func (v values) templateOf(name string) string {
+	deployment := v.objects("")["Deployment/"+name]
+	if deployment == nil {
+		return ""
+	}
+	return fmt.Sprint(deployment.Object["spec"].(map[string]any)["template"])
 }
 
 // A tool writes the objects of the chart.
