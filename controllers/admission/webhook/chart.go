@@ -5,8 +5,6 @@ package webhook
 
 import (
 	"context"
-	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -19,8 +17,6 @@ import (
 	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/rules/chart/application"
-	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
-	"github.com/countersign/countersign/controllers/rules/chart/pruning"
 	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/controllers/rules/explain/findings"
 	"github.com/countersign/countersign/controllers/rules/revision/imageref"
@@ -135,50 +131,6 @@ func warnOfUnlistedService(ctx context.Context, live client.Reader, namespace st
 		}
 	}
 	return nil
-}
-
-// If an upgrade removes a Service that package pruning has marked, Helm sends no request for that Service. So warnOfKeptServices looks
-// at the Secret in which Helm stores the manifests before it applies them.
-//
-//guard:i18
-func (w *ConfigWebhook) warnOfKeptServices(ctx context.Context, namespace string, secret *corev1.Secret) (warnings []string) {
-	if w.live == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
-	defer cancel()
-
-	releaseOf := map[string]string{}
-	filter := []client.ListOption{client.InNamespace(namespace), client.HasLabels{v1alpha1.ReleaseLabel}}
-	for svc, err := range paging.List[*corev1.Service](ctx, w.live, &corev1.ServiceList{}, chartLimits, filter...) {
-		if err != nil {
-			break // a list that has failed or is incomplete costs only a warning
-		}
-		marks := pruning.MarksOf(svc)
-		isNeeded := len(marks.Added) > 0 && svc.Labels[v1alpha1.DeletableLabel] == ""
-		if isNeeded && marks.Application == helmrelease.NameOf(secret.Labels) {
-			releaseOf[svc.Name] = svc.Labels[v1alpha1.ReleaseLabel]
-		}
-	}
-	if len(releaseOf) == 0 {
-		return nil
-	}
-
-	if err := w.unpacking.Acquire(ctx, 1); err != nil {
-		return nil
-	}
-	defer w.unpacking.Release(1)
-	manifests, err := helmrelease.Manifests(secret.Data)
-	if err != nil {
-		return nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(releaseOf)) {
-		if ctx.Err() == nil && !helmrelease.MayHave(manifests, "Service", name) {
-			warnings = append(warnings, fmt.Sprintf("The chart no longer has Service %s. "+
-				"It stays until people approve a version of Release %s that does not list it", name, releaseOf[name]))
-		}
-	}
-	return warnings
 }
 
 // checkRename refuses an upgrade that gives the Release of a chart another name. The tool would delete the serving Release next, and

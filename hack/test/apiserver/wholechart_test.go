@@ -512,3 +512,13 @@ func TestTheApplyNamesAWorkerThatOnlyTheReleaseStillHas(t *testing.T) {
 	s.deploy(t, "v1", `apps: {shop: {}}, release: {`+listsAPI+`}`, "Release shop still names Deployment api", "no longer has Service api")
 	s.wantsReached(t, "api", "api:v1")
 }
+
+func TestHelmRollsBackToAKeptService(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", withAPI)
+	s.deploy(t, "v2", webOnly, "The chart no longer has Service api")
+	s.awaitGate(t)
+	wantsOutput(t, s.helm.run(t, "rollback", "shop"), true, []string{"has kept Service api", "helm rollback shop 2 -n " + s.namespace})
+	s.awaitStable(t)
+	s.wantsReached(t, "api", "api:v1")
+}

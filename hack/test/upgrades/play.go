@@ -168,6 +168,11 @@ func (p *play) write(ctx context.Context, v values, back bool) (err error) {
 	} else {
 		err = p.helm(ctx, p.tool, p.namespace, v, helmRevision)
 	}
+	if last := len(p.revisions); p.tool == helm3 && advisesUpgradeInstead(err, last) {
+		fmt.Printf("seed %d: Helm 3 cannot roll back to a kept Service, so the story follows the advice in the warning\n", p.seed)
+		p.revisions = append(p.revisions, v, *p.written)
+		err = errors.Join(p.helm(ctx, p.tool, p.namespace, *p.written, last), p.helm(ctx, p.tool, p.namespace, v, 0))
+	}
 	if p.written, p.revisions = &v, append(p.revisions, v); err != nil {
 		return fail(difference, "%v", err)
 	}

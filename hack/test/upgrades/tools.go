@@ -173,3 +173,9 @@ func (l *lab) helm(ctx context.Context, t tool, namespace string, v values, revi
 	}
 	return nil
 }
+
+// advisesUpgradeInstead reports whether helm rollback has failed at a Service that the operator has kept, and has printed the way out.
+func advisesUpgradeInstead(err error, revision int) bool {
+	output := fmt.Sprint(err)
+	return strings.Contains(output, "Error: no Service with the name") && strings.Contains(output, fmt.Sprintf("helm rollback shop %d -n", revision))
+}

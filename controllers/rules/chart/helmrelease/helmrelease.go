@@ -43,6 +43,9 @@ func CurrentVersion(labels map[string]string) int {
 	return version
 }
 
+// IsRollback reports whether helm rollback is applying the version in a Secret with these labels.
+func IsRollback(labels map[string]string) bool { return labels["status"] == "pending-rollback" }
+
 // Manifests returns the manifests and the hooks in the data of a Secret, as a stream of YAML.
 func Manifests(data map[string][]byte) (string, error) {
 	stream, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, bytes.NewReader(data["release"])))
