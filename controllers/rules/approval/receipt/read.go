@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
@@ -204,6 +205,8 @@ type AuthorList struct {
 	Names []string
 	// Latest are those who made the last change. It is empty if that can be any of them.
 	Latest []string
+	// ChangeTime is when the webhook signed the last change, in whole seconds.
+	ChangeTime time.Time
 	// Known is true if the list has a valid receipt for this Release and revision. Otherwise Names is empty.
 	Known bool
 	// Why says what is wrong if Known is false.
@@ -216,7 +219,7 @@ func KnownAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) 
 	if err != nil {
 		return AuthorList{Why: err.Error()}
 	}
-	return AuthorList{Names: signed.Authors, Latest: signed.Latest, Known: true}
+	return AuthorList{Names: signed.Authors, Latest: signed.Latest, ChangeTime: signed.At, Known: true}
 }
 
 // verifyAuthors compares the annotation that lists the authors with its receipt, and returns the signed content.

@@ -34,11 +34,23 @@ import (
 //
 //guard:i6
 func (c *State) addAuthorsOfSpec(cand *v1alpha1.CandidateStatus) {
-	if !c.in.Authors.Known || v1alpha1.SpecIsPromoted(c.in.SpecHash, c.serving.Active, c.Status) {
+	isCovered := v1alpha1.SpecIsPromoted(c.in.SpecHash, c.serving.Active, c.Status) && !c.specChangedSinceCandidate()
+	if !c.in.Authors.Known || isCovered {
 		return
 	}
 	cand.Authors = mergeAuthors(cand.Authors, c.in.Authors.Names)
 	noteChange(cand, "Release "+c.in.Release.Name, c.in.Authors.Names...)
+}
+
+// While the operator is down, Bob can change the Release, and Dana can undo that. Both have changed the candidate, although its spec
+// looks the same as before. specChangedSinceCandidate reports whether the receipt of the Release shows such a write.
+//
+//guard:i6
+func (c *State) specChangedSinceCandidate() bool {
+	if c.Status == nil || c.Status.ObservedGeneration == c.in.Release.Generation {
+		return false
+	}
+	return c.in.Authors.ChangeTime.After(c.Status.StartTime.Time)
 }
 
 // addAuthorsOfObjects adds the people who changed the ConfigMaps, Secrets, Services and the objects in workloadRefs to the authors of

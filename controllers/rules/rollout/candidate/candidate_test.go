@@ -452,3 +452,15 @@ func TestAnAdoptionExcusesAConfigMapThatReturns(t *testing.T) {
 		{"the entry has ended", func(p *Case) { p.Policies[0].AdoptionUntil = Ago(1).Time }, NoEffect},
 	})
 }
+
+func TestAChangeThatWasUndoneUnseenHasItsAuthors(t *testing.T) {
+	undone := func(p *Case) {
+		p.Release.Generation += 2
+		p.Authors = world.Authors{Known: true, Names: []string{"bob", "dana"}, ChangeTime: Ago(5).Time}
+	}
+	tables.Step(t, All(WithCandidate, undone), func(_ *Case, c *State) { c.addAuthorsOfSpec(c.Status) }, []Row{
+		{"while the candidate waits", AsIs, "candidate.authors=[bob dana dev], +candidate.changedBy"},
+		{"the Release was only scaled", func(p *Case) { p.Authors.ChangeTime = Ago(600).Time }, NoEffect},
+		{"an earlier version has seen this generation", func(p *Case) { p.Release.Generation = 0 }, NoEffect},
+	})
+}

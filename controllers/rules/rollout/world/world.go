@@ -259,6 +259,8 @@ type Authors struct {
 	Names []string
 	// Latest are those who made the last change. It is empty if that can be any of them.
 	Latest []string
+	// ChangeTime is when the webhook signed the last change, in whole seconds.
+	ChangeTime time.Time
 	// Known is true when a valid receipt proves Names for the current spec.
 	Known bool
 	// Why they are not known. Empty if they are.
