@@ -94,21 +94,24 @@ func (w *Webhook) compareServices(ctx context.Context, r *request) error {
 // does that, so the adoption could only wait.
 func (w *Webhook) checkSharedService(ctx context.Context, r *request, spec resolved.Spec, svc *corev1.Service) error {
 	isAdopted := r.isCreate() && v1alpha1.HasService(r.new.Spec.Services, svc.Name) && svc.Labels[v1alpha1.ReleaseLabel] == ""
+	if !isAdopted {
+		return nil
+	}
 	selected := servicespec.Selected(svc.Spec.Selector, svc.Spec.Ports, spec.Contents())
-	if !isAdopted || len(selected) < 2 || selected[0].Kind != v1alpha1.BlueGreen {
+	if len(selected) < 2 || selected[0].Kind != v1alpha1.BlueGreen {
 		return nil
 	}
-	worker := &appsv1.Deployment{}
-	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: svc.Namespace, Name: selected[1].Source}, worker); err != nil {
-		return nil
+	for _, other := range selected[1:] {
+		worker := &appsv1.Deployment{}
+		err := w.Live.Get(ctx, client.ObjectKey{Namespace: svc.Namespace, Name: other.Source}, worker)
+		hasOwnPods := err == nil && worker.Status.ReadyReplicas > 0 && !worker.Spec.Paused
+		if hasOwnPods && servicespec.DeclaresTargetPort(worker.Spec.Template.Spec, svc.Spec.Ports) {
+			return refuse("Spec", "Service %s also reaches Deployment %s, which would lose that traffic.\n"+
+				"If only monitoring uses this Service, remove it from spec.services. Otherwise give each Deployment a Service of its own.",
+				svc.Name, worker.Name)
+		}
 	}
-	hasOwnPods := worker.Status.ReadyReplicas > 0 && !worker.Spec.Paused
-	if !hasOwnPods || !servicespec.DeclaresTargetPort(worker.Spec.Template.Spec, svc.Spec.Ports) {
-		return nil
-	}
-	return refuse("Spec", "Service %s also reaches Deployment %s, which would lose that traffic.\n"+
-		"If only monitoring uses this Service, remove it from spec.services. Otherwise give each Deployment a Service of its own.",
-		svc.Name, worker.Name)
+	return nil
 }
 
 // warnOfUnlistedService is for the write of a chart's Service that no Release owns.

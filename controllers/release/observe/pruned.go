@@ -27,14 +27,18 @@ const prunedMemory = 5 * time.Second
 
 // findPrunedObjects looks for the objects that a promoted revision needs, and that the newest spec no longer names. Helm and the
 // GitOps tools delete such objects. A watch would cost more with each ServiceAccount of the cluster, and there is usually no such
-// object, so the operator asks the API server.
+// object, so the operator asks the API server. While a Pod waits for a volume, it also asks about the claims that the spec still names.
 //
 //guard:i18
 func (o *Observer) findPrunedObjects(ctx context.Context, w *world.World) {
 	stillNamed := world.ObjectsThatPodsNeed(w.Spec)
 	for _, required := range w.RequiredObjects(&w.Release.Status) {
 		name := world.ObjectName{Kind: required.Kind, Name: required.Name}
-		if slices.Contains(stillNamed, name) {
+		mayHoldUpPods := name.Kind == "PersistentVolumeClaim" && w.Blue.UnschedulablePods()+w.Green.UnschedulablePods() > 0
+		wasMissing := slices.ContainsFunc(w.Release.Status.RequiredObjects, func(old v1alpha1.RequiredObject) bool {
+			return old.Missing && old.Kind == name.Kind && old.Name == name.Name
+		})
+		if slices.Contains(stillNamed, name) && !mayHoldUpPods && !wasMissing {
 			continue
 		}
 		if w.PrunedObjects == nil {

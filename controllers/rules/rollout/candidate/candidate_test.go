@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
@@ -463,4 +465,19 @@ func TestAChangeThatWasUndoneUnseenHasItsAuthors(t *testing.T) {
 		{"the Release was only scaled", func(p *Case) { p.Authors.ChangeTime = Ago(600).Time }, NoEffect},
 		{"an earlier version has seen this generation", func(p *Case) { p.Release.Generation = 0 }, NoEffect},
 	})
+}
+
+func TestWarningOfADeletedClaim(t *testing.T) {
+	waitsForDeletedClaim := func(p *Case) {
+		claim := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "media"}}
+		p.Green.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: claim}}
+		p.Blue.Template.Spec.Volumes = p.Green.Template.Spec.Volumes
+		p.Green.Pods[0].Unschedulable = true
+		p.Status.Candidate.ReadyTime = nil
+		p.PrunedObjects = map[world.ObjectName]bool{{Kind: "PersistentVolumeClaim", Name: "media"}: true}
+	}
+	tables.Step(t, WithCandidate, func(_ *Case, c *State) { c.warnIfCompetingWithActivePods() }, []Row{{
+		"it replaces the advice on room and access modes", waitsForDeletedClaim,
+		"warn The Pods of the candidate do not start, because PersistentVolumeClaim media has been deleted",
+	}})
 }

@@ -35,6 +35,11 @@ func (c *State) warnIfCompetingWithActivePods() {
 	if !missedDeadline && deployment.PodsWithoutCapacity() == 0 {
 		return
 	}
+	if claim := c.in.DeletedClaimOf(c.Status.Color); claim != "" {
+		c.out.Warn("The Pods of the candidate do not start, because PersistentVolumeClaim %s has been deleted", claim).
+			Advise("It ends with the last Pod that uses it, so save its data now. Then apply a version with another claim")
+		return
+	}
 	if warnAt := c.Status.StartTime.Add(usualStartDelay); !c.in.HasPassed(warnAt) {
 		c.out.WakeBy(warnAt)
 		return

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
@@ -345,5 +346,18 @@ func TestPreviousPodsDoNotHoldADeletedClaim(t *testing.T) {
 		{"after the observation", AsIs, "event ColorRetired, +active.retired, -previous"},
 		{"during the observation", Observed, NoEffect},
 		{"the claim exists", func(p *Case) { p.PrunedObjects = nil }, "wake 1m0s"},
+	})
+}
+
+func TestServiceThatReturnsAfterARollback(t *testing.T) {
+	approvedWithPort80 := func(p *Case) {
+		p.Revisions[0].Stored.Services = []revision.Service{{Name: "shop", Ports: []corev1.ServicePort{{Port: 80}}}}
+		p.Services[0].Selector = map[string]string{"app": "shop"}
+		p.Services[0].Ports = []corev1.ServicePort{{Port: 80}}
+	}
+	joins := func(p *Case, s *State) any { return p.JoinsActiveRevision(s.Active, &p.Services[0]) }
+	tables.Answer(t, All(NewService, ActiveStored, approvedWithPort80), joins, []Row{
+		{"with the approved port", AsIs, "true"},
+		{"with another port", PortChanged, "false"},
 	})
 }

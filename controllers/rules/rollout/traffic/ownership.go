@@ -69,7 +69,7 @@ func (t *State) takeOwnershipOf(adopted *v1alpha1.AdoptedStatus, svc *world.Serv
 	selectsAllowedColor := svc.Color != "" && t.in.MayServe(t.active, svc.Color)
 	matchesCandidate := t.selectsCandidate(svc.Selector)
 	hasTraffic := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, selectorOfOldPods(adopted, svc))
-	if t.active.PromotedPorts()[svc.Name] != "" {
+	if t.active.PromotedPorts()[svc.Name] != "" || t.in.WasApprovedWithOtherPorts(t.active, svc) {
 		// Somebody has created an approved Service again with other ports, and admission has left its selector in place.
 		// Treat it like a Service that would reach the candidate, and that has no traffic to lose.
 		matchesCandidate = true

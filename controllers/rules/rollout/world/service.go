@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/pruning"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
 
@@ -207,7 +208,21 @@ func (w *World) IsNewService(active *v1alpha1.ActiveStatus, svc *Service) bool {
 //
 //guard:i1
 func (w *World) JoinsActiveRevision(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	return w.IsNewService(active, svc) && svc.OtherWorkload == "" && svc.ForeignEndpoints == ""
+	hasOtherPods := svc.OtherWorkload != "" || svc.ForeignEndpoints != ""
+	return w.IsNewService(active, svc) && !hasOtherPods && !w.WasApprovedWithOtherPorts(active, svc)
+}
+
+// WasApprovedWithOtherPorts reports whether people approved the active revision with other ports for a Service. After a rollback, only
+// the stored revision may know that, because the revision in between can have removed the Service.
+//
+//guard:i1
+func (w *World) WasApprovedWithOtherPorts(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	if active == nil || w.StoredRevision(active.Digest) == nil {
+		return false
+	}
+	return slices.ContainsFunc(w.StoredRevision(active.Digest).Services, func(approved revision.Service) bool {
+		return approved.Name == svc.Name && !SamePorts(byPort(approved.Ports), byPort(svc.Ports))
+	})
 }
 
 // MayServe reports whether a color may have traffic. It does if its revision was promoted,

@@ -120,7 +120,7 @@ type Workloads struct {
 	PartCopies []v1alpha1.ConfigRef
 	// SharedBudgets are the PodDisruptionBudgets that people wrote for the Pods of both colors, sorted by name.
 	SharedBudgets []Budget
-	// PrunedObjects has the objects that a promoted revision needs, but that the newest spec no longer names. The value is true
+	// PrunedObjects has the objects that a promoted revision needs, and that a tool may have deleted. The value is true
 	// if the object is gone.
 	PrunedObjects map[ObjectName]bool
 	Autoscaler    Autoscaler
