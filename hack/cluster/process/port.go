@@ -7,6 +7,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"sync"
 )
 
 // A free port is below the ranges of NodePorts and of outgoing connections. Otherwise a Service or a
@@ -15,6 +16,9 @@ const (
 	firstPort = 12000
 	lastPort  = 29999
 )
+
+// usedPorts has each port that was returned, because its process may not have opened it yet.
+var usedPorts sync.Map
 
 // FreePort returns a random free port of 127.0.0.1 for a process that starts later.
 func FreePort() (int, error) {
@@ -30,6 +34,9 @@ func FreePort() (int, error) {
 func ListenOnFreePort() (*net.TCPListener, error) {
 	for range 100 {
 		port := firstPort + rand.IntN(lastPort-firstPort+1)
+		if _, wasUsed := usedPorts.LoadOrStore(port, true); wasUsed {
+			continue
+		}
 		listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
 		if err == nil {
 			return listener, nil
