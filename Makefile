@@ -128,7 +128,7 @@ flood: ## Flood the cluster in each known way while a Release turns unhealthy (r
 
 bench.client = hack/run bench client $(FLAGS)
 bench.speed  = hack/run bench speed --n $(N) --namespaces $(NAMESPACES) $(FLAGS)
-bench.       = $(if $(FLAGS),$(error FLAGS needs ONLY=client or ONLY=speed),$(bench.client) && $(bench.speed))
+bench.       = $(if $(FLAGS),$(error FLAGS needs ONLY=client or ONLY=speed),$(bench.client) && $(bench.speed) && $(bench.speed) --equal-work)
 
 bench: ## Compare with Argo Rollouts. ONLY=client measures what users feel (root on Linux), ONLY=speed N Releases at once. Both take FLAGS=--help.
 	$(or $(bench.$(ONLY)),$(error there is no benchmark $(ONLY); see: make help))

@@ -114,7 +114,8 @@ type Check struct {
 	// +kubebuilder:validation:Maximum=100
 	SuccessThreshold int32 `json:"successThreshold,omitempty"`
 	// failureThreshold is the number of runs that must fail, without a successful run
-	// between them, before the check fails. Defaults to 3.
+	// between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, an afterSwitch check
+	// also fails if all Pods answer wrongly for 3 seconds while the previous Pods answer well.
 	// +optional
 	// +kubebuilder:default=3
 	// +kubebuilder:validation:Minimum=1

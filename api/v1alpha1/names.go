@@ -138,6 +138,9 @@ const (
 	// UndoAnnotation requests to undo the last rollback without new votes. The value is
 	// status.rolledBack.digest. Only people can set it, once for each promotion.
 	UndoAnnotation = "countersign.dev/undo"
+	// EndObservationAnnotation requests to end the observation, so that a waiting candidate starts now. The value is
+	// status.active.digest, a slash, and status.active.epoch. Only people can set it.
+	EndObservationAnnotation = "countersign.dev/end-observation"
 	// LeaveAnnotation, with the value "true", makes the deletion of the Release give the
 	// application to its team, without any protection. Only a person who may delete the
 	// Release can set it.

@@ -5,6 +5,7 @@ package v1alpha1
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -398,6 +399,10 @@ type RevisionStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	ProgressDeadlineSeconds int32 `json:"progressDeadlineSeconds,omitempty"`
+	// codeAuthors are the accounts that wrote the code of the revision, according to its attestations. Unset without attestations.
+	// Internal: a later version can change this field.
+	// +optional
+	CodeAuthors []string `json:"codeAuthors,omitempty"`
 	// restart is the last request to restart the Pods. Unset if there was none.
 	// +optional
 	Restart *RestartStatus `json:"restart,omitempty"`
@@ -444,6 +449,14 @@ type ActiveStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	EndedEarly bool `json:"endedEarly,omitempty"`
+	// endedBy is the person who ended the observation, so that a newer revision could start. Unset otherwise.
+	// +optional
+	EndedBy string `json:"endedBy,omitempty"`
+	// idleColor is Lent if a candidate has taken the color of the previous revision, while this revision had no Pods to observe.
+	// It is Reclaimed if this revision has failed since. Unset otherwise, and after the observation.
+	// Internal: a later version can change this field.
+	// +optional
+	IdleColor IdleColorState `json:"idleColor,omitempty"`
 	// replaced is the digest of the revision that the promotion of this one replaced. Only
 	// a rollback to it needs no approval. Unset after a rollback.
 	// Internal: a later version can change this field.
@@ -482,6 +495,10 @@ type ActiveStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	FailureTime *metav1.Time `json:"failureTime,omitempty"`
+	// sharedOutage is set if the previous revision has failed too, until this revision recovers.
+	// Internal: a later version can change this field.
+	// +optional
+	SharedOutage *SharedOutage `json:"sharedOutage,omitempty"`
 	// failed says why the observation failed, if the revision stayed active
 	// nevertheless.
 	// +optional
@@ -490,6 +507,29 @@ type ActiveStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	Shortage *ShortageStatus `json:"shortage,omitempty"`
+}
+
+// EndObservationRequest returns the value of EndObservationAnnotation for this observation. It has the epoch, because a revision
+// can be observed again after a rollback.
+func (a *ActiveStatus) EndObservationRequest() string {
+	return fmt.Sprintf("%s/%d", a.Digest, a.Epoch)
+}
+
+// IdleColorState says who has the idle color during an observation that began without Pods.
+// +kubebuilder:validation:Enum=Lent;Reclaimed
+type IdleColorState string
+
+// Values of IdleColorState.
+const (
+	IdleColorLent      IdleColorState = "Lent"
+	IdleColorReclaimed IdleColorState = "Reclaimed"
+)
+
+// SharedOutage is a failure of both the active and the previous revision.
+type SharedOutage struct {
+	// recoveryDeadline is until when the active revision may recover too. Unset while the previous revision still fails.
+	// +optional
+	RecoveryDeadline *metav1.Time `json:"recoveryDeadline,omitempty"`
 }
 
 // ShortageStatus is a lack of room for the active Pods. The operator scales the idle color down
@@ -565,6 +605,10 @@ type RollbackEvidence struct {
 	// check is the name of the check that failed. Unset if the rollback had another cause.
 	// +optional
 	Check string `json:"check,omitempty"`
+	// allPodsFailed is true if no Pod of the revision gave good answers.
+	// Internal: a later version can change this field.
+	// +optional
+	AllPodsFailed bool `json:"allPodsFailed,omitempty"`
 	// pods names up to 10 Pods of the revision. Those that failed are first.
 	// +optional
 	Pods []string `json:"pods,omitempty"`

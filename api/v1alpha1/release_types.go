@@ -192,7 +192,8 @@ type ReleaseSpec struct {
 
 	// abortScaleDownDelaySeconds is the number of seconds for which the Pods of a revision keep
 	// running after it failed, or was rolled back, aborted or vetoed. Open connections reach them
-	// until then, also after a rollback. Changes need no approval. Defaults to 10.
+	// until then, also after a rollback. Changes need no approval. If unset, the delay is 10 seconds,
+	// but there is none after an automatic rollback for a failure of all Pods.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=604800

@@ -218,6 +218,9 @@ func TestRequests(t *testing.T) {
 		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.Retired = nil }, "rollback shop", "", "", "Older revisions must pass the gate again"},
 		{"after a rollback", "waiting", undoable, "rollback shop", "", "", "undo it: kubectl countersign undo shop -n shop"},
 		{"undo", "waiting", undoable, "undo shop", v1alpha1.UndoAnnotation, other, "Requested to undo the rollback"},
+		{"end an observation", "waiting", waitsForObservation, "end-observation shop --yes", v1alpha1.EndObservationAnnotation, active + "/7", "roll back instead"},
+		{"end it without a terminal", "waiting", waitsForObservation, "end-observation shop", "", "", "--yes is required"},
+		{"end no observation", "waiting", nil, "end-observation shop --yes", "", "", "waits for an observation"},
 		{"undo without a rollback", "waiting", nil, "undo shop", "", "", "There was no rollback"},
 		{"undo after a change", "waiting", func(rel *v1alpha1.Release) { undoable(rel); rel.Status.RolledBack.RevisionHash = "x" }, "undo shop", "", "", "First apply the revision"},
 		{"no active revision", "waiting", func(rel *v1alpha1.Release) { rel.Status.Active = nil }, "rollback shop", "", "", "has no active revision"},
@@ -241,7 +244,7 @@ func TestRequests(t *testing.T) {
 			}
 			s.wants(t, nil, row.args, row.key != "", row.says)
 			got := map[string]string{"paused": map[bool]string{true: "true", false: "false"}[s.release(t).Spec.Paused]}
-			for _, key := range []string{v1alpha1.RollbackAnnotation, v1alpha1.UndoAnnotation, v1alpha1.AbortAnnotation, v1alpha1.RetryAnnotation, v1alpha1.RestartAnnotation} {
+			for _, key := range []string{v1alpha1.EndObservationAnnotation, v1alpha1.RollbackAnnotation, v1alpha1.UndoAnnotation, v1alpha1.AbortAnnotation, v1alpha1.RetryAnnotation, v1alpha1.RestartAnnotation} {
 				got[key] = s.release(t).Annotations[key]
 			}
 			if want := fill.Replace(row.value); row.key != "" && got[row.key] != want {
@@ -525,4 +528,9 @@ func TestRestore(t *testing.T) {
 	if got := s.release(t).Annotations[v1alpha1.RestoreAnnotation]; got != "sha256:restored" {
 		t.Errorf("the plugin confirmed %q", got)
 	}
+}
+
+func waitsForObservation(rel *v1alpha1.Release) {
+	rel.Status.Active.CompletionTime, rel.Status.Active.Epoch = nil, 7
+	rel.Status.Obstacles = v1alpha1.Obstacles{{Reason: v1alpha1.ObstacleObservation}}
 }

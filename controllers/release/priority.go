@@ -5,20 +5,25 @@ package release
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/checks"
-	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 )
 
 // These are the priorities in the queue, from the lowest.
@@ -79,6 +84,9 @@ func withPriority(find handler.MapFunc, priority func(before, after client.Objec
 			}
 		}
 		options := priorityqueue.AddOpts{Priority: new(priority(before, after))}
+		if onlyReportsProgress(before, after) {
+			options.After = progressDelay
+		}
 		q.(priorityqueue.PriorityQueue[reconcile.Request]).AddWithOpts(options, slices.Compact(requests)...)
 	}
 	return handler.Funcs{
@@ -88,6 +96,34 @@ func withPriority(find handler.MapFunc, priority func(before, after client.Objec
 		GenericFunc: func(ctx context.Context, e event.GenericEvent, q requestQueue) { add(ctx, q, nil, e.Object) },
 	}
 }
+
+// progressDelay is how long an event waits for the next one, if it only says that Kubernetes is still at work.
+const progressDelay = 2 * time.Second
+
+// onlyReportsProgress reports whether an event is about a Pod that is still starting, or a Deployment that is still busy. Such events come
+// in bursts, and each failure or success has an event of its own.
+//
+//guard:i14
+func onlyReportsProgress(before, after client.Object) bool {
+	switch now := after.(type) {
+	case *corev1.Pod:
+		hasFailed, _ := caches.Unready(now)
+		isAlive := now.Status.Phase == corev1.PodPending || now.Status.Phase == corev1.PodRunning
+		isStarting := isAlive && !hasFailed && !observe.IsReady(now) && podPriority(before, after) == progressPriority
+		return isStarting && now.Labels[v1alpha1.JobLabel] == ""
+	case *appsv1.Deployment:
+		was, existed := before.(*appsv1.Deployment)
+		if !existed || was.Generation != now.Generation || !maps.Equal(was.Annotations, now.Annotations) {
+			return false
+		}
+		wanted := ptr.Deref(now.Spec.Replicas, 0)
+		isBusy := now.Status.Replicas != wanted || now.Status.UpdatedReplicas != wanted || now.Status.AvailableReplicas != wanted
+		return isBusy && now.Status.ReadyReplicas == was.Status.ReadyReplicas && len(now.Status.Conditions) == 0
+	}
+	return false
+}
+
+func deploymentPriority(_, _ client.Object) int { return progressPriority }
 
 // releasePriority is the priority of a changed Release.
 //

@@ -69,6 +69,8 @@ type Reconciler struct {
 	Client client.Client
 	// Live reads from the API server.
 	Live client.Reader
+	// Watch watches the API server without a cache. Optional.
+	Watch observe.WatchFunc
 	// Slices reads the EndpointSlices that Kubernetes does not create from selectors.
 	Slices client.Reader
 	// Sources reads the Deployments that Releases name in spec.workloadRef. Defaults to Client.
@@ -168,7 +170,7 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha1.Release) (worl
 func (r *Reconciler) newObserver() observe.Observer {
 	return observe.Observer{
 		Client: r.Client, Live: r.Live, Slices: r.Slices, Sources: r.Sources, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory,
-		Cluster: r.Cluster, People: r.People,
+		Cluster: r.Cluster, People: r.People, Watch: r.Watch,
 	}
 }
 
@@ -248,7 +250,7 @@ func (r *Reconciler) scheduleNext(
 //guard:i7
 func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d effect.Decision) error {
 	if equality.Semantic.DeepEqual(rel.Status, d.Status) {
-		if len(d.Actions) == 0 {
+		if !slices.ContainsFunc(d.Actions, dependsOnStatus) {
 			return nil
 		}
 		return r.verifyStatus(ctx, rel, d.StartsCode())
@@ -273,6 +275,12 @@ func (r *Reconciler) commit(ctx context.Context, rel *v1alpha1.Release, d effect
 	rel.Status = written.Status
 	rel.ResourceVersion = written.ResourceVersion
 	return nil
+}
+
+// dependsOnStatus is false for a stored revision, because its name follows from its content.
+func dependsOnStatus(action effect.Action) bool {
+	_, storesRevision := action.(effect.StoreRevision)
+	return !storesRevision
 }
 
 // whyStatusChanges is the reason of a write of the status in the debug log.

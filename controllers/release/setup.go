@@ -24,6 +24,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
@@ -84,6 +85,10 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	if err != nil {
 		return err
 	}
+	r.Watch, err = newWatchFunc(ctx, mgr)
+	if err != nil {
+		return err
+	}
 	sourceCache, sources, err := caches.NewSourceCache(ctx, mgr, live)
 	if err != nil {
 		return err
@@ -130,7 +135,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").
 		Watches(&v1alpha1.Release{}, withPriority(releaseItself, releasePriority)).
-		Watches(&appsv1.Deployment{}, labeled, builder.WithPredicates(caches.Changed)).
+		Watches(&appsv1.Deployment{}, withPriority(byLabel, deploymentPriority), builder.WithPredicates(caches.Changed)).
 		Watches(&corev1.Pod{}, withPriority(byLabel, podPriority), builder.WithPredicates(caches.Changed)).
 		Watches(&batchv1.Job{}, labeled).
 		Watches(&batchv1.CronJob{}, labeled, builder.WithPredicates(caches.Changed)).
@@ -163,6 +168,24 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 		b.WatchesRawSource(source.Channel(o.ReconcileAll, handler.EnqueueRequestsFromMapFunc(r.allReleases)))
 	}
 	return b.Complete(keepPriority(r))
+}
+
+// newWatchFunc watches only metadata. Its watches end with ctx.
+func newWatchFunc(ctx context.Context, mgr ctrl.Manager) (observe.WatchFunc, error) {
+	options := client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper()}
+	watcher, err := client.NewWithWatch(mgr.GetConfig(), options)
+	if err != nil {
+		return nil, fmt.Errorf("create a client for watches: %w", err)
+	}
+	return func(list client.ObjectList, filter *client.ListOptions) (watch.Interface, error) {
+		kind, err := watcher.GroupVersionKindFor(list)
+		if err != nil {
+			return nil, err
+		}
+		metadata := &metav1.PartialObjectMetadataList{}
+		metadata.SetGroupVersionKind(kind)
+		return watcher.Watch(ctx, metadata, filter)
+	}, nil
 }
 
 // releaseLogger returns the logger of a reconcile. It uses the same keys as Release.LogValues.

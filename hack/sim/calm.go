@@ -47,6 +47,7 @@ func (s *sim) settleDown() {
 	}
 	if s.parts.zero.chance(400) && !s.parts.app.colorless {
 		s.releaseAtZero()
+		s.failAfterZero()
 	}
 	if s.seed%11 == 4 {
 		s.stopCandidate(s.seed%2 == 0)

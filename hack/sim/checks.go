@@ -80,6 +80,9 @@ func (r *runner) tick() {
 	}
 	for _, p := range r.probes {
 		if s.clock.Before(p.next) {
+			if p.ExtraRound(s.ask, all, s.clock) {
+				r.operator.queue.pending = true
+			}
 			continue
 		}
 		run, passed := p.Run(), 0

@@ -25,6 +25,7 @@ var reached = []string{
 	"scaled while Preparing", "scaled while Testing", "scaled while AwaitingApproval", "scaled while Switching", "scaled while Observing", "scaled while Stable",
 	"scaled while RollingBack", "scaled while Halted", "scaled while Paused", "scaled while Deleting",
 	"scaled to zero while Preparing", "scaled to zero while Observing", "promotions and rollbacks at zero",
+	"lent colors taken back", "observations ended by people",
 	"inconclusive BeforeSwitch", "inconclusive AfterSwitch", "candidates halted while checks were inconclusive",
 	"superseded when halted", "superseded while tested", "superseded while waiting", "superseded with votes",
 	"Pods of steps evicted", "images that return without their author's help",

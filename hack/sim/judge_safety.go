@@ -146,7 +146,7 @@ func (o *oracle) previousPodsKept(r record, earlierChange int64) {
 
 	left := int32(0)
 	for _, pod := range o.podsIn(previous.Color) {
-		if ready(pod) {
+		if ready(pod) && pod.Name != was.Name { // The operator may only have marked it.
 			left++
 		}
 	}
@@ -197,6 +197,13 @@ func (o *oracle) verdicts(actor string, was, now *v1alpha1.ReleaseStatus) {
 	if a.FailureTime != nil && had.FailureTime == nil || a.ObservedSeconds < had.ObservedSeconds && a.Restart.LastNumber() == had.Restart.LastNumber() {
 		o.blamed(actor, a.Color, a.Digest, "its observation starts again: "+now.WaitingFor)
 	}
+	if a.IdleColor == v1alpha1.IdleColorLent && had.IdleColor != a.IdleColor {
+		o.lends(actor, now)
+	}
+	if had.CompletionTime == nil && a.EndedBy != "" {
+		o.endedByPerson(actor, now)
+		return
+	}
 	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !o.givesUp(actor, was, now) {
 		o.verified(actor, a)
 	}
@@ -212,7 +219,7 @@ func (o *oracle) givesUp(actor string, was, now *v1alpha1.ReleaseStatus) bool {
 	// A part with an unreadyTime can still fail the revision, so the observation can get a result.
 	lacksPods := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.AvailableReplicas < p.Replicas })
 	undecided := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.UnreadyTime != nil })
-	return o.readZero(actor) || checkIs(now, a.Digest, v1alpha1.CheckInconclusive) || lacksPods && !undecided
+	return checkIs(now, a.Digest, v1alpha1.CheckInconclusive) || lacksPods && !undecided
 }
 
 // hasNewer reports whether people have written another revision than the active one. A spec with a fault has no candidate,

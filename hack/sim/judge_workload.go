@@ -140,6 +140,9 @@ func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, r record, harm string)
 	if held(d) != former.image || o.putsBack(d, r) {
 		return // another writer has already changed it
 	}
+	if st.Active.IdleColor == v1alpha1.IdleColorLent {
+		return // lends has judged that
+	}
 	o.sim.violate("I3", "%s of Deployment %s, which is the rollback target while %s is observed", harm, d.Name, st.Active.Color)
 }
 

@@ -114,6 +114,7 @@ func (s *sim) runParts() {
 	s.changePorts()
 	s.syncFromGit()
 	s.requestUndo()
+	s.requestEndOfObservation()
 	s.supersede()
 	s.addEndpoints()
 	s.moveTag()

@@ -4,6 +4,7 @@
 package sim
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -12,14 +13,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 // templateHashLabel distinguishes the Pods of a Deployment's templates.
@@ -168,9 +170,13 @@ func (s *sim) hasOlderPods(d *appsv1.Deployment, hash string) bool {
 	return len(live(s, kindPod, func(p *corev1.Pod) bool { return s.pods[p.Name].owner == d.UID && p.Labels[templateHashLabel] != hash })) > 0
 }
 
-// trimPods deletes surplus Pods, beginning with those that are not ready.
+// trimPods deletes surplus Pods, beginning with those that are not ready. Those with a deletion cost are next, and then the newest.
 func (s *sim) trimPods(pods []*corev1.Pod, desired int) {
 	surplus := len(pods) - desired
+	slices.SortStableFunc(pods, func(a, b *corev1.Pod) int {
+		byCost := cmp.Compare(b.Annotations[corev1.PodDeletionCost], a.Annotations[corev1.PodDeletionCost]) // all costs are negative
+		return cmp.Or(byCost, b.CreationTimestamp.Compare(a.CreationTimestamp.Time))
+	})
 	for _, unready := range []bool{true, false} {
 		for _, p := range pods {
 			if surplus > 0 && ready(p) != unready {

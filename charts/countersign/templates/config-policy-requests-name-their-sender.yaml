@@ -14,7 +14,7 @@
 # writes the name of the user. The name may be missing, so that a rollback also works without the webhook.
 # It is always missing if the user is impersonated.
 #
-# Only a person can undo a rollback, and always under their name. A policy has no clock, so the
+# Only a person can undo a rollback or end an observation, and always under their name. A policy has no clock, so the
 # webhook and the operator check the deadline. Only a person who may delete the Release can ask that its
 # deletion ends the protection of the application.
 apiVersion: admissionregistration.k8s.io/v1
@@ -44,6 +44,7 @@ spec:
       (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))) ||
       ['countersign.dev/rollback', 'countersign.dev/rollback-by', 'countersign.dev/abort', 'countersign.dev/abort-by',
       'countersign.dev/retry', 'countersign.dev/retry-by', 'countersign.dev/restart', 'countersign.dev/restart-by',
+      'countersign.dev/end-observation', 'countersign.dev/end-observation-by',
       'countersign.dev/undo', 'countersign.dev/undo-by', 'countersign.dev/leave', 'countersign.dev/leave-by'].exists(k,
       object.metadata.?annotations[?k] != (oldObject == null ? optional.none() : oldObject.metadata.?annotations[?k]))
   variables:
@@ -123,7 +124,7 @@ spec:
 
   # Variables for the other requests.
   - name: requests
-    expression: "['rollback', 'undo', 'abort', 'retry', 'restart', 'leave'].map(r, 'countersign.dev/' + r)"
+    expression: "['rollback', 'undo', 'abort', 'retry', 'restart', 'leave', 'end-observation'].map(r, 'countersign.dev/' + r)"
   # The candidate's digest or, before it has one, its revision number.
   - name: candidate
     expression: >-
@@ -156,6 +157,8 @@ spec:
       'countersign.dev/undo': variables.undoable &&
       variables.status.?candidate.?revisionHash.orValue('') == variables.status.rolledBack.revisionHash
       ? [string(variables.status.rolledBack.digest)] : [],
+      'countersign.dev/end-observation': variables.active != '' && string(variables.candidate) != ''
+      ? [string(variables.active) + '/' + string(variables.status.active.?epoch.orValue(0))] : [],
       'countersign.dev/leave': oldObject == null ? [] : ['true'],
       'countersign.dev/abort': variables.halted == '' && string(variables.candidate) != '' ? [string(variables.candidate)] : [],
       'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost', 'StepFailed'] ? [string(variables.candidate)] : [],
@@ -277,10 +280,10 @@ spec:
       'Your request does not match the current state of Release ' + variables.name + ' (' + variables.mismatched[0] + '): ' +
       variables.hint + 'check it with kubectl describe release ' + variables.name
   - expression: >-
-      !variables.requested.exists(k, k == 'countersign.dev/undo') ||
-      variables.person && variables.personal && 'countersign.dev/undo-by' in variables.newAnnotations
+      variables.requested.all(k, !(k in ['countersign.dev/undo', 'countersign.dev/end-observation']) ||
+      variables.person && variables.personal && (k + '-by') in variables.newAnnotations)
     messageExpression: >-
-      'Only people can undo a rollback of Release ' + variables.name + ', with a personal login that the webhook records ' +
+      'Only people can undo a rollback or end an observation of Release ' + variables.name + ', with a personal login that the webhook records ' +
       '(signed in as ' + variables.user + ')'
   - expression: >-
       !variables.requested.exists(k, k == 'countersign.dev/leave') ||

@@ -78,7 +78,7 @@ func checkShape(r *record.Record) error {
 	switch kind {
 	case record.TypeStart:
 		kind = record.TypeSwitch
-	case record.TypeRotation, record.TypeServiceJoin, record.TypeServiceLoss:
+	case record.TypeRotation, record.TypeServiceJoin, record.TypeServiceLoss, record.TypeObservationEnd:
 		kind = record.TypeVeto
 	}
 	hasFieldOf := map[record.Type]bool{

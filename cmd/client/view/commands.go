@@ -79,16 +79,17 @@ func (w *World) describeCommand(verb string) (purpose string, flags []string) {
 }
 
 var purposes = map[string]string{
-	"abort":    "give up this candidate",
-	"diff":     "review the changes",
-	"doctor":   "find the broken part of the approval gate",
-	"explain":  "see who can still approve",
-	"reject":   "reject the candidate",
-	"resume":   "resume the Release",
-	"retry":    "retry the candidate without changes",
-	"review":   "review the use of break-glass",
-	"undo":     "undo the rollback, if it was a mistake",
-	"withdraw": "withdraw your rejection",
+	"abort":           "give up this candidate",
+	"diff":            "review the changes",
+	"doctor":          "find the broken part of the approval gate",
+	"end-observation": "start the candidate now, and give up the automatic rollback",
+	"explain":         "see who can still approve",
+	"reject":          "reject the candidate",
+	"resume":          "resume the Release",
+	"retry":           "retry the candidate without changes",
+	"review":          "review the use of break-glass",
+	"undo":            "undo the rollback, if it was a mistake",
+	"withdraw":        "withdraw your rejection",
 }
 
 // mayRun reports whether the user may run a command of the plugin. An unknown user gets all commands except break-glass.
@@ -109,6 +110,8 @@ func (y *You) mayRun(verb string) bool {
 		return y.MayBreakGlass
 	case "review":
 		return len(y.Reviews) > 0
+	case "end-observation":
+		return y.MayEndObservation
 	case "undo":
 		return y.MayUndo
 	}

@@ -40,10 +40,11 @@ type You struct {
 	Veto bool `json:"veto,omitempty"`
 	// MayBreakGlass is true if the user can promote the candidate in an emergency.
 	MayBreakGlass bool `json:"mayBreakGlass,omitempty"`
-	// MayRollBack, MayUndo and MayRetry are true if that request is possible now, and the user can make it.
-	MayRollBack bool `json:"mayRollBack,omitempty"`
-	MayUndo     bool `json:"mayUndo,omitempty"`
-	MayRetry    bool `json:"mayRetry,omitempty"`
+	// MayRollBack and the next three fields are true if that request is possible now, and the user can make it.
+	MayRollBack       bool `json:"mayRollBack,omitempty"`
+	MayEndObservation bool `json:"mayEndObservation,omitempty"`
+	MayUndo           bool `json:"mayUndo,omitempty"`
+	MayRetry          bool `json:"mayRetry,omitempty"`
 	// Own is the vote of the user on this candidate, or nil.
 	Own *Vote `json:"own,omitempty"`
 	// Reviews are the uses of break-glass that the user can review.
@@ -95,6 +96,10 @@ func (w *World) offerRequests(you *You, policies []approval.Policy) {
 	candidate := status.Candidate
 	you.MayRollBack = status.RollbackTarget() != ""
 	you.MayRetry = candidate != nil && candidate.Halted != nil && candidate.Halted.Retryable()
+	if approval.WaitsForObservation(status) && w.Person.LoginProblem(w.Logins, w.People) == "" {
+		why := approval.WhyObservationCannotEnd(policies, status.Active, w.Now, w.Person.User, w.Person.Groups, w.Person.Permitted...)
+		you.MayEndObservation = why.Reason == ""
+	}
 	if status.WhyNoUndo(w.Now) == "" && !isUndoingRollback(status) && w.Person.LoginProblem(w.Logins, w.People) == "" {
 		you.MayUndo = approval.WhyNoUndo(policies, status, w.Person.User, w.Person.Groups, w.Person.Permitted...).Reason == ""
 	}

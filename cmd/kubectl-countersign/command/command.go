@@ -98,6 +98,7 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 		p.versionCommand(),
 		p.rollbackCommand(),
 		p.undoCommand(),
+		p.endObservationCommand(),
 		p.restartCommand(),
 		p.runCommand(),
 		p.restoreCommand(),

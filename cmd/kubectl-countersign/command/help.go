@@ -44,6 +44,7 @@ var examples = []example{
 	{"Compare the versions of the plugin and the operator", "version"},
 	{"Give users the previous version again", "rollback shop"},
 	{"Return to the version that was rolled back by mistake", "undo shop"},
+	{"Start a waiting fix without the rest of the observation", "end-observation shop"},
 	{"Replace the Pods that serve, without a new version", "restart shop"},
 	{"Run the CronJob invoices now", "run shop --cronjob invoices"},
 	{"Confirm all Releases after the restore of a backup", "restore -A"},

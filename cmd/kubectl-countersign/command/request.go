@@ -7,11 +7,13 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/spf13/cobra"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
-	"github.com/spf13/cobra"
 )
 
 // sendRequest writes a request as an annotation.
@@ -55,6 +57,31 @@ func (p *plugin) undoRollback(ctx context.Context, s *session.Session, rel *v1al
 	confirmation := fmt.Sprintf("Requested to undo the rollback. %s gets the traffic again when its checks have passed.",
 		summary.VersionsOf(&rel.Status).RolledBack)
 	return p.sendRequest(ctx, s, rel, v1alpha1.UndoAnnotation, rel.Status.RolledBack.Digest, confirmation)
+}
+
+func (p *plugin) endObservationCommand() *cobra.Command {
+	var yes bool
+	end := func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
+		if !approval.WaitsForObservation(&rel.Status) {
+			return fmt.Errorf("no candidate of Release %s waits for an observation\nSee its state: %s",
+				rel.Name, wording.PluginCommand(rel, "status"))
+		}
+		versions := summary.VersionsOf(&rel.Status)
+		p.printLine("%s will replace the Pods of %s. The operator then no longer rolls back by itself, "+
+			"and a rollback has to start Pods first.", versions.Candidate, versions.Previous)
+		p.printLine("If %s is broken, roll back instead, which also lets %s start: %s",
+			versions.Active, versions.Candidate, wording.PluginCommand(rel, "rollback"))
+		if !yes {
+			if err := p.askToConfirm("End the observation of "+versions.Active+"?", "--yes", "Add --yes if you want this"); err != nil {
+				return err
+			}
+		}
+		request := rel.Status.Active.EndObservationRequest()
+		return p.sendRequest(ctx, s, rel, v1alpha1.EndObservationAnnotation, request, "Requested to end the observation.")
+	}
+	cmd := p.newReleaseCommand("end-observation", "End the observation, so that a waiting fix starts now", withRelease(end))
+	cmd.Flags().BoolVar(&yes, "yes", false, "End the observation without a question")
+	return cmd
 }
 
 func (p *plugin) restartCommand() *cobra.Command {

@@ -84,7 +84,8 @@ spec:
                 description: |-
                   abortScaleDownDelaySeconds is the number of seconds for which the Pods of a revision keep
                   running after it failed, or was rolled back, aborted or vetoed. Open connections reach them
-                  until then, also after a rollback. Changes need no approval. Defaults to 10.
+                  until then, also after a rollback. Changes need no approval. If unset, the delay is 10 seconds,
+                  but there is none after an automatic rollback for a failure of all Pods.
                 format: int32
                 maximum: 604800
                 minimum: 0
@@ -113,7 +114,8 @@ spec:
                           default: 3
                           description: |-
                             failureThreshold is the number of runs that must fail, without a successful run
-                            between them, before the check fails. Defaults to 3.
+                            between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, an afterSwitch check
+                            also fails if all Pods answer wrongly for 3 seconds while the previous Pods answer well.
                           format: int32
                           maximum: 100
                           minimum: 1
@@ -711,7 +713,8 @@ spec:
                           default: 3
                           description: |-
                             failureThreshold is the number of runs that must fail, without a successful run
-                            between them, before the check fails. Defaults to 3.
+                            between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, an afterSwitch check
+                            also fails if all Pods answer wrongly for 3 seconds while the previous Pods answer well.
                           format: int32
                           maximum: 100
                           minimum: 1
@@ -1828,6 +1831,13 @@ spec:
                       breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
                       all approvals.
                     type: string
+                  codeAuthors:
+                    description: |-
+                      codeAuthors are the accounts that wrote the code of the revision, according to its attestations. Unset without attestations.
+                      Internal: a later version can change this field.
+                    items:
+                      type: string
+                    type: array
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -1860,6 +1870,10 @@ spec:
                   digest:
                     description: digest identifies everything that the approvals covered.
                     type: string
+                  endedBy:
+                    description: endedBy is the person who ended the observation,
+                      so that a newer revision could start. Unset otherwise.
+                    type: string
                   endedEarly:
                     description: |-
                       endedEarly is true if the observation ended without a result, because a newer revision was waiting.
@@ -1887,6 +1901,15 @@ spec:
                       hasUnknownAuthor is true if the author of one of these changes is unknown.
                       Internal: a later version can change this field.
                     type: boolean
+                  idleColor:
+                    description: |-
+                      idleColor is Lent if a candidate has taken the color of the previous revision, while this revision had no Pods to observe.
+                      It is Reclaimed if this revision has failed since. Unset otherwise, and after the observation.
+                      Internal: a later version can change this field.
+                    enum:
+                    - Lent
+                    - Reclaimed
+                    type: string
                   images:
                     description: |-
                       images lists the images that the spec names by tag, each with the digest that a
@@ -2051,6 +2074,18 @@ spec:
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
+                  sharedOutage:
+                    description: |-
+                      sharedOutage is set if the previous revision has failed too, until this revision recovers.
+                      Internal: a later version can change this field.
+                    properties:
+                      recoveryDeadline:
+                        description: recoveryDeadline is until when the active revision
+                          may recover too. Unset while the previous revision still
+                          fails.
+                        format: date-time
+                        type: string
+                    type: object
                   shortage:
                     description: |-
                       shortage is set while some Pods of the revision wait for quota, a node or a volume.
@@ -2858,6 +2893,13 @@ spec:
                       breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
                       all approvals.
                     type: string
+                  codeAuthors:
+                    description: |-
+                      codeAuthors are the accounts that wrote the code of the revision, according to its attestations. Unset without attestations.
+                      Internal: a later version can change this field.
+                    items:
+                      type: string
+                    type: array
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -3207,6 +3249,13 @@ spec:
                       breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
                       all approvals.
                     type: string
+                  codeAuthors:
+                    description: |-
+                      codeAuthors are the accounts that wrote the code of the revision, according to its attestations. Unset without attestations.
+                      Internal: a later version can change this field.
+                    items:
+                      type: string
+                    type: array
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -3237,6 +3286,11 @@ spec:
                     description: evidence says why the revision was rolled back, and
                       which Pods ran it.
                     properties:
+                      allPodsFailed:
+                        description: |-
+                          allPodsFailed is true if no Pod of the revision gave good answers.
+                          Internal: a later version can change this field.
+                        type: boolean
                       check:
                         description: check is the name of the check that failed. Unset
                           if the rollback had another cause.

@@ -35,8 +35,9 @@ type command struct {
 // personalCommands are the commands that only people can give, each with the words that complete "You cannot ...". To end the
 // protection, the admission policy requests-name-their-sender also requires the right to delete the Release.
 var personalCommands = map[string]string{
-	v1alpha1.UndoAnnotation:  "undo a rollback",
-	v1alpha1.LeaveAnnotation: "end the protection of an application",
+	v1alpha1.UndoAnnotation:           "undo a rollback",
+	v1alpha1.EndObservationAnnotation: "end an observation",
+	v1alpha1.LeaveAnnotation:          "end the protection of an application",
 }
 
 const oneStepHint = "Only a rollback by one step needs no approval. Older revisions must pass the gate again, or need break-glass."
@@ -52,6 +53,7 @@ func (w *Webhook) knownCommands() []command {
 			isAlsoValid: hasNewRestartNumber,
 			formHint:    "\nThe value is the active digest, a slash, and a number that is larger than the last one, by at most 9999999999.",
 		},
+		{key: v1alpha1.EndObservationAnnotation, validValue: observationToEnd},
 		{key: v1alpha1.LeaveAnnotation, validValue: func(*v1alpha1.Release) (string, string) { return "true", "" }},
 		{key: v1alpha1.UndoAnnotation, validValue: w.undoTarget}, // the last, because it removes the request for a rollback
 	}
@@ -189,7 +191,10 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 			return refuse("Request", "You named %s, which the last rollback did not replace.\n"+
 				"See its digest in status.rolledBack: %s", wording.ShortDigest(value), r.kubectlDescribe())
 		}
-		return w.checkUndo(ctx, r)
+		return w.checkEligibility(ctx, r, cmd.key)
+	}
+	if cmd.key == v1alpha1.EndObservationAnnotation && value == validValue {
+		return w.checkEligibility(ctx, r, cmd.key)
 	}
 
 	if value == validValue || (cmd.isAlsoValid != nil && cmd.isAlsoValid(r.old, value)) {
@@ -211,10 +216,10 @@ func (r *request) commandFor(key, validValue string) string {
 	return wording.PluginCommand(r.new, verb)
 }
 
-// checkUndo refuses authors, and people whom no policy names.
+// checkEligibility is for the commands that overrule the safety net. It refuses authors, and people whom no policy names.
 //
 //guard:i6
-func (w *Webhook) checkUndo(ctx context.Context, r *request) error {
+func (w *Webhook) checkEligibility(ctx context.Context, r *request, key string) error {
 	policies, err := w.policiesFor(ctx, r)
 	if err != nil {
 		return err
@@ -223,10 +228,30 @@ func (w *Webhook) checkUndo(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	if why := approval.WhyNoUndo(policies, &r.old.Status, r.user, groups, permitted...); why.Reason != "" {
-		return refuse("Ineligible", "%s", withExplanation("You cannot undo the rollback of Release "+r.new.Name, why))
+
+	var what string
+	var why approval.Explanation
+	if key == v1alpha1.UndoAnnotation {
+		what = "undo the rollback"
+		why = approval.WhyNoUndo(policies, &r.old.Status, r.user, groups, permitted...)
+	} else {
+		what = "end the observation"
+		why = approval.WhyObservationCannotEnd(policies, r.old.Status.Active, w.Now(), r.user, groups, permitted...)
+	}
+	if why.Reason != "" {
+		return refuse("Ineligible", "%s", withExplanation("You cannot "+what+" of Release "+r.new.Name, why))
 	}
 	return nil
+}
+
+// observationToEnd returns the request to end the observation, if a candidate waits for that.
+//
+//guard:i6
+func observationToEnd(rel *v1alpha1.Release) (request, whyNot string) {
+	if !approval.WaitsForObservation(&rel.Status) {
+		return "", "You cannot end an observation of Release " + rel.Name + ", because no candidate waits for that."
+	}
+	return rel.Status.Active.EndObservationRequest(), ""
 }
 
 // rollbackRequest returns the request for a rollback to the previous revision, if there is one.

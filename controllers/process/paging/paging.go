@@ -36,7 +36,7 @@ type Limits struct {
 }
 
 // List yields the objects of a list. An error is the last value. kind is an empty list, whose items have the type T.
-// The reader has to ask the API server, because a cache has no pages.
+// It gets the resource version of the result. The reader has to ask the API server, because a cache has no pages.
 //
 //guard:i18
 func List[T client.Object](
@@ -51,6 +51,7 @@ func List[T client.Object](
 				yield(none, err)
 				return
 			}
+			kind.SetResourceVersion(page.GetResourceVersion())
 			objects, err := meta.ExtractList(page)
 			if err != nil {
 				yield(none, err)

@@ -43,10 +43,21 @@ func blankObject(rel *v1alpha1.Release, ref effect.Ref) client.Object {
 	return o
 }
 
+// lowestCost is below any deletion cost that the template of a Pod can sensibly have.
+const lowestCost = "-2147483647"
+
 // deleteObject deletes an object as the decision read it. A Ref without a UID and a ResourceVersion matches no object.
 //
 //guard:i2
 func (a *Actor) deleteObject(ctx context.Context, rel *v1alpha1.Release, d effect.Delete) error {
+	if d.ByScaling {
+		mark := merge{"metadata": map[string]any{"uid": d.UID, "annotations": map[string]string{corev1.PodDeletionCost: lowestCost}}}
+		// Admission refuses the mark if the Pod mounts all its annotations, for example. The deletion then costs one more Pod.
+		if err := a.patch(ctx, blankObject(rel, d.Ref), mark); !IsRefused(err) {
+			return client.IgnoreNotFound(err)
+		}
+	}
+
 	same := client.Preconditions{}
 	if d.UID != "" {
 		same.UID = new(types.UID(d.UID))

@@ -4,7 +4,6 @@
 package caches
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,7 +59,7 @@ func Copies(o metav1.Object, pod corev1.PodSpec) (refs []v1alpha1.ConfigRef) {
 	return refs
 }
 
-// Crashes returns how often a container of a Pod has ended, if it last ended with an error. restarted is the time
+// Crashes returns how often a container of a Pod has ended, if its last end was a failure. restarted is the time
 // when the container started again, or zero. A reboot of the node does not count as a crash.
 //
 //guard:i11
@@ -74,9 +73,9 @@ func Crashes(p *corev1.Pod) (n int32, restarted time.Time) {
 		return int32(number), restarted
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
+		ended := lastCrash(p, s)
 		switch {
-		case ended == nil || ended.ExitCode == 0 || strings.HasSuffix(ended.Reason, "Unknown"):
+		case ended == nil || strings.HasSuffix(ended.Reason, "Unknown"):
 		case s.State.Running == nil:
 			n = max(n, s.RestartCount+1)
 		default:

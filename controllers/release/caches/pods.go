@@ -9,12 +9,15 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 )
 
 // A cached Pod has these annotations instead of its containers. Thousands of Pods with many
@@ -26,6 +29,7 @@ const (
 	unplacedKey = "unplaced"
 	initKey     = "init"
 	crashKey    = "crash"
+	evictedKey  = "evicted"
 )
 
 // maxImageBytes limits cached image names. No node can run an image with a longer name.
@@ -44,6 +48,7 @@ func trimPod(p *corev1.Pod) {
 	crash := Crash(p)
 	ofPart := partAnnotations(p, p.Spec)
 	crashes, restarted := Crashes(p)
+	evicted := EvictionByOwnFault(p)
 	conditions := p.Status.Conditions
 
 	// Drop the fields.
@@ -65,6 +70,9 @@ func trimPod(p *corev1.Pod) {
 	}
 	if crash != "" {
 		p.Annotations[crashKey] = crash
+	}
+	if !evicted.IsZero() {
+		p.Annotations[evictedKey] = evicted.Format(time.RFC3339)
 	}
 	if failed {
 		p.Annotations[failedKey] = "true"
@@ -146,12 +154,12 @@ func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
 		return false, nil
 	}
 
-	for i, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		if s.Ready {
 			continue
 		}
 		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-		initCompleted := i < len(p.Status.InitContainerStatuses) && ended != nil && ended.ExitCode == 0
+		initCompleted := ended != nil && ended.ExitCode == 0 && runsToCompletion(p, s.Name)
 		if ended != nil && !initCompleted && !strings.HasSuffix(ended.Reason, "Unknown") { // after a reboot, the reason is unknown
 			return true, nil
 		}
@@ -163,6 +171,57 @@ func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
 		return true, nil
 	}
 	return false, started.DeepCopy()
+}
+
+// runsToCompletion reports whether a container is an init container, and no sidecar.
+func runsToCompletion(p *corev1.Pod, name string) bool {
+	isInit := slices.ContainsFunc(p.Status.InitContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == name })
+	isSidecar := func(c corev1.Container) bool {
+		return c.Name == name && ptr.Deref(c.RestartPolicy, "") == corev1.ContainerRestartPolicyAlways
+	}
+	return isInit && !slices.ContainsFunc(p.Spec.InitContainers, isSidecar)
+}
+
+// lastCrash returns how a container last ended, if that was a failure. A server should never end, and it exits with 0 when the
+// kubelet stops it for its liveness probe. But a worker may end on purpose, for example after some number of tasks.
+//
+//guard:i11
+func lastCrash(p *corev1.Pod, s corev1.ContainerStatus) *corev1.ContainerStateTerminated {
+	ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
+	shouldServe := p.Labels[v1alpha1.ColorLabel] != "" && p.DeletionTimestamp == nil && !runsToCompletion(p, s.Name)
+	if ended != nil && ended.ExitCode == 0 && !shouldServe {
+		return nil
+	}
+	return ended
+}
+
+// EvictionByOwnFault returns when the kubelet ended a Pod of a Deployment for exceeding one of its own limits, such as the size of
+// an emptyDir. It is zero for any other Pod.
+//
+// If the containers exit with 0, such a Pod has no reason (kubernetes/kubernetes#120182). So each end counts, except that of a
+// Pod which was deleted, disrupted, or refused by its node.
+//
+//guard:i11
+func EvictionByOwnFault(p *corev1.Pod) time.Time {
+	if isFromCache(p) {
+		if p.Annotations[evictedKey] == "" {
+			return time.Time{}
+		}
+		evicted, _ := time.Parse(time.RFC3339, p.Annotations[evictedKey]) // trimPod has written it
+		return evicted
+	}
+	hasEnded := p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded
+	wasDisrupted := p.DeletionTimestamp != nil || hasCondition(p, corev1.DisruptionTarget)
+	nodeIsTheCause := (p.Status.Reason != "" && p.Status.Reason != "Evicted") || strings.Contains(p.Status.Message, "The node ")
+	if !hasEnded || wasDisrupted || nodeIsTheCause || p.Spec.RestartPolicy != corev1.RestartPolicyAlways {
+		return time.Time{}
+	}
+	for _, c := range p.Status.Conditions {
+		if c.Type == corev1.PodReady && c.Status == corev1.ConditionFalse {
+			return c.LastTransitionTime.UTC()
+		}
+	}
+	return time.Time{}
 }
 
 // Unplaced reports whether a Pod fits on no node, or waits for its PersistentVolumeClaims. The kubelet mounts
@@ -241,14 +300,18 @@ func whereToFindLogs(p *corev1.Pod, container string) string {
 // maxCrashBytes is how much of a termination message a rollback keeps.
 const maxCrashBytes = 1024
 
-// Crash describes the first container of a Pod that last ended with an error, or is empty.
+// Crash describes how a Pod or one of its containers has failed, or is empty.
 func Crash(p *corev1.Pod) string {
 	if isFromCache(p) {
 		return p.Annotations[crashKey]
 	}
+	if !EvictionByOwnFault(p).IsZero() {
+		why := cmp.Or(shortenToLine(p.Status.Message, maxCrashBytes), "its events say which limit it has exceeded")
+		return fmt.Sprintf("Kubernetes ended Pod %s: %s", p.Name, why)
+	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-		if ended == nil || ended.ExitCode == 0 {
+		ended := lastCrash(p, s)
+		if ended == nil {
 			continue
 		}
 		crash := fmt.Sprintf("Container %s of Pod %s ended with exit code %d", s.Name, p.Name, ended.ExitCode)

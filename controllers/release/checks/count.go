@@ -276,8 +276,9 @@ func (st *runState) neededPasses() int32 {
 // causesRollbackWith reports whether a round and the result of the other color together cause a rollback.
 //
 //guard:i11
-func (st *runState) causesRollbackWith(other *runState, err error) bool {
-	return st.allowsRollback(err) && other.run.Stage != st.run.Stage && other.resultSupportsRollback()
+func (st *runState) causesRollbackWith(other *runState, r round) bool {
+	mayRollBack := st.allowsRollback(r.err) || st.exceedsOutageLimit(r)
+	return mayRollBack && other.run.Stage != st.run.Stage && other.resultSupportsRollback()
 }
 
 // allowsRollback reports whether a round makes the active revision fail, or the previous one pass or answer again.

@@ -47,18 +47,37 @@ func (c Counter) Retarget(run Run) { c.state.updateTargets(run) }
 // Round asks each target, and reports whether a result changed. Like a Prober, it repeats the checks of the other
 // color before it counts a round that can cause a rollback.
 func (c Counter) Round(ask func(Run, Target) Answer, others []Counter, now time.Time) (changed bool) {
+	return c.runRound(ask, others, now, false)
+}
+
+// ExtraRound is like Round, but does nothing unless the last round was a total failure of the active revision.
+func (c Counter) ExtraRound(ask func(Run, Target) Answer, others []Counter, now time.Time) (changed bool) {
+	if !c.state.needsExtraRound(statesOf(others)) {
+		return false
+	}
+	return c.runRound(ask, others, now, true)
+}
+
+func statesOf(counters []Counter) (states []*runState) {
+	for _, counter := range counters {
+		states = append(states, counter.state)
+	}
+	return states
+}
+
+func (c Counter) runRound(ask func(Run, Target) Answer, others []Counter, now time.Time, isExtra bool) (changed bool) {
 	run := c.state.run
 	var errs []error
 	for _, t := range run.Targets {
 		errs = append(errs, unlessIgnored(run, ask(run, t).toError(t)))
 	}
-	err := combineResults(run, errs, run.Targets)
+	r := c.state.newRound(run, errs, now, isExtra)
 	for _, other := range others {
-		if c.state.causesRollbackWith(other.state, err) {
+		if c.state.causesRollbackWith(other.state, r) {
 			changed = other.Round(ask, nil, now) || changed
 		}
 	}
-	return c.state.addRound(err, now) || changed
+	return c.state.count(r, statesOf(others), now) || changed
 }
 
 // AddAnswer counts one reply to a precondition. The zero value stands for a reply that is not clear.

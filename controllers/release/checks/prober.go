@@ -58,6 +58,8 @@ type runState struct {
 	passes int32
 	// unanswered counts the rounds in a row that got no answer from a candidate.
 	unanswered int32
+	// outageBegan is since when all Pods answer wrongly, until the check fails. It is zero otherwise.
+	outageBegan time.Time
 	// stop ends the goroutine of the run. It is nil until that goroutine starts.
 	stop context.CancelFunc
 	// runNow starts the next round before the period is over.
@@ -158,6 +160,7 @@ func (st *runState) updateTargets(run Run) {
 		st.result = st.result.WithoutFailures()
 		st.result.Pod = ""
 		st.unanswered = 0
+		st.outageBegan = time.Time{}
 		runNow = true
 	}
 	if runNow && len(run.Targets) > 0 {
@@ -230,15 +233,42 @@ func (p *Prober) repeatRounds(ctx context.Context, release types.NamespacedName,
 	}
 	ticker := time.NewTicker(fromSeconds(max(c.PeriodSeconds, 1)))
 	defer ticker.Stop()
-	for {
-		p.runRound(ctx, release, st, true)
+	for cause := byPeriod; ; {
+		p.runRound(ctx, release, st, cause)
+		cause = byPeriod
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		case <-st.runNow:
+		case <-p.timerOfExtraRound(release, st):
+			cause = byOutage
 		}
 	}
+}
+
+// roundCause says why a round runs.
+type roundCause int
+
+const (
+	byPeriod roundCause = iota
+	byOutage
+	byOtherColor
+)
+
+// timerOfExtraRound is nil if a run needs no extra round.
+func (p *Prober) timerOfExtraRound(release types.NamespacedName, st *runState) <-chan time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !st.needsExtraRound(p.runsOf(release)) {
+		return nil
+	}
+	return time.After(extraRoundAfter)
+}
+
+// runsOf needs the lock.
+func (p *Prober) runsOf(release types.NamespacedName) []*runState {
+	return slices.Collect(maps.Values(p.releases[release]))
 }
 
 func fromSeconds(n int32) time.Duration { return time.Duration(n) * time.Second }
@@ -254,11 +284,11 @@ func sleepUnlessCanceled(ctx context.Context, d time.Duration) bool {
 
 // runRound sends a request to each target, and counts the result.
 //
-// A fault that hits both colors must never look like a fault of one color. So if compareColors is true and the
+// A fault that hits both colors must never look like a fault of one color. So if the
 // result allows a rollback, runRound repeats the checks of the other color before it counts the result.
 //
 //guard:i11
-func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st *runState, compareColors bool) {
+func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st *runState, cause roundCause) {
 	p.mu.Lock()
 	run := st.run
 	p.mu.Unlock()
@@ -272,11 +302,11 @@ func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st 
 	took := time.Since(began)
 
 	p.mu.Lock()
-	err := combineResults(run, errs, st.run.Targets)
+	r := st.newRound(run, errs, began, cause == byOutage)
 	var others sync.WaitGroup
 	for _, other := range p.releases[release] {
-		if compareColors && st.causesRollbackWith(other, err) {
-			others.Go(func() { p.runRound(ctx, release, other, false) })
+		if cause != byOtherColor && st.causesRollbackWith(other, r) {
+			others.Go(func() { p.runRound(ctx, release, other, byOtherColor) })
 		}
 	}
 	p.mu.Unlock()
@@ -286,9 +316,9 @@ func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st 
 	}
 
 	p.mu.Lock()
-	changed := st.addRound(err, time.Now())
+	changed := st.count(r, p.runsOf(release), time.Now())
 	p.mu.Unlock()
-	measureRound(run, err, took.Seconds())
+	measureRound(run, r.err, took.Seconds())
 	if changed {
 		p.onChange(release)
 	}

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -48,7 +49,7 @@ type listing struct {
 }
 
 // findWorkloadsOfApplication finds the workloads and rules that come from the same chart or application as the Release, but belong to
-// no Release. A watch would keep the objects of all tenants in memory. So the operator lists them, and only while people can vote.
+// no Release. A cache would keep the objects of all tenants in memory. So the operator lists them, and only while people can vote.
 //
 //guard:i18
 func (o *Observer) findWorkloadsOfApplication(w *world.World) {
@@ -64,7 +65,8 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 
 	key := objectKey{namespace: w.Release.Namespace}
 	if last, _ := o.Memory.listings.get(key, ""); hasCandidate && w.HasPassed(apply.OtherWorkloadsAreDueAt(status.Candidate, last.time)) {
-		o.refreshListing(key, w.Now)
+		waitsLong := status.Candidate != nil && w.HasPassed(status.Candidate.StartTime.Add(watchAfter))
+		o.refreshListing(key, w.Now, waitsLong)
 	}
 	_, w.Application.IsBeingRead = o.Memory.runningListings.Load(key)
 	last, _ := o.Memory.listings.get(key, "")
@@ -98,7 +100,7 @@ func promotionLacksList(w *world.World) bool {
 // refreshListing reads a namespace in the background, so that no vote and no rollback waits for these lists.
 //
 //guard:i14
-func (o *Observer) refreshListing(key objectKey, now time.Time) {
+func (o *Observer) refreshListing(key objectKey, now time.Time, waitsLong bool) {
 	_, isRunning := o.Memory.runningListings.LoadOrStore(key, struct{}{})
 	if isRunning {
 		return
@@ -107,11 +109,11 @@ func (o *Observer) refreshListing(key objectKey, now time.Time) {
 		defer o.Memory.runningListings.Delete(key)
 		ctx, cancel := context.WithTimeout(ctx, listingTimeout)
 		defer cancel()
-		o.Memory.listings.put(key, "", o.listOtherObjects(ctx, key.namespace, now))
+		o.Memory.listings.put(key, "", o.listOtherObjects(ctx, key.namespace, now, waitsLong))
 	})
 }
 
-func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now time.Time) listing {
+func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now time.Time, waitsLong bool) listing {
 	o.Memory.listingTurn.Lock()
 	defer o.Memory.listingTurn.Unlock()
 
@@ -121,16 +123,22 @@ func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now t
 		if _, isAbsent := o.Memory.absentKinds.get(objectKey{kind: kind}, period); isAbsent {
 			return
 		}
+		key := objectKey{namespace: namespace, kind: kind}
+		if objects, isUnchanged := o.Memory.unchanged.Load(key); isUnchanged {
+			result.objects = append(result.objects, objects.([]world.OtherWorkload)...)
+			return
+		}
+
 		filter := &client.ListOptions{Namespace: namespace, LabelSelector: selector}
-		for object, err := range paging.List[client.Object](ctx, o.Live, list, workloadLimits, filter, firstPageOfAnyVersion()) {
-			switch {
-			case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
-				o.Memory.absentKinds.put(objectKey{kind: kind}, period, struct{}{})
-			case err != nil:
-				result.unreadKinds = append(result.unreadKinds, kind)
-			case application.Of(object) != "" || metav1.GetControllerOf(object) == nil:
-				result.objects = append(result.objects, describeOtherObject(kind, object))
-			}
+		objects, err := o.listKind(ctx, kind, list, filter)
+		result.objects = append(result.objects, objects...)
+		switch {
+		case meta.IsNoMatchError(err) || apierrors.IsNotFound(err):
+			o.Memory.absentKinds.put(objectKey{kind: kind}, period, struct{}{})
+		case err != nil:
+			result.unreadKinds = append(result.unreadKinds, kind)
+		case waitsLong && o.Watch != nil:
+			go o.keepUntilChanged(key, objects, list, filter)
 		}
 	}
 
@@ -143,6 +151,56 @@ func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now t
 		addKind(kind.Name, kind.NewList(), labels.Everything())
 	}
 	return result
+}
+
+// listKind also returns the objects that it has read before an error.
+func (o *Observer) listKind(
+	ctx context.Context, kind string, list client.ObjectList, filter *client.ListOptions,
+) (objects []world.OtherWorkload, err error) {
+	for object, err := range paging.List[client.Object](ctx, o.Live, list, workloadLimits, filter, firstPageOfAnyVersion()) {
+		if err != nil {
+			return objects, err
+		}
+		if application.Of(object) != "" || metav1.GetControllerOf(object) == nil {
+			objects = append(objects, describeOtherObject(kind, object))
+		}
+	}
+	return objects, nil
+}
+
+// A candidate can wait for days, and its namespace rarely changes. So a watch for each kind replaces the repeated lists.
+const (
+	// watchAfter spares these watches for a version that people approve at once.
+	watchAfter = 30 * time.Second
+	// watchSeconds also ends a watch that no candidate needs any more.
+	watchSeconds int64 = 1800
+	// maxWatches is enough for about 50 namespaces. The operator keeps listing the others.
+	maxWatches = 512
+)
+
+// WatchFunc watches the kind of a list.
+type WatchFunc func(client.ObjectList, *client.ListOptions) (watch.Interface, error)
+
+// keepUntilChanged remembers the objects of a list until its first change, or until the watch fails or ends. So a busy namespace
+// costs one event for each list.
+//
+//guard:i18
+func (o *Observer) keepUntilChanged(key objectKey, objects []world.OtherWorkload, list client.ObjectList, filter *client.ListOptions) {
+	count := o.Memory.watches.Add(1)
+	defer o.Memory.watches.Add(-1)
+	if count > maxWatches {
+		return
+	}
+	filter.Raw = &metav1.ListOptions{ResourceVersion: list.GetResourceVersion(), TimeoutSeconds: new(watchSeconds)}
+	changes, err := o.Watch(list, filter)
+	if err != nil {
+		return // The next list finds the changes.
+	}
+	defer changes.Stop()
+
+	o.Memory.unchanged.Store(key, objects)
+	<-changes.ResultChan()
+	o.Memory.unchanged.Delete(key)
 }
 
 // firstPageOfAnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer.

@@ -5,12 +5,17 @@ package observe_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/observe"
@@ -63,4 +68,45 @@ func TestNoDecisionWaitsForTheOtherObjects(t *testing.T) {
 	if got := readAfter(time.Minute + time.Second); len(got.Workloads) > 0 {
 		t.Errorf("a list that began after the promotion counts for it: %+v", got)
 	}
+}
+
+func TestWaitingCandidateListsOnlyWhatHasChanged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rel := release()
+		rel.Status.Candidate = &v1alpha1.CandidateStatus{StartTime: metav1.NewTime(noon)}
+		cache := newReader(t, &v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: v1alpha1.ApprovalPolicySpec{
+			Namespaces: []string{rel.Namespace}, Rules: []v1alpha1.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
+		}})
+		live := newReader(t, &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: "db"}})
+		changes := make(chan watch.Event)
+		defer close(changes)
+		o := observe.Observer{
+			Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(), Cluster: "c1",
+			Background: func(read func(context.Context)) { read(t.Context()) },
+			Watch: func(list client.ObjectList, _ *client.ListOptions) (watch.Interface, error) {
+				if _, isWatched := list.(*appsv1.StatefulSetList); !isWatched {
+					return nil, errors.New("forbidden")
+				}
+				return watch.NewProxyWatcher(changes), nil
+			},
+		}
+		now := noon
+		wantsLists := func(seconds, watched, unwatched int) {
+			t.Helper()
+			for range seconds {
+				synctest.Wait()
+				if w, err := o.Read(t.Context(), rel, nil, now); err != nil || len(w.Application.Workloads) != 1 {
+					t.Fatalf("it sees %+v: %v", w.Application, err)
+				}
+				now = now.Add(time.Second)
+			}
+			if live.read["StatefulSet"] != watched || live.read["DaemonSet"] != unwatched {
+				t.Errorf("after %s, it has read %v", now.Sub(noon), live.read)
+			}
+		}
+		wantsLists(40, 2, 2)
+		wantsLists(200, 3, 7)
+		changes <- watch.Event{Type: watch.Modified}
+		wantsLists(40, 4, 8)
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -50,6 +51,9 @@ type Memory struct {
 	runningListings sync.Map
 	// listingTurn lets only one of these lists read at a time. The operator runs few reads at once, and a rollback needs the others.
 	listingTurn sync.Mutex
+	// unchanged has the objects of each kind and namespace for which a watch has seen no change. watches counts these watches.
+	unchanged sync.Map
+	watches   atomic.Int32
 
 	// revisions has the data of ControllerRevisions, by their UIDs.
 	revisions lruCache[types.UID, *revision.Stored]

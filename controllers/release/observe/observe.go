@@ -62,6 +62,8 @@ type Observer struct {
 	Memory *Memory
 	// Background runs a read that no decision waits for. If it is nil, the Observer leaves out such reads.
 	Background func(read func(context.Context))
+	// Watch spares the Observer repeated lists. Optional.
+	Watch WatchFunc
 	// Cluster is the ID of the cluster.
 	Cluster string
 	// People says which users are people.

@@ -223,6 +223,7 @@ func podOf(object *corev1.Pod) world.Pod {
 		Images:       caches.Images(object),
 		Ended:        hasEnded(object),
 		Crash:        caches.Crash(object),
+		EvictionTime: caches.EvictionByOwnFault(object),
 	}
 	pod.Crashes, pod.RestartTime = caches.Crashes(object)
 	if pod.Terminating {

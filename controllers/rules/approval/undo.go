@@ -22,10 +22,14 @@ func WhyNoUndo(policies []Policy, status *v1alpha1.ReleaseStatus, user string, g
 	if why.Reason != "" || !AcceptsVotes(policies) {
 		return why
 	}
+	return whyNeitherApproverNorOnCall(policies, user, groups, permitted)
+}
+
+//guard:i6
+func whyNeitherApproverNorOnCall(policies []Policy, user string, groups, permitted []string) Explanation {
 	e := newElectorate(policies, Subject{})
 	mayApprove := slices.Contains(e.matchingSeatGroups(user, groups, permitted), true)
-	mayBreakGlass := !slices.ContainsFunc(policies, func(p Policy) bool { return p.whyNoBreakGlass(groups).Reason != "" })
-	if mayApprove || mayBreakGlass {
+	if mayApprove || isOnCall(policies, groups) {
 		return Explanation{}
 	}
 	return Explanation{Reason: user + " may neither approve the revision nor use break-glass", Advice: whoCanUndo}
@@ -47,10 +51,22 @@ func WhyAuthorCannotUndo(policies []Policy, back *v1alpha1.RolledBackStatus, c *
 	if c != nil {
 		subject.Contributors = c.Contributors
 	}
+	return whyAuthorIsRefused(policies, subject, user)
+}
+
+//guard:i6
+func whyAuthorIsRefused(policies []Policy, subject Subject, user string) Explanation {
 	e := newElectorate(policies, subject)
 	account, isAuthor := e.findAuthorAccount(user)
 	if !isAuthor {
 		return Explanation{}
 	}
 	return Explanation{Reason: fmt.Sprintf("%s is an author of the revision%s", user, aliasSuffix(user, account)), Advice: whoCanUndo}
+}
+
+// isOnCall reports whether each policy lets one of some groups break glass.
+//
+//guard:i6
+func isOnCall(policies []Policy, groups []string) bool {
+	return len(policies) > 0 && !slices.ContainsFunc(policies, func(p Policy) bool { return p.whyNoBreakGlass(groups).Reason != "" })
 }

@@ -207,7 +207,11 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(blue)
 		},
 		"D15 the failed color is scaled to zero in time": func(t *testing.T) {
-			w := rolledBack(t)
+			w := secondObserved(t)
+			w.colors[green].missing = 1
+			w.run()
+			w.pass(15 * time.Second)
+			w.wantsTraffic(blue)
 			w.pass(9 * time.Second)
 			w.wantsReplicas(green, 3)
 			w.pass(time.Second)
@@ -223,6 +227,8 @@ func TestRollback(t *testing.T) {
 			w.wants(v1alpha1.PhaseObserving)
 			w.colors[blue].missing = 2
 			w.run()
+			w.wantsTraffic(green)
+			w.pass(3 * time.Second) // it may recover too
 			w.wantsTraffic(blue)
 		},
 		"sec/119 a target that was scaled down and up is not verified before its Pods exist": func(t *testing.T) {
@@ -248,6 +254,8 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(green)
 			w.colors[blue].missing = 0
 			w.run()
+			w.wantsTraffic(green)
+			w.pass(3 * time.Second) // it may recover too
 			w.wantsTraffic(blue)
 		},
 		"sec/131 a short, unapproved deadline does not remove the target": func(t *testing.T) {
@@ -259,6 +267,8 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(green)
 			w.colors[blue].missing = 0
 			w.run()
+			w.wantsTraffic(green)
+			w.pass(3 * time.Second) // it may recover too
 			w.wantsTraffic(blue)
 		},
 		"a fixed revision waits for a dead target as long as for a candidate": func(t *testing.T) {

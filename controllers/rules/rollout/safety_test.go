@@ -69,6 +69,8 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.wantsTraffic(green)
 			delete(w.sick, blue)
 			w.run()
+			w.wantsTraffic(green)
+			w.pass(3 * time.Second) // it may recover too
 			w.wantsTraffic(blue)
 		},
 		"a previous revision without checks gets those of the active one, leniently": func(t *testing.T) {
@@ -99,6 +101,8 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has only 1 of 3 ready Pods")
 			w.colors[blue].missing = 1
 			w.run()
+			w.wantsTraffic(green)
+			w.pass(3 * time.Second) // it may recover too
 			w.wantsTraffic(blue)
 		},
 		"a new process asks the previous revision first": func(t *testing.T) {
@@ -698,4 +702,65 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 			w.wantsWaiting("the same spec was rolled back")
 		},
 	})
+}
+
+func TestSharedOutage(t *testing.T) {
+	// previousRecoversFirst ends an outage of both revisions for blue. Their readiness probes run every 10 seconds.
+	previousRecoversFirst := func(t *testing.T, failingPods int32, lasts time.Duration) *model {
+		w := secondObserved(t, withReadinessProbe, func(w *model) {
+			withProbe := w.named
+			w.named = func(image string) corev1.PodTemplateSpec {
+				pod := withProbe(image)
+				pod.Spec.Containers[0].ReadinessProbe.PeriodSeconds = 10
+				return pod
+			}
+		})
+		w.colors[blue].missing, w.colors[green].missing = 3, failingPods
+		w.run()
+		w.pass(lasts)
+		w.colors[blue].missing = 0
+		w.run()
+		w.pass(12 * time.Second)
+		w.wantsTraffic(green)
+		w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has just recovered")
+		return w
+	}
+	scenarios(t, map[string]func(*testing.T){
+		"the active revision recovers with its next probe, and a later failure gets no more time": func(t *testing.T) {
+			w := previousRecoversFirst(t, 3, 40*time.Second)
+			w.colors[green].missing = 0
+			w.run()
+			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
+			w.colors[green].missing = 3
+			w.run()
+			w.wantsTraffic(blue)
+		},
+		"it does not recover": func(t *testing.T) {
+			w := previousRecoversFirst(t, 3, 40*time.Second)
+			w.pass(time.Second)
+			w.wantsTraffic(blue)
+		},
+		"the outage ends within the grace of some Pods": func(t *testing.T) { previousRecoversFirst(t, 2, 10*time.Second) },
+		"the previous revision has to stay better": func(t *testing.T) {
+			w := previousRecoversFirst(t, 3, 40*time.Second)
+			for _, missing := range []int32{3, 0} {
+				w.colors[blue].missing = missing
+				w.run()
+				w.pass(12 * time.Second)
+				w.wantsTraffic(green)
+			}
+		},
+	})
+}
+
+func TestPodsThatAnswerNothingWellEndWithoutTheDefaultDelay(t *testing.T) {
+	for delay, wantPods := range map[*int32]int32{nil: 0, ptr(int32(10)): 3} {
+		w := secondObserved(t, func(w *model) { w.rel.Spec.AbortScaleDownDelaySeconds = delay })
+		w.colors[green].missing = 3
+		w.run()
+		w.pass(2 * time.Second) // Nodes can still route to them.
+		w.wantsReplicas(green, 3)
+		w.pass(time.Second)
+		w.wantsReplicas(green, wantPods)
+	}
 }

@@ -6,17 +6,19 @@ package speed
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"path/filepath"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/process"
 	"github.com/countersign/countersign/hack/test/harness"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // argo is Argo Rollouts with the strategy blueGreen, a preview Service and a manual promotion. It
@@ -25,6 +27,8 @@ type argo struct {
 	workload
 	stand.Argo
 	dev client.Client
+	// restart is as in controller.
+	restart func(meanwhile func() error) error
 }
 
 const argoAccount = "argo-rollouts"
@@ -37,20 +41,28 @@ func (r *argo) start(ctx context.Context, s *stand.Stand, objects cache.Cache, s
 	if r.dev, err = s.Client("dev"); err != nil {
 		return c, err
 	}
-	if r.realistic {
+	if r.realistic || r.equalWork {
 		admin, err := s.Client(identity.Admin)
 		if err != nil {
 			return c, err
 		}
-		if err := admin.Create(ctx, analysisTemplate()); err != nil {
+		if err := admin.Create(ctx, r.analysisTemplate()); err != nil {
 			return c, err
 		}
 	}
 	c = controller{pids: []int{pid}, accounts: []string{"system:serviceaccount:" + argoAccount + ":" + argoAccount}}
+	c.restart = r.restart
+	c.rollBack = func(ctx context.Context, a app) error {
+		withoutPause := merge(`{"spec":{"strategy":{"blueGreen":{"autoPromotionEnabled":true}}}}`)
+		return errors.Join(r.dev.Patch(ctx, rollout(a), withoutPause), r.setVersion(ctx, a, r.first))
+	}
 	return c, follow(ctx, objects, rollout(app{}), func(_, o *unstructured.Unstructured) {
 		phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
 		if phase == "Paused" || phase == "Healthy" && o.GetGeneration() == 1 {
 			saw(app{o.GetNamespace(), o.GetName()}, ready)
+		}
+		if phase == "Healthy" {
+			saw(app{o.GetNamespace(), o.GetName()}, finished)
 		}
 	})
 }
@@ -73,15 +85,27 @@ func (r *argo) install(ctx context.Context, s *stand.Stand) (pid int, err error)
 	if err := harness.WriteKubeconfig(ctx, s.Plane, argoAccount, argoAccount, kubeconfig); err != nil {
 		return 0, err
 	}
-	p, err := process.Start(process.Spec{
+	spec := process.Spec{
 		Name: "Argo Rollouts", Path: r.Program, Log: filepath.Join(s.Plane.Dir(), "logs", "argo.log"),
 		Env:  []string{"POD_NAMESPACE=" + argoAccount},
 		Args: []string{"--kubeconfig=" + kubeconfig, "--qps=200", "--burst=400", "--rollout-threads=32", "--metricsPort=0", "--healthzPort=0"},
-	})
+	}
+	p, err := process.Start(spec)
 	if err != nil {
 		return 0, err
 	}
 	context.AfterFunc(ctx, func() { p.Stop(0) })
+	r.restart = func(meanwhile func() error) error {
+		p.Stop(0)
+		if err := meanwhile(); err != nil {
+			return err
+		}
+		next, err := process.Start(spec)
+		if err == nil {
+			context.AfterFunc(ctx, func() { next.Stop(0) })
+		}
+		return err
+	}
 	return p.Pid(), kubectl("get", "lease", "argo-rollouts-controller-lock", "-n", argoAccount)
 }
 
@@ -92,12 +116,14 @@ func rollout(a app) *unstructured.Unstructured {
 }
 
 // analysisTemplate sends one request. Countersign sends one to each Pod, which Argo Rollouts cannot do.
-func analysisTemplate() *unstructured.Unstructured {
+func (r *argo) analysisTemplate() *unstructured.Unstructured {
+	metric := map[string]any{"name": "healthz", "provider": map[string]any{"web": map[string]any{"url": "http://127.0.0.1" + checkPort + "/healthz"}}}
+	if r.equalWork {
+		metric["interval"], metric["count"] = "5s", int64(observation/(5*time.Second))
+	}
 	return &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "argoproj.io/v1alpha1", "kind": "ClusterAnalysisTemplate", "metadata": map[string]any{"name": "healthz"},
-		"spec": map[string]any{"metrics": []any{map[string]any{
-			"name": "healthz", "provider": map[string]any{"web": map[string]any{"url": "http://127.0.0.1" + checkPort + "/healthz"}},
-		}}},
+		"spec": map[string]any{"metrics": []any{metric}},
 	}}
 }
 
@@ -114,8 +140,12 @@ func (r *argo) create(ctx context.Context, a app) error {
 		}
 	}
 	blueGreen := map[string]any{"activeService": a.name, "previewService": preview, "autoPromotionEnabled": false, "scaleDownDelaySeconds": 3600}
-	if r.realistic {
-		analysis := map[string]any{"templates": []any{map[string]any{"templateName": "healthz", "clusterScope": true}}}
+	analysis := map[string]any{"templates": []any{map[string]any{"templateName": "healthz", "clusterScope": true}}}
+	switch {
+	case r.equalWork:
+		blueGreen["postPromotionAnalysis"] = analysis
+		delete(blueGreen, "scaleDownDelaySeconds") // The old Pods then end after the analysis.
+	case r.realistic:
 		blueGreen["prePromotionAnalysis"], blueGreen["postPromotionAnalysis"] = analysis, analysis
 	}
 	o := rollout(a)
@@ -126,8 +156,10 @@ func (r *argo) create(ctx context.Context, a app) error {
 	return r.dev.Create(ctx, o)
 }
 
-func (r *argo) update(ctx context.Context, a app) error {
-	template, err := json.Marshal(r.template(a, r.second))
+func (r *argo) update(ctx context.Context, a app) error { return r.setVersion(ctx, a, r.second) }
+
+func (r *argo) setVersion(ctx context.Context, a app, version string) error {
+	template, err := json.Marshal(r.template(a, version))
 	if err != nil {
 		return err
 	}

@@ -11,12 +11,14 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"sync"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/controllers/admission/webhook"
 	"github.com/countersign/countersign/hack/bench/stand"
-	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/test/harness"
-	"github.com/spf13/cobra"
 )
 
 // Limits: other applications in the same namespace must not slow an application down.
@@ -41,12 +43,16 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "speed", Short: "Measure what an update, a promotion and an observation cost, for many Releases at once", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if o.n < 1 || o.n > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 || o.rounds < 1 {
+			if o.n < 1 || o.resting < 0 || o.n+o.resting > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 || o.rounds < 1 {
 				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run and round")
 			}
-			if o.n+oneByOne > max(1, o.namespaces)*webhook.MaxReleases {
+			if o.n+o.resting+oneByOne > max(1, o.namespaces)*webhook.MaxReleases {
 				return fmt.Errorf("a namespace can have %d Releases, and the single votes need %d more; use more --namespaces", webhook.MaxReleases, oneByOne)
 			}
+			if o.isEqualWork && (o.realistic || o.runs > 1) {
+				return errors.New("use --equal-work without --realistic and --runs")
+			}
+			o.kubernetes = &atomic.Value{}
 			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
 			return o.run(cmd.Context(), os.Stdout)
 		},
@@ -54,12 +60,14 @@ func Command() *cobra.Command {
 	flags := cmd.Flags()
 	flags.IntVar(&o.n, "n", 300, "number of Releases")
 	flags.IntVar(&o.namespaces, "namespaces", 0, "number of namespaces; 0 uses 30, and also measures Countersign in one namespace")
+	flags.IntVar(&o.resting, "resting", 0, "number of further Releases, which get no second version")
+	flags.BoolVar(&o.isEqualWork, "equal-work", false, "let both tools check for 600 seconds and end the old Pods; needs root on Linux")
 	flags.IntVar(&o.runs, "runs", 1, "number of runs; the table shows their median and their range")
 	flags.BoolVar(&o.alone, "alone", false, "measure only Countersign")
 	flags.BoolVar(&o.ungoverned, "ungoverned", false, "measure only writes in a namespace without a policy or a Release; takes about two minutes")
 	flags.IntVar(&o.rounds, "rounds", 25, "number of rounds of these writes; more rounds narrow the interval of the result")
 	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a Job to pin them")
-	flags.BoolVar(&o.observe, "observe", true, "measure the observation in the first run, which takes about two minutes for each tool")
+	flags.BoolVar(&o.observe, "observe", true, "measure the observation in the first run, which takes about five minutes")
 	flags.BoolVar(&o.realistic, "realistic", false, "give each application three Pods, the template of a real chart, a ConfigMap and two checks; needs root on Linux")
 	flags.Int64Var(&memory, "memory", 0, "memory limit of the operator in MiB; 0 uses that of config/manager")
 	flags.StringVar(&o.stand.Program, "program", "", "path of another build of the operator; empty builds this checkout")
@@ -85,7 +93,7 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if o.realistic {
+	if o.realistic || o.isEqualWork {
 		if !stand.IsIsolated() {
 			return stand.RunIsolated(ctx, out)
 		}
@@ -94,6 +102,9 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 			return err
 		}
 		defer pods.Close()
+	}
+	if o.isEqualWork {
+		return o.compareEqualWork(ctx, trials, out)
 	}
 	all := results{}
 	for i := range o.runs { // the contenders alternate, because the speed of a machine changes
@@ -107,16 +118,39 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 			run.sum(all[t.name][0])
 		}
 	}
-	fmt.Fprintf(out, "\n%d applications in %d namespaces, realistic=%t, observe=%t, Kubernetes %s, %d CPUs\n\n",
-		o.n, trials[0].namespaces, o.realistic, o.observe, build.KubernetesVersion, runtime.NumCPU())
+	o.print(out, all, trials[0].namespaces)
+	return all.judge(out)
+}
+
+func (o options) print(out io.Writer, all results, namespaces int) {
+	fmt.Fprintf(out, "\n%d of %d applications in %d namespaces, realistic=%t, observe=%t, Kubernetes %s, %d CPUs\n\n",
+		o.n, o.n+o.resting, namespaces, o.realistic, o.observe, o.kubernetes.Load(), runtime.NumCPU())
 	all.print(out)
 	all.printGoals(out)
-	return all.judge(out)
+}
+
+// compareEqualWork runs the tools at the same time, each with its own API server. It measures no durations, and a change in the speed
+// of the machine hits both.
+func (o options) compareEqualWork(ctx context.Context, trials []trial, out io.Writer) error {
+	all := results{}
+	errs := make([]error, len(trials))
+	var running sync.WaitGroup
+	for i, t := range trials {
+		if t.name == ours || t.name == neighbor {
+			runs := make([]figures, 1)
+			all[t.name] = runs
+			running.Go(func() { runs[0], errs[i] = t.measure(ctx) })
+		}
+	}
+	running.Wait()
+	o.print(out, all, trials[0].namespaces)
+	return errors.Join(errs...)
 }
 
 // trials builds Argo Rollouts, and returns a trial for each column.
 func (o options) trials(ctx context.Context) (all []trial, err error) {
 	t, v := o.trial, newWorkload(o.tags, o.realistic)
+	v.equalWork = o.isEqualWork
 	add := func(name string, c contender, namespaces int) {
 		t.name, t.contender, t.namespaces = name, c, namespaces
 		all = append(all, t)
@@ -132,6 +166,7 @@ func (o options) trials(ctx context.Context) (all []trial, err error) {
 	other, err := stand.BuildArgo(ctx, t.stand.Progress)
 	t.stand.Program = ""
 	add(neighbor, &argo{workload: v, Argo: other}, namespaces)
+	t.resting = 0
 	add(byHand, &floor{workload: v}, namespaces)
 	return all, err
 }

@@ -30,6 +30,10 @@ type controller struct {
 	pids []int
 	// accounts are the users of their API requests.
 	accounts []string
+	// restart kills the controller, calls meanwhile, and starts the controller again.
+	restart func(meanwhile func() error) error
+	// rollBack asks for the first version again.
+	rollBack func(context.Context, app) error
 	// gatesFirst is true if the first version needs a promotion too.
 	gatesFirst bool
 	// observed adds up the seconds of observation that the statuses of all applications report. It is nil

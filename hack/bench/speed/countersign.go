@@ -35,6 +35,7 @@ func (c *countersign) start(ctx context.Context, s *stand.Stand, objects cache.C
 	observed := &atomic.Int64{}
 	return controller{
 		pids: []int{s.Operator.Pid(), s.Webhook.Pid()}, gatesFirst: true, observed: observed,
+		restart: s.Operator.Restart, rollBack: c.rollBack,
 		accounts: []string{harness.User, "system:serviceaccount:" + harness.Namespace + ":" + harness.Webhook, v1alpha1.ProbeUser},
 	}, c.watch(ctx, objects, observed, saw)
 }
@@ -61,6 +62,11 @@ func (c *countersign) release(a app, version string) *v1alpha1.Release {
 func (c *countersign) update(ctx context.Context, a app) error {
 	second := c.release(a, c.second)
 	second.Spec.ObservationSeconds = int32(observation.Seconds()) // the first version has one second, to shorten the setup
+	if c.equalWork {
+		healthz := &v1alpha1.HTTPCheck{Port: intstr.FromString("http"), Path: "/healthz"}
+		second.Spec.Checks = &v1alpha1.Checks{AfterSwitch: []v1alpha1.Check{{Name: "live", HTTP: healthz}}}
+		second.Spec.ScaleDownDelaySeconds = new(int32(0))
+	}
 	return c.dev.Patch(ctx, second, client.MergeFrom(c.release(a, c.first)))
 }
 
@@ -71,6 +77,11 @@ func (c *countersign) promote(ctx context.Context, a app) error {
 	}
 	vote := merge(`{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.VotePrefix+"alice", digest)
 	return c.alice.Patch(ctx, stand.Release(a.namespace, a.name, ""), vote)
+}
+
+func (c *countersign) rollBack(ctx context.Context, a app) error {
+	digest, _ := c.digests.Load(a)
+	return c.dev.Patch(ctx, stand.Release(a.namespace, a.name, ""), merge(`{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.RollbackAnnotation, digest))
 }
 
 func (c *countersign) watch(ctx context.Context, objects cache.Cache, observed *atomic.Int64, saw func(app, event)) error {

@@ -17,7 +17,7 @@ const (
 	// observation is the default of observationSeconds.
 	observation = 600 * time.Second
 	// firstCheckpoint is when the operator first writes the observed time into the status. A contender without
-	// checkpoints is measured for as long.
+	// checkpoints is measured for a minute.
 	firstCheckpoint = observation / 2
 )
 
@@ -38,7 +38,7 @@ func (m *meter) observation(ctx context.Context, apps []app, promotion time.Time
 		return err
 	}
 	began := time.Now()
-	done := func() bool { return time.Since(promotion) > firstCheckpoint && time.Since(began) > time.Minute }
+	done := func() bool { return time.Since(began) > time.Minute }
 	covered := func() float64 { return float64(len(apps)) * time.Since(began).Seconds() }
 	if m.observed != nil {
 		m.board.expect(counted, apps)

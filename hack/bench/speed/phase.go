@@ -38,11 +38,13 @@ type step struct {
 	apps  []app
 	ask   func(context.Context, app) error
 	event event
+	// lasts is how long each application waits on purpose.
+	lasts time.Duration
 }
 
 // limit is the time limit of a step, which is about ten times the expected duration.
 func (s step) limit() time.Duration {
-	return time.Minute + time.Duration(len(s.apps))*500*time.Millisecond
+	return time.Minute + 2*s.lasts + time.Duration(len(s.apps))*500*time.Millisecond
 }
 
 func (s step) run(ctx context.Context, b *board, progress io.Writer) (phase, error) {

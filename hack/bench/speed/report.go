@@ -26,7 +26,7 @@ const (
 	aboveFloor         = "the same, less that of the floor"
 	ownMemory          = "peak memory of the controller, MiB"
 	webhookMemory      = "peak memory of the webhook, MiB"
-	bothMemory         = "peak memory of both, MiB"
+	afterColdStart     = "first rollback after a cold start, s"
 	sharedOnce         = "memory of both, shared pages once (Pss), MiB"
 	serverMemory       = "peak memory of the API server, MiB"
 	endpointsBeside    = "endpoint update beside them, ms"
@@ -128,7 +128,7 @@ func (r results) rows(phase string) []string {
 	}
 	slices.Sort(kinds)
 	return append([]string{
-		duration, oneVote, othersP50, othersP90, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, bothMemory, sharedOnce, serverMemory,
+		duration, oneVote, othersP50, othersP90, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, sharedOnce, serverMemory, afterColdStart,
 		endpointsBeside, endpointsElsewhere, idleOwnCPU, idleServerCPU, requests, idleRequests,
 	}, slices.Compact(kinds)...)
 }
@@ -138,9 +138,10 @@ var goals = []struct {
 	row
 	ratio float64
 }{
-	{row{updated, duration}, 0.95}, {row{promoted, duration}, 1.2}, {row{version, oneVote}, 1.5},
-	{row{version, requests}, 0.75}, {row{version, aboveFloor}, 1.25}, {row{version, ownCPU}, 1.2},
-	{row{whole, bothMemory}, 1.2}, {row{whole, sharedOnce}, 1.2},
+	{row{equalWork, requests}, 0.3}, {row{equalWork, serverCPU}, 0.5}, {row{equalWork, ownCPU}, 0.8},
+	{row{version, requests}, 1.1}, {row{version, aboveFloor}, 1.9}, {row{version, ownCPU}, 2},
+	{row{updated, duration}, 0.9}, {row{promoted, duration}, 1.45}, {row{version, oneVote}, 1.5},
+	{row{whole, sharedOnce}, 1.2},
 }
 
 // printGoals prints each ratio beside its goal. A missed goal is no error, because the ratios depend on the machine.
@@ -167,7 +168,7 @@ func (r results) print(out io.Writer) {
 	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	defer table.Flush()
 	columns := slices.DeleteFunc([]string{byHand, neighbor, ours, oneNamespace}, func(c string) bool { return r[c] == nil })
-	for _, phase := range []string{version, updated, promoted, observed, idle, whole} {
+	for _, phase := range []string{equalWork, version, updated, promoted, observed, idle, whole} {
 		heading := phase + "\t" + strings.Join(columns, "\t") + "\tratio\n"
 		for _, what := range r.rows(phase) {
 			at := row{phase, what}

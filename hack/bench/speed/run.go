@@ -14,13 +14,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"sync/atomic"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/test/e2e/story"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
 )
 
 // oneByOne is the highest number of additional applications, which are promoted one after another.
@@ -42,6 +46,8 @@ const (
 	setup = "setup"
 	idle  = "idle, during the observation"
 	whole = "whole run"
+	// equalWork has runs of its own.
+	equalWork = "one version, with a check every 5 s for 600 s"
 )
 
 // trial describes one run of a contender.
@@ -52,6 +58,12 @@ type trial struct {
 	n, namespaces int
 	// observe is true if the run waits for a part of the observation.
 	observe bool
+	// resting is the number of further applications, which get no second version.
+	resting int
+	// isEqualWork is true if the run measures one whole version with checks.
+	isEqualWork bool
+	// kubernetes gets the version of the API server.
+	kubernetes *atomic.Value
 }
 
 // meter measures one run.
@@ -74,7 +86,12 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	defer func() { err = errors.Join(err, s.Stop()) }()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	apps, err := spread(ctx, s, t.n+min(oneByOne, t.n), t.namespaces)
+	kubernetes, err := stand.ServerVersion(s.Plane.Config(identity.Admin))
+	if err != nil {
+		return nil, err
+	}
+	t.kubernetes.Store(kubernetes)
+	apps, err := spread(ctx, s, t.n+t.resting+min(oneByOne, t.n), t.namespaces)
 	if err != nil {
 		return nil, err
 	}
@@ -92,12 +109,22 @@ func (t trial) measure(ctx context.Context) (_ figures, err error) {
 	if err := errors.Join(m.board.watchServices(ctx, objects), m.calm(ctx, time.Second)); err != nil {
 		return nil, err
 	}
-	if err := m.phases(ctx, apps[:t.n], apps[t.n:]); err != nil {
+	if t.isEqualWork {
+		return m.figures, m.wholeVersion(ctx, apps[:t.n])
+	}
+	singles := apps[t.n+t.resting:]
+	if err := m.setUp(ctx, apps, singles); err != nil {
+		return nil, err
+	}
+	if err := m.phases(ctx, apps[:t.n], singles); err != nil {
 		return nil, err
 	}
 	beside, elsewhere, err := m.others.compare(ctx, apps[0])
 	m.figures[row{whole, endpointsBeside}], m.figures[row{whole, endpointsElsewhere}] = ms(beside.at(50)), ms(elsewhere.at(50))
-	return m.figures, err
+	if err != nil || m.restart == nil {
+		return m.figures, err
+	}
+	return m.figures, m.coldStart(ctx, singles[len(singles)-1])
 }
 
 // spread creates the namespaces and distributes the applications among them.
@@ -133,9 +160,6 @@ func startCache(ctx context.Context, s *stand.Stand) (cache.Cache, error) {
 // the single votes add nothing to the costs.
 func (m *meter) phases(ctx context.Context, apps, singles []app) error {
 	c := m.contender
-	if err := m.setUp(ctx, slices.Concat(apps, singles), singles); err != nil {
-		return err
-	}
 	if err := m.phase(ctx, step{name: updated, apps: apps, ask: c.update, event: ready}); err != nil {
 		return err
 	}
@@ -150,6 +174,41 @@ func (m *meter) phases(ctx context.Context, apps, singles []app) error {
 		return err
 	}
 	return m.observation(ctx, apps, promotion)
+}
+
+// coldStart requests a rollback while no controller runs, and measures the time from the start of the process. That includes the wait
+// for the Lease of the killed process.
+func (m *meter) coldStart(ctx context.Context, a app) error {
+	ask := func(ctx context.Context, a app) error { return m.restart(func() error { return m.rollBack(ctx, a) }) }
+	p, err := step{name: afterColdStart, apps: []app{a}, ask: ask, event: switched, lasts: time.Minute}.run(ctx, m.board, m.stand.Progress)
+	m.figures[row{whole, afterColdStart}] = p.total.Seconds()
+	return err
+}
+
+// wholeVersion counts all costs from the update until the old Pods have ended. It scales nothing and subtracts nothing.
+func (m *meter) wholeVersion(ctx context.Context, apps []app) error {
+	if err := m.setUp(ctx, apps, nil); err != nil {
+		return err
+	}
+	admin, err := m.s.Client(identity.Admin)
+	if err != nil {
+		return err
+	}
+	return m.countCosts(ctx, equalWork, len(apps), func() error {
+		for _, s := range []step{
+			{name: m.name + " at the gate", apps: apps, ask: m.contender.update, event: ready},
+			{name: m.name + " observed", apps: apps, ask: m.contender.promote, event: finished, lasts: observation},
+		} {
+			if _, err := s.run(ctx, m.board, m.stand.Progress); err != nil {
+				return err
+			}
+		}
+		return wait.PollUntilContextTimeout(ctx, 5*time.Second, 3*time.Minute, true, func(ctx context.Context) (bool, error) {
+			var pods corev1.PodList
+			err := admin.List(ctx, &pods, client.HasLabels{"app"})
+			return len(pods.Items) == len(apps), err
+		})
+	})
 }
 
 // setUp gives all applications an active first version, and leaves the second version of singles at the gate.
@@ -171,19 +230,26 @@ func (m *meter) setUp(ctx context.Context, all, singles []app) error {
 // phase runs a step for all applications at once, and measures the bystander meanwhile. Its costs include the work that
 // follows the last event.
 func (m *meter) phase(ctx context.Context, s step) error {
+	return m.countCosts(ctx, s.name, len(s.apps), func() (err error) {
+		var p phase
+		others, failed := m.others.during(ctx, func() { p, err = s.run(ctx, m.board, m.stand.Progress) })
+		fmt.Fprintf(m.stand.Progress, "  %s: %s\n", s.name, p.total.Round(10*time.Millisecond))
+		m.figures[row{s.name, duration}] = p.total.Seconds()
+		m.figures[row{s.name, othersP50}], m.figures[row{s.name, othersP90}] = ms(others.at(50)), ms(others.at(90))
+		return cmp.Or(err, failed)
+	})
+}
+
+// countCosts divides the CPU time and the requests of some work among a number of applications.
+func (m *meter) countCosts(ctx context.Context, name string, apps int, work func() error) error {
 	began := time.Now()
 	before, err := m.usage()
 	if err != nil {
 		return err
 	}
-	var p phase
-	others, failed := m.others.during(ctx, func() { p, err = s.run(ctx, m.board, m.stand.Progress) })
-	if err := cmp.Or(err, failed); err != nil {
+	if err := work(); err != nil {
 		return err
 	}
-	fmt.Fprintf(m.stand.Progress, "  %s: %s\n", s.name, p.total.Round(10*time.Millisecond))
-	m.figures[row{s.name, duration}] = p.total.Seconds()
-	m.figures[row{s.name, othersP50}], m.figures[row{s.name, othersP90}] = ms(others.at(50)), ms(others.at(90))
 	if err := errors.Join(m.samplePss(), m.calm(ctx, aftermath), m.samplePss()); err != nil {
 		return err
 	}
@@ -191,17 +257,14 @@ func (m *meter) phase(ctx context.Context, s step) error {
 	if err != nil {
 		return err
 	}
-	each := 1 / float64(len(s.apps))
+	each := 1 / float64(apps)
 	for i, used := range after {
-		m.figures[row{s.name, cpuRows[i]}] += each * ms(used.CPU-before[i].CPU)
+		m.figures[row{name, cpuRows[i]}] += each * ms(used.CPU-before[i].CPU)
 		m.figures[row{whole, memoryRows[i]}] = float64(used.Peak >> 20)
-	}
-	if len(m.pids) > 0 {
-		m.figures[row{whole, bothMemory}] = m.figures[row{whole, ownMemory}] + m.figures[row{whole, webhookMemory}]
 	}
 	sent, err := m.requests(began)
 	for _, r := range sent {
-		m.figures.count(s.name, r, each)
+		m.figures.count(name, r, each)
 	}
 	return err
 }

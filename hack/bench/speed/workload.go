@@ -28,6 +28,8 @@ type workload struct {
 	replicas      int32
 	// realistic adds a full template, a ConfigMap, and an HTTP check before and after the switch.
 	realistic bool
+	// equalWork checks the second version every 5 seconds for the whole observation, and then ends the old Pods.
+	equalWork bool
 }
 
 func newWorkload(tags, realistic bool) workload {

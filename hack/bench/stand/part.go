@@ -157,3 +157,11 @@ func (p *Part) Stop() error {
 	}
 	return harness.Until(context.Background(), 5*time.Second, func(context.Context) error { return os.Remove(p.group) })
 }
+
+// Restart kills the process, calls meanwhile, and lets the process start again.
+func (p *Part) Restart(meanwhile func() error) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.process.Stop(0)
+	return meanwhile()
+}

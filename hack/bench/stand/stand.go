@@ -24,6 +24,7 @@ import (
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/client-go/discovery"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -119,4 +120,16 @@ func clean() {
 	for _, dir := range append(left, more...) {
 		_ = os.Remove(dir)
 	}
+}
+
+// ServerVersion asks an API server for its version. Its arguments are the results of a method Config.
+func ServerVersion(config *rest.Config, err error) (string, error) {
+	if err != nil {
+		return "", err
+	}
+	version, err := discovery.NewDiscoveryClientForConfigOrDie(config).ServerVersion()
+	if err != nil {
+		return "", err
+	}
+	return version.GitVersion, nil
 }

@@ -22,20 +22,22 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/countersign/countersign/hack/bench/stand"
-	"github.com/countersign/countersign/hack/cluster/build"
+	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/image"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/test/e2e/story"
 	"github.com/countersign/countersign/hack/test/harness"
-	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // Command returns the subcommand.
 func Command() *cobra.Command {
 	var name string
 	var rounds int
+	var only []string
 	cmd := &cobra.Command{
 		Use: "client", Short: "Measure at a client how long a release and a rollback take on a real cluster", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -46,15 +48,16 @@ func Command() *cobra.Command {
 				fmt.Println("Skipping the benchmark at a client: it runs containers, which needs root on Linux.")
 				return nil
 			}
-			return run(cmd.Context(), name, rounds, os.Stdout, os.Stderr)
+			return run(cmd.Context(), name, rounds, only, os.Stdout, os.Stderr)
 		},
 	}
-	cmd.Flags().IntVar(&rounds, "rounds", 3, "number of rounds; each takes about four minutes")
+	cmd.Flags().IntVar(&rounds, "rounds", 7, "number of rounds; the slow scenarios play in every third one")
+	cmd.Flags().StringSliceVar(&only, "only", nil, "scenarios to play: digest, tag, crash or failover; all by default")
 	cmd.Flags().StringVar(&name, "name", "bench", "name of the cluster; an existing cluster of this name is deleted first")
 	return cmd
 }
 
-func run(ctx context.Context, name string, rounds int, out, progress io.Writer) (err error) {
+func run(ctx context.Context, name string, rounds int, only []string, out, progress io.Writer) (err error) {
 	argo, err := stand.BuildArgo(ctx, progress)
 	if err != nil {
 		return err
@@ -87,9 +90,12 @@ func run(ctx context.Context, name string, rounds int, out, progress io.Writer) 
 		return err
 	}
 	// Countersign needs extra time to resolve a tag, so the table has both ways to name an image.
+	pinned := s.DemoImage("v2")
 	scenarios := []scenario{
-		{s.DemoImage("v2"), "/crash", gateByDigest, afterCrash, lostInCrash},
-		{local.DemoImage("v2"), "/sick", gateByTag, afterErrors, lostInErrors},
+		{id: "digest", image: pinned, fault: "/sick", gate: gateByDigest, recovery: afterErrors, lost: lostInErrors},
+		{id: "tag", image: local.DemoImage("v2"), fault: "/sick", gate: gateByTag, recovery: afterErrors, lost: lostInErrors},
+		{id: "crash", image: pinned, fault: "/crash", gate: gateOfChart, recovery: afterCrash, lost: lostInCrash, IsChart: true},
+		{id: "failover", image: pinned, fault: "/sick", gate: gateByDigest, recovery: afterFailover},
 	}
 	if s.Err() != nil {
 		return s.Err()
@@ -97,14 +103,21 @@ func run(ctx context.Context, name string, rounds int, out, progress io.Writer) 
 	all, order := results{}, []tool{rollouts, countersign}
 	for round := range rounds {
 		for i, sc := range scenarios {
+			playsSlowOnes := round%3 == 0
+			if (sc.recovery != afterErrors && !playsSlowOnes) || (len(only) > 0 && !slices.Contains(only, sc.id)) {
+				continue
+			}
+			sc.keepsConnections = playsSlowOnes && sc.id == "tag"
 			for _, with := range order {
 				t := trial{
 					scenario: sc, tool: with, ctx: ctx, cluster: c, dir: dir, progress: progress,
 					Namespace: fmt.Sprintf("%s-%d-%d", strings.ToLower(with.kind), round+1, i+1),
+					// The kubelet looks at its containers once a second. Without this, each tool would always meet the same point of that second.
+					applyAfter: time.Second * time.Duration(round) / time.Duration(rounds),
 					// The rounds spread the fault evenly over the time between two checks.
 					faultAfter: calm + time.Second + checkPeriod*time.Duration(2*round+1)/time.Duration(2*rounds),
 				}
-				fmt.Fprintf(progress, "round %d of %d: %s, with %s\n", round+1, rounds, with.name, sc.fault)
+				fmt.Fprintf(progress, "round %d of %d: %s, %s\n", round+1, rounds, with.name, sc.id)
 				if err := t.measure(all); err != nil {
 					return fmt.Errorf("%s: %w", with.name, err)
 				}
@@ -112,8 +125,13 @@ func run(ctx context.Context, name string, rounds int, out, progress io.Writer) 
 		}
 		slices.Reverse(order)
 	}
+	kubernetes, err := stand.ServerVersion(c.Config(identity.Admin))
+	if err != nil {
+		return err
+	}
 	fmt.Fprintf(out, "\n%s\nRounds: %d. Requests per second: %d. Argo Rollouts %s, Kubernetes %s, %d CPUs.\n",
-		all.table(), rounds, rate, argo.Version, build.KubernetesVersion, runtime.NumCPU())
+		all.table(), rounds, rate, argo.Version, kubernetes, runtime.NumCPU())
+	fmt.Fprintf(out, "Gates left out, because the first request of Argo Rollouts was faster than kube-proxy: %d.\n", len(all[cell{rollouts.name, gateAfterRetry}]))
 	return nil
 }
 

@@ -12,6 +12,24 @@
         image: {{.Image}}
         ports: [{name: http, containerPort: 8080}]
         readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 1}
+        {{if .IsChart}}envFrom: [{configMapRef: {name: shop}}]{{end}}
+{{end}}
+
+{{define "ConfigMap"}}
+apiVersion: v1
+kind: ConfigMap
+metadata: {namespace: {{.Namespace}}, name: shop}
+data: {IMAGE: "{{.Image}}"}
+{{end}}
+
+{{define "Deployment"}}
+apiVersion: apps/v1
+kind: Deployment
+metadata: {namespace: {{.Namespace}}, name: shop}
+spec:
+  replicas: 0
+  selector: {matchLabels: {app: shop}}
+{{template "template" .}}
 {{end}}
 
 {{define "stage"}}
@@ -59,7 +77,7 @@ spec:
     beforeSwitch: [{name: smoke, http: {path: /healthz, port: http}}]
     afterSwitch: [{name: live, http: {path: /healthz, port: http}}]
   {{if .First}}observationSeconds: 1{{end}} # shortens the setup
-{{template "template" .}}
+  {{if .IsChart}}workloadRef: {name: shop}{{else}}{{template "template" .}}{{end}}
 {{end}}
 
 {{define "stage of Rollout"}}
@@ -113,5 +131,5 @@ spec:
       postPromotionAnalysis:
         templates: [{templateName: healthz}]
         args: [{name: address, value: "{{.Address "shop"}}"}, {name: count, value: "120"}]
-{{template "template" .}}
+  {{if .IsChart}}workloadRef: {apiVersion: apps/v1, kind: Deployment, name: shop}{{else}}{{template "template" .}}{{end}}
 {{end}}

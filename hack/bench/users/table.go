@@ -25,7 +25,15 @@ var (
 	afterErrors   = row{"from errors to good answers, s", "%.1f"}
 	lostInErrors  = row{"requests lost in the errors", count}
 
-	rows = []row{gateByDigest, gateByTag, lostUntilVote, afterVote, lostInSwitch, afterCrash, lostInCrash, afterErrors, lostInErrors}
+	gateOfChart       = row{"from the apply to the gate, with a ConfigMap and a workloadRef, s", "%.1f"}
+	gateAfterRetry    = row{"from the apply to the gate, if a request was faster than kube-proxy, s", "%.1f"}
+	afterErrorsOnOpen = row{"from errors to good answers on open connections, s", "%.1f"}
+	afterFailover     = row{"from errors to good answers while the leader fails over, s", "%.1f"}
+
+	rows = []row{
+		gateByDigest, gateByTag, gateOfChart, gateAfterRetry, lostUntilVote, afterVote, lostInSwitch,
+		afterCrash, lostInCrash, afterErrors, lostInErrors, afterErrorsOnOpen, afterFailover,
+	}
 )
 
 func (r row) show(value float64) string {
@@ -67,6 +75,9 @@ func (all results) table() string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "| | %s | %s | ratio |\n|---|---|---|---|\n", rollouts.name, countersign.name)
 	for _, r := range rows {
+		if len(all[cell{rollouts.name, r}]) == 0 || len(all[cell{countersign.name, r}]) == 0 {
+			continue
+		}
 		they, theirText := all.summary(cell{rollouts.name, r})
 		we, ourText := all.summary(cell{countersign.name, r})
 		ratio := ""

@@ -7,10 +7,12 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/test/harness"
 )
 
 // tool is what differs between Countersign and Argo Rollouts.
@@ -22,6 +24,8 @@ type tool struct {
 	atGate, stable, says string
 	// gatesFirst is true if the first version needs a promotion too.
 	gatesFirst bool
+	// lease names the Pod of the leader.
+	lease client.ObjectKey
 	// approver is the person who calls promote.
 	approver string
 	promote  func(context.Context, client.Client, *unstructured.Unstructured) error
@@ -29,6 +33,7 @@ type tool struct {
 
 var countersign = tool{
 	name: "Countersign", kind: "Release", gatesFirst: true, approver: "alice",
+	lease:  client.ObjectKey{Namespace: harness.Namespace, Name: harness.Lease},
 	atGate: string(v1alpha1.PhaseAwaitingApproval), stable: string(v1alpha1.PhaseStable), says: "waitingFor",
 	promote: func(ctx context.Context, c client.Client, o *unstructured.Unstructured) error {
 		vote := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.VotePrefix+"alice", status(o, "candidate", "digest"))
@@ -38,6 +43,7 @@ var countersign = tool{
 
 var rollouts = tool{
 	name: "Argo Rollouts", kind: "Rollout", approver: "dev",
+	lease:  client.ObjectKey{Namespace: "argo-rollouts", Name: "argo-rollouts-controller-lock"},
 	atGate: "Paused", stable: "Healthy", says: "message",
 	// This is the request of `kubectl argo rollouts promote`.
 	promote: func(ctx context.Context, c client.Client, o *unstructured.Unstructured) error {

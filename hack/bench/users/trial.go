@@ -46,7 +46,11 @@ var manifests = template.Must(template.New("").Parse(manifestsText))
 
 // scenario is a release of v2 that ends with a fault.
 type scenario struct {
-	image string
+	id, image string
+	// IsChart is true if the template is in a Deployment, and uses a ConfigMap.
+	IsChart bool
+	// keepsConnections adds a client that connects to v2, and keeps its connections.
+	keepsConnections bool
 	// fault is the path of the demo application that breaks a Pod.
 	fault string
 	// These rows get the results.
@@ -61,6 +65,8 @@ type trial struct {
 	First            bool
 	// faultAfter is the time from the promotion to the fault.
 	faultAfter time.Duration
+	// applyAfter delays the apply of v2.
+	applyAfter time.Duration
 
 	ctx      context.Context
 	cluster  *local.Cluster
@@ -71,6 +77,8 @@ type trial struct {
 	object      *unstructured.Unstructured
 	trace       *load.TraceReader
 	answers     answers
+	// onOpen is the time from the fault to good answers on open connections, in seconds.
+	onOpen float64
 }
 
 // measure plays the trial under traffic, and adds its figures to the results.
@@ -102,6 +110,9 @@ func (t *trial) measure(all results) error {
 	figures, err := t.answers.figures(t.scenario, at)
 	if err != nil {
 		return err
+	}
+	if t.keepsConnections {
+		figures[afterErrorsOnOpen] = t.onOpen
 	}
 	for _, r := range rows {
 		if value, has := figures[r]; has {
@@ -175,6 +186,7 @@ func (t *trial) play() (at moments, err error) {
 	if err := t.serves("v1", time.Now(), story.Patience); err != nil {
 		return at, err
 	}
+	time.Sleep(t.applyAfter)
 	if at.applied, err = t.apply(t.image); err != nil {
 		return at, err
 	}
@@ -182,6 +194,13 @@ func (t *trial) play() (at moments, err error) {
 		return at, err
 	}
 	at.gate = time.Now()
+	wasRepeated, err := t.analysisWasRepeated()
+	if err != nil {
+		return at, err
+	}
+	if wasRepeated {
+		t.gate = gateAfterRetry
+	}
 	if err := t.serves("v1", at.gate, story.Patience); err != nil { // nobody approves in the same instant
 		return at, err
 	}
@@ -196,7 +215,19 @@ func (t *trial) play() (at moments, err error) {
 	if err := t.dev.List(t.ctx, &pods, client.InNamespace(t.Namespace)); err != nil {
 		return at, err
 	}
+	if t.keepsConnections {
+		finish, failed := t.openConnections()
+		if failed != nil {
+			return at, failed
+		}
+		defer func() { err = errors.Join(err, finish(at.broken)) }()
+	}
 	time.Sleep(time.Until(at.promoted.Add(t.faultAfter)))
+	if t.recovery == afterFailover {
+		if err := t.killLeader(); err != nil {
+			return at, err
+		}
+	}
 	at.broken = time.Now()
 	for _, pod := range pods.Items {
 		if slices.ContainsFunc(t.answers, func(r load.Record) bool { return r.Pod == pod.Name && r.Version == "v2" }) {
@@ -225,13 +256,27 @@ func (t *trial) client(user string) (client.Client, error) {
 
 // apply applies a version as a developer, and returns when it sent the request.
 func (t *trial) apply(image string) (time.Time, error) {
-	t.Image, t.First, t.object = image, t.object == nil, &unstructured.Unstructured{}
-	var manifest bytes.Buffer
-	if err := errors.Join(manifests.ExecuteTemplate(&manifest, t.kind, t), yaml.Unmarshal(manifest.Bytes(), t.object)); err != nil {
-		return time.Time{}, err
+	t.Image, t.First = image, t.object == nil
+	kinds := []string{t.kind}
+	if t.IsChart {
+		kinds = []string{"ConfigMap", "Deployment", t.kind}
+	}
+	var objects []*unstructured.Unstructured
+	for _, kind := range kinds {
+		var manifest bytes.Buffer
+		t.object = &unstructured.Unstructured{}
+		if err := errors.Join(manifests.ExecuteTemplate(&manifest, kind, t), yaml.Unmarshal(manifest.Bytes(), t.object)); err != nil {
+			return time.Time{}, err
+		}
+		objects = append(objects, t.object)
 	}
 	sent := time.Now()
-	return sent, t.dev.Apply(t.ctx, client.ApplyConfigurationFromUnstructured(t.object), client.FieldOwner("bench"))
+	for _, object := range objects {
+		if err := t.dev.Apply(t.ctx, client.ApplyConfigurationFromUnstructured(object), client.FieldOwner("bench")); err != nil {
+			return sent, err
+		}
+	}
+	return sent, nil
 }
 
 // await waits until the newest spec is in a phase. The approver reads it, so that the promotion finds an open connection.

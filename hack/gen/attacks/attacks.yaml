@@ -473,8 +473,14 @@ rules:
     outcome: if an author is unknown, break-glass needs two people
     defense: controllers/rules/approval, at the request and at the switch
 
-- rule: Nobody can forge the result of a check, or shorten an observation.
+- rule: Nobody can forge the result of a check, and no author can shorten an observation.
   attacks:
+  - id: sec/901
+    attacker: author
+    attack: applies another change and ends the observation, so that the operator cannot roll their revision back
+    outcome: only a person who may approve or use break-glass, and who is no known author, can end it; the revision does not count as passed
+    defense: controllers/admission/webhook; controllers/rules/rollout; policy requests-name-their-sender
+    residual: toward minObservationSeconds, the webhook also counts the time in which the operator is down
   - id: sec/22
     attacker: developer
     attack: forges the status of the Release or the result of a check's Job

@@ -305,3 +305,33 @@ func TestRecordOfAPolicyNamesWhoChangedIt(t *testing.T) {
 		})
 	}
 }
+
+func TestEndOfAnObservation(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	long := set("spec.observationSeconds", int64(3600))
+	request := s.promote(t, "v2", long).Status.Active.EndObservationRequest()
+	end := func(who string) error { return s.annotate(t, who, v1alpha1.EndObservationAnnotation, request) }
+	refused(t, "without a candidate", end("erin"), "no candidate waits")
+
+	s.setPolicy(t, "breakGlass: {groups: [sre-oncall]}, requirements: {minObservationSeconds: 1800}, rules: [{name: qa, requiredApprovals: 1, groups: [qa]}]")
+	s.mustApply(t, "dana", s.manifest(t, "v3", long))
+	s.await(t, "v3 waits", func(rel *v1alpha1.Release) bool {
+		return rel.Status.Obstacles.Find(v1alpha1.ObstacleObservation) != nil
+	})
+	t.Run("sec/901", func(t *testing.T) {
+		refused(t, "the author", end("dev"), "is an author of the revision")
+		refused(t, "another developer", end("dana"), "may neither approve")
+		refused(t, "a program", end("bot"), "Only people can")
+		refused(t, "an approver", end("alice"), "more of healthy observation", "break-glass")
+	})
+	if err := end("erin"); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitTested(t)
+	if row := records.RowOf(s.awaitRecorded(t, "Promote Promote ObservationEnd")[2]); row.By != email("erin") {
+		t.Errorf("the last row is %+v", row)
+	}
+}

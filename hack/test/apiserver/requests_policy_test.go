@@ -169,8 +169,9 @@ func requestsRules() []rule {
 			{what: "a withdrawn request", who: "mallory", on: "releases/asked", change: asks("rollback", "", "")},
 		},
 	}, {
-		says: "Only people can undo a rollback of Release ",
+		says: "Only people can undo a rollback or end an observation of Release ",
 		refused: []attempt{
+			{what: "the end of an observation by a pipeline", who: "pipeline", on: "releases/shop", change: asks("end-observation", digestOne+"/1", pipelineName)},
 			{what: "an undo by a pipeline", who: "pipeline", on: "releases/undoable", change: asks("undo", digestTwo, pipelineName)},
 			{what: "an undo with a client certificate", who: "admin", on: "releases/undoable", change: asks("undo", digestTwo, email("admin"))},
 			{what: "an undo without a name", who: "dana", on: "releases/undoable", change: annotate("countersign.dev/undo", digestTwo)},

@@ -32,6 +32,10 @@ func scenarios() []scenario {
 	return []scenario{
 		{"upgrade", "Countersign is upgraded, then v2 fails", first, (*app).upgraded},
 		{"both-colors-fail", "v2 fails twice while v1 fails too", together, (*app).bothColorsFail},
+		{"blip", "v2 fails for two seconds, five times", together, (*app).blips},
+		{"v1-recovers-first", "the probes of both versions fail, and pass again for v1 first", together, sharedOutage("40s", "47s")},
+		{"v2-recovers-first", "the probes of both versions fail, and pass again for v2 first", together, sharedOutage("47s", "40s")},
+		{"fix-starts-now", "on-call ends the observation of v2, and later rolls back", together, (*app).fixStartsNow},
 		{"port-moves", "v2 listens on another port", together, (*app).portMoves},
 		{"eviction", "a slowly starting Pod of v2 is evicted", together, (*app).eviction},
 		{"open-connections", "v2 fails", together, (*app).openConnections},
@@ -81,6 +85,65 @@ func (a *app) bothColorsFail() {
 	a.post(v2, "/sick")
 	a.says(v1alpha1.ConditionStalled, v1alpha1.ReasonRollbackImpossible)
 	a.post(v1, "/well") // now a rollback helps
+	a.rolledBack()
+}
+
+// blips meets the period of the check at five different points.
+func (a *app) blips() {
+	a.release("v2")
+	a.promote()
+	pods := a.running("v2")
+	for range 5 {
+		a.post(pods, "/sick?for=2s")
+		a.pause(6 * time.Second)
+	}
+	a.keeps("v2")
+}
+
+// sharedOutage takes a database away that the readiness probes depend on. They have the default period of 10 seconds.
+func sharedOutage(forV1, forV2 string) func(*app) {
+	needsDatabase := func(spec *v1alpha1.ReleaseSpec) {
+		spec.Checks = nil
+		probe := spec.Template.Spec.Containers[0].ReadinessProbe
+		probe.HTTPGet.Path, probe.PeriodSeconds = "/healthz", 0
+	}
+	return func(a *app) {
+		a.release("v1", needsDatabase, observeFor(1))
+		a.promote()
+		a.AwaitPhase(v1alpha1.PhaseStable)
+		a.release("v2", needsDatabase)
+		a.promote()
+		v1, v2 := a.running("v1"), a.running("v2")
+		a.darken()
+		a.post(v1, "/sick?for="+forV1)
+		a.post(v2, "/sick?for="+forV2)
+		a.says(v1alpha1.ConditionStalled, v1alpha1.ReasonRollbackImpossible)
+		a.observesSince("v2", time.Now())
+		a.Await("v1 has recovered", func(r *v1alpha1.Release) bool { return r.Status.Previous == nil || r.Status.Previous.Unhealthy == "" })
+		a.keeps("v2")
+	}
+}
+
+func (a *app) keeps(version string) {
+	if rel := a.current(); a.Err() == nil && activeVersion(rel) != version {
+		a.Fail("%s was rolled back: %s", version, rel.Status.Switch.Message)
+	}
+	a.serves(version)
+}
+
+func (a *app) fixStartsNow() {
+	a.release("v2")
+	a.promote()
+	a.submit("v3")
+	rel := a.Await("v3 waits, and its tag is pinned", func(r *v1alpha1.Release) bool {
+		return r.Status.Obstacles.Find(v1alpha1.ObstacleObservation) != nil && len(r.Status.Candidate.Images) > 0
+	})
+	if a.Err() != nil {
+		return
+	}
+	a.annotate("erin", v1alpha1.EndObservationAnnotation, rel.Status.Active.EndObservationRequest())
+	a.AwaitCandidate(0)
+	a.rollBack()
 	a.rolledBack()
 }
 
@@ -366,7 +429,7 @@ func (a *app) webhookDown() {
 func (a *app) leaderKilled() {
 	a.promote()
 	a.sicken("v2")
-	a.pause(7 * time.Second) // the check has failed once or twice
+	a.pause(2 * time.Second) // too early for a rollback
 	a.killed(a.ctx, a.leader(a.ctx))
 	a.rolledBack()
 }
@@ -445,9 +508,7 @@ func (a *app) etcdRestored() {
 
 func (a *app) coldStart() {
 	a.promote()
-	a.mu.Lock()
-	a.seen.Dark = true
-	a.mu.Unlock()
+	a.darken()
 	a.must("power off", func() error { return a.cluster.PowerOff(a.ctx) })
 	dark := time.Now() // the bystander can continue first, and its next checkpoint is minutes away
 	a.control(local.Restart, local.Programs()...)
@@ -466,4 +527,11 @@ func (a *app) uninstalled() {
 	a.helmWith("install")
 	a.sicken("v2")
 	a.rolledBack()
+}
+
+// darken tells the witness that the scenario leaves no Pod ready.
+func (a *app) darken() {
+	a.mu.Lock()
+	a.seen.Dark = true
+	a.mu.Unlock()
 }

@@ -37,10 +37,11 @@ const (
 	TypeControl   Type = "Control"   // Control
 	TypeInventory Type = "Inventory" // Inventory
 
-	TypeVeto        Type = "Veto"        // Details
-	TypeRotation    Type = "Rotation"    // Details, with the name of the Secret
-	TypeServiceJoin Type = "ServiceJoin" // Details, with the name of the Service
-	TypeServiceLoss Type = "ServiceLoss" // Details, with the name of the Service
+	TypeVeto           Type = "Veto"           // Details
+	TypeObservationEnd Type = "ObservationEnd" // Details
+	TypeRotation       Type = "Rotation"       // Details, with the name of the Secret
+	TypeServiceJoin    Type = "ServiceJoin"    // Details, with the name of the Service
+	TypeServiceLoss    Type = "ServiceLoss"    // Details, with the name of the Service
 )
 
 // Record is one entry of the chain. It holds no data of Secrets.

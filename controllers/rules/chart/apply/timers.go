@@ -42,8 +42,6 @@ const (
 const (
 	// WarningLasts is how long the webhook does not repeat a warning for the further objects of an apply.
 	WarningLasts = 2 * pause
-	// otherWorkloadsDelay is how long after a new candidate its apply can still write the objects that belong to no Release.
-	otherWorkloadsDelay = 2 * pause
 	// otherWorkloadsPoll leaves 20 seconds for the read, so that approvers never see a list that is a minute old.
 	otherWorkloadsPoll = 8 * pause
 )
@@ -84,11 +82,15 @@ func RollbackSettlesAt(cand *v1alpha1.CandidateStatus) time.Time {
 // WorkloadSettlesAt returns until when a new Deployment or CronJob starts no Pod, because a Release of the same apply may name it.
 func WorkloadSettlesAt(creation time.Time) time.Time { return creation.Add(firstPodsDelay) }
 
-// OtherWorkloadsAreDueAt returns when the operator has to list the objects that belong to no Release again. No watch reports them. It
-// looks after each pause of an apply, and less often afterward. cand is nil if the status does not have the candidate yet.
+// OtherWorkloadsAreDueAt returns when the operator has to look at the objects that belong to no Release again. It looks when an apply
+// begins, when it is over, and less often afterward. cand is nil if the status does not have the candidate yet.
 func OtherWorkloadsAreDueAt(cand *v1alpha1.CandidateStatus, lastRead time.Time) time.Time {
-	if cand == nil || lastRead.Before(cand.StartTime.Add(otherWorkloadsDelay)) {
+	if cand == nil || lastRead.Before(cand.StartTime.Add(-time.Second)) {
 		return lastRead.Add(pause)
+	}
+	if endOfApply := cand.StartTime.Add(candidateDelay); lastRead.Before(endOfApply) {
+		// All Releases of a namespace share the list, so it is not repeated for each of them.
+		return slices.MaxFunc([]time.Time{endOfApply, lastRead.Add(pause)}, time.Time.Compare)
 	}
 	return lastRead.Add(otherWorkloadsPoll)
 }

@@ -129,12 +129,25 @@ func podLike(template *corev1.PodSpec, containers []corev1.Container) corev1.Pod
 	return pod
 }
 
-// Small returns a copy of a Pod that needs almost no quota. A quota can require each container to state its resources.
-func Small(pod corev1.PodSpec) corev1.PodSpec {
+// Sizes returns the forms of a Pod in the order in which the operator tries them. A quota can require each container to state its
+// resources, and the limit of the CPU also throttles the container runtime, which costs seconds.
+//
+//  1. It requests almost nothing, and may use a whole CPU.
+//  2. It also has small limits, for a tight quota.
+//  3. It has the resources of the application, for a LimitRange.
+func Sizes(pod corev1.PodSpec) []corev1.PodSpec {
+	return []corev1.PodSpec{withCPULimit(pod, "1"), withCPULimit(pod, littleCPU), pod}
+}
+
+const littleCPU = "50m"
+
+func withCPULimit(pod corev1.PodSpec, limit string) corev1.PodSpec {
+	little := func(cpu string) corev1.ResourceList {
+		return corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse("32Mi")}
+	}
 	pod.Containers = slices.Clone(pod.Containers)
-	little := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("50m"), corev1.ResourceMemory: resource.MustParse("32Mi")}
 	for i := range pod.Containers {
-		pod.Containers[i].Resources = corev1.ResourceRequirements{Requests: little, Limits: little}
+		pod.Containers[i].Resources = corev1.ResourceRequirements{Requests: little(littleCPU), Limits: little(limit)}
 	}
 	return pod
 }

@@ -279,7 +279,7 @@ func (c *State) WaitForIdleColor() *effect.Wait {
 	case c.serving.SpecIsRollbackTarget:
 		return effect.WaitFor("the rollback to the previous revision, which somebody applied")
 	case c.serving.KeepsPrevious():
-		return effect.NewWait(v1alpha1.ObstacleObservation, "the end of the observation").By(v1alpha1.ActorOperator)
+		return effect.NewWait(v1alpha1.ObstacleObservation, "the end of the observation").By(v1alpha1.ActorOperator, "end-observation")
 	case c.traffic.IsSwitching() || c.traffic.IsNarrowingSelectors(): // A Service can still select each Pod of the application.
 		return effect.WaitFor("the operator to change the selectors of the Services")
 	case !c.traffic.AllCanceledSwitchesAreFenced():
@@ -303,7 +303,8 @@ func (c *State) WaitForRedeployment() *effect.Wait {
 	}
 
 	alternative := ""
-	if c.Status != nil && c.Status.Halted == nil && !c.serving.SpecIsRollbackTarget {
+	hasAnnotation := !c.serving.SpecIsRollbackTarget && c.serving.Active.IdleColor != v1alpha1.IdleColorReclaimed
+	if c.Status != nil && c.Status.Halted == nil && hasAnnotation {
 		alternative = " (to start the candidate instead, withdraw the request)"
 	}
 	return effect.WaitFor("the Pods of %s for the rollback to %s%s%s",

@@ -67,6 +67,7 @@ func (c *State) deployToIdleColor() {
 		if c.Status != nil {
 			c.Status.ProgressTime = nil
 		}
+		c.pinWhileWaiting()
 		return
 	}
 	tags := c.readPins()

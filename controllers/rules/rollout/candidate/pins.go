@@ -4,6 +4,7 @@
 package candidate
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -120,6 +121,20 @@ func (c *State) pinTags(result pins) {
 	c.warnOfMovingTag()
 }
 
+// pinWhileWaiting runs the Jobs while the candidate waits for the rest of its apply or for an observation. They run no code, and
+// replace no Pod.
+func (c *State) pinWhileWaiting() {
+	if !c.MayContinue() || c.serving.SpecIsRollbackTarget || c.traffic.IsSwitching() {
+		return
+	}
+	switch {
+	case c.WaitsForRestOfApply(): // The Jobs stay for the candidate of the next write.
+		c.runPinJobs(c.readPins().pending)
+	case c.serving.KeepsPrevious():
+		c.pinTags(c.readPins())
+	}
+}
+
 // tagThatNeedsDigest returns a tag without a digest that no Pod of the application may resolve, or is empty.
 //
 //guard:i21
@@ -179,8 +194,7 @@ func (c *State) runPinJobs(pending []effect.CreatePinJob) {
 	}
 }
 
-// readPins reads the Jobs. Each Pod is small at first, so that it fits into a quota. If Kubernetes refuses that Pod, for example
-// because of a LimitRange, a second Job asks for the resources of the application.
+// readPins reads the Jobs. If Kubernetes refuses a Pod, another Job tries the next size.
 //
 //guard:i1
 func (c *State) readPins() (result pins) {
@@ -191,14 +205,16 @@ func (c *State) readPins() (result pins) {
 		return pins{state: leftToFirstPod}
 	}
 
-	for i, pod := range pin.Pods(c.in.Spec) {
-		write := c.newPinJob(2*i, pin.Small(pod))
-		job := c.in.JobNamed(write.Name)
-		result.jobNames = append(result.jobNames, write.Name)
-		if job != nil && job.CannotCreatePod {
-			write = c.newPinJob(2*i+1, pod)
+	for _, pod := range pin.Pods(c.in.Spec) {
+		var write effect.CreatePinJob
+		var job *world.Job
+		for _, sized := range pin.Sizes(pod) {
+			write = c.newPinJob(sized)
 			job = c.in.JobNamed(write.Name)
 			result.jobNames = append(result.jobNames, write.Name)
+			if job == nil || !job.CannotCreatePod {
+				break
+			}
 		}
 
 		images, failure := c.judgePinJob(job, pod)
@@ -249,15 +265,16 @@ func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string
 	return nil, ""
 }
 
-// newPinJob names a Job after the number of the candidate, so each new candidate asks the registry again.
-func (c *State) newPinJob(number int, pod corev1.PodSpec) effect.CreatePinJob {
+// newPinJob names a Job after its Pod and the number of the candidate. So each new candidate asks the registry again, but the
+// further writes of one apply do not.
+func (c *State) newPinJob(pod corev1.PodSpec) effect.CreatePinJob {
+	content, _ := json.Marshal(pod) // A Pod comes from JSON.
 	run := jobrun.Run{
 		Release: c.in.Release.Name,
 		UID:     string(c.in.Release.UID),
 		Check:   "images",
-		Digest:  fmt.Sprint(c.Status.RevisionHash, imageref.MovingTags(c.in.Spec, nil)), // a CheckTemplate can add a tag
+		Digest:  string(content),
 		Epoch:   c.Status.RevisionNumber,
-		Number:  int32(number),
 	}
 	return effect.CreatePinJob{Name: run.Name(), RevisionHash: c.Status.RevisionHash, Pod: pod}
 }

@@ -45,6 +45,7 @@ const (
 	EventTrafficSwitched    = "TrafficSwitched"
 	EventTrafficSettled     = "TrafficSettled"
 	EventReleaseFinished    = "ReleaseFinished"
+	EventObservationEnded   = "ObservationEnded"
 	EventRollbackStarted    = "RollbackStarted"
 	EventRolledBack         = "RolledBack"
 	EventPreviousUnhealthy  = "PreviousUnhealthy"
@@ -227,6 +228,11 @@ func EventExplanations() []Explanation {
 			Reason: EventTrafficSettled,
 			Means:  "All endpoints of the Services belong to the color that the Services select.",
 			Next:   nothingToDo,
+		},
+		{
+			Reason: EventObservationEnded,
+			Means:  "A person ended the observation, so that a newer candidate starts. A rollback then has to start Pods first.",
+			Next:   "Watch the active revision yourself until the candidate is promoted.",
 		},
 		{
 			Reason: EventReleaseFinished,

@@ -29,6 +29,8 @@ type Delete struct {
 	Foreground bool
 	// Now deletes a Pod without waiting for its node.
 	Now bool
+	// ByScaling leaves a Pod to its ReplicaSet, which ends it first when it gets fewer replicas.
+	ByScaling bool
 	// Because is the reason for this write, which the debug log shows.
 	Because string
 }

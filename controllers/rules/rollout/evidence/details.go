@@ -159,3 +159,17 @@ func (t *tracker) enqueueLostServices() {
 		}
 	}
 }
+
+// enqueueEndOfObservation adds a record if a person has ended the observation. That happens once for each promotion, so it needs no limit.
+//
+//guard:i22
+func (t *tracker) enqueueEndOfObservation() {
+	active := t.after.Active
+	if active == nil || active.EndedBy == "" || (t.before.Active != nil && t.before.Active.EndedBy != "") {
+		return
+	}
+	r := t.newRecord(record.TypeObservationEnd, "observation/"+active.EndObservationRequest())
+	r.Details = &record.Details{Digest: active.Digest, Time: t.in.Now.UTC()}
+	r.AttributeTo(t.in.People, active.EndedBy)
+	t.enqueueRecord(r)
+}

@@ -95,6 +95,7 @@ func Track(in *world.World, decision effect.Decision, verifier *receipt.Verifier
 		t.enqueueRecord(t.cancellationRecord())
 	}
 	t.enqueueRollbackOrRestore()
+	t.enqueueEndOfObservation()
 	t.enqueueVetoes()
 	t.enqueueRotations(decision.Actions)
 	t.enqueueJoinedServices()

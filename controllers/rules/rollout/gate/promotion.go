@@ -100,6 +100,9 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 	// Who wrote it, and who approved it?
 	traced := g.in.TraceProvenance(cand, g.serving.Active)
 	target.Authors = slices.Clone(cand.Authors)
+	for _, contributor := range cand.Contributors {
+		target.CodeAuthors = append(target.CodeAuthors, contributor.Account)
+	}
 	target.HasUnknownAuthor = g.candidate.HasChangeOfUnknownAuthor()
 	target.ObjectUIDs = slices.Sorted(maps.Values(g.in.UIDs))
 	target.Approvers = approversOf(g.Verdict)

@@ -24,7 +24,7 @@ import (
 //	3         A B c         It waits until the successor c is ready.
 //	3         A B C         It deletes A, and Kubernetes creates another Pod.
 //	3         B C d         It waits until d is ready.
-//	3         B C D         It deletes B, and scales blue to 2.
+//	3         B C D         It marks B as the first Pod to end, and scales blue to 2.
 //	2         C D           Nothing is left to do.
 //
 // The operator does not start a rolling update for this, because other admission controllers can change a template with each
@@ -99,7 +99,8 @@ func (s *State) replaceNextPreviousPod(deployment world.Deployment, replicas int
 			old = append(old, pod)
 		}
 	}
-	if len(old) == 0 || replicas == 0 {
+	isScalingDown := deployment.Replicas == replicas && int32(len(old)+len(successors)) > replicas
+	if len(old) == 0 || replicas == 0 || isScalingDown {
 		return false
 	}
 
@@ -120,7 +121,11 @@ func (s *State) replaceNextPreviousPod(deployment world.Deployment, replicas int
 		return true
 	}
 
-	s.out.Delete(effect.Pod, old[0].Name, old[0].UID, "clients with open connections to this Pod have to move to the active revision")
+	s.out.Do(effect.Delete{
+		Ref:       effect.Ref{Kind: effect.Pod, Name: old[0].Name, UID: old[0].UID},
+		ByScaling: len(old) == 1, // Kubernetes would replace a deleted Pod before it sees the lower replicas.
+		Because:   "clients with open connections to this Pod have to move to the active revision",
+	})
 	return len(old) > 1
 }
 

@@ -5,6 +5,7 @@ package serving
 
 import (
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
@@ -18,6 +19,8 @@ type failure struct {
 	why string
 	// check is the name of the check that has failed, or empty.
 	check string
+	// isTotal is true if no Pod of the color gives good answers.
+	isTotal bool
 	// isInPart is true if a worker or CronJob has failed.
 	isInPart bool
 	// seenByKubernetes is true if Kubernetes reports the failure, and not a check. The failure then does not depend on
@@ -37,12 +40,14 @@ const minRecoverySeconds = 600
 func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 	active := s.Active
 	previous := s.Previous
-	if previous != nil && health.isBetterThan(found) {
+	if previous != nil && health.isBetterThan(found) && !s.mayStillRecover() {
 		rollback := s.announceRollback(previous.RevisionStatus, found.why, "")
 		if found.isInPart {
 			rollback.Evidence = collectEvidence(found.why, s.Parts.FailedPods)
 		}
 		rollback.Evidence.Check = found.check
+		rollback.Evidence.AllPodsFailed = found.isTotal
+		rollback.NewPods = active.IdleColor != ""
 		s.requestSwitch(rollback)
 		return
 	}
@@ -50,11 +55,18 @@ func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 		active.FailureTime = s.in.TimestampPtr()
 	}
 	if previous == nil {
-		s.reportFailureWithoutPrevious(found.why)
+		s.handleFailureWithoutPrevious(found.why)
+		return
+	}
+	if health.problem == "" && s.mayStillRecover() {
+		s.out.WakeBy(active.SharedOutage.RecoveryDeadline.Time)
+		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", found.why).
+			Advise("The previous revision failed too, and has just recovered. The operator rolls back unless the active revision "+
+				"recovers with its next probes or restarts. To roll back now: %s", s.rollbackCommand())
 		return
 	}
 
-	deadline := active.FailureTime.Add(world.Seconds(max(active.ProgressDeadlineSeconds, minRecoverySeconds)))
+	deadline := s.deadlineOfPrevious()
 	previousMayRecover := s.in.DeploymentIsUnchanged(previous.RevisionStatus) && !s.in.HasPassed(deadline)
 	if previousMayRecover {
 		s.out.WakeBy(deadline)
@@ -70,6 +82,11 @@ func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 				"The operator rolls back as soon as that changes. Check its Pods: %s",
 				previous.Color, health.problem, s.in.PodsCommand(previous.Color))
 	}
+}
+
+// deadlineOfPrevious is until when the previous revision may become better than the failing one, before a newer revision takes its place.
+func (s *State) deadlineOfPrevious() time.Time {
+	return s.Active.FailureTime.Add(world.Seconds(max(s.Active.ProgressDeadlineSeconds, minRecoverySeconds)))
 }
 
 // reportFailureWithoutPrevious reports the failure of a first revision, or of the target of a rollback.

@@ -65,12 +65,6 @@ import (
 // IsObserving reports whether the active revision is under observation.
 func (s *State) IsObserving() bool { return s.Active != nil && s.Active.CompletionTime == nil }
 
-// KeepsPrevious reports whether a rollback of the observed revision needs the idle color. After a
-// first promotion it does not, so the next candidate need not wait.
-//
-//guard:i3
-func (s *State) KeepsPrevious() bool { return s.IsObserving() && s.Previous != nil }
-
 // observeActiveRevision watches the active revision until it was healthy for observationSeconds. It rolls back if the
 // revision fails and the previous one is better, or if somebody requests a rollback.
 //
@@ -112,6 +106,7 @@ func (s *State) observeActiveRevision() {
 	s.runJobChecks(previous)
 
 	found, previous := s.findFailure(previous)
+	s.trackSharedOutage(found, previous)
 	if found.why != "" {
 		s.handleFailure(found, previous)
 		return
@@ -151,6 +146,9 @@ func (s *State) findFailure(previous previousHealth) (failure, previousHealth) {
 		found = failure{why: failedCheck, check: s.Checks.First(s.Active.Digest, v1alpha1.CheckFailed).Name}
 		previous.awaitsResults = previous.awaitsResults || s.awaitsFreshResultsOfPrevious()
 	}
+	found.isTotal = found.isTotal || slices.ContainsFunc(s.out.CheckRuns, func(run effect.CheckRun) bool {
+		return run.Check.Name == found.check && run.Result(s.in).AllPodsFail
+	})
 	if s.activePodsAnswer() {
 		previous.isOnlyUnreachable = false // the operator's network works, so the fault is in the previous revision
 	}
@@ -186,13 +184,14 @@ func (s *State) pauseObservation() {
 	s.Checks = s.jobResults()
 	s.Active.UnreadyTime = nil
 	s.Active.FailureTime = nil
+	s.Active.SharedOutage = nil
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}
 }
 
-// watchPods looks for Pods that fail by their own fault: they crash, fail their readiness probe, or do not become ready
-// within progressDeadlineSeconds. Evictions, scaling and lost nodes are not their fault.
+// watchPods looks for Pods that fail by their own fault: they end, exceed a limit, fail a probe, or do not become ready
+// within progressDeadlineSeconds. Drains, scaling and lost nodes are not their fault.
 //
 //	a Pod is ready  a Pod is at fault  the revision fails
 //	yes             no                 never
@@ -224,7 +223,7 @@ func (s *State) watchPods() failure {
 	if !hasReadyPod {
 		deadline := s.in.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds)
 		if podIsAtFault || !deployment.Exists || s.in.HasPassed(deadline) {
-			return failure{why: fmt.Sprintf("No Pod of %s is ready", active.Color), seenByKubernetes: true}
+			return failure{why: fmt.Sprintf("No Pod of %s is ready", active.Color), isTotal: true, seenByKubernetes: true}
 		}
 		s.out.WakeBy(deadline)
 		return failure{}
@@ -399,7 +398,7 @@ func (s *State) ServiceWithoutActivePods() string {
 }
 
 // A newer revision needs the idle color, which the previous revision keeps during the observation. If the observation
-// cannot get a result, endIfNewerRevisionWaits ends it observationSeconds after the switch.
+// cannot get a result, endIfNewerRevisionWaits ends it observationSeconds after the switch. A Release without Pods only lends the color.
 //
 //guard:i3
 func (s *State) endIfNewerRevisionWaits() {
@@ -416,9 +415,9 @@ func (s *State) endIfNewerRevisionWaits() {
 	if !cannotGetResult {
 		return
 	}
-	deadline := s.in.DeadlineAfter(active.StartTime.Time, active.ObservationSeconds)
+	deadline := s.usualEndOfObservation()
 	s.out.WakeBy(deadline)
-	if s.in.HasPassed(deadline) {
+	if s.in.HasPassed(deadline) && !s.lendsIdleColor() {
 		active.EndedEarly = true
 		s.endObservation()
 	}
@@ -457,6 +456,8 @@ func (s *State) reportOutage() {
 
 func (s *State) endObservation() {
 	s.Active.CompletionTime = s.in.TimestampPtr()
+	s.Active.IdleColor = ""
+	s.Active.SharedOutage = nil
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}

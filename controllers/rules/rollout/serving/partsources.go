@@ -92,8 +92,9 @@ func (s *State) wasJustAdded(source world.Source) bool {
 //
 //guard:i11
 func (s *State) workerHasTakenOver(worker string) bool {
-	mayRollBack := s.IsObserving() && s.Previous != nil
-	if mayRollBack && s.in.ContentOf(&s.Previous.RevisionStatus).Workload(v1alpha1.PartWorker, worker) == nil {
+	target := s.automaticRollbackTarget()
+	mayRollBack := s.IsObserving() && target != nil
+	if mayRollBack && s.in.ContentOf(&target.RevisionStatus).Workload(v1alpha1.PartWorker, worker) == nil {
 		return false
 	}
 	return slices.ContainsFunc(s.in.Release.Status.Parts, func(part v1alpha1.PartStatus) bool {

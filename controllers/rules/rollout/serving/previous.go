@@ -23,6 +23,8 @@ import (
 type previousHealth struct {
 	// problem says why the revision should get no traffic, after the word "it". It is empty if there is no reason.
 	problem string
+	// isAtFault is true if that problem is a failed check or Pod, and not just Pods that have yet to start.
+	isAtFault bool
 	// isWatched is true if a check would notice that the revision does not answer.
 	isWatched bool
 	// awaitsResults is true until each of its checks has a result.
@@ -102,6 +104,8 @@ func (s *State) watchPrevious() previousHealth {
 
 	lacksPods := s.whyPreviousLacksPods(deployment)
 	health.problem = text.Clip(cmp.Or(lacksPods, wrongAnswer, noAnswer), 640)
+	podsFail := lacksPods != "" && s.in.HealthOf(deployment, 0, s.Active.StartTime.Time).HasPodAtFault
+	health.isAtFault = podsFail || wrongAnswer != "" || noAnswer != ""
 	health.isSilent = noAnswer != "" && wrongAnswer == ""
 	health.isOnlyUnreachable = health.isSilent && lacksPods == ""
 
@@ -127,6 +131,8 @@ func (s *State) whyPreviousLacksPods(deployment world.Deployment) string {
 		return "has a changed or deleted Deployment"
 	case s.RollbackTarget() == nil:
 		return deployment.WhyNotReady()
+	case s.Active.IdleColor != "" && deployment.RunningOutdatedPod() != nil:
+		return "shares its color with a Pod of the candidate"
 	case deployment.Ready < activePods-quarter:
 		return fmt.Sprintf("has only %d of %d ready Pods", deployment.Ready, activePods)
 	}

@@ -55,6 +55,10 @@ func (s *State) redeployPreviousIfRequested() {
 
 	idle := s.in.Deployment(active.Color.Other())
 	requester := s.rollbackRequester()
+	if requester == "" && active.IdleColor == v1alpha1.IdleColorReclaimed && s.canReclaimIdleColor() {
+		s.reclaimIdleColor(*target)
+		return
+	}
 	if requester == "" {
 		s.keepRedeployedRevision(*target, idle)
 		return
@@ -84,7 +88,7 @@ func (s *State) keepRedeployedRevision(target v1alpha1.RevisionStatus, idle worl
 	if candidate != nil && candidate.Digest != "" && candidate.RevisionHash == target.RevisionHash {
 		return // these are the Pods of the candidate
 	}
-	observesWithoutPrevious := s.IsObserving() && s.Previous == nil
+	observesWithoutPrevious := s.IsObserving() && s.Previous == nil && s.Active.IdleColor == ""
 	runsInIdleColor := target.Color != s.Active.Color && idle.Exists && idle.RevisionHash == target.RevisionHash
 	if observesWithoutPrevious && runsInIdleColor && s.in.DeploymentIsUnchanged(target) {
 		s.Previous = &v1alpha1.PreviousStatus{RevisionStatus: target}
@@ -99,12 +103,27 @@ const rewriteDelay = time.Minute
 //
 //guard:i1
 func (s *State) advanceRedeployment(to v1alpha1.RevisionStatus, content *revision.Revision, requester string) {
+	to, isDeployed := s.deployAgain(to, content, requester)
+	switch {
+	case isDeployed && s.in.HasNoColors():
+		s.startRequestedRollback(to)
+	case isDeployed:
+		s.rollBackIfPodsAreAvailable(to, s.in.Deployment(to.Color), requester)
+	}
+}
+
+// deployAgain gives the idle color the template of an earlier revision. It returns that revision as it runs there.
+//
+//guard:i1
+func (s *State) deployAgain(
+	to v1alpha1.RevisionStatus, content *revision.Revision, requester string,
+) (deployed v1alpha1.RevisionStatus, isDeployed bool) {
 	to.Color = s.Active.Color.Other()
 	idle := s.in.Deployment(to.Color)
 
 	// 1. Wait until the color is free.
 	if s.mayStillGetTraffic(to.Color) || idle.IsTerminating() {
-		return
+		return to, false
 	}
 
 	// 2. Restore the copies of the ConfigMaps and Secrets.
@@ -112,10 +131,10 @@ func (s *State) advanceRedeployment(to v1alpha1.RevisionStatus, content *revisio
 	if !canRestoreCopies {
 		s.reportImpossibleRollback(requester, s.Active.Replaced, "a copy of a ConfigMap or Secret is gone, and the original has changed").
 			Advise("Restore the original, or withdraw the request: %s", s.howToWithdrawRequest())
-		return
+		return to, false
 	}
 	if !s.in.CopiesAreUsable(to.Config) {
-		return
+		return to, false
 	}
 
 	// 3. If the operator has written the template already, see what other admission controllers have made of it.
@@ -125,15 +144,14 @@ func (s *State) advanceRedeployment(to v1alpha1.RevisionStatus, content *revisio
 		to.TemplateHash = lastWrite.Stored
 	}
 	if idle.NotNeeded { // a Release without colors has no Pods to wait for
-		s.startRequestedRollback(to)
-		return
+		return to, true
 	}
 	if isWritten && lastWrite.LostDigest != "" && !s.in.HasPassed(lastWrite.Time.Add(rewriteDelay)) {
 		s.out.WakeBy(lastWrite.Time.Add(rewriteDelay))
 		because := "another admission controller removes the digest from the image of container " + lastWrite.LostDigest
 		s.reportImpossibleRollback(requester, s.Active.Replaced, because).
 			Advise("Ask the platform team to fix that rule")
-		return
+		return to, false
 	}
 
 	// 4. Write the template.
@@ -143,11 +161,9 @@ func (s *State) advanceRedeployment(to v1alpha1.RevisionStatus, content *revisio
 		write := effect.NewApplyDeployment(s.in, content, to.RevisionHash, to.Color, s.Replicas())
 		write.Digest = to.Digest
 		s.out.Do(write)
-		return
+		return to, false
 	}
-
-	// 5. Wait for the Pods.
-	s.rollBackIfPodsAreAvailable(to, idle, requester)
+	return to, true
 }
 
 // rollBackIfPodsAreAvailable scales the redeployed revision up, and starts the rollback when its Pods can replace the active ones.

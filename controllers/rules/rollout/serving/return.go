@@ -31,6 +31,7 @@ func rememberRevision(to *v1alpha1.RevisionStatus, memory *v1alpha1.LeftMemory) 
 	}
 	was := memory.Active.DeepCopy()
 	to.Authors = was.Authors
+	to.CodeAuthors = was.CodeAuthors
 	to.Approvers = was.Approvers
 	to.BreakGlassID = was.BreakGlassID
 	to.Irreversible = was.Irreversible

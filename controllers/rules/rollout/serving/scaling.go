@@ -115,7 +115,7 @@ func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
 	if !idleUse.StoppedSince.IsZero() {
 		endOfDelay := s.endOfAbortDelay(idleUse.StoppedSince)
 		s.out.WakeBy(endOfDelay)
-		isUnused = s.in.HasPassed(endOfDelay)
+		isUnused = s.in.HasPassed(endOfDelay) || s.answersNothingWell(idle)
 	}
 	isUnapproved := idleUse.Unapproved && !idleUse.ReplacesPrevious
 
@@ -126,6 +126,15 @@ func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
 	if replicas < idle.Replicas && !s.traffic.CanReach(idleUse.Idle) {
 		s.out.Scale(idleUse.Idle, replicas, "these Pods of the idle color are unused or unapproved, or the active Pods need their capacity")
 	}
+}
+
+// answersNothingWell reports whether the default delay would only keep clients with open connections on failed Pods.
+//
+//guard:i2
+func (s *State) answersNothingWell(idle world.Deployment) bool {
+	rolledBack := s.in.Release.Status.RolledBack
+	hasFailedTotally := rolledBack != nil && rolledBack.Evidence.AllPodsFailed && rolledBack.RevisionHash == idle.RevisionHash
+	return hasFailedTotally && s.in.Spec.Written.AbortScaleDownDelaySeconds == nil
 }
 
 // endOfAbortDelay returns when the Pods of a revision may end that has failed at some time. Proxies need the delay to drop

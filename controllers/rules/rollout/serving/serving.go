@@ -27,6 +27,8 @@
 //	jobs.go         the checks of the observation that are Jobs
 //	previous.go     whether the previous revision is healthy
 //	failure.go      whether a failure causes a rollback
+//	sharedoutage.go the time to recover after both revisions have failed
+//	idlecolor.go    when a candidate need not wait for the observation
 //	rollback.go     the start of a rollback, and requests for one
 //	revert.go       an apply of the previous revision as such a request
 //	redeploy.go     a rollback to a revision that has no Pods any more
@@ -79,7 +81,7 @@ type State struct {
 	// RolledBackRevision is the revision that a rollback replaced in this decision, or nil.
 	RolledBackRevision *v1alpha1.ActiveStatus
 	// RedeployingPrevious is true while the operator deploys the previous revision to the idle color for a
-	// requested rollback.
+	// rollback.
 	RedeployingPrevious bool
 	// SpecIsRollbackTarget is true if somebody has applied the previous revision again. The operator treats that as a
 	// request for a rollback, and deploys no candidate.
@@ -114,7 +116,7 @@ func Watch(in *world.World, services traffic.State) State {
 	s.acceptChangesOfAdmission()
 
 	// 2. Look at the workers and CronJobs. The warning and the observation below need the result.
-	s.Parts = parts.Watch(s.in, s.Active, s.Previous)
+	s.Parts = parts.Watch(s.in, s.Active, s.automaticRollbackTarget())
 
 	// 3. Take over from the sources. The initial revision is last, because it needs to know whether the old Pods serve.
 	s.pauseSources()
@@ -126,6 +128,7 @@ func Watch(in *world.World, services traffic.State) State {
 	// one way to request that rollback, so detectRollbackByApply comes before the observation.
 	s.detectRollbackByApply()
 	s.observeActiveRevision()
+	s.endObservationIfRequested()
 	s.updatePassedImages()
 	s.measureAfterRollback()
 	s.routeNewServices()
@@ -151,6 +154,9 @@ func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.Swi
 		s.markIrreversible()
 	}
 	if idleUse.ReplacesPrevious {
+		if s.IsObserving() {
+			s.Active.IdleColor = v1alpha1.IdleColorLent
+		}
 		s.retirePrevious()
 	}
 	s.promotionStarts = promotion != nil

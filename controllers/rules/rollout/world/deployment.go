@@ -93,6 +93,8 @@ type Pod struct {
 	DeletionTime time.Time
 	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
 	Ended bool
+	// EvictionTime is when the kubelet has ended it for exceeding one of its own limits, or zero.
+	EvictionTime time.Time
 	// Failed is true when it is not ready by its own fault: a container crashed, or its readiness probe no longer succeeds.
 	Failed bool
 	// Unschedulable is true while it fits on no node, or waits for its PersistentVolumeClaims.

@@ -5,7 +5,10 @@ package world
 
 import (
 	"cmp"
+	"slices"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/controllers/rules/times"
 )
@@ -82,6 +85,12 @@ func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h 
 			h.CrashLoops = true
 		}
 	}
+	// Kubernetes replaces an evicted Pod, so these crashes add up across Pods.
+	if evictions, last := of.evictionsSince(since); evictions > 0 && !passed(last.Add(recoveryTime)) {
+		h.Recovering = true
+		h.HasPodAtFault = h.HasPodAtFault || !h.Ready
+		h.CrashLoops = h.CrashLoops || evictions >= crashLimit
+	}
 	if h.Trouble == "" && of.Trouble != "" {
 		h.Trouble = "Kubernetes cannot create its Pods: " + of.Trouble
 	}
@@ -90,3 +99,52 @@ func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h 
 
 // IsUnsteady reports whether a Pod has yet to show that it can run.
 func (h Health) IsUnsteady() bool { return h.HasPodAtFault || h.Recovering || h.StartingPod != "" }
+
+// evictionsSince counts the Pods with the newest template that have exceeded their own limits.
+//
+//guard:i11
+func (d Deployment) evictionsSince(since time.Time) (count int, last time.Time) {
+	for _, pod := range d.Pods {
+		if pod.RevisionHash != d.RevisionHash || !pod.EvictionTime.After(since) {
+			continue
+		}
+		count++
+		if pod.EvictionTime.After(last) {
+			last = pod.EvictionTime
+		}
+	}
+	return count, last
+}
+
+// The kubelet doubles the delay before each restart of a container, within these bounds.
+const (
+	firstRestartDelay = 10 * time.Second
+	lastRestartDelay  = 5 * time.Minute
+)
+
+// TimeToRecover returns how long the Pods can still look unhealthy after the cause of their failure is gone. A Pod that runs needs
+// its next readiness probes. A Pod that has crashed also waits for the kubelet, starts, and has to stay up.
+//
+//guard:i11
+func (d Deployment) TimeToRecover() (longest time.Duration) {
+	var probing, starting int32
+	for _, c := range slices.Concat(d.Template.Spec.InitContainers, d.Template.Spec.Containers) {
+		readiness := cmp.Or(c.ReadinessProbe, &corev1.Probe{})
+		startup := cmp.Or(c.StartupProbe, &corev1.Probe{})
+		probing = max(probing, readiness.PeriodSeconds*max(readiness.SuccessThreshold, 1)+readiness.TimeoutSeconds)
+		starting = max(starting, readiness.InitialDelaySeconds, startup.InitialDelaySeconds+startup.PeriodSeconds*startup.FailureThreshold)
+	}
+	for _, pod := range d.Pods {
+		switch {
+		case pod.Terminating || pod.Ended:
+		case pod.Crashes > 0 && pod.Ready:
+			longest = max(longest, recoveryTime)
+		case pod.Crashes > 0:
+			restartDelay := min(firstRestartDelay<<min(pod.Crashes-1, 10), lastRestartDelay)
+			longest = max(longest, restartDelay+Seconds(starting+probing)+recoveryTime)
+		case !pod.Ready:
+			longest = max(longest, Seconds(probing))
+		}
+	}
+	return longest
+}

@@ -50,14 +50,16 @@ func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigCha
 		if svc == nil || !svc.Exists {
 			continue
 		}
-		ports := svc.ManifestPorts()
-		wanted := v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}, Hash: servicespec.Hash(ports)}
-		switch {
-		case !w.hasApprovedPorts(active, svc):
-			changed = append(changed, ConfigChange{Source: wanted})
-		case w.AwaitsPorts(svc) || w.selectorChoosesAnew(active, svc):
-			changed = append(changed, ConfigChange{Source: wanted, ActiveHash: servicespec.Hash(svc.Ports)})
+		var change ConfigChange
+		if w.hasApprovedPorts(active, svc) {
+			if !w.AwaitsPorts(svc) && !w.selectorChoosesAnew(active, svc) {
+				continue
+			}
+			change.ActiveHash = servicespec.Hash(svc.Ports)
 		}
+		change.ConfigRef = v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
+		change.Hash = servicespec.Hash(svc.ManifestPorts())
+		changed = append(changed, change)
 	}
 	return changed
 }

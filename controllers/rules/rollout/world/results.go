@@ -46,6 +46,8 @@ type CheckResult struct {
 	At      time.Time
 	// Failures is the number of failed rounds since the last successful one, at most failureThreshold.
 	Failures int32
+	// AllPodsFail is true if an afterSwitch check has failed, and no Pod of the color passed its last round.
+	AllPodsFail bool
 	// Unreachable is Refused or NoAnswer if that is the reason of the state, and 0 otherwise.
 	Unreachable CheckFault
 	// PassedFrom and PassedUntil are the last time span in which the state was Passed. PassedUntil is zero while it lasts.
@@ -73,6 +75,7 @@ type Answer struct {
 func (r CheckResult) WithoutFailures() CheckResult {
 	r.Failures = 0
 	r.Unreachable = 0
+	r.AllPodsFail = false
 	if r.State != v1alpha1.CheckPassed {
 		r.State = v1alpha1.CheckRunning
 		r.Message = "Kubernetes stopped Pod " + r.Pod + " during the check"
