@@ -9,6 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 )
 
 // These events say what the last approver was told.
@@ -34,7 +35,10 @@ func (s *sim) takeAtItsWord(read func(*view.World) *view.You) {
 		}
 
 		digest := onOffer(rel)
-		slot, _ := s.slotOf(rel, u)
+		slot, hasSlot := receipt.Vote.SlotOf(rel, u.name) // as the plugin and the page do
+		if !hasSlot {
+			slot, _ = s.slotOf(rel, u)
+		}
 		s.logf("%s reads: %s", u.name, you.Effect)
 		if you.Own != nil { // It has expired. The plugin and the page withdraw it first, because the same value would be no write.
 			s.withdraw(u, slot)

@@ -101,7 +101,7 @@ func (w *model) find(r effect.CheckRun) world.CheckResult {
 	if r.Stage == effect.StagePrecondition {
 		return w.askTicketServer(r)
 	}
-	found := world.CheckResult{Stage: r.Stage, Name: r.Check.Name, Digest: r.Digest, Attempt: r.Attempt, State: v1alpha1.CheckPassed, Message: "as told", At: w.now}
+	found := world.CheckResult{Stage: r.Stage, Name: r.Check.Name, Digest: r.Digest, Attempt: r.Attempt, Version: r.Version, State: v1alpha1.CheckPassed, Message: "as told", At: w.now}
 	if state := w.outcomes[r.Check.Name]; state != "" && (r.Stage == v1alpha1.StageBeforeSwitch || r.Stage == v1alpha1.StageAfterSwitch) {
 		found.State = state
 	}

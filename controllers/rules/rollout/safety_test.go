@@ -735,6 +735,13 @@ func TestSharedOutage(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
+		"Kubernetes notices it first for the active revision": func(t *testing.T) {
+			w := secondObserved(t, withReadinessProbe)
+			w.sick[blue], w.colors[green].missing = world.WrongAnswer, 3
+			w.run()
+			w.wantsTraffic(green)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "fails check readinessProbe")
+		},
 		"it does not recover": func(t *testing.T) {
 			w := previousRecoversFirst(t, 3, 40*time.Second)
 			w.pass(time.Second)

@@ -35,7 +35,7 @@ func scenarios() []scenario {
 		{"blip", "v2 fails for two seconds, five times", together, (*app).blips},
 		{"v1-recovers-first", "the probes of both versions fail, and pass again for v1 first", together, sharedOutage("40s", "47s")},
 		{"v2-recovers-first", "the probes of both versions fail, and pass again for v2 first", together, sharedOutage("47s", "40s")},
-		{"fix-starts-now", "on-call ends the observation of v2, and later rolls back", together, (*app).fixStartsNow},
+		{"fix-starts-now", "an approver ends the observation of v2, and on-call rolls back", together, (*app).fixStartsNow},
 		{"port-moves", "v2 listens on another port", together, (*app).portMoves},
 		{"eviction", "a slowly starting Pod of v2 is evicted", together, (*app).eviction},
 		{"open-connections", "v2 fails", together, (*app).openConnections},
@@ -50,7 +50,7 @@ func scenarios() []scenario {
 		{"new-mutation", "a new policy mutates Deployments, an autoscaler adds a Pod, and v2 fails", together, (*app).newMutation},
 		{"digest-dropped", "a policy removes the digest from images", together, (*app).digestDropped},
 		{"other-rules", "policies of the cluster refuse the Pods of the self-test", together, (*app).otherRules},
-		{"undo-in-freeze", "v2 fails once, and on-call undoes the rollback during a change freeze", together, (*app).undoInFreeze},
+		{"undo-in-freeze", "v2 fails once, and an approver undoes the rollback during a change freeze", together, (*app).undoInFreeze},
 		{"network-fault", "the operator cannot reach any Pod", alone, (*app).networkFault},
 		{"operator-away", "v2 fails while no operator runs, and recovers", alone, (*app).operatorAway},
 		{"webhook-down", "on-call rolls back without the webhook", alone, (*app).webhookDown},
@@ -100,12 +100,13 @@ func (a *app) blips() {
 	a.keeps("v2")
 }
 
-// sharedOutage takes a database away that the readiness probes depend on. They have the default period of 10 seconds.
+// sharedOutage takes a database away that the readiness probes depend on. They have the default period of 10 seconds. There
+// are no checks, so with the default threshold, Kubernetes and the status would need 30 seconds to notice the outage.
 func sharedOutage(forV1, forV2 string) func(*app) {
 	needsDatabase := func(spec *v1alpha1.ReleaseSpec) {
 		spec.Checks = nil
 		probe := spec.Template.Spec.Containers[0].ReadinessProbe
-		probe.HTTPGet.Path, probe.PeriodSeconds = "/healthz", 0
+		probe.HTTPGet.Path, probe.PeriodSeconds, probe.FailureThreshold = "/healthz", 0, 1
 	}
 	return func(a *app) {
 		a.release("v1", needsDatabase, observeFor(1))
@@ -141,7 +142,7 @@ func (a *app) fixStartsNow() {
 	if a.Err() != nil {
 		return
 	}
-	a.annotate("erin", v1alpha1.EndObservationAnnotation, rel.Status.Active.EndObservationRequest())
+	a.annotate("alice", v1alpha1.EndObservationAnnotation, rel.Status.Active.EndObservationRequest())
 	a.AwaitCandidate(0)
 	a.rollBack()
 	a.rolledBack()
@@ -371,7 +372,7 @@ func (a *app) undoInFreeze() {
 		return
 	}
 	since := time.Now() // the undo records an observation at once, and the next record is minutes away
-	a.annotate("erin", v1alpha1.UndoAnnotation, rel.Status.RolledBack.Digest)
+	a.annotate("alice", v1alpha1.UndoAnnotation, rel.Status.RolledBack.Digest)
 	a.reconnect("v2")
 	a.observesSince("v2", since)
 }

@@ -36,7 +36,7 @@ type CheckRun struct {
 	Targets []world.CheckTarget
 	// Subject has the values of the placeholders, if the check is of the kind api.
 	Subject apirequest.AskedRevision
-	// Version identifies the question of a precondition. A new version starts without an answer.
+	// Version tells apart the runs of one check, such as the questions of a precondition. A new version starts without an answer.
 	Version string
 	// IgnoredFaults are the faults that count as a success.
 	IgnoredFaults world.CheckFault

@@ -180,10 +180,25 @@ func (s *State) checksForPrevious(deployment world.Deployment) []effect.CheckRun
 	}
 	for _, container := range deployment.Template.Spec.Containers {
 		if probe := container.ReadinessProbe; probe != nil && probe.HTTPGet != nil && probe.HTTPGet.Host == "" {
-			return append(runs, effect.CheckRun{Check: checkFromProbe(probe), IgnoredFaults: world.Refused | world.NoAnswer})
+			run := effect.CheckRun{Check: checkFromProbe(probe), IgnoredFaults: world.Refused | world.NoAnswer}
+			runs = append(runs, run)
+			if s.activeFailsItsProbes() { // The last result can be older than the outage. A second run asks at once.
+				run.Version = "since the active Pods fail"
+				runs = append(runs, run)
+			}
+			return runs
 		}
 	}
 	return runs
+}
+
+// activeFailsItsProbes reports whether no active Pod serves, although some still run.
+//
+//guard:i11
+func (s *State) activeFailsItsProbes() bool {
+	pods := s.in.Deployment(s.Active.Color).Pods
+	failsProbe := func(pod world.Pod) bool { return pod.Failed && pod.Crashes == 0 }
+	return slices.ContainsFunc(pods, failsProbe) && !slices.ContainsFunc(pods, world.Pod.IsServing)
 }
 
 // noServerError are the statuses that a healthy revision may send for a request that is not meant for it.

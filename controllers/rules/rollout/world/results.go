@@ -54,7 +54,7 @@ type CheckResult struct {
 	PassedFrom, PassedUntil time.Time
 	// Pod is the Pod that caused the last failure, or empty.
 	Pod string
-	// Version is that of the run, and Answer is its last clear answer. Only a precondition has them. Its State is that of its last
+	// Version is that of the run, and Answer is its last clear answer. Only a precondition has an Answer. Its State is that of its last
 	// request alone.
 	Version string
 	Answer  Answer
