@@ -25,8 +25,8 @@ func TestGoals(t *testing.T) {
 		return []figures{{{updated, duration}: seconds, {version, requests}: sent}}
 	}
 	var out strings.Builder
-	results{neighbor: run(10, 10), ours: run(9, 8)}.printGoals(&out)
-	want := "goals ratio goal " + updated + " " + duration + " 0.90 0.95 met " + version + " " + requests + " 0.80 0.75 MISSED"
+	results{neighbor: run(10, 10), ours: run(8, 12)}.printGoals(&out)
+	want := "goals ratio goal " + version + " " + requests + " 1.20 1.10 MISSED " + updated + " " + duration + " 0.80 0.90 met"
 	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
