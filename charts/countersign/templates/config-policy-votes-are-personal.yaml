@@ -187,7 +187,7 @@ spec:
   - expression: >-
       variables.changed.all(k, !(k in variables.newAnnotations) || k.matches(
       r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/(authors|restore)$|' +
-      r'^countersign\.dev/(rollback|undo|abort|retry|restart|leave)(-by)?$|^countersign\.dev/deferred-replicas$'))
+      r'^countersign\.dev/(rollback|undo|abort|retry|restart|leave|end-observation)(-by)?$|^countersign\.dev/deferred-replicas$'))
     messageExpression: >-
       'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newAnnotations)[0] + ' of a ' +
       'Release: use approvals.countersign.dev/<name> to vote, or countersign.dev/rollback, undo, abort, retry or restart'

@@ -50,7 +50,7 @@ func (c Counter) Round(ask func(Run, Target) Answer, others []Counter, now time.
 	return c.runRound(ask, others, now, false)
 }
 
-// ExtraRound is like Round, but does nothing unless the last round was a total failure of the active revision.
+// ExtraRound is like Round, but runs only if the last round was a total failure of the active revision.
 func (c Counter) ExtraRound(ask func(Run, Target) Answer, others []Counter, now time.Time) (changed bool) {
 	if !c.state.needsExtraRound(statesOf(others)) {
 		return false

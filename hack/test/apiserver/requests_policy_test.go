@@ -171,12 +171,15 @@ func requestsRules() []rule {
 	}, {
 		says: "Only people can undo a rollback or end an observation of Release ",
 		refused: []attempt{
-			{what: "the end of an observation by a pipeline", who: "pipeline", on: "releases/shop", change: asks("end-observation", digestOne+"/1", pipelineName)},
+			{what: "the end of an observation by a pipeline", who: "pipeline", on: "releases/undoable", change: asks("end-observation", digestOne+"/1", pipelineName)},
 			{what: "an undo by a pipeline", who: "pipeline", on: "releases/undoable", change: asks("undo", digestTwo, pipelineName)},
 			{what: "an undo with a client certificate", who: "admin", on: "releases/undoable", change: asks("undo", digestTwo, email("admin"))},
 			{what: "an undo without a name", who: "dana", on: "releases/undoable", change: annotate("countersign.dev/undo", digestTwo)},
 		},
-		admitted: []attempt{{what: "an undo by a person", who: "dana", on: "releases/undoable", change: asks("undo", digestTwo, dana)}},
+		admitted: []attempt{
+			{what: "an undo by a person", who: "dana", on: "releases/undoable", change: asks("undo", digestTwo, dana)},
+			{what: "the end of an observation by a person", who: "dana", on: "releases/undoable", change: asks("end-observation", digestOne+"/1", dana)},
+		},
 	}, {
 		says: "You cannot end the protection of Release ", row: "sec/823",
 		refused: []attempt{

@@ -55,7 +55,7 @@ func (s *State) automaticRollbackTarget() *v1alpha1.PreviousStatus {
 }
 
 // handleFailureWithoutPrevious takes a lent color back, if the previous revision can run there. If that takes too long, the
-// candidate gets the color for good, because it may be the fix.
+// candidate keeps the color, because it may be the fix.
 //
 //guard:i11
 func (s *State) handleFailureWithoutPrevious(why string) {
