@@ -177,7 +177,7 @@ func (m *meter) phases(ctx context.Context, apps, singles []app) error {
 }
 
 // coldStart requests a rollback while no controller runs, and measures the time from the start of the process. That includes the wait
-// for the Lease of the killed process.
+// for the Lease of the killed process, unless the new process takes that Lease over.
 func (m *meter) coldStart(ctx context.Context, a app) error {
 	ask := func(ctx context.Context, a app) error { return m.restart(func() error { return m.rollBack(ctx, a) }) }
 	p, err := step{name: afterColdStart, apps: []app{a}, ask: ask, event: switched, lasts: time.Minute}.run(ctx, m.board, m.stand.Progress)
