@@ -110,6 +110,9 @@ func (s *sim) rollBackUnhealthy() {
 	})
 	s.chatting = false
 	s.rest("after a rollback")
+	if st := s.release().Status; st.Candidate != nil && st.Candidate.RevisionHash == st.RolledBack.RevisionHash && st.Candidate.Digest != st.RolledBack.Digest {
+		s.violate("I11", "the revision that was rolled back became a new candidate, although its content is the same")
+	}
 	s.seen.add("rollbacks at the end")
 	if s.parts.undo.on {
 		s.undoAtEnd(named(image))

@@ -104,6 +104,7 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 		Version:            failed.Version,
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          failed.StartTime,
+		RoutesToWorkers:    true,
 	}
 	c.addAuthorsOfRolledBackRevision(failed)
 	advice := adviceAfterRollback
