@@ -74,7 +74,7 @@ func onlyCompletesPromotion(was v1alpha1.ReleaseStatus, d effect.Decision) bool 
 	return nothingIsObserved && len(d.Actions) == 0
 }
 
-// onlyStartsCandidate reports whether a decision only prepares or tests a candidate on which nobody can vote yet.
+// onlyStartsCandidate reports whether a decision only prepares or tests a candidate.
 //
 //guard:i9
 func onlyStartsCandidate(was v1alpha1.ReleaseStatus, d effect.Decision) bool {
@@ -95,7 +95,10 @@ func candidateIsFoundAgain(was, next v1alpha1.ReleaseStatus) bool {
 		return false
 	}
 	if was.Candidate != nil {
-		return was.Candidate.Digest == "" && equality.Semantic.DeepEqual(withoutProgress(*was.Candidate), withoutProgress(*next.Candidate))
+		// Slow Pods have caused one write already. The next one can wait for the gate, unless people have voted in the meantime.
+		startsSlowly := was.Phase == v1alpha1.PhasePreparing && was.Candidate.Digest == next.Candidate.Digest
+		hasNoNewVote := was.Candidate.Digest == "" || (startsSlowly && equality.Semantic.DeepEqual(was.Votes, next.Votes))
+		return hasNoNewVote && equality.Semantic.DeepEqual(withoutProgress(*was.Candidate), withoutProgress(*next.Candidate))
 	}
 	// Only the status remembers the images of tags, and since when a candidate waits for more changes.
 	return len(next.Candidate.Images) == 0 && !apply.ExpectsMoreWrites(next.Candidate, next.Active)

@@ -48,6 +48,16 @@ func TestPostponedWrites(t *testing.T) {
 			w.pass(600 * time.Second)
 			w.wantsWrites("Observing Stable")
 		},
+		"slow Pods cost one more write": func(t *testing.T) {
+			w := postponing(t, withChecks)
+			w.colors[green].slow = true
+			w.edit("v2")
+			w.run()
+			w.pass(time.Minute)
+			w.colors[green].slow = false
+			w.run()
+			w.wantsWrites("Preparing AwaitingApproval")
+		},
 		"slow Pods show after five seconds, with the digest and the time of the change": func(t *testing.T) {
 			w := postponing(t)
 			began := w.now
