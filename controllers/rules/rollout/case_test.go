@@ -138,6 +138,8 @@ type color struct {
 	replicas                 int32
 	// missing Pods exist, but are not ready.
 	missing int32
+	// crashes is how often each of these has crashed.
+	crashes int32
 	// starting is since when they start. If it is zero, they have failed.
 	starting time.Time
 	// slow Deployments start no Pod, and trouble is the reason.
@@ -488,6 +490,7 @@ func (w *model) asRead(m *color, name string) world.Deployment {
 		if pod := &out.Pods[i]; !pod.Ready {
 			pod.Trouble, pod.Failed = m.trouble, m.starting.IsZero() && !m.waiting
 			pod.StartTime = m.starting
+			pod.Crashes = m.crashes
 			if pod.Unschedulable = w.room > 0 && i >= m.placed; pod.Unschedulable {
 				pod.Failed = false
 			}

@@ -742,6 +742,23 @@ func TestSharedOutage(t *testing.T) {
 			w.wantsTraffic(green)
 			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "fails check readinessProbe")
 		},
+		"it crashes the active Pods, and the previous Pods only answer with errors": func(t *testing.T) {
+			w := secondObserved(t, withReadinessProbe)
+			w.sick[blue], w.colors[green].missing, w.colors[green].crashes = world.WrongAnswer, 3, 1
+			w.run()
+			w.wantsTraffic(green)
+		},
+		"it does not recover, and the operator cannot reach the previous Pods": func(t *testing.T) {
+			w := secondObserved(t, withChecks)
+			w.colors[blue].missing, w.colors[green].missing = 3, 3
+			w.run()
+			w.colors[blue].missing, w.sick[blue] = 0, world.NoAnswer
+			w.run()
+			w.wantsTraffic(green)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has just recovered")
+			w.pass(15 * time.Second)
+			w.wantsTraffic(blue)
+		},
 		"it does not recover": func(t *testing.T) {
 			w := previousRecoversFirst(t, 3, 40*time.Second)
 			w.pass(time.Second)

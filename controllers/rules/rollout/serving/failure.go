@@ -58,8 +58,7 @@ func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 		s.handleFailureWithoutPrevious(found.why)
 		return
 	}
-	if health.problem == "" && s.mayStillRecover() {
-		s.out.WakeBy(active.SharedOutage.RecoveryDeadline.Time)
+	if s.mayStillRecover() && (health.problem == "" || health.isBetterThan(found)) {
 		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", found.why).
 			Advise("The previous revision failed too, and has just recovered. The operator rolls back unless the active revision "+
 				"recovers with its next probes or restarts. To roll back now: %s", s.rollbackCommand())

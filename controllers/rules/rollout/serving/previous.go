@@ -182,7 +182,7 @@ func (s *State) checksForPrevious(deployment world.Deployment) []effect.CheckRun
 		if probe := container.ReadinessProbe; probe != nil && probe.HTTPGet != nil && probe.HTTPGet.Host == "" {
 			run := effect.CheckRun{Check: checkFromProbe(probe), IgnoredFaults: world.Refused | world.NoAnswer}
 			runs = append(runs, run)
-			if s.activeFailsItsProbes() { // The last result can be older than the outage. A second run asks at once.
+			if s.allActivePodsFail() { // The last result can be older than the outage. A second run asks at once.
 				run.Version = "since the active Pods fail"
 				runs = append(runs, run)
 			}
@@ -192,13 +192,13 @@ func (s *State) checksForPrevious(deployment world.Deployment) []effect.CheckRun
 	return runs
 }
 
-// activeFailsItsProbes reports whether no active Pod serves, although some still run.
+// allActivePodsFail reports whether no active Pod serves, and some have crashed or fail a probe.
 //
 //guard:i11
-func (s *State) activeFailsItsProbes() bool {
+func (s *State) allActivePodsFail() bool {
 	pods := s.in.Deployment(s.Active.Color).Pods
-	failsProbe := func(pod world.Pod) bool { return pod.Failed && pod.Crashes == 0 }
-	return slices.ContainsFunc(pods, failsProbe) && !slices.ContainsFunc(pods, world.Pod.IsServing)
+	hasFailed := func(pod world.Pod) bool { return pod.Failed }
+	return slices.ContainsFunc(pods, hasFailed) && !slices.ContainsFunc(pods, world.Pod.IsServing)
 }
 
 // noServerError are the statuses that a healthy revision may send for a request that is not meant for it.

@@ -36,6 +36,9 @@ func (s *State) trackSharedOutage(found failure, previous previousHealth) {
 	case previousIsBetter && active.SharedOutage != nil && active.SharedOutage.RecoveryDeadline == nil:
 		active.SharedOutage.RecoveryDeadline = world.WholeSeconds(s.in.Now.Add(s.timeToRecover() + recoverySlack))
 	}
+	if s.mayStillRecover() {
+		s.out.WakeBy(active.SharedOutage.RecoveryDeadline.Time)
+	}
 }
 
 // mayStillRecover reports whether the active revision has time left to recover from a shared outage.

@@ -111,9 +111,7 @@ func (w *World) hidesWaitingPorts(newest *revision.Revision, service revision.Se
 	if active == nil || svc == nil || !w.AwaitsPorts(svc) || newest.Hash() != active.RevisionHash {
 		return false
 	}
-	return slices.ContainsFunc(cmp.Or(w.StoredRevision(active.Digest), &revision.Stored{}).Services, func(was revision.Service) bool {
-		return was.Name == service.Name && !SamePorts(byPort(was.Ports), byPort(service.Ports))
-	})
+	return w.WasApprovedWithOtherPorts(active, &Service{Name: service.Name, Ports: service.Ports})
 }
 
 // promotedHash returns the PortsHash that some ports have in the active revision, its rollback target or the revision
