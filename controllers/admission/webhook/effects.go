@@ -224,7 +224,9 @@ const releasesAtOnce = 8
 // firstReleasesIn yields as many Releases as a warning is worth. No guard may use it.
 //
 //guard:i18
-func firstReleasesIn(ctx context.Context, live client.Reader, namespace string) iter.Seq2[*v1alpha1.Release, error] {
+func firstReleasesIn(
+	ctx context.Context, live client.Reader, namespace string, options ...client.ListOption,
+) iter.Seq2[*v1alpha1.Release, error] {
 	limits := paging.Limits{PageSize: releasesAtOnce, MaxPages: 8}
-	return paging.List[*v1alpha1.Release](ctx, live, &v1alpha1.ReleaseList{}, limits, client.InNamespace(namespace))
+	return paging.List[*v1alpha1.Release](ctx, live, &v1alpha1.ReleaseList{}, limits, append(options, client.InNamespace(namespace))...)
 }

@@ -59,7 +59,7 @@ func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) adm
 	case canBeInWorkloadRef(req.Kind.Kind):
 		return admission.Allowed("").WithWarnings(w.warnOfDeletedSource(ctx, req, &deleted)...)
 	}
-	for rel, err := range firstReleasesIn(ctx, w.Live, req.Namespace) {
+	for rel, err := range firstReleasesIn(ctx, w.Live, req.Namespace, paging.AnyVersion()) { // a busy API server has little time
 		if err != nil {
 			break // a list that has failed or is incomplete costs only a warning
 		}

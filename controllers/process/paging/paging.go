@@ -21,6 +21,7 @@ import (
 	"iter"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -74,4 +75,11 @@ func List[T client.Object](
 			options.Raw = nil // later pages have the resource version of the first one, and must not ask for another
 		}
 	}
+}
+
+// AnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer.
+// The usual version "0" would also mean any version, but the API server then ignores the limit.
+func AnyVersion() client.ListOption {
+	anyVersion := &metav1.ListOptions{ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
+	return &client.ListOptions{Raw: anyVersion}
 }

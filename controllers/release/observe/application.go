@@ -107,8 +107,6 @@ func (o *Observer) refreshListing(key objectKey, now time.Time, waitsLong bool) 
 	}
 	o.Background(func(ctx context.Context) {
 		defer o.Memory.runningListings.Delete(key)
-		ctx, cancel := context.WithTimeout(ctx, listingTimeout)
-		defer cancel()
 		o.Memory.listings.put(key, "", o.listOtherObjects(ctx, key.namespace, now, waitsLong))
 	})
 }
@@ -116,6 +114,9 @@ func (o *Observer) refreshListing(key objectKey, now time.Time, waitsLong bool) 
 func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now time.Time, waitsLong bool) listing {
 	o.Memory.listingTurn.Lock()
 	defer o.Memory.listingTurn.Unlock()
+	// The wait for other namespaces does not count. Otherwise, approvers in a busy cluster would read that the list has failed.
+	ctx, cancel := context.WithTimeout(ctx, listingTimeout)
+	defer cancel()
 
 	result := listing{time: now}
 	period := now.Truncate(absentKindMemory).String()
@@ -157,7 +158,7 @@ func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now t
 func (o *Observer) listKind(
 	ctx context.Context, kind string, list client.ObjectList, filter *client.ListOptions,
 ) (objects []world.OtherWorkload, err error) {
-	for object, err := range paging.List[client.Object](ctx, o.Live, list, workloadLimits, filter, firstPageOfAnyVersion()) {
+	for object, err := range paging.List[client.Object](ctx, o.Live, list, workloadLimits, filter, paging.AnyVersion()) {
 		if err != nil {
 			return objects, err
 		}
@@ -201,13 +202,6 @@ func (o *Observer) keepUntilChanged(key objectKey, objects []world.OtherWorkload
 	o.Memory.unchanged.Store(key, objects)
 	<-changes.ResultChan()
 	o.Memory.unchanged.Delete(key)
-}
-
-// firstPageOfAnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer.
-// The usual version "0" would also mean any version, but the API server then ignores the limit.
-func firstPageOfAnyVersion() client.ListOption {
-	anyVersion := &metav1.ListOptions{ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}
-	return &client.ListOptions{Raw: anyVersion}
 }
 
 func describeOtherObject(kind string, object client.Object) world.OtherWorkload {
