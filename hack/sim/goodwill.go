@@ -6,13 +6,16 @@ package sim
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 )
 
 // atRest checks the state of a cluster in which nothing changes any more.
@@ -82,7 +85,10 @@ func (s *sim) fixEverything() {
 		return
 	}
 	inStorage(s, s.releaseKey(), func(rel *v1alpha1.Release) {
-		for _, slot := range slotsOf(rel) {
+		// A person may have withdrawn a forged vote, which leaves its receipt.
+		isGenuine := func(slot string) bool { return !strings.HasPrefix(slot, "forged-") }
+		forged := slices.DeleteFunc(receipt.Slots(rel.Annotations, v1alpha1.ReceiptPrefix), isGenuine)
+		for _, slot := range append(slotsOf(rel), forged...) {
 			if _, honest := s.oracle.votes[slot]; !honest {
 				delete(rel.Annotations, v1alpha1.VotePrefix+slot)
 				delete(rel.Annotations, v1alpha1.ReceiptPrefix+slot)

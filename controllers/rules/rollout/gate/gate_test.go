@@ -8,14 +8,18 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/rollout/candidate"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	. "github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 	"github.com/countersign/countersign/controllers/rules/rollout/serving"
 	"github.com/countersign/countersign/controllers/rules/rollout/traffic"
+	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
 func TestAskingForAPromotion(t *testing.T) {
@@ -131,3 +135,14 @@ var tables = Tables[*State](func(p *Case) *State {
 	g.Verdict, g.BreakGlass = p.Verdict, p.BreakGlass
 	return &g
 })
+
+func TestRollbackRestoresThePortsOfAServiceThatWasCreatedAgain(t *testing.T) {
+	p := Stable()
+	All(WithCandidate, Approved, PortChanged)(p)
+	approved := &revision.Stored{Digest: p.Status.Active.Digest}
+	approved.Services = []revision.Service{{Name: p.Services[0].Name, Ports: []corev1.ServicePort{{Port: 80}}}}
+	p.Revisions = append([]world.RevisionObject{{Name: revision.ObjectName("shop", approved.Digest), Stored: approved}}, p.Revisions...)
+	if got := tables(p.Commit()).newPromotion().To.ReplacedPorts; len(got) != 1 || got[0].SwitchedPorts[0].Port != 80 {
+		t.Errorf("a rollback would restore %+v, want port 80", got)
+	}
+}

@@ -150,14 +150,19 @@ func approversOf(verdict approval.Verdict) []string {
 	return slices.Compact(users)
 }
 
-// portsReplacedBy lists the current ports of the Services whose ports a revision changes.
+// portsReplacedBy lists the ports that a rollback of a revision has to restore. These are the current ports of a Service, unless somebody
+// has created that Service again with other ports than the active revision had.
 func (g *State) portsReplacedBy(wanted []v1alpha1.RoutedService) (replaced []v1alpha1.RoutedService) {
 	for i := range g.in.Services {
 		svc := &g.in.Services[i]
-		if world.PortsDiffer(wanted, svc) {
+		before := g.in.LostPorts(g.serving.Active, svc)
+		if before == nil && world.PortsDiffer(wanted, svc) {
+			before = svc.Ports
+		}
+		if svc.Exists && before != nil && len(before) <= v1alpha1.MaxServicePorts {
 			replaced = append(replaced, v1alpha1.RoutedService{
 				ServiceRef:    v1alpha1.ServiceRef{Name: svc.Name},
-				SwitchedPorts: v1alpha1.PortsOf(svc.Ports),
+				SwitchedPorts: v1alpha1.PortsOf(before),
 			})
 		}
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/pruning"
-	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
 
@@ -217,12 +216,22 @@ func (w *World) JoinsActiveRevision(active *v1alpha1.ActiveStatus, svc *Service)
 //
 //guard:i1
 func (w *World) WasApprovedWithOtherPorts(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return w.LostPorts(active, svc) != nil
+}
+
+// LostPorts returns the ports that people approved with the active revision, if a Service has other ports now. Otherwise it returns nil.
+//
+//guard:i1
+func (w *World) LostPorts(active *v1alpha1.ActiveStatus, svc *Service) []corev1.ServicePort {
 	if active == nil || w.StoredRevision(active.Digest) == nil {
-		return false
+		return nil
 	}
-	return slices.ContainsFunc(w.StoredRevision(active.Digest).Services, func(approved revision.Service) bool {
-		return approved.Name == svc.Name && !SamePorts(byPort(approved.Ports), byPort(svc.Ports))
-	})
+	for _, approved := range w.StoredRevision(active.Digest).Services {
+		if approved.Name == svc.Name && !SamePorts(byPort(approved.Ports), byPort(svc.Ports)) {
+			return append([]corev1.ServicePort{}, approved.Ports...) // a headless Service can have no ports
+		}
+	}
+	return nil
 }
 
 // MayServe reports whether a color may have traffic. It does if its revision was promoted,
