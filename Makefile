@@ -113,7 +113,8 @@ picture: ## Play hack/test/docs/picture.md on a real cluster, and draw the READM
 	hack/run test/docs -only hack/test/docs/picture.md -record
 
 screenshots: ## Take the pictures of the web pages in README.md and docs/ again. It needs Chromium and npm.
-	hack/test/web/test.sh -run TestPeopleDecideAndAuditorsReadWhy
+	hack/test/web/test.sh -run 'TestPeopleDecideAndAuditorsReadWhy|TestReportOfAYear'
+	cp dist/screenshots/report.png docs/images/report.png
 	cp dist/screenshots/readme.png docs/images/page.png
 	cp dist/screenshots/readme-phone.png docs/images/page-phone.png
 

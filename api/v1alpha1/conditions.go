@@ -319,7 +319,7 @@ const (
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: find the cause in the message, then apply a fixed template. To try the same template
-	//   again, add an annotation to it. If the rollback was a mistake, a person can undo it.
+	//   again, add an annotation to it. If the rollback was a mistake, a person can reinstate the version.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.halted.message}'
 	ReasonRolledBack = "RolledBack"
 	// ReasonIrreversible: the active revision failed. It is marked irreversible, so the operator

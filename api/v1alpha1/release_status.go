@@ -125,8 +125,8 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty"`
-	// usedCauses identifies the annotations kubernetes.io/change-cause that belong to the candidate or to an
-	// earlier revision. The next candidate does not get them as its cause.
+	// usedCauses identifies the annotations kubernetes.io/change-cause that belong to a
+	// promoted revision. The next candidate does not get them as its cause.
 	// Internal: a later version can change this field.
 	// +optional
 	// +listType=atomic
@@ -1212,6 +1212,18 @@ type HistoryEntry struct {
 	// image is the image of the revision's first container.
 	// +optional
 	Image string `json:"image,omitempty"`
+	// revisionNumber is the number of the revision. Unset in entries from before version 0.3.0, like the next three fields.
+	// +optional
+	RevisionNumber int64 `json:"revisionNumber,omitempty"`
+	// cause is the beginning of the author's reason for a promoted revision. Unset if there was none.
+	// +optional
+	Cause string `json:"cause,omitempty"`
+	// authors names the first authors of a promoted revision. Unset for other switches.
+	// +optional
+	Authors string `json:"authors,omitempty"`
+	// applyTime is when the operator first saw a promoted revision. Unset for other switches.
+	// +optional
+	ApplyTime *metav1.Time `json:"applyTime,omitempty"`
 	// message explains the cause of a switch without approvals.
 	// +optional
 	Message string `json:"message,omitempty"`

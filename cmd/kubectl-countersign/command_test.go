@@ -86,11 +86,11 @@ func TestVote(t *testing.T) {
 		vote string
 		says []string
 	}{
-		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate " + digest[:19], "kubectl countersign explain shop -n shop"}},
+		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate v2", "kubectl countersign explain shop -n shop"}},
 		{name: "rejected", args: "reject shop --digest " + digest, vote: "reject:" + digest},
 		{name: "sec/240 no terminal", args: "approve shop", says: []string{"--digest is required without a terminal", "--digest DIGEST"},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
-		{name: "asked", asks: true, args: "approve shop", vote: digest, says: []string{"demoapp:v2", "Approve candidate " + digest},
+		{name: "asked", asks: true, args: "approve shop", vote: digest, says: []string{"demoapp:v2", "Approve candidate v2 of"},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
 		{name: "the question names what starts", asks: true, args: "approve shop", vote: digest, says: []string{"ready  shop/shop  The candidate has no Pods and is not tested", "\nApprove candidate"},
 			prepare: func(s *terminal) io.Reader {
@@ -166,11 +166,14 @@ func TestSlotOfTheVoter(t *testing.T) {
 	s := sit(t, scene(t, "waiting"))
 	digest := s.release(t).Status.Candidate.Digest
 	s.person = view.Person{User: "alice@elsewhere.example.com"} // another user owns the slot alice
-	s.wants(t, nil, "approve shop --digest "+digest, true, "(slot alice-elsewhere.example.com)")
+	s.wants(t, nil, "approve shop --digest "+digest, true)
+	if got := s.release(t).Annotations[v1alpha1.VotePrefix+"alice-elsewhere.example.com"]; got != digest {
+		t.Errorf("the slot of the second alice has %q", got)
+	}
 	s.wants(t, nil, "withdraw shop", false, "has no vote on Release shop") // without the webhook, the vote has no receipt
 	s.person = bob
-	s.wants(t, nil, "comment shop -m fine", true, "(slot bob)")
-	s.wants(t, nil, "withdraw shop", true, "Your vote on Release shop is withdrawn (slot bob)")
+	s.wants(t, nil, "comment shop -m fine", true, "Added the comment")
+	s.wants(t, nil, "withdraw shop", true, "Your vote on Release shop is withdrawn")
 	if rel := s.release(t); rel.Annotations[v1alpha1.CommentPrefix+"bob"] != "fine" || rel.Annotations[v1alpha1.VotePrefix+"bob"] != "" {
 		t.Errorf("annotations are %v", rel.Annotations)
 	}
@@ -215,19 +218,19 @@ func TestRequests(t *testing.T) {
 		{"no previous revision", "waiting", nil, "rollback shop", "", "", "has no earlier revision to roll back to"},
 		{"with a reason", "waiting", previous, "rollback shop -m INC-7", v1alpha1.RollbackAnnotation, active + ";INC-7", "Requested a rollback"},
 		{"from a ControllerRevision", "waiting", stored, "rollback shop", v1alpha1.RollbackAnnotation, active, "from v1 to revision 0."},
-		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.Retired = nil }, "rollback shop", "", "", "Older revisions must pass the gate again"},
-		{"after a rollback", "waiting", undoable, "rollback shop", "", "", "undo it: kubectl countersign undo shop -n shop"},
-		{"undo", "waiting", undoable, "undo shop", v1alpha1.UndoAnnotation, other, "Requested to undo the rollback"},
+		{"to a failed revision", "waiting", func(rel *v1alpha1.Release) { stored(rel); rel.Status.Active.Retired = nil }, "rollback shop", "", "", "Older versions need new approvals"},
+		{"after a rollback", "waiting", undoable, "rollback shop", "", "", ": kubectl countersign reinstate shop -n shop"},
+		{"undo", "waiting", undoable, "reinstate shop", v1alpha1.UndoAnnotation, other, "Requested to reinstate"},
 		{"end an observation", "waiting", waitsForObservation, "end-observation shop --yes", v1alpha1.EndObservationAnnotation, active + "/7", "roll back instead"},
 		{"end it without a terminal", "waiting", waitsForObservation, "end-observation shop", "", "", "--yes is required"},
 		{"end no observation", "waiting", nil, "end-observation shop --yes", "", "", "waits for an observation"},
-		{"undo without a rollback", "waiting", nil, "undo shop", "", "", "There was no rollback"},
-		{"undo after a change", "waiting", func(rel *v1alpha1.Release) { undoable(rel); rel.Status.RolledBack.RevisionHash = "x" }, "undo shop", "", "", "First apply the revision"},
+		{"undo without a rollback", "waiting", nil, "reinstate shop", "", "", "There was no rollback"},
+		{"undo after a change", "waiting", func(rel *v1alpha1.Release) { undoable(rel); rel.Status.RolledBack.RevisionHash = "x" }, "reinstate shop", "", "", "First apply the revision"},
 		{"no active revision", "waiting", func(rel *v1alpha1.Release) { rel.Status.Active = nil }, "rollback shop", "", "", "has no active revision"},
 		{"abort", "waiting", nil, "abort shop", v1alpha1.AbortAnnotation, candidate, "Requested to abort candidate"},
 		{"retry", "waiting", nil, "retry shop", v1alpha1.RetryAnnotation, candidate, "Requested to retry candidate"},
 		{"no candidate", "waiting", func(rel *v1alpha1.Release) { rel.Status.Candidate = nil }, "abort shop", "", "", "has no candidate"},
-		{"restart", "waiting", nil, "restart shop", v1alpha1.RestartAnnotation, active + "/1", "Requested a restart of the blue Pods"},
+		{"restart", "waiting", nil, "restart shop", v1alpha1.RestartAnnotation, active + "/1", "Requested a restart of the Pods of v1"},
 		{"pause", "waiting", nil, "pause shop", "paused", "true", "spec.paused of Release shop is now true"},
 		{"resume", "waiting", nil, "resume shop", "paused", "false", "spec.paused of Release shop is already false"},
 	} {

@@ -42,7 +42,7 @@ func TestEachCommandHasAValidExample(t *testing.T) {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		examples := exampleLine.FindAllStringSubmatch(cmd.Example, -1)
-		if len(examples) == 0 {
+		if len(examples) == 0 && !cmd.Hidden {
 			t.Errorf("%s has no example", cmd.CommandPath())
 		}
 		for _, example := range examples {

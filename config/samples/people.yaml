@@ -51,6 +51,21 @@ subjects:
   kind: Group
   name: sre-oncall
 ---
+# They also see the Pods, and read their logs.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  namespace: shop
+  name: view-on-call
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: view
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: Group
+  name: sre-oncall
+---
 # ApprovalPolicies are cluster-scoped, so reading them needs a ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -79,7 +79,7 @@ func NewList(ctx context.Context, dir fs.FS, trust Trust, q Query) (*List, error
 	}
 	l := &List{query: q, rows: file, seenKeys: map[string]bool{}}
 	buffer := bufio.NewWriter(file)
-	trust.selects = func(r *record.Record) bool { return q.coversRow(records.RowOf(r)) }
+	trust.Selects = func(r *record.Record) bool { return q.coversRow(records.RowOf(r)) }
 	l.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
 		hasNewKey := l.rememberKeys(r)
 		if !q.coversRow(row) || q.omitsAsRedundant(r, row, hasNewKey) {

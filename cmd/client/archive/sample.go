@@ -67,7 +67,7 @@ type Sample struct {
 // NewSample verifies an archive, and selects records.
 func NewSample(ctx context.Context, dir fs.FS, trust Trust, selector Selector) (*Sample, error) {
 	s := &Sample{selector: selector, Summaries: map[int64]summary.Summary{}}
-	trust.selects = func(r *record.Record) bool { return selector.selectsRecord(r, nil) }
+	trust.Selects = func(r *record.Record) bool { return selector.selectsRecord(r, nil) }
 	var err error
 	s.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
 		if selector.selectsRecord(r, s.Rows) {

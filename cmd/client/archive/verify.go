@@ -87,6 +87,12 @@ func (v *Verification) Err() error {
 	return v.Problems[0]
 }
 
+// IsCanceled reports whether the switch in a row moved no traffic, according to the whole archive.
+func (v *Verification) IsCanceled(row records.Row) bool {
+	v.links.Complete(&row)
+	return row.Canceled
+}
+
 // Period returns a sentence with the times of the first and the last record.
 func (v *Verification) Period() string {
 	return fmt.Sprintf("The archive has records from %s to %s UTC.", formatTime(v.FirstTime), formatTime(v.LastTime))
@@ -230,13 +236,13 @@ type Trust struct {
 	// AttestationKeys are the public keys of the pipelines. Without them, the keys in the recorded policies verify attestations.
 	AttestationKeys []crypto.PublicKey
 
-	// selects limits AttestationKeys to some records, because other teams have other pipelines. If it is nil, they apply to all.
-	selects func(*record.Record) bool
+	// Selects limits AttestationKeys to some records, because other teams have other pipelines. If it is nil, they apply to all.
+	Selects func(*record.Record) bool
 }
 
 // attestationKeysFor returns the auditor's keys for a record. It is nil if the keys in the recorded policies apply.
 func (t Trust) attestationKeysFor(r *record.Record) []crypto.PublicKey {
-	if t.selects != nil && !t.selects(r) {
+	if t.Selects != nil && !t.Selects(r) {
 		return nil
 	}
 	return t.AttestationKeys

@@ -9,23 +9,19 @@ import (
 	"fmt"
 	"iter"
 	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	"golang.org/x/sync/errgroup"
-	"k8s.io/apimachinery/pkg/fields"
 )
-
-// rowsInList is the number of Releases on one page of a long list.
-const rowsInList = 25
 
 // waitingSelector lets the API server leave out the Releases that wait for nothing. The phase cannot do that,
 // because a Stable Release can also need attention.
@@ -39,8 +35,6 @@ type scope struct {
 	Namespaces []string
 	// Filter is the namespace that the person chose, or empty.
 	Filter string
-	// Next is the query of the next page, or empty.
-	Next string
 	// sessions has one session for each of Namespaces, or one for the whole cluster.
 	sessions []*session.Session
 }
@@ -197,30 +191,4 @@ func (v *visit) readRightsOnce(ctx context.Context, w *view.World, known map[str
 	w.Person = new(*v.person)
 	known[key] = w.Person
 	return v.session.In(namespace).ReadRights(ctx, w)
-}
-
-func (v *visit) serveAllReleases(ctx context.Context) (err error) {
-	var page struct {
-		Scope *scope
-		All   []row
-	}
-	if page.Scope, err = v.findScope(ctx); err != nil {
-		return err
-	}
-	skip, _ := strconv.Atoi(v.r.FormValue("skip")) // anything else is the first page
-	seen := 0
-	for rel, err := range page.Scope.listReleases(ctx, nil) {
-		if err != nil {
-			return err
-		}
-		if seen >= skip+rowsInList {
-			page.Scope.Next = "?" + url.Values{"namespace": {page.Scope.Filter}, "skip": {strconv.Itoa(seen)}}.Encode()
-			break
-		}
-		seen++
-		if seen > skip {
-			page.All = append(page.All, v.rowOf(rel))
-		}
-	}
-	return v.renderPage(http.StatusOK, "releases", frame{Title: "All releases", Page: page})
 }

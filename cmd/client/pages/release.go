@@ -33,6 +33,7 @@ type releasePage struct {
 	Release  *v1alpha1.Release
 	Versions summary.Versions
 	Diff     view.Diff
+	Progress view.Progress
 	// IsComplete is true if the diff has each field, and the whole revision.
 	IsComplete bool
 	// IsRolledBack is true if the candidate is only what is left of a rollback.
@@ -51,6 +52,14 @@ type releasePage struct {
 
 func (v *visit) serveRelease(ctx context.Context) error {
 	return v.readAndShowRelease(ctx, "", v.takeDraft())
+}
+
+func (v *visit) serveHistory(ctx context.Context) error {
+	rel, err := v.session.Release(ctx, v.r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	return v.renderPage(http.StatusOK, "history", frame{Title: "History of " + rel.Name, Page: view.HistoryOf(&view.World{Release: *rel})})
 }
 
 // takeDraft returns the comment that the person typed before their login expired, or an empty string.
@@ -90,6 +99,7 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 		Release:      rel,
 		Versions:     summary.VersionsOf(&rel.Status),
 		Diff:         view.DiffOf(w),
+		Progress:     view.ProgressOf(w),
 		IsComplete:   v.r.URL.Query().Has("complete"),
 		IsRolledBack: w.IsRolledBack(),
 		Refusal:      refusal,

@@ -24,13 +24,12 @@ func TestPageShowsHealthAndUndo(t *testing.T) {
 	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
 	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", Digest: "sha256:1", Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
-	st.History = []v1alpha1.HistoryEntry{{Reason: v1alpha1.SwitchUndo, AskedBy: "erin"}}
 	page := httptest.NewRecorder()
 	v := &visit{Site: &Site{}, r: httptest.NewRequest(http.MethodGet, "/", nil), w: page, person: w.Person}
 	if err := v.showRelease(w, "", ""); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{" for 2 minutes 30 seconds of 10 minutes (updated just now)", "3 minutes ago", "check smoke fails", "an approver can undo the rollback", "rollback undone by erin"} {
+	for _, want := range []string{"The observation ends at about", "3 minutes ago", "check smoke fails", "an approver can reinstate"} {
 		if !strings.Contains(page.Body.String(), want) {
 			t.Errorf("the page lacks %q:\n%s", want, page.Body)
 		}

@@ -4,11 +4,9 @@
 package pages
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"io"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -35,17 +33,13 @@ var templateFuncs = template.FuncMap{
 	"digest":    view.Style{}.Digest,
 	"host":      view.LinkHost,
 	"details":   view.Details,
-	"switched":  view.DescribeSwitch,
 	"unchanged": view.Unchanged,
 	"whoActs":   view.WhoActs,
 	"checked":   view.CheckLevel,
 	"verified":  func() string { return view.Verified },
 	"ago":       func(t time.Time) string { return wording.Ago(t, time.Now()) },
 	"clock":     func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") },
-	"phase":     func(p v1alpha1.Phase) string { return cmp.Or(wordStart.ReplaceAllString(string(p), " $0"), "New") },
 }
-
-var wordStart = regexp.MustCompile(`\B[A-Z]`)
 
 // templates has each page together with the frame, by name.
 var templates = sync.OnceValue(func() map[string]*template.Template {

@@ -98,7 +98,7 @@ type visit struct {
 //go:embed static templates
 var files embed.FS
 
-// Routes lists the pages. Give a new one a path of one segment, because a longer one would hide a Release.
+// Routes lists the pages. A further path of two segments would hide a Release.
 func (s *Site) Routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	routes := map[string]func(*visit, context.Context) error{
@@ -109,6 +109,8 @@ func (s *Site) Routes() *http.ServeMux {
 		"POST /several":            (*visit).voteOnSeveral,
 		"GET /{namespace}/{name}":  (*visit).serveRelease,
 		"POST /{namespace}/{name}": (*visit).submitForm,
+
+		"GET /{namespace}/{name}/history": (*visit).serveHistory,
 	}
 	for pattern, page := range routes {
 		mux.Handle(pattern, s.limitedHandler(func(v *visit, ctx context.Context) error { return v.serveSignedIn(ctx, page) }))

@@ -54,8 +54,9 @@ type Item struct {
 	// Err says why the state is failed.
 	Err error
 	// Release has only what the write needs, because authors decide how large a Release is.
-	Release *v1alpha1.Release
-	session *Session
+	Release  *v1alpha1.Release
+	Versions summary.Versions
+	session  *Session
 	// doneMessage says what the write did.
 	doneMessage string
 	// write sends the vote or the request. It is set if the state is ready.
@@ -135,6 +136,7 @@ func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
 		it.Active = status.Active.Digest
 		it.Approvers = status.Active.Approvers
 	}
+	it.Versions = summary.VersionsOf(status)
 	it.Release = &v1alpha1.Release{
 		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name, Annotations: rel.Annotations},
 		Status:     v1alpha1.ReleaseStatus{Votes: status.Votes, Writes: status.Writes},
@@ -254,7 +256,7 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 	}
 
 	slot := SlotOf(rel, you.User, receipt.Vote)
-	doneMessage := fmt.Sprintf("%s %s candidate %s (slot %s)", you.User, pastTense, view.Style{}.Digest(it.Digest), slot)
+	doneMessage := fmt.Sprintf("%s %s candidate %s", you.User, pastTense, it.Versions.Candidate)
 	it.markReady(effect, doneMessage, func(ctx context.Context) error {
 		return it.session.writeVote(ctx, it.Release, slot, value, b.Comment)
 	})
@@ -269,7 +271,7 @@ func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
 		effects = append(effects, "An author is unknown, so two people have to request break-glass")
 	}
 	effect := strings.Join(append(effects, "Another person has to review this use of break-glass"), ". ")
-	doneMessage := user + " uses break-glass for candidate " + view.Style{}.Digest(it.Digest)
+	doneMessage := user + " uses break-glass for candidate " + it.Versions.Candidate
 	it.markReady(effect, doneMessage, func(ctx context.Context) error {
 		return it.session.Annotate(ctx, it.Release, request)
 	})

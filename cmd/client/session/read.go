@@ -16,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -115,6 +116,30 @@ func (s *Session) getOptional(ctx context.Context, w *view.World, name string, i
 		return false, nil
 	}
 	return err == nil, s.Explain(err, "get", resource)
+}
+
+// Pods lists the Pods that a label selector chooses.
+func (s *Session) Pods(ctx context.Context, selector string) ([]corev1.Pod, error) {
+	parsed, err := labels.Parse(selector)
+	if err != nil {
+		return nil, err
+	}
+	var pods corev1.PodList
+	err = s.Client.List(ctx, &pods, client.InNamespace(s.Namespace), client.MatchingLabelsSelector{Selector: parsed})
+	if apierrors.IsForbidden(err) {
+		return nil, fmt.Errorf("you are not allowed to list Pods in namespace %s\n"+
+			"Ask an administrator for ClusterRole view there", s.Namespace)
+	}
+	return pods.Items, s.Explain(err, "list", "pods")
+}
+
+// ReadPods reads the Pods of a Release. If that fails, the status is still useful, and many approvers may not list Pods.
+func (s *Session) ReadPods(ctx context.Context, w *view.World) {
+	var err error
+	w.Pods, err = s.Pods(ctx, v1alpha1.ReleaseLabel+"="+w.Release.Name+",!"+v1alpha1.JobLabel)
+	if err != nil && view.SummaryOf(w).Wrong {
+		w.NoteUnread("The Pods are not shown: " + OneLine(err, ""))
+	}
 }
 
 // ReadPolicies reads all ApprovalPolicies, if the user may.

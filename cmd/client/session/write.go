@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
@@ -101,7 +102,7 @@ func WithReason(request, reason string) string {
 // that request. It then waits until the operator has seen the removal, because only then does a new request count.
 func (s *Session) PrepareUndo(ctx context.Context, rel *v1alpha1.Release) error {
 	if why := rel.Status.WhyNoUndo(s.Now()); why != "" {
-		return fmt.Errorf("you cannot undo a rollback of Release %s\n%s\nSee its state: %s",
+		return fmt.Errorf("you cannot reinstate a version of Release %s\n%s\nSee its state: %s",
 			rel.Name, why, wording.PluginCommand(rel, "status"))
 	}
 	earlierUndoFailed := rel.Status.RolledBack.AskedBy != "" && rel.Status.Candidate.Halted != nil
@@ -121,7 +122,7 @@ func (s *Session) PrepareUndo(ctx context.Context, rel *v1alpha1.Release) error 
 		return current.Status.RolledBack == nil || current.Status.RolledBack.AskedBy == "", nil
 	})
 	if wait.Interrupted(err) {
-		return fmt.Errorf("the operator has not finished with an earlier request to undo the rollback\n"+
+		return fmt.Errorf("the operator has not finished with an earlier request to reinstate this version\n"+
 			"Check that it runs: %s", wording.PluginCommand(rel, "doctor"))
 	}
 	return err
@@ -129,15 +130,18 @@ func (s *Session) PrepareUndo(ctx context.Context, rel *v1alpha1.Release) error 
 
 // noRollbackTargetError says why a Release with an active revision has no revision to roll back to.
 func noRollbackTargetError(rel *v1alpha1.Release, now time.Time) error {
-	const advice = "Older revisions must pass the gate again: apply one, and get it approved or use break-glass"
+	const advice = "Older versions need new approvals: apply one, and get it approved or use break-glass"
 	status := &rel.Status
+	versions := summary.VersionsOf(status)
+	rolledBack := fmt.Errorf("the plugin changed nothing, because Release %s was %w to %s\n%s",
+		rel.Name, ErrRolledBack, versions.Active, advice)
 	lastSwitchWasRollback := len(status.History) > 0 && status.History[0].Reason == v1alpha1.SwitchRollback
 	switch {
 	case status.RolledBack.Undoable(now):
-		return fmt.Errorf("Release %s was %w\n%s\n"+
-			"If that rollback was a mistake, undo it: %s", rel.Name, ErrRolledBack, advice, wording.PluginCommand(rel, "undo"))
+		return fmt.Errorf("%w\nOnly if the rollback of %s was a mistake: %s",
+			rolledBack, versions.RolledBack, wording.PluginCommand(rel, "reinstate"))
 	case status.RolledBack != nil || lastSwitchWasRollback:
-		return fmt.Errorf("Release %s was %w\n%s", rel.Name, ErrRolledBack, advice)
+		return rolledBack
 	}
 	return fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", rel.Name, advice)
 }

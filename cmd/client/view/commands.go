@@ -62,10 +62,8 @@ func (w *World) describeCommand(verb string) (purpose string, flags []string) {
 		return "", nil
 	case verb == "explain" && w.Person != nil:
 		return "", nil // This is its output.
-	case verb == "undo" && status.WhyNoUndo(w.Now) != "":
+	case verb == "reinstate" && status.WhyNoUndo(w.Now) != "":
 		return "", nil
-	case verb == "approve":
-		return "approve exactly this candidate", []string{"--digest", digest}
 	case verb == "break-glass":
 		return "promote in an emergency, without the missing approvals", []string{"--ticket", "TICKET", "--reason", "REASON"}
 	case verb == "rollback" && status.RollbackTarget() != "":
@@ -80,6 +78,7 @@ func (w *World) describeCommand(verb string) (purpose string, flags []string) {
 
 var purposes = map[string]string{
 	"abort":           "give up this candidate",
+	"approve":         "approve the candidate",
 	"diff":            "review the changes",
 	"doctor":          "find the broken part of the approval gate",
 	"end-observation": "start the candidate now, and give up the automatic rollback",
@@ -88,7 +87,7 @@ var purposes = map[string]string{
 	"resume":          "resume the Release",
 	"retry":           "retry the candidate without changes",
 	"review":          "review the use of break-glass",
-	"undo":            "undo the rollback, if it was a mistake",
+	"reinstate":       "return to the rolled-back version, if it was good",
 	"withdraw":        "withdraw your rejection",
 }
 
@@ -112,7 +111,7 @@ func (y *You) mayRun(verb string) bool {
 		return len(y.Reviews) > 0
 	case "end-observation":
 		return y.MayEndObservation
-	case "undo":
+	case "reinstate":
 		return y.MayUndo
 	}
 	return !y.ReadOnly

@@ -217,7 +217,7 @@ func rotationNotes(config []v1alpha1.ConfigCopy) (notes []string) {
 }
 
 // Verified says that a diff is complete.
-const Verified = "Digest verified: these are exactly the changes that an approval covers"
+const Verified = "Verified: these are exactly the changes that an approval covers"
 
 // Text prints the summary, and then the diff. The wide style has each field, and the whole revision.
 func (d Diff) Text(style Style) string {

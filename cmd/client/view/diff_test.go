@@ -209,15 +209,16 @@ func TestStatusShowsPartsAndSteps(t *testing.T) {
 		{Reason: v1alpha1.ReasonAwaitingApproval, WaitingFor: st.WaitingFor},
 		{Reason: v1alpha1.ObstacleSteps, WaitingFor: "steps migrate, seed"},
 	}
-	text := ReportOf(w).Text(Style{})
+	text := ReportOf(w).Text(Style{Wide: true})
 	contains(t, text, "Steps migrate, seed will run",
 		"NotStarted  migrate", "shop-mail-active", "1/2 Pods available, not updated yet  a Pod crashes", "suspended")
 	lacks(t, text, "blue", "green", "[]")
-	contains(t, ReportOf(w).Text(Style{}), "Steps migrate, seed will run")
+	contains(t, ReportOf(w).Text(Style{}), "steps migrate, seed (", "a Pod crashes")
 	contains(t, OverviewOf("prod", []v1alpha1.Release{w.Release}, w.Now).Text(Style{}), "1 approval from bob or carol, then steps migrate, seed")
 
 	st.Steps = []v1alpha1.StepStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha1.StepRunning, Job: v1alpha1.JobStatus{Name: "shop-migrate-1"}}}
-	text = ReportOf(w).Text(Style{})
+	contains(t, ReportOf(w).Text(Style{}), "step migrate  Running")
+	text = ReportOf(w).Text(Style{Wide: true})
 	contains(t, text, "Running     migrate", "Job shop-migrate-1", "Step seed will run", "Its steps have begun")
 	lacks(t, text, "has no Pods and")
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/controllers/rules/revision/imageref"
 )
 
 // History is the report of kubectl countersign history, which lists the latest switches.
@@ -36,37 +38,62 @@ func (h History) Text(style Style) string {
 	if len(h.Switches) == 0 {
 		p.printLine(cell{fmt.Sprintf("No revision of Release %s in namespace %s was promoted yet.", h.Name, h.Namespace), strong})
 	} else {
-		p.printLine(cell{fmt.Sprintf("Switches of Release %s in namespace %s, latest first", h.Name, h.Namespace), strong})
-		rows := [][]cell{newRow("EPOCH", "TIME", "REASON", "COLOR", "IMAGE", "DIGEST", "DETAILS")}
+		p.printLine(cell{fmt.Sprintf("History of Release %s in namespace %s, latest first", h.Name, h.Namespace), strong})
+		var rows [][]cell
 		for _, e := range h.Switches {
-			at := formatTime(e.Time.Time)
-			rows = append(rows, newRow(e.Epoch, at, e.Reason, e.Color, p.Image(e.Image), p.Digest(e.Digest), Details(e)))
+			row := newRow(formatTime(e.Time.Time), h.Describe(e))
+			if p.Wide {
+				row = append(row, newRow(fmt.Sprint("epoch ", e.Epoch), e.Reason, e.Color, e.Image, e.Digest)...)
+			}
+			details := nonEmpty(Details(e), formatUnlessEmpty(e.Authors, "written by %s"), formatUnlessEmpty(e.Cause, "%q"))
+			rows = append(rows, append(row, plainCell("%s", strings.Join(details, "; "))))
 		}
 		p.printTable(rows)
-		if oldest := h.Switches[len(h.Switches)-1]; oldest.Epoch > 1 {
-			p.printLine(plainCell("  Auditors find earlier switches in the records: kubectl countersign audit export DIR"))
+		if h.IsIncomplete() {
+			p.printLine(plainCell("  Auditors find earlier versions in the AuditRecords: kubectl countersign audit export DIR"))
 		}
 	}
 	p.printNotes(h.Notes)
 	return p.String()
 }
 
-// DescribeSwitch says what a switch did, for people who do not know the reasons of the API.
-func DescribeSwitch(e v1alpha1.HistoryEntry) string {
-	image := Style{}.Image(e.Image)
+// IsIncomplete reports whether the status has dropped earlier switches.
+func (h History) IsIncomplete() bool {
+	return len(h.Switches) > 0 && h.Switches[len(h.Switches)-1].Epoch > 1
+}
+
+// Describe says what a switch did, for people who do not know the reasons of the API.
+func (h History) Describe(e v1alpha1.HistoryEntry) string {
+	version := h.nameVersion(e)
 	switch e.Reason {
 	case v1alpha1.SwitchPromote:
-		return "Released " + image
+		return "Promoted " + version
 	case v1alpha1.SwitchBreakGlass:
-		return "Released " + image + " in an emergency"
+		return "Promoted " + version + " in an emergency"
 	case v1alpha1.SwitchUndo:
-		return "Released " + image + " again"
+		return "Reinstated " + version
 	case v1alpha1.SwitchRollback:
-		return "Rolled back to " + image
+		return "Rolled back to " + version
 	case v1alpha1.SwitchRestore:
-		return "Restored " + image
+		return "Restored " + version
 	}
-	return fmt.Sprintf("%s: %s", e.Reason, image)
+	return "Routed a Service to " + version
+}
+
+// nameVersion calls a version as summary.VersionsOf does.
+func (h History) nameVersion(e v1alpha1.HistoryEntry) string {
+	tag := imageref.Parse(e.Image).Tag
+	if tag == "" && e.RevisionNumber == 0 {
+		return Style{}.Image(e.Image)
+	}
+	name := summary.NameVersion(tag, e.RevisionNumber)
+	sharesTag := func(other v1alpha1.HistoryEntry) bool {
+		return other.Digest != e.Digest && imageref.Parse(other.Image).Tag == tag
+	}
+	if tag != "" && e.RevisionNumber != 0 && slices.ContainsFunc(h.Switches, sharesTag) {
+		return fmt.Sprintf("%s (revision %d)", name, e.RevisionNumber)
+	}
+	return name
 }
 
 // Details says who caused a switch.
@@ -77,11 +104,11 @@ func Details(e v1alpha1.HistoryEntry) string {
 		by := v1alpha1.JoinRequesters(e.BreakGlass.By, e.BreakGlass.SecondBy)
 		return fmt.Sprintf("break-glass by %s (%q: %q), %s", by, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
 	case e.Reason == v1alpha1.SwitchUndo:
-		return "rollback undone by " + e.AskedBy
+		return "reinstated by " + e.AskedBy
 	case e.Reason == v1alpha1.SwitchRestore && e.AskedBy != "":
 		return "restored from a backup by " + e.AskedBy
 	case e.AskedBy != "":
-		return "requested by " + e.AskedBy
+		return cmp.Or(e.Message, "requested by "+e.AskedBy) // the message also has their reason
 	case len(e.Approvers) > 0:
 		return "approved by " + strings.Join(e.Approvers, ", ")
 	}

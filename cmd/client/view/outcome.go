@@ -28,6 +28,8 @@ type Outcome struct {
 	Next string `json:"next,omitempty"`
 	// Evidence describes the Pods of the revision that was rolled back, until the next promotion.
 	Evidence []string `json:"evidence,omitempty"`
+	// namesObstacle is true if Next only repeats the first obstacle.
+	namesObstacle bool
 	// Level is good if users get what they should, and bad if they do not.
 	Level Level `json:"-"`
 }
@@ -47,7 +49,7 @@ func OutcomeOf(w *World) Outcome {
 		outcome = w.describeActiveRevision(versions)
 	}
 	if status.RolledBack != nil {
-		outcome.Evidence = describeEvidence(versions.RolledBack, status.RolledBack.Evidence)
+		outcome.Evidence = describeEvidence(status)
 	}
 	return outcome
 }
@@ -116,15 +118,25 @@ func (w *World) describeRollback(versions summary.Versions) Outcome {
 
 func nameAuthors(authors []string) string { return cmp.Or(wording.Few(authors, 3), "The team") }
 
-func describeEvidence(version string, evidence v1alpha1.RollbackEvidence) (sentences []string) {
+func describeEvidence(status *v1alpha1.ReleaseStatus) (sentences []string) {
+	evidence := status.RolledBack.Evidence
+	before := "Before the rollback of " + summary.VersionsOf(status).RolledBack + ": "
 	if evidence.Check != "" { // otherwise the outcome has this message
-		sentences = append(sentences, evidence.Message)
+		sentences = append(sentences, before+evidence.Message)
 	}
-	if len(evidence.Pods) > 0 {
-		pods := strings.Join(evidence.Pods, ", ")
-		sentences = append(sentences, fmt.Sprintf("To find the logs of %s, search your log system for its Pods: %s", version, pods))
+	if evidence.Crash != "" {
+		sentences = append(sentences, before+evidence.Crash)
 	}
-	return nonEmpty(append(sentences, evidence.Crash)...)
+	return nonEmpty(append(sentences, WhereLogsAre(status))...)
+}
+
+// WhereLogsAre names the Pods of the revision that was rolled back. It is empty if the status does not have them.
+func WhereLogsAre(status *v1alpha1.ReleaseStatus) string {
+	if status.RolledBack == nil || len(status.RolledBack.Evidence.Pods) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("To find the logs of %s, search your log system for its Pods: %s",
+		summary.VersionsOf(status).RolledBack, strings.Join(status.RolledBack.Evidence.Pods, ", "))
 }
 
 // describeProgress describes a Release with a candidate.
@@ -158,7 +170,7 @@ func (w *World) describeProgress(versions summary.Versions) Outcome {
 	if status.Phase == v1alpha1.PhaseObserving && len(status.Obstacles) > 0 { // WAITING-FOR is then about the active revision
 		waitsFor = status.Obstacles[0].WaitingFor
 	}
-	return Outcome{Headline: unchanged, Next: versions.Candidate + " waits for " + waitsFor}
+	return Outcome{Headline: unchanged, Next: versions.Candidate + " waits for " + waitsFor, namesObstacle: len(status.Obstacles) > 0}
 }
 
 // describeActiveRevision describes a Release whose newest revision is active.
@@ -191,8 +203,10 @@ func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
 
 func (p *page) printOutcome(o Outcome) {
 	p.printLine(cell{strings.Join(nonEmpty(o.Headline, o.Detail), ". "), o.Level})
-	p.printUnlessEmpty(o.Next, "Next: %s")
 	for _, sentence := range o.Evidence {
 		p.printMessage(sentence, plain)
+	}
+	if !o.namesObstacle {
+		p.printUnlessEmpty(o.Next, "Next: %s")
 	}
 }

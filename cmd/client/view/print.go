@@ -6,6 +6,7 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,23 +15,126 @@ import (
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
-// Text prints the report.
+// Text prints the report. The command status has to fit on one screen, so only explain and the wide style have all details.
 func (r Report) Text(style Style) string {
 	p := &page{Style: style}
-	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s:", r.Name, r.Namespace), strong}, cell{string(r.Phase), r.Level()})
+	hasDetails := style.Wide || r.You != nil
+	if !style.Wide {
+		p.versions = r.namesByDigest()
+	}
+	state := cell{string(r.Phase), r.Level()}
+	if r.State == RolledBack {
+		state.text = string(RolledBack)
+	}
+	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s:", r.Name, r.Namespace), strong}, state)
 	p.printOutcome(r.Outcome)
+	if r.otherProblem != "" {
+		p.printLine(cell{"Problem: " + r.otherProblem, bad})
+	}
 	p.printUnlessEmpty(r.URL, "In the browser: %s")
 	p.printLine()
 
-	p.printColors(r.Colors)
+	p.printVersions(r)
+	p.printObstacles(r)
+	if hasDetails {
+		p.printDetails(r)
+	} else {
+		p.printResults(r)
+	}
+	printList(p, "Next steps", r.Next, func(c Command) []cell { return newRow("To "+c.For+":", c.Line) })
+	p.printNotes(r.Notes)
+	return p.String()
+}
+
+// namesByDigest returns the name of each version, by its short digest.
+func (r Report) namesByDigest() map[string]string {
+	names := map[string]string{}
+	for _, c := range r.Colors {
+		names[wording.ShortDigest(c.Digest)] = c.Name
+	}
+	return names
+}
+
+// printVersions prints each version with its Pods, and then the workers and CronJobs.
+func (p *page) printVersions(r Report) {
+	if len(r.Colors) == 0 {
+		p.printMessage("No version is active, and there is no candidate yet.", plain)
+	}
+	for _, c := range r.Colors {
+		role := c.Role
+		isRolledBack := c.Role == RoleCandidate && r.Candidate.Halted == v1alpha1.ReasonRolledBack
+		switch {
+		case !p.Wide && (c.Role == RoleIdle || isRolledBack): // Pods without users must not look like an outage.
+			continue
+		case c.Role == RolePrevious:
+			role = "kept for a rollback"
+		}
+		facts := strings.Join(nonEmpty(describePods(c), formatUnlessEmpty(wording.Few(c.Authors, 3), "by %s")), ", ")
+		p.printLine(cell{"  " + cmp.Or(c.Name, "-"), strong}, plainCell("(%s)%s", role, formatUnlessEmpty(facts, ": %s")))
+		if p.Wide {
+			number := formatUnlessEmpty(c.RevisionNumber, "revision %d")
+			p.printMessage("  "+strings.Join(nonEmpty(string(c.Color), number, c.Digest, c.About), ", "), plain)
+		}
+		p.printPods(c.Pods)
+	}
+	p.printWorkers(r.Parts)
 	p.printUnlessEmpty(r.Observation, "  %s.")
-	p.printObstacles(r.Obstacles)
+}
+
+// workersShown is how many workers and CronJobs fit on the screen. Of more, the plugin counts those that run well.
+const workersShown = 4
+
+func (p *page) printWorkers(all []PartState) {
+	shown := all
+	if !p.Wide && len(all) > workersShown {
+		shown = slices.DeleteFunc(slices.Clone(all), func(s PartState) bool {
+			return s.Healthy && !slices.ContainsFunc(s.Pods, func(pod Pod) bool { return pod.Restarts > 0 })
+		})
+	}
+	printList(p, "", shown, func(s PartState) []cell {
+		return newRow(s.Kind, s.Name, s.Object, cell{s.State, s.Level()}, strings.Join(nonEmpty(countRestarts(s.Pods...), s.Message), ", "))
+	})
+	p.printUnlessEmpty(formatUnlessEmpty(len(all)-len(shown), "%d"), "  Further workers and CronJobs, all healthy: %s")
+}
+
+// printResults prints the checks, steps and votes that the lines above have not described. The outcome says why a candidate is halted.
+func (p *page) printResults(r Report) {
+	isShown := func(digest string) bool {
+		if digest == r.Candidate.Digest {
+			return r.Candidate.Halted == ""
+		}
+		return r.Observation != "" && digest == r.Colors[0].Digest
+	}
+	var rows [][]cell
+	for _, c := range r.Checks {
+		if c.State == v1alpha1.CheckPassed {
+			c.Message = ""
+		}
+		if isShown(c.Digest) {
+			rows = append(rows, newRow(p.Digest(c.Digest), "check "+c.Name, cell{string(c.State), CheckLevel(c)}, c.Message))
+		}
+	}
+	for _, s := range r.Steps {
+		if isShown(s.Digest) && s.State != stepNotStarted {
+			rows = append(rows, newRow(p.Digest(s.Digest), "step "+s.Name, cell{string(s.State), s.Level()}, s.Message))
+		}
+	}
+	for _, vote := range r.Votes {
+		voter := cmp.Or(vote.User, "an unknown voter")
+		if !vote.Counted {
+			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Not counted", doubtful}, vote.Why))
+		} else if vote.Decision == string(approval.Approve) {
+			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Approved", good}, formatUnlessEmpty(vote.Comment, "%q")))
+		}
+	}
+	printList(p, "So far", rows, func(row []cell) []cell { return row })
+}
+
+// printDetails prints all that the status knows about the checks, the steps and the votes.
+func (p *page) printDetails(r Report) {
 	p.printParts(append([]Part{{Name: "After the approval", Level: doubtful, Says: r.Ahead}}, r.Provenance...))
 	printList(p, "Steps", r.Steps, func(s StepState) []cell {
 		return newRow(cell{string(s.State), s.Level()}, s.Name, p.Digest(s.Digest), formatUnlessEmpty(s.JobName, "Job %s"), s.Message)
-	})
-	printList(p, "Workers and CronJobs of the active revision", r.Parts, func(s PartState) []cell {
-		return newRow(s.Kind, s.Name, s.Object, cell{s.State, s.Level()}, s.Message)
 	})
 	p.printChecks(r.Checks, r.now)
 	p.printUnlessEmpty(r.Observed, "  The checks after the switch ended at %s, with the observation. They do not run any more.")
@@ -53,22 +157,16 @@ func (r Report) Text(style Style) string {
 		p.printParts([]Part{r.You.asPart()})
 	}
 	p.printPolicies("Policies", r.Policies)
-
-	reason := Part{Name: "Reason", Says: []string{r.Because}}
-	if r.Wrong {
-		reason.Level = bad
+	if r.Because != r.Outcome.Detail && r.otherProblem == "" {
+		p.printParts([]Part{{Name: "Reason", Says: []string{r.Because}}})
 	}
-	if r.Because != r.Outcome.Detail {
-		p.printParts([]Part{reason})
-	}
-	printList(p, "Next steps", r.Next, func(c Command) []cell { return newRow("To "+c.For+":", c.Line) })
-	p.printNotes(r.Notes)
-	return p.String()
 }
 
 // Level is the weight of the phase.
 func (s Summary) Level() Level {
 	switch {
+	case s.State == RolledBack:
+		return doubtful
 	case s.Wrong:
 		return bad
 	case s.WaitingFor != "":
@@ -79,6 +177,9 @@ func (s Summary) Level() Level {
 
 // Versions names the active version and that of the candidate, such as "1.4 → 1.5".
 func (s Summary) Versions() string {
+	if s.State == RolledBack {
+		return s.Version
+	}
 	return strings.Join(nonEmpty(s.Version, s.Candidate.Version), " → ")
 }
 
@@ -93,17 +194,19 @@ func CheckLevel(c v1alpha1.CheckStatus) Level {
 	return doubtful
 }
 
-// printObstacles leaves out a single obstacle without advice, because the outcome has already named it.
-func (p *page) printObstacles(obstacles v1alpha1.Obstacles) {
-	if len(obstacles) == 1 && obstacles[0].Advice == "" {
-		return
-	}
-	printList(p, "The candidate waits for, in this order", obstacles, func(obstacle v1alpha1.Obstacle) []cell {
-		level := doubtful
-		if obstacle.Actor == v1alpha1.ActorOperator {
-			level = plain
+// printObstacles says what the candidate waits for, and who acts. It leaves out a veto or a rollback, which the outcome has described.
+func (p *page) printObstacles(r Report) {
+	obstacles := r.Obstacles.OtherThan(v1alpha1.ReasonRolledBack, v1alpha1.ReasonRejected)
+	printList(p, r.Candidate.Version+" waits for", obstacles, func(obstacle v1alpha1.Obstacle) []cell {
+		if strings.Contains(r.Outcome.Detail, obstacle.Advice) {
+			obstacle.Advice = ""
 		}
-		return newRow(cell{WhoActs(obstacle), level}, strings.Join(nonEmpty(obstacle.WaitingFor, obstacle.Advice), ". "))
+		wait := cell{obstacle.WaitingFor + " (who acts: " + WhoActs(obstacle) + ")", doubtful}
+		if obstacle.Actor == v1alpha1.ActorOperator {
+			wait = plainCell("%s (automatic)", obstacle.WaitingFor)
+		}
+		wait.text += formatUnlessEmpty(obstacle.Advice, ". %s")
+		return newRow(wait)
 	})
 }
 
@@ -113,37 +216,6 @@ func (p *page) printChecks(checks []v1alpha1.CheckStatus, now time.Time) {
 		state := cell{string(c.State), CheckLevel(c)}
 		return newRow(state, wording.Ago(c.Time.Time, now), c.Name, stages[c.Stage], p.Digest(c.Digest), c.Message)
 	})
-}
-
-func (p *page) printColors(colors []Color) {
-	if len(colors) == 0 {
-		p.printLine(plainCell("  No revision is active, and there is no candidate yet."))
-	}
-	var rows [][]cell
-	for _, c := range colors {
-		version := formatUnlessEmpty(c.Version, "version %s")
-		number := formatUnlessEmpty(c.RevisionNumber, "revision %d")
-		authors := formatUnlessEmpty(strings.Join(c.Authors, ", "), "by %s")
-		color := cell{formatUnlessEmpty(c.Color, "[%s]"), strong}
-		role := cell{c.Role, levelOfRole[c.Role]}
-		rows = append(rows, newRow(color, role, p.digestOf(c)))
-		for _, line := range nonEmpty(strings.Join(nonEmpty(version, number, authors, c.About), ", "), describePods(c)) {
-			rows = append(rows, newRow("", "", line))
-		}
-	}
-	p.printTable(rows)
-}
-
-var levelOfRole = map[string]Level{RoleActive: good, RoleCandidate: doubtful}
-
-func (p *page) digestOf(c Color) string {
-	switch {
-	case c.Role == RoleIdle || c.Color == v1alpha1.Adopted:
-		return "-"
-	case c.Role == RoleCandidate && c.Digest != "":
-		return c.Digest // approve --digest takes only the whole digest
-	}
-	return p.Digest(c.Digest)
 }
 
 func describePods(c Color) string {

@@ -37,10 +37,10 @@ func TestReportsShowProvenance(t *testing.T) {
 	w := attestedWorld(image, v1alpha1.Provenance{Subject: "redis:7", Vendor: true}, v1alpha1.Provenance{Subject: v1alpha1.ManifestsSubject, Problem: "it is not signed"})
 	diff := DiffOf(w)
 	for name, report := range map[string]interface{ Text(Style) string }{
-		"diff": diff, "status": ReportOf(w), "explain": ReportOf(w),
+		"diff": diff, "status": ReportOf(w),
 		"several": TogetherOf([]Member{{Name: "a", Diff: &diff}, {Name: "b", Diff: &diff}}),
 	} {
-		got := report.Text(Style{})
+		got := report.Text(Style{Wide: name == "status"})
 		for _, want := range []string{
 			`c1 "Fix the cart"`, "by github:alice; reviewed by github:bob", "https://example.com/pull/7", "ticket SHOP-42 https://example.com/SHOP-42",
 			"omits 5 earlier commits", "one more approval", "no attestation of image redis:7", "no valid attestation of the manifests: it is not signed",
@@ -54,7 +54,7 @@ func TestReportsShowProvenance(t *testing.T) {
 
 func TestStatusCountsTheCommitsThatItOmits(t *testing.T) {
 	w := attestedWorld(attestedImage(make([]v1alpha1.Change, commitsInStatus+2)...))
-	if got := ReportOf(w).Text(Style{}); !strings.Contains(got, "To see 2 more commits: kubectl countersign diff shop -n prod") {
+	if got := ReportOf(w).Text(Style{Wide: true}); !strings.Contains(got, "To see 2 more commits: kubectl countersign diff shop -n prod") {
 		t.Error(got)
 	}
 }

@@ -63,7 +63,9 @@ type Report struct {
 	Because string    `json:"because,omitempty"`
 	Next    []Command `json:"next,omitempty"`
 	Notes   []string  `json:"notes,omitempty"`
-	now     time.Time
+	// otherProblem is a problem that Outcome does not describe, or empty.
+	otherProblem string
+	now          time.Time
 }
 
 // Summary is the part of a Report that lists show.
@@ -75,6 +77,8 @@ type Summary struct {
 	Approvals  string         `json:"approvals,omitempty"`
 	// Version is what people call the active revision, such as 1.4. It is empty if there is none.
 	Version string `json:"version,omitempty"`
+	// State is what a list shows instead of the phase.
+	State ListState `json:"state"`
 	// Wrong is true if people have to fix a problem.
 	Wrong     bool      `json:"wrong,omitempty"`
 	Candidate Candidate `json:"candidate,omitzero"`
@@ -113,6 +117,10 @@ type Color struct {
 	Replicas *int32 `json:"replicas,omitempty"`
 	// Services whose selectors select this color.
 	Services []string `json:"services,omitempty"`
+	// Name is what messages call the revision.
+	Name string `json:"name,omitempty"`
+	// Pods is empty if the plugin has not read them.
+	Pods []Pod `json:"pods,omitempty"`
 	// About has the epoch and the times of the revision.
 	About string `json:"about,omitempty"`
 }
@@ -162,6 +170,9 @@ func ReportOf(w *World) Report {
 		now:         w.Now,
 	}
 	r.Because, _ = mainReason(rel)
+	if w.hasFault() && r.Because != r.Outcome.Detail {
+		r.otherProblem = r.Because
+	}
 	r.Preconditions = status.Preconditions
 	r.Obstacles = status.Obstacles
 	if active := status.Active; active != nil && active.CompletionTime != nil && len(active.AfterSwitch) > 0 {
@@ -264,6 +275,7 @@ func SummaryOf(w *World) Summary {
 		Approvals:  status.Approvals,
 	}
 	_, listed.Wrong = mainReason(&w.Release)
+	listed.State = w.listState()
 	candidate := status.Candidate
 	if candidate == nil {
 		return listed
@@ -291,12 +303,13 @@ func (w *World) describeObservation() string {
 	if active == nil || active.CompletionTime != nil {
 		return ""
 	}
-	observed := fmt.Sprintf("Countersign has watched %s for %s of %s", summary.VersionsOf(w.status()).Active,
-		wording.Seconds(active.ObservedSeconds), wording.Seconds(active.ObservationSeconds))
+	version := summary.VersionsOf(w.status()).Active
+	remaining := active.ObservationSeconds - active.ObservedSeconds
 	if active.ObservedTime == nil {
-		return observed + ". The time does not count at the moment"
+		return fmt.Sprintf("The observation ends when %s has been healthy for another %s", version, wording.Seconds(remaining))
 	}
-	return observed + " (updated " + wording.Ago(active.ObservedTime.Time, w.Now) + ")"
+	end := active.ObservedTime.Add(time.Duration(remaining) * time.Second)
+	return fmt.Sprintf("The observation ends at about %s, if %s stays healthy", wording.Clock(end, w.Now), version)
 }
 
 // isUndoingRollback reports whether the operator works on a request to undo the last rollback.
@@ -310,12 +323,12 @@ func (w *World) undoNotes() []string {
 	status := w.status()
 	rolledBack := status.RolledBack
 	if isUndoingRollback(status) {
-		return []string{rolledBack.AskedBy + " requested to undo the rollback. The operator has not finished that yet"}
+		return []string{rolledBack.AskedBy + " requested to reinstate the rolled-back version. The operator has not finished that yet"}
 	}
 	if !rolledBack.Undoable(w.Now) {
 		return nil
 	}
-	note := fmt.Sprintf("Until %s, an approver can undo the rollback of %s without new votes.",
+	note := fmt.Sprintf("Until %s, an approver can reinstate %s without new votes.",
 		formatTime(rolledBack.UndoDeadline.Time), summary.VersionsOf(status).RolledBack)
 	if status.WhyNoUndo(w.Now) != "" {
 		note += " They have to apply that revision again first."
@@ -352,7 +365,8 @@ func Review(r v1alpha1.PendingReview) string {
 func (w *World) describeColors() (all []Color) {
 	status := w.status()
 	if status.Adopted != nil && status.Adopted.PodTemplateHash != "" && status.Active == nil {
-		all = append(all, Color{Color: v1alpha1.Adopted, Role: RoleActive, About: "adopted Deployment " + status.Adopted.Name})
+		name := "Deployment " + status.Adopted.Name
+		all = append(all, Color{Color: v1alpha1.Adopted, Role: RoleActive, Name: name, About: "adopted " + name})
 	}
 	if status.Active != nil {
 		all = append(all, w.describeActive())
@@ -372,6 +386,7 @@ func (w *World) describeColors() (all []Color) {
 func (w *World) describeActive() Color {
 	active := w.status().Active
 	color := w.describeColor(RoleActive, active.Color)
+	color.Name = summary.VersionsOf(w.status()).Active
 	color.Digest = active.Digest
 	color.RevisionNumber = active.RevisionNumber
 	color.Version = active.Version
@@ -387,6 +402,7 @@ func (w *World) describeActive() Color {
 func (w *World) describePrevious() Color {
 	previous := w.status().Previous
 	color := w.describeColor(RolePrevious, previous.Color)
+	color.Name = summary.VersionsOf(w.status()).Previous
 	color.Digest = previous.Digest
 	color.RevisionNumber = previous.RevisionNumber
 	color.Version = previous.Version
@@ -406,6 +422,8 @@ func (w *World) describeCandidate() Color {
 	status := w.status()
 	candidate := status.Candidate
 	color := w.describeColor(RoleCandidate, candidate.Color)
+	color.Name = summary.VersionsOf(status).Candidate
+	color.Pods = w.podsWith(v1alpha1.RevisionLabel, candidate.RevisionHash, candidate.RevisionHash+v1alpha1.FirstPodSuffix)
 	color.Digest = candidate.Digest
 	color.RevisionNumber = candidate.RevisionNumber
 	color.Version = candidate.Version
@@ -427,6 +445,7 @@ func (w *World) describeCandidate() Color {
 		color.Ready = nil
 		color.Replicas = nil
 		color.Services = nil
+		color.Pods = nil
 	}
 	return color
 }
@@ -441,7 +460,7 @@ func (w *World) colorNameOr(c v1alpha1.Color, otherwise string) string {
 
 // describeColor returns a Color with its Pods and Services. The caller adds the revision.
 func (w *World) describeColor(role string, color v1alpha1.Color) Color {
-	described := Color{Color: v1alpha1.Color(w.colorNameOr(color, "")), Role: role}
+	described := Color{Color: v1alpha1.Color(w.colorNameOr(color, "")), Role: role, Pods: w.podsWith(v1alpha1.ColorLabel, string(color))}
 	if deployment := w.Deployments[color]; deployment != nil {
 		described.Ready = &deployment.Status.ReadyReplicas
 		described.Replicas = new(ptr.Deref(deployment.Spec.Replicas, 1))

@@ -107,6 +107,8 @@ type PartState struct {
 	Object string `json:"object"`
 	// State says in a few words how the part runs.
 	State string `json:"state"`
+	// Pods is empty if the plugin has not read them.
+	Pods []Pod `json:"pods,omitempty"`
 	// Healthy is true if the part is up to date, and has no problem.
 	Healthy bool `json:"healthy"`
 }
@@ -134,6 +136,7 @@ func (w *World) partStates() (all []PartState) {
 			PartStatus: p,
 			Object:     v1alpha1.PartName(w.Release.Name, p.Name),
 			State:      state,
+			Pods:       w.podsWith(v1alpha1.PartLabel, p.Name),
 			Healthy:    p.UpToDate && p.Message == "" && p.AvailableReplicas >= p.Replicas,
 		})
 	}

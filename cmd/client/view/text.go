@@ -4,6 +4,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -73,10 +74,23 @@ func nonEmpty(all ...string) []string {
 type page struct {
 	Style
 	text strings.Builder
+	// versions has the names that replace short digests, so that a report calls each version by one name.
+	versions map[string]string
+}
+
+// shortDigest does not match a full digest, which somebody may have to type.
+var shortDigest = regexp.MustCompile(`sha256:[0-9a-f]{12}\b`)
+
+// textOf returns what the terminal shows of a cell.
+func (p *page) textOf(c cell) string {
+	if p.versions != nil {
+		c.text = shortDigest.ReplaceAllStringFunc(c.text, func(digest string) string { return cmp.Or(p.versions[digest], digest) })
+	}
+	return makePrintable(c.text)
 }
 
 func (p *page) formatCell(c cell) string {
-	s := makePrintable(c.text)
+	s := p.textOf(c)
 	if escape := escapeOfLevel[c.level]; p.Color && escape != "" && s != "" {
 		return escape + s + resetEscape
 	}
@@ -124,13 +138,13 @@ func (p *page) printTable(rows [][]cell) {
 	widths := map[int]int{}
 	for _, row := range rows {
 		for i, c := range row[:max(0, len(row)-1)] {
-			widths[i] = max(widths[i], utf8.RuneCountInString(makePrintable(c.text)))
+			widths[i] = max(widths[i], utf8.RuneCountInString(p.textOf(c)))
 		}
 	}
 	for _, row := range rows {
 		var line strings.Builder
 		for i, c := range row {
-			padding := max(0, widths[i]-utf8.RuneCountInString(makePrintable(c.text)))
+			padding := max(0, widths[i]-utf8.RuneCountInString(p.textOf(c)))
 			line.WriteString("  " + p.formatCell(c) + strings.Repeat(" ", padding))
 		}
 		p.text.WriteString(strings.TrimRight(line.String(), " ") + "\n")

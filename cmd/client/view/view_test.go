@@ -208,7 +208,7 @@ func TestQueuedCandidate(t *testing.T) {
 	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green}
 	w.Release.Annotations = map[string]string{v1alpha1.RollbackAnnotation: st.Active.RollbackRequest()}
 	text := ReportOf(w).Text(Style{})
-	if strings.Count(text, "Pods ready") != 1 || !strings.Contains(text, "2 minutes of 10 minutes") || !strings.Contains(text, "requested a rollback") {
+	if strings.Count(text, "Pods ready") != 1 || !strings.Contains(text, "for another 8 minutes") || !strings.Contains(text, "requested a rollback") {
 		t.Errorf("it prints\n%s", text)
 	}
 }
@@ -219,9 +219,9 @@ func TestHealthHasAnAge(t *testing.T) {
 	st.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
 	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
 	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", State: v1alpha1.CheckPassed, Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
-	contains(t, ReportOf(w).Text(Style{}), "watched revision 0 for 2 minutes 30 seconds of 10 minutes (updated just now)", "3 minutes ago", "is not healthy: check smoke fails")
+	contains(t, ReportOf(w).Text(Style{Wide: true}), "The observation ends at about 12:06 UTC", "3 minutes ago", "is not healthy: check smoke fails")
 	st.Active.ObservedTime = nil
-	contains(t, ReportOf(w).Text(Style{}), "The time does not count at the moment")
+	contains(t, ReportOf(w).Text(Style{}), "healthy for another 7 minutes 30 seconds")
 }
 
 func TestUndoIsShown(t *testing.T) {
@@ -229,15 +229,15 @@ func TestUndoIsShown(t *testing.T) {
 	st := &w.Release.Status
 	st.Active, st.Candidate = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: "sha256:2"}}, &v1alpha1.CandidateStatus{}
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
-	st.Obstacles = v1alpha1.Obstacles{{Reason: v1alpha1.ReasonRolledBack, Commands: []string{"undo"}}}
-	contains(t, ReportOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, an approver can undo", "kubectl countersign undo")
-	if w.Now = w.Now.Add(time.Hour); strings.Contains(ReportOf(w).Text(Style{}), "undo") {
+	st.Obstacles = v1alpha1.Obstacles{{Reason: v1alpha1.ReasonRolledBack, Commands: []string{"reinstate"}}}
+	contains(t, ReportOf(w).Text(Style{}), "Until 2026-01-02 13:00:00 UTC, an approver can reinstate", "kubectl countersign reinstate")
+	if w.Now = w.Now.Add(time.Hour); strings.Contains(ReportOf(w).Text(Style{}), "reinstate") {
 		t.Error("the status offers an undo after its deadline")
 	}
 	st.RolledBack.AskedBy = "erin"
-	contains(t, ReportOf(w).Text(Style{}), "erin requested to undo")
+	contains(t, ReportOf(w).Text(Style{}), "erin requested to reinstate")
 	st.History = []v1alpha1.HistoryEntry{{Reason: v1alpha1.SwitchUndo, AskedBy: "erin"}}
-	contains(t, HistoryOf(w).Text(Style{}), "rollback undone by erin")
+	contains(t, HistoryOf(w).Text(Style{}), "reinstated by erin")
 }
 
 func contains(t *testing.T, text string, parts ...string) {

@@ -27,6 +27,8 @@ type World struct {
 	Policies []v1alpha1.ApprovalPolicy
 	// Deployments are for counting Pods.
 	Deployments map[v1alpha1.Color]*appsv1.Deployment
+	// Pods are those of the colors and the workers. Only the command status reads them.
+	Pods []corev1.Pod
 	// Revisions are the stored revisions by their digest. The reader computes the digest from the content, so a
 	// ControllerRevision with other content counts as missing.
 	Revisions map[string]*revision.Stored

@@ -160,7 +160,7 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 		you.ValidFor = "the time that the policy allows"
 		you.Effect = "Your approval counts if a policy names you"
 	case withApproval.Filled <= current.Filled:
-		you.Why = "Your approval is not needed, because others have filled the seats that you can fill"
+		you.Why = "Your approval is not needed, because others have given each approval that you can give"
 	default:
 		you.Seat = cmp.Or(ownApproval.Rule, "an additional approver")
 		you.ValidFor = wording.Duration(approval.ShortestValidity(policies))

@@ -17,28 +17,29 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/cmd/client/archive"
+	"github.com/countersign/countersign/cmd/client/delivery"
 	"github.com/countersign/countersign/controllers/process/bucket"
 	"github.com/countersign/countersign/controllers/rules/approval/attestation"
 )
 
-// auditOptions are the flags that list and show share.
+// auditOptions are the flags that list, show and report share.
 type auditOptions struct {
 	archive.Trust
 	format   string
 	keyFiles []string
 }
 
-func (o *auditOptions) addFlags(cmd *cobra.Command) *cobra.Command {
+func (o *auditOptions) addFlags(cmd *cobra.Command, formats ...string) *cobra.Command {
 	cmd.Flags().StringVar(&o.Head, "head", "",
 		"Hash of a record from an independent source, as export prints it. "+
 			"Without it, the plugin cannot detect that somebody rewrote the whole archive")
 	cmd.Flags().StringArrayVar(&o.keyFiles, "attestation-key", nil,
 		"File with the public key of a pipeline, in PEM format, for the selected records. Repeatable. "+
 			"Defaults to the keys in the recorded policies")
-	cmd.Flags().StringVarP(&o.format, "output", "o", "", "Output format: wide, csv, json or html. The default is a table")
+	cmd.Flags().StringVarP(&o.format, "output", "o", "", "Output format: "+strings.Join(formats, ", ")+". The default is a table")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
-		if o.format != "" && !slices.Contains(archive.Formats, o.format) {
-			return fmt.Errorf("unknown output format %q: use %s", o.format, strings.Join(archive.Formats, ", "))
+		if o.format != "" && !slices.Contains(formats, o.format) {
+			return fmt.Errorf("unknown output format %q: use %s", o.format, strings.Join(formats, ", "))
 		}
 		for _, file := range o.keyFiles {
 			text, err := os.ReadFile(file)
@@ -56,11 +57,11 @@ func (o *auditOptions) addFlags(cmd *cobra.Command) *cobra.Command {
 func (p *plugin) auditCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "audit",
-		Short: "Export the records of the cluster, and verify and read them offline",
+		Short: "Export and verify the AuditRecords, list the changes, and report what approvals cost",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(p.auditExportCommand(), p.auditListCommand(), p.auditShowCommand())
+	cmd.AddCommand(p.auditExportCommand(), p.auditListCommand(), p.auditShowCommand(), p.auditReportCommand())
 	return cmd
 }
 
@@ -138,10 +139,44 @@ func (p *plugin) auditListCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&q.Kind, "kind", "changes", "Records to list: "+strings.Join(archive.Kinds, ", "))
-	cmd.Flags().StringVar(&from, "from", "", "First day in UTC, as in 2027-01-01, or a time in RFC 3339")
-	cmd.Flags().StringVar(&to, "to", "", "Last day in UTC, or a time in RFC 3339")
+	addPeriodFlags(cmd, &from, &to)
 	cmd.Flags().StringVarP(&q.Namespace, "namespace", "n", "", "List only the Releases of this namespace. The default is all namespaces")
-	return o.addFlags(cmd)
+	return o.addFlags(cmd, archive.Formats...)
+}
+
+func addPeriodFlags(cmd *cobra.Command, from, to *string) {
+	cmd.Flags().StringVar(from, "from", "", "First day in UTC, as in 2027-01-01, or a time in RFC 3339")
+	cmd.Flags().StringVar(to, "to", "", "Last day in UTC, or a time in RFC 3339")
+}
+
+func (p *plugin) auditReportCommand() *cobra.Command {
+	var o auditOptions
+	var q delivery.Query
+	var from, to string
+	cmd := &cobra.Command{
+		Use:   "report DIR",
+		Short: "Verify an archive, and show what the approvals cost and what they catch",
+		Args:  requireOneDirectory,
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if q.From, q.Before, err = parsePeriod(from, to); err != nil {
+				return err
+			}
+			collector := delivery.NewCollector(q)
+			o.Selects = collector.Covers
+			verified, err := archive.Verify(cmd.Context(), os.DirFS(args[0]), o.Trust, collector.Add)
+			if err != nil {
+				return err
+			}
+			report, err := collector.Report(verified)
+			if err != nil {
+				return err
+			}
+			return report.Print(p.Out, o.format)
+		},
+	}
+	addPeriodFlags(cmd, &from, &to)
+	cmd.Flags().StringSliceVarP(&q.Namespaces, "namespace", "n", nil, "Namespaces, such as shop,team-*. The default is all namespaces")
+	return o.addFlags(cmd, "json", "html")
 }
 
 // parsePeriod returns the first moment of a period, and the first moment after it. A zero time means no limit.
@@ -194,5 +229,5 @@ func (p *plugin) auditShowCommand() *cobra.Command {
 			}
 			return errors.Join(sample.Print(p.Out, p.ErrOut, o.format), sample.Err())
 		},
-	})
+	}, archive.Formats...)
 }

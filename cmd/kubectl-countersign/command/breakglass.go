@@ -31,7 +31,7 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 		"Full digest of the candidate that you reviewed. Without it, the plugin shows the changes and asks you to confirm")
 	cmd.Flags().StringVar(&ticket, "ticket", "", "Ticket of the emergency")
 	cmd.Flags().StringVar(&reason, "reason", "", "Reason, in one line")
-	return cmd
+	return p.withYesFlag(cmd)
 }
 
 func (p *plugin) reviewCommand() *cobra.Command {
@@ -41,7 +41,7 @@ func (p *plugin) reviewCommand() *cobra.Command {
 	}
 	cmd := p.newReleaseCommand("review", "Confirm that you have looked at a use of break-glass by another person", withWorld(review))
 	cmd.Flags().StringVar(&id, "id", "", "ID of the use of break-glass that you reviewed. Without it, the plugin asks you to confirm")
-	return cmd
+	return p.withYesFlag(cmd)
 }
 
 // reviewBreakGlass sends the user's review of one use of break-glass. Without an ID, it shows the changes and asks first.
@@ -64,6 +64,9 @@ func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *vi
 		if err := p.askToConfirm("Confirm your review?", "--id", advice); err != nil {
 			return err
 		}
+	}
+	if err := p.confirmRemovalOfObstacle(rel); err != nil {
+		return err
 	}
 	if err := s.Review(ctx, rel, person.User, r.ID); err != nil {
 		return err

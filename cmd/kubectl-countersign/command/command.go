@@ -29,6 +29,8 @@ type plugin struct {
 	// output is the value of --output.
 	output   string
 	terminal Terminal
+	// yes is the value of --yes.
+	yes bool
 	// versionWarning keeps a command from warning twice about the version of the operator.
 	versionWarning sync.Once
 }
@@ -71,45 +73,44 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 		},
 	}
 	root.PersistentFlags().StringVarP(&p.output, "output", "o", "",
-		"Output format: json, yaml or wide. The format wide shows full digests and whole files")
+		"Output format: json, yaml or wide. The format wide shows all details, with full digests and whole files")
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.ErrOut)
-	root.AddCommand(
-		p.initCommand(),
-		p.statusCommand(),
-		p.explainCommand(),
-		p.diffCommand(),
-		p.historyCommand(),
-		p.policiesCommand(),
-		p.doctorCommand(),
-		p.tryCommand(),
-		p.waitCommand(),
-		p.logsCommand(),
-		p.voteCommand(session.VerbApprove, "Approve the candidate"),
-		p.voteCommand(session.VerbReject, "Reject the candidate (blocks it if you have a veto)"),
-		p.withdrawCommand(),
-		p.commentCommand(),
-		p.breakGlassCommand(),
-		p.reviewCommand(),
-		p.webCommand(),
-		p.auditCommand(),
-		p.attestCommand(),
-		p.versionCommand(),
-		p.rollbackCommand(),
-		p.undoCommand(),
-		p.endObservationCommand(),
-		p.restartCommand(),
-		p.runCommand(),
-		p.restoreCommand(),
-		p.leaveCommand(),
-		p.candidateCommand("abort", "Abort the candidate", v1alpha1.AbortAnnotation),
-		p.candidateCommand("retry", "Retry a halted candidate without changes", v1alpha1.RetryAnnotation),
-		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),
-		p.pauseCommand("resume", "Resume a paused Release", false),
-	)
+	p.addCommands(root)
+	addHabits(root)
 	addExamples(root)
 	return root
+}
+
+// addCommands groups the commands by the people who use them.
+func (p *plugin) addCommands(root *cobra.Command) {
+	addGroup := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title})
+		for _, cmd := range commands {
+			cmd.GroupID = title
+			root.AddCommand(cmd)
+		}
+	}
+	addGroup("For everybody:", p.statusCommand(), p.historyCommand(), p.logsCommand(), p.webCommand())
+	addGroup("For people on call:",
+		p.rollbackCommand(), p.reinstateCommand(), p.restartCommand(), p.breakGlassCommand(), p.endObservationCommand(),
+		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),
+		p.withYesFlag(p.pauseCommand("resume", "Resume a paused Release", false)),
+	)
+	addGroup("For developers and pipelines:",
+		p.initCommand(), p.waitCommand(), p.runCommand(), p.attestCommand(),
+		p.candidateCommand("abort", "Give up the candidate (users keep their version)", v1alpha1.AbortAnnotation),
+		p.withYesFlag(p.candidateCommand("retry", "Retry a halted candidate without changes", v1alpha1.RetryAnnotation)),
+	)
+	addGroup("For approvers:",
+		p.diffCommand(), p.explainCommand(), p.withdrawCommand(), p.commentCommand(), p.reviewCommand(),
+		p.voteCommand(session.VerbApprove, "Approve the candidate"),
+		p.voteCommand(session.VerbReject, "Reject the candidate (blocks it if you have a veto)"),
+	)
+	addGroup("For platform teams:", p.doctorCommand(), p.policiesCommand(), p.tryCommand(), p.restoreCommand(), p.leaveCommand())
+	addGroup("For leads and auditors:", p.auditCommand())
+	root.AddCommand(p.versionCommand())
 }
 
 func (p *plugin) connect() (*session.Session, error) { return p.connectTo("") }

@@ -4,16 +4,27 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"time"
 
-	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/spf13/cobra"
+
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
 )
 
 func (p *plugin) leaveCommand() *cobra.Command {
 	var timeout time.Duration
 	leave := func(ctx context.Context, s *session.Session, name string) error {
+		const question = "This deletes Release %s, and moves its traffic from %s to the version in your own Deployment (%s). Leave?"
+		if rel, err := s.Release(ctx, name); err == nil { // Leave can also continue after the deletion
+			versions := summary.VersionsOf(&rel.Status)
+			active := cmp.Or(versions.Active, "the running Pods")
+			if err := p.confirmTraffic(question, name, active, cmp.Or(versions.Candidate, active)); err != nil {
+				return err
+			}
+		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		if err := s.Leave(ctx, name, func(step string) { p.printLine("%s", step) }); err != nil {
@@ -28,5 +39,5 @@ func (p *plugin) leaveCommand() *cobra.Command {
 		"You need the ClusterRole release-owner, and the right to edit the application. Auditors see your name.\n" +
 		"The active Pods serve until yours are available. If the command is interrupted, run it again."
 	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Minute, "Fail after this time")
-	return cmd
+	return p.withYesFlag(cmd)
 }

@@ -10,13 +10,17 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 )
 
 // logsCommand chooses the Pods, and leaves the rest to kubectl logs. kubectl logs deployment/shop picks any Pod with the labels of
@@ -25,10 +29,17 @@ func (p *plugin) logsCommand() *cobra.Command {
 	var ofCandidate bool
 	var part string
 	var cmd *cobra.Command
-	run := func(ctx context.Context, _ *session.Session, rel *v1alpha1.Release) error {
+	run := func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
 		selector, err := selectorForLogs(rel, ofCandidate, part)
 		if err != nil {
 			return err
+		}
+		if err := requirePods(ctx, s, rel, selector, ofCandidate); err != nil {
+			return err
+		}
+		if !ofCandidate && rel.Status.RolledBack != nil {
+			active := summary.VersionsOf(&rel.Status).Active
+			_, _ = fmt.Fprintf(p.ErrOut, "These are the logs of %s. %s\n", active, view.WhereLogsAre(&rel.Status))
 		}
 		// With a selector, kubectl would show only ten lines of each Pod, and follow at most five Pods.
 		arguments := []string{
@@ -62,6 +73,24 @@ func (p *plugin) logsCommand() *cobra.Command {
 	return cmd
 }
 
+// requirePods fails if no Pod has logs, because kubectl logs would then succeed.
+func requirePods(ctx context.Context, s *session.Session, rel *v1alpha1.Release, selector string, ofCandidate bool) error {
+	pods, err := s.Pods(ctx, selector)
+	if err != nil || len(pods) > 0 {
+		return err
+	}
+	if w := (&view.World{Release: *rel}); ofCandidate && w.IsRolledBack() {
+		return podsAreGoneError(rel)
+	}
+	return fmt.Errorf("there are no logs, because the Pods are gone or have not started\nSee why: %s", wording.PluginCommand(rel, "status"))
+}
+
+func podsAreGoneError(rel *v1alpha1.Release) error {
+	status := &rel.Status
+	details := strings.TrimSpace(view.WhereLogsAre(status) + "\n" + wording.OneLine(status.RolledBack.Evidence.Crash))
+	return fmt.Errorf("the Pods of %s are gone, because it was rolled back\n%s", summary.VersionsOf(status).RolledBack, details)
+}
+
 // argumentsOf returns the arguments that give a flag of kubectl the same value.
 func argumentsOf(flag *pflag.Flag) (arguments []string) {
 	values := []string{flag.Value.String()}
@@ -80,6 +109,8 @@ func selectorForLogs(rel *v1alpha1.Release, ofCandidate bool, part string) (stri
 	switch {
 	case part != "":
 		return ofRelease + v1alpha1.PartLabel + "=" + part, nil
+	case ofCandidate && status.Candidate == nil && status.RolledBack != nil:
+		return ofRelease + v1alpha1.RevisionLabel + "=" + status.RolledBack.RevisionHash, nil
 	case ofCandidate && (status.Candidate == nil || !rel.Spec.HasColors()):
 		return "", fmt.Errorf("Release %s has no candidate with Pods\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
 	case ofCandidate: // while the candidate waits for an observation, its color has the previous revision

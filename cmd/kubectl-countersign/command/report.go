@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,6 +25,7 @@ func (p *plugin) statusCommand() *cobra.Command {
 	var chosen selection
 	printStatus := withWorld(func(ctx context.Context, s *session.Session, w *view.World) error {
 		s.ReadReader(ctx, w)
+		s.ReadPods(ctx, w)
 		return p.printReport(view.ReportOf(w))
 	})
 	cmd := &cobra.Command{
@@ -80,6 +82,7 @@ func (p *plugin) watchStatusOnce(ctx context.Context, s *session.Session, name s
 		case <-ctx.Done():
 			return nil
 		case _, open = <-events.ResultChan():
+		case <-time.After(5 * time.Second): // the restart of a Pod need not change the Release
 		}
 	}
 	return nil
@@ -92,6 +95,7 @@ func (p *plugin) printStatusIfChanged(ctx context.Context, s *session.Session, n
 		return err
 	}
 	s.ReadReader(ctx, w)
+	s.ReadPods(ctx, w)
 	status := view.ReportOf(w)
 	raw, err := json.Marshal(status)
 	if err != nil || string(raw) == *last {
@@ -133,7 +137,7 @@ func (p *plugin) diffCommand() *cobra.Command {
 		}
 		return p.printReport(all)
 	}
-	return p.newSelectionCommand("diff", "Compare the candidate with the active revision, and verify its digest", run)
+	return p.newSelectionCommand("diff", "Show what the candidate changes", run)
 }
 
 func readDiff(ctx context.Context, chosen chosenRelease) (view.Diff, error) {
@@ -148,10 +152,10 @@ func readDiff(ctx context.Context, chosen chosenRelease) (view.Diff, error) {
 }
 
 func (p *plugin) historyCommand() *cobra.Command {
-	history := func(_ context.Context, _ *session.Session, rel *v1alpha1.Release) error {
-		return p.printReport(view.HistoryOf(&view.World{Release: *rel}))
+	history := func(_ context.Context, s *session.Session, rel *v1alpha1.Release) error {
+		return p.printReport(view.HistoryOf(&view.World{Release: *rel, Now: s.Now()}))
 	}
-	return p.newReleaseCommand("history", "Show past switches, and the revisions that you can roll back to", withRelease(history))
+	return p.newReleaseCommand("history", "Show the latest promotions and rollbacks, and who caused them", withRelease(history))
 }
 
 func (p *plugin) policiesCommand() *cobra.Command {

@@ -5,6 +5,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -34,28 +35,48 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 			return err
 		}
 		versions := summary.VersionsOf(&rel.Status)
+		if previous := rel.Status.Previous; previous != nil && previous.Unhealthy != "" && p.asksAboutTraffic() {
+			p.printLine("Warning: %s %s", versions.Previous, wording.OneLine(previous.Unhealthy))
+		}
+		if err := p.confirmTraffic("This moves %s. Roll back?", describeMove(rel, versions.Active, versions.Previous)); err != nil {
+			return err
+		}
 		confirmation := fmt.Sprintf("Requested a rollback from %s to %s.", versions.Active, versions.Previous)
 		if left := summary.DescribeWhatRollbackLeaves(rel.Status.OtherWorkloads, rel.Status.Active.Digest); left != "" {
 			confirmation += " " + left + "."
 		}
 		return p.sendRequest(ctx, s, rel, v1alpha1.RollbackAnnotation, session.WithReason(request, o.batch.Comment), confirmation)
 	}
-	cmd := p.newReleaseCommand("rollback", "Roll back to the previous revision (needs no approval)", withRelease(rollBack))
+	cmd := p.newReleaseCommand("rollback", "Give users the previous version again (needs no approval)", withRelease(rollBack))
+	cmd.Aliases = []string{"undo"} // as in kubectl rollout undo
+	cmd.Flags().Func("to-revision", "", func(string) error {
+		return errors.New("a rollback goes only to the previous version. For an older one, apply its manifests and get them approved")
+	})
+	cmd.Flag("to-revision").Hidden = true
 	cmd.Flags().BoolVar(&o.irreversible, "irreversible", false, "Roll back even if the active revision is marked irreversible")
 	cmd.Flags().StringVarP(&o.batch.Comment, "reason", "m", "", "Reason for the rollback, in one line. The AuditRecord keeps it")
 	return p.acceptSeveralReleases(cmd, o)
 }
 
-func (p *plugin) undoCommand() *cobra.Command {
-	return p.newReleaseCommand("undo", "Undo the last rollback (needs no new approvals)", withRelease(p.undoRollback))
+func (p *plugin) reinstateCommand() *cobra.Command {
+	const short = "Give users a rolled-back version again, if its rollback was a mistake"
+	return p.withYesFlag(p.newReleaseCommand("reinstate", short, withRelease(p.reinstate)))
 }
 
-func (p *plugin) undoRollback(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
+func (p *plugin) reinstate(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
+	versions := summary.VersionsOf(&rel.Status)
+	version := versions.RolledBack
+	if rel.Status.WhyNoUndo(s.Now()) == "" { // otherwise, PrepareUndo says why
+		failure := summary.DescribeRollback(&rel.Status, s.Now())
+		move := describeMove(rel, versions.Active, version)
+		if err := p.confirmTraffic("%s. This moves %s again. Reinstate %s?", failure, move, version); err != nil {
+			return err
+		}
+	}
 	if err := s.PrepareUndo(ctx, rel); err != nil {
 		return err
 	}
-	confirmation := fmt.Sprintf("Requested to undo the rollback. %s gets the traffic again when its checks have passed.",
-		summary.VersionsOf(&rel.Status).RolledBack)
+	confirmation := fmt.Sprintf("Requested to reinstate %s. It gets the traffic again when its checks have passed.", version)
 	return p.sendRequest(ctx, s, rel, v1alpha1.UndoAnnotation, rel.Status.RolledBack.Digest, confirmation)
 }
 
@@ -72,6 +93,7 @@ func (p *plugin) endObservationCommand() *cobra.Command {
 		p.printLine("If %s is broken, roll back instead, which also lets %s start: %s",
 			versions.Active, versions.Candidate, wording.PluginCommand(rel, "rollback"))
 		if !yes {
+			p.printLine("When the candidate has its checks and approvals, the operator moves %s.", describePromotion(rel))
 			if err := p.askToConfirm("End the observation of "+versions.Active+"?", "--yes", "Add --yes if you want this"); err != nil {
 				return err
 			}
@@ -91,7 +113,7 @@ func (p *plugin) restartCommand() *cobra.Command {
 			return fmt.Errorf("Release %s has no active revision, so there are no Pods to restart\nSee its state: %s",
 				rel.Name, wording.PluginCommand(rel, "status"))
 		}
-		confirmation := fmt.Sprintf("Requested a restart of the %s Pods.", active.Color)
+		confirmation := fmt.Sprintf("Requested a restart of the Pods of %s.", summary.VersionsOf(&rel.Status).Active)
 		return p.sendRequest(ctx, s, rel, v1alpha1.RestartAnnotation, active.RestartRequest(), confirmation)
 	}
 	return p.newReleaseCommand("restart", "Restart the Pods of the active revision", withRelease(restart))
@@ -117,10 +139,20 @@ func (p *plugin) runCommand() *cobra.Command {
 func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 	return p.newReleaseCommand(verb, short, withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha1.Release) error {
 		c := rel.Status.Candidate
+		versions := summary.VersionsOf(&rel.Status)
+		if c == nil && key == v1alpha1.AbortAnnotation && rel.Status.RollbackTarget() != "" { // Argo Rollouts would roll back
+			return fmt.Errorf("Release %s has no candidate, because users already get %s\nTo return to %s: %s",
+				rel.Name, versions.Active, versions.Previous, wording.PluginCommand(rel, "rollback"))
+		}
 		if c == nil {
 			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
 		}
-		confirmation := fmt.Sprintf("Requested to %s candidate %s.", verb, p.outputStyle().Digest(c.Name()))
+		if key == v1alpha1.RetryAnnotation && c.Halted != nil && c.Halted.Retryable() {
+			if err := p.confirmRemovalOfObstacle(rel); err != nil {
+				return err
+			}
+		}
+		confirmation := fmt.Sprintf("Requested to %s candidate %s.", verb, versions.Candidate)
 		return p.sendRequest(ctx, s, rel, key, c.Name(), confirmation)
 	}))
 }
@@ -130,6 +162,11 @@ func (p *plugin) pauseCommand(verb, short string, paused bool) *cobra.Command {
 		if rel.Spec.Paused == paused {
 			p.printLine("spec.paused of Release %s is already %t.", rel.Name, paused)
 			return nil
+		}
+		if !paused {
+			if err := p.confirmRemovalOfObstacle(rel); err != nil {
+				return err
+			}
 		}
 		if err := s.Patch(ctx, rel, map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
 			return err

@@ -9,10 +9,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/spf13/cobra"
+
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
-	"github.com/spf13/cobra"
 )
 
 // batchOptions has the flags of one decision for one or more Releases.
@@ -21,8 +22,8 @@ type batchOptions struct {
 	batch session.Batch
 	// digests are the candidates that the user has reviewed.
 	digests []string
-	// yes and irreversible are flags of a rollback.
-	yes, irreversible bool
+	// irreversible is a flag of a rollback.
+	irreversible bool
 }
 
 // acceptSeveralReleases lets a command take several names, a selector and several clusters. If the command already
@@ -43,8 +44,10 @@ func (p *plugin) acceptSeveralReleases(cmd *cobra.Command, o *batchOptions) *cob
 		return p.runBatch(cmd, o, args)
 	}
 	o.addFlags(cmd)
+	if verb != session.VerbReject {
+		p.withYesFlag(cmd)
+	}
 	if verb == session.VerbRollback {
-		cmd.Flags().BoolVar(&o.yes, "yes", false, "Roll back several Releases without a question")
 		cmd.Flags().Bool("partial", false, "No effect: a Release or a cluster that fails never stops the other rollbacks")
 		return cmd
 	}
@@ -89,7 +92,11 @@ func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) er
 		b.DryRun(ctx)
 	}
 
-	confirmedByFlag := hasDigests || o.yes
+	// --yes never stands for a review, and a digest does not show that a person expects the traffic to move.
+	confirmedByFlag := p.yes
+	if isVote {
+		confirmedByFlag = hasDigests && (b.Verb == session.VerbReject || !p.asksAboutTraffic())
+	}
 	if !confirmedByFlag && !b.Blocked() && b.Count(view.StateReady) > 0 {
 		if err := p.confirmBatch(b); err != nil {
 			return err
@@ -185,11 +192,14 @@ func (p *plugin) confirmBatch(b *session.Batch) error {
 		return p.askToConfirm("Roll back "+what+"?", "--yes", "Check the list, then add --yes")
 	}
 	if it := b.Items[0]; len(b.Items) == 1 {
-		what = fmt.Sprintf("candidate %s of Release %s in namespace %s", it.Digest, it.Name, it.Namespace)
+		what = fmt.Sprintf("candidate %s of Release %s in namespace %s", it.Versions.Candidate, it.Name, it.Namespace)
 	}
 	for _, it := range b.Items {
 		if it.Diff != nil && it.Diff.Summary != nil && it.Diff.Summary.LeftOut != "" {
-			p.printLine("Release %s: %s. Every line is above.", it.Name, it.Diff.Summary.LeftOut)
+			p.printLine("Release %s: %s. The command diff shows every line.", it.Name, it.Diff.Summary.LeftOut)
+		}
+		if it.State == view.StateReady && b.Verb != session.VerbReject {
+			p.printLine("A promotion moves %s.", describeMove(it.Release, it.Versions.Active, it.Versions.Candidate))
 		}
 	}
 	question := phrases[b.Verb].question + " " + what + "?"

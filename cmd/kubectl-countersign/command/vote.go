@@ -4,16 +4,15 @@
 package command
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
-	"github.com/spf13/cobra"
 )
 
 func (p *plugin) voteCommand(verb session.Verb, short string) *cobra.Command {
@@ -23,21 +22,7 @@ func (p *plugin) voteCommand(verb session.Verb, short string) *cobra.Command {
 	return p.acceptSeveralReleases(cmd, o)
 }
 
-// askToConfirm asks the user a question. A script has no terminal, so it must pass a flag instead, as advice says.
-func (p *plugin) askToConfirm(question, flag, advice string) error {
-	if !p.terminal.Interactive {
-		return fmt.Errorf("%s is required without a terminal\n%s", flag, advice)
-	}
-	_, _ = fmt.Fprintf(p.Out, "%s [y/N] ", question)
-	answer, _ := bufio.NewReader(p.In).ReadString('\n') // no answer is no
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	if answer != "y" && answer != "yes" {
-		return errors.New("canceled: the plugin changed nothing")
-	}
-	return nil
-}
-
-// withdrawCommand needs no question for one Release, and also removes a vote on an earlier candidate.
+// withdrawCommand also removes a vote on an earlier candidate.
 func (p *plugin) withdrawCommand() *cobra.Command {
 	cmd := p.newReleaseCommand("withdraw", "Withdraw your vote", func(ctx context.Context, s *session.Session, name string) error {
 		rel, slot, err := s.OwnVote(ctx, name)
@@ -45,10 +30,15 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 			return err
 		}
 		voted := rel.Annotations[v1alpha1.VotePrefix+slot]
+		if strings.HasPrefix(voted, v1alpha1.RejectPrefix) {
+			if err := p.confirmRemovalOfObstacle(rel); err != nil {
+				return err
+			}
+		}
 		if err := s.Withdraw(ctx, rel, slot); err != nil {
 			return err
 		}
-		p.printLine("Your vote on Release %s is withdrawn (slot %s).", name, slot)
+		p.printLine("Your vote on Release %s is withdrawn.", name)
 		if a := rel.Status.Active; a != nil && a.Digest == voted {
 			p.printLine("The revision already receives traffic. To roll it back: %s", wording.PluginCommand(rel, "rollback"))
 			return nil
@@ -72,7 +62,7 @@ func (p *plugin) commentCommand() *cobra.Command {
 		if err := s.Annotate(ctx, rel, map[string]any{v1alpha1.CommentPrefix + slot: message}); err != nil {
 			return err
 		}
-		p.printLine("Added the comment to your vote on Release %s (slot %s).", name, slot)
+		p.printLine("Added the comment to your vote on Release %s.", name)
 		return nil
 	})
 	cmd.Flags().StringVarP(&message, "comment", "m", "", "Comment, in one line")

@@ -224,14 +224,14 @@ status:
     slot: alice
     time: "2026-12-27T10:39:42Z"
     user: alice@example.com
-    why: it fills a seat of shop/qa
+    why: it counts for shop/qa
   - counted: true
     decision: approve
     rule: shop/security
     slot: bob
     time: "2026-12-27T10:39:44Z"
     user: bob@example.com
-    why: it fills a seat of shop/security
+    why: it counts for shop/security
   waitingFor: the gate to be fixed (GateBroken)
   writes: 19
 ---

@@ -116,7 +116,7 @@ status:
     halted:
       message: 'dev@example.com requested a rollback. To try again, apply a fixed
         template, or add an annotation to it. If the rollback was a mistake,
-        a person can undo it within 24 hours: kubectl countersign undo shop -n shop'
+        a person can undo it within 24 hours: kubectl countersign reinstate shop -n shop'
       reason: RolledBack
       time: "2026-12-27T10:39:48Z"
     images:
@@ -132,7 +132,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:48Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to it. If the rollback was a mistake, a person
-      can undo it within 24 hours: kubectl countersign undo shop -n shop'
+      can undo it within 24 hours: kubectl countersign reinstate shop -n shop'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
@@ -140,7 +140,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:48Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to it. If the rollback was a mistake, a person
-      can undo it within 24 hours: kubectl countersign undo shop -n shop'
+      can undo it within 24 hours: kubectl countersign reinstate shop -n shop'
     observedGeneration: 4
     reason: RolledBack
     status: "False"
@@ -162,7 +162,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:48Z"
     message: 'dev@example.com requested a rollback. To try again, apply a fixed template,
       or add an annotation to it. If the rollback was a mistake, a person
-      can undo it within 24 hours: kubectl countersign undo shop -n shop'
+      can undo it within 24 hours: kubectl countersign reinstate shop -n shop'
     observedGeneration: 4
     reason: RolledBack
     status: "True"
@@ -200,7 +200,7 @@ status:
   - actor: Authors
     commands:
     - diff
-    - undo
+    - reinstate
     reason: RolledBack
     waitingFor: a new version (rolled back)
   phase: Halted
@@ -272,14 +272,14 @@ status:
     slot: alice
     time: "2026-12-27T10:39:42Z"
     user: alice@example.com
-    why: it fills a seat of shop/qa
+    why: it counts for shop/qa
   - counted: true
     decision: approve
     rule: shop/security
     slot: bob
     time: "2026-12-27T10:39:44Z"
     user: bob@example.com
-    why: it fills a seat of shop/security
+    why: it counts for shop/security
   waitingFor: a new version (rolled back)
   writes: 26
 ---

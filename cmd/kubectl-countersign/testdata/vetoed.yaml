@@ -224,7 +224,7 @@ status:
     slot: alice
     time: "2026-12-27T10:39:42Z"
     user: alice@example.com
-    why: it fills a seat of shop/qa
+    why: it counts for shop/qa
   - counted: true
     decision: reject
     vetoReason: the image has a known hole

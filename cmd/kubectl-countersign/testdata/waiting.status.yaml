@@ -13,6 +13,7 @@ colors:
   - dev@example.com
   color: blue
   digest: sha256:38e560692f347efb39df2e879766c11fa98f460a80420c290c32b65bae551b95
+  name: v1
   ready: 1
   replicas: 1
   revisionNumber: 1
@@ -25,6 +26,7 @@ colors:
   - dev@example.com
   color: green
   digest: sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
+  name: v2
   ready: 1
   replicas: 1
   revisionNumber: 2
@@ -42,8 +44,8 @@ next:
   line: kubectl countersign diff shop -n shop
 - for: see who can still approve
   line: kubectl countersign explain shop -n shop
-- for: approve exactly this candidate
-  line: kubectl countersign approve shop -n shop --digest sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
+- for: approve the candidate
+  line: kubectl countersign approve shop -n shop
 - for: reject the candidate
   line: kubectl countersign reject shop -n shop
 obstacles:
@@ -60,6 +62,7 @@ outcome:
   headline: Users get v1
   next: v2 waits for 1 approval from security
 phase: AwaitingApproval
+state: Waits for approval
 version: v1
 votes:
 - comment: CHG-481, tested on stage
@@ -69,5 +72,5 @@ votes:
   slot: alice
   time: "2026-12-27T10:39:40Z"
   user: alice@example.com
-  why: it fills a seat of shop/qa
+  why: it counts for shop/qa
 waitingFor: 1 approval from security

@@ -216,7 +216,7 @@ status:
     slot: alice
     time: "2026-12-27T10:39:40Z"
     user: alice@example.com
-    why: it fills a seat of shop/qa
+    why: it counts for shop/qa
   - counted: false
     decision: approve
     slot: bob

@@ -2590,6 +2590,11 @@ spec:
                 items:
                   description: HistoryEntry is a switch that was carried out.
                   properties:
+                    applyTime:
+                      description: applyTime is when the operator first saw a promoted
+                        revision. Unset for other switches.
+                      format: date-time
+                      type: string
                     approvers:
                       description: approvers lists the people whose approvals counted.
                       items:
@@ -2599,6 +2604,10 @@ spec:
                       description: |-
                         askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
                         a restore. Unset without such a request, and if the webhook did not see the user.
+                      type: string
+                    authors:
+                      description: authors names the first authors of a promoted revision.
+                        Unset for other switches.
                       type: string
                     breakGlass:
                       description: |-
@@ -2635,6 +2644,10 @@ spec:
                             example INC-123.
                           type: string
                       type: object
+                    cause:
+                      description: cause is the beginning of the author's reason for
+                        a promoted revision. Unset if there was none.
+                      type: string
                     color:
                       description: color is the color that got the traffic.
                       type: string
@@ -2661,6 +2674,12 @@ spec:
                         request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
                         rollback, and for other switches.
                       type: string
+                    revisionNumber:
+                      description: revisionNumber is the number of the revision. Unset
+                        in entries from before version 0.3.0, like the next three
+                        fields.
+                      format: int64
+                      type: integer
                     time:
                       description: time is when all Services selected the color.
                       format: date-time
@@ -3704,8 +3723,8 @@ spec:
                 type: string
               usedCauses:
                 description: |-
-                  usedCauses identifies the annotations kubernetes.io/change-cause that belong to the candidate or to an
-                  earlier revision. The next candidate does not get them as its cause.
+                  usedCauses identifies the annotations kubernetes.io/change-cause that belong to a
+                  promoted revision. The next candidate does not get them as its cause.
                   Internal: a later version can change this field.
                 items:
                   type: string

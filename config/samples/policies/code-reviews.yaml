@@ -32,6 +32,7 @@ spec:
       manifests: true
   # In an emergency, a member of this group can promote without the approval. A colleague reviews that afterwards.
   breakGlass:
+    # Bind the ClusterRoles release-approver and view to this group in each namespace, as ../people.yaml does.
     groups: [sre-oncall]
     reviewWithin: 48h
   # Lets cert-manager renew certificates without an approval.

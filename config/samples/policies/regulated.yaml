@@ -42,6 +42,7 @@ spec:
   # adoptions:
   # - {namespace: prod-shop, until: "2027-01-15T18:00:00Z"}
   breakGlass:
+    # Bind the ClusterRoles release-approver and view to this group in each namespace, as ../people.yaml does.
     groups: [sre-oncall]
     reviewWithin: 48h
   # Lets cert-manager renew certificates without an approval.

@@ -35,7 +35,7 @@ type command struct {
 // personalCommands are the commands that only people can give, each with the words that complete "You cannot ...". To end the
 // protection, the admission policy requests-name-their-sender also requires the right to delete the Release.
 var personalCommands = map[string]string{
-	v1alpha1.UndoAnnotation:           "undo a rollback",
+	v1alpha1.UndoAnnotation:           "reinstate a version",
 	v1alpha1.EndObservationAnnotation: "end an observation",
 	v1alpha1.LeaveAnnotation:          "end the protection of an application",
 }
@@ -181,7 +181,7 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 	if whyNot != "" {
 		mayMeanUndo := cmd.key == v1alpha1.RollbackAnnotation || cmd.key == v1alpha1.RetryAnnotation
 		if mayMeanUndo && r.old.Status.RolledBack.Undoable(w.Now()) {
-			return refuse("Request", "%s\nIf the last rollback was a mistake, undo it: %s", whyNot, wording.PluginCommand(r.new, "undo"))
+			return refuse("Request", "%s\nIf the last rollback was a mistake, reinstate that version: %s", whyNot, wording.PluginCommand(r.new, "reinstate"))
 		}
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.kubectlDescribe())
 	}
@@ -232,7 +232,7 @@ func (w *Webhook) checkEligibility(ctx context.Context, r *request, key string) 
 	var what string
 	var why approval.Explanation
 	if key == v1alpha1.UndoAnnotation {
-		what = "undo the rollback"
+		what = "reinstate the rolled-back version"
 		why = approval.WhyNoUndo(policies, &r.old.Status, r.user, groups, permitted...)
 	} else {
 		what = "end the observation"
@@ -280,7 +280,7 @@ func isRollbackWithReason(rel *v1alpha1.Release, value string) bool {
 //guard:i6
 func (w *Webhook) undoTarget(rel *v1alpha1.Release) (digest, whyNot string) {
 	if why := rel.Status.WhyNoUndo(w.Now()); why != "" {
-		return "", "You cannot undo a rollback of Release " + rel.Name + ".\n" + why
+		return "", "You cannot reinstate a version of Release " + rel.Name + ".\n" + why
 	}
 	return rel.Status.RolledBack.Digest, ""
 }

@@ -160,7 +160,7 @@ func TestAbortAndRetryRequests(t *testing.T) {
 }
 
 func TestUndoRequest(t *testing.T) {
-	const undoBy, command = v1alpha1.UndoAnnotation + v1alpha1.RequesterSuffix, "undo it: kubectl countersign undo shop -n shop"
+	const undoBy, command = v1alpha1.UndoAnnotation + v1alpha1.RequesterSuffix, ": kubectl countersign reinstate shop -n shop"
 	rolledBack := func(change func(*v1alpha1.ReleaseStatus)) *v1alpha1.Release {
 		rel := onlyStored(t, false)
 		notes(v1alpha1.RollbackAnnotation, candidate, rollbackBy, "erin@corp")(rel)
@@ -177,7 +177,7 @@ func TestUndoRequest(t *testing.T) {
 	cases(t, map[string]write{
 		"by a person": {reason: "the request for the rollback goes, and the person is recorded", was: open, change: both(undo, set(undoBy, carol)),
 			want: map[string]string{undoBy: qa, v1alpha1.RollbackAnnotation: "-", rollbackBy: "-"}},
-		"by a pipeline":      {reason: "programs cannot undo", by: person(pipeline), was: open, change: undo, refused: "Bot", says: []string{"Only people can undo a rollback"}},
+		"by a pipeline":      {reason: "programs cannot undo", by: person(pipeline), was: open, change: undo, refused: "Bot", says: []string{"Only people can reinstate a version"}},
 		"impersonated":       {reason: "an undo is always recorded", by: with("", qa), was: open, change: undo, refused: "Credential"},
 		"with a certificate": {reason: "a certificate is no personal login", by: with("X509SHA256=ab", qa), was: open, change: undo, refused: "Credential"},
 		"of another digest": {reason: "a late command must not affect a newer revision", was: open, change: notes(v1alpha1.UndoAnnotation, another),

@@ -55,7 +55,7 @@ func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admis
 		return allowConfig(ctx, req, admission.Allowed(""), err)
 	}
 	if secret, ok := sent.(*corev1.Secret); ok && secret.Type == helmrelease.SecretType {
-		return allowConfig(ctx, req, admission.Allowed("").WithWarnings(w.warnOfKeptServices(ctx, req.Namespace, secret)...), nil)
+		return allowConfig(ctx, req, admission.Allowed("").WithWarnings(w.warnOfChart(ctx, req.Namespace, secret)...), nil)
 	}
 	receiptText, err := w.receiptFor(ctx, req, sent, stored)
 	patch, err := patchWithReceipt(sent, editableCopy(sent.GetAnnotations()), receiptText, err)

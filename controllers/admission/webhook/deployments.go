@@ -133,7 +133,8 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 // Deployment, and tells people to do that.
 func staysPausedWarning(deployment string, release client.ObjectKey) string {
 	return fmt.Sprintf("Deployment %s stays paused, because Release %s runs its template after approval. "+
-		"To restart its Pods: kubectl countersign restart %[2]s -n %s", deployment, release.Name, release.Namespace)
+		"To roll back: kubectl countersign rollback %[2]s -n %[3]s. To restart its Pods: kubectl countersign restart %[2]s -n %[3]s",
+		deployment, release.Name, release.Namespace)
 }
 
 // formerReleaseOf returns the deleted Release because of which an object starts no Pods, or an empty string.

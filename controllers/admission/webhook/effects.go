@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
@@ -46,8 +47,8 @@ type announcer struct {
 	policies client.Reader
 	people   identity.Rule
 	logins   identity.Logins
-	// recent has the object for which a user last got a sentence. Each process of the webhook has its own, so a tool whose
-	// requests reach two processes prints the sentence twice.
+	// recent has the object for which a user last got a sentence. Each process of the webhook has its own, so
+	// wasAnnouncedElsewhere also looks at the status.
 	recent *utilcache.LRUExpireCache
 }
 
@@ -74,11 +75,38 @@ func (a announcer) announceUnder(policies []approval.Policy, w objectChange) []s
 	rel := w.release
 	key := fmt.Sprintf("%.253s %s %d %t %s", w.req.UserInfo.Username, rel.Namespace, rel.Status.Epoch, isDryRun(w.req), sentence)
 	object := w.req.Kind.Kind + "/" + w.req.Name
-	if first, wasSaid := a.recent.Get(key); wasSaid && first != object {
+	if first, wasSaid := a.recent.Get(key); (wasSaid && first != object) || a.wasAnnouncedElsewhere(w) {
 		return nil
 	}
 	a.recent.Add(key, object, apply.WarningLasts)
 	return []string{sentence}
+}
+
+// wasAnnouncedElsewhere reports whether the user is in the middle of an apply that has changed another object of the Release. Some
+// process of the webhook has announced that change.
+func (a announcer) wasAnnouncedElsewhere(w objectChange) bool {
+	user := w.req.UserInfo.Username
+	active := w.release.Status.Active
+	candidate := w.release.Status.Candidate
+	if active == nil || candidate == nil || isDryRun(w.req) {
+		return false
+	}
+	if !slices.Equal(candidate.Authors, []string{user}) || time.Since(candidate.StartTime.Time) > apply.WarningLasts {
+		return false
+	}
+	written := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind(w.req.Kind.Kind), Name: w.req.Name}
+	for _, was := range active.Sources {
+		if was.ConfigRef != written && canBeInWorkloadRef(string(was.Kind)) && !slices.Contains(candidate.Sources, was) {
+			return true
+		}
+	}
+	for _, was := range active.Config {
+		hasChanged := func(now v1alpha1.ConfigCopy) bool { return now.Original() == was.Original() && now.Hash != was.Hash }
+		if was.Original() != written && a.people.IsPerson(user) && slices.ContainsFunc(candidate.Config, hasChanged) {
+			return true
+		}
+	}
+	return w.req.Kind.Kind != "Release" && candidate.SpecHash != active.SpecHash
 }
 
 func (a announcer) describeEffect(w objectChange, policies []approval.Policy) string {
@@ -86,6 +114,8 @@ func (a announcer) describeEffect(w objectChange, policies []approval.Policy) st
 	status := &rel.Status
 	versions := summary.VersionsOf(status)
 	active := status.Active
+	// Helm 3 takes a paused Deployment for ready, so even helm upgrade --atomic passes a version that crashes.
+	howToWait := "This command does not wait for the promotion. To wait: " + wording.PluginCommand(rel, "wait")
 	var target *v1alpha1.RevisionStatus
 	if active != nil && !active.Irreversible {
 		target = active.RedeployableRevision(status.Previous)
@@ -101,15 +131,14 @@ func (a announcer) describeEffect(w objectChange, policies []approval.Policy) st
 		return fmt.Sprintf("This starts nothing, because Release %s is paused. To continue: %s",
 			rel.Name, wording.PluginCommand(rel, "resume"))
 	case active != nil && active.CompletionTime == nil && status.Previous != nil:
-		return fmt.Sprintf("This change waits while Release %s observes %s. If %[2]s is broken, roll back first: %s",
-			rel.Name, versions.Active, wording.PluginCommand(rel, "rollback"))
+		return fmt.Sprintf("This change waits while Release %s observes %s. If %[2]s is broken, roll back first: %s. %s",
+			rel.Name, versions.Active, wording.PluginCommand(rel, "rollback"), howToWait)
 	}
 	needs := a.describeApprovals(w, policies)
 	if preconditions := approval.Preconditions(policies); len(preconditions) > 0 {
 		needs += ". It also needs a yes from " + wording.Few(preconditions, 2)
 	}
-	return fmt.Sprintf("Users do not get this change yet. Release %s makes it a candidate, which %s. Follow it: %s",
-		rel.Name, needs, wording.PluginCommand(rel, "status"))
+	return fmt.Sprintf("Users do not get this change yet. Release %s makes it a candidate, which %s. %s", rel.Name, needs, howToWait)
 }
 
 // helm rollback leaves a ConfigMap or Secret as it is if that object is a hook. The restored Pods still get the data that people approved.
@@ -170,6 +199,10 @@ func (w *Webhook) announceEffect(ctx context.Context, r *request) error {
 	rel.Status = ptr.Deref(r.old, v1alpha1.Release{}).Status
 	hasSpec := func(revision *v1alpha1.RevisionStatus) bool { return revision.SpecHash == specHash }
 	warnings, err := w.newAnnouncer().announce(ctx, objectChange{req: r.req, release: &rel, isPartOf: hasSpec})
+	if len(r.missing) > 0 { // The same apply often creates them next, so they get no line of their own.
+		sentence := fmt.Sprintf("Release %s waits until you create %s", rel.Name, wording.Few(r.missing, 4))
+		warnings = []string{strings.Join(append([]string{sentence}, warnings...), ". ")}
+	}
 	r.warnings = append(r.warnings, warnings...)
 	return err
 }

@@ -8,12 +8,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // withoutEffect removes the sentence that each change of a revision gets. TestEffectOfAWrite is about that sentence.
@@ -47,7 +50,7 @@ func TestEffectOfAWrite(t *testing.T) {
 		change objectChange
 		want   string
 	}{
-		"a new version":            {changeTo("v3", dev), "makes it a candidate, which needs at least 2 approvals. Follow it: kubectl countersign status shop -n shop"},
+		"a new version":            {changeTo("v3", dev), "makes it a candidate, which needs at least 2 approvals. This command does not wait for the promotion. To wait: kubectl countersign wait shop -n shop"},
 		"by a pipeline":            {changeTo("v3", bot), "which needs at least 3 approvals."},
 		"the active version":       {changeTo("v2", dev), "Release shop already runs this in v2"},
 		"the previous version":     {changeTo("v1", dev, observing), "rolls back to v1 without approval"},
@@ -82,6 +85,39 @@ func TestAnApplyOfSeveralObjectsGetsOneLine(t *testing.T) {
 		if got, _ := w.newAnnouncer().announce(t.Context(), change); len(got) != step.lines {
 			t.Errorf("write %d gets %q, want %d lines", i+1, got, step.lines)
 		}
+	}
+}
+
+func TestASecondProcessDoesNotRepeatTheLine(t *testing.T) {
+	for name, c := range map[string]struct {
+		author, changed string
+		age             time.Duration
+		lines           int
+	}{
+		"the same apply":   {dev, "shop-mail", time.Second, 0},
+		"an earlier apply": {dev, "shop-mail", time.Minute, 1},
+		"another person":   {qa, "shop-mail", time.Second, 1},
+		"the same object":  {dev, "shop", time.Second, 1},
+	} {
+		w := webhook(t, prod())
+		w.recentApplies = utilcache.NewLRUExpireCache(maxRecent)
+		change := changeTo("v3", dev)
+		change.req.Kind.Kind, change.req.Name = "Deployment", "shop"
+		status := &change.release.Status
+		status.Active.Sources = []v1alpha1.Source{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: c.changed}}}
+		status.Candidate = &v1alpha1.CandidateStatus{SpecHash: status.Active.SpecHash, Authors: []string{c.author}, StartTime: metav1.NewTime(time.Now().Add(-c.age))}
+		if got, _ := w.newAnnouncer().announce(t.Context(), change); len(got) != c.lines {
+			t.Errorf("%s gets %q, want %d lines", name, got, c.lines)
+		}
+	}
+}
+
+func TestFirstInstallationWarnsOnlyOfWhatNoReleaseNames(t *testing.T) {
+	const workload = "\n---\nkind: Deployment\nspec: {template: {spec: {containers: [{image: app}]}}}\nmetadata:\n  name: "
+	const chart = "kind: Release\nspec: {workloadRef: {name: web}}" + workload + "web" + workload + "forgotten"
+	w := &ConfigWebhook{Reader: webhook(t, prod()).Reader, live: fake.NewClientBuilder().Build()}
+	if got := w.warnOfNewWorkloads(t.Context(), "shop", chart); len(got) != 1 || !strings.HasPrefix(got[0], "Deployment forgotten belongs to no Release") {
+		t.Errorf("the warnings are %q", got)
 	}
 }
 

@@ -153,7 +153,7 @@ func (w *Webhook) checkReference(ctx context.Context, r *request, ref v1alpha1.R
 	}
 
 	if apierrors.IsNotFound(getErr) {
-		r.warn("%s %s in %s does not exist. Release %s waits for it", ref.Kind, ref.Name, ref.Field(), r.new.Name)
+		r.missing = append(r.missing, fmt.Sprint(ref.Kind, " ", ref.Name))
 	}
 	if cronJob, ok := object.(*batchv1.CronJob); ok {
 		startsJobs := cronJob.Status.LastScheduleTime != nil && !ptr.Deref(cronJob.Spec.Suspend, false)

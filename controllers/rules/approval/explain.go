@@ -52,7 +52,7 @@ const (
 		"it counts until the voter withdraws it or the release changes"
 	messageRuleVeto   = "it blocks the candidate; it counts until the voter withdraws it or the release changes"
 	messageNoVeto     = "it does not block the candidate, because its voter has no veto; ask a person who has one"
-	messageInReserve  = "it is in reserve, because other people fill every seat that its voter could take"
+	messageInReserve  = "it is in reserve, because other people have given each approval that its voter could give"
 	messageFromFuture = "its time is in the future; fix the clocks of the control plane, then withdraw it and cast it again"
 )
 
@@ -167,7 +167,7 @@ func (b *ballot) explainSeats(s *seating) {
 			v := &b.votes[s.approvalFor(holder, groupIndex)]
 			v.Counted = true
 			v.Rule = b.ruleLabel(b.seatGroups[groupIndex])
-			v.Why = "it fills a seat of " + v.Rule
+			v.Why = "it counts for " + v.Rule
 		}
 	}
 }
@@ -190,7 +190,7 @@ func (b *ballot) explainUnusedApprovals(person voter) {
 		case vote == primary:
 			v.Why = messageInReserve
 		case b.isCodeReview(primary):
-			v.Why = "the same person already fills a seat with a code review, and each person counts once"
+			v.Why = "the same person already counts with a code review, and each person counts once"
 		default:
 			v.Why = fmt.Sprintf("the same person also votes as %s, and each person counts once", b.votes[primary].Slot)
 		}

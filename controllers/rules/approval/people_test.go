@@ -100,7 +100,7 @@ func TestPersons(t *testing.T) {
 		"OwnRejectionOfOtherContent": {reason: "a rejection of another revision does not matter", policies: []approval.Policy{one}, votes: []approval.Vote{in("a", of(another, no("bob-admin"))), in("b", yes("bob-admin"))},
 			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, seats: []string{"prod/qa=bob-admin"}},
 		"NameOfThePerson": {reason: "messages use the person's name", policies: []approval.Policy{with(one, bob)}, votes: []approval.Vote{yes("bob-admin")},
-			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, seats: []string{"prod/qa=bob-admin"}, message: "every seat is filled: bob"},
+			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, seats: []string{"prod/qa=bob-admin"}, message: "all approvals are there: bob"},
 		"SameNameIsNotSamePerson": {reason: "the same name in two policies can belong to two people", policies: []approval.Policy{with(two, same("bob", "bob")), with(policy("z", users("r", 1, "dora")), same("bob", "carol"))},
 			votes: []approval.Vote{yes("bob"), yes("carol"), yes("dora")}, outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet,
 			seats: []string{"prod/qa=bob", "prod/qa=carol", "z/r=dora"}},

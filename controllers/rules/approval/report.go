@@ -190,11 +190,11 @@ func (v *Verdict) approvedMessage() string {
 	case len(v.Seats) == 0:
 		return "the policies require no approval"
 	case len(v.Reviewers) == 0:
-		return "every seat is filled: " + joinNames(people)
+		return "all approvals are there: " + joinNames(people)
 	case len(people) == 0:
 		return "this is a standard change, which needs no votes; its commits were reviewed by " + joinNames(v.Reviewers)
 	}
-	return "every seat is filled: " + joinNames(people) + ", and the code reviews of " + joinNames(v.Reviewers)
+	return "all approvals are there: " + joinNames(people) + ", and the code reviews of " + joinNames(v.Reviewers)
 }
 
 func (b *ballot) rejectedMessage() string {

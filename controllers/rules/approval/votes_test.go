@@ -18,7 +18,7 @@ func TestVotes(t *testing.T) {
 	cases(t, map[string]evaluation{
 		"Approved": {reason: "a member of the group approves", policies: qa, votes: []approval.Vote{yes("bob", "oidc:qa")},
 			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "1/1", seats: seat, missing: []string{},
-			why: map[string]string{"bob": "+it fills a seat of prod/qa"}, message: "bob"},
+			why: map[string]string{"bob": "+it counts for prod/qa"}, message: "bob"},
 		"NoVotes": {reason: "without votes, the candidate is not approved", policies: qa, because: v1alpha1.ReasonAwaitingApproval, filled: "0/1",
 			missing: []string{"prod/qa:1"}, message: "prod/qa needs 1 more approval, from a member of oidc:qa"},
 		"OtherDigest": {reason: "D19: a vote is valid for one digest only", policies: qa, votes: []approval.Vote{of(another, yes("bob", "oidc:qa"))},
@@ -69,7 +69,7 @@ func TestApprovalsExpire(t *testing.T) {
 			because: v1alpha1.ReasonAwaitingApproval, why: map[string]string{"bob": "in the future"}},
 		"PerPolicy": {reason: "each policy has its own validFor", policies: both, votes: []approval.Vote{aged(2*time.Hour, yes("bob")), aged(2*time.Hour, yes("carol"))},
 			because: v1alpha1.ReasonAwaitingApproval, filled: "1/2", seats: []string{"b/qa=carol"}, missing: []string{"a/qa:1"},
-			why: map[string]string{"bob": "approvals under policy a are valid", "carol": "+it fills a seat of b/qa"}},
+			why: map[string]string{"bob": "approvals under policy a are valid", "carol": "+it counts for b/qa"}},
 		"LongestNamed": {reason: "the explanation names the policy with the longest validFor", policies: []approval.Policy{with(policy("a", users("qa", 1, "bob")), validFor(time.Hour)), with(policy("b", users("qa", 1, "bob")), validFor(2*time.Hour))},
 			votes: []approval.Vote{aged(3*time.Hour, yes("bob"))}, because: v1alpha1.ReasonUnsatisfiable, why: map[string]string{"bob": "approvals under policy b are valid for 2h0m0s"}},
 	})

@@ -38,14 +38,22 @@ func TestCause(t *testing.T) {
 			w.approve("bob")
 			w.run()
 			w.pass(time.Hour)
+			if e := w.rel.Status.History[0]; e.Cause != "Add search" || e.Authors != "dev" || e.ApplyTime == nil {
+				t.Errorf("the history has %+v", e)
+			}
 			w.edit("v3")
 			w.wantsCause("")
 		},
-		"it is left over from a replaced candidate, until the author writes another": func(t *testing.T) {
+		"it stays while no revision with it is promoted": func(t *testing.T) {
 			w := withCause(t)
 			w.edit("v3")
-			w.wantsCause("")
+			w.wantsCause("Add search")
+			w.edit("v1")
+			w.run()
+			w.edit("v4")
+			w.wantsCause("Add search")
 			w.changeCause = "Faster search"
+			w.edit("v5")
 			w.wantsCause("Faster search")
 		},
 		"it is left over from before an upgrade": func(t *testing.T) {

@@ -202,7 +202,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions()
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "undo the rollback: kubectl countersign undo shop -n prod")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "reinstate it: kubectl countersign reinstate shop -n prod")
 			w.pass(600 * time.Second)
 			w.wantsTraffic(blue)
 		},

@@ -52,7 +52,7 @@ func TestPluginShowsParts(t *testing.T) {
 	apply(strings.NewReplacer("VERSION", "v1", "SCHEDULE", "0 0 1 1 *", "STEPS", "[]").Replace(partsForPlugin))
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"), "It is not tested")
 	first := p.awaitTested(t)
-	p.says(t, "alice", true, words("diff shop"), "Worker main\n       1 + ", "CronJob invoices\n       1 + ", "Nothing yet. It starts only after the approval", "Digest verified")
+	p.says(t, "alice", true, words("diff shop"), "Worker main\n       1 + ", "CronJob invoices\n       1 + ", "Nothing yet. It starts only after the approval", "Verified: these")
 	p.mustVote(t, "alice", first)
 	p.mustVote(t, "bob", first)
 	p.awaitActive(t, first)
@@ -62,7 +62,7 @@ func TestPluginShowsParts(t *testing.T) {
 	const migrate = `[{name: migrate, job: {template: {spec: {containers: [{name: app, image: "countersign.local/demoapp:v2"}]}}}}]`
 	apply(strings.NewReplacer("VERSION", "v2", "SCHEDULE", "0 0 2 1 *", "STEPS", migrate).Replace(partsForPlugin))
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"))
-	p.says(t, "alice", true, words("diff shop"), "(in worker main): v1 → v2", "(in CronJob invoices): 0 0 1 1 * → 0 0 2 1 *", "Runs the new step migrate", "Digest verified")
+	p.says(t, "alice", true, words("diff shop"), "(in worker main): v1 → v2", "(in CronJob invoices): 0 0 1 1 * → 0 0 2 1 *", "Runs the new step migrate", "Verified: these")
 }
 
 // reading makes the first container of a Release read a ConfigMap.
@@ -115,5 +115,5 @@ func TestDiffShowsWhatRanBeforeAnAdoption(t *testing.T) {
 	first := p.awaitTested(t)
 	deployment(p.manifest(t, "v2"))
 	p.awaitNewDigest(t, first)
-	p.says(t, "alice", true, words("diff shop"), "(in container app): v1 → v2", "Rollback target: ConfigMap legacy\n  + data.VERSION: never-seen", "Digest verified")
+	p.says(t, "alice", true, words("diff shop"), "(in container app): v1 → v2", "Rollback target: ConfigMap legacy\n  + data.VERSION: never-seen", "Verified: these")
 }

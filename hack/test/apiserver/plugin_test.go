@@ -155,11 +155,11 @@ func (p *pluginCommand) firstRevision(t *testing.T) string {
 	p.says(t, "alice", true, words("status shop"), "AwaitingApproval", "kubectl countersign approve shop")
 	p.says(t, "dev", false, words("approve shop --digest "+digest), "You changed this release, so you cannot approve it")
 	p.says(t, "alice", false, words("approve shop"), digest, "--digest DIGEST")
-	p.says(t, "alice", true, words("approve shop --digest "+digest+" -m tested"), email("alice")+" approved candidate "+digest[:19])
-	p.says(t, "bob", true, words("approve shop --digest "+digest), email("bob")+" approved candidate "+digest[:19])
+	p.says(t, "alice", true, words("approve shop --digest "+digest+" -m tested"), email("alice")+" approved candidate ")
+	p.says(t, "bob", true, words("approve shop --digest "+digest), email("bob")+" approved candidate ")
 	p.awaitActive(t, digest)
 	p.awaitStable(t)
-	p.says(t, "bob", true, words("status shop"), "Stable", "[blue]")
+	p.says(t, "bob", true, words("status shop"), "Stable", "(active)")
 	p.says(t, "bob", true, words("history shop"), "Promote", email("alice"))
 	return digest
 }
@@ -168,7 +168,7 @@ func (p *pluginCommand) firstRevision(t *testing.T) string {
 func (p *pluginCommand) waiting(t *testing.T) string {
 	p.mustApply(t, "dev", p.manifest(t, "v2", set("spec.observationSeconds", int64(300)), set("spec.minReadySeconds", int64(1))))
 	digest := p.awaitTested(t)
-	p.says(t, "alice", true, words("diff shop"), "image demoapp (in container app): v1 → v2", "observationSeconds (in the Release): 1 → 300", "Digest verified")
+	p.says(t, "alice", true, words("diff shop"), "image demoapp (in container app): v1 → v2", "observationSeconds (in the Release): 1 → 300", "Verified: these")
 	p.says(t, "alice", true, append(words("approve shop --digest "+digest), "-m", "CHG-481, tested on stage"), "approved")
 	p.await(t, "alice's vote is explained", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
 	p.says(t, "bob", true, words("explain shop"), "security", "1 more", "members of security", "CHG-481", "You can approve this candidate")
@@ -186,7 +186,7 @@ func (p *pluginCommand) waiting(t *testing.T) string {
 func (p *pluginCommand) vetoed(t *testing.T, digest string) {
 	p.says(t, "bob", true, append(words("reject shop --digest "+digest), "-m", "the image has a known hole"), email("bob")+" rejected")
 	p.await(t, "it is vetoed", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
-	p.says(t, "dev", true, words("status shop"), "Halted", "rejected by "+email("bob"))
+	p.says(t, "dev", true, words("status shop"), "Halted", email("bob")+" rejected")
 	p.scene(t, "vetoed")
 	p.says(t, "bob", true, words("withdraw shop"), "is withdrawn")
 	p.await(t, "the rejection is removed", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval })
@@ -217,9 +217,9 @@ func (p *pluginCommand) rolledBack(t *testing.T, first, second string) {
 	p.await(t, "it is rolled back", func(r *v1alpha1.Release) bool {
 		return r.Status.Active.Digest == first && r.Status.Switch.SettleTime != nil && r.Status.Phase == v1alpha1.PhaseHalted
 	})
-	p.says(t, "dev", true, words("status shop"), "Halted", "RolledBack")
-	p.says(t, "dev", true, words("history shop"), "Rollback", "requested by "+email("dev"))
-	p.says(t, "dev", false, words("rollback shop"), "Older revisions must pass the gate again", "kubectl countersign undo shop")
+	p.says(t, "dev", true, words("status shop"), ": Rolled back", email("dev")+" requested a rollback")
+	p.says(t, "dev", true, words("history shop"), "Rolled back to", email("dev")+" requested")
+	p.says(t, "dev", false, words("rollback shop"), "Older versions need new approvals", "kubectl countersign reinstate shop")
 	p.scene(t, "rolled-back")
 }
 

@@ -142,7 +142,7 @@ func TestRotatingSecret(t *testing.T) {
 	s.awaitSecret(t, "blue", "token=3 url=good")
 	s.writeKey(t, "bot", "token", "4")
 	s.awaitSecret(t, "blue", "token=4 url=good")
-	p.says(t, "bob", true, words("undo shop"))
+	p.says(t, "bob", true, words("reinstate shop"))
 	s.awaitActive(t, second)
 	s.awaitStable(t)
 

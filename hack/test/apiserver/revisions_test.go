@@ -36,7 +36,7 @@ func TestStoredRevisions(t *testing.T) {
 		}
 		return ""
 	})
-	refused(t, "dev requests a rollback by two steps", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[0]), "Older revisions must pass the gate again")
+	refused(t, "dev requests a rollback by two steps", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[0]), "Older versions need new approvals")
 	s.awaitNoPrevious(t)
 	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]); err != nil {
 		t.Fatal(err)
@@ -82,13 +82,13 @@ func TestUndo(t *testing.T) {
 		s.await(t, "the candidate is halted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
 	}
 	rollBack()
-	refused(t, "a retry", s.annotate(t, "dev", v1alpha1.RetryAnnotation, second), "kubectl countersign undo shop")
+	refused(t, "a retry", s.annotate(t, "dev", v1alpha1.RetryAnnotation, second), "kubectl countersign reinstate shop")
 	refused(t, "an undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "is an author of the revision")
 	refused(t, "an undo by another developer", s.annotate(t, "dana", v1alpha1.UndoAnnotation, second), "may neither approve")
 	refused(t, "an undo by a program", s.annotate(t, "bot", v1alpha1.UndoAnnotation, second), "Only people can undo")
-	p.says(t, "alice", true, words("status shop"), "an approver can undo the rollback", "kubectl countersign undo shop")
+	p.says(t, "alice", true, words("status shop"), "an approver can reinstate", "kubectl countersign reinstate shop")
 	s.pause(t, true) // so that the first try can fail
-	p.says(t, "bob", true, words("undo shop"), "Requested to undo")
+	p.says(t, "bob", true, words("reinstate shop"), "Requested to reinstate")
 	s.await(t, "the undo runs", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted == nil })
 	p.says(t, "bob", true, words("abort shop"))
 	s.await(t, "the try has failed", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted != nil })
@@ -96,13 +96,13 @@ func TestUndo(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.pause(t, false)
-	p.says(t, "alice", true, words("undo shop"), "Requested to undo")
+	p.says(t, "alice", true, words("reinstate shop"), "Requested to reinstate")
 	if rel := s.awaitActive(t, second); rel.Annotations[v1alpha1.RollbackAnnotation] != "" {
 		t.Errorf("the request for the rollback stays: %v", rel.Annotations)
 	}
-	p.says(t, "alice", true, words("history shop"), "Undo", "rollback undone by "+email("alice"))
+	p.says(t, "alice", true, words("history shop"), "Reinstated", "reinstated by "+email("alice"))
 	rollBack()
-	p.says(t, "alice", false, words("undo shop"), "Only the first rollback")
+	p.says(t, "alice", false, words("reinstate shop"), "Only the first rollback")
 }
 
 func (s *shop) records(t *testing.T) []unstructured.Unstructured {

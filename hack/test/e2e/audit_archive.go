@@ -49,6 +49,10 @@ func (a *auditStory) audit(ctx context.Context) error {
 		return err
 	}
 	found, tried, err := a.tamper(ctx, lines)
+	if err == nil {
+		a.Chapter("The lead asks what the approvals cost, and what they catch. With -o html, the report has charts")
+		_, err = a.offline(ctx, true, "report", "archive", "--head", a.head)
+	}
 	verdict, v := "ok", result.Verification
 	if err == nil && (found != tried || v.Verified != len(lines)) {
 		err = errors.New("the demo failed: see the result line above")

@@ -218,6 +218,7 @@ func TestPeopleDecideAndAuditorsReadWhy(t *testing.T) {
 	chat.wantsOnce(t, "Rolled back: shop 1.4 → 1.5 in retail-eu", "Users get 1.4 again", "!too long")
 
 	b.unfold("#open-undo")
+	b.standsAt("Observation")
 	b.click("#undo")
 	s.phase(v1alpha1.PhaseObserving)
 	b.open(s.path)

@@ -37,9 +37,10 @@ func TestBobApproves(t *testing.T) {
 	b.inspect("inbox")
 
 	b.click(".row a")
-	b.shows("v2 waits for your approval", "Digest verified", "Yours is the last approval",
-		"Try the candidate at preview.example.com", "CHG-481", "Service shop", "1/1 Pods ready", "bob@example.com approves revision 3")
+	b.shows("v2 waits for your approval", "Verified: these", "Yours is the last approval",
+		"Try the candidate at preview.example.com", "CHG-481", "Service shop", "1/1 Pods ready", "bob@example.com approves v2")
 	b.inspect("release")
+	b.standsAt("Approval")
 	if n := b.weight(); n > 30_000 {
 		t.Errorf("the page has %d bytes", n)
 	}
@@ -59,7 +60,7 @@ func TestBobApproves(t *testing.T) {
 
 	s.phase(v1alpha1.PhaseStable)
 	for _, page := range [][]string{
-		{"history", s.path, "Released demoapp:v1", "Released demoapp:v2", "approved by alice@example.com, bob@example.com"},
+		{"history", s.path + "/history", "Promoted v1", "Promoted v2", "dev@example.com", "Applied", "approved by alice@example.com, bob@example.com"},
 		{"me", "/me", "You signed in personally", "prod/security", "!prod/qa"},
 		{"releases", "/releases", "Stable"},
 		{"gone", "/prod/gone", "This release does not exist"},
@@ -68,6 +69,15 @@ func TestBobApproves(t *testing.T) {
 		b.shows(page[2:]...)
 		b.inspect(page[0])
 	}
+}
+
+// standsAt checks the picture of the progress, and that the page needs none of the rarer terms.
+func (b browser) standsAt(want string) {
+	b.Helper()
+	if got := evaluate[string](b, `document.querySelector("#progress :is(.current, .stopped)")?.textContent ?? ""`); got != want {
+		b.Errorf("the picture shows the stage %q, want %q", got, want)
+	}
+	b.shows("!igest", "!epoch", "!seat", "!slot", "!quorum", "!receipt")
 }
 
 // weight returns the bytes of the page with its stylesheet and its script.

@@ -298,7 +298,7 @@ func TestApproverOfOneNamespace(t *testing.T) {
 	issue(front.URL, func(c *identity.Claims) { c.Groups = []string{"reviewers"} })
 	a := newAgent(t, front.URL)
 	a.signIn("carol", "/").has("1 release waits for you", "only these namespaces: narrow.")
-	a.get(s.path).has("Your approval counts if a policy names you", `id="approve"`, "!You have no veto", "Digest verified", "shop v1 → v2", "approved by alice@example.com")
+	a.get(s.path).has("Your approval counts if a policy names you", `id="approve"`, "!You have no veto", "Verified: these", "shop v1 → v2", "approved by alice@example.com")
 	a.get("/default/shop").has("You do not have access")
 	a.send("POST", s.path, form).has("You approved this candidate")
 	s.await(func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })

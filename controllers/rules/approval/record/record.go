@@ -126,6 +126,8 @@ type Evidence struct {
 	RequestTime time.Time `json:"requestTime"`
 	// GateTime is since when people could vote on the revision.
 	GateTime time.Time `json:"gateTime,omitzero"`
+	// TestTime is when its Pods last passed their checks before the switch. Records from before version 0.3.0 lack it.
+	TestTime time.Time `json:"testTime,omitzero"`
 	// Policies are the names of the ApprovalPolicies that applied.
 	Policies []string `json:"policies,omitempty"`
 	// Required is the number of seats that these policies required.
@@ -266,11 +268,16 @@ type Details struct {
 	// Digest is the vetoed revision, or else the active one. It is empty for a Secret that the active revision does not use.
 	Digest string `json:"digest,omitempty"`
 	Name   string `json:"name,omitempty"`
+	// Rule is the POLICY/RULE that gave a person their veto, or RuleOfAuthors. Vetoes from before version 0.3.0 lack it.
+	Rule string `json:"rule,omitempty"`
 	// Reason is the comment on a veto.
 	Reason string `json:"reason,omitempty"`
 	// Overflow is true if too many records waited for the API server. The record then stands for all further events of its type.
 	Overflow bool `json:"overflow,omitempty"`
 }
+
+// RuleOfAuthors marks the veto of an author, who needs no rule.
+const RuleOfAuthors = "authors"
 
 // ControlKind says what changed about the control itself.
 type ControlKind string

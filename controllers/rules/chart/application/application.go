@@ -18,6 +18,9 @@ const (
 	ArgoAnnotation = "argocd.argoproj.io/tracking-id"
 )
 
+// HelmNamespaceAnnotation names the namespace in which Helm stores its release.
+const HelmNamespaceAnnotation = "meta.helm.sh/release-namespace"
+
 // These labels name the application too.
 const (
 	FluxLabel = "kustomize.toolkit.fluxcd.io/name"

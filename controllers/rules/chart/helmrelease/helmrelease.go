@@ -11,6 +11,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -99,4 +100,24 @@ func MayHave(manifests, kind, name string) bool {
 		}
 	}
 	return false
+}
+
+// Objects returns the objects of a kind in a result of Manifests. It leaves out those that it cannot read, and stops at maxParsedBytes.
+func Objects[T any](manifests, kind string) (objects []T) {
+	hasKind := regexp.MustCompile(`(?m)^kind: *["']?` + kind + `\b`)
+	parsedBytes := 0
+	for document := range strings.SplitSeq(manifests, "\n---\n") {
+		if !strings.Contains(document, kind) || !hasKind.MatchString(document) {
+			continue
+		}
+		parsedBytes += len(document)
+		if parsedBytes > maxParsedBytes {
+			break
+		}
+		var object T
+		if yaml.Unmarshal([]byte(document), &object) == nil {
+			objects = append(objects, object)
+		}
+	}
+	return objects
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// PluginCommand returns a command of the plugin for a Release, such as kubectl countersign undo shop -n prod.
+// PluginCommand returns a command of the plugin for a Release, such as kubectl countersign reinstate shop -n prod.
 func PluginCommand(rel *v1alpha1.Release, verb string, flags ...string) string {
 	return strings.Join(append([]string{"kubectl countersign", verb, rel.Name, "-n", rel.Namespace}, flags...), " ")
 }

@@ -4,6 +4,7 @@
 package candidate
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -19,6 +20,7 @@ import (
 //
 //	what happens                                        cause of the candidate
 //	dana sets the image v2, and annotates "Add search"  Add search
+//	dana corrects a setting                             Add search, because no promoted revision had it
 //	dana changes the annotation to "Fix a typo"         Add search, because approvers may have read that
 //	v2 is promoted, and dana sets the image v3          none, because the annotation is left over
 //	dana annotates "Faster search" before any vote      Faster search
@@ -26,17 +28,9 @@ import (
 // maxCause is the size limit of status.candidate.cause, in bytes.
 const maxCause = 512
 
-// takeNewCause gives the candidate the annotations that no earlier revision had.
+// takeNewCause gives the candidate the annotations that no promoted revision had.
 func (c *State) takeNewCause() {
-	stored := &c.in.Release.Status
-	// After a restore or an upgrade, the status does not know which annotations earlier revisions had.
-	isRestored := c.traffic.CompletedSwitch != nil && c.traffic.CompletedSwitch.Reason == v1alpha1.SwitchRestore
-	isUpgraded := stored.Active != nil && stored.OperatorVersion != c.in.OperatorVersion
-	candidateHasEnded := stored.Candidate != nil && c.Status == nil
-	if isRestored || isUpgraded || candidateHasEnded {
-		c.usedCauses = hashCauses(c.in.ChangeCauses)
-	}
-
+	c.markUsedCauses()
 	if !c.matchesSpec() || !c.mayGetCause() {
 		return
 	}
@@ -45,7 +39,30 @@ func (c *State) takeNewCause() {
 	}
 	if causes := slices.DeleteFunc(slices.Clone(c.in.ChangeCauses), isLeftOver); len(causes) > 0 {
 		c.Status.Cause = text.Clip(strings.Join(causes, "; "), maxCause)
-		c.usedCauses = hashCauses(c.in.ChangeCauses)
+	}
+}
+
+// markUsedCauses remembers the annotations that belong to a promoted revision.
+func (c *State) markUsedCauses() {
+	stored := &c.in.Release.Status
+	completed := cmp.Or(c.traffic.CompletedSwitch, &v1alpha1.SwitchStatus{})
+	causes := slices.Clone(c.in.ChangeCauses)
+	wasOfCandidate := func(cause string) bool {
+		return stored.Candidate != nil && strings.Contains(stored.Candidate.Cause, cause[:min(len(cause), maxCause/4)])
+	}
+	isUpgraded := stored.Active != nil && stored.OperatorVersion != c.in.OperatorVersion
+	switch {
+	case completed.Reason == v1alpha1.SwitchRestore || isUpgraded: // The status does not know what earlier revisions had.
+		c.usedCauses = hashCauses(causes)
+	case completed.Reason.Promotes() && c.Status == nil:
+		c.usedCauses = hashCauses(causes)
+	case completed.Reason.Promotes(): // A newer candidate can have brought an annotation of its own.
+		isNew := func(cause string) bool {
+			return !wasOfCandidate(cause) && !slices.Contains(c.usedCauses, hashCause(cause))
+		}
+		c.usedCauses = hashCauses(slices.DeleteFunc(causes, isNew))
+	case stored.Candidate != nil && c.Status == nil: // Somebody has applied a promoted revision again, perhaps with its annotation.
+		c.usedCauses = hashCauses(slices.DeleteFunc(causes, wasOfCandidate))
 	}
 }
 

@@ -68,7 +68,7 @@ func (c *State) forbidUndoIfVetoed() {
 	rolledBack.VetoedBy = vetoes[0]
 	rolledBack.UndoDeadline = nil
 	if c.Status != nil && c.Status.Digest == rolledBack.Digest {
-		why := rolledBack.VetoedBy + " has vetoed the revision, so nobody can undo its rollback"
+		why := rolledBack.VetoedBy + " has vetoed the revision, so nobody can reinstate it"
 		c.haltUndo(text.Sentences(text.Clip(rolledBack.Evidence.Message, 600), why))
 	}
 }
@@ -95,11 +95,11 @@ func (c *State) undoRollbackIfRequested() {
 
 	// End an undo in progress. An attestation or a policy can show later that the person is an author.
 	if c.IsUndoingRollback() && approval.WhyAuthorCannotUndo(c.in.Policies, rolledBack, c.Status, rolledBack.AskedBy).Reason != "" {
-		c.haltUndo(rolledBack.AskedBy + " cannot undo the rollback, because they are an author")
+		c.haltUndo(rolledBack.AskedBy + " cannot reinstate the version, because they are an author")
 	}
 	if !hasRequest {
 		if c.IsUndoingRollback() {
-			c.haltUndo("The request to undo the rollback was withdrawn or has expired")
+			c.haltUndo("The request to reinstate the version was withdrawn or has expired")
 		}
 		rolledBack.AskedBy = ""
 		return
@@ -111,7 +111,7 @@ func (c *State) undoRollbackIfRequested() {
 	}
 	if obstacle, advice := c.undoObstacle(requester); obstacle != "" {
 		refusal := effect.NewWait(v1alpha1.ReasonRollbackImpossible,
-			"The operator cannot undo the rollback, as %s requested, because %s", requester, obstacle)
+			"The operator cannot reinstate the version, as %s requested, because %s", requester, obstacle)
 		c.out.Report(effect.Refusal, refusal).
 			Advise("%s", advice).
 			Advise("To withdraw the request: %s", c.in.AnnotateCommand(v1alpha1.UndoAnnotation+"-"))
@@ -141,7 +141,7 @@ func (c *State) startUndo(requester string) {
 	c.restartChecks()
 
 	c.out.RecordWarningEvent(effect.EventUndoStarted, fmt.Sprintf(
-		"%s undoes the rollback. The operator starts %s in %s again, and switches to it when its checks pass",
+		"%s reinstates a version. The operator starts %s in %s again, and switches to it when its checks pass",
 		requester, wording.ShortDigest(rolledBack.Digest), cand.Color))
 }
 

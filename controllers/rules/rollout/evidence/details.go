@@ -4,6 +4,7 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -81,7 +82,8 @@ func (t *tracker) enqueueVetoes() {
 			}
 			id += "/reason"
 		}
-		t.enqueueUnlessRepeated(record.TypeVeto, vote.User+"/"+id, vote.User, record.Details{Digest: cand.Digest, Reason: vote.VetoReason})
+		details := record.Details{Digest: cand.Digest, Rule: cmp.Or(vote.Rule, record.RuleOfAuthors), Reason: vote.VetoReason}
+		t.enqueueUnlessRepeated(record.TypeVeto, vote.User+"/"+id, vote.User, details)
 	}
 }
 

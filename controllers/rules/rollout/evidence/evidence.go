@@ -51,6 +51,9 @@ func (t *tracker) collectEvidence(reason v1alpha1.SwitchReason, breakGlassID str
 	if cand.GateTime != nil {
 		evidence.GateTime = cand.GateTime.UTC()
 	}
+	if cand.TestTime != nil {
+		evidence.TestTime = cand.TestTime.UTC()
+	}
 	t.addPolicies(evidence)
 	t.addResults(evidence)
 	t.addPreconditions(evidence)

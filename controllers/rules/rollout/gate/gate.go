@@ -213,9 +213,9 @@ func (g *State) describeEarlierPromotion(vote approval.Vote) string {
 		promoted = "the active revision"
 	}
 	if vote.Decision == approval.Approve && slices.Contains(promotion.Approvers, vote.User) {
-		return fmt.Sprintf("The vote helped to promote %s (epoch %d)", promoted, promotion.Epoch)
+		return "The vote helped to promote " + promoted
 	}
-	return fmt.Sprintf("The vote is for %s, which was promoted without it (epoch %d)", promoted, promotion.Epoch)
+	return fmt.Sprintf("The vote is for %s, which was promoted without it", promoted)
 }
 
 // VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. Nobody needs an event which says that

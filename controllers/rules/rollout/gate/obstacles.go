@@ -74,7 +74,7 @@ func (g *State) waitForNewVersion() *effect.Wait {
 	switch {
 	case halted != nil && !halted.Retryable():
 		wait := effect.NewWait(halted.Reason, "a new version (%s)", candidate.HaltPhrases[halted.Reason])
-		return wait.By(v1alpha1.ActorAuthors, "diff", "undo")
+		return wait.By(v1alpha1.ActorAuthors, "diff", "reinstate")
 	case halted != nil && len(vetoes) == 0:
 		why := candidate.HaltPhrases[halted.Reason]
 		if halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded {
@@ -142,7 +142,7 @@ func (g *State) waitForPods() *effect.Wait {
 	if g.candidate.HasScaledUp() && cand.ReadyTime == nil {
 		return g.candidate.WaitForScaleUp()
 	}
-	wait := effect.NewWait(v1alpha1.ObstaclePods, "the Pods of %s", cand.Color).By(v1alpha1.ActorOperator)
+	wait := effect.NewWait(v1alpha1.ObstaclePods, "the Pods of the candidate").By(v1alpha1.ActorOperator)
 	if !strings.HasPrefix(g.in.Deployment(cand.Color).RevisionHash, cand.RevisionHash) { // a first Pod has a suffix
 		return wait // The trouble of these Pods is that of another revision.
 	}

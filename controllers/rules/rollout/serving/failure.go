@@ -4,6 +4,7 @@
 package serving
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 // failure is why the active revision fails. The zero value means that it does not.
 type failure struct {
 	why string
+	// afterwards replaces why after a rollback, if why would then read like a present outage.
+	afterwards string
 	// check is the name of the check that has failed, or empty.
 	check string
 	// isTotal is true if no Pod of the color gives good answers.
@@ -41,7 +44,7 @@ func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 	active := s.Active
 	previous := s.Previous
 	if previous != nil && health.isBetterThan(found) && !s.mayStillRecover() {
-		rollback := s.announceRollback(previous.RevisionStatus, found.why, "")
+		rollback := s.announceRollback(previous.RevisionStatus, cmp.Or(found.afterwards, found.why), "")
 		if found.isInPart {
 			rollback.Evidence = collectEvidence(found.why, s.Parts.FailedPods)
 		}
@@ -95,8 +98,8 @@ func (s *State) reportFailureWithoutPrevious(why string) {
 	alarm := s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", why)
 	if rolledBack := s.in.Release.Status.RolledBack; rolledBack.Undoable(s.in.Now) {
 		s.out.WakeBy(rolledBack.UndoDeadline.Time) // the advice changes
-		alarm.Advise("The operator never undoes a rollback by itself. If the other revision was better, undo the rollback: %s",
-			s.in.PluginCommand("undo"))
+		alarm.Advise("The operator never returns to a rolled-back version by itself. If that version was better, reinstate it: %s",
+			s.in.PluginCommand("reinstate"))
 		return
 	}
 	alarm.Advise("The operator cannot roll back, because there is no previous revision. Check the active Pods: %s",

@@ -223,7 +223,8 @@ func (s *State) watchPods() failure {
 	if !hasReadyPod {
 		deadline := s.in.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds)
 		if podIsAtFault || !deployment.Exists || s.in.HasPassed(deadline) {
-			return failure{why: fmt.Sprintf("No Pod of %s is ready", active.Color), isTotal: true, seenByKubernetes: true}
+			why := fmt.Sprintf("No Pod of %s is ready", active.Color)
+			return failure{why: why, afterwards: "No Pod of the new version was ready", isTotal: true, seenByKubernetes: true}
 		}
 		s.out.WakeBy(deadline)
 		return failure{}
@@ -231,7 +232,7 @@ func (s *State) watchPods() failure {
 
 	endOfGrace := active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
 	if s.in.HasPassed(endOfGrace) {
-		why := fmt.Sprintf("Some Pods of %s were not ready for %s", active.Color, wording.Seconds(active.ReadinessGraceSeconds))
+		why := fmt.Sprintf("Some Pods of the new version were not ready for %s", wording.Seconds(active.ReadinessGraceSeconds))
 		return failure{why: why, seenByKubernetes: true}
 	}
 	s.out.WakeBy(endOfGrace)

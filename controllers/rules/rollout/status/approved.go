@@ -34,7 +34,7 @@ func (r *report) approvedCondition() condition {
 		return conditionFalse(r.selfTestReason(), r.selfTestMessage())
 	case r.gate.PromotionReason() == v1alpha1.SwitchUndo:
 		return conditionTrue(v1alpha1.ReasonRollbackUndone,
-			r.status.RolledBack.AskedBy+" undoes the rollback of this revision, which people have approved before")
+			r.status.RolledBack.AskedBy+" reinstates this revision, which people have approved before")
 	case r.gate.PromotionReason() == v1alpha1.SwitchBreakGlass:
 		request := r.gate.BreakGlass
 		return conditionTrue(v1alpha1.ReasonBreakGlass,

@@ -84,8 +84,10 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 // In phasesThatDelayCandidates, a new template waits for something else than its own start.
 var phasesThatDelayCandidates = []v1alpha1.Phase{v1alpha1.PhaseObserving, v1alpha1.PhasePaused, v1alpha1.PhaseDeleting}
 
-// failuresOfStart are the reasons for which the operator halts a candidate while it starts or is tested.
-var failuresOfStart = []string{v1alpha1.ReasonCheckFailed, v1alpha1.ReasonProgressDeadlineExceeded, v1alpha1.ReasonImageDigestLost}
+// failuresOfStart are the reasons for which the operator halts a candidate while it starts, is tested or runs its steps.
+var failuresOfStart = []string{
+	v1alpha1.ReasonCheckFailed, v1alpha1.ReasonProgressDeadlineExceeded, v1alpha1.ReasonImageDigestLost, v1alpha1.ReasonStepFailed,
+}
 
 // stalledSince returns since when a fault keeps the newest template of a Deployment from starting, or 0.
 func (r *report) stalledSince(source world.Source) int64 {

@@ -131,7 +131,7 @@ func (r *report) activeRevisionPhrase() string {
 	case active.Failed != "":
 		return "a fixed template, because the active revision failed"
 	case active.Restart.InProgress():
-		return fmt.Sprintf("the Pods of %s to restart", active.Color)
+		return "the active Pods to restart"
 	case r.lacksSomePods(active.Color):
 		return fmt.Sprintf("more Pods of %s%s", active.Color, r.in.TroubleSuffix(active.Color))
 	case len(r.status.Reviews) > 0:

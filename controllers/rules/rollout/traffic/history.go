@@ -4,9 +4,12 @@
 package traffic
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
 )
 
@@ -35,14 +38,15 @@ func (t *State) addToHistory(sw *v1alpha1.SwitchStatus) {
 
 func (t *State) newHistoryEntry(sw *v1alpha1.SwitchStatus) v1alpha1.HistoryEntry {
 	entry := v1alpha1.HistoryEntry{
-		Epoch:      sw.Epoch,
-		Reason:     sw.Reason,
-		Color:      sw.To.Color,
-		Digest:     sw.To.Digest,
-		BreakGlass: sw.BreakGlass.DeepCopy(),
-		Request:    sw.Request,
-		AskedBy:    sw.AskedBy,
-		Time:       t.in.Timestamp(),
+		Epoch:          sw.Epoch,
+		Reason:         sw.Reason,
+		Color:          sw.To.Color,
+		Digest:         sw.To.Digest,
+		RevisionNumber: sw.To.RevisionNumber,
+		BreakGlass:     sw.BreakGlass.DeepCopy(),
+		Request:        sw.Request,
+		AskedBy:        sw.AskedBy,
+		Time:           t.in.Timestamp(),
 	}
 	if content := t.in.ContentOf(&sw.To); content != nil && len(content.Workloads) > 0 {
 		if containers := content.Render(&content.Workloads[0]).Pod().Spec.Containers; len(containers) > 0 {
@@ -51,8 +55,23 @@ func (t *State) newHistoryEntry(sw *v1alpha1.SwitchStatus) v1alpha1.HistoryEntry
 	}
 	if sw.Reason.Promotes() {
 		entry.Approvers = sw.To.Approvers
+		entry.Authors = text.Clip(wording.Few(slices.Concat(sw.To.Authors, sw.To.CodeAuthors), 4), 256)
+		if cand := t.in.Release.Status.Candidate; cand != nil && cand.Digest == sw.To.Digest && sw.Reason != v1alpha1.SwitchUndo {
+			entry.Cause = text.Clip(cmp.Or(cand.Cause, latestTitle(cand.Provenance)), 256)
+			entry.ApplyTime = cand.StartTime.DeepCopy()
+		}
 	} else {
 		entry.Message = text.Clip(sw.Message, 256)
 	}
 	return entry
+}
+
+// latestTitle returns the title of an attested commit, or an empty string.
+func latestTitle(all []v1alpha1.Provenance) string {
+	for _, provenance := range all {
+		if len(provenance.Changes) > 0 {
+			return provenance.Changes[0].Title
+		}
+	}
+	return ""
 }

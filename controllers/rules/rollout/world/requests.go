@@ -46,7 +46,7 @@ func (w *World) RequesterOf(c *v1alpha1.CandidateStatus, key string) string {
 	return cmp.Or(w.Requester(key, c.Digest), w.Requester(key, fmt.Sprint(c.RevisionNumber)))
 }
 
-// PluginCommand is a command of the plugin for the Release, such as kubectl countersign undo shop -n prod.
+// PluginCommand is a command of the plugin for the Release, such as kubectl countersign reinstate shop -n prod.
 func (w *World) PluginCommand(verb string, flags ...string) string {
 	return wording.PluginCommand(&w.Release, verb, flags...)
 }

@@ -1,0 +1,70 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package command
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/controllers/rules/explain/wording"
+)
+
+// askToConfirm asks the user a question. A script has no terminal, so it must pass a flag instead, as advice says.
+func (p *plugin) askToConfirm(question, flag, advice string) error {
+	if !p.terminal.Interactive {
+		return fmt.Errorf("%s is required without a terminal\n%s", flag, advice)
+	}
+	_, _ = fmt.Fprintf(p.Out, "%s [y/N] ", question)
+	answer, _ := bufio.NewReader(p.In).ReadString('\n') // no answer is no
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	if answer != "y" && answer != "yes" {
+		return errors.New("canceled: the plugin changed nothing")
+	}
+	return nil
+}
+
+// withYesFlag lets a person skip the question of confirmTraffic.
+func (p *plugin) withYesFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().BoolVarP(&p.yes, "yes", "y", false, "Do not ask before the traffic moves")
+	return cmd
+}
+
+// asksAboutTraffic reports whether a person can answer, and has not answered yet. A script is not asked, so its rollback never waits.
+func (p *plugin) asksAboutTraffic() bool { return p.terminal.Interactive && !p.yes }
+
+// confirmTraffic asks a person in a terminal before a command moves traffic. The question has to name both versions.
+func (p *plugin) confirmTraffic(format string, args ...any) error {
+	if !p.asksAboutTraffic() {
+		return nil
+	}
+	return p.askToConfirm(wording.OneLine(fmt.Sprintf(format, args...)), "", "")
+}
+
+// confirmRemovalOfObstacle is for a command that can end the last wait of a candidate, such as resume. It does not ask if the
+// candidate still needs an approval, because the approver then gets that question.
+func (p *plugin) confirmRemovalOfObstacle(rel *v1alpha1.Release) error {
+	if rel.Status.Candidate == nil || rel.Status.Obstacles.Find(v1alpha1.ReasonAwaitingApproval) != nil {
+		return nil
+	}
+	return p.confirmTraffic("If the candidate has its checks and approvals, this moves %s. Continue?", describePromotion(rel))
+}
+
+func describePromotion(rel *v1alpha1.Release) string {
+	versions := summary.VersionsOf(&rel.Status)
+	return describeMove(rel, versions.Active, versions.Candidate)
+}
+
+// describeMove returns, for example, "the traffic of shop in namespace prod from 1.4 to 1.5". from is empty for a first version.
+func describeMove(rel *v1alpha1.Release, from, to string) string {
+	if from != "" {
+		from = " from " + from
+	}
+	return wording.OneLine(fmt.Sprintf("the traffic of %s in namespace %s%s to %s", rel.Name, rel.Namespace, from, to))
+}

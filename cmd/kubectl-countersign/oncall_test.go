@@ -1,0 +1,121 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// sitAt returns a terminal for a scene with a changed Release.
+func sitAt(t *testing.T, name string, change func(*v1alpha1.Release)) *terminal {
+	s := sit(t, scene(t, name))
+	if rel := s.release(t); change != nil {
+		change(rel)
+		if err := s.client.Update(t.Context(), rel); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.asks = true
+	return s
+}
+
+func TestEachCommandThatMovesTrafficAsks(t *testing.T) {
+	paused := func(rel *v1alpha1.Release) { rel.Spec.Paused, rel.Status.Obstacles = true, nil }
+	failed := func(rel *v1alpha1.Release) {
+		rel.Status.Candidate.Halted, rel.Status.Obstacles = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonCheckFailed}, nil
+	}
+	for command, c := range map[string]struct {
+		scene  string
+		change func(*v1alpha1.Release)
+		want   string
+	}{
+		"rollback shop":                      {"waiting", previous, "from v1 to revision 0"},
+		"undo shop":                          {"waiting", previous, "from v1 to revision 0"},
+		"reinstate shop":                     {"rolled-back", crashed, "v2 failed its check live at 10:39 UTC. This moves the traffic of shop in namespace shop from v1 to v2"},
+		"approve shop --digest " + candidate: {"waiting", nil, "from v1 to v2"},
+		"withdraw shop":                      {"vetoed", nil, "from v1 to v2"},
+		"resume shop":                        {"waiting", paused, "from v1 to v2"},
+		"retry shop":                         {"waiting", failed, "from v1 to v2"},
+	} {
+		t.Run(command, func(t *testing.T) {
+			s := sitAt(t, c.scene, c.change)
+			before := s.release(t)
+			command := strings.Replace(command, candidate, before.Status.Candidate.Digest, 1)
+			s.wants(t, strings.NewReader("\n"), command, false, c.want, "[y/N]")
+			if s.release(t).ResourceVersion != before.ResourceVersion {
+				t.Error("it changed the Release without a yes")
+			}
+			s.wants(t, strings.NewReader("y\n"), command, true)
+			sitAt(t, c.scene, c.change).wants(t, nil, command+" --yes", true)
+		})
+	}
+	sitAt(t, "waiting", nil).wants(t, strings.NewReader("\n"), "approve shop --yes", false, "[y/N]")
+	sitAt(t, "waiting", nil).wants(t, strings.NewReader("\n"), "leave shop", false, "from v1 to", "(v2)")
+}
+
+func crashed(rel *v1alpha1.Release) {
+	rel.Status.RolledBack.Evidence = v1alpha1.RollbackEvidence{Check: "live", Message: "Pod shop-1 answered 503", Pods: []string{"shop-1"}}
+}
+
+func TestHabitsAfterARollback(t *testing.T) {
+	s := sitAt(t, "rolled-back", crashed)
+	before := s.release(t).ResourceVersion
+	for command, want := range map[string]string{
+		"undo shop":                        "changed nothing, because Release shop was already rolled back to v1",
+		"undo shop --to-revision=2":        "only to the previous version",
+		"promote shop --full":              "kubectl countersign approve",
+		"get rollout shop --watch":         "kubectl countersign status",
+		"dashboard":                        "kubectl countersign web",
+		"logs shop --candidate --previous": "are gone, because it was rolled back\nTo find the logs of v2, search your log system for its Pods: shop-1",
+	} {
+		s.wants(t, strings.NewReader("y\n"), command, false, want)
+	}
+	if s.release(t).ResourceVersion != before {
+		t.Error("a habit has changed the Release")
+	}
+	s.wants(t, nil, "status shop", true, "shop: Rolled back\nUsers get v1 again. v2 failed its check live", "Before the rollback of v2: Pod shop-1 answered 503")
+}
+
+func TestStatusShowsTheWorstPods(t *testing.T) {
+	s := sitAt(t, "waiting", nil)
+	for i := range 30 {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+			Namespace: "shop", Name: fmt.Sprint("shop-", 10+i), Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue"},
+		}}
+		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: int32(i % 2)}}
+		if i == 20 {
+			pod.Status.Conditions = nil
+			pod.Status.ContainerStatuses[0].State.Waiting = &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
+		}
+		if err := s.client.Create(t.Context(), pod); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.wants(t, nil, "status shop", true, "shop-30  CrashLoopBackOff", "1 restart\n", "and 28 more Pods, with 14 restarts")
+}
+
+func TestDailyWorkNeedsTenTerms(t *testing.T) {
+	rarerTerm := regexp.MustCompile(`(?i)\b(digest|sha256|epoch|seat|slot|quorum|receipt|color)s?\b`)
+	statuses, _ := filepath.Glob("testdata/*.status.txt")
+	for _, file := range append(statuses, "testdata/rolled-back.history.txt", "../../docs/tutorial.md") {
+		text, err := os.ReadFile(file)
+		if term := rarerTerm.Find(text); err != nil || term != nil {
+			t.Errorf("%s has the term %q (%v)", file, term, err)
+		}
+		if lines := strings.Count(string(text), "\n"); strings.HasSuffix(file, ".txt") && lines > 24 {
+			t.Errorf("%s has %d lines", file, lines)
+		}
+	}
+}
