@@ -158,7 +158,7 @@ func TestGolden(t *testing.T) {
 	for _, name := range []string{"waiting", "vetoed", "gate-broken", "rolled-back"} {
 		for _, verb := range []string{"status", "explain", "diff", "doctor", "history"} {
 			t.Run(name+" "+verb, func(t *testing.T) {
-				got, err := sit(t, scene(t, name)).run(nil, verb, "shop")
+				got, err := sitAt(t, name, nil).run(nil, verb, "shop")
 				if err != nil && (verb != "doctor" || !errors.Is(err, command.ErrBroken)) {
 					t.Fatal(err)
 				}

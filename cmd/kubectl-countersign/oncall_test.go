@@ -87,6 +87,23 @@ func TestHabitsAfterARollback(t *testing.T) {
 	s.wants(t, nil, "status shop", true, "shop: Rolled back\nUsers get v1 again. v2 failed its check live", "Before the rollback of v2: Pod shop-1 answered 503")
 }
 
+func TestAdviceFitsTheSituation(t *testing.T) {
+	paused := sitAt(t, "rolled-back", func(rel *v1alpha1.Release) { rel.Spec.Paused = true })
+	paused.wants(t, nil, "status shop", true, "The Release is paused")
+	paused.wants(t, strings.NewReader("\n"), "resume shop", true) // it moves nothing, so it asks nothing
+
+	queued := sitAt(t, "waiting", func(rel *v1alpha1.Release) { waitsForObservation(rel); rel.Status.Candidate.Digest = "" })
+	queued.wants(t, nil, "break-glass shop --ticket I --reason r", false, "kubectl countersign end-observation")
+
+	bothFail := sitAt(t, "waiting", func(rel *v1alpha1.Release) {
+		previous(rel)
+		rel.Status.Previous.Unhealthy, rel.Status.Active.FailureTime, rel.Status.Active.CompletionTime = "fails", new(metav1.Now()), nil
+	})
+	if got, _ := bothFail.run(nil, "status", "shop"); strings.Contains(got, "To roll back") || !strings.Contains(got, "it is failing") {
+		t.Errorf("while both versions fail, the status is:\n%s", got)
+	}
+}
+
 func TestStatusShowsTheWorstPods(t *testing.T) {
 	s := sitAt(t, "waiting", nil)
 	for i := range 30 {

@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"html/template"
 	"slices"
+	"strings"
 
 	"github.com/go-analyze/charts"
 	"k8s.io/utils/ptr"
@@ -31,13 +32,14 @@ type chart struct {
 // add adds a category, with one value for each series.
 func (c *chart) add(label string, values ...*float64) {
 	position := len(c.labels)
-	if c.isHorizontal { // the library begins at the bottom
-		position = 0
+	if c.isHorizontal {
+		position = 0                                                                    // the library begins at the bottom
+		label = wording.Shorten(label, 32) + strings.Repeat(" ", min(len(label), 32)/2) // the reader's font can be wider
 	}
 	if c.series == nil {
 		c.series = make([][]float64, len(values))
 	}
-	c.labels = slices.Insert(c.labels, position, wording.Shorten(label, 32))
+	c.labels = slices.Insert(c.labels, position, label)
 	for i, value := range values {
 		c.series[i] = slices.Insert(c.series[i], position, ptr.Deref(value, charts.GetNullValue()))
 		c.largest = max(c.largest, ptr.Deref(value, 0))
@@ -80,6 +82,8 @@ func (c chart) Image() (template.URL, error) {
 	options.Horizontal = c.isHorizontal
 	options.Legend.SeriesNames = c.names
 	options.CategoryAxis.Labels = c.labels
+	options.CategoryAxis.LabelCount = len(c.labels)
+	options.CategoryAxis.LabelFontStyle.FontSize = 10
 	const roomForLabels = 1.2
 	options.ValueAxis = []charts.ValueAxisOption{{Show: new(false), Min: new(0.0), Max: new(cmp.Or(c.largest, 1) * roomForLabels)}}
 	for i := range options.SeriesList {
@@ -88,8 +92,8 @@ func (c chart) Image() (template.URL, error) {
 	size := charts.PainterOptions{OutputFormat: charts.ChartOutputSVG, Width: 520, Height: 180}
 	if c.isHorizontal {
 		size.Height = 20*len(c.series) + len(c.labels)*(16+18*len(c.series))
-		options.CategoryAxis.LabelCount = len(c.labels)
 	} else {
+		size.Width = max(size.Width, 42*len(c.labels))
 		options.BarSize = min(0.8, 0.15*float64(len(c.labels)))
 	}
 

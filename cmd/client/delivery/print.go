@@ -158,8 +158,9 @@ func (r *Report) monthsTable() table {
 	}
 	for _, month := range r.Months {
 		addRow(month)
+		first, _ := time.Parse(monthLayout, month.Name) // Report has formatted it
 		for i, value := range []*float64{new(float64(month.Releases)), month.LeadTime, month.FailureRate, month.RecoveryTime} {
-			t.Charts[i].add(month.Name, value)
+			t.Charts[i].add(first.Format("Jan"), value)
 		}
 	}
 	addRow(r.Total)

@@ -37,6 +37,8 @@ type Report struct {
 	Verification *archive.Verification `json:"verification"`
 }
 
+const monthLayout = "2006-01"
+
 // Period has the figures of a month, or of the whole report. Definitions explains them.
 type Period struct {
 	// Name is a month such as 2027-03, or All.
@@ -92,7 +94,7 @@ func (c *Collector) Report(verified *archive.Verification) (*Report, error) {
 	month := time.Date(r.From.Year(), r.From.Month(), 1, 0, 0, 0, 0, time.UTC)
 	for ; month.Before(r.Before); month = month.AddDate(0, 1, 0) {
 		within := Query{From: latest(month, r.From), Before: times.Earliest(month.AddDate(0, 1, 0), r.Before)}
-		r.Months = append(r.Months, sumUp(month.Format("2006-01"), within, releases))
+		r.Months = append(r.Months, sumUp(month.Format(monthLayout), within, releases))
 	}
 	r.Total = sumUp("All", Query{From: r.From, Before: r.Before}, releases)
 	if slices.ContainsFunc(r.Months, func(p Period) bool { return p.RecoveryTime == nil }) {

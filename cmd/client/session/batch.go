@@ -11,13 +11,15 @@ import (
 	"strings"
 	"sync"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/controllers/rules/approval"
 	"github.com/countersign/countersign/controllers/rules/approval/receipt"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // Verb is a decision that a person can make.
@@ -197,6 +199,9 @@ func checkOpenForVotes(rel *v1alpha1.Release, isRejection bool) error {
 	case !isRejection && digest.OfCandidate(rel) != candidate.Digest:
 		return fmt.Errorf("the spec of Release %s is newer than the digest of its candidate\n"+
 			"Wait for the new digest: %s", rel.Name, wording.PluginCommand(rel, "status", "--watch"))
+	case candidate.Digest == "" && approval.WaitsForObservation(&rel.Status):
+		return fmt.Errorf("the candidate of Release %s cannot start while the active version is under observation\n"+
+			"Roll back, or end the observation, and then repeat this command: %s", rel.Name, wording.PluginCommand(rel, "end-observation"))
 	case candidate.Digest == "":
 		return fmt.Errorf("the candidate of Release %s has no digest yet\n"+
 			"Wait for the digest: %s", rel.Name, wording.PluginCommand(rel, "status", "--watch"))

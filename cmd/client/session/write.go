@@ -137,7 +137,7 @@ func noRollbackTargetError(rel *v1alpha1.Release, now time.Time) error {
 		rel.Name, ErrRolledBack, versions.Active, advice)
 	lastSwitchWasRollback := len(status.History) > 0 && status.History[0].Reason == v1alpha1.SwitchRollback
 	switch {
-	case status.RolledBack.Undoable(now):
+	case status.WhyNoUndo(now) == "":
 		return fmt.Errorf("%w\nOnly if the rollback of %s was a mistake: %s",
 			rolledBack, versions.RolledBack, wording.PluginCommand(rel, "reinstate"))
 	case status.RolledBack != nil || lastSwitchWasRollback:

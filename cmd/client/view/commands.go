@@ -43,7 +43,8 @@ func (w *World) helpfulVerbs() (verbs []string) {
 	}
 	if active := status.Active; active != nil {
 		mayBeBroken := active.CompletionTime == nil || active.Failed != "" || isUnavailable(status)
-		if mayBeBroken {
+		bothFail := active.FailureTime != nil && status.Previous != nil && status.Previous.Unhealthy != ""
+		if mayBeBroken && !bothFail {
 			verbs = append(verbs, "rollback")
 		}
 	}
@@ -64,6 +65,8 @@ func (w *World) describeCommand(verb string) (purpose string, flags []string) {
 		return "", nil // This is its output.
 	case verb == "reinstate" && status.WhyNoUndo(w.Now) != "":
 		return "", nil
+	case verb == "approve" && !w.HasTerminal:
+		return "approve exactly this candidate", []string{"--digest", digest}
 	case verb == "break-glass":
 		return "promote in an emergency, without the missing approvals", []string{"--ticket", "TICKET", "--reason", "REASON"}
 	case verb == "rollback" && status.RollbackTarget() != "":

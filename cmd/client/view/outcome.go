@@ -30,6 +30,8 @@ type Outcome struct {
 	Evidence []string `json:"evidence,omitempty"`
 	// namesObstacle is true if Next only repeats the first obstacle.
 	namesObstacle bool
+	// review is the ID of the pending review that the outcome describes, or empty.
+	review string
 	// Level is good if users get what they should, and bad if they do not.
 	Level Level `json:"-"`
 }
@@ -50,6 +52,9 @@ func OutcomeOf(w *World) Outcome {
 	}
 	if status.RolledBack != nil {
 		outcome.Evidence = describeEvidence(status)
+		if hasTrouble || !w.IsRolledBack() { // the headline is about something newer
+			outcome.Evidence = slices.Insert(outcome.Evidence, 0, "Earlier: "+summary.DescribeRollback(status, w.Now))
+		}
 	}
 	return outcome
 }
@@ -184,12 +189,16 @@ func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
 
 	since := wording.Clock(active.StartTime.Time, w.Now)
 	outcome.Detail = "It was released at " + since + formatUnlessEmpty(wording.Few(active.Approvers, 3), ", approved by %s")
+	if len(status.History) > 0 && status.History[0].BreakGlass != nil {
+		outcome.Detail += ", with " + Details(status.History[0])
+	}
 	if active.CompletionTime == nil && status.Previous != nil && !active.Irreversible {
 		outcome.Detail += ". It is rolled back automatically if it fails within " + wording.Seconds(active.ObservationSeconds)
 	}
 	for _, review := range status.Reviews {
 		if review.Digest == active.Digest {
 			outcome.Level = doubtful
+			outcome.review = review.ID
 			outcome.Detail = fmt.Sprintf("%s released it at %s in an emergency, without the usual approvals. Their reason: %s, ticket %s",
 				review.Requesters(), since, summary.Quote(review.Reason), summary.Quote(review.Ticket))
 		}

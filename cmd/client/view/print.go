@@ -20,7 +20,7 @@ func (r Report) Text(style Style) string {
 	p := &page{Style: style}
 	hasDetails := style.Wide || r.You != nil
 	if !style.Wide {
-		p.versions = r.namesByDigest()
+		p.versions = r.versions
 	}
 	state := cell{string(r.Phase), r.Level()}
 	if r.State == RolledBack {
@@ -41,18 +41,10 @@ func (r Report) Text(style Style) string {
 	} else {
 		p.printResults(r)
 	}
-	printList(p, "Next steps", r.Next, func(c Command) []cell { return newRow("To "+c.For+":", c.Line) })
+	next := slices.DeleteFunc(slices.Clone(r.Next), func(c Command) bool { return strings.Contains(r.Outcome.Detail, c.Line) })
+	printList(p, "Next steps", next, func(c Command) []cell { return newRow("To "+c.For+":", c.Line) })
 	p.printNotes(r.Notes)
 	return p.String()
-}
-
-// namesByDigest returns the name of each version, by its short digest.
-func (r Report) namesByDigest() map[string]string {
-	names := map[string]string{}
-	for _, c := range r.Colors {
-		names[wording.ShortDigest(c.Digest)] = c.Name
-	}
-	return names
 }
 
 // printVersions prints each version with its Pods, and then the workers and CronJobs.
@@ -107,7 +99,7 @@ func (p *page) printResults(r Report) {
 	}
 	var rows [][]cell
 	for _, c := range r.Checks {
-		if c.State == v1alpha1.CheckPassed {
+		if c.State == v1alpha1.CheckPassed || strings.Contains(r.Outcome.Detail, c.Message) {
 			c.Message = ""
 		}
 		if isShown(c.Digest) {
@@ -194,9 +186,9 @@ func CheckLevel(c v1alpha1.CheckStatus) Level {
 	return doubtful
 }
 
-// printObstacles says what the candidate waits for, and who acts. It leaves out a veto or a rollback, which the outcome has described.
+// printObstacles says what the candidate waits for, and who acts. It leaves out a veto or a halt, which the outcome has described.
 func (p *page) printObstacles(r Report) {
-	obstacles := r.Obstacles.OtherThan(v1alpha1.ReasonRolledBack, v1alpha1.ReasonRejected)
+	obstacles := r.Obstacles.OtherThan(r.Candidate.Halted, v1alpha1.ReasonRejected)
 	printList(p, r.Candidate.Version+" waits for", obstacles, func(obstacle v1alpha1.Obstacle) []cell {
 		if strings.Contains(r.Outcome.Detail, obstacle.Advice) {
 			obstacle.Advice = ""

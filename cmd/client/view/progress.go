@@ -145,9 +145,10 @@ func (w *World) progressUpTo(version, current string, isStopped bool) Progress {
 	if w.Unstarted() || startsAfterApproval {
 		names = []string{"Apply", stageApproval, stageSteps, stageStart, stageChecks, stagePromotion, stageObservation}
 	}
-	if len(w.Release.Spec.Steps) == 0 && current != stageSteps {
-		names = slices.DeleteFunc(names, func(name string) bool { return name == stageSteps })
-	}
+	spec := &w.Release.Spec
+	hasChecks := spec.Checks != nil && len(spec.Checks.BeforeSwitch) > 0
+	isUnused := map[string]bool{stageSteps: len(spec.Steps) == 0, stageChecks: !hasChecks, stageApproval: w.lacksApproval()}
+	names = slices.DeleteFunc(names, func(name string) bool { return isUnused[name] && name != current })
 
 	progress := Progress{Version: version}
 	position := slices.Index(names, current)
@@ -164,4 +165,13 @@ func (w *World) progressUpTo(version, current string, isStopped bool) Progress {
 		progress.Stages = append(progress.Stages, stage)
 	}
 	return progress
+}
+
+// lacksApproval reports whether break-glass has promoted the version that ProgressOf describes.
+func (w *World) lacksApproval() bool {
+	status := w.status()
+	if w.IsRolledBack() {
+		return status.RolledBack.BreakGlassID != ""
+	}
+	return status.Candidate == nil && status.Active.BreakGlassID != ""
 }

@@ -65,7 +65,9 @@ type Report struct {
 	Notes   []string  `json:"notes,omitempty"`
 	// otherProblem is a problem that Outcome does not describe, or empty.
 	otherProblem string
-	now          time.Time
+	// versions has the name of each version, by its short digest.
+	versions map[string]string
+	now      time.Time
 }
 
 // Summary is the part of a Report that lists show.
@@ -173,13 +175,19 @@ func ReportOf(w *World) Report {
 	if w.hasFault() && r.Because != r.Outcome.Detail {
 		r.otherProblem = r.Because
 	}
+	r.versions = w.namesByDigest(r.Colors)
 	r.Preconditions = status.Preconditions
 	r.Obstacles = status.Obstacles
 	if active := status.Active; active != nil && active.CompletionTime != nil && len(active.AfterSwitch) > 0 {
 		r.Observed = formatTime(active.CompletionTime.Time)
 	}
 	for _, review := range status.Reviews {
-		r.Notes = append(r.Notes, Review(review))
+		if w.Person != nil || r.Outcome.review != review.ID {
+			r.Notes = append(r.Notes, Review(review))
+		}
+	}
+	if rel.Spec.Paused && status.Phase != v1alpha1.PhasePaused {
+		r.Notes = append(r.Notes, "The Release is paused, so no candidate is promoted. Rollbacks still work")
 	}
 	for _, vote := range status.Votes {
 		if w.Person != nil || !isSpent(rel, vote) { // only explain has all votes
@@ -197,6 +205,18 @@ func ReportOf(w *World) Report {
 	}
 	r.Next = w.suggestCommands(cmp.Or(r.You, w.Reader))
 	return r
+}
+
+func (w *World) namesByDigest(colors []Color) map[string]string {
+	names := map[string]string{}
+	history := History{Switches: w.status().History}
+	for _, e := range history.Switches {
+		names[wording.ShortDigest(e.Digest)] = history.nameVersion(e)
+	}
+	for _, c := range colors {
+		names[wording.ShortDigest(c.Digest)] = c.Name
+	}
+	return names
 }
 
 // isSpent reports whether a vote is for an earlier revision, or was withdrawn.
@@ -344,7 +364,7 @@ func (w *World) rollbackNotes() (notes []string) {
 	if active == nil || status.Previous == nil {
 		return nil
 	}
-	if why := status.Previous.Unhealthy; why != "" {
+	if why := status.Previous.Unhealthy; why != "" && active.FailureTime == nil { // otherwise the outcome says so
 		notes = append(notes, "The operator would not roll back automatically, because the previous revision is not healthy: "+why)
 	}
 	if request, _ := v1alpha1.ParseRollback(rel.Annotations[v1alpha1.RollbackAnnotation]); request == active.RollbackRequest() {

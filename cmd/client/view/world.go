@@ -40,6 +40,8 @@ type World struct {
 	PoliciesHidden bool
 	// TooLarge is true if revisions or ConfigMaps are missing because of their size.
 	TooLarge bool
+	// HasTerminal is true if commands can ask the user. Otherwise, an approval has to name the digest.
+	HasTerminal bool
 	// Person is the user, or nil if the command did not ask the API server.
 	Person *Person
 	// Reader is what the user may do, for a report that does not explain their vote. It is nil if that is unknown.

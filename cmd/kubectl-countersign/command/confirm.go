@@ -50,10 +50,15 @@ func (p *plugin) confirmTraffic(format string, args ...any) error {
 // confirmRemovalOfObstacle is for a command that can end the last wait of a candidate, such as resume. It does not ask if the
 // candidate still needs an approval, because the approver then gets that question.
 func (p *plugin) confirmRemovalOfObstacle(rel *v1alpha1.Release) error {
-	if rel.Status.Candidate == nil || rel.Status.Obstacles.Find(v1alpha1.ReasonAwaitingApproval) != nil {
+	candidate := rel.Status.Candidate
+	obstacles := rel.Status.Obstacles
+	switch {
+	case candidate == nil || candidate.Halted != nil || obstacles.Find(v1alpha1.ReasonAwaitingApproval) != nil:
 		return nil
+	case obstacles.Find(v1alpha1.ReasonRejected) != nil: // A veto hides the other obstacles.
+		return p.confirmTraffic("If the candidate has its approvals, this moves %s. Continue?", describePromotion(rel))
 	}
-	return p.confirmTraffic("If the candidate has its checks and approvals, this moves %s. Continue?", describePromotion(rel))
+	return p.confirmTraffic("The candidate waits for no approval, so this can move %s. Continue?", describePromotion(rel))
 }
 
 func describePromotion(rel *v1alpha1.Release) string {

@@ -37,8 +37,8 @@ func (p *plugin) logsCommand() *cobra.Command {
 		if err := requirePods(ctx, s, rel, selector, ofCandidate); err != nil {
 			return err
 		}
-		if !ofCandidate && rel.Status.RolledBack != nil {
-			active := summary.VersionsOf(&rel.Status).Active
+		if hasOtherVersion := rel.Status.RolledBack != nil || rel.Status.Candidate != nil; hasOtherVersion && !ofCandidate {
+			active := cmp.Or(summary.VersionsOf(&rel.Status).Active, "the version that users get")
 			_, _ = fmt.Fprintf(p.ErrOut, "These are the logs of %s. %s\n", active, view.WhereLogsAre(&rel.Status))
 		}
 		// With a selector, kubectl would show only ten lines of each Pod, and follow at most five Pods.

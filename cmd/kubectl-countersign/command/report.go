@@ -24,9 +24,7 @@ func (p *plugin) statusCommand() *cobra.Command {
 	var watch, partial bool
 	var chosen selection
 	printStatus := withWorld(func(ctx context.Context, s *session.Session, w *view.World) error {
-		s.ReadReader(ctx, w)
-		s.ReadPods(ctx, w)
-		return p.printReport(view.ReportOf(w))
+		return p.printReport(p.readStatus(ctx, s, w))
 	})
 	cmd := &cobra.Command{
 		Use:               "status [RELEASE...]",
@@ -49,6 +47,13 @@ func (p *plugin) statusCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&partial, "partial", false, "Succeed even if a cluster does not answer")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "Print the state again after each change")
 	return cmd
+}
+
+func (p *plugin) readStatus(ctx context.Context, s *session.Session, w *view.World) view.Report {
+	s.ReadReader(ctx, w)
+	s.ReadPods(ctx, w)
+	w.HasTerminal = p.terminal.Interactive
+	return view.ReportOf(w)
 }
 
 // watchStatus prints the status after each change until the context ends. The API server ends
@@ -94,9 +99,7 @@ func (p *plugin) printStatusIfChanged(ctx context.Context, s *session.Session, n
 	if err != nil {
 		return err
 	}
-	s.ReadReader(ctx, w)
-	s.ReadPods(ctx, w)
-	status := view.ReportOf(w)
+	status := p.readStatus(ctx, s, w)
 	raw, err := json.Marshal(status)
 	if err != nil || string(raw) == *last {
 		return err

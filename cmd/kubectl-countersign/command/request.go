@@ -148,7 +148,8 @@ func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
 		}
 		if key == v1alpha1.RetryAnnotation && c.Halted != nil && c.Halted.Retryable() {
-			if err := p.confirmRemovalOfObstacle(rel); err != nil {
+			const question = "After new checks and the approvals that the policy requires, this moves %s. Retry?"
+			if err := p.confirmTraffic(question, describePromotion(rel)); err != nil {
 				return err
 			}
 		}

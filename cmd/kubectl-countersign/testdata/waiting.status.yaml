@@ -44,8 +44,8 @@ next:
   line: kubectl countersign diff shop -n shop
 - for: see who can still approve
   line: kubectl countersign explain shop -n shop
-- for: approve the candidate
-  line: kubectl countersign approve shop -n shop
+- for: approve exactly this candidate
+  line: kubectl countersign approve shop -n shop --digest sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
 - for: reject the candidate
   line: kubectl countersign reject shop -n shop
 obstacles:

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -45,8 +46,10 @@ type objectChange struct {
 type announcer struct {
 	// policies reads the ApprovalPolicies.
 	policies client.Reader
-	people   identity.Rule
-	logins   identity.Logins
+	// live reads Deployments. It can be nil.
+	live   client.Reader
+	people identity.Rule
+	logins identity.Logins
 	// recent has the object for which a user last got a sentence. Each process of the webhook has its own, so
 	// wasAnnouncedElsewhere also looks at the status.
 	recent *utilcache.LRUExpireCache
@@ -61,11 +64,11 @@ func (a announcer) announce(ctx context.Context, w objectChange) (warnings []str
 	if err != nil {
 		return nil, err
 	}
-	return a.announceUnder(policies, w), nil
+	return a.announceUnder(ctx, policies, w), nil
 }
 
 // announceUnder is announce for a caller that has read the policies.
-func (a announcer) announceUnder(policies []approval.Policy, w objectChange) []string {
+func (a announcer) announceUnder(ctx context.Context, policies []approval.Policy, w objectChange) []string {
 	sentence := a.describeEffect(w, policies)
 	if a.recent == nil {
 		return []string{sentence}
@@ -76,6 +79,9 @@ func (a announcer) announceUnder(policies []approval.Policy, w objectChange) []s
 	key := fmt.Sprintf("%.253s %s %d %t %s", w.req.UserInfo.Username, rel.Namespace, rel.Status.Epoch, isDryRun(w.req), sentence)
 	object := w.req.Kind.Kind + "/" + w.req.Name
 	if first, wasSaid := a.recent.Get(key); (wasSaid && first != object) || a.wasAnnouncedElsewhere(w) {
+		return nil
+	}
+	if a.followsUnseenWrite(ctx, w) {
 		return nil
 	}
 	a.recent.Add(key, object, apply.WarningLasts)
@@ -107,6 +113,36 @@ func (a announcer) wasAnnouncedElsewhere(w objectChange) bool {
 		}
 	}
 	return w.req.Kind.Kind != "Release" && candidate.SpecHash != active.SpecHash
+}
+
+// followsUnseenWrite reports whether another Deployment of the Release has changed so recently that the status lacks that change.
+func (a announcer) followsUnseenWrite(ctx context.Context, w objectChange) bool {
+	status := &w.release.Status
+	if a.live == nil || status.Active == nil || isDryRun(w.req) {
+		return false
+	}
+	seen := &v1alpha1.RevisionStatus{Sources: status.Active.Sources}
+	if status.Candidate != nil {
+		seen.Sources = status.Candidate.Sources
+	}
+	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/4)
+	defer cancel()
+	isRecent := func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Subresource == "" && entry.Time != nil && time.Since(entry.Time.Time) < apply.WarningLasts
+	}
+	const maxReads = 4
+	for _, source := range seen.Sources[:min(len(seen.Sources), maxReads)] {
+		isThisObject := string(source.Kind) == w.req.Kind.Kind && source.Name == w.req.Name
+		if source.Kind != v1alpha1.Deployment || isThisObject {
+			continue
+		}
+		other := blankSource(source.Kind)
+		err := a.live.Get(ctx, client.ObjectKey{Namespace: w.release.Namespace, Name: source.Name}, other)
+		if err == nil && slices.ContainsFunc(other.GetManagedFields(), isRecent) && !hasSource(other, source.ConfigRef)(seen) {
+			return true
+		}
+	}
+	return false
 }
 
 func (a announcer) describeEffect(w objectChange, policies []approval.Policy) string {
@@ -208,7 +244,7 @@ func (w *Webhook) announceEffect(ctx context.Context, r *request) error {
 }
 
 func (w *Webhook) newAnnouncer() announcer {
-	return announcer{policies: w.Reader, people: w.People, logins: w.Logins, recent: w.recentApplies}
+	return announcer{policies: w.Reader, live: w.Live, people: w.People, logins: w.Logins, recent: w.recentApplies}
 }
 
 // hasSource returns a test for the revisions that take a workload from an object with this content.
@@ -245,6 +281,10 @@ func (w *ConfigWebhook) announceConfigChange(ctx context.Context, req admission.
 		}
 		if active := rel.Status.Active; active != nil && slices.ContainsFunc(active.Config, isThisObject) {
 			warnings, _ := w.announcer.announce(ctx, objectChange{req: req, release: rel, isPartOf: hasData})
+			// The webhook may not read these objects, so a second process can still announce the Deployment of the same apply.
+			if len(warnings) > 0 {
+				warnings[0] = kindAndName(req) + " is a part of the version. " + warnings[0]
+			}
 			return warnings
 		}
 	}

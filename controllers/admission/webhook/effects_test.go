@@ -4,6 +4,7 @@
 package webhook
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,7 +14,9 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -108,6 +111,22 @@ func TestASecondProcessDoesNotRepeatTheLine(t *testing.T) {
 		status.Candidate = &v1alpha1.CandidateStatus{SpecHash: status.Active.SpecHash, Authors: []string{c.author}, StartTime: metav1.NewTime(time.Now().Add(-c.age))}
 		if got, _ := w.newAnnouncer().announce(t.Context(), change); len(got) != c.lines {
 			t.Errorf("%s gets %q, want %d lines", name, got, c.lines)
+		}
+	}
+}
+
+func TestAWriteThatTheOperatorHasNotSeenWasAnnounced(t *testing.T) {
+	for age, want := range map[time.Duration]bool{time.Second: true, time.Minute: false} {
+		change := changeTo("v3", dev)
+		change.release.Status.Candidate = nil
+		change.release.Status.Active.Sources = []v1alpha1.Source{{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: "mail"}, Hash: "old"}}
+		get := func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+			o.SetManagedFields([]metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: time.Now().Add(-age)}}})
+			return nil
+		}
+		a := announcer{live: fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{Get: get}).Build()}
+		if got := a.followsUnseenWrite(t.Context(), change); got != want {
+			t.Errorf("after %s, got %t", age, got)
 		}
 	}
 }

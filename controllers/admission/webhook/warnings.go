@@ -83,8 +83,8 @@ func (w *DeploymentWebhook) warnOfSource(
 	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
 
 	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
-	effects := announcer{people: w.People, logins: w.Logins, recent: w.recentApplies}
-	effect := effects.announceUnder(policies, objectChange{req: req, release: rel, isPartOf: hasSource(sent, ref)})
+	effects := announcer{live: w.Live, people: w.People, logins: w.Logins, recent: w.recentApplies}
+	effect := effects.announceUnder(ctx, policies, objectChange{req: req, release: rel, isPartOf: hasSource(sent, ref)})
 	return append(warnings, effect...), nil
 }
 

@@ -86,7 +86,7 @@ func TestPersons(t *testing.T) {
 	cases(t, map[string]evaluation{
 		"TwoSlots": {reason: "two votes by one account count once", policies: []approval.Policy{two}, votes: []approval.Vote{in("a", yes("bob")), in("b", yes("bob"))},
 			because: v1alpha1.ReasonAwaitingApproval, filled: "1/2", seats: []string{"prod/qa=bob"}, missing: []string{"prod/qa:1"},
-			why: map[string]string{"a": "+it fills a seat", "b": "the same person also votes as a"}, message: "from bob-admin or carol"},
+			why: map[string]string{"a": "+it counts for", "b": "the same person also votes as a"}, message: "from bob-admin or carol"},
 		"sec/31 two accounts of one person": {reason: "sec/31: two accounts of one person count once", policies: []approval.Policy{with(two, bob)}, votes: []approval.Vote{yes("bob"), yes("bob-admin")},
 			because: v1alpha1.ReasonAwaitingApproval, filled: "1/2", seats: []string{"prod/qa=bob"}, message: "from carol"},
 		"EarliestCounts": {reason: "the earlier of two votes counts", policies: []approval.Policy{with(two, bob)}, votes: []approval.Vote{yes("bob"), aged(2*time.Hour, yes("bob-admin")), yes("carol")},

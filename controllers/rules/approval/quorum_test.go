@@ -29,7 +29,7 @@ func TestSeats(t *testing.T) {
 		"CountTwoHalf": {reason: "all seats of a rule have to be filled", policies: []approval.Policy{policy("prod", group("qa", 3, "qa"))}, votes: []approval.Vote{yes("bob", "qa")},
 			because: v1alpha1.ReasonAwaitingApproval, filled: "1/3", seats: []string{"prod/qa=bob"}, missing: []string{"prod/qa:2"}, message: "needs 2 more approvals"},
 		"Reserve": {reason: "people who approve first get the seats, and the others are in reserve", policies: []approval.Policy{policy("prod", group("qa", 1, "qa"))}, votes: []approval.Vote{yes("bob", "qa"), aged(2*time.Hour, yes("zoe", "qa"))},
-			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "1/1", seats: []string{"prod/qa=zoe"}, why: map[string]string{"bob": "it is in reserve", "zoe": "+it fills"}},
+			outcome: approval.Approved, because: v1alpha1.ReasonQuorumMet, filled: "1/1", seats: []string{"prod/qa=zoe"}, why: map[string]string{"bob": "it is in reserve", "zoe": "+it counts for"}},
 	})
 }
 

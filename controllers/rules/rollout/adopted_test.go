@@ -262,7 +262,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsActions("Shift green epoch 2", "RoutePreview shop-preview green")
 			w.wantsTraffic(green) // by labels that only the operator can write
 			w.wants(v1alpha1.PhaseHalted)
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "No Pod of blue is ready")
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "All Pods of the new version stopped serving")
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.pass(2 * time.Hour)
 			w.wantsActions("Scale blue 0", "DeleteReplicaSet")

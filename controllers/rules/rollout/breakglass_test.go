@@ -111,7 +111,7 @@ func TestBreakGlassIsBlocked(t *testing.T) {
 		"an author's veto":         {after: func(w *model) { w.reject("dev") }, reason: "Rejected"},
 		"failed checks":            {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckFailed }, waiting: "check failed"},
 		"checks are still running": {before: func(w *model) { w.outcomes["smoke"] = v1alpha1.CheckRunning }, reason: "BreakGlass", waiting: "the checks before the switch"},
-		"Pods are missing":         {after: func(w *model) { w.colors[green].missing = 1 }, reason: "BreakGlass", waiting: "the Pods of green"},
+		"Pods are missing":         {after: func(w *model) { w.colors[green].missing = 1 }, reason: "BreakGlass", waiting: "the Pods of the candidate"},
 		"the endpoints lag":        {before: func(w *model) { w.lag = true }, reason: "BreakGlass", waiting: "preview"},
 		"no policy":                {after: func(w *model) { w.policies = nil }, reason: "NoPolicy"},
 		"the authors are unknown":  {after: func(w *model) { w.authors.Known = false }, reason: "AuthorsUnknown"},

@@ -153,13 +153,13 @@ func TestFirstRelease(t *testing.T) {
 			w := newModel(t)
 			w.colors[blue].slow = true
 			w.run()
-			w.wantsWaiting("the Pods of blue")
+			w.wantsWaiting("the Pods of the candidate")
 			w.colors[blue].quota = "exceeded quota: team"
 			w.run()
-			w.wantsWaiting("the Pods of blue: Kubernetes cannot create its Pods: exceeded quota: team")
+			w.wantsWaiting("the Pods of the candidate: Kubernetes cannot create its Pods: exceeded quota: team")
 			w.colors[blue].trouble = "its container app cannot start"
 			w.run()
-			w.wantsWaiting("the Pods of blue: its container app cannot start")
+			w.wantsWaiting("the Pods of the candidate: its container app cannot start")
 		},
 		"the API server refuses the Deployment": func(t *testing.T) {
 			w := newModel(t)
@@ -184,7 +184,7 @@ func TestFirstRelease(t *testing.T) {
 			w.colors[blue].slow = true
 			w.run()
 			w.wants(v1alpha1.PhasePreparing)
-			w.wantsWaiting("the Pods of blue")
+			w.wantsWaiting("the Pods of the candidate")
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseHalted)
 			w.wantsStalled(v1alpha1.ReasonProgressDeadlineExceeded, "kubectl events -n prod --for pod/shop-blue-0")

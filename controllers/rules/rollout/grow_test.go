@@ -109,7 +109,7 @@ func TestPreviewReplicas(t *testing.T) {
 			w.wantsWaiting("the checks before the switch on all 3 Pods")
 			w.colors[green].missing = 1 // after it had grown
 			w.run()
-			w.wantsWaiting("the Pods of green")
+			w.wantsWaiting("the Pods of the candidate")
 			if got := w.rel.Status.Candidate.Digest; got != digest {
 				t.Errorf("the digest was %s and is %s", digest, got)
 			}

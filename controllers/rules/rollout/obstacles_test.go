@@ -81,7 +81,7 @@ func TestTheLastApproverIsPromisedOnlyASwitchThatHappens(t *testing.T) {
 		},
 		"a Pod has failed": {
 			afterTests:   func(w *model) { w.colors[green].missing = 1 },
-			alsoWaitsFor: "the Pods of green",
+			alsoWaitsFor: "the Pods of the candidate",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -515,15 +515,15 @@ func TestVotesOfPromotedRevision(t *testing.T) {
 			}
 		}
 	}
-	why("bob", "The vote helped to promote the active revision (epoch 2)")
-	why("carol", "The vote is for the active revision, which was promoted without it (epoch 2)")
+	why("bob", "The vote helped to promote the active revision")
+	why("carol", "The vote is for the active revision, which was promoted without it")
 	w.pass(600 * time.Second)
 	w.reported = nil
 	w.edit("v3")
 	w.run()
 	w.wantsNoNotice("ApprovalIgnored")
-	why("bob", "The vote helped to promote the active revision (epoch 2). The current candidate needs new votes")
+	why("bob", "The vote helped to promote the active revision. The current candidate needs new votes")
 	w.approve("carol")
 	w.run()
-	why("bob", "The vote helped to promote an earlier revision (epoch 2)")
+	why("bob", "The vote helped to promote an earlier revision")
 }

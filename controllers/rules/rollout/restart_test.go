@@ -254,7 +254,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"the old Pods keep serving, and the operator reports it": func(t *testing.T) {
 			w := stuck(t, stable, blue)
-			w.wantsWaiting("the Pods of blue to restart")
+			w.wantsWaiting("the active Pods to restart")
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.pass(600 * time.Second)
 			w.wantsStalled(v1alpha1.ReasonRestartStuck, "Old Pods in blue serve until the new ones are ready. Check the Pods: kubectl get pods -n prod -l ")

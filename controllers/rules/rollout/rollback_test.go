@@ -349,7 +349,7 @@ func TestRollback(t *testing.T) {
 			w.writes = 9
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "No Pod of green is ready")
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "All Pods of the new version stopped serving")
 		},
 		"check results from before an operator restart do not finish the observation": func(t *testing.T) {
 			w := secondObserved(t, withChecks)

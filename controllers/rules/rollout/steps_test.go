@@ -10,13 +10,15 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/approval"
+	"github.com/countersign/countersign/controllers/rules/chart/mirror"
 	"github.com/countersign/countersign/controllers/rules/rollout"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 func stepsNamed(names ...string) (steps []v1alpha1.Step) {
@@ -494,4 +496,14 @@ func TestAStepWhosePodWasDeletedRunsAgain(t *testing.T) {
 			w.wantsStalled(v1alpha1.ReasonStepFailed, "deleted or evicted")
 		},
 	})
+}
+
+func TestTheRolloutFailsAfterAFailedStep(t *testing.T) {
+	w := migrating(t, withAdopted)
+	w.runningStep().Done = true
+	w.run()
+	w.wantsStalled(v1alpha1.ReasonStepFailed, "migrate")
+	if shown := w.shown["legacy"]; shown.Rollout != mirror.Failed {
+		t.Errorf("the Deployment shows %+v", shown)
+	}
 }

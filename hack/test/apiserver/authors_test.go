@@ -170,8 +170,8 @@ func TestNobodyIsStuckWithoutBeingTold(t *testing.T) {
 	s.awaitAuthors(t, "dana", "mallory")
 	s.mustApply(t, "dana", s.manifest(t, "v3", withSettings))
 	s.awaitAuthors(t, "dana", "mallory")
-	for _, command := range []string{"status", "explain"} {
-		plugin.says(t, "dev", true, []string{command, shopName}, "Cannot approve", email("dana"), email("mallory"), "made a change in ConfigMap settings")
+	for _, command := range []string{"status -o wide", "explain"} {
+		plugin.says(t, "dev", true, append(words(command), shopName), "Cannot approve", email("dana"), email("mallory"), "made a change in ConfigMap settings")
 	}
 
 	s.mustApply(t, "dev", s.manifest(t, "v2", withSettings))

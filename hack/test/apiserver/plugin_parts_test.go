@@ -86,7 +86,7 @@ func TestDiffShowsTheStepsOfItsDigest(t *testing.T) {
 	p.mustApply(t, "dev", reading("missing", p.manifest(t, "v1", step("harmless"), set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "metrics"}}))))
 	p.await(t, "the operator has seen the spec", func(r *v1alpha1.Release) bool { return r.Status.ObservedGeneration == r.Generation })
 	out := p.says(t, "alice", true, words("diff shop"), digest, "Somebody has changed the spec, so nobody can approve", "Runs the new step dangerous", "registry/dangerous:v1")
-	if status := p.says(t, "alice", true, words("status shop")); strings.Contains(out, "harmless") || strings.Contains(status, "Step harmless") {
+	if status := p.says(t, "alice", true, words("status shop -o wide")); strings.Contains(out, "harmless") || strings.Contains(status, "Step harmless") {
 		t.Errorf("the plugin shows a step of the newer spec:\n%s", out)
 	}
 	p.says(t, "alice", false, words("approve shop --digest "+digest), "is newer than the digest")

@@ -224,7 +224,7 @@ func (s *State) watchPods() failure {
 		deadline := s.in.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds)
 		if podIsAtFault || !deployment.Exists || s.in.HasPassed(deadline) {
 			why := fmt.Sprintf("No Pod of %s is ready", active.Color)
-			return failure{why: why, afterwards: "No Pod of the new version was ready", isTotal: true, seenByKubernetes: true}
+			return failure{why: why, afterwards: "All Pods of the new version stopped serving", isTotal: true, seenByKubernetes: true}
 		}
 		s.out.WakeBy(deadline)
 		return failure{}
