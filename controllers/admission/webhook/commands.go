@@ -181,7 +181,8 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 	if whyNot != "" {
 		mayMeanUndo := cmd.key == v1alpha1.RollbackAnnotation || cmd.key == v1alpha1.RetryAnnotation
 		if mayMeanUndo && r.old.Status.RolledBack.Undoable(w.Now()) {
-			return refuse("Request", "%s\nIf the last rollback was a mistake, reinstate that version: %s", whyNot, wording.PluginCommand(r.new, "reinstate"))
+			return refuse("Request", "%s\nIf the last rollback was a mistake, reinstate that version: %s",
+				whyNot, wording.PluginCommand(r.new, "reinstate"))
 		}
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.kubectlDescribe())
 	}

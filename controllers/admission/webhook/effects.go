@@ -89,7 +89,7 @@ func (a announcer) announceUnder(ctx context.Context, policies []approval.Policy
 }
 
 // wasAnnouncedElsewhere reports whether the user is in the middle of an apply that has changed another object of the Release. Some
-// process of the webhook has announced that change.
+// process of the webhook has announced that change. If an apply returns to the active revision, only its last write gets the sentence.
 func (a announcer) wasAnnouncedElsewhere(w objectChange) bool {
 	user := w.req.UserInfo.Username
 	active := w.release.Status.Active
@@ -97,7 +97,8 @@ func (a announcer) wasAnnouncedElsewhere(w objectChange) bool {
 	if active == nil || candidate == nil || isDryRun(w.req) {
 		return false
 	}
-	if !slices.Equal(candidate.Authors, []string{user}) || time.Since(candidate.StartTime.Time) > apply.WarningLasts {
+	isSameApply := slices.Equal(candidate.Authors, []string{user}) && time.Since(candidate.StartTime.Time) <= apply.WarningLasts
+	if !isSameApply && !w.isPartOf(&active.RevisionStatus) {
 		return false
 	}
 	written := v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind(w.req.Kind.Kind), Name: w.req.Name}

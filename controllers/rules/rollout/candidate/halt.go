@@ -109,7 +109,8 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 	c.addAuthorsOfRolledBackRevision(failed)
 	advice := adviceAfterRollback
 	if c.RolledBack.Undoable(c.in.Now) {
-		advice += ". If the rollback was a mistake, an approver can reinstate the version within 24 hours: " + c.in.PluginCommand("reinstate")
+		advice += ". If the rollback was a mistake, an approver can reinstate the version within 24 hours: " +
+			c.in.PluginCommand("reinstate")
 	}
 	c.haltCandidate(v1alpha1.ReasonRolledBack, text.Sentences(text.Clip(why, 600), advice))
 }

@@ -260,7 +260,7 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventUndoStarted,
-			Means:  "A person reinstates the version that was rolled back. The operator starts that revision again and tests it. It needs no new votes.",
+			Means:  "A person reinstates a rolled-back version. The operator starts it again and tests it. It needs no new votes.",
 			Next:   nothingToDo,
 		},
 		{
