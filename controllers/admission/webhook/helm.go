@@ -96,7 +96,7 @@ func (w *Webhook) isLeftToChart(ctx context.Context, req admission.Request, work
 	}
 	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
 	defer cancel()
-	return len(listMarkedServices(ctx, w.Live, req.Namespace, annotations[application.HelmAnnotation])) == 0 && ctx.Err() == nil
+	return len(listMarkedServices(ctx, w.Live, req.Namespace, annotations[application.HelmAnnotation])) == 0
 }
 
 // warnOfKeptServices names the marked Services that an upgrade removes, because Helm sends no request for them.

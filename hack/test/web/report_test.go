@@ -66,6 +66,6 @@ func TestReportOfAYear(t *testing.T) {
 		t.Errorf("the browser draws %d of 6 charts", drawn)
 	}
 	b.inspect("report")
-	run(b, chromedp.EmulateViewport(1240, 1060))
+	run(b, chromedp.EmulateViewport(1240, 1015))
 	b.photograph("report")
 }

@@ -9,9 +9,11 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/bench/stand"
-	"k8s.io/client-go/util/workqueue"
 )
 
 // TestTableOf300Releases is in the last file, so that its Releases slow down no other test. 298 of them are paused.
@@ -19,23 +21,21 @@ func TestTableOf300Releases(t *testing.T) {
 	b, dev := newBrowser(t), as("dev")
 	newShop(t, "many-a").promote()
 	newShop(t, "many-b")
-	workqueue.ParallelizeUntil(t.Context(), 4, 298, func(i int) {
+	created := make([]*v1alpha1.Release, 298)
+	workqueue.ParallelizeUntil(t.Context(), 4, len(created), func(i int) {
 		namespace, name := []string{"many-a", "many-b"}[i%2], fmt.Sprintf("app-%03d", i)
 		rel := stand.Release(namespace, name, "v1")
 		rel.Spec.Paused = true
 		must(dev.Create(t.Context(), stand.Service(namespace, name)))
 		must(dev.Create(t.Context(), rel))
+		created[i] = rel
 	})
-	eventually(t, func() error {
-		var all v1alpha1.ReleaseList
-		must(as("admin").List(t.Context(), &all))
-		for _, rel := range all.Items {
-			if rel.Spec.Paused && rel.Status.Phase != v1alpha1.PhasePaused {
-				return fmt.Errorf("%s is in phase %q", rel.Name, rel.Status.Phase)
-			}
-		}
-		return nil
-	})
+	for _, rel := range created {
+		eventually(t, func() error {
+			must(dev.Get(t.Context(), client.ObjectKeyFromObject(rel), rel))
+			return contains(string(rel.Status.Phase), string(v1alpha1.PhasePaused))
+		})
+	}
 	b.signIn("bob", "/releases").shows("1 to 50 of 3")
 	b.inspect("table")
 

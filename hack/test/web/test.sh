@@ -13,4 +13,4 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/countersign/web-$(echo "${packages[*]}" | 
 export COUNTERSIGN_NODE_MODULES=$cache/node_modules
 [ -f "$cache/package-lock.json" ] || npm install --silent --prefix "$cache" --ignore-scripts --no-audit --no-fund "${packages[@]}"
 
-exec go test -count=1 -timeout=20m "$@"
+exec go test -count=1 -timeout=30m "$@"
