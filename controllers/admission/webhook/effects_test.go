@@ -166,10 +166,3 @@ func TestWarningsAboutAChangeOfAPolicy(t *testing.T) {
 		}
 	}
 }
-
-func TestAPausedDeploymentNamesTheCommandsForAnIncident(t *testing.T) {
-	got := staysPausedWarning("web", client.ObjectKey{Namespace: "prod", Name: "shop"})
-	if !strings.Contains(got, "countersign rollback shop -n prod") || !strings.Contains(got, "countersign restart shop -n prod") {
-		t.Error(got)
-	}
-}

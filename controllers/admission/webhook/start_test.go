@@ -22,7 +22,7 @@ func TestResumingAWorkloadRefSaysHowToRestart(t *testing.T) {
 	response := (&DeploymentWebhook{OperatorUser: "operator"}).Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
 		Operation: admissionv1.Update, Namespace: "prod", Name: "web", OldObject: runtime.RawExtension{Raw: encoded(t, d)}, Object: resumed,
 	}})
-	if want := "kubectl countersign restart shop -n prod"; len(response.Warnings) != 1 || !strings.HasSuffix(response.Warnings[0], want) {
+	if want := "kubectl countersign rollback shop -n prod. To restart its Pods: kubectl countersign restart shop -n prod"; len(response.Warnings) != 1 || !strings.HasSuffix(response.Warnings[0], want) {
 		t.Errorf("the warnings are %q, want one that ends with %q", response.Warnings, want)
 	}
 }
