@@ -9,7 +9,7 @@
 //	report, err := collector.Report(verified)
 //
 // The collector keeps a few numbers for each promotion, and no names of people. A figure that the records cannot give is nil, because a
-// zero would tell a lead to remove a rule that works.
+// zero could make people remove a rule that works.
 //
 // github.com/go-analyze/charts draws the charts. It writes SVG, so the HTML file needs no script and survives a mail program.
 package delivery

@@ -36,7 +36,7 @@ func TestStoredRevisions(t *testing.T) {
 		}
 		return ""
 	})
-	refused(t, "dev requests a rollback by two steps", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[0]), "Older versions need new approvals")
+	refused(t, "dev requests a rollback by two steps", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[0]), "Older revisions must pass the gate again")
 	s.awaitNoPrevious(t)
 	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]); err != nil {
 		t.Fatal(err)
@@ -85,7 +85,7 @@ func TestUndo(t *testing.T) {
 	refused(t, "a retry", s.annotate(t, "dev", v1alpha1.RetryAnnotation, second), "kubectl countersign reinstate shop")
 	refused(t, "an undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "is an author of the revision")
 	refused(t, "an undo by another developer", s.annotate(t, "dana", v1alpha1.UndoAnnotation, second), "may neither approve")
-	refused(t, "an undo by a program", s.annotate(t, "bot", v1alpha1.UndoAnnotation, second), "Only people can undo")
+	refused(t, "an undo by a program", s.annotate(t, "bot", v1alpha1.UndoAnnotation, second), "Only people can reinstate")
 	p.says(t, "alice", true, words("status shop"), "an approver can reinstate", "kubectl countersign reinstate shop")
 	s.pause(t, true) // so that the first try can fail
 	p.says(t, "bob", true, words("reinstate shop"), "Requested to reinstate")

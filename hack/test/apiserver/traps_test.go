@@ -118,7 +118,8 @@ func (s team) versionsInLogs(t *testing.T, p *pluginCommand, flag string) []stri
 	if err != nil {
 		return []string{string(arguments)}
 	}
-	selector, _, _ := strings.Cut(strings.TrimPrefix(string(arguments), "logs --selector="), " --")
+	_, selector, _ := strings.Cut(string(arguments), "logs --selector=")
+	selector, _, _ = strings.Cut(selector, " --")
 	pods, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: selector})
 	if err != nil {
 		t.Fatal(err)
