@@ -143,8 +143,11 @@ func (a *appStory) prepare(ctx context.Context) {
 
 // deploy installs or upgrades the chart as a developer, and waits until people can vote.
 func (a *appStory) deploy(tag string, more ...string) *v1alpha1.Release {
-	a.Run(a.helm, append([]string{"upgrade", "--install", "shop", "hack/test/e2e/testdata/shop", "--namespace", appNamespace, "--kube-context", "dev",
+	output := a.Run(a.helm, append([]string{"upgrade", "--install", "shop", "hack/test/e2e/testdata/shop", "--namespace", appNamespace, "--kube-context", "dev",
 		"--set", "countersign.enabled=true,journal=" + a.journal + ",image=" + a.images[tag]}, more...)...)
+	if strings.Contains(output, "Installing it now") && (strings.Count(output, "Warning:") != 1 || !strings.Contains(output, "countersign wait")) {
+		a.Fail("a first installation should print one warning, which names the command wait")
+	}
 	a.Run(a.plugin, "wait", "shop", "--for", "tested", "-n", appNamespace, "--context", "dev", "--timeout", "2m")
 	return a.AwaitPhase(v1alpha1.PhaseAwaitingApproval)
 }

@@ -165,10 +165,7 @@ func (h *helmStory) play(ctx context.Context) {
 
 // run runs Helm as a developer.
 func (h *helmStory) run(args ...string) {
-	output := h.Run(h.helm, append(args, "--namespace", h.namespace, "--kube-context", "dev", "--wait", "--timeout", "2m")...)
-	if h.Err() == nil && args[0] == "install" && (strings.Count(output, "Warning:") != 1 || !strings.Contains(output, "countersign wait")) {
-		h.Fail("a first installation should print one warning, which names the command wait")
-	}
+	h.Run(h.helm, append(args, "--namespace", h.namespace, "--kube-context", "dev", "--wait", "--timeout", "2m")...)
 }
 
 func (h *helmStory) deploy(verb, tag string, port int) {
