@@ -34,7 +34,7 @@ var reached = []string{
 	"automatic rollbacks", "observations passed", "disturbed observations at the end", "rollbacks after the previous revision recovered",
 	"stalled by ChecksUnreachable", "stalled by RollbackImpossible",
 	"rollbacks by an apply", "rollbacks undone", "undos refused too late", "undos refused against a veto", "undos refused for the second time",
-	"Pods ended when RolledBack", "Pods ended when Aborted", "Pods ended when CheckFailed", "Pods ended when vetoed",
+	"Pods ended when RolledBack", "Pods ended when Aborted", "Pods ended when CheckFailed",
 	"steps started", "second steps started", "promotions after steps", "steps in state Failed", "steps in state Unknown", "steps that finish for a stopped candidate",
 	"Deployments of parts written after Promote", "Deployments of parts written after Rollback", "Deployments of parts deleted",
 	"CronJobs of parts written after Promote", "CronJobs of parts written after Rollback", "CronJobs of parts deleted", "Jobs of CronJobs", "CronJobs changed by others",
@@ -51,8 +51,9 @@ var reached = []string{
 	workersRouted, "Services moved between a worker and the colors", "new workers started before their promotion",
 }
 
-// rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds.
-var rare = []string{"restarts canceled", "promotions by two people on call"}
+// rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds. TestVetoEndsThePods
+// also plays the first one in each run.
+var rare = []string{"Pods ended when vetoed", "restarts canceled", "promotions by two people on call"}
 
 func (c *coverage) check(t *testing.T, played uint64) {
 	t.Helper()
