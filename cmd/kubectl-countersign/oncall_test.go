@@ -46,6 +46,7 @@ func TestEachCommandThatMovesTrafficAsks(t *testing.T) {
 		"approve shop --digest " + candidate: {"waiting", nil, "from v1 to v2"},
 		"withdraw shop":                      {"vetoed", nil, "from v1 to v2"},
 		"resume shop":                        {"waiting", paused, "from v1 to v2"},
+		"abort shop":                         {"waiting", func(rel *v1alpha1.Release) { rel.Status.Phase = v1alpha1.PhaseSwitching }, "from v2 back to v1"},
 		"retry shop":                         {"waiting", failed, "from v1 to v2"},
 	} {
 		t.Run(command, func(t *testing.T) {

@@ -91,8 +91,12 @@ func NewCollector(q Query) *Collector {
 	}
 }
 
-// Covers reports whether a record is about one of the namespaces.
+// Covers reports whether a record is about one of the namespaces, and lies in the period.
 func (c *Collector) Covers(r *record.Record) bool {
+	return c.coversNamespace(r) && c.query.coversTime(records.RowOf(r).Time)
+}
+
+func (c *Collector) coversNamespace(r *record.Record) bool {
 	return len(c.query.Namespaces) == 0 || len(c.patternsFor(r.Release.Namespace)) > 0
 }
 
@@ -112,7 +116,7 @@ func (c *Collector) Add(r *record.Record, row records.Row) error {
 			c.notePersonalRule(r.Control.Name+"/"+rule.Name, rule.Users, rule.Groups)
 		}
 	}
-	if !c.Covers(r) || row.Problem != "" {
+	if !c.coversNamespace(r) || row.Problem != "" {
 		return nil
 	}
 	c.matched.Insert(c.patternsFor(row.Namespace)...)

@@ -37,7 +37,7 @@ func (w *World) listState() ListState {
 	status := w.status()
 	_, isProblem := mainReason(&w.Release)
 	switch {
-	case w.IsRolledBack() && !w.hasFault():
+	case w.IsRolledBack() && !w.hasFault() && len(status.Reviews) == 0:
 		return RolledBack
 	case isProblem || len(status.Reviews) > 0:
 		return NeedsAttention

@@ -100,7 +100,7 @@ func (p *plugin) addCommands(root *cobra.Command) {
 	)
 	addGroup("For developers and pipelines:",
 		p.initCommand(), p.waitCommand(), p.runCommand(), p.attestCommand(),
-		p.candidateCommand("abort", "Give up the candidate (users keep their version)", v1alpha1.AbortAnnotation),
+		p.withYesFlag(p.candidateCommand("abort", "Give up the candidate (users keep their version)", v1alpha1.AbortAnnotation)),
 		p.withYesFlag(p.candidateCommand("retry", "Retry a halted candidate without changes", v1alpha1.RetryAnnotation)),
 	)
 	addGroup("For approvers:",

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/controllers/rules/explain/summary"
 )
@@ -18,7 +20,12 @@ func (p *plugin) leaveCommand() *cobra.Command {
 	var timeout time.Duration
 	leave := func(ctx context.Context, s *session.Session, name string) error {
 		const question = "This deletes Release %s, and moves its traffic from %s to the version in your own Deployment (%s). Leave?"
-		if rel, err := s.Release(ctx, name); err == nil { // Leave can also continue after the deletion
+		rel := &v1alpha1.Release{}
+		err := s.Client.Get(ctx, s.Key(name), rel)
+		if client.IgnoreNotFound(err) != nil { // Leave can also continue after the deletion
+			return s.Explain(err, "get", "releases")
+		}
+		if err == nil {
 			versions := summary.VersionsOf(&rel.Status)
 			active := cmp.Or(versions.Active, "the running Pods")
 			if err := p.confirmTraffic(question, name, active, cmp.Or(versions.Candidate, active)); err != nil {

@@ -153,6 +153,12 @@ func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 				return err
 			}
 		}
+		if key == v1alpha1.AbortAnnotation && rel.Status.Phase == v1alpha1.PhaseSwitching && versions.Active != "" {
+			const question = "The switch has begun, so this can move traffic from %s back to %s. Abort?"
+			if err := p.confirmTraffic(question, versions.Candidate, versions.Active); err != nil {
+				return err
+			}
+		}
 		confirmation := fmt.Sprintf("Requested to %s candidate %s.", verb, versions.Candidate)
 		return p.sendRequest(ctx, s, rel, key, c.Name(), confirmation)
 	}))

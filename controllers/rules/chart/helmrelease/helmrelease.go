@@ -104,7 +104,7 @@ func MayHave(manifests, kind, name string) bool {
 
 // Objects returns the objects of a kind in a result of Manifests. It leaves out those that it cannot read, and stops at maxParsedBytes.
 func Objects[T any](manifests, kind string) (objects []T) {
-	hasKind := regexp.MustCompile(`(?m)^kind: *["']?` + kind + `\b`)
+	hasKind := regexp.MustCompile(`\bkind"?: *["']?` + kind + `\b`)
 	parsedBytes := 0
 	for document := range strings.SplitSeq(manifests, "\n---\n") {
 		if !strings.Contains(document, kind) || !hasKind.MatchString(document) {
@@ -114,8 +114,21 @@ func Objects[T any](manifests, kind string) (objects []T) {
 		if parsedBytes > maxParsedBytes {
 			break
 		}
+		if data, err := yaml.ToJSON([]byte(document)); err == nil {
+			objects = append(objects, decodeObjects[T](data, kind)...)
+		}
+	}
+	return objects
+}
+
+// decodeObjects returns the object in one manifest, or the objects in a List, if they have a kind.
+func decodeObjects[T any](data json.RawMessage, kind string) (objects []T) {
+	var list struct{ Items []json.RawMessage }
+	_ = json.Unmarshal(data, &list) // anything else has no items
+	for _, item := range append(list.Items, data) {
+		var header struct{ Kind string }
 		var object T
-		if yaml.Unmarshal([]byte(document), &object) == nil {
+		if json.Unmarshal(item, &header) == nil && header.Kind == kind && json.Unmarshal(item, &object) == nil {
 			objects = append(objects, object)
 		}
 	}

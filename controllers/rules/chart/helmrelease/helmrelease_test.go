@@ -4,6 +4,7 @@
 package helmrelease
 
 import (
+	"fmt"
 	"testing"
 )
 
@@ -26,5 +27,22 @@ func TestAFailedUpgradeIsNotCurrent(t *testing.T) {
 		if got := CurrentVersion(map[string]string{"status": status, "version": "7"}); got != want {
 			t.Errorf("%s has the version %d", status, got)
 		}
+	}
+}
+
+func TestObjectsInEachFormOfAManifest(t *testing.T) {
+	const manifests = `kind: Deployment
+metadata: {name: plain}
+---
+kind: List
+items: [{kind: Service, metadata: {name: other}}, {kind: Deployment, metadata: {name: listed}}]
+---
+{"kind": "Deployment", "metadata": {"name": "json"}}
+---
+kind: HorizontalPodAutoscaler
+spec: {scaleTargetRef: {kind: Deployment, name: plain}}`
+	type named struct{ Metadata struct{ Name string } }
+	if got, want := fmt.Sprint(Objects[named](manifests, "Deployment")), "[{{plain}} {{listed}} {{json}}]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
