@@ -147,7 +147,7 @@ const (
 	//
 	// On: Available=Unknown, Ready=False, Released=False, Stalled=True.
 	// Next: in a namespace that denies traffic by default, apply config/network/allow-checks.yaml. Under
-	//   strict mTLS, exclude the port of the check, or use a job or prometheus check.
+	//   strict mTLS, exclude the port of the check, or use a job or prometheus check. If a node is lost, wait for a minute.
 	// Run: kubectl get networkpolicies -n NAMESPACE
 	ReasonChecksUnreachable = "ChecksUnreachable"
 	// ReasonImageDigestLost: another admission controller removed or changed the digest of an image, so

@@ -36,6 +36,26 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
+  name: countersign-checked-workers
+spec:
+  podSelector:
+    matchExpressions:
+    - {key: countersign.dev/part, operator: Exists}
+  policyTypes: [Ingress]
+  ingress:
+  - from:
+    # The operator, as above.
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: countersign-system
+      podSelector:
+        matchLabels:
+          app.kubernetes.io/name: countersign
+          app.kubernetes.io/component: operator
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
   name: countersign-check-jobs
 spec:
   podSelector:

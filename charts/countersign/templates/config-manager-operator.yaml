@@ -39,7 +39,9 @@ spec:
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
-        whenUnsatisfiable: ScheduleAnyway
+        whenUnsatisfiable: DoNotSchedule # the replicas share a node only if no other node accepts them
+        nodeTaintsPolicy: Honor
+        matchLabelKeys: [pod-template-hash] # otherwise the old Pods of an upgrade push the new ones onto one node
         labelSelector:
           matchLabels:
             app.kubernetes.io/name: countersign

@@ -30,6 +30,7 @@ const (
 	initKey     = "init"
 	crashKey    = "crash"
 	evictedKey  = "evicted"
+	lostKey     = "lost"
 )
 
 // maxImageBytes limits cached image names. No node can run an image with a longer name.
@@ -42,6 +43,7 @@ func trimPod(p *corev1.Pod) {
 	trouble := Trouble(p)
 	failed, started := Unready(p)
 	unplaced := Unplaced(p)
+	lost := IsOnLostNode(p)
 	initContainer := InitContainer(p)
 	test := encodeTest(p)
 	logs := Logs(p)
@@ -82,6 +84,9 @@ func trimPod(p *corev1.Pod) {
 	}
 	if unplaced {
 		p.Annotations[unplacedKey] = "true"
+	}
+	if lost {
+		p.Annotations[lostKey] = "true"
 	}
 	if logs != "" {
 		p.Annotations[logsKey] = logs
@@ -171,6 +176,17 @@ func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
 		return true, nil
 	}
 	return false, started.DeepCopy()
+}
+
+// IsOnLostNode reports whether Kubernetes has taken a ready Pod out of traffic because its node does not answer. That changes only
+// the condition Ready. A readiness gate has the same effect, but the kubelet then gives that as the reason.
+func IsOnLostNode(p *corev1.Pod) bool {
+	if isFromCache(p) {
+		return p.Annotations[lostKey] != ""
+	}
+	return hasCondition(p, corev1.ContainersReady) && slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionFalse && c.Reason != "ReadinessGatesNotReady"
+	})
 }
 
 // runsToCompletion reports whether a container is an init container, and no sidecar.
@@ -266,6 +282,14 @@ func Trouble(p *corev1.Pod) string {
 			cause, _, _ := strings.Cut(c.Message, " preemption:")
 			return fmt.Sprintf("its Pod %s cannot be scheduled (%s)", p.Name, shortenToLine(cause, 160))
 		}
+		wasEvictedFromNode := c.Type == corev1.DisruptionTarget && c.Reason == "DeletionByTaintManager"
+		if wasEvictedFromNode && isStep(p) {
+			return fmt.Sprintf("its Pod was evicted, but may still run on node %s. "+
+				"The operator waits until that node returns or is deleted", p.Spec.NodeName)
+		}
+	}
+	if IsOnLostNode(p) {
+		return fmt.Sprintf("node %s of its Pod %s does not answer", p.Spec.NodeName, p.Name)
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)

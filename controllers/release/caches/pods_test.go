@@ -4,10 +4,13 @@
 package caches
 
 import (
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 func TestOnlyItsOwnFaultFailsAPod(t *testing.T) {
@@ -50,6 +53,30 @@ func TestOnlyItsOwnFaultFailsAPod(t *testing.T) {
 				t.Errorf("%s, %s: failed is %t, and it started at %v", name, form, failed, started)
 			}
 			trimPod(p)
+		}
+	}
+}
+
+func TestPodsOfALostNode(t *testing.T) {
+	containersReady := corev1.PodCondition{Type: corev1.ContainersReady, Status: corev1.ConditionTrue}
+	unready := func(reason string) corev1.PodCondition {
+		return corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse, Reason: reason}
+	}
+	evicted := corev1.PodCondition{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, Reason: "DeletionByTaintManager"}
+	for name, c := range map[string]struct {
+		conditions        []corev1.PodCondition
+		isLost, namesNode bool
+	}{
+		"the node is silent":       {[]corev1.PodCondition{containersReady, unready("")}, true, true},
+		"a readiness gate is open": {[]corev1.PodCondition{containersReady, unready("ReadinessGatesNotReady")}, false, false},
+		"a probe fails":            {[]corev1.PodCondition{unready("ContainersNotReady")}, false, false},
+		"a step was evicted":       {[]corev1.PodCondition{containersReady, unready("ReadinessGatesNotReady"), evicted}, false, true},
+	} {
+		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "node-2", Containers: []corev1.Container{{}}}, Status: corev1.PodStatus{Conditions: c.conditions}}
+		pod.Labels = map[string]string{v1alpha1.StepLabel: "migrate"}
+		trimPod(pod)
+		if IsOnLostNode(pod) != c.isLost || strings.Contains(Trouble(pod), "node-2") != c.namesNode {
+			t.Errorf("%s: lost is %t, with the trouble %q", name, IsOnLostNode(pod), Trouble(pod))
 		}
 	}
 }

@@ -59,14 +59,15 @@ func isAfterSwitch(run Run) bool {
 // among currentTargets.
 //
 // One failed Pod fails the round, except that a quarter of the Pods of the previous revision may fail. For example,
-// a previous revision with 8 Pods passes if 2 of them fail, and fails if 3 do.
+// a previous revision with 8 Pods passes if 2 of them fail, and fails if 3 do. Up to half of its Pods may also be
+// out of reach, so that a lost node does not delay a rollback.
 //
 //guard:i8
 func combineResults(run Run, errs []error, currentTargets []Target) error {
 	if len(run.Targets) == 0 {
 		return errNotReady
 	}
-	var failed []podFailure
+	var failed, unreached []podFailure
 	var otherErr error // is not a failure, and stays nil if the other Pods succeed
 	anyPodPassed := false
 	current := sets.New(currentTargets...)
@@ -76,6 +77,8 @@ func combineResults(run Run, errs []error, currentTargets []Target) error {
 			otherErr = errPodsChanged
 		case isFailure(errs[i]) && run.Check.IsQuery():
 			return errs[i]
+		case isUnreached(errs[i]):
+			unreached = append(unreached, podFailure{errs[i], target.Pod})
 		case isFailure(errs[i]):
 			failed = append(failed, podFailure{errs[i], target.Pod})
 		case errs[i] == nil:
@@ -85,8 +88,15 @@ func combineResults(run Run, errs []error, currentTargets []Target) error {
 		}
 	}
 
-	tolerated := run.Stage == effect.StagePrevious && len(failed) <= len(errs)/4
-	if len(failed) == 0 || tolerated {
+	var toleratedFailures, toleratedUnreached int
+	if run.Stage == effect.StagePrevious {
+		toleratedFailures = (len(errs) - len(unreached)) / 4
+		toleratedUnreached = len(errs) / 2
+	}
+	if len(failed) <= toleratedFailures {
+		if len(unreached) > toleratedUnreached {
+			return unreached[0]
+		}
 		return otherErr
 	}
 
@@ -123,7 +133,7 @@ func (st *runState) addRound(err error, now time.Time) bool {
 		next.Failures = 0
 	case !isFailure(err):
 		st.passes = 0
-	case st.isCandidateUnreachable(err):
+	case st.mayBeNetworkFault(err):
 		st.passes = 0
 		st.unanswered++
 	default:
@@ -183,12 +193,12 @@ func (st *runState) hasFailedBeforeSwitch() bool {
 
 func (st *runState) failureThreshold() int32 { return max(st.run.Check.FailureThreshold, 1) }
 
-// isCandidateUnreachable reports whether a round failed only because the operator could not reach the candidate. Such a round
-// says nothing about the candidate. After the switch, package rollout decides this question, because it compares both colors.
+// mayBeNetworkFault reports whether a failed round says nothing about the revision, because the operator may not have reached a Pod. If
+// an active Pod is reachable but silent, package rollout decides this question, because it compares both colors.
 //
 //guard:i8
-func (st *runState) isCandidateUnreachable(err error) bool {
-	if st.run.Stage == effect.StageConnect {
+func (st *runState) mayBeNetworkFault(err error) bool {
+	if st.run.Stage == effect.StageConnect || isUnreached(err) {
 		return true
 	}
 	return st.run.Stage == v1alpha1.StageBeforeSwitch && faultOf(err) == world.NoAnswer

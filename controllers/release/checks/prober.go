@@ -24,6 +24,8 @@ type Prober struct {
 	onChange func(types.NamespacedName)
 	// newQuestion returns the function that sends a request to one Pod.
 	newQuestion func(context.Context, types.NamespacedName, Run) (question, error)
+	// isReachable reports whether packets reach a Pod that has not answered.
+	isReachable func(context.Context, Target) bool
 	// askAPI sends the requests of a precondition.
 	askAPI func(context.Context, Run) apiReply
 	// limiter is for all checks but those of the kind api. These have one limiter for each CheckTemplate, in apiLimiters.
@@ -56,7 +58,7 @@ type runState struct {
 	result Result
 	// passes counts the rounds in a row that succeeded.
 	passes int32
-	// unanswered counts the rounds in a row that got no answer from a candidate.
+	// unanswered counts the rounds in a row for which mayBeNetworkFault was true.
 	unanswered int32
 	// outageBegan is since when all Pods answer wrongly, until the check fails. It is zero otherwise.
 	outageBegan time.Time
@@ -73,6 +75,7 @@ func NewProber(live client.Reader, namespace string, changed func(types.Namespac
 	return &Prober{
 		onChange:    changed,
 		newQuestion: asker.newQuestion,
+		isReachable: kernelAnswers,
 		askAPI:      asker.askAPI,
 		releases:    map[types.NamespacedName]map[runKey]*runState{},
 	}
@@ -334,7 +337,11 @@ func (p *Prober) askAll(ctx context.Context, release types.NamespacedName, run R
 	if err != nil {
 		return slices.Repeat([]error{err}, len(targets))
 	}
-	ask = p.limiterOf(run).withLimit(withTimeout(ask, run), release, run)
+	ask = withTimeout(ask, run)
+	if isAfterSwitch(run) && !run.Check.IsQuery() {
+		ask = withNetworkTest(ask, p.isReachable)
+	}
+	ask = p.limiterOf(run).withLimit(ask, release, run)
 	errs := make([]error, len(targets))
 	// Each Pod needs a result even after ctx has ended, because a missing error would count as a success.
 	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), maxRequests, len(targets), func(i int) {

@@ -27,6 +27,8 @@ type bench struct {
 	mu     sync.Mutex
 	sick   map[string]bool
 	silent map[string]bool
+	// hanging has the Pods that do not answer. The value says whether their kernel answers.
+	hanging map[string]bool
 	// during runs during the next request.
 	during func()
 	// asked contains the Pods in the order of the requests. news contains the times when a
@@ -48,6 +50,12 @@ func inBubble(t *testing.T, test func(*bench)) {
 			b.news = append(b.news, time.Since(b.begun))
 		})
 		b.prober.newQuestion = b.question
+		b.prober.isReachable = func(_ context.Context, target Target) bool {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			kernelAnswers, hangs := b.hanging[target.Pod]
+			return kernelAnswers || !hangs
+		}
 		ctx, stop := context.WithCancel(t.Context())
 		b.stop = stop
 		done := make(chan error, 1)
@@ -76,7 +84,9 @@ func (b *bench) answer(ctx context.Context, target Target) error {
 		during()
 		b.mu.Lock()
 	}
-	switch {
+	switch _, hangs := b.hanging[target.Pod]; {
+	case hangs:
+		return podError(target, context.DeadlineExceeded)
 	case b.silent[target.Pod]:
 		return unclearErrorf("nobody knows how Pod %s is", target.Pod)
 	case b.sick[target.Pod]:

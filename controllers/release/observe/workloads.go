@@ -227,15 +227,14 @@ func podOf(object *corev1.Pod) world.Pod {
 	}
 	pod.Crashes, pod.RestartTime = caches.Crashes(object)
 	if pod.Terminating {
-		pod.DeletionTime = object.DeletionTimestamp.Time
-		if grace := object.DeletionGracePeriodSeconds; grace != nil { // the timestamp includes this time
-			pod.DeletionTime = pod.DeletionTime.Add(-time.Duration(*grace) * time.Second)
-		}
+		pod.GracePeriod = time.Duration(ptr.Deref(object.DeletionGracePeriodSeconds, 0)) * time.Second
+		pod.DeletionTime = object.DeletionTimestamp.Add(-pod.GracePeriod)
 	}
 	if metav1.GetControllerOf(object) == nil {
 		pod.RevisionHash = "" // somebody created it with the labels of a revision
 	}
 	if !pod.Ready && !pod.Terminating {
+		pod.OnLostNode = caches.IsOnLostNode(object)
 		pod.Unschedulable = caches.Unplaced(object)
 		pod.InitContainer = caches.InitContainer(object)
 		pod.Trouble = caches.Trouble(object)

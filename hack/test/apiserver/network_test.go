@@ -52,7 +52,7 @@ func (s *shop) networkAllowsChecks(t *testing.T) {
 		}
 		return list.Items[0].GetLabels()
 	}
-	app, job, in, out := podWith(v1alpha1.ColorLabel), podWith(v1alpha1.CheckLabel), rules[0], rules[1]
+	app, job, in, out := podWith(v1alpha1.ColorLabel), podWith(v1alpha1.CheckLabel), rules[0], rules[2]
 	var operator map[string]string
 	for _, o := range manifests(t, "manager") {
 		if o.GetKind() == "Deployment" && o.GetName() == "countersign-operator" {

@@ -103,7 +103,7 @@ func (c *State) StepTrouble(job *world.Job) string {
 	switch {
 	case job.CannotCreatePod:
 		return fmt.Sprintf("Kubernetes cannot create its Pod. To see why: kubectl describe job %s -n %s", job.Name, c.in.Release.Namespace)
-	case job.Trouble != "" && !job.Started:
+	case job.Trouble != "" && !job.Started && !job.Interrupted:
 		return fmt.Sprintf("%s. %s", text.Clip(job.Trouble, 384), deletePod)
 	case job.InitContainer != "" && c.in.HasPassed(job.CreationTime.Add(usualInitTime)):
 		isThisCommand := func(step v1alpha1.Step) bool { return step.Name == job.Step && step.IsCommand() }

@@ -125,7 +125,7 @@ func (o Output) FirstWait(severity Severity) *Wait {
 }
 
 // UnreachableAdvice names the usual reasons why checks get no answer.
-const UnreachableAdvice = "A NetworkPolicy or the strict mTLS of a service mesh may block the operator. " +
+const UnreachableAdvice = "A lost node, a NetworkPolicy or the strict mTLS of a service mesh may block the operator. " +
 	NetworkPolicyAdvice + ". In a mesh, use a job or prometheus check"
 
 // ForeignEndpoints is an object that adds endpoints to a Service which its selector does not match.

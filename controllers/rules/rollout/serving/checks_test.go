@@ -32,3 +32,14 @@ func TestRecordingResults(t *testing.T) {
 		{"a record of a removed check", func(p *Case) { p.CheckResults, p.AfterSwitch = nil, checklist.List{{Name: "old", Digest: "d1"}} }, "-checks"},
 	})
 }
+
+func TestAPodOutOfReachIsReported(t *testing.T) {
+	ask := func(p *Case, s *State) any {
+		s.out.DeclareChecks(v1alpha1.StageAfterSwitch, "d1", 0, p.Status.Active.AfterSwitch, p.Blue, 1, nil)
+		return s.judgeChecks(previousHealth{isWatched: true})
+	}
+	tables.Answer(t, liveCheck(v1alpha1.CheckInconclusive), ask, []Row{
+		{"a query has no data", AsIs, "check live"},
+		{"no packet reaches a Pod", func(p *Case) { p.CheckResults[0].Unreachable = world.NoAnswer }, "check live, alarm ChecksUnreachable, +checks"},
+	})
+}

@@ -71,6 +71,7 @@ func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 	deadline := s.deadlineOfPrevious()
 	previousMayRecover := s.in.DeploymentIsUnchanged(previous.RevisionStatus) && !s.in.HasPassed(deadline)
 	if previousMayRecover {
+		s.out.ReplaceLostPods(previous.Color)
 		s.out.WakeBy(deadline)
 	}
 	newerRevisionWaits := active.RevisionHash != s.in.RevisionHash

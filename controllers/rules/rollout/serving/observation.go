@@ -258,7 +258,7 @@ func (s *State) failureOfParts() failure {
 }
 
 // judgeChecks says which check of the active revision fails, or is empty. A check without an answer fails only if the
-// previous revision answers. Otherwise the operator's own network can be the cause, and the check is inconclusive.
+// operator reaches the Pod, and the previous revision answers. Otherwise the network can be the cause, and the check is inconclusive.
 //
 //guard:i11
 func (s *State) judgeChecks(previous previousHealth) string {
@@ -267,7 +267,9 @@ func (s *State) judgeChecks(previous previousHealth) string {
 		hasFailed := run.Stage == v1alpha1.StageAfterSwitch && result.State == v1alpha1.CheckFailed
 		// A NetworkPolicy can hide a worker alone, and no previous Pod of that worker can show the opposite.
 		workerIsSilent := run.Check.Worker != "" && result.Unreachable == world.NoAnswer
-		if hasFailed && (workerIsSilent || previous.networkMayHaveCaused(result.Unreachable)) {
+		networkIsSuspect := hasFailed && (workerIsSilent || previous.networkMayHaveCaused(result.Unreachable))
+		podIsOutOfReach := result.State == v1alpha1.CheckInconclusive && result.Unreachable != 0
+		if networkIsSuspect || podIsOutOfReach {
 			result.State = v1alpha1.CheckInconclusive
 			s.Checks.SetResult(result)
 			s.UnreachableCheck = effect.NewWait(v1alpha1.ReasonChecksUnreachable,

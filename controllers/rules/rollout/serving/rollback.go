@@ -199,6 +199,7 @@ func (s *State) rollBackIfRequested() (started bool) {
 		s.startRequestedRollback(to)
 		return true
 	case s.in.DeploymentIsUnchanged(to):
+		s.out.ReplaceLostPods(to.Color)
 		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Deployment(to.Color).WhyNotReady())
 		s.reportImpossibleRollback(requester, to.Digest, because).
 			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color))

@@ -109,6 +109,7 @@ func TestRequestingARollback(t *testing.T) {
 		{"no active revision", NoActive, NoEffect},
 		{"no previous revision", NoPrevious, NoEffect},
 		{"the target is down", GreenDown, "not ready, alarm RollbackImpossible"},
+		{"the target has lost its node", All(GreenDown, func(p *Case) { p.Green.Pods[0].OnLostNode = true }), "not ready, DeletePod, alarm RollbackImpossible"},
 		{"the target has a Pod of another revision", OtherPodInGreen, "not ready, alarm RollbackImpossible"},
 		{"the target is changed", GreenChanged, "replaced, alarm RollbackImpossible"},
 		{"the target is terminating", GreenTerminating, "replaced, alarm RollbackImpossible"},

@@ -14,6 +14,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/budget"
@@ -173,19 +174,44 @@ func (u *State) warnOfAutoscaler() {
 }
 
 // deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. Somebody changed or
-// created them while an admission policy was missing.
+// created them while an admission policy was missing. It also deletes the Pods for which the candidate would wait in vain.
 func (u *State) deleteOutdatedPods() {
 	for _, running := range u.runningRevisions() {
 		u.deleteOutdatedPod(running)
 	}
 
-	// A backup can also have a Pod without its ReplicaSet, for which the candidate would wait forever.
 	if u.serving.Previous != nil || !u.candidate.MayChangeIdleColor() {
 		return
 	}
 	cand := u.candidate.Status
+	u.out.ReplaceLostPods(cand.Color)
+	u.removeOverduePods(u.in.Deployment(cand.Color))
+
+	// A backup can also have a Pod without its ReplicaSet, for which the candidate would wait forever.
 	if u.in.Deployment(cand.Color).OutdatedPod(world.Pod.HasNoOwner) != nil {
 		u.deleteOutdatedPod(v1alpha1.RevisionStatus{Color: cand.Color, TemplateHash: cand.TemplateHash})
+	}
+}
+
+// nodeReportsWithin is how long after the grace period a working node needs to report the end of a Pod.
+const nodeReportsWithin = 15 * time.Second
+
+// A candidate waits until the earlier Pods of its color have ended. But a Pod on a lost node keeps terminating until somebody deletes
+// that node. removeOverduePods deletes such Pods by force, so that they get no traffic even if the node returns.
+func (u *State) removeOverduePods(deployment world.Deployment) {
+	for _, pod := range deployment.OutdatedPods() {
+		if pod.Ended || pod.GracePeriod == 0 {
+			continue
+		}
+		deadline := pod.DeletionTime.Add(pod.GracePeriod + nodeReportsWithin)
+		u.out.WakeBy(deadline)
+		if u.in.HasPassed(deadline) {
+			u.out.Do(effect.Delete{
+				Ref:     effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID},
+				Now:     true,
+				Because: "the candidate waits for this Pod, whose node has not ended it within its grace period",
+			})
+		}
 	}
 }
 

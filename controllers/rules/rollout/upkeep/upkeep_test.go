@@ -242,3 +242,22 @@ func TestAnUninstallDeletesTheHookOfARemovedStep(t *testing.T) {
 		{"it belongs to another chart", func(p *Case) { p.Application.Name = "store" }, NoEffect},
 	})
 }
+
+func TestCandidateDoesNotWaitForALostNode(t *testing.T) {
+	deleted := func(secondsAgo, grace time.Duration) func(*Case) {
+		return func(p *Case) {
+			pod := &p.Green.Pods[0]
+			pod.Terminating, pod.DeletionTime, pod.GracePeriod = true, Ago(secondsAgo).Time, grace*time.Second
+		}
+	}
+	tables.Step(t, All(WithCandidate, OtherPodInGreen), func(_ *Case, s *State) { s.deleteOutdatedPods() }, []Row{
+		{"the Pod still runs", AsIs, NoEffect},
+		{"Kubernetes has missed its node", func(p *Case) { p.Green.Pods[0].OnLostNode = true }, "DeletePod"},
+		{"its node has had enough time", deleted(45, 30), "DeletePod(Now)"},
+		{"its node may be slow", deleted(40, 30), "wake 5s"},
+		{"it has a long grace period", deleted(600, 600), "wake 15s"},
+		{"only a finalizer keeps it", deleted(45, 0), NoEffect},
+		{"it has ended", All(deleted(45, 30), func(p *Case) { p.Green.Pods[0].Ended = true }), NoEffect},
+		{"it has the revision of the candidate", All(deleted(45, 30), func(p *Case) { p.Green.Pods[0].RevisionHash = p.Green.RevisionHash }), NoEffect},
+	})
+}

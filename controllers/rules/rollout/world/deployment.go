@@ -91,6 +91,10 @@ type Pod struct {
 	CreationTime time.Time
 	// DeletionTime is when somebody deleted the Pod, if it is Terminating.
 	DeletionTime time.Time
+	// GracePeriod is how long after that time its node has to kill it. It is zero after a forced deletion.
+	GracePeriod time.Duration
+	// OnLostNode is true if it is not ready only because its node does not answer.
+	OnLostNode bool
 	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
 	Ended bool
 	// EvictionTime is when the kubelet has ended it for exceeding one of its own limits, or zero.
