@@ -52,7 +52,7 @@ run_layer() {
   e2e) e2e ;;
   web) hack/test/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
   platforms) oldest -v && api_server -run Platform -v ;;
-  hosts) install_gitea && gitea_tests -v && hack/test/github/schemas.sh ;;
+  hosts) hack/run cluster install gitea && gitea_tests -v && hack/test/github/schemas.sh ;;
   fips) go test -short -exec='env GODEBUG=fips140=on' ./... ;;
   vulnerabilities) go tool -modfile=hack/tools/workflows/go.mod govulncheck ./... ;; # asks Go's vulnerability database
   signer) signer ;;
@@ -163,12 +163,12 @@ part_operator() {
 }
 
 part_clients() {
-  if [ "$browser" = yes ]; then
+  if has chromium && has npm; then
     step "web pages" hack/test/web/test.sh
   else
     echo "--- web pages: NOT RUN, because they need chromium and npm; install both, and run: make test ONLY=web"
   fi
-  if [ "$gitea" = yes ]; then
+  if has gitea || [ -x bin/gitea/bin/gitea ]; then
     step "Gitea" gitea_tests
   else
     echo "--- Gitea: NOT RUN, because neither gitea, micromamba nor conda is on the PATH; install one, and run: make test ONLY=hosts"
@@ -186,19 +186,9 @@ part_computing() {
 }
 
 # A step hides its output, and people have to see what gets installed. So this is not part of a step.
-install_browser() {
-  browser=yes
-  hack/test/web/install.sh || { [ $? = 3 ] && browser=no; } || exit 1
-}
+install_programs() { hack/run cluster install --optional --with-node chromium npm gitea jq; }
 
-install_gitea() {
-  local installer
-  gitea=yes
-  if command -v gitea >/dev/null || [ -x bin/gitea/bin/gitea ]; then return; fi
-  installer=$(command -v micromamba || command -v conda) || { gitea=no && return; }
-  echo "--- installing Gitea from conda-forge into bin/gitea"
-  "$installer" create --yes --quiet --prefix "$PWD/bin/gitea" --override-channels --channel conda-forge gitea=1.25 >/dev/null
-}
+has() { command -v "$1" >/dev/null; }
 
 build_all_programs() {
   build_programs
@@ -209,8 +199,7 @@ build_all_programs() {
 }
 
 run_all() {
-  install_browser
-  install_gitea
+  install_programs
   build_all_programs
   part_cluster >&3 | { unit_tests; part_policies; }
   part_operator >&3 | part_clients >&3 | part_computing
@@ -221,7 +210,7 @@ run_part() {
     echo "make test-all has no part $1; choose one of: ${parts[*]}" >&2
     exit 2
   fi
-  if [ "$1" = clients ]; then install_browser && install_gitea; fi
+  if [ "$1" = clients ]; then install_programs; fi
   if [ "$1" != computing ]; then build_all_programs; fi
   "part_$1"
 }

@@ -5,6 +5,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,11 +20,12 @@ import (
 )
 
 func upCommand(s *settings) *cobra.Command {
-	return &cobra.Command{
+	var nodes int
+	cmd := &cobra.Command{
 		Use: "up", Short: "Start the cluster if it does not run", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			start := time.Now()
-			c, running, err := local.Up(cmd.Context(), local.UpOptions{Name: s.name, Form: local.Form(s.form), Progress: os.Stderr})
+			c, running, err := local.Up(cmd.Context(), local.UpOptions{Name: s.name, Form: local.Form(s.form), Nodes: nodes, Progress: os.Stderr})
 			if err != nil {
 				return err
 			}
@@ -35,6 +37,8 @@ func upCommand(s *settings) *cobra.Command {
 			return nil
 		},
 	}
+	cmd.Flags().IntVar(&nodes, "nodes", 0, "number of nodes, 1 by default; several real nodes also get DNS and NetworkPolicies")
+	return cmd
 }
 
 func buildCommand(s *settings) *cobra.Command {
@@ -50,6 +54,27 @@ func buildCommand(s *settings) *cobra.Command {
 			return nil
 		},
 	}
+}
+
+func installCommand() *cobra.Command {
+	var withNode, optional bool
+	cmd := &cobra.Command{
+		Use: "install PROGRAM...", Short: "Install the programs of a test that this machine lacks",
+		RunE: func(cmd *cobra.Command, programs []string) error {
+			if withNode && local.BestForm() == local.Real {
+				programs = local.WithNode(programs...)
+			}
+			err := local.EnsurePrograms(cmd.Context(), os.Stderr, programs...)
+			if optional && errors.Is(err, local.ErrMissing) {
+				fmt.Fprintln(os.Stderr, "Some tests will not run, because", err)
+				return nil
+			}
+			return err
+		},
+	}
+	cmd.Flags().BoolVar(&withNode, "with-node", false, "also install the programs of a real node, if this user can run one")
+	cmd.Flags().BoolVar(&optional, "optional", false, "succeed if a person has to install some programs")
+	return cmd
 }
 
 func printUsage(c *local.Cluster, running bool, took time.Duration, wrapper string) {

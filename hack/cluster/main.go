@@ -60,9 +60,9 @@ func newCommand() *cobra.Command {
 	root.PersistentFlags().StringVar(&s.form, "form", os.Getenv(local.FormVariable),
 		"real, fake (a control plane with a simulated node) or existing (the cluster of $KUBECONFIG); defaults to real if this machine can run it")
 	root.AddCommand(
-		upCommand(s), downCommand(s), buildCommand(s), statusCommand(), envCommand(s),
+		upCommand(s), downCommand(s), buildCommand(s), installCommand(), statusCommand(), envCommand(s),
 		kubectlCommand(s), execCommand(s), tokenCommand(s), loadCommand(s), imageCommand(s),
-		becomeCommand(), hidden("init", s, local.Init), hidden("supervise", s, local.Supervise),
+		becomeCommand(), initNodeCommand(s), hidden("init", s, local.Init), hidden("supervise", s, local.Supervise),
 	)
 	return root
 }
@@ -71,6 +71,13 @@ func hidden(use string, s *settings, run func(name string) error) *cobra.Command
 	return &cobra.Command{
 		Use: use, Hidden: true, Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return run(s.name) },
+	}
+}
+
+func initNodeCommand(s *settings) *cobra.Command {
+	return &cobra.Command{
+		Use: "init-node", Hidden: true, Args: cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error { return local.InitNode(s.name, args[0]) },
 	}
 }
 

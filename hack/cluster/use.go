@@ -40,16 +40,19 @@ func kubectlCommand(s *settings) *cobra.Command {
 }
 
 func execCommand(s *settings) *cobra.Command {
-	return &cobra.Command{
+	var node string
+	cmd := &cobra.Command{
 		Use: "exec -- COMMAND [ARGS...]", Short: "Run a command of this machine inside the cluster's network", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := s.open(cmd.Context())
 			if err != nil {
 				return err
 			}
-			return passThrough(c, exec.Command(args[0], args[1:]...))
+			return passThrough(c.On(node), exec.Command(args[0], args[1:]...))
 		},
 	}
+	cmd.Flags().StringVar(&node, "node", "", "node to run the command on, such as node-2; by default, it runs beside the API server")
+	return cmd
 }
 
 // passThrough runs a command with the streams and signals of this process. Its error has the exit
@@ -108,7 +111,7 @@ func tokenCommand(s *settings) *cobra.Command {
 func imageCommand(s *settings) *cobra.Command {
 	cmd := &cobra.Command{Use: "image", Short: "Build and import images of Go programs"}
 	cmd.AddCommand(imageBuildCommand(), &cobra.Command{
-		Use: "import ARCHIVE...", Short: "Import OCI archives into the node", Args: cobra.MinimumNArgs(1),
+		Use: "import ARCHIVE...", Short: "Import OCI archives into all nodes", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := s.open(cmd.Context())
 			if err != nil {

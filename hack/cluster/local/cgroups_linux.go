@@ -16,8 +16,6 @@ import (
 
 const cgroupMount = "/sys/fs/cgroup"
 
-func (s *state) cgroup() string { return "countersign-" + s.Name }
-
 // hierarchies returns the roots of all cgroup trees. Version 2 has one, version 1 has one for each
 // controller.
 func hierarchies() ([]string, error) {
@@ -27,17 +25,26 @@ func hierarchies() ([]string, error) {
 	return filepath.Glob(filepath.Join(cgroupMount, "*"))
 }
 
-// makeCgroups creates the cluster's cgroups. Each kubelet needs its own root.
+// makeCgroups creates the root cgroup of each kubelet.
 func (s *state) makeCgroups() error {
+	for _, h := range s.hosts() {
+		if err := makeCgroup(h.cgroup); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func makeCgroup(name string) error {
 	roots, err := hierarchies()
 	if err != nil {
 		return err
 	}
 	if len(roots) == 1 && roots[0] == cgroupMount {
-		return s.makeUnifiedCgroup()
+		return makeUnifiedCgroup(name)
 	}
 	for _, root := range roots {
-		dir := filepath.Join(root, s.cgroup())
+		dir := filepath.Join(root, name)
 		if info, err := os.Lstat(root); err != nil || !info.IsDir() {
 			continue // a symbolic link to another root
 		}
@@ -66,9 +73,9 @@ func inheritCPUs(parent, child string) error {
 	return nil
 }
 
-// makeUnifiedCgroup creates the cluster's cgroup in version 2. There, a cgroup has only the controllers
+// makeUnifiedCgroup creates a cgroup in version 2. There, a cgroup has only the controllers
 // that its parent enables, and systemd does not enable all that the kubelet requires.
-func (s *state) makeUnifiedCgroup() error {
+func makeUnifiedCgroup(cgroup string) error {
 	available, err := os.ReadFile(filepath.Join(cgroupMount, "cgroup.controllers"))
 	if err != nil {
 		return err
@@ -82,7 +89,7 @@ func (s *state) makeUnifiedCgroup() error {
 			return fmt.Errorf("enable cgroup controller %s: %w", name, err)
 		}
 	}
-	return os.MkdirAll(filepath.Join(cgroupMount, s.cgroup()), 0o755)
+	return os.MkdirAll(filepath.Join(cgroupMount, cgroup), 0o755)
 }
 
 func (s *state) removeCgroups() error {
@@ -92,7 +99,9 @@ func (s *state) removeCgroups() error {
 	}
 	var errs []error
 	for _, root := range roots {
-		errs = append(errs, removeCgroup(filepath.Join(root, s.cgroup())))
+		for _, h := range s.hosts() {
+			errs = append(errs, removeCgroup(filepath.Join(root, h.cgroup)))
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -27,6 +27,8 @@ type Cluster struct {
 	state *state
 	bin   build.Binaries
 	kube  string
+	// node is the node that On has selected. It is empty for the control plane.
+	node string
 }
 
 // Open returns the running cluster with this name.
@@ -79,6 +81,9 @@ func (c *Cluster) Kubeconfig() string { return c.kube }
 // cluster.
 func (c *Cluster) AuditLog() string { return c.state.file("audit.log") }
 
+// AuthenticationConfiguration returns the path of the JSON file that lists the issuers which the API server accepts.
+func (c *Cluster) AuthenticationConfiguration() string { return c.state.file("authentication.json") }
+
 // Kubectl returns the path of kubectl.
 func (c *Cluster) Kubectl() string { return c.bin.Path("kubectl") }
 
@@ -95,9 +100,35 @@ func (c *Cluster) Config(user string) (*rest.Config, error) {
 	return cfg, nil
 }
 
-// separate reports whether this process is outside the cluster's namespaces.
+// Nodes returns the names of the nodes of a real cluster.
+func (c *Cluster) Nodes() (names []string) {
+	for _, h := range c.state.hosts() {
+		names = append(names, h.name)
+	}
+	return names
+}
+
+// On returns the cluster as one of its Nodes sees it. Commands and connections start on that node, and faults
+// affect its programs and containers.
+func (c *Cluster) On(node string) *Cluster {
+	view := *c
+	if c.state.hasSeparateNodes() {
+		view.node = node
+	}
+	return &view
+}
+
+// separate reports whether this process is outside the namespaces in which commands have to run.
 func (c *Cluster) separate() bool {
-	return c.state.Form == Real && os.Getenv(inside) != c.state.Name
+	return c.state.Form == Real && (c.node != "" || Inside() != c.state.Name)
+}
+
+// controlPlaneFile returns the path under which this process finds a file of the control plane's mount namespace.
+func (c *Cluster) controlPlaneFile(path string) string {
+	if Inside() == c.state.Name {
+		return path
+	}
+	return fmt.Sprintf("/proc/%d/root%s", c.state.Pid, path)
 }
 
 // environment returns the environment for programs that use the cluster.

@@ -69,16 +69,23 @@ func (c *Cluster) enter(kinds ...string) error {
 	if !c.separate() {
 		return nil
 	}
-	if !c.state.alive() {
+	if Inside() != c.state.Name && !c.state.alive() {
 		return fmt.Errorf("cluster %s is not running; start it with `hack/run cluster --name %s up`", c.state.Name, c.state.Name)
 	}
 	// Threads share the root of the file system until one of them asks for its own.
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
 		return err
 	}
+	firstProcess := fmt.Sprint("/proc/", c.state.Pid)
+	if c.node != "" {
+		firstProcess = c.controlPlaneFile(nodeLink(c.node))
+		if _, err := os.Stat(firstProcess); err != nil {
+			return fmt.Errorf("cluster %s has no running node %s", c.state.Name, c.node)
+		}
+	}
 	var files []*os.File
 	for _, kind := range kinds { // open all files first, because /proc changes with namespace "mnt"
-		f, err := os.Open(fmt.Sprintf("/proc/%d/ns/%s", c.state.Pid, kind))
+		f, err := os.Open(firstProcess + "/ns/" + kind)
 		if err != nil {
 			return err
 		}
@@ -100,7 +107,7 @@ func (c *Cluster) DialContext(ctx context.Context, network, address string) (net
 		return nil, err
 	}
 	if net.ParseIP(host) == nil {
-		return nil, errors.New("the cluster's network has no DNS; use an IP address")
+		return nil, errors.New("only Pods can use the cluster's DNS; use an IP address")
 	}
 	type result struct {
 		conn net.Conn

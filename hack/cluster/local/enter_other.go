@@ -40,10 +40,13 @@ func (c *Cluster) DialContext(ctx context.Context, network, address string) (net
 // Init returns an error, because a real cluster needs Linux.
 func Init(string) error { return errors.New("a real cluster needs Linux") }
 
+// InitNode returns an error, as Init does.
+func InitNode(string, string) error { return errors.New("a real cluster needs Linux") }
+
 // Become returns an error, as Init does.
 func Become(string, []string) error { return errors.New("a real cluster needs Linux") }
 
-func (s *state) bringUpNode(context.Context, Options) (*ControlPlane, error) {
+func (s *state) bringUpReal(context.Context, Options) (*ControlPlane, error) {
 	return nil, errors.New("a real cluster needs Linux")
 }
 

@@ -35,6 +35,10 @@ const (
 	Restart Action = "restart"
 )
 
+// Machine stands for a whole node in Control, if the cluster has several. Kill is a loss of power: no program says
+// goodbye, and no packet gets an answer. Restart boots the node with the disk that it had.
+const Machine = "machine"
+
 // Programs returns the programs of a real cluster, in the order of their start.
 func Programs() []string {
 	return []string{"etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager", "containerd", "kubelet", "kube-proxy"}
@@ -44,55 +48,16 @@ func Programs() []string {
 // open it.
 var controlSocket = filepath.Join(runDir, "control.sock")
 
-// serveFaults accepts the requests of Control until the process ends.
-func (c *ControlPlane) serveFaults(context.Context) error {
-	listener, err := net.Listen("unix", controlSocket)
-	if err != nil {
-		return err
-	}
-	mux := http.NewServeMux()
-	mux.HandleFunc("POST /{action}/{program}", func(w http.ResponseWriter, r *http.Request) {
-		if err := c.control(r.Context(), Action(r.PathValue("action")), r.PathValue("program")); err != nil {
-			http.Error(w, err.Error(), http.StatusInternalServerError)
-		}
-	})
-	go func() { _ = http.Serve(listener, mux) }()
-	return nil
-}
-
-func (c *ControlPlane) control(ctx context.Context, action Action, program string) error {
-	switch action {
-	case Freeze:
-		return c.group.Signal(program, syscall.SIGSTOP)
-	case Thaw:
-		return c.group.Signal(program, syscall.SIGCONT)
-	case Kill:
-		return c.group.Kill(program)
-	case Restart:
-		if err := c.group.Restart(program); err != nil {
-			return err
-		}
-		switch program { // the programs after these two end if they get no answer
-		case "kube-apiserver":
-			return c.waitServing(ctx)
-		case "containerd":
-			return c.await(ctx, "containerd serves", func(ctx context.Context) error { return ctr(ctx, c.bin, "version").Run() })
-		}
-		return nil
-	}
-	return fmt.Errorf("unknown action %q", action)
-}
-
 // Control applies an action to some of Programs, one after the other.
 func (c *Cluster) Control(ctx context.Context, action Action, programs ...string) error {
 	if c.state.Form != Real {
 		return fmt.Errorf("cannot %s programs of a cluster of form %s", action, c.state.Form)
 	}
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
-		return net.Dial("unix", fmt.Sprintf("/proc/%d/root%s", c.state.Pid, controlSocket))
+		return net.Dial("unix", c.controlPlaneFile(controlSocket))
 	}}}
 	for _, program := range programs {
-		request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://cluster/%s/%s", action, program), http.NoBody)
+		request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://cluster/%s/%s?node=%s", action, program, c.node), http.NoBody)
 		if err != nil {
 			return err
 		}
@@ -107,6 +72,24 @@ func (c *Cluster) Control(ctx context.Context, action Action, programs ...string
 		}
 	}
 	return nil
+}
+
+// Peers are the machines from which CutOff separates a node.
+type Peers []string
+
+// The values are the hooks of the bridge that packets to and from these machines pass.
+var (
+	APIServer  = Peers{"input", "output"}
+	OtherNodes = Peers{"forward"}
+)
+
+// CutOff drops all IP packets between some peers and one of several nodes, with its Pods. A call without peers ends the fault.
+func (c *Cluster) CutOff(ctx context.Context, node string, peers ...Peers) error {
+	script := fmt.Sprintf("add table bridge %[1]s; delete table bridge %[1]s; table bridge %[1]s {", node)
+	for _, hook := range slices.Concat(peers...) {
+		script += fmt.Sprintf(" chain %[1]s { type filter hook %[1]s priority 0; ether type arp accept; iifname %[2]q drop; oifname %[2]q drop; };", hook, node)
+	}
+	return runQuietly(exec.CommandContext(ctx, "nft", script+" }"), c.On("").Run)
 }
 
 // BackUp copies the data of etcd into a new directory.
@@ -126,7 +109,7 @@ func (c *Cluster) Restore(dir string) error {
 	return os.CopyFS(c.state.file("etcd"), os.DirFS(dir))
 }
 
-// PowerOff kills all programs and all containers, and deletes what a machine keeps only in memory.
+// PowerOff kills all programs and containers of a cluster with one node, and deletes what a machine keeps only in memory.
 // As after a real loss of power, containerd does not learn how the containers ended. Restart all
 // Programs afterwards.
 func (c *Cluster) PowerOff(ctx context.Context) error {

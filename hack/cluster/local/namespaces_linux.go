@@ -15,24 +15,29 @@ import (
 
 func realEndpoint(apiServerPort int) endpoint {
 	return endpoint{
-		address: nodeAddress, bind: "0.0.0.0", port: apiServerPort, etcd: 2379, peer: 2380,
+		address: controlPlaneAddress, bind: "0.0.0.0", port: apiServerPort, etcd: 2379, peer: 2380,
 		manager: 10257, schedule: 10259, services: serviceRange, fixed: true,
 	}
 }
 
-// enterOwnWorld sets up the cluster's namespaces like a machine: with its own /proc, /sys and /run,
-// a bridge with the node's address, and no route to other networks.
-func (s *state) enterOwnWorld() error {
-	if err := unix.Sethostname([]byte(nodeName)); err != nil {
+// setUpMachine sets up the namespaces of this process like a machine, with its own name, /proc, /sys and /run. The
+// directory work is its disk.
+func setUpMachine(hostname, work string) error {
+	if err := unix.Sethostname([]byte(hostname)); err != nil {
 		return err
 	}
-	if err := s.mounts(); err != nil {
+	if err := mountAll(work); err != nil {
 		return err
 	}
 	if err := shieldSysctls(); err != nil {
 		return err
 	}
-	return network()
+	// The sysctls below net belong to the network namespace.
+	if err := setSysctl("net.ipv4.ip_forward", "1"); err != nil {
+		return err
+	}
+	// If Pods call each other through a Service, kube-proxy's rules also have to change the responses on the bridge.
+	return filterBridges("1")
 }
 
 // shieldSysctls mounts an ordinary file over each of the machine's sysctls that the kubelet writes.
@@ -54,8 +59,7 @@ func shieldSysctls() error {
 	return nil
 }
 
-func (s *state) mounts() error {
-	work := filepath.Join(runDir, "work")
+func mountAll(work string) error {
 	steps := []mount{
 		{target: "/", flags: unix.MS_REC | unix.MS_PRIVATE}, // keeps all mounts inside
 		{source: "proc", target: "/proc", kind: "proc"},
@@ -65,14 +69,14 @@ func (s *state) mounts() error {
 		{source: cgroupMount, target: "/run/cgroup", flags: unix.MS_BIND | unix.MS_REC},
 		{source: "sysfs", target: "/sys", kind: "sysfs"},
 		{source: "/run/cgroup", target: cgroupMount, flags: unix.MS_BIND | unix.MS_REC, keep: true},
-		{source: s.Work, target: work, flags: unix.MS_BIND},
+		{source: work, target: filepath.Join(runDir, "work"), flags: unix.MS_BIND},
 	}
 	for _, dir := range lentDirs {
 		steps = append(steps, mount{source: "tmpfs", target: dir, kind: "tmpfs", data: "mode=755"})
 	}
 	// Mounts propagate between the kubelet and containers, but not to this machine.
 	steps = append(steps, mount{target: "/", flags: unix.MS_REC | unix.MS_SHARED})
-	if err := os.MkdirAll(s.Work, 0o700); err != nil {
+	if err := os.MkdirAll(work, 0o700); err != nil {
 		return err
 	}
 	for _, m := range steps {
@@ -101,30 +105,58 @@ func (m mount) do() error {
 	return nil
 }
 
-func network() error {
-	for _, line := range []string{
-		"link set lo up",
-		"link add node0 type bridge", // dummy devices are not available on every kernel
-		fmt.Sprintf("address add %s/%d dev node0", nodeAddress, nodeRange.Bits()),
-		"link set node0 up",
-		// The kernel needs a route to the Services. Otherwise it refuses packets before
-		// kube-proxy's rules see them. There is no default route.
-		fmt.Sprintf("route add %s dev node0", serviceRange),
-	} {
-		if out, err := exec.Command("ip", strings.Fields(line)...).CombinedOutput(); err != nil {
-			return fmt.Errorf("ip %s: %w: %s", line, err, out)
-		}
+// setUpControlPlane gives the cluster's first namespaces a bridge, and no route to other networks.
+func (s *state) setUpControlPlane() error {
+	hostname := s.hosts()[0].name
+	if s.hasSeparateNodes() {
+		hostname = "control-plane"
 	}
-	// The sysctls below net belong to the cluster's network namespace.
-	if err := setSysctl("net.ipv4.ip_forward", "1"); err != nil {
+	if err := setUpMachine(hostname, s.Work); err != nil {
 		return err
 	}
-	// If Pods call each other through a Service, kube-proxy's rules also have to change the
-	// responses on the bridge.
-	if bridgeFiltered() {
-		return setSysctl("net.bridge.bridge-nf-call-iptables", "1")
+	if s.hasSeparateNodes() { // the bridge is only a switch between them
+		if err := filterBridges("0"); err != nil {
+			return err
+		}
 	}
-	return nil
+	// Dummy devices are not available on every kernel. Without an address, a bridge takes that of one of its ports.
+	const addBridge = "link add " + bridge + " address 02:00:00:00:01:00 type bridge\n"
+	return runQuietly(ipBatch(addBridge+s.networkOf(controlPlaneAddress, bridge)), (*exec.Cmd).Run)
+}
+
+// bridge connects the control plane and the nodes.
+const bridge = "node0"
+
+// networkOf returns the commands of ip that give a machine its address, and routes to all Services and to the Pods of other nodes.
+func (s *state) networkOf(address, device string) string {
+	lines := []string{
+		"link set lo up",
+		fmt.Sprintf("address add %s/%d dev %s", address, nodeRange.Bits(), device),
+		"link set " + device + " up",
+		// The kernel needs a route to the Services. Otherwise it refuses packets before
+		// kube-proxy's rules see them. There is no default route.
+		fmt.Sprintf("route add %s dev %s", serviceRange, device),
+	}
+	for _, other := range s.hosts() {
+		if other.address != address {
+			lines = append(lines, fmt.Sprintf("route add %s via %s", other.pods, other.address))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// ipBatch returns a command that runs each line with ip.
+func ipBatch(lines string) *exec.Cmd {
+	cmd := exec.Command("ip", "-batch", "-")
+	cmd.Stdin = strings.NewReader(lines + "\n")
+	return cmd
+}
+
+func filterBridges(value string) error {
+	if !bridgeFiltered() {
+		return nil
+	}
+	return setSysctl("net.bridge.bridge-nf-call-iptables", value)
 }
 
 // bridgeFiltered reports whether the kernel can apply kube-proxy's rules to traffic on a bridge.

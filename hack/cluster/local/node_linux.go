@@ -5,9 +5,11 @@ package local
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -16,14 +18,13 @@ import (
 	"github.com/countersign/countersign/hack/cluster/process"
 )
 
-// bringUpNode starts the control plane, containerd, the kubelet and kube-proxy in the cluster's
-// namespaces.
-func (s *state) bringUpNode(ctx context.Context, opts Options) (_ *ControlPlane, err error) {
+// bringUpReal starts the control plane and the nodes. It runs in the cluster's namespaces.
+func (s *state) bringUpReal(ctx context.Context, opts Options) (_ *ControlPlane, err error) {
 	apiServerPort, err := forwardFromHost()
 	if err != nil {
 		return nil, err
 	}
-	if err := s.enterOwnWorld(); err != nil {
+	if err := errors.Join(s.setUpControlPlane(), os.Setenv(inside, s.Name)); err != nil {
 		return nil, err
 	}
 	opts.endpoint = realEndpoint(apiServerPort)
@@ -36,16 +37,38 @@ func (s *state) bringUpNode(ctx context.Context, opts Options) (_ *ControlPlane,
 			_ = c.Stop()
 		}
 	}()
-	n := &node{ControlPlane: c, state: s}
-	for _, step := range []func(context.Context) error{n.startContainerd, n.importImages, n.startKubelet, n.startProxy, n.serveFaults} {
-		if err := step(ctx); err != nil {
+	cluster := &Cluster{state: s, bin: c.bin, kube: c.Kubeconfig()}
+	var nodes []*node
+	for _, h := range s.hosts() {
+		n := &node{ControlPlane: c, host: h, view: cluster.On(h.name)}
+		if err := inOrder(ctx, n.boot, n.startContainerd, n.importImages, n.startKubelet, n.startProxy); err != nil {
+			return nil, err
+		}
+		nodes = append(nodes, n)
+	}
+	if err := c.waitNodes(ctx, len(nodes)); err != nil {
+		return nil, err
+	}
+	// The control plane is no node of its own, so its kube-proxy uses the name of the first node.
+	plane := &node{ControlPlane: c, host: nodes[0].host, view: cluster}
+	if err := plane.tryPod(ctx); err != nil {
+		return nil, err
+	}
+	if s.hasSeparateNodes() {
+		if err := inOrder(ctx, plane.startProxy, plane.installAddons); err != nil {
 			return nil, err
 		}
 	}
-	if err := c.waitNodes(ctx, 1); err != nil {
-		return nil, err
+	return c, serveFaults(append(nodes, plane))
+}
+
+func inOrder(ctx context.Context, steps ...func(context.Context) error) error {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
 	}
-	return c, n.tryPod(ctx)
+	return nil
 }
 
 // tryPod runs one Pod, because a node also becomes ready on a machine where no container can start.
@@ -60,7 +83,7 @@ func (n *node) tryPod(ctx context.Context) error {
 		pod, err := pods.Get(ctx, name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {
 			pod, err = pods.Create(ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.PodSpec{
-				NodeName: nodeName, AutomountServiceAccountToken: new(false), Containers: []corev1.Container{{Name: name, Image: pauseImage}},
+				NodeName: n.name, AutomountServiceAccountToken: new(false), Containers: []corev1.Container{{Name: name, Image: pauseImage}},
 			}}, metav1.CreateOptions{})
 		}
 		if err == nil && pod.Status.Phase != corev1.PodRunning {
@@ -78,30 +101,44 @@ func (n *node) tryPod(ctx context.Context) error {
 	return pods.Delete(ctx, name, metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))})
 }
 
-// node is the part of a real cluster that runs Pods.
+// node is a machine of a real cluster that runs Pods.
 type node struct {
 	*ControlPlane
-	state *state
+	host
+	// view runs commands on this machine.
+	view *Cluster
 }
+
+// own returns the name of a program or file of this machine, such as node-2-kubelet.
+func (n *node) own(name string) string { return strings.TrimPrefix(n.view.node+"-"+name, "-") }
+
+func (n *node) ownFile(name string) string { return n.file(n.own(name)) }
+
+// start starts a program on this machine.
+func (n *node) start(program string, args ...string) error {
+	n.say("starting %s", n.own(program))
+	spec := process.Spec{Name: n.own(program), Path: n.bin.Path(program), Args: args, Log: n.logOf(program), Start: n.view.Start}
+	if program == "containerd" {
+		spec.Env = []string{"PATH=" + n.bin.Dir + ":" + os.Getenv("PATH")} // for its shim
+	}
+	_, err := n.group.Start(spec)
+	return err
+}
+
+func (n *node) logOf(program string) string { return n.file("logs/" + n.own(program) + ".log") }
 
 func (n *node) startContainerd(ctx context.Context) error {
 	if err := n.writeContainerdFiles(); err != nil {
 		return err
 	}
-	n.say("starting containerd")
-	_, err := n.group.Start(process.Spec{
-		Name: "containerd",
-		Path: n.bin.Path("containerd"),
-		Args: []string{"--config", n.file("containerd.toml")},
-		Env:  []string{"PATH=" + n.bin.Dir + ":" + os.Getenv("PATH")}, // for its shim
-		Log:  n.file("logs/containerd.log"),
-	})
-	if err != nil {
+	if err := n.start("containerd", "--config", n.ownFile("containerd.toml")); err != nil {
 		return err
 	}
-	return n.await(ctx, "containerd serves", func(ctx context.Context) error {
-		return ctr(ctx, n.bin, "version").Run()
-	})
+	return n.awaitContainerd(ctx)
+}
+
+func (n *node) awaitContainerd(ctx context.Context) error {
+	return n.await(ctx, "containerd serves", func(ctx context.Context) error { return n.view.Run(ctr(ctx, n.bin, "version")) })
 }
 
 func (n *node) importImages(ctx context.Context) error {
@@ -111,7 +148,7 @@ func (n *node) importImages(ctx context.Context) error {
 	}
 	for _, archive := range archives {
 		n.say("importing %s", filepath.Base(archive))
-		if err := importArchive(ctx, n.bin, archive); err != nil {
+		if err := n.view.importIntoNode(ctx, archive); err != nil {
 			return err
 		}
 	}
@@ -119,47 +156,47 @@ func (n *node) importImages(ctx context.Context) error {
 }
 
 func (n *node) startKubelet(context.Context) error {
-	config, err := n.programConfig("kubelet", "system:node:"+nodeName, "system:nodes")
+	config, err := n.programConfig(n.own("kubelet"), "system:node:"+n.name, "system:nodes")
 	if err != nil {
 		return err
 	}
-	serving, err := n.ca.Server("kubelet", nodeName, nodeAddress)
+	serving, err := n.ca.Server("kubelet", n.name, n.address)
 	if err != nil {
 		return err
 	}
-	if err := n.ca.Write("kubelet", serving); err != nil {
+	if err := n.ca.Write(n.own("kubelet"), serving); err != nil {
 		return err
 	}
-	if err := writeJSON(n.file("kubelet.json"), n.kubeletConfig()); err != nil {
+	if err := writeJSON(n.ownFile("kubelet.json"), n.kubeletConfig()); err != nil {
 		return err
 	}
-	return n.run("kubelet",
-		"--config="+n.file("kubelet.json"),
+	return n.start("kubelet",
+		"--config="+n.ownFile("kubelet.json"),
 		"--kubeconfig="+config,
 		"--root-dir="+filepath.Join(runDir, "work", "kubelet"),
 		"--cert-dir="+n.file("pki"),
-		"--hostname-override="+nodeName,
-		"--node-ip="+nodeAddress,
+		"--hostname-override="+n.name,
+		"--node-ip="+n.address,
 	)
 }
 
 func (n *node) startProxy(context.Context) error {
-	config, err := n.programConfig("kube-proxy", "system:kube-proxy")
+	config, err := n.programConfig(n.own("kube-proxy"), "system:kube-proxy")
 	if err != nil {
 		return err
 	}
-	if err := writeJSON(n.file("kube-proxy.json"), n.proxyConfig(config)); err != nil {
+	if err := writeJSON(n.ownFile("kube-proxy.json"), n.proxyConfig(config)); err != nil {
 		return err
 	}
-	return n.run("kube-proxy", "--config="+n.file("kube-proxy.json"))
+	return n.start("kube-proxy", "--config="+n.ownFile("kube-proxy.json"))
 }
 
 func (n *node) writeContainerdFiles() error {
-	if err := os.MkdirAll(n.file("cni"), 0o755); err != nil {
+	if err := os.MkdirAll(n.ownFile("cni"), 0o755); err != nil {
 		return err
 	}
-	if err := writeJSON(n.file("cni/10-pods.conflist"), podNetwork()); err != nil {
+	if err := writeJSON(n.ownFile("cni/10-pods.conflist"), n.podNetwork()); err != nil {
 		return err
 	}
-	return os.WriteFile(n.file("containerd.toml"), []byte(containerdConfig(n.bin.Dir, n.file("cni"))), 0o600)
+	return os.WriteFile(n.ownFile("containerd.toml"), []byte(containerdConfig(n.bin.Dir, n.ownFile("cni"))), 0o600)
 }

@@ -47,9 +47,9 @@ disabled_plugins = [
 		pauseImage, bin, cni, filepath.Join(bin, "runc"))
 }
 
-// podNetwork returns the CNI configuration. All Pods are on one bridge. Their default route goes to
+// podNetwork returns the CNI configuration. All Pods of a node are on one bridge. Their default route goes to
 // the node, which has none.
-func podNetwork() map[string]any {
+func (n *node) podNetwork() map[string]any {
 	return map[string]any{
 		"cniVersion": "1.0.0",
 		"name":       "pods",
@@ -61,7 +61,7 @@ func podNetwork() map[string]any {
 			"ipam": map[string]any{
 				"type":    "host-local",
 				"dataDir": filepath.Join(runDir, "cni"),
-				"ranges":  []any{[]any{map[string]any{"subnet": podRange.String()}}},
+				"ranges":  []any{[]any{map[string]any{"subnet": n.pods}}},
 				"routes":  []any{map[string]any{"dst": "0.0.0.0/0"}},
 			},
 		}},
@@ -69,7 +69,7 @@ func podNetwork() map[string]any {
 }
 
 func (n *node) kubeletConfig() map[string]any {
-	return map[string]any{
+	config := map[string]any{
 		"apiVersion":               "kubelet.config.k8s.io/v1beta1",
 		"kind":                     "KubeletConfiguration",
 		"containerRuntimeEndpoint": "unix://" + containerdSocket,
@@ -79,10 +79,10 @@ func (n *node) kubeletConfig() map[string]any {
 			"x509":      map[string]any{"clientCAFile": n.ca.File("ca.crt")},
 		},
 		"authorization":     map[string]any{"mode": "Webhook"},
-		"tlsCertFile":       n.ca.File("kubelet.crt"),
-		"tlsPrivateKeyFile": n.ca.File("kubelet.key"),
+		"tlsCertFile":       n.ca.File(n.own("kubelet.crt")),
+		"tlsPrivateKeyFile": n.ca.File(n.own("kubelet.key")),
 		"cgroupDriver":      "cgroupfs",
-		"cgroupRoot":        "/" + n.state.cgroup(), // two kubelets must not share a cgroup
+		"cgroupRoot":        "/" + n.cgroup,
 		"failCgroupV1":      false,
 		"failSwapOn":        false,
 		"oomScoreAdj":       0,
@@ -97,26 +97,34 @@ func (n *node) kubeletConfig() map[string]any {
 		"imageGCLowThresholdPercent":    99,
 		"localStorageCapacityIsolation": false,
 		"nodeStatusUpdateFrequency":     "5s",
-		"resolvConf":                    "", // the cluster has no DNS
+		"resolvConf":                    "", // the cluster cannot reach the DNS of this machine
 		"podLogsDir":                    filepath.Join(runDir, "pods"),
 		"volumePluginDir":               filepath.Join(runDir, "volume-plugins"),
 		"serializeImagePulls":           false,
 		"shutdownGracePeriod":           "0s",
 		"logging":                       map[string]any{"verbosity": 1},
 	}
+	if n.view.state.hasSeparateNodes() {
+		config["clusterDNS"] = []string{dnsAddress}
+		config["clusterDomain"] = "cluster.local"
+	}
+	return config
 }
 
 func (n *node) proxyConfig(kubeconfig string) map[string]any {
+	nftables := map[string]any{"masqueradeAll": !bridgeFiltered()}
+	if !n.view.state.hasSeparateNodes() {
+		nftables["minSyncPeriod"] = "50ms" // the default of one second would hide the speed of a switch from benchmarks
+	}
 	return map[string]any{
 		"apiVersion":         "kubeproxy.config.k8s.io/v1alpha1",
 		"kind":               "KubeProxyConfiguration",
 		"clientConnection":   map[string]any{"kubeconfig": kubeconfig, "qps": 50, "burst": 100},
-		"hostnameOverride":   nodeName,
+		"hostnameOverride":   n.name,
 		"clusterCIDR":        podRange.String(),
 		"mode":               "nftables",
 		"metricsBindAddress": "127.0.0.1:10249",
-		// The default is one second between two updates, which would delay switches.
-		"nftables":  map[string]any{"minSyncPeriod": "50ms", "masqueradeAll": !bridgeFiltered()},
-		"conntrack": map[string]any{"maxPerCore": 0, "min": 0}, // these settings belong to the machine
+		"nftables":           nftables,
+		"conntrack":          map[string]any{"maxPerCore": 0, "min": 0}, // these settings belong to the machine
 	}
 }

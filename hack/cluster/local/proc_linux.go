@@ -38,10 +38,13 @@ func firstCommand(f Form) string {
 	return "supervise"
 }
 
+// newMachine has the namespaces that make a process the first one of a machine.
+const newMachine = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS | syscall.CLONE_NEWIPC
+
 func detached(f Form) *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{Setsid: true}
 	if f == Real {
-		attr.Cloneflags = syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS | syscall.CLONE_NEWIPC
+		attr.Cloneflags = newMachine
 	}
 	return attr
 }

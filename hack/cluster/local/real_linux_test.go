@@ -59,7 +59,7 @@ func TestReal(t *testing.T) {
 	}
 	checkPortCloses(t, config.Host)
 	for _, version := range []string{"/*/", "/"} {
-		if left, _ := filepath.Glob(cgroupMount + version + c.state.cgroup()); len(left) > 0 {
+		if left, _ := filepath.Glob(cgroupMount + version + c.state.hosts()[0].cgroup); len(left) > 0 {
 			t.Errorf("cgroups still exist: %v", left)
 		}
 	}
@@ -138,7 +138,7 @@ func checkRun(t *testing.T, c *Cluster) {
 		t.Errorf("error is %v, want exit status 7", err)
 	}
 	// Without a default route, no process in the cluster can reach other networks.
-	if got := string(out.text); got != "hello\n"+nodeName+"\n" {
+	if got := string(out.text); got != "hello\nnode-1\n" {
 		t.Errorf("output is %q", got)
 	}
 }

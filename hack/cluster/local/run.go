@@ -39,11 +39,20 @@ func (c *Cluster) complete(cmd *exec.Cmd) (err error) {
 	return err
 }
 
-// Import imports the images of an OCI archive into the cluster's node.
+// Import imports the images of an OCI archive into all nodes.
 func (c *Cluster) Import(ctx context.Context, archive string) error {
 	if c.state.Form != Real {
 		return fmt.Errorf("cannot import images into a cluster of form %s", c.state.Form)
 	}
+	for _, node := range c.Nodes() {
+		if err := c.On(node).importIntoNode(ctx, archive); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) importIntoNode(ctx context.Context, archive string) error {
 	f, err := os.Open(archive)
 	if err != nil {
 		return err
@@ -92,13 +101,20 @@ func buildImages(ctx context.Context, sources, dir string) error {
 	return BuildImage(ctx, sources, "./images/demoapp", filepath.Join(dir, "demoapp.tar"), demo...)
 }
 
+// buildAddons writes the archives of the images in addons.yaml.
+func buildAddons(ctx context.Context, sources, dir string) error {
+	for name, pkg := range map[string]string{"coredns": "./coredns", "kube-network-policies": "sigs.k8s.io/kube-network-policies/cmd"} {
+		archive := filepath.Join(dir, name+".tar")
+		if err := BuildImage(ctx, filepath.Join(sources, "addons"), pkg, archive, image.Image{Ref: "countersign.local/" + name + ":1"}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // ctr returns a command of containerd's client, in the namespace of the kubelet.
 func ctr(ctx context.Context, bin build.Binaries, args ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, bin.Path("ctr"), append([]string{"--address", containerdSocket, "--namespace", "k8s.io"}, args...)...)
-}
-
-func importArchive(ctx context.Context, bin build.Binaries, archive string) error {
-	return runQuietly(ctr(ctx, bin, "images", "import", archive), (*exec.Cmd).Run)
 }
 
 func runQuietly(cmd *exec.Cmd, run func(*exec.Cmd) error) error {

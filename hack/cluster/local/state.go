@@ -48,6 +48,7 @@ type state struct {
 	Name       string           `json:"name"`
 	Form       Form             `json:"form"`
 	Kubernetes build.Kubernetes `json:"kubernetes,omitempty"`
+	Nodes      int              `json:"nodes,omitempty"`
 	Pid        int              `json:"pid,omitempty"`
 	Started    string           `json:"started,omitempty"` // distinguishes the process from a later one with the same PID
 	Ready      bool             `json:"ready"`

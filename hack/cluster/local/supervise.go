@@ -53,11 +53,11 @@ func Supervise(name string) error {
 func (s *state) bringUp(ctx context.Context, report *os.File) (*ControlPlane, error) {
 	opts := Options{Dir: s.dir(), ControllerManager: true, scheduler: true, release: s.Kubernetes, Progress: report}
 	if s.Form == Fake {
-		opts.FakeNodes = 1
+		opts.FakeNodes = s.Nodes
 		return StartControlPlane(ctx, opts)
 	}
 	opts.binaries = build.Real
-	return s.bringUpNode(ctx, opts)
+	return s.bringUpReal(ctx, opts)
 }
 
 func stay(ctx context.Context, c *ControlPlane) error {

@@ -25,6 +25,7 @@ type UpOptions struct {
 	Name       string           // defaults to DefaultName
 	Form       Form             // defaults to Real, and to Fake if the real node cannot start
 	Kubernetes build.Kubernetes // defaults to $COUNTERSIGN_KUBERNETES, and then to the newest
+	Nodes      int              // defaults to 1; several real nodes also get DNS and NetworkPolicies
 	Progress   io.Writer        // may be nil
 }
 
@@ -34,7 +35,7 @@ const (
 	reportFailed = "FAILED "
 )
 
-// Up starts a cluster and returns when its node is ready. The cluster continues after this process
+// Up starts a cluster and returns when its nodes are ready. The cluster continues after this process
 // ends. If it already runs, Up returns it with running set to true.
 func Up(ctx context.Context, opts UpOptions) (c *Cluster, running bool, err error) {
 	if opts.Name == "" {
@@ -42,6 +43,9 @@ func Up(ctx context.Context, opts UpOptions) (c *Cluster, running bool, err erro
 	}
 	if opts.Form != "" && opts.Form != Real && opts.Form != Fake {
 		return nil, false, fmt.Errorf("cannot start a cluster of form %q; choose real or fake", opts.Form)
+	}
+	if opts.Nodes < 0 || opts.Nodes > MaxNodes {
+		return nil, false, fmt.Errorf("cannot start %d nodes; choose 1 to %d", opts.Nodes, MaxNodes)
 	}
 	if opts.Kubernetes == "" {
 		opts.Kubernetes = build.SelectedKubernetes()
@@ -58,6 +62,8 @@ func Up(ctx context.Context, opts UpOptions) (c *Cluster, running bool, err erro
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return nil, false, err
+	case s.alive() && opts.Nodes > 0 && opts.Nodes != max(1, s.Nodes):
+		return nil, true, fmt.Errorf("cluster %s already runs with another number of nodes; run `down` first", s.Name)
 	case s.alive():
 		if err := awaitReady(ctx, opts.Name); err != nil {
 			return nil, true, err
@@ -139,7 +145,7 @@ func create(ctx context.Context, opts UpOptions) error {
 	if err != nil {
 		return err
 	}
-	s := &state{Name: opts.Name, Form: opts.Form, Kubernetes: bin.Kubernetes}
+	s := &state{Name: opts.Name, Form: opts.Form, Kubernetes: bin.Kubernetes, Nodes: max(1, opts.Nodes)}
 	err = s.prepare()
 	if err == nil {
 		err = s.start(ctx, opts.Progress)
@@ -157,7 +163,7 @@ func Build(ctx context.Context, form Form, release build.Kubernetes, progress io
 		if BestForm() != Real {
 			return build.Binaries{}, errors.New("containers need root on Linux")
 		}
-		if err := EnsurePackages(ctx, progress, "run containers", nodePackages); err != nil {
+		if err := EnsurePrograms(ctx, progress, WithNode()...); err != nil {
 			return build.Binaries{}, err
 		}
 	}
@@ -181,6 +187,12 @@ func (s *state) start(ctx context.Context, progress io.Writer) error {
 	if s.Form == Real {
 		fmt.Fprintln(progress, "building the images")
 		if err := buildImages(ctx, sources, s.file("images")); err != nil {
+			return err
+		}
+	}
+	if s.hasSeparateNodes() {
+		fmt.Fprintln(progress, "building CoreDNS and kube-network-policies (some minutes, only the first time)")
+		if err := buildAddons(ctx, sources, s.file("images")); err != nil {
 			return err
 		}
 	}

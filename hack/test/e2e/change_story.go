@@ -114,7 +114,7 @@ func demoChangeCommand() *cobra.Command {
 }
 
 func runChangeDemo(ctx context.Context, name string) error {
-	alertmanager, err := findOutsideSystems()
+	alertmanager, err := findOutsideSystems(ctx)
 	if err != nil {
 		return err
 	}

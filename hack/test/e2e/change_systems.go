@@ -36,13 +36,11 @@ type outsideSystems struct {
 }
 
 // findOutsideSystems returns the path of Alertmanager, which has another name in Debian.
-func findOutsideSystems() (alertmanager string, err error) {
+func findOutsideSystems(ctx context.Context) (alertmanager string, err error) {
+	err = local.EnsurePrograms(ctx, os.Stderr, local.WithNode("alertmanager", "influxd", "git", "gitea")...)
 	inDebian, _ := exec.LookPath("prometheus-alertmanager")
 	upstream, _ := exec.LookPath("alertmanager")
-	if _, err := exec.LookPath("influxd"); err != nil || cmp.Or(inDebian, upstream) == "" {
-		return "", errors.New("this demo needs Alertmanager and InfluxDB 1 on the PATH. On Debian, run: apt-get install prometheus-alertmanager influxdb")
-	}
-	return cmp.Or(inDebian, upstream), gitea.Find()
+	return cmp.Or(inDebian, upstream), err
 }
 
 const alertmanagerSettings = "route: {receiver: none}\nreceivers: [{name: none}]\n"

@@ -33,7 +33,7 @@ func storyCommand(use, short string, form local.Form, run func(context.Context, 
 			if form == local.Real && local.BestForm() != local.Real {
 				return errNotReal
 			}
-			return onNewCluster(cmd.Context(), name, form, keep, afterInstall(func(ctx context.Context, c *local.Cluster) error {
+			return onNewCluster(cmd.Context(), local.UpOptions{Name: name, Form: form}, keep, afterInstall(func(ctx context.Context, c *local.Cluster) error {
 				if !keep {
 					fmt.Println("To keep the cluster and open this story in your browser, add FLAGS=--keep to the command.")
 				}
@@ -70,21 +70,22 @@ func afterInstall(do func(context.Context, *local.Cluster) error) func(context.C
 
 // onEmptyCluster does the same as onCluster, without installing the operator.
 func onEmptyCluster(ctx context.Context, name string, keep bool, do func(context.Context, *local.Cluster) error) error {
-	return onNewCluster(ctx, name, local.Real, keep, do)
+	return onNewCluster(ctx, local.UpOptions{Name: name, Form: local.Real}, keep, do)
 }
 
-func onNewCluster(ctx context.Context, name string, form local.Form, keep bool, do func(context.Context, *local.Cluster) error) (err error) {
-	if _, err := local.Down(ctx, name, os.Stderr); err != nil {
+func onNewCluster(ctx context.Context, opts local.UpOptions, keep bool, do func(context.Context, *local.Cluster) error) (err error) {
+	opts.Progress = os.Stderr
+	if _, err := local.Down(ctx, opts.Name, os.Stderr); err != nil {
 		return err
 	}
 	start := time.Now()
-	c, _, err := local.Up(ctx, local.UpOptions{Name: name, Form: form, Progress: os.Stderr})
+	c, _, err := local.Up(ctx, opts)
 	if err != nil {
 		return err
 	}
 	if !keep {
 		defer func() {
-			_, downErr := local.Down(context.WithoutCancel(ctx), name, os.Stderr)
+			_, downErr := local.Down(context.WithoutCancel(ctx), opts.Name, os.Stderr)
 			err = errors.Join(err, downErr)
 		}()
 	}

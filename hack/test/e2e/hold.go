@@ -25,7 +25,7 @@ func awaitHold(ctx context.Context, c *local.Cluster, namespace string, held boo
 	for {
 		output := harness.Output(ctx, c, ".", "patch", "service", "shop", "-n", namespace, "--dry-run=server",
 			"--as", harness.User, "--type=merge", "-p",
-			`{"metadata":{"annotations":{"countersign.dev/epoch":"99"}},"spec":{"selector":{"countersign.dev/color":"green"}}}`)
+			`{"metadata":{"annotations":{"countersign.dev/epoch":"99"}},"spec":{"selector":{"countersign.dev/color":"green","test":"hold"}}}`)
 		if strings.Contains(output, "held by the test") == held {
 			return nil
 		}

@@ -31,10 +31,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// previous is the revision of this repository that demo-install upgrades from. It has the current
-// names of the API, and its keys end with the installation. Replace it with a tag
-// after the first version is published.
-const previous = "ab249d78c94ac301f5d42ca50e2f9dd90d592308"
+// previous is the commit of version 0.2.0, from which demo-install and make outage upgrade.
+const previous = "c768c97b812e5c2ec8ea8db1cda80e83cd52fa35"
 
 const (
 	previousTag = "previous"

@@ -32,7 +32,7 @@ func main() {
 		demoCommand("demo-app", "Release a chart with a worker, a CronJob and a migration under the strict policy, on a separate cluster", runAppDemo),
 		demoCommand("demo-loadbalancer", "Switch traffic behind a load balancer that uses new Pods late, on a separate cluster", runBalancerDemo),
 		demoInstallCommand(), demoRestoreCommand(), demoAuditCommand(), demoChangeCommand(),
-		soakCommand(), outageCommand(),
+		soakCommand(), outageCommand(), neighborsCommand(),
 	)
 	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)

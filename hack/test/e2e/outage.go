@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -44,12 +45,18 @@ const (
 	alone
 )
 
-// choose returns the scenarios with these names, or all.
+// choose returns the scenarios of one node that have these names, or all.
 func choose(names []string) ([]scenario, error) {
 	var known []string
 	for _, s := range scenarios() {
 		known = append(known, s.name)
 	}
+	for _, f := range nodeFaults() {
+		for _, s := range f.scenarios {
+			known = append(known, s.name)
+		}
+	}
+	known = append(known, allNodeScenarios)
 	for _, name := range names {
 		if !slices.Contains(known, name) {
 			return nil, fmt.Errorf("there is no scenario %q; choose from %s", name, strings.Join(known, ", "))
@@ -72,7 +79,7 @@ func outageCommand() *cobra.Command {
 			if local.BestForm() != local.Real {
 				return errNotReal
 			}
-			if err := findNeighbors(chosen); err != nil {
+			if err := findNeighbors(cmd.Context(), chosen); err != nil {
 				return err
 			}
 			dir, err := os.MkdirTemp("", "countersign-outage-")
@@ -80,16 +87,11 @@ func outageCommand() *cobra.Command {
 				return err
 			}
 			defer os.RemoveAll(dir)
-			return onEmptyCluster(cmd.Context(), name, keep, func(ctx context.Context, c *local.Cluster) error {
-				d := &drill{cluster: c, dir: dir, out: os.Stdout}
-				if err := d.install(ctx, chosen[0].turn == first); err != nil {
-					return err
-				}
-				return d.run(ctx, chosen)
-			})
+			d := &drill{dir: dir, out: os.Stdout, name: name, keep: keep}
+			return d.playAll(cmd.Context(), chosen, chooseNodeFaults(only))
 		},
 	}
-	cmd.Flags().StringSliceVar(&only, "only", nil, "names of the scenarios to play, such as eviction,cold-start; all by default")
+	cmd.Flags().StringSliceVar(&only, "only", nil, "names of the scenarios to play, such as eviction,cold-start, or nodes for all faults of nodes; all by default")
 	cmd.Flags().StringVar(&name, "name", "outage", "name of the cluster; an existing cluster of this name is deleted first")
 	cmd.Flags().BoolVar(&keep, "keep", false, "leave the cluster running at the end, with the namespaces of failed scenarios")
 	return cmd
@@ -98,6 +100,9 @@ func outageCommand() *cobra.Command {
 // drill plays scenarios on a cluster and counts their results.
 type drill struct {
 	cluster *local.Cluster
+	// name is that of the cluster, and keep leaves it running.
+	name string
+	keep bool
 	// dir gets the traces of the witnesses.
 	dir         string
 	out         io.Writer
@@ -105,8 +110,42 @@ type drill struct {
 	// bystander is a healthy Release that is observed during all scenarios.
 	bystander *app
 
-	mu             sync.Mutex
-	harmed, untrue int
+	mu                     sync.Mutex
+	played, harmed, untrue int
+}
+
+// playAll plays the scenarios on a cluster with one node, and then the faults on a cluster with three.
+func (d *drill) playAll(ctx context.Context, chosen []scenario, faults []nodeFault) (err error) {
+	start := time.Now()
+	if len(chosen) > 0 {
+		err = d.onNodes(ctx, 1, chosen[0].turn == first, func() error { return d.run(ctx, chosen) })
+	}
+	if len(faults) > 0 && err == nil {
+		err = d.onNodes(ctx, 3, false, func() error { return d.runNodeFaults(ctx, faults) })
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(d.out, "# %.0f s; %s\noutage: scenarios=%d harmed=%d untrue=%d\n", time.Since(start).Seconds(), machine(), d.played, d.harmed, d.untrue)
+	return d.failure()
+}
+
+// onNodes calls do while a new cluster runs. It has the Countersign of this checkout, or the previous version if old is true.
+func (d *drill) onNodes(ctx context.Context, nodes int, old bool, do func() error) error {
+	return onNewCluster(ctx, local.UpOptions{Name: d.name, Form: local.Real, Nodes: nodes}, d.keep, func(ctx context.Context, c *local.Cluster) error {
+		d.cluster = c
+		if err := d.install(ctx, old); err != nil {
+			return err
+		}
+		return do()
+	})
+}
+
+func (d *drill) failure() error {
+	if d.harmed+d.untrue > 0 {
+		return errors.New("a scenario failed: see the lines above")
+	}
+	return nil
 }
 
 // install installs the chart of this checkout, or that of the previous version.
@@ -141,18 +180,29 @@ func (d *drill) install(ctx context.Context, old bool) error {
 
 func chartOf(tree string) string { return filepath.Join(tree, "charts", "countersign") }
 
-// importOperator builds the operator's image from a tree of sources, and imports it into the node.
+// importOperator builds the image of Countersign from a tree of sources, for this machine only, and imports it into all nodes.
 func importOperator(ctx context.Context, c *local.Cluster, tree, dir, tag string) error {
-	archive := filepath.Join(dir, tag+".tar")
-	if err := local.BuildImage(ctx, tree, ".", archive, image.Image{Ref: tagged(tag)}); err != nil {
+	var programs []image.Program
+	for name, pkg := range map[string]string{"app": ".", "web": "./cmd/countersign-web"} {
+		program := image.Program{Arch: runtime.GOARCH, Name: name, File: filepath.Join(dir, tag+"-"+name)}
+		if err := image.Compile(ctx, tree, pkg, program.File); err != nil {
+			return err
+		}
+		programs = append(programs, program)
+	}
+	archive, err := os.Create(filepath.Join(dir, tag+".tar"))
+	if err != nil {
 		return err
 	}
-	return c.Import(ctx, archive)
+	_, err = image.WriteIndex(archive, image.Image{Ref: tagged(tag)}, programs...)
+	if err := errors.Join(err, archive.Close()); err != nil {
+		return err
+	}
+	return c.Import(ctx, archive.Name())
 }
 
 // run plays the scenarios and prints a line for each.
 func (d *drill) run(ctx context.Context, chosen []scenario) (err error) {
-	start := time.Now()
 	if d.bystander, err = d.newApp(ctx, "bystander"); err != nil {
 		return err
 	}
@@ -199,10 +249,6 @@ func (d *drill) run(ctx context.Context, chosen []scenario) (err error) {
 			d.play(s, apps[i])
 		}
 	}
-	fmt.Fprintf(d.out, "# %.0f s; %s\noutage: scenarios=%d harmed=%d untrue=%d\n", time.Since(start).Seconds(), machine(), len(chosen), d.harmed, d.untrue)
-	if d.harmed+d.untrue > 0 {
-		return errors.New("a scenario failed: see the lines above")
-	}
 	return ctx.Err()
 }
 
@@ -214,18 +260,24 @@ func (d *drill) play(s scenario, a *app) {
 		s.play(a)
 	}
 	a.dismiss()
-	seen, other := a.testimony(), d.bystander.testimony().Since(start)
-	other.Dark = seen.Dark
-	harm, untruth := seen.Harm(), seen.Untruth()
+	other := d.bystander.testimony().Since(start)
+	other.Dark = a.testimony().Dark
+	d.judge(a, s.title, time.Since(start), ofBystander(other.Harm()), ofBystander(other.Untruth()))
+}
+
+// judge prints the line of a scenario that has ended. harm and untruth are what others than its own witness have found.
+func (d *drill) judge(a *app, title string, took time.Duration, harm, untruth error) {
+	name, seen := a.Release.Namespace, a.testimony()
+	harm, untruth = errors.Join(harm, seen.Harm()), errors.Join(untruth, seen.Untruth())
 	if a.misstated {
 		untruth = errors.Join(untruth, a.Err())
 	} else {
 		harm = errors.Join(harm, a.Err())
 	}
-	harm, untruth = errors.Join(harm, ofBystander(other.Harm())), errors.Join(untruth, ofBystander(other.Untruth()))
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.played++
 	verdict := "ok"
 	if untruth != nil {
 		verdict = "UNTRUE"
@@ -235,10 +287,10 @@ func (d *drill) play(s scenario, a *app) {
 		verdict = "HARMED"
 		d.harmed++
 	}
-	fmt.Fprintf(d.out, "%-6s %-17s errors for %2d s of %3.0f  %s\n", verdict, s.name, seen.ErrorTime(), time.Since(start).Seconds(),
-		strings.Join(append([]string{s.title}, a.notes...), "; "))
+	fmt.Fprintf(d.out, "%-6s %-17s errors for %2d s of %3.0f  %s\n", verdict, name, seen.ErrorTime(), took.Seconds(),
+		strings.Join(append([]string{title}, a.notes...), "; "))
 	if err := errors.Join(harm, untruth); err != nil {
-		events := harness.Output(a.ctx, d.cluster, ".", "events", "-n", s.name, "--for", "release/shop")
+		events := harness.Output(a.ctx, d.cluster, ".", "events", "-n", name, "--for", "release/shop")
 		fmt.Fprintf(d.out, "    %s\n", strings.ReplaceAll(fmt.Sprintf("%v\n%s%s", err, &a.log, events), "\n", "\n    "))
 		return
 	}

@@ -70,16 +70,17 @@ type app struct {
 
 func (d *drill) newApp(ctx context.Context, namespace string) (*app, error) {
 	a := &app{ctx: ctx, drill: d}
+	a.nodes = d.cluster.Nodes()
 	s, err := story.New(ctx, d.cluster, ".", types.NamespacedName{Namespace: namespace, Name: "shop"}, &a.log)
 	a.installation = &installation{demo: &demo{Story: s, cluster: d.cluster, real: true}, helm: d.helm}
 	return a, err
 }
 
 // begin creates the namespace and promotes v1.
-func (a *app) begin() {
+func (a *app) begin(changes ...change) {
 	setStage(a.Story, "8080")
 	a.Apply(identity.Admin, "the rights of on-call", strings.ReplaceAll(onCall, "NAMESPACE", a.Release.Namespace))
-	a.release("v1", observeFor(1))
+	a.release("v1", append(changes, observeFor(1))...)
 	a.approveAll()
 	a.AwaitPhase(v1alpha1.PhaseStable)
 }
@@ -96,6 +97,11 @@ func (a *app) try(what string, step func() error) { a.tryFor(story.Patience, wha
 // tryFor is try for a step that has to wait for a default of the product or of another program.
 func (a *app) tryFor(limit time.Duration, what string, step func() error) {
 	a.step(what)
+	a.repeat(limit, what, step)
+}
+
+// repeat is tryFor without a line in the log.
+func (a *app) repeat(limit time.Duration, what string, step func() error) {
 	for until := time.Now().Add(limit); a.Err() == nil; a.pause(250 * time.Millisecond) {
 		err := step()
 		if err == nil {
@@ -163,6 +169,17 @@ func observeFor(seconds int32) change {
 	return func(spec *v1alpha1.ReleaseSpec) { spec.ObservationSeconds = seconds }
 }
 
+func specOf(version string, changes ...change) (spec v1alpha1.ReleaseSpec) {
+	if err := yaml.UnmarshalStrict([]byte(outageSpec), &spec); err != nil {
+		panic(err) // it is a constant
+	}
+	spec.Template.Spec.Containers[0].Image = local.DemoImage(version)
+	for _, change := range changes {
+		change(&spec)
+	}
+	return spec
+}
+
 // submit applies a version of the application as a developer.
 func (a *app) submit(version string, changes ...change) {
 	a.as("dev", "applies "+version, func(c client.Client) error {
@@ -171,14 +188,7 @@ func (a *app) submit(version string, changes ...change) {
 			return err
 		}
 		base := client.MergeFrom(rel.DeepCopy())
-		rel.Spec = v1alpha1.ReleaseSpec{}
-		if err := yaml.UnmarshalStrict([]byte(outageSpec), &rel.Spec); err != nil {
-			return err
-		}
-		rel.Spec.Template.Spec.Containers[0].Image = local.DemoImage(version)
-		for _, change := range changes {
-			change(&rel.Spec)
-		}
+		rel.Spec = specOf(version, changes...)
 		if rel.UID == "" {
 			return c.Create(a.ctx, rel)
 		}
@@ -219,14 +229,19 @@ func (a *app) promote() {
 // podsOf returns the Pods that are not being deleted.
 func (a *app) podsOf(namespace string, labels client.MatchingLabels) []corev1.Pod {
 	var pods corev1.PodList
-	a.try("list Pods", func() error { return a.Client.List(a.ctx, &pods, client.InNamespace(namespace), labels) })
+	a.repeat(story.Patience, "list Pods", func() error { return a.Client.List(a.ctx, &pods, client.InNamespace(namespace), labels) })
 	return slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
 }
 
-func (a *app) running(version string) []corev1.Pod {
-	pods := slices.DeleteFunc(a.podsOf(a.Release.Namespace, nil), func(p corev1.Pod) bool {
-		return versionOf(p.Spec.Containers[0].Image) != version
+func (a *app) podsWith(version string) []corev1.Pod {
+	return slices.DeleteFunc(a.podsOf(a.Release.Namespace, nil), func(p corev1.Pod) bool {
+		return versionOf(p.Spec.Containers[0].Image) != version || p.Labels[v1alpha1.JobLabel] != ""
 	})
+}
+
+// running is podsWith for a version that has to have Pods.
+func (a *app) running(version string) []corev1.Pod {
+	pods := a.podsWith(version)
 	if len(pods) == 0 {
 		a.Fail("no Pod runs %s", version)
 	}

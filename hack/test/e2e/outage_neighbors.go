@@ -4,6 +4,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,14 +17,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/test/harness"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/hack/test/harness"
 )
 
 // These scenarios have the programs and objects that run beside an application. The programs run in the network of the node.
@@ -31,16 +34,14 @@ import (
 // neighborOf names the program that a scenario needs.
 var neighborOf = map[string]string{"proxy-pool": "traefik", "rare-scrapes": "prometheus", "shared-cause": "prometheus", "plain-prometheus": "prometheus"}
 
-func findNeighbors(chosen []scenario) error {
+func findNeighbors(ctx context.Context, chosen []scenario) error {
+	programs := local.WithNode()
 	for _, s := range chosen {
 		if program := neighborOf[s.name]; program != "" {
-			if _, err := exec.LookPath(program); err != nil {
-				return fmt.Errorf("scenario %s needs %s on the PATH. Download it, or run: "+
-					"micromamba create -y -p bin/neighbors -c conda-forge prometheus traefik && export PATH=$PATH:$PWD/bin/neighbors/bin", s.name, program)
-			}
+			programs = append(programs, program)
 		}
 	}
-	return nil
+	return local.EnsurePrograms(ctx, os.Stderr, programs...)
 }
 
 // neighborPorts counts the ports that the scenarios use on the node.
@@ -49,13 +50,18 @@ var neighborPorts atomic.Int32
 func nextNeighborPort() int32 { return 19090 + neighborPorts.Add(1) }
 
 func (a *app) startNeighbor(program string, args ...string) {
+	a.startCommand(exec.Command(program, args...))
+}
+
+// startCommand starts a program beside the API server. It runs until the witness is dismissed.
+func (a *app) startCommand(cmd *exec.Cmd) {
+	program := filepath.Base(cmd.Path)
 	a.must("start "+program, func() error {
 		log, err := os.Create(a.file(program + ".log"))
 		if err != nil {
 			return err
 		}
 		defer log.Close()
-		cmd := exec.Command(program, args...)
 		cmd.Stdout = log
 		cmd.Stderr = log
 		if _, err := a.cluster.Start(cmd); err != nil {
@@ -212,7 +218,7 @@ func (a *app) connectionsMove() {
 	switched := time.Now()
 	a.tryFor(3*time.Minute, "all connections should reach v2", func() error {
 		seen := a.testimony().Since(switched)
-		return errors.Join(answered(seen.New, "v2"), answered(seen.Open, "v2"))
+		return errors.Join(a.answered(seen.New, "v2"), a.answered(seen.Open, "v2"))
 	})
 	a.note("they reach v2 %.0f s after the switch", time.Since(switched).Seconds())
 	a.rollBack()
@@ -232,19 +238,7 @@ func (a *app) proxyPool() {
 	address := fmt.Sprint("127.0.0.1:", nextNeighborPort())
 	a.startNeighbor("traefik", "--entrypoints.web.address="+address, "--global.checknewversion=false",
 		"--providers.kubernetesingress.namespaces="+a.Release.Namespace, "--providers.kubernetesingress.nativelbbydefault=true")
-	inside := &http.Client{Transport: &http.Transport{DialContext: a.cluster.DialContext, DisableKeepAlives: true}, Timeout: 5 * time.Second}
-	a.try("Traefik should route the Ingress", func() error {
-		response, err := inside.Get("http://" + address)
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		if response.StatusCode != http.StatusOK {
-			return errors.New(response.Status)
-		}
-		return nil
-	})
-
+	a.try("Traefik should route the Ingress", func() error { return getFrom(a.cluster, "http://"+address) })
 	a.url = "http://" + address + "/" // for the open connections; behind a pool, a new connection of a client is not new
 	a.reconnect("v1")
 	a.connectionsMove()

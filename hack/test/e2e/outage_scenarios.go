@@ -30,7 +30,7 @@ import (
 // scenarios returns all scenarios, in the order in which they play.
 func scenarios() []scenario {
 	return []scenario{
-		{"upgrade", "Countersign is upgraded, then v2 fails", first, (*app).upgraded},
+		{"upgrade", "Countersign 0.2.0 is upgraded during an observation and a vote, then v2 fails", first, (*app).upgraded},
 		{"both-colors-fail", "v2 fails twice while v1 fails too", together, (*app).bothColorsFail},
 		{"blip", "v2 fails for two seconds, five times", together, (*app).blips},
 		{"v1-recovers-first", "the probes of both versions fail, and pass again for v1 first", together, sharedOutage("40s", "47s")},
@@ -64,9 +64,41 @@ func scenarios() []scenario {
 	}
 }
 
+// upgraded has a second application, with all kinds of workloads, whose candidate has one of two votes.
 func (a *app) upgraded() {
+	waiting, err := a.drill.newApp(a.ctx, "upgrade-vote")
+	if a.must("connect", func() error { return err }); err != nil {
+		return
+	}
+	defer waiting.leave()
+	previousPod := a.running("v1")
 	a.promote()
+	waiting.beginChart()
+	candidate := waiting.setImage("v2")
+	waiting.vote("alice")
+	a.tryFor(3*time.Minute, "the previous Pod should be replaced, as after each promotion", func() error {
+		if pods := a.running("v1"); len(pods) != 1 || pods[0].Name == previousPod[0].Name {
+			return errors.New("it is not")
+		}
+		return nil
+	})
+	observedPods, waitingPods := a.runningContainers(), waiting.runningContainers()
+
+	since := time.Now()
 	a.helmWith("upgrade", "--reset-then-reuse-values")
+	for _, each := range []*app{a, waiting} {
+		each.Await("the new operator has taken over", func(r *v1alpha1.Release) bool {
+			return r.Status.OperatorVersion == v1alpha1.Version && r.Status.OperatorVersion != candidate.Status.OperatorVersion
+		})
+	}
+	a.observesSince("v2", since)
+	a.pause(witness.Grace) // a restart would begin in this time
+	a.keepsPods(observedPods)
+	waiting.keepsPods(waitingPods)
+	if waiting.keepsVote(candidate); waiting.Err() != nil {
+		a.Fail("the application with a vote: %w\n%s", waiting.Err(), &waiting.log)
+	}
+	a.note("no vote ends, and no Pod restarts")
 	a.sicken("v2")
 	a.rolledBack()
 }
@@ -225,7 +257,7 @@ func (a *app) seesAgainAfter(rule, version string) {
 
 // blinded adds an nft rule for the packets that the operator sends, while it calls during.
 func (a *app) blinded(rule string, during func()) {
-	pods := a.podsOf(harness.Namespace, client.MatchingLabels{"app.kubernetes.io/component": "operator"})
+	pods := a.podsOfComponent("operator")
 	for _, pod := range pods {
 		id := pod.Status.ContainerStatuses[0].ContainerID
 		a.must("add the rule "+rule, func() error {

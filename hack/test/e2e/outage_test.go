@@ -3,7 +3,10 @@
 
 package main
 
-import "testing"
+import (
+	"errors"
+	"testing"
+)
 
 // TestOutage plays a few scenarios that stay in their namespaces. `make outage` plays all of them.
 func TestOutage(t *testing.T) {
@@ -13,7 +16,7 @@ func TestOutage(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := &drill{cluster: cluster, dir: t.TempDir(), out: t.Output()}
-	if err := d.run(t.Context(), chosen); err != nil {
+	if err := errors.Join(d.run(t.Context(), chosen), d.failure()); err != nil {
 		t.Fatal(err)
 	}
 }

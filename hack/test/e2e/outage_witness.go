@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,15 +14,16 @@ import (
 	"sync"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/hack/cluster/load"
 	"github.com/countersign/countersign/hack/test/e2e/story"
 	"github.com/countersign/countersign/hack/test/e2e/witness"
 	"github.com/countersign/countersign/hack/test/harness"
-	coordinationv1 "k8s.io/api/coordination/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // The leader renews its Lease once in each leasePeriod. A standby waits for leaseDuration after the last renewal.
@@ -30,8 +32,10 @@ const leasePeriod, leaseDuration = 2 * time.Second, 15 * time.Second
 // watcher is the witness of an app: a client with new connections, one with open connections, and a
 // reader of the status.
 type watcher struct {
-	url         string
-	fresh, open *story.Load
+	url string
+	// nodes each have both clients.
+	nodes       []string
+	fresh, open []*story.Load
 	stopReading context.CancelFunc
 
 	mu     sync.Mutex
@@ -47,8 +51,13 @@ type trace struct {
 }
 
 // witness starts the witness, and waits until it gets answers.
-func (a *app) witness() {
+func (a *app) witness() { a.witnessVersion("v1") }
+
+func (a *app) witnessVersion(version string) {
 	a.must("find the Service", func() error {
+		if a.url != "" {
+			return nil // the scenario has a proxy
+		}
 		address, err := a.cluster.ServiceAddress(a.ctx, a.Release.Name+"."+a.Release.Namespace)
 		a.url = fmt.Sprintf("http://%s/", address)
 		return err
@@ -64,11 +73,20 @@ func (a *app) witness() {
 		}
 	}()
 	a.fresh = a.send(0, &a.seen.New)
-	a.reconnect("v1")
+	a.reconnect(version)
 }
 
-// send starts a client.
-func (a *app) send(connections int, into *[]load.Record) (l *story.Load) {
+// send starts a client on each node.
+func (a *app) send(connections int, into *[]load.Record) (clients []*story.Load) {
+	for _, node := range a.nodes {
+		if started := a.sendFrom(node, connections, into); started != nil {
+			clients = append(clients, started)
+		}
+	}
+	return clients
+}
+
+func (a *app) sendFrom(node string, connections int, into *[]load.Record) (l *story.Load) {
 	a.must("start a client", func() error {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -78,7 +96,7 @@ func (a *app) send(connections int, into *[]load.Record) (l *story.Load) {
 			return err
 		}
 		a.traces = append(a.traces, trace{file, load.NewTraceReader(file), into})
-		l, err = story.Send(a.cluster, a.drill.dir, story.Traffic{
+		l, err = story.Send(a.cluster.On(node), a.drill.dir, story.Traffic{
 			Name: name, URL: a.url, Rate: 5, Connections: connections, Limit: load.MaxDuration, Trace: file.Name(),
 		})
 		return err
@@ -90,7 +108,7 @@ func (a *app) send(connections int, into *[]load.Record) (l *story.Load) {
 // they would otherwise stay on the previous version, and not notice a failure of the new one.
 func (a *app) reconnect(version string) {
 	since := time.Now()
-	a.try("new connections should reach "+version, func() error { return answered(a.testimony().Since(since).New, version) })
+	a.try("new connections should reach "+version, func() error { return a.answered(a.testimony().Since(since).New, version) })
 	a.stop(&a.open)
 	a.open = a.send(2, &a.seen.Open)
 	a.serves(version)
@@ -101,14 +119,15 @@ func (a *app) serves(version string) {
 	since := time.Now()
 	a.try("all connections should reach "+version, func() error {
 		seen := a.testimony().Since(since)
-		return errors.Join(answered(seen.New, version), answered(seen.Open, version))
+		return errors.Join(a.answered(seen.New, version), a.answered(seen.Open, version))
 	})
 }
 
 // answered returns an error unless a version answered the last requests. Their number covers each
 // open connection twice.
-func answered(records []load.Record, version string) error {
-	const last = 4
+func (a *app) answered(records []load.Record, version string) error {
+	last := 4 * len(a.nodes)
+	records = slices.SortedFunc(slices.Values(records), func(x, y load.Record) int { return x.At.Compare(y.At) })
 	if len(records) < last {
 		return errors.New("the witness has no answers")
 	}
@@ -120,17 +139,22 @@ func answered(records []load.Record, version string) error {
 	return nil
 }
 
-func (a *app) stop(l **story.Load) {
-	if *l != nil {
-		if _, err := (*l).Stop(context.WithoutCancel(a.ctx)); err != nil {
+func (a *app) stop(clients *[]*story.Load) {
+	for _, l := range *clients {
+		if _, err := l.Stop(context.WithoutCancel(a.ctx)); err != nil {
 			a.Fail("%w", err)
 		}
-		*l = nil
 	}
+	*clients = nil
 }
 
-// dismiss ends the witness.
+// dismiss ends the witness, and the programs of the scenario.
 func (a *app) dismiss() {
+	a.stopWitness()
+	a.stopNeighbors()
+}
+
+func (a *app) stopWitness() {
 	if a.stopReading != nil {
 		a.stopReading()
 	}
@@ -141,7 +165,6 @@ func (a *app) dismiss() {
 		t.file.Close()
 	}
 	a.traces = nil
-	a.stopNeighbors()
 }
 
 // blame records that a version may answer with errors, and may be halted.
@@ -180,9 +203,10 @@ func (a *app) readStatus() witness.Status {
 		Healthy:   meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionAvailable) || readyClaimsHealth(conditions),
 		Unhealthy: meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionAvailable),
 		Active:    activeVersion(rel),
+		Adopting:  rel.Status.Active == nil && rel.Status.Adopted != nil,
 	}
 	if c := rel.Status.Candidate; c != nil && c.Halted != nil && rel.Status.ObservedGeneration == rel.Generation {
-		s.Halted = versionOf(rel.Spec.Template.Spec.Containers[0].Image)
+		s.Halted = cmp.Or(c.Version, "of the candidate")
 	}
 	return s
 }

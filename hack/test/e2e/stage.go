@@ -14,9 +14,14 @@ import (
 // number of the Pods' port.
 func setStage(s *story.Story, targetPort string) {
 	values := strings.NewReplacer("NAMESPACE", s.Release.Namespace, "TARGET_PORT", targetPort)
-	s.Apply(identity.Admin, "the namespace and its policy", values.Replace(stageManifest))
-	s.AwaitGoverned()
+	govern(s)
 	s.Apply("dev", "the Service", values.Replace(stageService))
+}
+
+// govern creates the namespace of a story with its policy.
+func govern(s *story.Story) {
+	s.Apply(identity.Admin, "the namespace and its policy", strings.ReplaceAll(stageManifest, "NAMESPACE", s.Release.Namespace))
+	s.AwaitGoverned()
 }
 
 // stageManifest has a namespace with a policy, which requires an approval from qa and one from security.

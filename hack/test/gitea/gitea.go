@@ -34,15 +34,6 @@ import (
 // Team is the team of all users except Admin. It may write to all repositories.
 const Team, Admin = "acme/developers", "admin"
 
-// Find says how to get Gitea if it is not on the PATH.
-func Find() error {
-	if _, err := exec.LookPath("gitea"); err != nil {
-		return errors.New("gitea is not on the PATH. Download it from https://about.gitea.com, or run: " +
-			"micromamba create -y -p bin/gitea -c conda-forge gitea && export PATH=$PATH:$PWD/bin/gitea/bin")
-	}
-	return nil
-}
-
 // Host is a running Gitea.
 type Host struct {
 	URL string
@@ -87,7 +78,7 @@ const password = "a password for tests"
 // Start starts Gitea with its files in a directory, and creates the users. The caller has to stop it.
 func Start(ctx context.Context, dir string, users ...string) (*Host, error) {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err := cmp.Or(Find(), err); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	h := &Host{URL: "http://" + free.Addr().String(), IDs: map[string]int{}, ctx: ctx, dir: filepath.Join(dir, "gitea"), tokens: map[string]string{}}

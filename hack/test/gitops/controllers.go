@@ -41,13 +41,8 @@ const (
 
 var fluxControllers = []string{"source-controller", "kustomize-controller", "helm-controller"}
 
-var argoPackages = []local.Package{
-	{Program: "git", Name: "git", Check: "git --version"},
-	{Program: "redis-server", Name: "redis-server", Check: "redis-server --version"},
-}
-
 func buildControllers(ctx context.Context, dir string) error {
-	if err := local.EnsurePackages(ctx, os.Stderr, "run Argo CD", argoPackages); err != nil {
+	if err := local.EnsurePrograms(ctx, os.Stderr, local.WithNode("git", "redis-server")...); err != nil {
 		return err
 	}
 	fmt.Fprintln(os.Stderr, "building Argo CD and Flux, which takes about 20 minutes on two cores the first time")

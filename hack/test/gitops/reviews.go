@@ -15,21 +15,23 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/build"
-	"github.com/countersign/countersign/hack/cluster/identity"
-	narrator "github.com/countersign/countersign/hack/test/e2e/story"
-	"github.com/countersign/countersign/hack/test/gitea"
-	"github.com/countersign/countersign/hack/test/harness"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/build"
+	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/cluster/local"
+	narrator "github.com/countersign/countersign/hack/test/e2e/story"
+	"github.com/countersign/countersign/hack/test/gitea"
+	"github.com/countersign/countersign/hack/test/harness"
 )
 
 var reviewControllers = []string{"source-controller", "kustomize-controller"}
 
 func buildForReviews(ctx context.Context, dir string) error {
-	if err := gitea.Find(); err != nil {
+	if err := local.EnsurePrograms(ctx, os.Stderr, local.WithNode("git", "gitea")...); err != nil {
 		return err
 	}
 	fmt.Fprintln(os.Stderr, "building Flux, cosign and the plugin, which takes about 15 minutes on two cores the first time")

@@ -5,7 +5,7 @@
 # Tests the web pages in Chromium. The arguments go to go test.
 set -euo pipefail
 cd "$(dirname "$0")"
-./install.sh
+../../run cluster install chromium npm
 
 # axe-core checks the pages. The other packages have the formats of Slack and Teams, from these vendors.
 packages=(axe-core@4.14.1 adaptivecards@3.0.6 @slack/webhook@8.0.2 @slack/types@3.4.0 typescript@5.9.3)

@@ -58,8 +58,10 @@ func (a *app) handler() http.Handler {
 	mux.HandleFunc("GET /slow", a.answerSlowly)
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { a.write(w, http.StatusOK) })
 	mux.HandleFunc("GET /metrics", a.writeMetrics)
+	mux.Handle("GET /mounted/", http.StripPrefix("/mounted", http.FileServer(http.Dir("/mounted"))))
 	mux.HandleFunc("POST /started", journal(os.Stdout, a.now))
 	mux.HandleFunc("POST /crash", crash)
+	mux.HandleFunc("POST /finish", finish)
 	mux.HandleFunc("POST /sick", a.fallSick)
 	mux.HandleFunc("POST /well", func(w http.ResponseWriter, _ *http.Request) {
 		a.set(time.Time{}, time.Time{})
@@ -120,6 +122,12 @@ func crash(w http.ResponseWriter, _ *http.Request) {
 	}
 	_ = http.NewResponseController(w).Flush()
 	os.Exit(1)
+}
+
+// finish lets a test decide how long the Pod of a Job runs.
+func finish(w http.ResponseWriter, _ *http.Request) {
+	_ = http.NewResponseController(w).Flush()
+	os.Exit(0)
 }
 
 // write sends a response. While the server drains, the response also asks the client to close the

@@ -19,13 +19,18 @@ const terminationLog = "/dev/termination-log"
 // ask runs as the Job of a check. It returns an error unless all Pods of the candidate answer with
 // 200.
 func ask(path string, getenv func(string) string) error {
-	addresses := strings.FieldsFunc(getenv("COUNTERSIGN_ADDRESSES"), func(r rune) bool { return r == ',' })
-	if len(addresses) == 0 {
+	var urls []string
+	for address := range strings.FieldsFuncSeq(getenv("COUNTERSIGN_ADDRESSES"), func(r rune) bool { return r == ',' }) {
+		urls = append(urls, "http://"+net.JoinHostPort(address, "8080")+path)
+	}
+	if strings.HasPrefix(path, "http://") {
+		urls = []string{path}
+	}
+	if len(urls) == 0 {
 		return errors.New("COUNTERSIGN_ADDRESSES is empty")
 	}
 	client := &http.Client{Timeout: 5 * time.Second}
-	for _, address := range addresses {
-		url := "http://" + net.JoinHostPort(address, "8080") + path
+	for _, url := range urls {
 		response, err := client.Get(url)
 		if err != nil {
 			return err
@@ -37,7 +42,7 @@ func ask(path string, getenv func(string) string) error {
 			return fmt.Errorf("GET %s: %s", url, response.Status)
 		}
 	}
-	fmt.Printf("%d Pods answer\n", len(addresses))
+	fmt.Printf("%d Pods answer\n", len(urls))
 	return nil
 }
 

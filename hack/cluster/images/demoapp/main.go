@@ -9,13 +9,15 @@
 //	GET  /slow?for=2s the same as /, after this delay (default 2.5 s)
 //	GET  /readyz      200, also while unhealthy
 //	GET  /metrics     the counter http_requests_total, by code
+//	GET  /mounted/F   the file F of the volume at /mounted
 //	POST /sick?for=1m makes this Pod unhealthy for a minute; without "for" until POST /well
 //	POST /well        makes it healthy again
 //	POST /crash       ends the process, and each later start in this Pod fails
+//	POST /finish      ends the process with success
 //	POST /started     logs the start of another Pod
 //
 // With the arguments "ask /healthz", it runs as the Job of a check. It sends a request to every Pod
-// in COUNTERSIGN_ADDRESSES, and fails unless all of them answer with 200.
+// in COUNTERSIGN_ADDRESSES, and fails unless all of them answer with 200. With "ask URL", it sends one request there.
 //
 // With the argument "work", it runs as a worker, and crashes if WORKER_CRASHES is set. With "migrate" or
 // "report", it is a task that succeeds. In each role, it first reports its start to the address in JOURNAL.

@@ -9,6 +9,7 @@
 package witness
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -29,6 +30,8 @@ type Status struct {
 	Healthy, Unhealthy bool
 	// Active and Halted are versions of the application. Halted is empty if nothing is halted.
 	Active, Halted string
+	// Adopting is true if the status says that the Pods from before the Release still serve. It then names no version.
+	Adopting bool
 }
 
 // Testimony is what the witness saw of one Release. Statuses are in the order of their time.
@@ -84,6 +87,28 @@ func (t Testimony) Harm() error {
 	return nil
 }
 
+// WorseThan returns an error if users lost more than those of a plain Deployment under the same fault. kube-proxy picks Pods at
+// random, so two equal applications differ by some requests, and by the timeout of the last one. Without any loss of the plain
+// Deployment, nothing is tolerated.
+func (t Testimony) WorseThan(plain Testimony) error {
+	const timeout, chance = 5, 1.3
+	if len(plain.New) == 0 {
+		return errors.New("the plain Deployment got no requests, which proves nothing")
+	}
+	if limit := plain.ErrorTime() + min(plain.ErrorTime(), timeout); t.ErrorTime() > limit {
+		return fmt.Errorf("users saw errors for %d s, and with a plain Deployment for %d s", t.ErrorTime(), plain.ErrorTime())
+	}
+	if float64(t.Lost()) > chance*float64(plain.Lost()) {
+		return fmt.Errorf("%d requests failed, and with a plain Deployment %d", t.Lost(), plain.Lost())
+	}
+	return nil
+}
+
+// Lost returns the number of requests that failed.
+func (t Testimony) Lost() int {
+	return len(slices.DeleteFunc(slices.Concat(t.New, t.Open), func(r load.Record) bool { return !Failed(r) }))
+}
+
 // Untruth returns an error if the status contradicted new connections for more than Grace.
 func (t Testimony) Untruth() error {
 	var since time.Time
@@ -122,7 +147,7 @@ func (t Testimony) contradiction(s Status) string {
 		return "the status reported health while all requests failed"
 	case s.Unhealthy && failed == 0:
 		return "the status reported a failure while all requests succeeded"
-	case other == sent:
+	case other == sent && !s.Adopting:
 		return fmt.Sprintf("the status named %s as active while another version answered", s.Active)
 	}
 	return ""

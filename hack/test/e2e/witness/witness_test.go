@@ -77,3 +77,23 @@ func TestLingered(t *testing.T) {
 		t.Errorf("v3 answered for %s, want 12s", got)
 	}
 }
+
+func TestComparisonWithAPlainDeployment(t *testing.T) {
+	half := minute(40, refused)
+	half.Open = nil
+	for name, c := range map[string]struct {
+		ours, plain Testimony
+		isWorse     bool
+	}{
+		"neither loses a request":       {minute(0, nil), minute(0, nil), false},
+		"only we lose one":              {minute(11, refused), minute(0, nil), true},
+		"they differ by one timeout":    {minute(45, refused), minute(40, refused), false},
+		"our outage is longer":          {minute(46, refused), minute(40, refused), true},
+		"we lose more in the same time": {minute(40, refused), half, true},
+		"the other witness is missing":  {minute(0, nil), Testimony{}, true},
+	} {
+		if err := c.ours.WorseThan(c.plain); (err != nil) != c.isWorse {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
