@@ -22,7 +22,7 @@ export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell PATH="$(PAT
 demo demo-helm demo-app demo-audit demo-reviews demo-change cluster test: export COUNTERSIGN_KUBERNETES ?= packaged
 
 .DEFAULT_GOAL := help
-.PHONY: demo demo-helm demo-app demo-audit demo-reviews demo-change cluster try build check test test-all verify generate sim mutants upgrades charts test-gitops docs-test picture screenshots soak outage flood bench publish help
+.PHONY: demo demo-helm demo-app demo-audit demo-reviews demo-change cluster try build check test test-all verify generate sim mutants upgrades charts test-gitops test-neighbors site docs-test picture screenshots soak outage flood bench publish help
 
 ##@ Try it
 
@@ -42,7 +42,7 @@ demo-reviews: ## Promote reviewed pull requests without votes, with Gitea, cosig
 	hack/run test/gitops -reviews
 
 demo-change: ## Ship only what has a ticket and has passed staging, and roll back on an alert. With Gitea, Alertmanager and InfluxDB (root on Linux).
-	PATH="$$PATH:$(CURDIR)/bin/gitea/bin" hack/run test/e2e demo-change $(FLAGS)
+	hack/run test/e2e demo-change $(FLAGS)
 
 cluster: ## Start a cluster with Countersign, and build the plugin into bin/. Without root on Linux, its node is simulated. "hack/run cluster down" deletes it.
 	$(build.plugin)
@@ -86,7 +86,11 @@ generate: ## Write deep copies, CustomResourceDefinitions, the chart, the script
 	go -C hack/gen/chart run .
 	hack/run test/gitops -write
 
-publish: ## Publish image, chart, plugin and signatures: VERSION=v0.2.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
+site: ## Build the docs into dist/site with MkDocs Material, and fail if a link is broken.
+	@hack/run cluster install mkdocs
+	PATH="$$PATH:$(CURDIR)/bin/mkdocs/bin" PYTHONDONTWRITEBYTECODE=1 NO_MKDOCS_2_WARNING=1 mkdocs build --config-file hack/gen/site/mkdocs.yml
+
+publish: ## Publish image, chart, plugin and signatures: VERSION=v0.3.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
 	@hack/release/publish.sh
 
 ##@ Long runs
@@ -106,6 +110,9 @@ charts: ## Play the Helm charts in the directory CHARTS (default: our own) besid
 test-gitops: ## Run the controllers of Argo CD and Flux on a real cluster, under load (root on Linux). ONLY=flux/,veto plays the scenarios with these words.
 	hack/run test/gitops -only "$(ONLY)" $(FLAGS)
 
+test-neighbors: ## Run KEDA, cert-manager, Traefik, NetworkPolicies, an OpenID provider and Argo Rollouts on three nodes (root on Linux). ONLY=NAME,NAME plays some.
+	COUNTERSIGN_KUBERNETES=newest hack/run test/e2e neighbors --only "$(ONLY)" $(FLAGS)
+
 docs-test: ## Run the commands of README.md and docs/ on a real cluster (root on Linux).
 	hack/run test/docs $(FLAGS)
 
@@ -121,7 +128,7 @@ screenshots: ## Take the pictures of the web pages in README.md and docs/ again.
 soak: ## Play PROMOTIONS (default 100) and ROLLBACKS (20) on a real cluster, and fail if a request is lost.
 	hack/run test/e2e soak --promotions $(PROMOTIONS) --rollbacks $(ROLLBACKS)
 
-outage: ## Cause outages under traffic, and print how long users saw errors (root on Linux). ONLY=NAME,NAME plays some.
+outage: ## Cause outages under traffic, and print how long users saw errors (root on Linux). ONLY=NAME,NAME plays some, and ONLY=nodes the faults of nodes.
 	COUNTERSIGN_KUBERNETES=newest hack/run test/e2e outage --only "$(ONLY)" $(FLAGS)
 
 flood: ## Flood the cluster in each known way while a Release turns unhealthy (root on Linux).
@@ -135,4 +142,4 @@ bench: ## Compare with Argo Rollouts. ONLY=client measures what users feel (root
 	$(or $(bench.$(ONLY)),$(error there is no benchmark $(ONLY); see: make help))
 
 help:
-	@awk 'BEGIN {FS = ":.*##"} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*##/ {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk 'BEGIN {FS = ":.*##"} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*##/ {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)

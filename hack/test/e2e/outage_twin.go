@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -90,6 +91,7 @@ func (d *drill) runNodeFaults(ctx context.Context, faults []nodeFault) error {
 
 func (d *drill) playNodeFault(platform *app, f nodeFault) error {
 	node := platform.nodeToHit(f)
+	platform.forgetUnansweredConnections()
 	var all []*twins
 	for _, s := range f.scenarios {
 		t, err := d.newTwins(platform.ctx, s, f, node)
@@ -163,6 +165,17 @@ func both(first, second func()) {
 	running.Go(first)
 	running.Go(second)
 	running.Wait()
+}
+
+// Linux remembers for two minutes to which Pod it has sent a connection that got no answer. If a client happens to use that source port
+// again, its request goes to the dead Pod long after kube-proxy has removed that Pod. This hits either twin by chance, so
+// forgetUnansweredConnections shortens that memory.
+func (a *app) forgetUnansweredConnections() {
+	for _, node := range a.cluster.Nodes() {
+		a.must("configure "+node, func() error {
+			return a.cluster.On(node).Run(exec.CommandContext(a.ctx, "sh", "-c", "echo 3 >/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_syn_sent"))
+		})
+	}
 }
 
 // awaitSpread waits until Countersign would survive the loss of any one node.
