@@ -58,7 +58,8 @@ def on_files(files, config):
 
 def on_page_markdown(markdown, page, config, files):
     source = Path(page.file.abs_src_path).resolve().relative_to(ROOT)
-    page.meta["tags"] = KEYWORDS.get(page.file.src_uri, [])
+    if page.file.src_uri in KEYWORDS:
+        page.meta["tags"] = KEYWORDS[page.file.src_uri]
 
     def rewrite(link):
         path = posixpath.normpath(source.parent / link[1])

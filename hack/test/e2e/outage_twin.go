@@ -169,11 +169,11 @@ func both(first, second func()) {
 
 // Linux remembers for two minutes to which Pod it has sent a connection that got no answer. If a client happens to use that source port
 // again, its request goes to the dead Pod long after kube-proxy has removed that Pod. This hits either twin by chance, so
-// forgetUnansweredConnections shortens that memory.
+// forgetUnansweredConnections shortens that memory to the timeout of a request.
 func (a *app) forgetUnansweredConnections() {
 	for _, node := range a.cluster.Nodes() {
 		a.must("configure "+node, func() error {
-			return a.cluster.On(node).Run(exec.CommandContext(a.ctx, "sh", "-c", "echo 3 >/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_syn_sent"))
+			return a.cluster.On(node).Run(exec.CommandContext(a.ctx, "sh", "-c", "echo 5 >/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_syn_sent"))
 		})
 	}
 }
