@@ -115,17 +115,23 @@ func Objects[T any](manifests, kind string) (objects []T) {
 			break
 		}
 		if data, err := yaml.ToJSON([]byte(document)); err == nil {
-			objects = append(objects, decodeObjects[T](data, kind)...)
+			objects = appendObjects(objects, data, kind)
 		}
 	}
 	return objects
 }
 
-// decodeObjects returns the object in one manifest, or the objects in a List, if they have a kind.
-func decodeObjects[T any](data json.RawMessage, kind string) (objects []T) {
+// maxObjects limits the memory for a forged List, in which an alias of three bytes can stand for a whole object.
+const maxObjects = 256
+
+// appendObjects adds the object in one manifest, or the objects in a List, if they have a kind.
+func appendObjects[T any](objects []T, data json.RawMessage, kind string) []T {
 	var list struct{ Items []json.RawMessage }
 	_ = json.Unmarshal(data, &list) // anything else has no items
 	for _, item := range append(list.Items, data) {
+		if len(objects) == maxObjects {
+			break
+		}
 		var header struct{ Kind string }
 		var object T
 		if json.Unmarshal(item, &header) == nil && header.Kind == kind && json.Unmarshal(item, &object) == nil {

@@ -5,6 +5,7 @@ package helmrelease
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -44,5 +45,12 @@ spec: {scaleTargetRef: {kind: Deployment, name: plain}}`
 	type named struct{ Metadata struct{ Name string } }
 	if got, want := fmt.Sprint(Objects[named](manifests, "Deployment")), "[{{plain}} {{listed}} {{json}}]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestObjectsOfAForgedListAreLimited(t *testing.T) {
+	list := "kind: List\nitems: [&a {kind: Release}" + strings.Repeat(",*a", 1000) + "]"
+	if got := len(Objects[struct{}](list, "Release")); got != maxObjects {
+		t.Errorf("got %d objects, want %d", got, maxObjects)
 	}
 }
