@@ -327,8 +327,11 @@ func TestRestoreWithWorkloadRef(t *testing.T) {
 	if service := fmt.Sprint(s.list(t, "services")[0].Object["spec"]); !strings.Contains(service, "selector:map[app:shop countersign.dev/color:blue") {
 		t.Errorf("the Service lacks the selector of the chart, or ours: %s", service)
 	}
-	s.voteConfigured(t, digest) // the author of the waiting template is unknown
-	s.awaitActive(t, digest)
+	candidate := s.await(t, "the candidate exists", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil }).Status.Candidate
+	if candidate.UnknownAuthor != nil || fmt.Sprint(candidate.Authors) != "[dev@example.com]" {
+		t.Fatalf("a trusted restore keeps the authors of the waiting template, but they are %v and %v", candidate.Authors, candidate.UnknownAuthor)
+	}
+	s.mustVoteAll(t)
 	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digest); err != nil {
 		t.Fatal(err)
 	}
