@@ -12,17 +12,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/cluster/local"
-	"github.com/countersign/countersign/hack/test/e2e/soak"
-	"github.com/countersign/countersign/hack/test/e2e/story"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/hack/test/e2e/soak"
+	"github.com/countersign/countersign/hack/test/e2e/story"
 )
 
 // outageSpec is the spec of all Releases of make outage. All times and thresholds are the defaults.
@@ -79,7 +79,7 @@ func (d *drill) newApp(ctx context.Context, namespace string) (*app, error) {
 // begin creates the namespace and promotes v1.
 func (a *app) begin(changes ...change) {
 	setStage(a.Story, "8080")
-	a.Apply(identity.Admin, "the rights of on-call", strings.ReplaceAll(onCall, "NAMESPACE", a.Release.Namespace))
+	a.applyHere("the rights of on-call", onCall)
 	a.release("v1", append(changes, observeFor(1))...)
 	a.approveAll()
 	a.AwaitPhase(v1alpha1.PhaseStable)

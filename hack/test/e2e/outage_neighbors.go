@@ -234,7 +234,7 @@ spec:
 `
 
 func (a *app) proxyPool() {
-	a.Apply(identity.Admin, "the Ingress", strings.ReplaceAll(ingress, "NAMESPACE", a.Release.Namespace))
+	a.applyHere("the Ingress", ingress)
 	address := fmt.Sprint("127.0.0.1:", nextNeighborPort())
 	a.startNeighbor("traefik", "--entrypoints.web.address="+address, "--global.checknewversion=false",
 		"--providers.kubernetesingress.namespaces="+a.Release.Namespace, "--providers.kubernetesingress.nativelbbydefault=true")
@@ -275,7 +275,7 @@ func (a *app) drainWithBudget() {
 		spec.Replicas = new(int32(2))
 		spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "START_DELAY", Value: "15s"}}
 	}
-	a.Apply(identity.Admin, "the budget of the chart", strings.ReplaceAll(budgetOfChart, "NAMESPACE", a.Release.Namespace))
+	a.applyHere("the budget of the chart", budgetOfChart)
 	a.release("v2", slowPods, observeFor(1))
 	a.promote()
 	a.AwaitPhase(v1alpha1.PhaseStable)
