@@ -48,6 +48,13 @@ func TestThePluginWarnsOnceIfTheOperatorHasAnotherMinorVersion(t *testing.T) {
 	}
 }
 
+func TestLeaveWarnsOfAnotherVersionBeforeItAsks(t *testing.T) {
+	out, err := withOperator(t, "v0.99.0").run(nil, "leave", "shop", "--timeout=1ms")
+	if !strings.Contains(out, "Install version v0.99.0 of the plugin") {
+		t.Errorf("there is no warning: %v\n%s", err, out)
+	}
+}
+
 func TestDevelopersSeeTheVersionOfTheOperator(t *testing.T) {
 	s := withOperator(t, "v0.2.7")
 	s.wants(t, nil, "version", true, "Plugin:   "+v1alpha1.Version+"\nOperator: v0.2.7\n")

@@ -26,6 +26,7 @@ func (p *plugin) leaveCommand() *cobra.Command {
 			return s.Explain(err, "get", "releases")
 		}
 		if err == nil {
+			p.warnIfVersionDiffers(rel.Status.OperatorVersion)
 			versions := summary.VersionsOf(&rel.Status)
 			active := cmp.Or(versions.Active, "the running Pods")
 			if err := p.confirmTraffic(question, name, active, cmp.Or(versions.Candidate, active)); err != nil {
