@@ -74,7 +74,7 @@ func (w *Webhook) compareServices(ctx context.Context, r *request) error {
 	if !namesMore || len(r.new.Spec.References()) == 0 || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 	spec := specWithDeployments(ctx, w.Live, r.new)
 	services := paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, client.InNamespace(r.new.Namespace))
@@ -119,7 +119,7 @@ func warnOfUnlistedService(ctx context.Context, live client.Reader, namespace st
 	if application.Of(svc) == "" || len(svc.Spec.Selector) == 0 || svc.Labels[v1alpha1.ReleaseLabel] != "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
 	defer cancel()
 	for rel, err := range firstReleasesIn(ctx, live, namespace) {
 		if err != nil {
@@ -142,7 +142,7 @@ func (w *Webhook) checkRename(ctx context.Context, r *request) error {
 	if !r.isCreate() || application.Of(r.new) == "" || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 	for old, err := range firstReleasesIn(ctx, w.Live, r.new.Namespace) {
 		if err != nil {

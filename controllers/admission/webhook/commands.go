@@ -156,6 +156,8 @@ func (w *Webhook) warnIfOperatorIsDown(ctx context.Context, r *request) {
 	if w.Lease.Name == "" {
 		return
 	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	defer cancel()
 	lease := &coordinationv1.Lease{}
 	if err := w.Live.Get(ctx, w.Lease, lease); err != nil || lease.Spec.RenewTime == nil {
 		return

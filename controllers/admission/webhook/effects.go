@@ -126,7 +126,7 @@ func (a announcer) followsUnseenWrite(ctx context.Context, w objectChange) bool 
 	if status.Candidate != nil {
 		seen.Sources = status.Candidate.Sources
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/4)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/4)
 	defer cancel()
 	isRecent := func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Subresource == "" && entry.Time != nil && time.Since(entry.Time.Time) < apply.WarningLasts
@@ -274,7 +274,7 @@ func (w *ConfigWebhook) announceConfigChange(ctx context.Context, req admission.
 		hasSameData := func(c v1alpha1.ConfigCopy) bool { return isThisObject(c) && c.Hash == dataHash }
 		return slices.ContainsFunc(revision.Config, hasSameData)
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
 	defer cancel()
 	for rel, err := range firstReleasesIn(ctx, w.live, req.Namespace) {
 		if err != nil {

@@ -35,7 +35,7 @@ func (w *ConfigWebhook) warnOfChart(ctx context.Context, namespace string, secre
 	if w.live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
 	defer cancel()
 	services := listMarkedServices(ctx, w.live, namespace, helmrelease.NameOf(secret.Labels))
 	if err := w.unpacking.Acquire(ctx, 1); err != nil {
@@ -94,7 +94,7 @@ func (w *Webhook) isLeftToChart(ctx context.Context, req admission.Request, work
 	if !isNew || w.Live == nil || annotations[application.HelmNamespaceAnnotation] != req.Namespace {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
 	defer cancel()
 	return len(listMarkedServices(ctx, w.Live, req.Namespace, annotations[application.HelmAnnotation])) == 0
 }

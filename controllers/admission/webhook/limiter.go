@@ -47,6 +47,7 @@ func newLimiter(small, large int) limiter {
 //guard:i18
 func (l limiter) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r = withEndOfOptionalReads(r)
 		ctx, cancel := context.WithTimeout(r.Context(), timeout)
 		defer cancel()
 		deadline, _ := ctx.Deadline()

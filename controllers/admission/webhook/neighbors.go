@@ -49,7 +49,7 @@ func HandleBudget(_ context.Context, req admission.Request) admission.Response {
 // handleDeletion warns if a promoted revision needs an object. An upgrade deletes what the new chart no longer has, but the
 // old version keeps serving until people have approved the new one.
 func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) admission.Response {
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
 	defer cancel()
 	var deleted metav1.PartialObjectMetadata
 	_ = json.Unmarshal(req.OldObject.Raw, &deleted) // without its metadata, an object is no hook and no template

@@ -79,6 +79,8 @@ func replacesPods(req admission.Request, sent *anyWorkload) bool {
 // releaseOfRun returns the Release whose CronJob somebody runs by hand, or an empty string.
 func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWorkload) (release string) {
 	if owner := metav1.GetControllerOfNoCopy(&job.Metadata); owner != nil && owner.Kind == "CronJob" {
+		ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+		defer cancel()
 		cronJob := v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: owner.Name}
 		release, _ = releaseOf(ctx, w.Live, namespace, cronJob) // it is only for a warning
 	}
@@ -134,7 +136,7 @@ func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, temp
 	if template == nil || w.Live == nil {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
 	defer cancel()
 
 	var names []string

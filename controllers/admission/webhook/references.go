@@ -104,7 +104,7 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 	if !r.revisionChanged || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 
 	for _, ref := range r.newReferences() {

@@ -166,7 +166,7 @@ func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
 	if !r.isCreate() || r.new.Spec.WorkloadRef != nil || !r.new.Spec.HasColors() || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 
 	deployment := &appsv1.Deployment{}

@@ -114,7 +114,7 @@ func (w *Webhook) handleHookOfOtherEvent(ctx context.Context, job *batchv1.Job) 
 
 // findHookProblem is hook.Problem. Without an answer about the ServiceAccount, the status shows that problem later.
 func (w *Webhook) findHookProblem(ctx context.Context, job *batchv1.Job) string {
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
 	defer cancel()
 	account := hook.AccountOf(job)
 	_ = w.Live.Get(ctx, client.ObjectKeyFromObject(account), account)
@@ -158,7 +158,7 @@ func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 	if w.Live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 	for _, ref := range r.newHookRefs() {
 		job := &batchv1.Job{}

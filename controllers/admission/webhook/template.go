@@ -54,7 +54,7 @@ func (w *Webhook) checkTemplate(ctx context.Context, r *request) error {
 	if r.old != nil {
 		oldObjects = dryRunObjectsOf(&r.old.Spec)
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 
 	var problems []string

@@ -45,7 +45,7 @@ func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alph
 	if w.Live == nil {
 		return inlineSpec(r.new)
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 	var objects resolved.Objects
 	for _, ref := range refs {
@@ -65,6 +65,8 @@ func (w *DeploymentWebhook) warnOfSource(
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := forOptionalReads(ctx, timeout)
+	defer cancel()
 	rel := &v1alpha1.Release{}
 	if err := w.Live.Get(ctx, release, rel); err != nil {
 		return nil, client.IgnoreNotFound(err)
@@ -148,7 +150,7 @@ func (w *Webhook) checkStrategy(ctx context.Context, r *request) error {
 	if !r.isCreate() || ref == nil || !r.new.Spec.HasColors() || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 	deployment := &appsv1.Deployment{}
 	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, deployment); err != nil {
