@@ -92,6 +92,9 @@ type model struct {
 	results  []world.CheckResult
 	// sick are the colors whose Pods fail each request, and how.
 	sick map[v1alpha1.Color]world.CheckFault
+	// silentPod answers no check, and is out of reach unless its failures count. Kubernetes has missed the node of lostPod.
+	silentPod, lostPod  string
+	failuresOfSilentPod int32
 	// since is when the operator started. written is what it remembers, and admit changes its writes.
 	since   time.Time
 	written map[v1alpha1.Color]world.TemplateWrite
@@ -494,6 +497,10 @@ func (w *model) asRead(m *color, name string) world.Deployment {
 			if pod.Unschedulable = w.room > 0 && i >= m.placed; pod.Unschedulable {
 				pod.Failed = false
 			}
+		}
+		if pod := &out.Pods[i]; pod.Name == w.lostPod {
+			pod.Ready = false
+			pod.OnLostNode = true
 		}
 	}
 	out.Pods = append(out.Pods, m.leftovers...)

@@ -110,6 +110,11 @@ func (w *model) find(r effect.CheckRun) world.CheckResult {
 			found.PassedFrom = w.results[i].At
 		}
 	}
+	if slices.ContainsFunc(r.Targets, func(target world.CheckTarget) bool { return target.Pod == w.silentPod }) {
+		found.State = v1alpha1.CheckRunning
+		found.Pod = w.silentPod
+		found.Failures = w.failuresOfSilentPod
+	}
 	for c, fault := range w.sick {
 		if fault&^r.IgnoredFaults == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
 			continue

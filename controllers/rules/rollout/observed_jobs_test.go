@@ -249,3 +249,40 @@ func TestJobAfterTheSwitch(t *testing.T) {
 		},
 	})
 }
+
+func TestJobFailsWhileAnActivePodIsOutOfReach(t *testing.T) {
+	waiting := func(t *testing.T) *model {
+		w := afterJob(t, withLive)
+		w.silentPod = "shop-green-1"
+		w.failTest()
+		w.run()
+		w.pass(50 * time.Second)
+		w.wantsTraffic(green)
+		return w
+	}
+	scenarios(t, map[string]func(*testing.T){
+		"a lost node repeats it, and does not excuse the next run": func(t *testing.T) {
+			w := waiting(t)
+			w.lostPod = w.silentPod
+			w.pass(time.Second)
+			w.pass(20 * time.Second)
+			w.wantsTraffic(green)
+			w.wantsJobRuns(2)
+			w.failTest()
+			w.run()
+			w.pass(7 * time.Second)
+			w.wantsTraffic(blue)
+		},
+		"on a healthy node, it rolls back after a minute": func(t *testing.T) {
+			w := waiting(t)
+			w.pass(10 * time.Second)
+			w.wantsTraffic(blue)
+		},
+		"a failure that counts ends the wait": func(t *testing.T) {
+			w := waiting(t)
+			w.failuresOfSilentPod = 1
+			w.pass(time.Second)
+			w.wantsTraffic(blue)
+		},
+	})
+}

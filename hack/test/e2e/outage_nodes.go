@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -60,6 +61,7 @@ func nodeFaults() []nodeFault {
 			{name: "previous-dies", title: "the node with the previous Pods dies, and on-call rolls back a minute later", prepare: (*t).exposePrevious, during: (*t).rollBackWithoutNode, after: (*t).keepV1},
 			{name: "candidate-dies", title: "a candidate with one vote loses the node of a Pod", prepare: (*t).awaitLastVote, during: (*t).promoteWithoutNode, after: (*t).keepV2},
 			{name: "step-dies", title: "the node with a running step dies", prepare: (*t).exposeStep, during: (*t).waitForLostStep, after: (*t).finishStep},
+			{name: "dies-in-test", title: "a Job check fails because an active Pod has lost its node", prepare: (*t).holdJobCheck, during: (*t).continueJobCheck, after: (*t).keepV2},
 			{name: "node-stays-dead", title: "two versions are released while a node with Pods of both colors is dead", prepare: (*t).awaitVotes, during: (*t).releaseTwice},
 		}},
 	}
@@ -287,6 +289,49 @@ func (t *twins) countFailedWrites() {
 		t.Fail("no write of the Release succeeded until Kubernetes missed the node")
 	}
 	t.note("%d of %d writes fail in the first minute", failed, sent)
+}
+
+// holdJobCheck promotes v2 with a Job that asks each Pod. Its init container runs until it gets the request /finish.
+func (t *twins) holdJobCheck() {
+	template := fmt.Appendf(nil, `{"spec": {"nodeSelector": {%q: %q},
+		"initContainers": [{"name": "hold", "image": %[3]q}],
+		"containers": [{"name": "test", "image": %[3]q, "args": ["ask", "/healthz"]}]}}`, corev1.LabelHostname, t.spared, local.DemoImage("v2"))
+	t.start(onEachNode)
+	t.update("v2", onEachNode, func(spec *v1alpha1.ReleaseSpec) {
+		job := &v1alpha1.JobCheck{Template: runtime.RawExtension{Raw: template}}
+		spec.Checks.AfterSwitch = append(spec.Checks.AfterSwitch, v1alpha1.Check{Name: "smoke", Job: job})
+	})
+	t.tellJobCheck("/well")
+}
+
+// tellJobCheck sends a request to the init container of the Job that waits.
+func (t *twins) tellJobCheck(path string) {
+	t.try("the Job of the check should wait in its init container", func() error {
+		var pods corev1.PodList
+		if err := t.Client.List(t.ctx, &pods, client.InNamespace(t.Release.Namespace), client.HasLabels{v1alpha1.CheckLabel}); err != nil {
+			return err
+		}
+		for _, pod := range pods.Items {
+			if pod.Status.Phase == corev1.PodPending && pod.Status.PodIP != "" {
+				return postTo(t.ctx, t.cluster, &pod, path)
+			}
+		}
+		return errors.New("it has no such Pod")
+	})
+}
+
+func (t *twins) continueJobCheck() {
+	awaitState := func(state v1alpha1.CheckState) {
+		t.Await("the check is "+string(state), func(r *v1alpha1.Release) bool {
+			return slices.ContainsFunc(r.Status.Checks, func(c v1alpha1.CheckStatus) bool { return c.Name == "smoke" && c.State == state })
+		})
+	}
+	t.tellJobCheck("/finish")
+	awaitState(v1alpha1.CheckFailed)
+	t.pause(nodeIsMissedAfter - time.Since(t.since))
+	t.keeps("v2")
+	t.tellJobCheck("/finish")
+	awaitState(v1alpha1.CheckPassed)
 }
 
 func (t *twins) exposeStep() { t.startStep() }

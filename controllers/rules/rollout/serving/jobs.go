@@ -6,12 +6,14 @@ package serving
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/explain/wording"
 	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
 	"github.com/countersign/countersign/controllers/rules/rollout/effect"
 	"github.com/countersign/countersign/controllers/rules/rollout/internal/text"
+	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
 	"github.com/countersign/countersign/controllers/rules/rollout/world"
 )
 
@@ -60,7 +62,8 @@ func (s *State) JobCheckInState(state v1alpha1.CheckState) string {
 }
 
 // runJobChecks starts and follows the checks that are Jobs. A fault of both revisions, such as a broken database, can fail
-// a Job. So the operator repeats such a Job once the previous revision has recovered.
+// a Job. So the operator repeats such a Job once the previous revision has recovered. It also repeats a Job that
+// a lost node has failed.
 //
 //guard:i11
 func (s *State) runJobChecks(previous previousHealth) {
@@ -79,8 +82,12 @@ func (s *State) runJobChecks(previous previousHealth) {
 		if result.State != v1alpha1.CheckFailed {
 			s.out.RunCheck(plan, result) // can change the state to Failed
 		}
-		if result.State == v1alpha1.CheckFailed && previousHasRecovered {
+		switch {
+		case result.State != v1alpha1.CheckFailed:
+		case previousHasRecovered:
 			s.out.RepeatCheck(plan, result, "failed while the previous revision was unhealthy too")
+		case s.testedPodOnLostNode(check, result):
+			s.out.RepeatCheck(plan, result, "failed while a tested Pod lost its node")
 		}
 		result.Message = text.Clip(result.Message, 512)
 		result.Time = s.in.Timestamp()
@@ -150,4 +157,49 @@ func (s *State) awaitsFreshResultsOfPrevious() (waits bool) {
 		}
 	}
 	return waits
+}
+
+// nodeIsMissedWithin is how long Kubernetes takes to notice a lost node. The default of --node-monitor-grace-period is 50 seconds.
+const nodeIsMissedWithin = time.Minute
+
+// awaitsStateOfNode reports whether a Job has just failed, while another check cannot reach an active Pod. Kubernetes will soon
+// say whether that Pod has lost its node. If any check counts a failure of a Pod, the operator does not wait.
+//
+//guard:i11
+func (s *State) awaitsStateOfNode() bool {
+	failed := s.jobResults().First(s.Active.Digest, v1alpha1.CheckFailed)
+	if failed == nil {
+		return false
+	}
+	podIsOutOfReach := false
+	for _, run := range s.out.CheckRuns {
+		if run.Stage != v1alpha1.StageAfterSwitch {
+			continue
+		}
+		result := run.Result(s.in)
+		if result.Failures > 0 {
+			return false
+		}
+		hasUncountedFailure := result.Pod != "" && !s.in.CheckedPodWasStopped(result)
+		podIsOutOfReach = podIsOutOfReach || hasUncountedFailure
+	}
+	deadline := failed.Time.Add(nodeIsMissedWithin)
+	if !podIsOutOfReach || s.in.HasPassed(deadline) {
+		return false
+	}
+	s.out.WakeBy(deadline)
+	return true
+}
+
+// testedPodOnLostNode reports whether a Pod that the Job of a check has tested is on a lost node.
+//
+//guard:i11
+func (s *State) testedPodOnLostNode(check v1alpha1.Check, result *v1alpha1.CheckStatus) bool {
+	if result.Job == nil {
+		return false
+	}
+	job := s.in.JobOf(world.Task{Check: check.Name, Digest: result.Digest}, *result.Job)
+	return job != nil && slices.ContainsFunc(s.deploymentToTest(check).Pods, func(pod world.Pod) bool {
+		return pod.OnLostNode && slices.Contains(jobrun.TargetPods(job.Targets), pod.Name)
+	})
 }

@@ -144,7 +144,7 @@ func (s *State) findFailure(previous previousHealth) (failure, previousHealth) {
 	found := cmp.Or(podFailure, s.failureOfParts())
 	if found.why == "" && failedCheck != "" {
 		found = failure{why: failedCheck, check: s.Checks.First(s.Active.Digest, v1alpha1.CheckFailed).Name}
-		previous.awaitsResults = previous.awaitsResults || s.awaitsFreshResultsOfPrevious()
+		previous.awaitsResults = previous.awaitsResults || s.awaitsFreshResultsOfPrevious() || s.awaitsStateOfNode()
 	}
 	found.isTotal = found.isTotal || slices.ContainsFunc(s.out.CheckRuns, func(run effect.CheckRun) bool {
 		return run.Check.Name == found.check && run.Result(s.in).AllPodsFail
