@@ -38,7 +38,7 @@ func (k *keeper) request(due time.Duration) result {
 	response, err := k.ask()
 	out.nth = k.nth
 	if err != nil {
-		k.drop()
+		k.reset()
 		return k.ended(out, err)
 	}
 	out = k.read(out, response)
@@ -72,6 +72,15 @@ func (k *keeper) ask() (*http.Response, error) {
 		return nil, err
 	}
 	return http.ReadResponse(k.from, request)
+}
+
+// reset aborts a connection that has failed. After an ordinary close, the node would remember a dead Pod for five minutes, and send it
+// any later connection that happens to have the same source port.
+func (k *keeper) reset() {
+	if conn, isOpen := k.conn.(*net.TCPConn); isOpen {
+		_ = conn.SetLinger(0) // the request has already failed
+	}
+	k.drop()
 }
 
 func (k *keeper) drop() {

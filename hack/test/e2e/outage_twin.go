@@ -129,6 +129,7 @@ func (d *drill) playNodeFault(platform *app, f nodeFault) error {
 		t.dismissBoth() // also after a failed step
 		plain := t.plain.testimony().Since(start)
 		t.notes = append(t.notes, fmt.Sprintf("plain Deployment: %d s; failed requests: %d and %d", plain.ErrorTime(), t.testimony().Lost(), plain.Lost()))
+		t.notes = append(t.notes, fmt.Sprintf("in the seconds %v and %v", t.testimony().ErrorSpans(start), plain.ErrorSpans(start)))
 		d.judge(t.app, t.scenario.title, time.Since(start), errors.Join(t.plain.Err(), t.testimony().WorseThan(plain)), nil)
 		t.plain.leave()
 	}

@@ -11,6 +11,7 @@ package witness
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -56,14 +57,32 @@ func (t Testimony) Since(from time.Time) Testimony {
 func Failed(r load.Record) bool { return r.Cause != "" || r.Status != 200 }
 
 // ErrorTime returns the number of seconds in which a request failed.
-func (t Testimony) ErrorTime() int {
+func (t Testimony) ErrorTime() int { return len(t.failedSeconds()) }
+
+// ErrorSpans lists the seconds after a time in which a request failed, such as [0-55 190-195].
+func (t Testimony) ErrorSpans(after time.Time) (spans []string) {
+	failed := t.failedSeconds()
+	var first int64
+	for _, second := range slices.Sorted(maps.Keys(failed)) {
+		if !failed[second-1] {
+			first = second
+		}
+		if !failed[second+1] {
+			spans = append(spans, fmt.Sprintf("%d-%d", first-after.Unix(), second-after.Unix()))
+		}
+	}
+	return spans
+}
+
+// failedSeconds returns a set of Unix times.
+func (t Testimony) failedSeconds() map[int64]bool {
 	seconds := map[int64]bool{}
 	for _, r := range slices.Concat(t.New, t.Open) {
 		for s := r.At.Unix(); Failed(r) && s <= r.Done().Unix(); s++ {
 			seconds[s] = true
 		}
 	}
-	return len(seconds)
+	return seconds
 }
 
 // Harm returns an error if a healthy version was halted, or if a request failed that the scenario

@@ -97,3 +97,11 @@ func TestComparisonWithAPlainDeployment(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorSpansSetALateErrorApart(t *testing.T) {
+	seen := minute(15, func(_ *Testimony, r *load.Record, _ *Status) { r.Status = 503 })
+	seen.Open[40].Status = 503
+	if got := fmt.Sprint(seen.ErrorSpans(start)); got != "[10-14 40-40]" {
+		t.Errorf("got %s", got)
+	}
+}
