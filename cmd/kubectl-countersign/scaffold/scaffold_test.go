@@ -105,7 +105,7 @@ spec:
   - {name: mail, workloadRef: {name: shop-mail}}
   cronJobs:
   - {name: invoices, workloadRef: {name: shop-invoices}}
-  # If the end of a Job's name changes with each upgrade, write a star for that end.
+  # If a Job gets a new name with each upgrade, replace the end that changes with *.
   steps:
   - {name: schema, workloadRef: {name: shop-schema}}
   - {name: migrate, workloadRef: {name: shop-migrate-*}}

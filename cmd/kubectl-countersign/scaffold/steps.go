@@ -49,7 +49,7 @@ func (a *application) addSteps() {
 	if len(steps) == 0 {
 		return
 	}
-	a.addComment("If the end of a Job's name changes with each upgrade, write a star for that end.")
+	a.addComment("If a Job gets a new name with each upgrade, replace the end that changes with *.")
 	a.addList("steps", maxSteps, steps)
 	a.nameMissingConfig()
 }

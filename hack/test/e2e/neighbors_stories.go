@@ -333,13 +333,12 @@ func (a *app) trustIssuer(url, authorityFile string) error {
 	return errors.Join(err, os.WriteFile(file, changed, 0o600))
 }
 
-// workloadOfRollout is a Rollout, or the Deployment that a team makes of it.
+// workloadOfRollout is a Rollout, or the Deployment that a team makes of it. It leaves its replicas to an autoscaler.
 const workloadOfRollout = `
 apiVersion: %s
 kind: %s
 metadata: {name: shop}
 spec:
-  replicas: 2
   selector: {matchLabels: {app: shop}}
   template:
     metadata: {labels: {app: shop}}
@@ -368,6 +367,8 @@ func (a *app) moveFromRollout() {
 	a.startNeighbor(argoRollouts.path, "--kubeconfig="+a.kubeconfigOf(argoRollouts, "argo-rollouts"), "--leader-elect=false")
 	govern(a.Story)
 	a.develop("apply", "-f", a.write("rollout.yaml", fmt.Sprintf(workloadOfRollout, "argoproj.io/v1alpha1", "Rollout")+blueGreenWithServices))
+	a.develop("scale", "rollout/shop", "--replicas=2")
+	a.develop("wait", "--for=jsonpath={.status.availableReplicas}=2", "rollout/shop", "--timeout=2m")
 	a.develop("wait", "--for=condition=Healthy", "rollout/shop", "--timeout=2m")
 	a.awaitRoutes()
 	a.witness()
@@ -380,6 +381,9 @@ func (a *app) moveFromRollout() {
 	a.try("only the Pods of the Release should remain", func() error {
 		if slices.ContainsFunc(a.webPods(), func(pod corev1.Pod) bool { return pod.Labels[v1alpha1.ColorLabel] == "" }) {
 			return errors.New("others run too")
+		}
+		if count := len(a.webPods()); count != 2 {
+			return fmt.Errorf("the Rollout had 2 Pods, and the Release has %d", count)
 		}
 		return nil
 	})
