@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/test/harness"
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -213,15 +214,20 @@ func (d *drill) run(ctx context.Context, chosen []scenario) (err error) {
 			return err
 		}
 	}
-	// each calls do for the scenarios of some turns, side by side.
+	// each calls do for the scenarios of some turns, side by side. The kubelet writes the status of one Pod after the other.
+	// With 10 scenarios on two cores, it reported a ready Pod 26 seconds late, so their number has a limit.
 	each := func(do func(scenario, *app), turns ...turn) {
-		var all sync.WaitGroup
+		var all errgroup.Group
+		all.SetLimit(3 * runtime.NumCPU())
 		for i, s := range chosen {
 			if slices.Contains(turns, s.turn) {
-				all.Go(func() { do(s, apps[i]) })
+				all.Go(func() error {
+					do(s, apps[i])
+					return nil
+				})
 			}
 		}
-		all.Wait()
+		_ = all.Wait() // each app keeps its own error
 	}
 	var begun sync.WaitGroup
 	begun.Go(func() {
