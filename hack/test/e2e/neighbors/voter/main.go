@@ -32,18 +32,28 @@ func vote(address, login string) error {
 	}
 	ctx, cancel := context.WithTimeout(tab, time.Minute)
 	defer cancel()
-	err := chromedp.Do(ctx,
-		chromedp.Navigate(address),
-		chromedp.SendKeys(chromedp.CSS("[name=login]"), login),
-		chromedp.SendKeys(chromedp.CSS("[name=password]"), "any"),
-		chromedp.Click(chromedp.CSS("[value=login] ~ button")),
-		chromedp.Click(chromedp.CSS("[value=consent] ~ button")),
-		chromedp.Click(chromedp.CSS("#approve")),
-		chromedp.WaitReady(chromedp.CSS("#withdraw")),
-	)
-	if err != nil {
+	if err := signInAndApprove(ctx, address, login); err != nil {
 		text, _ := chromedp.Run(tab, chromedp.Evaluate[string]("location + document.body.innerText")) // it only explains the error
 		return fmt.Errorf("%w on this page:\n%s", err, text)
 	}
 	return nil
+}
+
+// signInAndApprove lets each page load before it looks for an element. Otherwise chromedp can find one that is gone when it clicks.
+func signInAndApprove(ctx context.Context, address, login string) error {
+	for _, steps := range [][]chromedp.Action[chromedp.Void]{
+		{chromedp.Navigate(address)},
+		{
+			chromedp.SendKeys(chromedp.CSS("[name=login]"), login),
+			chromedp.SendKeys(chromedp.CSS("[name=password]"), "any"),
+			chromedp.Click(chromedp.CSS("[value=login] ~ button")),
+		},
+		{chromedp.Click(chromedp.CSS("[value=consent] ~ button"))},
+		{chromedp.Click(chromedp.CSS("#approve"))},
+	} {
+		if _, err := chromedp.RunResponse(ctx, steps...); err != nil {
+			return err
+		}
+	}
+	return chromedp.Do(ctx, chromedp.WaitReady(chromedp.CSS("#withdraw")))
 }
