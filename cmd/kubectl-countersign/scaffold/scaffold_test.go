@@ -105,7 +105,7 @@ spec:
   - {name: mail, workloadRef: {name: shop-mail}}
   cronJobs:
   - {name: invoices, workloadRef: {name: shop-invoices}}
-  # If a Job gets a new name with each upgrade, replace the end that changes with *.
+  # If a Job gets a new name with each upgrade, replace the end of that name with a star.
   steps:
   - {name: schema, workloadRef: {name: shop-schema}}
   - {name: migrate, workloadRef: {name: shop-migrate-*}}

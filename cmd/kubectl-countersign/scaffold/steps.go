@@ -49,7 +49,7 @@ func (a *application) addSteps() {
 	if len(steps) == 0 {
 		return
 	}
-	a.addComment("If a Job gets a new name with each upgrade, replace the end that changes with *.")
+	a.addComment("If a Job gets a new name with each upgrade, replace the end of that name with a star.")
 	a.addList("steps", maxSteps, steps)
 	a.nameMissingConfig()
 }
