@@ -134,6 +134,65 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 	})
 }
 
+func TestRollbackToPodsOfADeadNode(t *testing.T) {
+	requested := func(t *testing.T, changes ...func(*model)) *model {
+		w := secondObserved(t, changes...)
+		w.pass(10 * time.Second)
+		w.sick[blue] = world.NoAnswer
+		w.run()
+		w.askRollback("olga")
+		w.run()
+		return w
+	}
+	deletesLostPod := func(w *model) bool {
+		w.lostPod = "shop-blue-0"
+		w.step()
+		return slices.ContainsFunc(w.last.Actions, func(action effect.Action) bool {
+			deletion, isDeletion := action.(effect.Delete)
+			return isDeletion && deletion.Name == w.lostPod
+		})
+	}
+	scenarios(t, map[string]func(*testing.T){
+		"a request waits until the previous revision answers": func(t *testing.T) {
+			w := requested(t, withChecks)
+			w.pass(70 * time.Second)
+			w.wantsTraffic(green)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "does not answer check live. Its node may have died")
+			clear(w.sick)
+			w.run()
+			w.wantsTraffic(blue)
+		},
+		"it waits for two minutes at most": func(t *testing.T) {
+			w := requested(t, withChecks)
+			w.pass(2 * time.Minute)
+			w.wantsTraffic(blue)
+		},
+		"it does not wait if the active revision fails, or is silent too": func(t *testing.T) {
+			for _, fault := range []world.CheckFault{world.WrongAnswer, world.NoAnswer} {
+				w := requested(t, withChecks)
+				w.sick[green] = fault
+				w.run()
+				w.wantsTraffic(blue)
+			}
+		},
+		"without checks, it is carried out, and the lost Pods are replaced": func(t *testing.T) {
+			w := requested(t)
+			w.wantsTraffic(blue)
+			w.pass(70 * time.Second)
+			if !deletesLostPod(w) {
+				t.Error("the lost Pod stays")
+			}
+		},
+		"a node that dies later is left to Kubernetes": func(t *testing.T) {
+			w := requested(t)
+			w.pass(2 * time.Minute)
+			if deletesLostPod(w) {
+				t.Error("the operator deletes the lost Pod")
+			}
+		},
+	})
+}
+
 func TestOnlyFailuresOfTheRevisionCount(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"an evicted Pod has progressDeadlineSeconds for its replacement": func(t *testing.T) {

@@ -58,7 +58,7 @@ func nodeFaults() []nodeFault {
 		}},
 		{endsClients: true, begin: powerOff, end: powerOn, lasts: nodeIsMissedAfter, scenarios: []nodeScenario{
 			{name: "active-dies", title: "the node with all active Pods dies during the observation", prepare: (*t).exposeActive, during: (*t).awaitNewPods, after: (*t).keepV2},
-			{name: "previous-dies", title: "the node with the previous Pods dies, and on-call rolls back a minute later", prepare: (*t).exposePrevious, during: (*t).rollBackWithoutNode, after: (*t).keepV1},
+			{name: "previous-dies", title: "the node with the previous Pods dies, and on-call rolls back before Kubernetes notices", prepare: (*t).exposePrevious, during: (*t).rollBackWithoutNode, after: (*t).keepV1},
 			{name: "candidate-dies", title: "a candidate with one vote loses the node of a Pod", prepare: (*t).awaitLastVote, during: (*t).promoteWithoutNode, after: (*t).keepV2},
 			{name: "step-dies", title: "the node with a running step dies", prepare: (*t).exposeStep, during: (*t).waitForLostStep, after: (*t).finishStep},
 			{name: "dies-in-test", title: "a Job check fails because an active Pod has lost its node", prepare: (*t).holdJobCheck, during: (*t).continueJobCheck, after: (*t).keepV2},
@@ -251,7 +251,7 @@ func (t *twins) awaitNewPods() {
 
 // rollBackWithoutNode lets on-call roll back when Kubernetes has missed the node. The plain Deployment starts new Pods for that.
 func (t *twins) rollBackWithoutNode() {
-	t.pause(nodeIsMissedAfter)
+	t.pause(onCallReactsAfter)
 	t.keeps("v2")
 	t.deployPlain("v1", onNode(t.hit))
 	t.rollBack()

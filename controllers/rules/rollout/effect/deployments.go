@@ -84,12 +84,12 @@ func (o *Output) DeleteUnusedPreviews() {
 	}
 }
 
-// ReplaceLostPods deletes the Pods of the idle color whose node does not answer, because a switch waits for them. Kubernetes would
+// ReplaceLostPods deletes the Pods of a color whose node does not answer, because a switch needs them. Kubernetes would
 // replace them only after five minutes, while a rolling update or its undo would start new Pods at once.
 func (o *Output) ReplaceLostPods(color v1alpha1.Color) {
 	for _, pod := range o.in.Deployment(color).Pods {
 		if pod.OnLostNode {
-			o.Delete(Pod, pod.Name, pod.UID, "a switch waits for this Pod, and its node does not answer")
+			o.Delete(Pod, pod.Name, pod.UID, "a switch needs this Pod, and its node does not answer")
 		}
 	}
 }

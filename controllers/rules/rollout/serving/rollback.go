@@ -194,10 +194,16 @@ func (s *State) rollBackIfRequested() (started bool) {
 		return false
 	}
 	to := s.Previous.RevisionStatus
+	silence, endOfWait := s.silenceOfPrevious()
 	switch {
-	case s.RollbackTarget() != nil:
+	case s.RollbackTarget() != nil && silence == nil:
 		s.startRequestedRollback(to)
 		return true
+	case s.RollbackTarget() != nil:
+		s.out.WakeBy(endOfWait)
+		because := fmt.Sprintf("the previous revision in %s does not answer check %s", to.Color, silence.Name)
+		s.reportImpossibleRollback(requester, to.Digest, because).
+			Advise("Its node may have died. The operator rolls back when it answers or has new Pods, and within two minutes in any case")
 	case s.in.DeploymentIsUnchanged(to):
 		s.out.ReplaceLostPods(to.Color)
 		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Deployment(to.Color).WhyNotReady())

@@ -32,6 +32,7 @@
 //	rollback.go     the start of a rollback, and requests for one
 //	revert.go       an apply of the previous revision as such a request
 //	redeploy.go     a rollback to a revision that has no Pods any more
+//	lostnode.go     a rollback to Pods whose node has just died
 //	steps.go        the effect of an irreversible step on a rollback
 //	services.go     new, deleted and changed Services
 //	scaling.go      the Deployments of the two colors
@@ -135,11 +136,12 @@ func Watch(in *world.World, services traffic.State) State {
 	s.repairDriftedServices()
 	s.endOverlapIfDue()
 
-	// 5. Give the promoted revisions what they lack: a ControllerRevision, a Deployment, or room for Pods. The redeployment
+	// 5. Give the promoted revisions what they lack: a ControllerRevision, a Deployment, Pods or room. The redeployment
 	// waits if step 4 has asked for a switch. makeRoom is last, because it must not take Pods that a rollback needs.
 	s.storeActiveRevisionIfLost()
 	s.redeployPreviousIfRequested()
 	s.startPreviousAfterReturn()
+	s.replaceLostPodsAfterRollback()
 	s.makeRoom()
 	return s
 }
