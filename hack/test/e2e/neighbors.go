@@ -68,6 +68,7 @@ func neighborTests() []neighborTest {
 		{"deny-all", "a namespace that denies all traffic has checks of Pods, of a worker and by a Job", []*neighbor{networkPolicies}, (*app).checkDespiteDenial},
 		{"sign-in", "a person signs in at an OpenID provider, and votes in Chromium", []*neighbor{openIDProvider, voter, traefik}, (*app).voteInBrowser},
 		{"from-rollout", "the commands of docs/argo-rollouts.md move a blue/green Rollout", []*neighbor{argoRollouts}, (*app).moveFromRollout},
+		{"from-reference", "they also move a Rollout with a workloadRef", []*neighbor{argoRollouts}, (*app).moveFromRolloutWithReference},
 	}
 }
 

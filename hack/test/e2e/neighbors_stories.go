@@ -350,6 +350,11 @@ spec:
         readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 3}
 `
 
+// endsQuickly gives the container only enough time after SIGTERM to close its open connections. That suffices with Argo Rollouts,
+// which takes old Pods out of the Service long before they end.
+const endsQuickly = `        env: [{name: DRAIN_SECONDS, value: "1"}]
+`
+
 const blueGreenWithServices = `  strategy: {blueGreen: {activeService: shop, previewService: shop-preview, autoPromotionEnabled: false}}
 ---
 apiVersion: v1
@@ -363,13 +368,39 @@ metadata: {name: shop-preview}
 spec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}
 `
 
+// rolloutWithReference takes its template from a Deployment, and ends the Pods of that Deployment.
+const rolloutWithReference = `---
+apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata: {name: shop}
+spec:
+  selector: {matchLabels: {app: shop}}
+  workloadRef: {apiVersion: apps/v1, kind: Deployment, name: shop, scaleDown: onsuccess}
+`
+
 func (a *app) moveFromRollout() {
-	a.startNeighbor(argoRollouts.path, "--kubeconfig="+a.kubeconfigOf(argoRollouts, "argo-rollouts"), "--leader-elect=false")
+	a.startRollout(fmt.Sprintf(workloadOfRollout, "argoproj.io/v1alpha1", "Rollout") + endsQuickly)
+	a.moveToRelease()
+}
+
+func (a *app) moveFromRolloutWithReference() {
+	a.startRollout(fmt.Sprintf(workloadOfRollout, "apps/v1", "Deployment") + rolloutWithReference)
+	a.develop("wait", "--for=jsonpath={.spec.replicas}=0", "deployment/shop", "--timeout=2m")
+	a.moveToRelease()
+}
+
+// startRollout adds a strategy to the manifests, which end with a Rollout. Each namespace gets its own controller.
+func (a *app) startRollout(manifests string) {
+	a.startNeighbor(argoRollouts.path, "--kubeconfig="+a.kubeconfigOf(argoRollouts, "argo-rollouts"), "--leader-elect=false",
+		"--namespaced", "--namespace="+a.Release.Namespace, "--metricsPort=0", "--healthzPort=0")
 	govern(a.Story)
-	a.develop("apply", "-f", a.write("rollout.yaml", fmt.Sprintf(workloadOfRollout, "argoproj.io/v1alpha1", "Rollout")+blueGreenWithServices))
+	a.develop("apply", "-f", a.write("rollout.yaml", manifests+blueGreenWithServices))
 	a.develop("scale", "rollout/shop", "--replicas=2")
 	a.develop("wait", "--for=jsonpath={.status.availableReplicas}=2", "rollout/shop", "--timeout=2m")
 	a.develop("wait", "--for=condition=Healthy", "rollout/shop", "--timeout=2m")
+}
+
+func (a *app) moveToRelease() {
 	a.awaitRoutes()
 	a.witness()
 
