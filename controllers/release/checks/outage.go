@@ -43,6 +43,8 @@ type round struct {
 	isExtra bool
 	// allFail is true if each Pod of the active color has failed. isOutage is true if that also calls for extra rounds.
 	allFail, isOutage bool
+	// missesPod is true if a Pod cannot be reached.
+	missesPod bool
 }
 
 // newRound combines the answers to a run. Its targets can have changed since the round began.
@@ -50,6 +52,7 @@ type round struct {
 //guard:i11
 func (st *runState) newRound(run Run, errs []error, began time.Time, isExtra bool) round {
 	r := round{err: combineResults(run, errs, st.run.Targets), began: began, isExtra: isExtra}
+	r.missesPod = slices.ContainsFunc(errs, isUnreached)
 	asksActiveColor := run.Stage == v1alpha1.StageAfterSwitch && !run.Check.IsQuery() && run.Check.Worker == ""
 	r.allFail = asksActiveColor && isFailure(r.err) && !slices.ContainsFunc(errs, func(err error) bool { return !isFailure(err) })
 
@@ -92,6 +95,13 @@ func (st *runState) count(r round, all []*runState, now time.Time) (changed bool
 		st.addRound(r.err, now)
 	case !r.isExtra || !isFailure(r.err):
 		st.addRound(r.err, now)
+	}
+
+	switch {
+	case !r.missesPod:
+		st.result.UnreachedSince = time.Time{}
+	case st.result.UnreachedSince.IsZero():
+		st.result.UnreachedSince = r.began
 	}
 
 	hasFailed := st.result.State == v1alpha1.CheckFailed

@@ -49,6 +49,27 @@ func TestALostNodeIsNoFailureOfTheRevision(t *testing.T) {
 }
 
 // A node can return between a request and the test of the network.
+func TestResultSaysSinceWhenAPodIsOutOfReach(t *testing.T) {
+	now := time.Now()
+	st := newRunState(run(effect.StagePrevious, "d1", "a", "b"), now)
+	play := func(errs ...error) (changed bool) {
+		now = now.Add(time.Second)
+		return st.count(st.newRound(st.run, errs, now, false), nil, now)
+	}
+	play(nil, nil)
+	if !play(unreachedError{}, nil) {
+		t.Error("nobody hears of the lost Pod")
+	}
+	first := now
+	play(nil, unreachedError{})
+	if st.result.State != passed || !st.result.UnreachedSince.Equal(first) {
+		t.Errorf("the result is %+v", st.result)
+	}
+	if !play(nil, nil) || !st.result.UnreachedSince.IsZero() {
+		t.Errorf("after the return of the Pod, the result is %+v", st.result)
+	}
+}
+
 func TestRoundsWithALostNodeDoNotCountLater(t *testing.T) {
 	inBubble(t, func(b *bench) {
 		b.setHanging(map[string]bool{"a": false})

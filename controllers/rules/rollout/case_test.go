@@ -90,6 +90,8 @@ type model struct {
 	// outcomes are the results of checks, by name. The default is Passed.
 	outcomes map[string]v1alpha1.CheckState
 	results  []world.CheckResult
+	// previousUnreachedSince is since when a Pod of the previous revision is out of reach, or zero.
+	previousUnreachedSince time.Time
 	// sick are the colors whose Pods fail each request, and how.
 	sick map[v1alpha1.Color]world.CheckFault
 	// silentPod answers no check, and is out of reach unless its failures count. Kubernetes has missed the node of lostPod.

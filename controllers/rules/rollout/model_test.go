@@ -115,6 +115,9 @@ func (w *model) find(r effect.CheckRun) world.CheckResult {
 		found.Pod = w.silentPod
 		found.Failures = w.failuresOfSilentPod
 	}
+	if r.Stage == effect.StagePrevious {
+		found.UnreachedSince = w.previousUnreachedSince
+	}
 	for c, fault := range w.sick {
 		if fault&^r.IgnoredFaults == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
 			continue

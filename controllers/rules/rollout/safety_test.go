@@ -138,7 +138,7 @@ func TestRollbackToPodsOfADeadNode(t *testing.T) {
 	requested := func(t *testing.T, changes ...func(*model)) *model {
 		w := secondObserved(t, changes...)
 		w.pass(10 * time.Second)
-		w.sick[blue] = world.NoAnswer
+		w.previousUnreachedSince = w.now
 		w.run()
 		w.askRollback("olga")
 		w.run()
@@ -157,10 +157,17 @@ func TestRollbackToPodsOfADeadNode(t *testing.T) {
 			w := requested(t, withChecks)
 			w.pass(70 * time.Second)
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "does not answer check live. Its node may have died")
-			clear(w.sick)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "cannot be reached. Its node may have died")
+			w.previousUnreachedSince = time.Time{}
 			w.run()
 			w.wantsTraffic(blue)
+		},
+		"one slow answer of an active Pod does not end the wait": func(t *testing.T) {
+			w := requested(t, withChecks)
+			w.silentPod = "shop-green-1"
+			w.pass(time.Second)
+			w.pass(time.Second)
+			w.wantsTraffic(green)
 		},
 		"it waits for two minutes at most": func(t *testing.T) {
 			w := requested(t, withChecks)

@@ -194,16 +194,14 @@ func (s *State) rollBackIfRequested() (started bool) {
 		return false
 	}
 	to := s.Previous.RevisionStatus
-	silence, endOfWait := s.silenceOfPrevious()
 	switch {
-	case s.RollbackTarget() != nil && silence == nil:
+	case s.RollbackTarget() != nil && !s.awaitsNodeOfPrevious():
 		s.startRequestedRollback(to)
 		return true
 	case s.RollbackTarget() != nil:
-		s.out.WakeBy(endOfWait)
-		because := fmt.Sprintf("the previous revision in %s does not answer check %s", to.Color, silence.Name)
+		because := fmt.Sprintf("a Pod of the previous revision in %s cannot be reached", to.Color)
 		s.reportImpossibleRollback(requester, to.Digest, because).
-			Advise("Its node may have died. The operator rolls back when it answers or has new Pods, and within two minutes in any case")
+			Advise("Its node may have died. The operator rolls back when that Pod answers or is no longer ready, and within two minutes in any case")
 	case s.in.DeploymentIsUnchanged(to):
 		s.out.ReplaceLostPods(to.Color)
 		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Deployment(to.Color).WhyNotReady())

@@ -50,6 +50,9 @@ type CheckResult struct {
 	AllPodsFail bool
 	// Unreachable is Refused or NoAnswer if that is the reason of the state, and 0 otherwise.
 	Unreachable CheckFault
+	// UnreachedSince is since when each round has missed a Pod that does not even refuse a connection, or zero. The previous
+	// revision can pass in spite of such a Pod.
+	UnreachedSince time.Time
 	// PassedFrom and PassedUntil are the last time span in which the state was Passed. PassedUntil is zero while it lasts.
 	PassedFrom, PassedUntil time.Time
 	// Pod is the Pod that caused the last failure, or empty.
