@@ -201,7 +201,8 @@ func (s *State) rollBackIfRequested() (started bool) {
 	case s.RollbackTarget() != nil:
 		because := fmt.Sprintf("a Pod of the previous revision in %s cannot be reached", to.Color)
 		s.reportImpossibleRollback(requester, to.Digest, because).
-			Advise("Its node may have died. The operator rolls back when that Pod answers or is no longer ready, and within two minutes in any case")
+			Advise("Its node may have died. " +
+				"The operator rolls back when that Pod answers or is no longer ready, and within two minutes in any case")
 	case s.in.DeploymentIsUnchanged(to):
 		s.out.ReplaceLostPods(to.Color)
 		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Deployment(to.Color).WhyNotReady())
