@@ -48,7 +48,6 @@ func TestALostNodeIsNoFailureOfTheRevision(t *testing.T) {
 	}
 }
 
-// A node can return between a request and the test of the network.
 func TestResultSaysSinceWhenAPodIsOutOfReach(t *testing.T) {
 	now := time.Now()
 	st := newRunState(run(effect.StagePrevious, "d1", "a", "b"), now)
@@ -70,6 +69,7 @@ func TestResultSaysSinceWhenAPodIsOutOfReach(t *testing.T) {
 	}
 }
 
+// A node can return between a request and the test of the network.
 func TestRoundsWithALostNodeDoNotCountLater(t *testing.T) {
 	inBubble(t, func(b *bench) {
 		b.setHanging(map[string]bool{"a": false})

@@ -249,7 +249,7 @@ func (t *twins) awaitNewPods() {
 	t.plain.awaitReadyPods("v2", podsAreReplacedAfter)
 }
 
-// rollBackWithoutNode lets on-call roll back when Kubernetes has missed the node. The plain Deployment starts new Pods for that.
+// rollBackWithoutNode lets on-call roll back before Kubernetes misses the node. The plain Deployment starts new Pods for that.
 func (t *twins) rollBackWithoutNode() {
 	t.pause(onCallReactsAfter)
 	t.keeps("v2")
