@@ -27,8 +27,6 @@ func (s *State) awaitsNodeOfPrevious() bool {
 		return false
 	}
 	for _, run := range s.checksForPrevious(s.in.Deployment(s.Previous.Color)) {
-		run.Stage = effect.StagePrevious
-		run.Digest = s.Previous.Digest
 		since := run.Result(s.in).UnreachedSince
 		deadline := since.Add(lostPodsShowWithin)
 		if !since.IsZero() && !s.in.HasPassed(deadline) {

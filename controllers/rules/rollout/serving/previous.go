@@ -77,8 +77,6 @@ func (s *State) watchPrevious() previousHealth {
 
 	var noAnswer, wrongAnswer string
 	for _, run := range s.checksForPrevious(deployment) {
-		run.Stage = effect.StagePrevious
-		run.Digest = previous.Digest
 		run.Targets = checklist.Targets(run.Check, deployment, 1)
 		run.Check.InitialDelaySeconds = 0
 		run.Check.PeriodSeconds = min(run.Check.PeriodSeconds, watchPeriod)
@@ -171,7 +169,7 @@ func (s *State) deletePodsOfBrokenPrevious(health previousHealth) {
 func (s *State) checksForPrevious(deployment world.Deployment) []effect.CheckRun {
 	var runs []effect.CheckRun
 	for _, check := range checklist.PodChecks(s.Previous.AfterSwitch) {
-		runs = append(runs, effect.CheckRun{Check: check})
+		runs = append(runs, s.runOnPrevious(check, noFaults))
 	}
 	if len(runs) == 0 {
 		for _, check := range checklist.PodChecks(s.Active.AfterSwitch) {
@@ -180,7 +178,7 @@ func (s *State) checksForPrevious(deployment world.Deployment) []effect.CheckRun
 	}
 	for _, container := range deployment.Template.Spec.Containers {
 		if probe := container.ReadinessProbe; probe != nil && probe.HTTPGet != nil && probe.HTTPGet.Host == "" {
-			run := effect.CheckRun{Check: checkFromProbe(probe), IgnoredFaults: world.Refused | world.NoAnswer}
+			run := s.runOnPrevious(checkFromProbe(probe), world.Refused|world.NoAnswer)
 			runs = append(runs, run)
 			if s.allActivePodsFail() { // The last result can be older than the outage. A second run asks at once.
 				run.Version = "since the active Pods fail"
@@ -190,6 +188,13 @@ func (s *State) checksForPrevious(deployment world.Deployment) []effect.CheckRun
 		}
 	}
 	return runs
+}
+
+// noFaults is the empty set of faults.
+const noFaults world.CheckFault = 0
+
+func (s *State) runOnPrevious(check v1alpha1.Check, ignored world.CheckFault) effect.CheckRun {
+	return effect.CheckRun{Stage: effect.StagePrevious, Digest: s.Previous.Digest, Check: check, IgnoredFaults: ignored}
 }
 
 // allActivePodsFail reports whether no active Pod serves, and some have crashed or fail a probe.
@@ -215,12 +220,12 @@ func (s *State) adaptCheckToPrevious(check v1alpha1.Check, pod corev1.PodSpec) e
 		}
 	}
 	if check.HTTP == nil {
-		return effect.CheckRun{Check: check, IgnoredFaults: world.WrongAnswer}
+		return s.runOnPrevious(check, world.WrongAnswer)
 	}
 	check.HTTP.Statuses = []v1alpha1.StatusRange{noServerError}
 	check.HTTP.BodyContains = ""
 	check.HTTP.BodyMatches = ""
-	return effect.CheckRun{Check: check}
+	return s.runOnPrevious(check, noFaults)
 }
 
 // checkFromProbe converts an HTTP readiness probe. No check of a spec can have the name of the result.
