@@ -128,7 +128,7 @@ func (r *request) warnOfRollbackRisks() {
 	case previous != nil:
 		target = &previous.RevisionStatus
 		if previous.Unhealthy != "" {
-			r.warn("The operator rolls back as you request, but the previous revision is not healthy: %s",
+			r.warn("The operator rolls back as soon as it can, although the previous revision is not healthy: %s",
 				wording.OneLine(previous.Unhealthy))
 		}
 	}
