@@ -60,6 +60,7 @@ func nodeFaults() []nodeFault {
 			{name: "active-dies", title: "the node with all active Pods dies during the observation", prepare: (*t).exposeActive, during: (*t).awaitNewPods, after: (*t).keepV2},
 			{name: "previous-dies", title: "the node with the previous Pods dies, and on-call rolls back before Kubernetes notices", prepare: (*t).exposePrevious, during: (*t).rollBackWithoutNode, after: (*t).keepV1},
 			{name: "candidate-dies", title: "a candidate with one vote loses the node of a Pod", prepare: (*t).awaitLastVote, during: (*t).promoteWithoutNode, after: (*t).keepV2},
+			{name: "dies-before-vote", title: "the node with all Pods of a candidate dies, and the last vote comes before Kubernetes notices", prepare: (*t).exposeCandidate, during: (*t).voteWithoutNode, after: (*t).keepV2},
 			{name: "step-dies", title: "the node with a running step dies", prepare: (*t).exposeStep, during: (*t).waitForLostStep, after: (*t).finishStep},
 			{name: "dies-in-test", title: "a Job check fails because an active Pod has lost its node", prepare: (*t).holdJobCheck, during: (*t).continueJobCheck, after: (*t).keepV2},
 			{name: "node-stays-dead", title: "two versions are released while a node with Pods of both colors is dead", prepare: (*t).awaitVotes, during: (*t).releaseTwice},
@@ -261,6 +262,22 @@ func (t *twins) rollBackWithoutNode() {
 func (t *twins) promoteWithoutNode() {
 	t.pause(nodeIsMissedAfter)
 	t.deployPlain("v2", onEachNode)
+	t.vote("bob")
+	t.awaitActive("v2")
+}
+
+func (t *twins) exposeCandidate() {
+	t.start(onNode(t.spared))
+	t.release("v2", onNode(t.hit))
+	t.runsOn("v1", t.spared)
+	t.runsOn("v2", t.hit)
+	t.vote("alice")
+}
+
+// voteWithoutNode gives the last vote while Kubernetes still calls the Pods of the candidate ready.
+func (t *twins) voteWithoutNode() {
+	t.pause(nodeIsMissedAfter / 2)
+	t.deployPlain("v2", onNode(t.hit))
 	t.vote("bob")
 	t.awaitActive("v2")
 }
