@@ -293,6 +293,59 @@ func TestServiceIsCreatedAgain(t *testing.T) {
 
 // TestUnapprovedSpecComesLast checks the order of writes. The operator stops at the first error, and an
 // unapproved spec can name a Service that refuses every write.
+func TestRollbackBringsBackAService(t *testing.T) {
+	// listedAgain deletes Service admin with approval. Then it creates that Service again, and applies the spec that had it.
+	listedAgain := func(t *testing.T, change func(*service)) *model {
+		w := stable(t, withTwoServices)
+		first := *w.rel.Spec.DeepCopy()
+		w.respec(func(s *v1alpha1.ReleaseSpec) { s.Services = s.Services[:1] })
+		w.edit("v2")
+		w.run()
+		w.approve("bob")
+		w.run()
+		delete(w.services, "admin")
+		w.run()
+
+		change(w.addService("admin"))
+		w.respec(func(s *v1alpha1.ReleaseSpec) { *s = first })
+		w.run()
+		if _, unrouted := routesTo(w.services["admin"].selector); !unrouted {
+			t.Fatalf("before the rollback, the Service selects %v", w.services["admin"].selector)
+		}
+		return w
+	}
+	wantsColor := func(w *model, want string) {
+		w.t.Helper()
+		w.pass(10 * time.Second)
+		w.pass(10 * time.Second)
+		if active := w.rel.Status.Active.Color; active != blue {
+			w.t.Fatalf("%s is active", active)
+		}
+		if got := w.services["admin"].selector[v1alpha1.ColorLabel]; got != want {
+			w.t.Errorf("the Service selects the color %q, want %q", got, want)
+		}
+	}
+	scenarios(t, map[string]func(*testing.T){
+		"by an apply": func(t *testing.T) {
+			w := listedAgain(t, func(*service) {})
+			wantsColor(w, string(blue))
+			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
+		},
+		"on request": func(t *testing.T) {
+			w := listedAgain(t, func(*service) {})
+			w.askRollback("olga")
+			w.run()
+			wantsColor(w, string(blue))
+		},
+		"not with other ports": func(t *testing.T) {
+			w := listedAgain(t, func(svc *service) { svc.ports = v1alpha1.ServicePorts{{Name: "debug", Port: 81}}.WithDefaults() })
+			w.askRollback("olga")
+			w.run()
+			wantsColor(w, v1alpha1.ColorNone)
+		},
+	})
+}
+
 func TestUnapprovedSpecComesLast(t *testing.T) {
 	t.Run("sec/177 scale the active revision before its record", func(t *testing.T) {
 		w := stable(t)

@@ -105,7 +105,12 @@ func (r *report) whyServiceIsUnavailable() string {
 	}
 	for _, ref := range r.in.Spec.Written.Services {
 		svc := r.in.Service(ref.Name)
-		if active.RevisionHash == r.in.RevisionHash && svc != nil && svc.Exists && !active.Routes(ref.Name) {
+		lacksRoute := svc != nil && svc.Exists && !active.Routes(ref.Name)
+		switch {
+		case !lacksRoute || active.RevisionHash != r.in.RevisionHash:
+		case r.in.JoinsActiveRevision(active, svc):
+			return fmt.Sprintf("The operator has yet to route Service %s to the active revision", ref.Name)
+		default:
 			return fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
 				"ports that are not approved. Change the template of the Release, and get that approved", ref.Name)
 		}

@@ -106,6 +106,9 @@ func (w *World) NewestWorkerOf(svc *Service) string {
 //guard:i4
 func (w *World) WorkloadToJoin(active *v1alpha1.ActiveStatus, svc *Service) *v1alpha1.Workload {
 	running := w.WorkloadsOf(&active.RevisionStatus)
+	if approved := w.approvalOfUnrouted(active, svc); approved != nil {
+		return WorkloadBehind(approved.Worker, running)
+	}
 	newest := w.Spec.Contents()
 	worker := svc.workerAmong(running)
 	switch {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/rules/chart/pruning"
+	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/controllers/rules/revision/digest"
 )
 
@@ -193,13 +194,28 @@ func (w *World) MayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
 }
 
 // IsNewService reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
-// of the application. Until the operator routes it, such a Service can reach a candidate.
+// of the application. Until the operator routes it, such a Service can reach a candidate. A Service is also new if people have
+// deleted it with approval, and a rollback needs it again.
 func (w *World) IsNewService(active *v1alpha1.ActiveStatus, svc *Service) bool {
 	if active == nil || !v1alpha1.HasService(w.Spec.Written.Services, svc.Name) {
 		return false
 	}
-	wasNeverRouted := svc.Owner == "" && svc.Color == "" && active.PromotedPorts()[svc.Name] == ""
+	isUntouched := svc.Owner == "" && svc.Color == ""
+	wasNeverRouted := (isUntouched || w.approvalOfUnrouted(active, svc) != nil) && active.PromotedPorts()[svc.Name] == ""
 	return wasNeverRouted && w.MayWriteSelector(svc) && w.WorkloadToJoin(active, svc) != nil
+}
+
+// approvalOfUnrouted returns what people approved with the active revision for a Service that the operator has made select nothing,
+// or nil. For example, helm rollback creates a removed Service again, a moment before the operator restores the revision that has it.
+//
+//guard:i1
+func (w *World) approvalOfUnrouted(active *v1alpha1.ActiveStatus, svc *Service) *revision.Service {
+	stored := w.StoredRevision(active.Digest)
+	wasCandidate := stored != nil && stored.Number > 0 // what ran before the Release also lists Services that never reached it
+	if !wasCandidate || svc.Owner != w.Release.Name || !svc.Unrouted {
+		return nil
+	}
+	return Find(stored.Services, func(approved *revision.Service) bool { return approved.Name == svc.Name })
 }
 
 // JoinsActiveRevision reports whether the operator routes a new Service to the active revision without an approval. Anybody can create a
