@@ -36,13 +36,7 @@ func clean(ctx context.Context, s *state) error {
 	if err := s.kill(ctx); err != nil {
 		return err
 	}
-	errs := []error{s.cleanMachine()}
-	for _, dir := range []string{s.Work, s.dir()} {
-		if dir != "" {
-			errs = append(errs, os.RemoveAll(dir))
-		}
-	}
-	return errors.Join(errs...)
+	return errors.Join(s.cleanMachine(), os.RemoveAll(s.dir()))
 }
 
 // kill ends the cluster's first process. In a real cluster, this is process 1 of its PID namespace,

@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // machineSysctls are the settings that the kubelet would change for the whole machine.
@@ -31,9 +29,6 @@ func (s *state) prepare() error {
 	if s.Form != Real {
 		return s.save()
 	}
-	if err := s.chooseWork(); err != nil {
-		return err
-	}
 	if err := s.remember(); err != nil {
 		return err
 	}
@@ -46,23 +41,6 @@ func (s *state) prepare() error {
 		}
 	}
 	return s.makeCgroups()
-}
-
-// chooseWork finds a directory for containerd. Its file system must support overlays, so it cannot
-// be an overlay itself.
-func (s *state) chooseWork() error {
-	if err := os.MkdirAll(s.dir(), 0o700); err != nil {
-		return err
-	}
-	tried := []string{s.file("work"), filepath.Join("/var/tmp", "countersign-"+s.Name)}
-	for _, dir := range tried {
-		var fs unix.Statfs_t
-		if err := unix.Statfs(filepath.Dir(dir), &fs); err == nil && fs.Type != unix.OVERLAYFS_SUPER_MAGIC && fs.Type != unix.TMPFS_MAGIC {
-			s.Work = dir
-			return nil
-		}
-	}
-	return fmt.Errorf("containers need a file system such as ext4 or xfs below one of %s; set COUNTERSIGN_CACHE to a directory on such a file system", strings.Join(tried, ", "))
 }
 
 // remember records the directories that this machine lacks. If another cluster runs, that cluster

@@ -59,9 +59,12 @@ func shieldSysctls() error {
 	return nil
 }
 
+// keepMountsInside comes first in a new mount namespace. Later mounts would otherwise show in the namespace of its parent.
+var keepMountsInside = mount{target: "/", flags: unix.MS_REC | unix.MS_PRIVATE}
+
 func mountAll(work string) error {
 	steps := []mount{
-		{target: "/", flags: unix.MS_REC | unix.MS_PRIVATE}, // keeps all mounts inside
+		keepMountsInside,
 		{source: "proc", target: "/proc", kind: "proc"},
 		// /sys shows the devices of the current network namespace. The mounts of the cgroup trees
 		// below it move through /run.
@@ -105,13 +108,28 @@ func (m mount) do() error {
 	return nil
 }
 
+// disks is the directory with the files of containerd and the kubelet of each node.
+func (s *state) disks() string { return s.file("disks") }
+
+// mountDisks keeps the disks of the nodes in memory. On a real disk, containerd waits for the writes of all other programs, such as
+// a compiler, each time it starts a container. The mount belongs to the control plane, so a node finds its files again after a reboot.
+func (s *state) mountDisks() error {
+	if err := keepMountsInside.do(); err != nil {
+		return err
+	}
+	return mount{source: "tmpfs", target: s.disks(), kind: "tmpfs", data: "mode=700"}.do()
+}
+
 // setUpControlPlane gives the cluster's first namespaces a bridge, and no route to other networks.
 func (s *state) setUpControlPlane() error {
 	hostname := s.hosts()[0].name
 	if s.hasSeparateNodes() {
 		hostname = "control-plane"
 	}
-	if err := setUpMachine(hostname, s.Work); err != nil {
+	if err := s.mountDisks(); err != nil {
+		return err
+	}
+	if err := setUpMachine(hostname, s.disks()); err != nil {
 		return err
 	}
 	if s.hasSeparateNodes() { // the bridge is only a switch between them

@@ -47,6 +47,9 @@ func TestReal(t *testing.T) {
 	t.Cleanup(func() { _ = down() })
 	checkPod(ctx, t, c)
 	checkRun(t, c)
+	if files, err := os.ReadDir(c.state.disks()); err != nil || len(files) > 0 {
+		t.Errorf("this machine has the files %v of the node (%v), want them only in the memory of the cluster", files, err)
+	}
 	if now := sysctls(t); now != before {
 		t.Errorf("sysctls are %[2]s, want %[1]s as before", before, now)
 	}

@@ -38,7 +38,7 @@ func InitNode(cluster, node string) error {
 	if err != nil {
 		return err
 	}
-	if err := setUpMachine(node, filepath.Join(s.Work, node)); err != nil {
+	if err := setUpMachine(node, filepath.Join(s.disks(), node)); err != nil {
 		return err
 	}
 	signal.Ignore(syscall.SIGCHLD) // the kernel then reaps the children

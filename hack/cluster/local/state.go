@@ -52,7 +52,6 @@ type state struct {
 	Pid        int              `json:"pid,omitempty"`
 	Started    string           `json:"started,omitempty"` // distinguishes the process from a later one with the same PID
 	Ready      bool             `json:"ready"`
-	Work       string           `json:"work,omitempty"` // directory for containerd and the kubelet
 	Made       []string         `json:"made,omitempty"` // empty directories that were created on this machine as mount points
 }
 
