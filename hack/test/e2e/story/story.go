@@ -76,10 +76,11 @@ func New(ctx context.Context, c *local.Cluster, dir string, release types.Namesp
 // Err returns the error that stopped the story, or nil.
 func (s *Story) Err() error { return s.err }
 
-// Fail stops the story with an error.
+// Fail stops the story with an error. The error also names the Pods of the namespace that are not ready, because a test deletes
+// its cluster before anybody can look.
 func (s *Story) Fail(format string, args ...any) {
 	if s.err == nil {
-		s.err = fmt.Errorf(format, args...)
+		s.err = errors.Join(fmt.Errorf(format, args...), s.unreadyPods())
 	}
 }
 
