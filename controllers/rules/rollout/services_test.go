@@ -291,8 +291,6 @@ func TestServiceIsCreatedAgain(t *testing.T) {
 	})
 }
 
-// TestUnapprovedSpecComesLast checks the order of writes. The operator stops at the first error, and an
-// unapproved spec can name a Service that refuses every write.
 func TestRollbackBringsBackAService(t *testing.T) {
 	// listedAgain deletes Service admin with approval. Then it creates that Service again, and applies the spec that had it.
 	listedAgain := func(t *testing.T, change func(*service)) *model {
@@ -346,6 +344,8 @@ func TestRollbackBringsBackAService(t *testing.T) {
 	})
 }
 
+// TestUnapprovedSpecComesLast checks the order of writes. The operator stops at the first error, and an
+// unapproved spec can name a Service that refuses every write.
 func TestUnapprovedSpecComesLast(t *testing.T) {
 	t.Run("sec/177 scale the active revision before its record", func(t *testing.T) {
 		w := stable(t)

@@ -106,14 +106,14 @@ func (r *report) whyServiceIsUnavailable() string {
 	for _, ref := range r.in.Spec.Written.Services {
 		svc := r.in.Service(ref.Name)
 		lacksRoute := svc != nil && svc.Exists && !active.Routes(ref.Name)
-		switch {
-		case !lacksRoute || active.RevisionHash != r.in.RevisionHash:
-		case r.in.JoinsActiveRevision(active, svc):
-			return fmt.Sprintf("The operator has yet to route Service %s to the active revision", ref.Name)
-		default:
-			return fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
-				"ports that are not approved. Change the template of the Release, and get that approved", ref.Name)
+		if !lacksRoute || active.RevisionHash != r.in.RevisionHash {
+			continue
 		}
+		if r.in.JoinsActiveRevision(active, svc) {
+			return fmt.Sprintf("The operator has yet to route Service %s to the active revision", ref.Name)
+		}
+		return fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
+			"ports that are not approved. Change the template of the Release, and get that approved", ref.Name)
 	}
 	return ""
 }

@@ -215,7 +215,17 @@ func (w *World) approvalOfUnrouted(active *v1alpha1.ActiveStatus, svc *Service) 
 	if !wasCandidate || svc.Owner != w.Release.Name || !svc.Unrouted {
 		return nil
 	}
-	return Find(stored.Services, func(approved *revision.Service) bool { return approved.Name == svc.Name })
+	return w.approvedService(active, svc.Name)
+}
+
+// approvedService returns a Service as the stored active revision has it, or nil.
+//
+//guard:i1
+func (w *World) approvedService(active *v1alpha1.ActiveStatus, name string) *revision.Service {
+	if active == nil || w.StoredRevision(active.Digest) == nil {
+		return nil
+	}
+	return Find(w.StoredRevision(active.Digest).Services, func(approved *revision.Service) bool { return approved.Name == name })
 }
 
 // JoinsActiveRevision reports whether the operator routes a new Service to the active revision without an approval. Anybody can create a
@@ -239,15 +249,11 @@ func (w *World) WasApprovedWithOtherPorts(active *v1alpha1.ActiveStatus, svc *Se
 //
 //guard:i1
 func (w *World) LostPorts(active *v1alpha1.ActiveStatus, svc *Service) []corev1.ServicePort {
-	if active == nil || w.StoredRevision(active.Digest) == nil {
+	approved := w.approvedService(active, svc.Name)
+	if approved == nil || SamePorts(byPort(approved.Ports), byPort(svc.Ports)) {
 		return nil
 	}
-	for _, approved := range w.StoredRevision(active.Digest).Services {
-		if approved.Name == svc.Name && !SamePorts(byPort(approved.Ports), byPort(svc.Ports)) {
-			return append([]corev1.ServicePort{}, approved.Ports...) // a headless Service can have no ports
-		}
-	}
-	return nil
+	return append([]corev1.ServicePort{}, approved.Ports...) // a headless Service can have no ports
 }
 
 // MayServe reports whether a color may have traffic. It does if its revision was promoted,
