@@ -42,7 +42,7 @@ unit() { go test -short ./...; }
 tools() { go -C hack test -short $(go -C hack list ./... | grep -vE '/hack/(sim|test/web)$'); }
 api_server() { go -C hack test -count=1 -timeout=70m -parallel=3 ./test/apiserver/ "$@"; }
 oldest() { COUNTERSIGN_KUBERNETES=oldest api_server -run 'Policy|Policies|Platform' "$@"; }
-gitea_tests() { PATH=$PATH:$PWD/bin/gitea/bin go -C hack test -count=1 -timeout=30m ./test/gitea "$@"; }
+gitea_tests() { PATH=$PATH:$PWD/bin/gitea/bin go -C hack test -count=1 -timeout=60m ./test/gitea "$@"; }
 e2e() { COUNTERSIGN_REAL=1 go -C hack test -count=1 -timeout=70m -parallel=3 -v ./test/e2e/ "$@"; }
 
 run_layer() {
