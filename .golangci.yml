@@ -39,11 +39,11 @@ linters:
             - {pkg: net, desc: "rules read nothing"}
             - {pkg: os, desc: "rules read nothing"}
         process:
-          files: ["**/controllers/process/**", "!$test"]
+          files: ["**/internal/server/**", "!$test"]
           list-mode: lax
           deny: &ours [{pkg: github.com/countersign/countersign, desc: "see the table in .golangci.yml"}]
         telemetry:
-          files: ["**/controllers/telemetry/**", "!$test"]
+          files: ["**/internal/telemetry/**", "!$test"]
           list-mode: lax
           deny: *ours
           allow: [*api, *rules]
@@ -51,7 +51,7 @@ linters:
           files: ["**/controllers/release/**", "!$test"]
           list-mode: lax
           deny: *ours
-          allow: [*api, *rules, &process github.com/countersign/countersign/controllers/process, github.com/countersign/countersign/controllers/release]
+          allow: [*api, *rules, &process github.com/countersign/countersign/internal/server, github.com/countersign/countersign/controllers/release]
         audit:
           files: ["**/controllers/audit/**", "!$test"]
           list-mode: lax
@@ -63,12 +63,12 @@ linters:
           deny: *ours
           allow: [*api, *rules, *process, &config github.com/countersign/countersign/config, github.com/countersign/countersign/controllers/admission]
         cmd:
-          files: ["**/cmd/client/**", "**/cmd/countersign-web/**", "**/cmd/kubectl-countersign/**", "!$test"]
+          files: ["**/internal/client/**", "**/cmd/countersign-web/**", "**/cmd/kubectl-countersign/**", "!$test"]
           list-mode: lax
           deny: *ours
           allow: [*api, *rules, *process, *config, github.com/countersign/countersign/cmd]
     staticcheck:
-      dot-import-whitelist: [github.com/countersign/countersign/controllers/rules/rollout/internal/stagetest]
+      dot-import-whitelist: [github.com/countersign/countersign/internal/rollout/internal/stagetest]
       # ST1005 wants errors in lower case. Here, people read them as sentences. QF1001 rewrites
       # conditions that say what is forbidden.
       checks: [all, -QF1001, -ST1000, -ST1003, -ST1005, -ST1016]

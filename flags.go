@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/internal/approval/identity"
 )
 
 // options has the values of the flags. bindFlags describes each flag.

@@ -30,22 +30,22 @@ import (
 	ctrlwebhook "sigs.k8s.io/controller-runtime/pkg/webhook"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/index"
-	"github.com/countersign/countersign/controllers/admission/keys"
-	"github.com/countersign/countersign/controllers/admission/policystatus"
-	"github.com/countersign/countersign/controllers/admission/selftest"
-	"github.com/countersign/countersign/controllers/admission/webhook"
+	"github.com/countersign/countersign/controllers/approvalpolicy"
 	"github.com/countersign/countersign/controllers/audit"
-	"github.com/countersign/countersign/controllers/process/certs"
-	"github.com/countersign/countersign/controllers/process/serve"
 	"github.com/countersign/countersign/controllers/release"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/controllers/release/hookstore"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/telemetry"
-	"github.com/countersign/countersign/controllers/telemetry/notify"
+	"github.com/countersign/countersign/controllers/releaseindex"
+	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/server/certs"
+	"github.com/countersign/countersign/internal/server/serve"
+	"github.com/countersign/countersign/internal/telemetry"
+	"github.com/countersign/countersign/internal/telemetry/notify"
 )
 
 // These objects are shared by all replicas of the operator and the webhook.
@@ -165,7 +165,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	ctrlmetrics.Registry.MustRegister(slices.Concat(
 		telemetry.Collectors(),
 		selftest.Collectors(),
-		index.Collectors(),
+		releaseindex.Collectors(),
 		checks.Collectors(),
 		notify.Collectors(),
 		audit.Collectors(),
@@ -206,10 +206,10 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	if err := errors.Join(
 		p.mgr.Add(ring),
 		p.mgr.Add(tester),
-		(&policystatus.Reconciler{Client: p.mgr.GetClient()}).SetupWithManager(p.mgr),
-		(&index.OtherWorkloadsReconciler{Client: cached, Live: live}).SetupWithManager(p.mgr),
+		(&approvalpolicy.Reconciler{Client: p.mgr.GetClient()}).SetupWithManager(p.mgr),
+		(&releaseindex.OtherWorkloadsReconciler{Client: cached, Live: live}).SetupWithManager(p.mgr),
 		(&hookstore.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(ctx, p.mgr),
-		(&index.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(p.mgr),
+		(&releaseindex.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(p.mgr),
 	); err != nil {
 		return fmt.Errorf("set up the operator: %w", err)
 	}
@@ -223,20 +223,22 @@ func (p *process) setUpOperator(ctx context.Context) error {
 func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certificates) error {
 	signer := receipt.NewSigner(nil)
 	verifier := receipt.NewVerifier()
-	holder := &keys.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
+	holder := &signingkey.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
 
 	webhooks := &webhook.Webhook{
-		Reader:       p.mgr.GetClient(),
-		Live:         p.direct,
-		DryRun:       p.direct,
-		WebURL:       p.options.webURL,
-		Signer:       signer,
-		Verifier:     verifier,
-		Logins:       p.logins,
-		People:       p.people,
-		Cluster:      p.cluster,
-		Now:          time.Now,
-		ConfigKey:    func(ctx context.Context) ([]byte, error) { return keys.ConfigKey(ctx, p.direct, p.options.namespace) },
+		Reader:   p.mgr.GetClient(),
+		Live:     p.direct,
+		DryRun:   p.direct,
+		WebURL:   p.options.webURL,
+		Signer:   signer,
+		Verifier: verifier,
+		Logins:   p.logins,
+		People:   p.people,
+		Cluster:  p.cluster,
+		Now:      time.Now,
+		ConfigKey: func(ctx context.Context) ([]byte, error) {
+			return signingkey.ConfigKey(ctx, p.direct, p.options.namespace)
+		},
 		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},
 		OperatorUser: p.options.operatorUser(),
 	}

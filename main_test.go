@@ -23,8 +23,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/controllers/admission/webhook"
-	"github.com/countersign/countersign/controllers/process/certs"
+	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/internal/server/certs"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"

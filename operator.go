@@ -19,21 +19,21 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/controllers/admission/keys"
-	"github.com/countersign/countersign/controllers/admission/selftest"
 	"github.com/countersign/countersign/controllers/audit"
-	"github.com/countersign/countersign/controllers/process/bucket"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
-	"github.com/countersign/countersign/controllers/telemetry"
-	"github.com/countersign/countersign/controllers/telemetry/notify"
+	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/server/bucket"
+	"github.com/countersign/countersign/internal/telemetry"
+	"github.com/countersign/countersign/internal/telemetry/notify"
 )
 
 // loadKeys returns the Ring with the keys for receipts, and the key for the hashes of Secrets. The operator starts
 // even if it cannot load them.
-func (p *process) loadKeys(ctx context.Context, recorder events.EventRecorder, changed func()) (ring *keys.Ring, configKey []byte) {
-	ring = &keys.Ring{
+func (p *process) loadKeys(ctx context.Context, recorder events.EventRecorder, changed func()) (ring *signingkey.Ring, configKey []byte) {
+	ring = &signingkey.Ring{
 		Client:    p.direct,
 		Namespace: p.options.namespace,
 		Verifier:  receipt.NewVerifier(),
@@ -47,7 +47,7 @@ func (p *process) loadKeys(ctx context.Context, recorder events.EventRecorder, c
 		// Continue: rollbacks need no keys, and promotions wait for them.
 		p.mgr.GetLogger().Error(err, "Could not load the keys for receipts")
 	}
-	configKey, err := keys.EnsureConfigKey(ctx, p.direct, p.options.namespace)
+	configKey, err := signingkey.EnsureConfigKey(ctx, p.direct, p.options.namespace)
 	if err != nil {
 		// Continue: only candidates that use Secrets need it, and they wait for it.
 		p.mgr.GetLogger().Error(err, "Could not load the key for the hashes of Secrets")
@@ -57,7 +57,7 @@ func (p *process) loadKeys(ctx context.Context, recorder events.EventRecorder, c
 
 // newTester returns the self-test of the gate. It sends its requests as the user v1alpha1.ProbeUser, which
 // the operator can impersonate.
-func (p *process) newTester(ctx context.Context, ring *keys.Ring, recorder events.EventRecorder, changed func()) (*selftest.Tester, error) {
+func (p *process) newTester(ctx context.Context, ring *signingkey.Ring, recorder events.EventRecorder, changed func()) (*selftest.Tester, error) {
 	variables := p.people.Variables()
 	variables["logins"] = p.logins.String()
 	manifests, err := policy.Read(p.options.operatorUser(), variables)
@@ -169,7 +169,7 @@ func (p *process) setUpNotifier() (telemetry.Notifier, error) {
 }
 
 // setUpAudit returns the chain of audit records, and adds its Keeper to the manager.
-func (p *process) setUpAudit(ring *keys.Ring, tester *selftest.Tester, changed func()) (*audit.Chain, error) {
+func (p *process) setUpAudit(ring *signingkey.Ring, tester *selftest.Tester, changed func()) (*audit.Chain, error) {
 	size, err := resource.ParseQuantity(p.options.auditSize)
 	if err != nil || size.Value() < 1<<20 {
 		return nil, fmt.Errorf("--audit-max-size is %q; write a size of at least 1Mi, such as 100Mi", p.options.auditSize)

@@ -22,7 +22,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/internal/approval/identity"
 )
 
 // process is what the operator and the webhook have in common.

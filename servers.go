@@ -21,9 +21,9 @@ import (
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 	ctrlwebhook "sigs.k8s.io/controller-runtime/pkg/webhook"
 
-	"github.com/countersign/countersign/controllers/process/access"
-	"github.com/countersign/countersign/controllers/process/certs"
-	"github.com/countersign/countersign/controllers/process/serve"
+	"github.com/countersign/countersign/internal/server/access"
+	"github.com/countersign/countersign/internal/server/certs"
+	"github.com/countersign/countersign/internal/server/serve"
 )
 
 // ensureCertificates returns the certificate of the webhook. The operator creates and renews it. The

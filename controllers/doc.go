@@ -11,5 +11,5 @@
 //	rules      all decisions, as functions without a client or clock
 //	process    ports, certificates and limits; it knows no Release
 //
-// Start with rules/rollout, which decides each step of a release.
+// Start with internal/rollout, which decides each step of a release.
 package controllers

@@ -57,7 +57,7 @@ run_layer() {
   vulnerabilities) go tool -modfile=hack/tools/workflows/go.mod govulncheck ./... ;; # asks Go's vulnerability database
   signer) signer ;;
   attacks) hack/run gen/attacks -test ;;
-  properties) go test ./controllers/rules/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
+  properties) go test ./internal/approval -count=1 -timeout=4h -v -rapid.checks="${CHECKS:-1000000}" \
     -run '^(TestEvaluateEqualsBruteForce|TestSeatsAreHeldByDistinctGoodVoters)$' ;;
   fuzz) hack/fuzz.sh "${FUZZTIME:-10m}" ;;
   benchmarks) go test -run=NONE -bench=. -benchmem ./controllers/... ./cmd/... && api_server -run=NONE -bench=. -benchmem ;;
@@ -135,7 +135,7 @@ main_without_operator() {
 }
 
 simulation() { # a seed always gives the same result
-  step "$1" nice -n 19 hack/unless-passed.sh "$1" api cmd/client controllers config go.mod hack/go.mod hack/sim -- \
+  step "$1" nice -n 19 hack/unless-passed.sh "$1" api internal/client controllers config go.mod hack/go.mod hack/sim -- \
     go -C hack test -count=1 -timeout=60m ./sim/ "${@:2}"
 }
 

@@ -21,10 +21,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/pages"
 	"github.com/countersign/countersign/cmd/countersign-web/server"
-	"github.com/countersign/countersign/controllers/process/serve"
-	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/client/pages"
+	"github.com/countersign/countersign/internal/server/serve"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"golang.org/x/sync/errgroup"

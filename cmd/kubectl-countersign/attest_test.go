@@ -26,7 +26,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/attestation"
 )
 
 var attestedDigest = strings.Repeat("3", 64)

@@ -11,15 +11,15 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/session"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-const keptArchive = "../client/archive/testdata/v1"
+const keptArchive = "../../internal/client/archive/testdata/v1"
 
 // offline runs a command without a cluster.
 func offline(args string) (string, error) {

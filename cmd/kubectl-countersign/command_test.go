@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/revision"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/revision"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"

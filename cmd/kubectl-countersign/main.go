@@ -14,8 +14,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
+	"github.com/countersign/countersign/internal/client/session"
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	"golang.org/x/term"

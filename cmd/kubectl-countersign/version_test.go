@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/identity"
+	"github.com/countersign/countersign/internal/approval/identity"
 )
 
 // withOperator returns a scene that an operator of this version wrote.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
+	"github.com/countersign/countersign/internal/approval/record"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
+	"github.com/countersign/countersign/internal/approval/record"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 

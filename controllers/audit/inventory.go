@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/paging"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
-	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )

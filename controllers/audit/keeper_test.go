@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 

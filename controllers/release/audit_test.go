@@ -18,9 +18,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/audit"
 	"github.com/countersign/countersign/controllers/release"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
-	"github.com/countersign/countersign/controllers/rules/revision/digest"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/revision/digest"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 )

@@ -23,7 +23,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // These are the priorities in the queue, from the lowest.

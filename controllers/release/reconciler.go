@@ -23,14 +23,14 @@ import (
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/controllers/rules/approval/identity"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/rollout"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/evidence"
-	"github.com/countersign/countersign/controllers/rules/rollout/status"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/rollout"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/evidence"
+	"github.com/countersign/countersign/internal/rollout/status"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // conflictDelay is the delay after a conflict. The watch usually reports the change of the other

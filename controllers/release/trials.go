@@ -18,7 +18,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/controllers/release/checks"
-	"github.com/countersign/countersign/controllers/rules/rollout"
+	"github.com/countersign/countersign/internal/rollout"
 )
 
 // trialReconciler answers kubectl countersign try. The operator sends the request, and not the plugin. So the trial uses the real

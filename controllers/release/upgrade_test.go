@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/keys"
 	"github.com/countersign/countersign/controllers/audit"
 	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -90,9 +90,9 @@ func upgraded(t *testing.T, file string) *rig {
 	r.now = r.release().Status.Candidate.StartTime.Add(time.Minute)
 	var system corev1.Namespace
 	r.must(r.Client.Get(t.Context(), client.ObjectKey{Name: "kube-system"}, &system))
-	ring := &keys.Ring{Client: r.Client, Namespace: "countersign-system", Verifier: r.Verifier, Now: r.Now}
+	ring := &signingkey.Ring{Client: r.Client, Namespace: "countersign-system", Verifier: r.Verifier, Now: r.Now}
 	r.must(ring.Load(t.Context()))
-	key, err := keys.ConfigKey(t.Context(), r.Client, ring.Namespace)
+	key, err := signingkey.ConfigKey(t.Context(), r.Client, ring.Namespace)
 	r.must(err)
 	r.Cluster, r.Gate, r.Hasher, r.Memory = string(system.UID), &gate{}, configcopy.NewHasher(key), &observe.Memory{}
 	r.Audit = &audit.Chain{Client: r.Client, Cluster: r.Cluster, Now: r.Now, Keys: ring.Keys}

@@ -6,8 +6,8 @@
 // cannot fail proves nothing.
 //
 //	hack/run mutants                       the marked code and the admission policies
-//	hack/run mutants -in controllers/admission/keys  one package
-//	hack/run mutants -in controllers/rules/rollout -by hack/sim
+//	hack/run mutants -in controllers/signingkey  one package
+//	hack/run mutants -in internal/rollout -by hack/sim
 //	hack/run mutants -set code -for 10m    a random sample
 //
 // A comment marks the function or the statement below it, and names the invariant:

@@ -6,7 +6,7 @@ package sim
 import (
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 )
 

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/mirror"
+	"github.com/countersign/countersign/internal/workload/mirror"
 )
 
 // Verbs in the history of writes.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/internal/client/view"
 )
 
 // settleDown ends the simulation of a seed. All faults stop, and no write may follow once

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"

@@ -55,5 +55,5 @@
 // This command changes conditions in the code one at a time, and lists those that the simulation does
 // not notice:
 //
-//	hack/run mutants -in controllers/rules/rollout -by hack/sim
+//	hack/run mutants -in internal/rollout -by hack/sim
 package sim

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/controllers/release"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // lateGate passed its last self-test, but fails the test just before each promotion.

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/internal/approval/receipt"
 )
 
 // atRest checks the state of a cluster in which nothing changes any more.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // lends checks I3: a candidate takes the color of the rollback target only while the observed revision has no Pods.

@@ -7,8 +7,8 @@ import (
 	"context"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/index"
-	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
+	"github.com/countersign/countersign/controllers/releaseindex"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -26,7 +26,7 @@ func (s *sim) keepIndex() {
 	}
 	s.indexedAt = changedAt
 	c := &modelClient{actor: "index", server: s.server, faults: faultless{}}
-	_, err := index.Write(context.Background(), c, namespace, func(i *v1alpha1.ReleaseIndex) error {
+	_, err := releaseindex.Write(context.Background(), c, namespace, func(i *v1alpha1.ReleaseIndex) error {
 		i.Inspected = true // the namespace of the model always had its label
 		return nil
 	}, func(*v1alpha1.ReleaseIndex, otherworkloads.Rules) error { return nil }) // no policy of the model refuses other Pods

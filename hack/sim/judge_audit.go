@@ -15,7 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/audit"
-	audited "github.com/countersign/countersign/controllers/rules/approval/record"
+	audited "github.com/countersign/countersign/internal/approval/record"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 )
 
 // copied is the content of a copy, with the name of the original.

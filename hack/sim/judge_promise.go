@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/client/view"
 )
 
 // These events say what the last approver was told.

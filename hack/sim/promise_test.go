@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/internal/client/view"
 )
 
 // The mutant knows nothing of the self-test, as the plugin of version 0.2.0.

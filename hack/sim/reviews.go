@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	audited "github.com/countersign/countersign/controllers/rules/approval/record"
+	audited "github.com/countersign/countersign/internal/approval/record"
 )
 
 var gitAccounts = map[string]string{dana.name: "github:dana#1", dave.name: "github:dave#2"}

@@ -6,7 +6,7 @@ package sim
 import (
 	"testing"
 
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // TestRoughLives runs a few seeds with much higher rates of one kind of fault than in TestSeeds. No

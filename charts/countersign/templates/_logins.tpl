@@ -1,4 +1,4 @@
-{{- /* The proofs of a personal login, as JSON with sorted keys (controllers/rules/approval/identity). */}}
+{{- /* The proofs of a personal login, as JSON with sorted keys (internal/approval/identity). */}}
 {{- define "countersign.logins" -}}
 {{- $proofs := dict "authentication.kubernetes.io/credential-id" "JTI=" "countersign.dev/login" "" -}}
 {{- $platforms := dict
@@ -16,7 +16,7 @@
 {{- toJson $proofs -}}
 {{- end }}
 
-{{- /* The usernames of people, as a regular expression (controllers/rules/approval/identity). */}}
+{{- /* The usernames of people, as a regular expression (internal/approval/identity). */}}
 {{- define "countersign.people" -}}
 {{- $platforms := dict
   "eks" `|arn:[a-z-]+:sts::[0-9]+:assumed-role/AWSReservedSSO_[^/]+/[^/]+`

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/countersign/countersign/cmd/client/pages"
+	"github.com/countersign/countersign/internal/client/pages"
 )
 
 const (

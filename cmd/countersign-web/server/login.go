@@ -26,10 +26,10 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
-	"github.com/countersign/countersign/cmd/client/pages"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/times"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/client/pages"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/deadlines"
 	"github.com/go-jose/go-jose/v4/jwt"
 	"golang.org/x/oauth2"
 	"k8s.io/client-go/rest"
@@ -177,7 +177,7 @@ func (h *host) redeemCode(ctx context.Context, a loginAttempt, code string) (tok
 	case id.Nonce != a.Nonce:
 		return "", until, errors.New("the ID token belongs to another login")
 	case h.AccessToken:
-		return tokens.AccessToken, times.Earliest(id.Expiry, tokens.Expiry), nil
+		return tokens.AccessToken, deadlines.Earliest(id.Expiry, tokens.Expiry), nil
 	}
 	return token, id.Expiry, nil
 }

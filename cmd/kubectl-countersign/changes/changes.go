@@ -35,7 +35,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/attestation"
 )
 
 // Anybody can write a commit message, so these bounds keep one commit from making attestations too large.

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/attestation"
 )
 
 // repository is a real one. It knows its commits by their titles.

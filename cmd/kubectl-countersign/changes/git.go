@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/attestation"
 )
 
 type commit struct {

@@ -24,11 +24,11 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/view"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/changes"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
-	"github.com/countersign/countersign/controllers/rules/revision/imageref"
-	"github.com/countersign/countersign/controllers/rules/revision/manifests"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/workload/manifests"
 )
 
 const (

@@ -16,10 +16,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/countersign/countersign/cmd/client/archive"
-	"github.com/countersign/countersign/cmd/client/delivery"
-	"github.com/countersign/countersign/controllers/process/bucket"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/client/archive"
+	"github.com/countersign/countersign/internal/client/delivery"
+	"github.com/countersign/countersign/internal/server/bucket"
 )
 
 // auditOptions are the flags that list, show and report share.

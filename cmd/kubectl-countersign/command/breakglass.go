@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/spf13/cobra"
 )
 

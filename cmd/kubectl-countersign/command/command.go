@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
 )
 
 // plugin holds the streams and options that all commands share.

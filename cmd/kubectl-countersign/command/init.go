@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
-	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
+	"github.com/countersign/countersign/internal/workload/helmrelease"
 )
 
 func (p *plugin) initCommand() *cobra.Command {

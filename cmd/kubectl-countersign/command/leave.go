@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/controllers/rules/explain/summary"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/summary"
 )
 
 func (p *plugin) leaveCommand() *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/countersign/countersign/cmd/client/pages"
-	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/internal/client/pages"
+	"github.com/countersign/countersign/internal/client/session"
 )
 
 // ListenLocally returns the pages for the person at this machine, and their address. Serve them with the listener.

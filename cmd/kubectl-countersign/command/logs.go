@@ -17,10 +17,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/explain/summary"
-	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // logsCommand chooses the Pods, and leaves the rest to kubectl logs. kubectl logs deployment/shop picks any Pod with the labels of

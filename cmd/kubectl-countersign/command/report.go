@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/cmd/client/view"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
 )
 
 func (p *plugin) statusCommand() *cobra.Command {

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/explain/summary"
-	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // sendRequest writes a request as an annotation.

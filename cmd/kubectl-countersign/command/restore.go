@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
+	"github.com/countersign/countersign/internal/client/session"
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/fields"
 )

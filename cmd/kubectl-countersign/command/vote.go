@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 func (p *plugin) voteCommand(verb session.Verb, short string) *cobra.Command {

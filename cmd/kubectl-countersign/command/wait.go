@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/cmd/client/view"
-	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"

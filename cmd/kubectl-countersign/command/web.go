@@ -11,7 +11,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/countersign/countersign/cmd/client/pages"
+	"github.com/countersign/countersign/internal/client/pages"
 	"github.com/pkg/browser"
 	"github.com/spf13/cobra"
 )

@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
-	"github.com/countersign/countersign/cmd/client/session"
-	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/workload/helmrelease"
 )
 
 // Object is one manifest. It has its Go type, such as *appsv1.Deployment, unless it is a custom resource of another project.

@@ -24,9 +24,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/hook"
-	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
-	"github.com/countersign/countersign/controllers/rules/rollout/checklist"
+	"github.com/countersign/countersign/internal/rollout/checklist"
+	"github.com/countersign/countersign/internal/workload/hook"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // Options are the choices of the user. If the manifests already have a Release, that Release has the defaults.

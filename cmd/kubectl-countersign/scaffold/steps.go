@@ -13,8 +13,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/hook"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
 // addSteps lists the hooks of an upgrade, in the order in which Helm or Argo CD would run them.

@@ -16,16 +16,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/inherit"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/propagation"
 )
 
 // inheritedLabels returns the labels of a new object: those of the Release, then those of its original, then ours.
 //
 //guard:i2
 func inheritedLabels(rel *v1alpha1.Release, original, ours map[string]string) map[string]string {
-	return labels.Merge(labels.Merge(inherit.Filter(rel.Labels), inherit.Filter(original)), ours)
+	return labels.Merge(labels.Merge(propagation.Filter(rel.Labels), propagation.Filter(original)), ours)
 }
 
 // labelsOf returns the labels of a Service. The cache has only ours.
@@ -81,7 +81,7 @@ func (a *Actor) withMetadata(ctx context.Context, rel *v1alpha1.Release, m effec
 }
 
 // metadataPatch reads an object, because the cache has only our keys. It returns the patch that gives it the inherited metadata.
-func (a *Actor) metadataPatch(ctx context.Context, object client.Object, inherited inherit.Metadata) (Patch, error) {
+func (a *Actor) metadataPatch(ctx context.Context, object client.Object, inherited propagation.Metadata) (Patch, error) {
 	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(object), object); err != nil {
 		return nil, fmt.Errorf("get the metadata of %s/%s: %w", object.GetNamespace(), object.GetName(), err)
 	}

@@ -16,10 +16,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/budget"
-	"github.com/countersign/countersign/controllers/rules/chart/mirror"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/budget"
+	"github.com/countersign/countersign/internal/workload/mirror"
 )
 
 // sourceNamed returns a Deployment or CronJob that has only its name.

@@ -33,15 +33,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/chart/application"
-	"github.com/countersign/countersign/controllers/rules/chart/budget"
-	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
-	"github.com/countersign/countersign/controllers/rules/chart/hook"
-	"github.com/countersign/countersign/controllers/rules/chart/inherit"
-	"github.com/countersign/countersign/controllers/rules/chart/pruning"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision/resolved"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/budget"
+	"github.com/countersign/countersign/internal/workload/helmrelease"
+	"github.com/countersign/countersign/internal/workload/hook"
+	"github.com/countersign/countersign/internal/workload/propagation"
+	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
 // maxCachedBytes is the maximum size of a cached object in memory. Larger objects become outlines. Together with the
@@ -105,7 +105,7 @@ func newTransform[T client.Object](trim func(T)) toolscache.TransformFunc {
 }
 
 func trimRelease(r *v1alpha1.Release) {
-	if footprint.Of(*r) <= maxReleaseBytes {
+	if memsize.Of(*r) <= maxReleaseBytes {
 		return
 	}
 	outline := v1alpha1.Release{ObjectMeta: r.ObjectMeta}
@@ -138,7 +138,7 @@ func trimPolicy(p *v1alpha1.ApprovalPolicy) {
 
 func trimDeployment(d *appsv1.Deployment) {
 	annotations := pickKeys(d.Annotations, v1alpha1.RestartRequestAnnotation, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation,
-		inherit.Annotation)
+		propagation.Annotation)
 	ownedByServices := IsOwnedByServices(d)
 	trimMetadata(d)
 	d.Annotations = annotations
@@ -148,7 +148,7 @@ func trimDeployment(d *appsv1.Deployment) {
 	d.Status.Conditions = slices.DeleteFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
 		return c.Type != appsv1.DeploymentReplicaFailure
 	})
-	if footprint.Of(*d) > maxCachedBytes {
+	if memsize.Of(*d) > maxCachedBytes {
 		*d = appsv1.Deployment{ObjectMeta: d.ObjectMeta}
 		d.Annotations = map[string]string{outlineAnnotation: ""}
 	}
@@ -182,7 +182,7 @@ func trimService(s *corev1.Service) {
 	trimMetadata(s)
 
 	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
-	if footprint.Of(s.Spec.Selector) <= maxSelectorBytes {
+	if memsize.Of(s.Spec.Selector) <= maxSelectorBytes {
 		outline.Spec.Selector = s.Spec.Selector
 	}
 
@@ -190,7 +190,7 @@ func trimService(s *corev1.Service) {
 	s.Labels = labels.Merge(s.Labels, labelsOfTool)
 	s.Annotations = annotations
 	s.Status = corev1.ServiceStatus{}
-	if s.Labels[v1alpha1.ReleaseLabel] == "" || footprint.Of(*s) > maxCachedBytes {
+	if s.Labels[v1alpha1.ReleaseLabel] == "" || memsize.Of(*s) > maxCachedBytes {
 		*s = outline
 		s.Annotations = map[string]string{outlineAnnotation: ""}
 	}
@@ -268,9 +268,9 @@ func trimDisruptionBudget(b *policyv1.PodDisruptionBudget) {
 		b.Annotations = idle
 	}
 	// The operator adds to a budget, so a budget must not become too large by that alone.
-	isTooLarge := footprint.Of(b.Spec) > maxSelectorBytes
+	isTooLarge := memsize.Of(b.Spec) > maxSelectorBytes
 	if len(idle) > 0 {
-		isTooLarge = footprint.Of(*b) > 4*maxSelectorBytes
+		isTooLarge = memsize.Of(*b) > 4*maxSelectorBytes
 	}
 	if isTooLarge {
 		b.Annotations = nil
@@ -289,7 +289,7 @@ func transformConfig(o any) (any, error) {
 	_, storesHook := hook.Describe(m)
 	description := pickKeys(m.GetAnnotations(), v1alpha1.HookAnnotation)
 	trimMetadata(m)
-	if storesHook && footprint.Of(description) <= maxCachedBytes {
+	if storesHook && memsize.Of(description) <= maxCachedBytes {
 		m.SetLabels(map[string]string{v1alpha1.ReleaseLabel: "", v1alpha1.HookLabel: "true"})
 		m.SetAnnotations(description)
 	}

@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/webhook"
-	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/internal/server/memsize"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -111,7 +111,7 @@ func TestLargeObjects(t *testing.T) {
 				}
 			}
 		}
-		if bytes := footprint.Of(o) - int(reflect.TypeOf(o).Elem().Size()); bytes > 1<<10 || o.GetName() != "shop" || o.GetUID() != "u" || o.GetResourceVersion() != "7" {
+		if bytes := memsize.Of(o) - int(reflect.TypeOf(o).Elem().Size()); bytes > 1<<10 || o.GetName() != "shop" || o.GetUID() != "u" || o.GetResourceVersion() != "7" {
 			t.Errorf("sec/77: a large %T takes %d bytes more than an empty one, as %+v", o, bytes, o)
 		}
 	}
@@ -158,7 +158,7 @@ func TestNamespace(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					most = max(most, footprint.Of(kept))
+					most = max(most, memsize.Of(kept))
 				}
 			}
 			return most
@@ -198,7 +198,7 @@ func TestPolicies(t *testing.T) {
 			}
 		}
 	}
-	if one := footprint.Of(p); one < allowed || one*webhook.MaxPolicies > most {
+	if one := memsize.Of(p); one < allowed || one*webhook.MaxPolicies > most {
 		t.Errorf("sec/108: %d policies take %d MiB, %d bytes each", webhook.MaxPolicies, one*webhook.MaxPolicies>>20, one)
 	}
 }
@@ -306,7 +306,7 @@ func TestPods(t *testing.T) {
 		trimPod(p)
 	}
 	t.Run("sec/143", func(t *testing.T) {
-		if bytes := footprint.Of(*p); len(p.Spec.Containers) > 0 || len(p.Status.ContainerStatuses) > 0 || bytes > 8<<10 {
+		if bytes := memsize.Of(*p); len(p.Spec.Containers) > 0 || len(p.Status.ContainerStatuses) > 0 || bytes > 8<<10 {
 			t.Errorf("64 containers take %d bytes", bytes)
 		}
 	})
@@ -391,8 +391,8 @@ func TestLongTexts(t *testing.T) {
 			o.SetUID("u")
 			o.SetResourceVersion("7")
 			o.SetLabels(map[string]string{v1alpha1.ReleaseLabel: "shop"})
-			if _, err := by.Transform(o); err != nil || footprint.Of(o) > maxCachedBytes {
-				t.Errorf("the cache keeps %d bytes, %v", footprint.Of(o), err)
+			if _, err := by.Transform(o); err != nil || memsize.Of(o) > maxCachedBytes {
+				t.Errorf("the cache keeps %d bytes, %v", memsize.Of(o), err)
 			}
 		})
 	}

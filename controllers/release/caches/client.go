@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/internal/server/memsize"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/utils/lru"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -55,7 +55,7 @@ func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, 
 	}
 	reflect.ValueOf(o).Elem().SetZero() // the decoder would merge the object into the outline
 	err := c.live.Get(ctx, key, o, options...)
-	if err == nil && footprint.Of(o) <= maxRecentBytes {
+	if err == nil && memsize.Of(o) <= maxRecentBytes {
 		c.recent.Add(o.GetUID(), o.DeepCopyObject())
 	}
 	return err

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
 // AnyHookKey is among the ConfigKeys of each Release whose steps name a hook.

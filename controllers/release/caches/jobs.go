@@ -12,7 +12,7 @@ import (
 	"unicode"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/jobrun"
+	"github.com/countersign/countersign/internal/rollout/jobrun"
 	corev1 "k8s.io/api/core/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"reflect"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
+	"github.com/countersign/countersign/internal/server/memsize"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -42,7 +42,7 @@ func (l Live) Get(ctx context.Context, key client.ObjectKey, o client.Object, op
 	if err := l.Reader.Get(ctx, key, o, options...); err != nil {
 		return err
 	}
-	size := footprint.Of(o)
+	size := memsize.Of(o)
 	if size <= maxObjectBytes {
 		return nil
 	}

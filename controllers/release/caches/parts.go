@@ -16,11 +16,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/chart/inherit"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/speccheck"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/workload/propagation"
 )
 
 // Cached Pods, and the Jobs of parts, have these annotations instead of their specs.
@@ -30,11 +30,11 @@ const (
 )
 
 func trimCronJob(c *batchv1.CronJob) {
-	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, inherit.Annotation, outlineAnnotation)
+	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, propagation.Annotation, outlineAnnotation)
 	trimMetadata(c)
 	c.Annotations = annotations
 	c.Status.Active = make([]corev1.ObjectReference, min(len(c.Status.Active), 1))
-	if footprint.Of(*c) > maxCachedBytes {
+	if memsize.Of(*c) > maxCachedBytes {
 		*c = batchv1.CronJob{ObjectMeta: c.ObjectMeta}
 		c.Annotations = map[string]string{outlineAnnotation: ""}
 	}

@@ -17,7 +17,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/imageref"
 )
 
 // A cached Pod has these annotations instead of its containers. Thousands of Pods with many

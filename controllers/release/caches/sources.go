@@ -18,10 +18,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/chart/application"
-	"github.com/countersign/countersign/controllers/rules/chart/inherit"
-	"github.com/countersign/countersign/controllers/rules/chart/mirror"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/mirror"
+	"github.com/countersign/countersign/internal/workload/propagation"
 )
 
 // NewSourceCache returns a cache of the Deployments and CronJobs that Releases name in a workloadRef, and its reader. A selector cannot
@@ -83,7 +83,7 @@ func trimSource(o client.Object) {
 	if cause := ChangeCause(o); cause != "" {
 		annotations = labels.Merge(annotations, labels.Set{v1alpha1.ChangeCauseAnnotation: cause})
 	}
-	annotations = labels.Merge(annotations, inherit.From(o).Annotations)
+	annotations = labels.Merge(annotations, propagation.From(o).Annotations)
 	trimMetadata(o)
 	o.SetLabels(inherited)
 	o.SetAnnotations(annotations)
@@ -91,13 +91,13 @@ func trimSource(o client.Object) {
 	// An object that is still too large becomes an outline.
 	switch o := o.(type) {
 	case *appsv1.Deployment:
-		if footprint.Of(*o) <= 2*maxCachedBytes {
+		if memsize.Of(*o) <= 2*maxCachedBytes {
 			return
 		}
 		*o = appsv1.Deployment{ObjectMeta: o.ObjectMeta}
 	case *batchv1.CronJob:
 		o.Status.Active = make([]corev1.ObjectReference, min(len(o.Status.Active), 1))
-		if footprint.Of(*o) <= 2*maxCachedBytes {
+		if memsize.Of(*o) <= 2*maxCachedBytes {
 			return
 		}
 		*o = batchv1.CronJob{ObjectMeta: o.ObjectMeta}

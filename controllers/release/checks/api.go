@@ -22,10 +22,10 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/apicheck/apianswer"
-	"github.com/countersign/countersign/controllers/rules/apicheck/apirequest"
-	"github.com/countersign/countersign/controllers/rules/explain/wording"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/apicheck/apianswer"
+	"github.com/countersign/countersign/internal/apicheck/apirequest"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 const (

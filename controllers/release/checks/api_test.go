@@ -23,8 +23,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/apicheck/apirequest"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/internal/apicheck/apirequest"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // ticketSystem has a CheckTemplate that asks a server on loopback about each ticket.

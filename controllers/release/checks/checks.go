@@ -27,8 +27,8 @@ package checks
 import (
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 )
 

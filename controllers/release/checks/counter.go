@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // Counter counts the rounds of one run as a Prober does, but has no clock and no network. The simulation uses it.

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 func targetAddress(t Target) string { return net.JoinHostPort(t.IP, strconv.Itoa(int(t.Port))) }

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision/speccheck"
+	"github.com/countersign/countersign/internal/revision/speccheck"
 )
 
 // bodyLimit and headerLimit are the maximum sizes of an answer's body and headers in bytes.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 func TestHowSoonAFailureCounts(t *testing.T) {

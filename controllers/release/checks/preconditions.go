@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/explain/wording"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // askPrecondition sends the requests of a precondition once. Each reply causes a reconcile, because a yes that stays the same still

@@ -11,7 +11,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // server sends requests to Prometheus or to another HTTP API, and reads the answers. All its errors are unclear, and repeat

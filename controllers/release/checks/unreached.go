@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // When a node dies, Kubernetes calls its Pods ready for almost another minute. If the node is only cut off from the operator, it

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 func (b *bench) setHanging(pods map[string]bool) {

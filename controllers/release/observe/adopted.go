@@ -16,13 +16,13 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/apply"
-	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
-	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
-	"github.com/countersign/countersign/controllers/rules/revision"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision/imageref"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/rollout/apply"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // A new Release can adopt an application that already runs. Until the first promotion, readInitialRevision resolves the

@@ -23,12 +23,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
-	"github.com/countersign/countersign/controllers/rules/approval/provenance"
-	"github.com/countersign/countersign/controllers/rules/revision/imageref"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/provenance"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/memsize"
 )
 
 // Anybody can write attestations, and a rollback must not wait for them. So everything about them has a limit.
@@ -309,7 +309,7 @@ func (c *lruCache[K, V]) get(key K) (value V, has bool) {
 //guard:i18
 func (c *lruCache[K, V]) put(key K, value V) {
 	const overhead = 512 // for the key and the list
-	entry := sizedValue[V]{value, footprint.Of(value) + overhead}
+	entry := sizedValue[V]{value, memsize.Of(value) + overhead}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

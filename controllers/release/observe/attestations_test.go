@@ -14,8 +14,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
-	"github.com/countersign/countersign/controllers/rules/approval/provenance"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/provenance"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 func TestAutoscalersOfTheReferencedDeployment(t *testing.T) {

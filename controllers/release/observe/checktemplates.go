@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 

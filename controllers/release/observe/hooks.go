@@ -14,11 +14,11 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/apply"
-	"github.com/countersign/countersign/controllers/rules/chart/hook"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout/apply"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
 // readHooks adds the newest hook Job of each step to objects. problems says why the Release cannot use some of them.

@@ -8,8 +8,8 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 

@@ -18,11 +18,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/inherit"
-	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/workload/propagation"
 )
 
 // readParts reads the Deployments and CronJobs of the parts, and which copies they still use. pods are all Pods of the Release.
@@ -139,7 +139,7 @@ func (o *Observer) readPart(ctx context.Context, w *world.World, id world.PartID
 		part.Pods = podsOfWorker(pods, id.Name)
 	case *batchv1.CronJob:
 		part.Exists = object.DeletionTimestamp == nil
-		part.Inherited = annotations[inherit.Annotation]
+		part.Inherited = annotations[propagation.Annotation]
 		part.LastRunFailed = lastRunFailed(&object.Status)
 		part.ResourceVersion = object.ResourceVersion
 		part.Generation = object.Generation
@@ -164,7 +164,7 @@ func (o *Observer) readPart(ctx context.Context, w *world.World, id world.PartID
 func isForeignPart(object client.Object, release, part string) bool {
 	owner := object.GetLabels()[v1alpha1.ReleaseLabel]
 	belongsToOtherRelease := owner != "" && owner != release
-	if object.GetLabels()[v1alpha1.PartLabel] != part || belongsToOtherRelease || footprint.Of(object) > 2*maxTemplateBytes {
+	if object.GetLabels()[v1alpha1.PartLabel] != part || belongsToOtherRelease || memsize.Of(object) > 2*maxTemplateBytes {
 		return true
 	}
 	deployment, isDeployment := object.(*appsv1.Deployment)

@@ -12,10 +12,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/mirror"
-	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/mirror"
 )
 
 // readPartSource reads the Deployment of a worker or the CronJob in a workloadRef, and adds it to objects. problem says

@@ -15,11 +15,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/paging"
-	"github.com/countersign/countersign/controllers/rules/chart/application"
-	"github.com/countersign/countersign/controllers/rules/chart/helmrelease"
-	"github.com/countersign/countersign/controllers/rules/chart/pruning"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/helmrelease"
+	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
 // prunedMemory is how long the operator remembers whether an object exists. A Release can have many decisions in a second.

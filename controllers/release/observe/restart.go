@@ -5,8 +5,8 @@ package observe
 
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/restart"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/restart"
 )
 
 // People can run kubectl rollout restart on shop-blue or on their own Deployment shop. pendingRestart returns

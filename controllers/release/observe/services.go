@@ -21,9 +21,9 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/pruning"
-	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/pruning"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // readServices reads the Services that the Release routes, and then the other Services that concern it.

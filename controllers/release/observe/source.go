@@ -21,18 +21,18 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/footprint"
-	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/application"
-	"github.com/countersign/countersign/controllers/rules/chart/inherit"
-	"github.com/countersign/countersign/controllers/rules/chart/mirror"
-	"github.com/countersign/countersign/controllers/rules/chart/restart"
-	"github.com/countersign/countersign/controllers/rules/chart/running"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
-	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	"github.com/countersign/countersign/controllers/rules/revision/resolved"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/livetemplate"
+	"github.com/countersign/countersign/internal/workload/mirror"
+	"github.com/countersign/countersign/internal/workload/propagation"
+	"github.com/countersign/countersign/internal/workload/restart"
 )
 
 // readBlueGreenSource reads the Deployment in spec.workloadRef with the Pods that it still runs, and adds it to objects. The
@@ -188,7 +188,7 @@ func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.So
 		Generation:   object.GetGeneration(),
 		CreationTime: object.GetCreationTimestamp().Time,
 		Labeled:      object.GetLabels()[v1alpha1.TemplateOfLabel] == rel.Name,
-		Metadata:     inherit.From(object),
+		Metadata:     propagation.From(object),
 	}
 	switch object := object.(type) {
 	case *appsv1.Deployment:
@@ -218,7 +218,7 @@ func sourceOf(object client.Object, rel *v1alpha1.Release, hash string) world.So
 //
 //guard:i18
 func checkSize(content any) error {
-	if bytes := footprint.Of(content); bytes > maxTemplateBytes {
+	if bytes := memsize.Of(content); bytes > maxTemplateBytes {
 		return fmt.Errorf("its template takes %d KiB of memory, and the limit is %d KiB", bytes>>10, maxTemplateBytes>>10)
 	}
 	return nil
@@ -290,7 +290,7 @@ func (o *Observer) takeTemplateFromPods(ctx context.Context, set *appsv1.Replica
 		if !metav1.IsControlledBy(pod, set) || hasEnded(pod) {
 			continue
 		}
-		actual, differs, err := running.Template(set.Spec.Template, pod)
+		actual, differs, err := livetemplate.Template(set.Spec.Template, pod)
 		if differs || err != nil {
 			set.Spec.Template = actual
 			return err

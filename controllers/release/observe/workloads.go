@@ -22,12 +22,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/process/paging"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/rules/chart/inherit"
-	"github.com/countersign/countersign/controllers/rules/chart/restart"
-	"github.com/countersign/countersign/controllers/rules/revision/digest"
-	"github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/workload/propagation"
+	"github.com/countersign/countersign/internal/workload/restart"
 )
 
 // readWorkloads reads everything that runs Pods of the Release: the colors, the parts, and the Jobs of checks and steps.
@@ -164,7 +164,7 @@ func fillDeployment(deployment *world.Deployment, object *appsv1.Deployment) {
 	deployment.ResourceVersion = object.ResourceVersion
 	deployment.Generation = object.Generation
 	deployment.OwnedByServices = caches.IsOwnedByServices(object)
-	deployment.Inherited = object.Annotations[inherit.Annotation]
+	deployment.Inherited = object.Annotations[propagation.Annotation]
 	deployment.RestartRequest = restart.Parse(object.Annotations)
 
 	spec := &object.Spec

@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/countersign/countersign/controllers/admission/webhook"
+	"github.com/countersign/countersign/controllers/webhook"
 	"github.com/countersign/countersign/hack/bench/stand"
 	"github.com/countersign/countersign/hack/test/harness"
 )

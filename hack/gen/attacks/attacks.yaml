@@ -14,24 +14,24 @@ rules:
     attacker: author
     attack: approves their own change
     outcome: the API server and the webhook refuse it, and the operator does not count it
-    defense: policy votes-are-personal; webhook; controllers/rules/approval
+    defense: policy votes-are-personal; webhook; internal/approval
     residual: "a second account that no policy lists: sec/31"
   - id: sec/826
     attacker: approver
     attack: chooses the target port of a Service before a Release lists it, and approves that port
     outcome: the webhook signs who writes the ports of each Service in a governed namespace
-    defense: webhook; policy config-stays-as-approved; controllers/rules/rollout/world
+    defense: webhook; policy config-stays-as-approved; internal/rollout/world
   - id: sec/827
     attacker: author
     attack: waits until a colleague applies the author's rolled-back version again, and approves it
     outcome: the status remembers the changes of rolled-back revisions, with their authors
-    defense: controllers/rules/rollout/candidate
+    defense: internal/rollout/candidate
     residual: each promotion keeps only the latest 512 fields
   - id: sec/900
     attacker: author
     attack: withdraws a change, waits until a colleague's upgrade carries it, and approves it
     outcome: the status remembers who wrote each withdrawn field and line
-    defense: controllers/rules/rollout/candidate
+    defense: internal/rollout/candidate
     residual: values that never were in a candidate
   - id: sec/07
     attacker: approver
@@ -42,27 +42,27 @@ rules:
     attacker: author
     attack: removes their own name from the list of authors, or adds another one
     outcome: the webhook writes and signs the list, which only grows
-    defense: webhook; policy votes-are-personal; controllers/rules/approval/receipt
+    defense: webhook; policy votes-are-personal; internal/approval/receipt
   - id: sec/35
     attacker: approver
     attack: changes the spec after others have approved, to use their votes
     outcome: the change invalidates all votes and makes the approver an author
-    defense: controllers/rules/revision/digest; webhook; controllers/rules/approval
+    defense: internal/revision/digest; webhook; internal/approval
   - id: sec/180
     attacker: author
     attack: copies the record of who changed a ConfigMap or Secret, so that their own change has another author
     outcome: the webhook signs the record with a hash of the data, and continues the previous one
-    defense: controllers/admission/webhook
+    defense: controllers/webhook
   - id: sec/182
     attacker: approver
     attack: asks the webhook for a signed record in another person's name, and writes it to a changed ConfigMap
     outcome: a new record has to name the user of the request
-    defense: policy config-stays-as-approved; controllers/rules/approval/receipt
+    defense: policy config-stays-as-approved; internal/approval/receipt
   - id: sec/188
     attacker: author
     attack: gets signed records of ConfigMap changes in other names from the webhook, so that these people cannot approve
     outcome: people can add only one entry to the record, with their own name
-    defense: policy config-stays-as-approved; controllers/rules/approval/receipt
+    defense: policy config-stays-as-approved; internal/approval/receipt
 
 - rule: A change with an unknown author needs one more approval.
   attacks:
@@ -70,28 +70,28 @@ rules:
     attacker: developer
     attack: makes a program change the spec in another person's name, and approves it
     outcome: programs cannot name an author. The author is unknown, so one more approval is required
-    defense: controllers/rules/approval; policy votes-are-personal
+    defense: internal/approval; policy votes-are-personal
   - id: sec/149
     attacker: certificate approver
     attack: changes a Release with a certificate in another person's name, and approves it
     outcome: the author of a change with a client certificate is unknown, so one more approval is required
-    defense: webhook; policy votes-are-personal; controllers/rules/approval
+    defense: webhook; policy votes-are-personal; internal/approval
   - id: sec/702
     attacker: approver
     attack: writes a signed record in another person's name to a ConfigMap while its namespace has no label
     outcome: a record counts only for the ReleaseIndex with which it was signed, and the index ends before the label
-    defense: controllers/rules/approval/receipt; controllers/admission/index
+    defense: internal/approval/receipt; controllers/releaseindex
   - id: sec/184
     attacker: approver
     attack: stops the record of a ConfigMap with very long annotations, and restores older data whose recorded author is a colleague
     outcome: a change that does not fit removes the record. The author is also unknown if the record lacks the active data
-    defense: controllers/admission/webhook; controllers/rules/revision/configcopy
+    defense: controllers/webhook; internal/revision/configcopy
     residual: while the webhook does not answer, people can change the data and restore the last recorded data without becoming authors
   - id: sec/192
     attacker: approver
     attack: changes the ReplicaSet of an adopted Deployment and approves the first promotion, so that a rollback restores the change
     outcome: the author of the change is unknown, so one more approval is required
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/260
     attacker: approver
     attack: changes the Deployment in `spec.workloadRef` instead of the Release, and approves the change
@@ -107,7 +107,7 @@ rules:
     attacker: developer
     attack: writes an annotation, a label or a status that Kubernetes' controllers obey, so that an old template starts or a workload keeps its content
     outcome: the request is refused, and a ReplicaSet of the Deployment in a workloadRef delays no running worker
-    defense: policies workloads-run-as-approved, jobs-run-as-approved, pods-run-as-approved; controllers/rules/rollout
+    defense: policies workloads-run-as-approved, jobs-run-as-approved, pods-run-as-approved; internal/rollout
   - id: sec/350
     attacker: developer
     attack: changes the Deployment or CronJob of a part, scales up an old ReplicaSet, or creates a Job with the labels of a part
@@ -132,7 +132,7 @@ rules:
     attacker: approver
     attack: deletes an optional ConfigMap that the candidate uses, and approves the candidate without it
     outcome: it is unknown who deleted it, so one more approval is required
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: no active, previous or waiting revision has had the ConfigMap
 
 - rule: Only people vote, each with a personal login.
@@ -141,7 +141,7 @@ rules:
     attacker: bot
     attack: votes with a ServiceAccount or from a pipeline
     outcome: "only people can vote, and a name that begins with system: is never that of a person"
-    defense: policy votes-are-personal; webhook; controllers/rules/approval
+    defense: policy votes-are-personal; webhook; internal/approval
     residual: a person's token in a pipeline
   - id: sec/42
     attacker: certificate approver
@@ -174,7 +174,7 @@ rules:
     attacker: developer
     attack: lets a pipeline with an ordinary login apply a change, then approves it alone or lets the pipeline vote
     outcome: only usernames that the platform team names are people, by default email addresses. Other users cannot vote, and their changes have an unknown author
-    defense: controllers/rules/approval/identity; policies votes-are-personal, requests-name-their-sender; webhook; controllers/rules/approval
+    defense: internal/approval/identity; policies votes-are-personal, requests-name-their-sender; webhook; internal/approval
     residual: a program whose name looks like that of a person counts as one, until the platform team adds it to the value programs
 
 - rule: Each approver counts once, and only while the policy allows them to approve.
@@ -183,18 +183,18 @@ rules:
     attacker: person
     attack: votes with two accounts
     outcome: a policy can list a person's accounts, which then count as one approver
-    defense: controllers/rules/approval, people
+    defense: internal/approval, people
     residual: accounts that no policy lists
   - id: sec/32
     attacker: person
     attack: approves for two rules at once
     outcome: each person counts for one rule only
-    defense: controllers/rules/approval
+    defense: internal/approval
   - id: sec/33
     attacker: former member
     attack: votes, and then loses the group or role
     outcome: votes expire, and the operator checks RBAC rights again before the promotion
-    defense: controllers/rules/approval, validFor; controllers/release
+    defense: internal/approval, validFor; controllers/release
     residual: a change of groups has no effect until the vote expires
   - id: sec/39
     attacker: two people
@@ -207,19 +207,19 @@ rules:
     attacker: admin
     attack: changes clocks so that votes expire later
     outcome: a vote from the future does not count
-    defense: controllers/rules/approval
+    defense: internal/approval
     residual: the operator's own clock is trusted
   - id: sec/73
     attacker: cluster-admin
     attack: approves for an RBAC rule, because a role allows every verb
     outcome: "users with rights to all resources do not count: the operator also checks the verb on a resource that does not exist"
-    defense: controllers/process/access, at the vote and at the switch
+    defense: internal/server/access, at the vote and at the switch
     residual: administrators can give the role to a second account, which the audit log shows
   - id: sec/163
     attacker: author
     attack: approves with a second account, which only a policy without rules lists
     outcome: people and unknownAuthorPolicy count in each policy
-    defense: controllers/rules/approval
+    defense: internal/approval
 
 - rule: Nobody can forge, copy or replay a vote.
   attacks:
@@ -237,22 +237,22 @@ rules:
     attacker: author
     attack: deletes the Release and creates it again with its old annotations
     outcome: receipts and digests contain the UID of the Release
-    defense: controllers/rules/approval/receipt; policy votes-are-personal
+    defense: internal/approval/receipt; policy votes-are-personal
   - id: sec/26
     attacker: any
     attack: collects signed receipts with dry-run requests
     outcome: the receipt of a dry run is marked and never counts
-    defense: webhook; controllers/rules/approval/receipt
+    defense: webhook; internal/approval/receipt
   - id: sec/27
     attacker: any
     attack: uses a withdrawn receipt, or one for an earlier revision
     outcome: a receipt is valid for one digest, and the slot keeps the withdrawal
-    defense: controllers/rules/approval/receipt; policy votes-are-personal
+    defense: internal/approval/receipt; policy votes-are-personal
   - id: sec/28
     attacker: any
     attack: copies a receipt to another Release, namespace or cluster
     outcome: the signature covers cluster, namespace, name, UID and slot
-    defense: controllers/rules/approval/receipt
+    defense: internal/approval/receipt
   - id: sec/40
     attacker: Pod
     attack: calls the webhook directly to get a signed receipt
@@ -263,14 +263,14 @@ rules:
     attacker: root of etcd
     attack: restores a backup with old approvals
     outcome: votes expire and are valid for one UID, and the epoch of a Service only grows
-    defense: controllers/rules/approval, validFor; controllers/rules/approval/receipt; controllers/rules/rollout
+    defense: internal/approval, validFor; internal/approval/receipt; internal/rollout
     residual: votes in the backup that have not expired
     accepted: true
   - id: sec/194
     attacker: admin of a namespace
     attack: restores an approval that was replaced by a veto, while Countersign is not installed
     outcome: Kubernetes deletes the keys with the installation, so earlier votes do not count
-    defense: controllers/admission/keys
+    defense: controllers/signingkey
 
 - rule: Only the voter can withdraw a vote, and nobody can suppress a veto.
   attacks:
@@ -305,17 +305,17 @@ rules:
     attacker: on call
     attack: aborts and retries a vetoed candidate, so that it gets a new digest, and promotes it with break-glass
     outcome: a retry waits until the veto is withdrawn
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/233
     attacker: author
     attack: applies a faulty spec so that nobody can veto the candidate, and restores the candidate with its approvals later
     outcome: people can reject a digest as long as the status has it
-    defense: controllers/admission/webhook; controllers/rules/revision/digest
+    defense: controllers/webhook; internal/revision/digest
   - id: sec/235
     attacker: on call
     attack: changes a ConfigMap and resets it, or creates an empty optional one, so that a veto ends, and then promotes the candidate with break-glass
     outcome: a veto stays with its revision. Each change of the revision has an author, who cannot approve. If the author is unknown, break-glass needs two people
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: authors can end a veto with any new revision. A vote on another candidate replaces the voter's veto
 
 - rule: An approval covers a whole revision, and no other revision.
@@ -324,17 +324,17 @@ rules:
     attacker: author
     attack: changes the Release after its approval
     outcome: the digest changes, so the votes no longer count
-    defense: controllers/rules/revision/digest; policy votes-are-personal; controllers/rules/approval/receipt
+    defense: internal/revision/digest; policy votes-are-personal; internal/approval/receipt
   - id: sec/05
     attacker: author
     attack: changes the Release and reverts it, to use earlier approvals again
     outcome: the digest contains the revision number, which only grows
-    defense: controllers/rules/rollout; controllers/rules/revision/digest
+    defense: internal/rollout; internal/revision/digest
   - id: sec/09
     attacker: author
     attack: changes a field that no approval covers
     outcome: the digest covers every field of the spec, except for a short list
-    defense: controllers/rules/revision/digest, with a test of all fields
+    defense: internal/revision/digest, with a test of all fields
     residual: other webhooks that change Pods
   - id: sec/30
     attacker: author
@@ -346,7 +346,7 @@ rules:
     attacker: GitOps
     attack: reverts to a commit that was approved earlier
     outcome: only the revision that the last promotion replaced is a rollback; each other one gets a new revision number and a new digest
-    defense: controllers/rules/revision/digest; controllers/rules/rollout
+    defense: internal/revision/digest; internal/rollout
   - id: sec/65
     attacker: any
     attack: votes on many objects at once
@@ -359,23 +359,23 @@ rules:
     attacker: operator
     attack: shows approvers another spec than the digest covers
     outcome: the plugin and the pages show only content whose hash is the digest
-    defense: controllers/rules/revision, cmd/client/session
+    defense: internal/revision, internal/client/session
     residual: approvers may vote with kubectl annotate, without reading the diff
   - id: sec/780
     attacker: author
     attack: applies a harmless spec that cannot get a digest while approvers read the diff, and then restores the earlier spec
     outcome: the diff shows the stored revision of the digest, and says that the spec is newer
-    defense: cmd/client/view
+    defense: internal/client/view
   - id: sec/781
     attacker: author
     attack: changes a ConfigMap that only the Pods before an adoption use, and rolls back to them after the first promotion
     outcome: the first diff shows the whole rollback target, with the data of each ConfigMap
-    defense: controllers/rules/revision
+    defense: internal/revision
   - id: sec/91
     attacker: author
     attack: hides a change from kubectl countersign diff behind the name of a copied ConfigMap
     outcome: the command replaces the name of a copy only where the template refers to a ConfigMap
-    defense: controllers/rules/revision
+    defense: internal/revision
   - id: sec/173
     attacker: author
     attack: changes the order of init containers or the binary data of a ConfigMap, which the plugin does not show to approvers
@@ -385,17 +385,17 @@ rules:
     attacker: author
     attack: replaces the candidate while an approver reads the page, or hides a change with invisible characters
     outcome: the form has the digest that the page showed, and the page reveals such characters
-    defense: cmd/client/pages
+    defense: internal/client/pages
   - id: sec/231
     attacker: author
     attack: hides a new order of variables from the diff with a variable named 0, or a command with a no-break space
     outcome: only plain names identify the items of a list, and the diff reveals unusual spaces
-    defense: controllers/rules/explain/jsondiff, cmd/client/view
+    defense: internal/text/jsondiff, internal/client/view
   - id: sec/236
     attacker: author
     attack: adds a public Service, or disguises a line break, and the diff does not show it
     outcome: the diff shows both
-    defense: cmd/client/view
+    defense: internal/client/view
     residual: the digest covers the ports of a Service, but not its type or its addresses
   - id: sec/240
     attacker: author
@@ -409,7 +409,7 @@ rules:
     attacker: author
     attack: makes the browser of an approver send a vote from another site, or shows the page in a frame
     outcome: only a POST from the site itself votes, and no site can frame it
-    defense: cmd/client/pages
+    defense: internal/client/pages
   - id: sec/229
     attacker: outsider
     attack: redirects or replays a login to the web pages, or forges their cookies
@@ -428,7 +428,7 @@ rules:
     attacker: author
     attack: selects a weaker policy for the Release
     outcome: policies select namespaces by name. All matching policies apply, and without one nothing is promoted
-    defense: controllers/rules/approval; roles in config/rbac
+    defense: internal/approval; roles in config/rbac
     residual: mistakes of policy owners
   - id: sec/45
     attacker: tenant
@@ -439,13 +439,13 @@ rules:
     attacker: cluster-admin
     attack: makes an ApprovalPolicy less strict
     outcome: the policies at the switch judge the votes, and the AuditRecord keeps these policies; with config/static, only policy owners can change them
-    defense: controllers/rules/approval; role policy-owner; config/static
+    defense: internal/approval; role policy-owner; config/static
     residual: policy owners
   - id: sec/85
     attacker: author
     attack: mounts files of the node into a candidate, which runs before its approval
     outcome: a policy can require a Pod Security level, and Pods below that level do not start
-    defense: ApprovalPolicy, requirements.podSecurity; webhook; controllers/rules/rollout
+    defense: ApprovalPolicy, requirements.podSecurity; webhook; internal/rollout
     residual: without such a policy or a namespace level, there is only a warning
   - id: sec/145
     attacker: approver
@@ -457,7 +457,7 @@ rules:
     attacker: author
     attack: adds so many rules to a Release that the policies no longer apply, and starts privileged Pods
     outcome: too many rules block all promotions, but the requirements of the policies stay
-    defense: controllers/rules/approval
+    defense: internal/approval
 
 - rule: Break-glass needs a person who is not an author, and a review afterwards.
   attacks:
@@ -465,13 +465,13 @@ rules:
     attacker: on-call
     attack: uses break-glass without an emergency, or for their own change
     outcome: authors cannot use it, and it does not override a change freeze or a veto. The next promotion waits for another person's review
-    defense: webhook; policies; controllers/rules/rollout
+    defense: webhook; policies; internal/rollout
     residual: one person can promote in an emergency, which the operator reports
   - id: sec/123
     attacker: on call
     attack: changes a ConfigMap, or the spec with a GitOps tool, and then promotes it alone with break-glass
     outcome: if an author is unknown, break-glass needs two people
-    defense: controllers/rules/approval, at the request and at the switch
+    defense: internal/approval, at the request and at the switch
 
 - rule: Nobody can forge the result of a check, and no author can shorten an observation.
   attacks:
@@ -479,7 +479,7 @@ rules:
     attacker: author
     attack: applies another change and ends the observation, so that the operator cannot roll their revision back
     outcome: only a person who may approve or use break-glass, and who is no known author, can end it; the revision does not count as passed
-    defense: controllers/admission/webhook; controllers/rules/rollout; policy requests-name-their-sender
+    defense: controllers/webhook; internal/rollout; policy requests-name-their-sender
     residual: toward minObservationSeconds, the webhook also counts the time in which the operator is down
   - id: sec/22
     attacker: developer
@@ -491,13 +491,13 @@ rules:
     attacker: Pod
     attack: reports a wrong health, to cause or prevent rollbacks
     outcome: there is at most one automatic rollback for each switch
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: the operator cannot detect a wrong health report
   - id: sec/119
     attacker: developer
     attack: scales an unhealthy revision down and up during the observation, so that fewer ready Pods are enough
     outcome: an observation does not end while new Pods start, and they fail after progressDeadlineSeconds
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/125
     attacker: developer
     attack: makes a check query an address outside the cluster, redirects the login of a CheckTemplate, or deletes the Service of Prometheus
@@ -513,7 +513,7 @@ rules:
     attacker: approver
     attack: restarts the Pods during the observation again and again, so that a revision that fails after a while passes
     outcome: a restart begins the time of the observation again
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: constant restarts delay the next candidate
   - id: sec/197
     attacker: approver
@@ -533,13 +533,13 @@ rules:
     attacker: author
     attack: changes a ConfigMap or Secret after the approval
     outcome: the candidate uses immutable copies, which the digest covers
-    defense: controllers/rules/revision/configcopy; policy config-stays-as-approved
+    defense: internal/revision/configcopy; policy config-stays-as-approved
     residual: configuration that the application reads from other places
   - id: sec/88
     attacker: registry
     attack: moves the tag of an image after its approval, so that new Pods run another image
     outcome: the operator writes the digest of each tag into the Deployment before people can vote
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: images that were imported into the nodes, and images of checks' Jobs
   - id: sec/103
     attacker: developer
@@ -551,13 +551,13 @@ rules:
     attacker: author
     attack: moves a tag between two candidates with the same template, so that a Pod of the first candidate still runs when the second one is promoted
     outcome: a revision is not promoted while one of its Pods runs an image with another digest
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: images that were imported into the nodes and have no digest
   - id: sec/113
     attacker: registry
     attack: moves the tag of an adopted Deployment's image and requests a rollback to its copy
     outcome: the copy uses the digests that the tags had at the time of the approval
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/121
     attacker: developer
     attack: changes labels and annotations that an approved Pod reads about itself, through a Binding
@@ -568,32 +568,32 @@ rules:
     attacker: registry
     attack: moves the tag of an image that an adopted Deployment mounts as a volume, and requests a rollback to its copy
     outcome: a Deployment is adopted only if such images have digests
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/130
     attacker: developer
     attack: replaces a ConfigMap that active Pods still use, after the Release was deleted and created again
     outcome: copies of ConfigMaps and Secrets stay protected while a Deployment uses them
-    defense: policy config-stays-as-approved; controllers/rules/rollout
+    defense: policy config-stays-as-approved; internal/rollout
   - id: sec/190
     attacker: author
     attack: creates an immutable ConfigMap with the name of a deleted copy, and a Pod that uses it, so that the kubelet gives its data to approved Pods
     outcome: only the operator can create objects with the name of a copy
-    defense: policy config-stays-as-approved; controllers/rules/revision/configcopy
+    defense: policy config-stays-as-approved; internal/revision/configcopy
   - id: sec/760
     attacker: author
     attack: edits a ConfigMap that only the Pods of an adopted Deployment use, and rolls the first promotion back to that value
     outcome: the operator copies the ConfigMap when the Release arrives, and the approvers of the first promotion see that revision
-    defense: controllers/release/observe; controllers/rules/rollout
+    defense: controllers/release/observe; internal/rollout
   - id: sec/761
     attacker: author
     attack: changes the CronJob in a workloadRef while its adoption waits, or adopts a CronJob that the policy refuses, so that the operator runs it
     outcome: until the first promotion, the operator runs only the content that it found, and nothing that the policy refuses
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/762
     attacker: developer
     attack: deletes or replaces the ControllerRevision of a revision, so that approvers see other content, or a rollback fails
     outcome: only the operator can create or delete it, and each reader compares its data with the digest
-    defense: policy config-stays-as-approved; controllers/rules/revision
+    defense: policy config-stays-as-approved; internal/revision
 
 - rule: Only the operator and Kubernetes change the Deployments and Pods of a Release.
   attacks:
@@ -634,18 +634,18 @@ rules:
     attacker: author
     attack: changes one key of a rotating Secret, and waits until a trusted program rotates another one
     outcome: the copy takes only the values whose last recorded writer is a trusted program
-    defense: controllers/rules/revision/configcopy; policy config-stays-as-approved
+    defense: internal/revision/configcopy; policy config-stays-as-approved
     residual: anybody who controls the source of a rotating Secret controls its values
   - id: sec/292
     attacker: author
     attack: points a trusted program, such as External Secrets, at a Secret that people approved with fixed values
     outcome: that makes a candidate with an unknown author, because the digest covers which Secrets rotate
-    defense: controllers/rules/revision/configcopy
+    defense: internal/revision/configcopy
   - id: sec/293
     attacker: developer
     attack: hides another change in the restart of a trusted program, or requests a restart in its name
     outcome: the template stays as it was, and a request has the name of its writer
-    defense: controllers/rules/chart/restart; policy workloads-run-as-approved
+    defense: internal/workload/restart; policy workloads-run-as-approved
   - id: sec/134
     attacker: developer
     attack: resizes a Pod or its sidecar to almost no CPU
@@ -655,7 +655,7 @@ rules:
     attacker: developer
     attack: pauses a Deployment and changes its ReplicaSet while the policies are not installed, so that new Pods run another image
     outcome: the operator continues the Deployment, which then creates the approved ReplicaSet again
-    defense: controllers/rules/rollout; controllers/release/act
+    defense: internal/rollout; controllers/release/act
 
 - rule: Only the operator changes where the Services of a Release send traffic.
   attacks:
@@ -663,20 +663,20 @@ rules:
     attacker: developer
     attack: changes the selector, the ports or the external name of a Service
     outcome: only the operator changes them, each time with a higher epoch. New ports need a promotion, and their writer is an author
-    defense: policy only-releases-route-traffic; controllers/rules/chart/servicespec
+    defense: policy only-releases-route-traffic; internal/workload/servicespec
     residual: status.loadBalancer, which tenants normally cannot change
   - id: sec/43
     attacker: root of a node
     attack: steals the operator's token
     outcome: the operator reports and reverts switches that the status does not have
-    defense: separate nodes; controllers/rules/rollout
+    defense: separate nodes; internal/rollout
     residual: the token can switch traffic until somebody revokes it
     accepted: true
   - id: sec/49
     attacker: GitOps bot
     attack: changes the selector or the replicas again and again
     outcome: the webhook restores the selector, or the API server refuses the change, and the operator repairs and reports others
-    defense: policy only-releases-route-traffic; controllers/rules/rollout
+    defense: policy only-releases-route-traffic; internal/rollout
     residual: without the policy, the Release stalls and reports the conflict
   - id: sec/63
     attacker: former leader
@@ -717,27 +717,27 @@ rules:
     attacker: developer
     attack: removes a Service from the spec after a rollback, or adds a fault to the spec, so that people can delete and replace a Service with traffic
     outcome: a Service can be deleted only after a promotion that left it out
-    defense: controllers/rules/rollout; policy only-releases-route-traffic
+    defense: internal/rollout; policy only-releases-route-traffic
   - id: sec/209
     attacker: developer
     attack: deletes a Service that the active revision no longer uses, creates it again with the port of a debugger, and waits for a rollback
     outcome: a rollback moves only the Services of the active revision
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/211
     attacker: developer
     attack: does the same without a rollback, by an unapproved change between the removal and the deletion of the Service
     outcome: a deleted Service leaves the active revision, whatever the spec says
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/213
     attacker: developer
     attack: deletes a Service and creates it again, after a rollback to a revision that did not name it
     outcome: after a rollback, people can delete no other Services than before
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/214
     attacker: developer
     attack: deletes a Service during a rollback, and creates it again with the port of a debugger
     outcome: the operator routes a Service that was created again only with its approved ports
-    defense: controllers/rules/rollout
+    defense: internal/rollout
 
 - rule: No other Pod, endpoint or Service can receive the traffic of a Release.
   attacks:
@@ -757,7 +757,7 @@ rules:
     attacker: developer
     attack: creates an EndpointSlice for a Service before a Release names the Service, and keeps a part of its traffic
     outcome: the operator neither takes over nor switches a Service with endpoints that its selector does not explain. People with the right to delete EndpointSlices can delete them
-    defense: controllers/release/observe, which reads EndpointSlices by the name of the Service; controllers/rules/rollout; policy no-foreign-endpoints, which refuses new ones
+    defense: controllers/release/observe, which reads EndpointSlices by the name of the Service; internal/rollout; policy no-foreign-endpoints, which refuses new ones
   - id: sec/70
     attacker: developer
     attack: adds the labels of a Release to a Pod through a Binding
@@ -767,7 +767,7 @@ rules:
     attacker: developer
     attack: sets externalIPs of a Service to the address of a Pod, so that health checks reach another Pod
     outcome: a Service cannot use addresses of Pods
-    defense: policy no-internal-addresses; controllers/admission/index, which collects the Pod ranges of all Nodes
+    defense: policy no-internal-addresses; controllers/releaseindex, which collects the Pod ranges of all Nodes
     residual: "Pods whose address is not from spec.podCIDRs of a Node, without the Kubernetes admission plugin DenyServiceExternalIPs: SECURITY.md, Addresses"
   - id: sec/104
     attacker: tenant
@@ -783,30 +783,30 @@ rules:
     attacker: developer
     attack: creates a Pod with the labels of the active revision while the policies are not installed
     outcome: the operator deletes the Pod, and the status names it until then
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: docs/recovery.md says how to find a Pod that also copies the owner
   - id: sec/701
     attacker: developer
     attack: creates a ReplicaSet, Deployment, Job or Pod with the labels of a Release before the namespace has its label, and uses it after a promotion
     outcome: the operator inspects the namespace, and starts no candidate until people have deleted such objects
-    defense: controllers/admission/index; controllers/rules/rollout
+    defense: controllers/releaseindex; internal/rollout
     residual: "EndpointSlices that somebody moved before the label: SECURITY.md, Before a namespace has its label"
   - id: sec/703
     attacker: developer
     attack: creates such an object after the label, while the cache of the API server does not have the label yet
     outcome: the inspection begins only when the API server accepts the ReleaseIndex, which needs the label in that cache
-    defense: policy only-the-operator-writes; controllers/admission/index
+    defense: policy only-the-operator-writes; controllers/releaseindex
     residual: another API server whose cache is later still
   - id: sec/704
     attacker: author
     attack: creates a Release, computes its revision hash or the name of a copy, and gives it to other Pods before the namespace has its label
     outcome: no candidate can use a hash or a name that the inspection found
-    defense: controllers/admission/index; controllers/rules/rollout
+    defense: controllers/releaseindex; internal/rollout
   - id: sec/212
     attacker: author
     attack: uses the network of the node, so that an unapproved Pod and an active one share an address and a port
     outcome: with `hostNetwork`, the scheduler keeps the colors on different nodes
-    defense: controllers/rules/chart/placement
+    defense: internal/revision/placement
     residual: a Pod with `nodeName`, and other Pods with `hostNetwork`
   - id: sec/221
     attacker: developer
@@ -822,7 +822,7 @@ rules:
     attacker: developer
     attack: hides one EndpointSlice from Kubernetes, which then stops updating the others of its Service
     outcome: people cannot take a slice from Kubernetes, and a promotion waits until all slices have the label of the Release
-    defense: policy only-kubernetes-writes-endpoints; controllers/rules/rollout
+    defense: policy only-kubernetes-writes-endpoints; internal/rollout
   - id: sec/226
     attacker: developer
     attack: fills the metadata of Endpoints before a Release names their Service, so that Kubernetes cannot replace their addresses
@@ -863,7 +863,7 @@ rules:
     attacker: developer
     attack: applies a new spec while the Service of a deleted Release still selects the candidate's color
     outcome: after a deletion, the Service selects only the active revision
-    defense: controllers/rules/rollout; policy only-releases-route-traffic
+    defense: internal/rollout; policy only-releases-route-traffic
   - id: sec/129
     attacker: developer
     attack: adds an empty Release label to the Deployment of a deleted Release, so that no policy protects it later
@@ -873,7 +873,7 @@ rules:
     attacker: developer
     attack: deletes a Release and changes its remaining Pods, so that they count as approved in a new Release of the same name
     outcome: a revision belongs to one Release, so Pods of an earlier Release do not count
-    defense: controllers/rules/revision/digest
+    defense: internal/revision/digest
   - id: sec/154
     attacker: developer
     attack: gives a Release the label by which a pipeline prunes objects, so that the pipeline deletes it
@@ -884,7 +884,7 @@ rules:
     attacker: developer
     attack: creates a Release with the name of a deleted one, whose Pods another Release's Service still selects
     outcome: the operator makes this Service select only the revision that it served
-    defense: controllers/release/observe; controllers/rules/rollout
+    defense: controllers/release/observe; internal/rollout
   - id: sec/234
     attacker: developer
     attack: orphans the ReplicaSets of a deleted Release, and adopts them with another Deployment that runs unapproved Pods for the next Release
@@ -894,18 +894,18 @@ rules:
     attacker: pipeline that may delete the Release
     attack: deletes a Service, and creates it again with another selector, an owner, other ports or an externalName
     outcome: from the first promotion on, a new Service with that name selects nothing until the operator routes it to the active color
-    defense: webhook; policy no-foreign-endpoints; controllers/admission/index
+    defense: webhook; policy no-foreign-endpoints; controllers/releaseindex
     residual: the index lists the name a moment after the first promotion
   - id: sec/821
     attacker: pipeline that may delete the Release
     attack: deletes the Release, and makes Kubernetes scale up the ReplicaSet of a candidate that nobody approved
     outcome: the Deployments of a Release keep no old ReplicaSets, and an idle color ends with its Release
-    defense: controllers/release/act; controllers/rules/rollout
+    defense: controllers/release/act; internal/rollout
   - id: sec/822
     attacker: pipeline that may delete the Release
     attack: deletes the Release, also right after it has returned, and changes the Deployment or the selector that stays
     outcome: what serves keeps its labels and its protection until its last Service is deleted
-    defense: controllers/rules/rollout; controllers/admission/index; the policies for the objects of a Release
+    defense: internal/rollout; controllers/releaseindex; the policies for the objects of a Release
     residual: the pipeline can end the application, and then use the names of its Services for anything
   - id: sec/823
     attacker: pipeline that may delete the Release
@@ -916,22 +916,22 @@ rules:
     attacker: author
     attack: removes a Service that has joined the active revision from the spec, deletes it, and creates it for another Pod
     outcome: a Service is protected from the moment that the operator routes it, until a promotion removes it
-    defense: controllers/rules/rollout/serving; policy only-releases-route-traffic
+    defense: internal/rollout/serving; policy only-releases-route-traffic
   - id: sec/829
     attacker: pipeline that may delete the Release
     attack: deletes the Release and creates it again, to erase the pending review of a break-glass
     outcome: the ReleaseIndex keeps the pending reviews for the next Release with that name
-    defense: controllers/admission/index; controllers/rules/rollout/upkeep
+    defense: controllers/releaseindex; internal/rollout/retention
   - id: sec/824
     attacker: pipeline that may delete the Release
     attack: names the last Service of a deleted Release in another Release, and deletes that one too
     outcome: the protection stays, because only the label of a Service says which Release it belongs to
-    defense: controllers/admission/index
+    defense: controllers/releaseindex
   - id: sec/825
     attacker: pipeline that may delete the Release
     attack: replaces a Service while its Release is deleted, so that the next approval covers other ports unseen
     outcome: the Release returns to the approved ports, the diff shows the others, and the pipeline is their author
-    defense: controllers/rules/rollout/serving; controllers/rules/rollout/world
+    defense: internal/rollout/serving; internal/rollout/world
 
 - rule: A rollback restores only approved Pods, and needs approvals for more than one step.
   attacks:
@@ -939,50 +939,50 @@ rules:
     attacker: developer
     attack: leaves Pods of an unapproved revision that take hours to terminate, and deletes the Pods of the approved one
     outcome: a revision is not promoted or restored while its color still has a Pod of another revision
-    defense: controllers/rules/rollout; controllers/release/observe, which reads the Pods again from the API server
+    defense: internal/rollout; controllers/release/observe, which reads the Pods again from the API server
     residual: such Pods delay the next promotion until somebody deletes them with --force; a rollback to the previous revision does not wait
   - id: sec/72
     attacker: developer
     attack: adds the labels of an adopted Deployment to another Pod and requests a rollback
     outcome: a rollback restores an approved copy of the Deployment, and only the operator can use its labels
-    defense: controllers/rules/rollout; policy pods-run-as-approved
+    defense: internal/rollout; policy pods-run-as-approved
     residual: until the first promotion, its namespace can change the old Pods and their labels, and does not count as an author
   - id: sec/92
     attacker: author
     attack: names a Service that does not exist during a rollback to an older revision
     outcome: a rollback uses the approved Services, and not those in the current spec
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/112
     attacker: developer
     attack: scales an adopted Deployment to zero, so that its copy can be restored together with an unapproved Pod
     outcome: a copy can only be restored if it is complete and has no other Pods
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/138
     attacker: author
     attack: sets minReadySeconds to years, so that the Pods of an earlier revision never become available
     outcome: a rollback restores the whole Deployment as it was approved
-    defense: controllers/rules/rollout; controllers/release/act
+    defense: internal/rollout; controllers/release/act
   - id: sec/161
     attacker: developer
     attack: gives a Deployment more ConfigMaps than the status can record, before a Release adopts it
     outcome: the Release says so before anybody approves it
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/191
     attacker: developer
     attack: changes the image of a Pod of the previous revision while the policies are not installed, and then requests a rollback
     outcome: the operator deletes the Pod, and rolls back only when the others run what was approved
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/195
     attacker: developer
     attack: pauses a Deployment, sets another image, and waits until a Release adopts it, so that a rollback runs this image
     outcome: the copy has the template of the ReplicaSet that serves
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: the image of a single Pod can differ from its Deployment; approvers see the image that a rollback would run
   - id: sec/202
     attacker: author
     attack: rolls back past a security fix, in one step or in several
     outcome: only a rollback to the revision that the last promotion replaced needs no approval
-    defense: controllers/rules/rollout
+    defense: internal/rollout
 
 - rule: Only cluster administrators and trusted programs restore a backup.
   attacks:
@@ -996,7 +996,7 @@ rules:
     attacker: namespace administrator, or an author through a GitOps controller with cluster-admin
     attack: plants objects that look like a backup, and confirms the restore or commits the confirmation
     outcome: the webhook signs only the confirmation of an administrator or a trusted program, for one digest, and never one from a manifest
-    defense: webhook; policy votes-are-personal; controllers/rules/rollout/serving
+    defense: webhook; policy votes-are-personal; internal/rollout/serving
     residual: an administrator who confirms objects that a tenant wrote before Countersign was installed
 - rule: An unapproved change of a Release cannot prevent a rollback.
   attacks:
@@ -1010,39 +1010,39 @@ rules:
     attacker: author
     attack: applies a new spec and deletes the Pods of the previous revision when the active one fails
     outcome: the previous revision has as much time to become ready again as a candidate
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/118
     attacker: author
     attack: applies a new spec that takes the color of the previous revision, so that no rollback target remains
     outcome: the last active revision can be restored until the next promotion
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/131
     attacker: author
     attack: applies a spec with a short deadline while the active revision fails and the previous one has no Pods, to cancel the rollback
     outcome: only approved values decide about the active revision, and the previous one has at least 10 minutes to recover
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: "people who can delete its Pods or its ServiceAccount for 10 minutes: SECURITY.md, Availability"
   - id: sec/137
     attacker: author
     attack: adds a Service to the spec that selects the idle color, so that no earlier revision can be deployed there
     outcome: a rollback looks only at Services that the operator switches
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/140
     attacker: author
     attack: writes a ConfigMap named .. into the spec, so that the operator cannot read the Release while its revision fails
     outcome: names are checked, and only an answer that can change stops a decision
-    defense: controllers/release/observe; controllers/rules/revision/speccheck
+    defense: controllers/release/observe; internal/revision/speccheck
   - id: sec/144
     attacker: author
     attack: scales the Release up, so that a rollback to an earlier revision waits for Pods that the cluster has no room for
     outcome: a rollback needs as many Pods as serve now
-    defense: controllers/rules/rollout
+    defense: internal/rollout
     residual: without room for one more Pod, people have to scale the Release down first
   - id: sec/158
     attacker: author
     attack: replaces and deletes the Services of a Release, so that a rollback has too many for the status
     outcome: a rollback leaves out deleted Services
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/162
     attacker: developer
     attack: lets 64 accounts change a Release, so that nobody else can revert it
@@ -1057,12 +1057,12 @@ rules:
     attacker: author
     attack: names a Service of the active revision as a preview, so that the operator repairs it forever and never rolls back
     outcome: a candidate waits if its preview Services have another use
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/170
     attacker: author
     attack: names a Service that refuses every write, so that the operator stops there and never rolls back
     outcome: the operator first writes what the active revision needs
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/171
     attacker: author
     attack: makes a write of the operator fail again and again, so that it waits for minutes before it notices a failing revision
@@ -1072,17 +1072,17 @@ rules:
     attacker: author
     attack: renames a label of the template, so that the operator takes ownership of such a Service
     outcome: a rollback waits only for Services of the active revision
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/204
     attacker: author
     attack: lets the Pods of an unapproved candidate take an hour to end, so that a rollback waits for them
     outcome: the operator gives these Pods 30 seconds to end
-    defense: controllers/rules/rollout; controllers/release/act
+    defense: internal/rollout; controllers/release/act
   - id: sec/207
     attacker: author
     attack: lets these Pods wait for a preStop hook that never answers, so that their node exceeds the 30 seconds
     outcome: the operator then deletes them without waiting for the node
-    defense: controllers/rules/rollout; controllers/release/act
+    defense: internal/rollout; controllers/release/act
 
 - rule: Large objects and competing writes cannot prevent a rollback.
   attacks:
@@ -1112,12 +1112,12 @@ rules:
     attacker: developer
     attack: creates a Service with the name of a preview Service, to prevent rollbacks to older revisions
     outcome: a rollback does not wait for a Service of another owner
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/139
     attacker: developer
     attack: deletes a Service of the active revision, so that a rollback waits for its preview Service
     outcome: a rollback does not wait for deleted Services
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/141
     attacker: developer
     attack: writes a number into the adopted Deployment that has no digest, so that the operator cannot read the Release
@@ -1132,7 +1132,7 @@ rules:
     attacker: developer
     attack: keeps a preview Service from being created or deleted, so that a rollback to an earlier revision waits for it
     outcome: a rollback does not depend on preview Services
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/168
     attacker: developer
     attack: keeps changing a Service that no Release owns, so that a rollback never reaches the other Services
@@ -1142,7 +1142,7 @@ rules:
     attacker: namespace admin
     attack: sets a quota for ControllerRevisions, so that a rollback to an earlier revision waits for a record
     outcome: writes that only matter later come last
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/215
     attacker: developer
     attack: creates 1,500 ReplicaSets with the names that the ReplicaSets of a rollback will have
@@ -1160,7 +1160,7 @@ rules:
     attacker: any
     attack: puts line breaks, escapes or JSON into usernames and comments
     outcome: users with other characters in their name cannot vote, and comments cannot have control characters
-    defense: policy votes-are-personal; controllers/rules/approval/receipt
+    defense: policy votes-are-personal; internal/approval/receipt
     residual: people with other usernames cannot vote
   - id: sec/58
     attacker: admin
@@ -1173,17 +1173,17 @@ rules:
     attacker: any
     attack: relies on the status while other endpoints get traffic
     outcome: condition Available is Unknown and names these endpoints
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/83
     attacker: any
     attack: relies on the status of a recreated Release, which shows no active revision
     outcome: condition Available names the active Pods
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/86
     attacker: any
     attack: follows the advice of reason NameTaken and deletes a production Service or Release
     outcome: the message suggests another Service, or to ask the owner of the Release
-    defense: controllers/rules/rollout; docs/troubleshooting.md
+    defense: internal/rollout; docs/troubleshooting.md
   - id: sec/135
     attacker: author
     attack: writes a fake approval into the path of a check, which the operator repeats in an event
@@ -1193,7 +1193,7 @@ rules:
     attacker: developer
     attack: puts a line break into a name that the operator quotes, so that an event seems to contain an approval
     outcome: every message has one line
-    defense: controllers/rules/rollout
+    defense: internal/rollout
   - id: sec/174
     attacker: author
     attack: lets the application print text that looks like a message of Countersign to approvers
@@ -1203,7 +1203,7 @@ rules:
     attacker: person on call
     attack: writes a sentence of the operator into the reason for break-glass, so that the event also reports a review
     outcome: the operator quotes the ticket and the reason
-    defense: controllers/rules/rollout
+    defense: internal/rollout
 
 - rule: The guards apply to every verb and API version, and to the object as it is stored.
   attacks:
@@ -1235,7 +1235,7 @@ rules:
     attacker: cluster-admin
     attack: deletes or weakens a policy, a binding or the webhook
     outcome: the self-test stops all promotions, and config/static refuses the change even for system:masters
-    defense: controllers/admission/selftest; config/static; receipts
+    defense: controllers/selftest; config/static; receipts
     residual: managed control planes do not support config/static
   - id: sec/56
     attacker: cluster-admin
@@ -1253,7 +1253,7 @@ rules:
     attacker: outage
     attack: the webhook, a key, a policy or its parameter is missing
     outcome: promotions stop, and rollbacks still work
-    defense: failurePolicy Fail; policies votes-are-personal, requests-name-their-sender; controllers/rules/rollout
+    defense: failurePolicy Fail; policies votes-are-personal, requests-name-their-sender; internal/rollout
     residual: Releases wait, and only the audit log records who requests a rollback while the webhook does not answer
   - id: sec/98
     attacker: administrator by mistake
@@ -1264,12 +1264,12 @@ rules:
     attacker: approver
     attack: loses the permission to approve, or the candidate fails its checks, after a promotion was recorded and while the webhook does not answer
     outcome: traffic moves only after the self-test, and the operator cancels an interrupted promotion and checks everything again
-    defense: controllers/release; controllers/rules/rollout
+    defense: controllers/release; internal/rollout
   - id: sec/237
     attacker: cluster-admin
     attack: removes only-releases-route-traffic, and moves a Service for a promotion that the self-test has just stopped, so that the operator finishes it
     outcome: the operator tests the gate before it records a promotion, so there is none to finish. It restores the Service
-    defense: controllers/release; controllers/rules/rollout
+    defense: controllers/release; internal/rollout
     residual: if a crash, a changed policy or an expired approval interrupts a recorded promotion, an administrator can finish it this way
 
 - rule: Tenants cannot use the operator to read or change the objects of others.
@@ -1308,7 +1308,7 @@ rules:
     attacker: tenant
     attack: writes a guess into a Secret, and compares its hash with that of another tenant's Secret in the status of a Release
     outcome: the hash depends on the namespace, and the record of the webhook has another one
-    defense: controllers/rules/revision/configcopy
+    defense: internal/revision/configcopy
 
 - rule: Tenants cannot exhaust the memory of the operator, the webhook or the web pages.
   attacks:
@@ -1321,7 +1321,7 @@ rules:
     attacker: developer
     attack: sends many large Releases at once as dry runs, so that the webhooks run out of memory and refuse votes
     outcome: the webhook handles two large requests at a time, and small ones in parallel
-    defense: controllers/admission/webhook; a request waits before it is read
+    defense: controllers/webhook; a request waits before it is read
   - id: sec/99
     attacker: tenant
     attack: makes Pods of many unapproved Releases answer checks with thousands of headers and then hang, so that the operators run out of memory
@@ -1332,13 +1332,13 @@ rules:
     attacker: Pod
     attack: sends endless headers to the metrics port, so that the operators run out of memory and rollbacks stop
     outcome: each port reads from 64 connections at once, with 8 KiB of headers each, and distributes them among clients
-    defense: controllers/process/serve; NetworkPolicy
+    defense: internal/server/serve; NetworkPolicy
     residual: on a busy node, the operator has only its requested CPU and answers slowly
   - id: sec/102
     attacker: Pod
     attack: sends endless headers or bodies to the webhook, so that changes of Releases are refused or delayed
     outcome: an unfinished request does not delay other requests
-    defense: controllers/process/serve; controllers/admission/webhook; NetworkPolicy
+    defense: internal/server/serve; controllers/webhook; NetworkPolicy
     residual: requests of more than 128 KiB take up to 2 seconds. On a busy node, all requests take longer, and some are refused
   - id: sec/107
     attacker: tenant
@@ -1356,7 +1356,7 @@ rules:
     attacker: author
     attack: adopts a Deployment with thousands of containers, so that the operators run out of memory
     outcome: a copy has to pass the same checks as the template of a Release, and the cache keeps no containers
-    defense: controllers/rules/rollout; controllers/release/caches
+    defense: internal/rollout; controllers/release/caches
   - id: sec/175
     attacker: namespace admin
     attack: creates a ControllerRevision with a million empty containers, so that all operators run out of memory
@@ -1391,7 +1391,7 @@ rules:
     attacker: author
     attack: proposes a change whose page takes more memory than the server has
     outcome: each page has limits for what it reads and writes. People can only reject a larger change there
-    defense: cmd/client/pages
+    defense: internal/client/pages
     residual: "many large Releases slow down the lists of the whole cluster: docs/web.md"
 
 - rule: Tenants cannot delay the promotions and rollbacks of others.
@@ -1406,13 +1406,13 @@ rules:
     attacker: tenant
     attack: slows the API server down, so that the self-test fails and stops all promotions
     outcome: "a timeout is not a failed test: one promotion waits and tries again, and others continue"
-    defense: controllers/admission/selftest
+    defense: controllers/selftest
     residual: after 5 minutes without a result, promotions stop until there is one
   - id: sec/100
     attacker: tenant
     attack: creates two ApprovalPolicies without a common open window, so that the operator searches for one for minutes
     outcome: the search stops after 3,000 windows and continues later, and schedules such as February 30 are refused
-    defense: controllers/rules/approval
+    defense: internal/approval
   - id: sec/120
     attacker: tenant
     attack: changes hundreds of large Releases all the time, or makes their Pods fail, to delay the Releases of other tenants
@@ -1428,17 +1428,17 @@ rules:
     attacker: policy owner
     attack: creates policies with thousands of seats, so that every decision takes minutes
     outcome: if the policies of a namespace are together too large, nobody can approve there, and the operator does not evaluate them
-    defense: controllers/rules/approval
+    defense: internal/approval
   - id: sec/169
     attacker: policy owner
     attack: requires checks in the namespace of the self-test, so that the gate seems broken for everybody
     outcome: policies do not apply to the self-test
-    defense: controllers/admission/webhook
+    defense: controllers/webhook
   - id: sec/181
     attacker: policy owner
     attack: covers a namespace with 30 policies that need 32 people each, so that the operator has no time for the checks of other tenants
     outcome: the time for a decision does not depend on how many people and groups the policies need
-    defense: controllers/rules/approval
+    defense: internal/approval
   - id: sec/238
     attacker: developer
     attack: approves or changes many Releases at once, so that the rollback of another one gets no worker

@@ -145,12 +145,12 @@ var bucketVariables = edit{from: "        env:\n", to: `        {{- with .Values
         env:
 `, times: 1}
 
-// acceptedLogins replaces the default of controllers/rules/approval/identity.
+// acceptedLogins replaces the default of internal/approval/identity.
 var acceptedLogins = edit{
 	from: `{"authentication.kubernetes.io/credential-id":"JTI=","countersign.dev/login":""}`, to: `{{ include "countersign.logins" . }}`, times: 1,
 }
 
-// namesOfPeople replaces the defaults of controllers/rules/approval/identity.
+// namesOfPeople replaces the defaults of internal/approval/identity.
 var namesOfPeople = edit{
 	from:  "r'([^:/@]+:)?[^:/@]+@[^:/@]+'\n  - name: programs\n    expression: r''",
 	to:    "r'{{ include \"countersign.people\" . }}'\n  - name: programs\n    expression: r'{{ .Values.programs }}'",

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/keys"
-	"github.com/countersign/countersign/controllers/admission/selftest"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
+	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 func eventTables() string {
@@ -21,7 +21,7 @@ func eventTables() string {
 	}{
 		{"Events of a Release", effect.EventExplanations()},
 		{"Events of the approval gate, in namespace `" + v1alpha1.ProbeNamespace + "`", selftest.Events()},
-		{"Events of the receipt keys, in the namespace of the operator", keys.Events()},
+		{"Events of the receipt keys, in the namespace of the operator", signingkey.Events()},
 	} {
 		fmt.Fprintf(&w, "\n### %s\n\n| reason | meaning | what to do |\n|---|---|---|\n", part.title)
 		for _, e := range part.events {

@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/controllers/admission/index"
-	"github.com/countersign/countersign/controllers/admission/selftest"
-	"github.com/countersign/countersign/controllers/admission/webhook"
 	"github.com/countersign/countersign/controllers/audit"
 	"github.com/countersign/countersign/controllers/release/checks"
-	"github.com/countersign/countersign/controllers/telemetry"
-	"github.com/countersign/countersign/controllers/telemetry/notify"
+	"github.com/countersign/countersign/controllers/releaseindex"
+	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/internal/telemetry"
+	"github.com/countersign/countersign/internal/telemetry/notify"
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 )
@@ -49,7 +49,7 @@ func metricTables() (string, error) {
 }
 
 func operatorMetrics() []prometheus.Collector {
-	return slices.Concat(telemetry.Collectors(), selftest.Collectors(), index.Collectors(), checks.Collectors(), notify.Collectors(), audit.Collectors())
+	return slices.Concat(telemetry.Collectors(), selftest.Collectors(), releaseindex.Collectors(), checks.Collectors(), notify.Collectors(), audit.Collectors())
 }
 
 // families returns the metrics in the order of their names, each with one series.

@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/keys"
-	"github.com/countersign/countersign/controllers/admission/selftest"
-	"github.com/countersign/countersign/controllers/admission/webhook"
-	"github.com/countersign/countersign/controllers/rules/rollout/effect"
-	"github.com/countersign/countersign/controllers/telemetry"
+	"github.com/countersign/countersign/controllers/selftest"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/telemetry"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
@@ -66,7 +66,7 @@ func TestEventsAreExplained(t *testing.T) {
 		"v1alpha1.SelfTestPassed": v1alpha1.SelfTestPassed, "v1alpha1.ReasonGateBroken": v1alpha1.ReasonGateBroken, "v1alpha1.ReasonGateNotVerified": v1alpha1.ReasonGateNotVerified,
 	}
 	for file, events := range map[string][]effect.Explanation{
-		"../../../controllers/admission/selftest/events.go": selftest.Events(), "../../../controllers/admission/keys/events.go": keys.Events(),
+		"../../../controllers/selftest/events.go": selftest.Events(), "../../../controllers/signingkey/events.go": signingkey.Events(),
 	} {
 		source, err := os.ReadFile(file)
 		if err != nil {

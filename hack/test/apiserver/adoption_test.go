@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/records"
-	facts "github.com/countersign/countersign/controllers/rules/rollout/world"
+	"github.com/countersign/countersign/internal/client/records"
+	facts "github.com/countersign/countersign/internal/rollout/world"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"

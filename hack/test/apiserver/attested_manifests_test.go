@@ -16,8 +16,8 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
-	rendered "github.com/countersign/countersign/controllers/rules/revision/manifests"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	rendered "github.com/countersign/countersign/internal/workload/manifests"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"

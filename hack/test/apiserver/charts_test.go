@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/mirror"
+	"github.com/countersign/countersign/internal/workload/mirror"
 )
 
 // promotedChart is a running chart after its first promotion and the observation.

@@ -14,8 +14,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	rbac "github.com/countersign/countersign/cmd/client/rights"
-	"github.com/countersign/countersign/cmd/client/view"
+	rbac "github.com/countersign/countersign/internal/client/rights"
+	"github.com/countersign/countersign/internal/client/view"
 )
 
 // TestDoctorNamesEachWayAndItsRemedy gives one ServiceAccount one right after the other. Each time, the account makes its write, doctor

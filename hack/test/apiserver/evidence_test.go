@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/records"
-	audited "github.com/countersign/countersign/controllers/rules/approval/record"
+	audited "github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/records"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"

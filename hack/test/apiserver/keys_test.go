@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/keys"
-	"github.com/countersign/countersign/controllers/admission/webhook"
-	receipts "github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/controllers/webhook"
+	receipts "github.com/countersign/countersign/internal/approval/receipt"
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,7 +37,7 @@ func TestKeyRotation(t *testing.T) {
 	s.mustApply(t, "dev", s.manifest(t, "v2"))
 	digest = s.awaitTested(t)
 	s.mustVote(t, "alice", digest)
-	s.rotate(t, digest, keys.Compromised)
+	s.rotate(t, digest, signingkey.Compromised)
 	s.await(t, "alice's vote no longer counts", func(r *v1alpha1.Release) bool {
 		return len(r.Status.Votes) > 0 && !r.Status.Votes[0].Counted && strings.Contains(r.Status.Votes[0].Why, "no longer trusted")
 	})
@@ -56,7 +56,7 @@ func TestForeignKey(t *testing.T) {
 			eventually(t, "admin writes the keys", func() string { return text(s.writeKeys(t, s.admin)) })
 		})
 		s.awaitApproved(t, v1alpha1.ReasonGateBroken, "does not have the keys that the operator trusts")
-		s.rotate(t, digest, keys.Compromised)
+		s.rotate(t, digest, signingkey.Compromised)
 		// The list of authors was signed with the previous key too.
 		s.awaitApproved(t, v1alpha1.ReasonAuthorsUnknown)
 		s.operator.controller.awaitReady(t)
@@ -80,7 +80,7 @@ func (s *shop) writeKeys(t *testing.T, by *actor) error {
 func (s *shop) rotate(t *testing.T, digest, how string) {
 	t.Helper()
 	before := s.currentKey(t)
-	patch := `{"metadata":{"annotations":{"` + keys.RotateAnnotation + `":"` + how + `"}}}`
+	patch := `{"metadata":{"annotations":{"` + signingkey.RotateAnnotation + `":"` + how + `"}}}`
 	_, err := s.admin.resource("configmaps", systemNamespace).Patch(within(t), receipts.KeysConfigMap, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)

@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
 	"github.com/countersign/countersign/hack/test/e2e/story"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // portChart has a Service with a selector. Its ports and one label follow the values.

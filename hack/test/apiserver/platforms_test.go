@@ -15,8 +15,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/identity"
-	"github.com/countersign/countersign/controllers/rules/approval/identity/identitytest"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/identity/identitytest"
 )
 
 // login is what a platform tells the API server about a user.

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/keys"
-	receipts "github.com/countersign/countersign/controllers/rules/approval/receipt"
+	"github.com/countersign/countersign/controllers/signingkey"
 	"github.com/countersign/countersign/hack/test/harness"
+	receipts "github.com/countersign/countersign/internal/approval/receipt"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -211,7 +211,7 @@ func TestOutages(t *testing.T) {
 	t.Run("sec/62 the signing key is deleted", func(t *testing.T) {
 		before := s.currentKey(t)
 		for _, slot := range []string{"a", "b"} {
-			err := s.admin.resource("secrets", systemNamespace).Delete(within(t), keys.SecretPrefix+slot, metav1.DeleteOptions{})
+			err := s.admin.resource("secrets", systemNamespace).Delete(within(t), signingkey.SecretPrefix+slot, metav1.DeleteOptions{})
 			if err != nil && !apierrors.IsNotFound(err) {
 				t.Fatal(err)
 			}

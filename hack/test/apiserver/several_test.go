@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
+	"github.com/countersign/countersign/internal/client/session"
 	"github.com/go-logr/logr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"

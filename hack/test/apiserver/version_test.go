@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/admission/keys"
+	"github.com/countersign/countersign/controllers/signingkey"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -73,7 +73,7 @@ func TestWriteGoldenFiles(t *testing.T) {
 	objects := []*unstructured.Unstructured{}
 	for _, from := range [][3]string{
 		{"namespaces", "", "kube-system"}, {"namespaces", "", s.namespace}, {"approvalpolicies"}, {"auditrecords"},
-		{"configmaps", systemNamespace, "countersign-trusted-keys"}, {"secrets", systemNamespace, keys.ConfigKeyName},
+		{"configmaps", systemNamespace, "countersign-trusted-keys"}, {"secrets", systemNamespace, signingkey.ConfigKeyName},
 	} {
 		objects = append(objects, s.listed(t, from[0], from[1], from[2])...)
 	}

@@ -20,7 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/imageref"
 )
 
 // wholeChart is a shop whose developer deploys testdata/whole-chart.yaml with Helm, and may not delete Releases.

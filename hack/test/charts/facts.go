@@ -28,8 +28,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
-	"github.com/countersign/countersign/controllers/rules/chart/otherworkloads"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
 )
 
 // A snapshot has the objects of one namespace by their IDs. They share their memory with the cache, so nobody may change them.

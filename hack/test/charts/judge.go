@@ -22,7 +22,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision/pin"
+	"github.com/countersign/countersign/internal/revision/pin"
 )
 
 // A judge compares outcomes, and knows nothing about the change that led to them.

@@ -22,8 +22,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
-	"github.com/countersign/countersign/controllers/rules/revision/configcopy"
 	"github.com/countersign/countersign/hack/test/harness"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 )
 
 // A pair is one installation of a chart: a namespace with Countersign, and its plain twin.

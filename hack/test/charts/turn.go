@@ -19,7 +19,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
-	"github.com/countersign/countersign/controllers/rules/chart/hook"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
 // A turn looks at the cache once a second. A result counts when it has stayed the same for one of these times.

@@ -17,9 +17,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/approval/receipt"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/countersign/countersign/hack/test/harness"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/approval/record"
 )
 
 // audit plays the auditor, who has the bucket and one hash, but no cluster.

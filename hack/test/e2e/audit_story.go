@@ -23,12 +23,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/test/e2e/story"
 	"github.com/countersign/countersign/hack/test/harness"
+	"github.com/countersign/countersign/internal/approval/record"
 )
 
 // auditPolicy requires two people, and attestations of the image and of the manifests.

@@ -13,12 +13,12 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/countersign/countersign/cmd/client/pages"
-	"github.com/countersign/countersign/cmd/client/session"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/controllers/rules/approval/identity/identitytest"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/test/harness"
+	"github.com/countersign/countersign/internal/approval/identity/identitytest"
+	"github.com/countersign/countersign/internal/client/pages"
+	"github.com/countersign/countersign/internal/client/session"
 	"github.com/spf13/cobra"
 )
 

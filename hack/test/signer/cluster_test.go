@@ -21,11 +21,11 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/approval/attestation"
-	"github.com/countersign/countersign/controllers/rules/approval/provenance"
-	"github.com/countersign/countersign/controllers/rules/revision/manifests"
 	"github.com/countersign/countersign/hack/test/gitea"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/provenance"
+	"github.com/countersign/countersign/internal/workload/manifests"
 )
 
 // releaseManifest returns a Release with one image.

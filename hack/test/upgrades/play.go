@@ -23,8 +23,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/rules/revision"
 	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/internal/revision"
 )
 
 // patience is how long a story waits for each result.

@@ -15,11 +15,11 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/client/archive"
-	"github.com/countersign/countersign/cmd/client/delivery"
-	"github.com/countersign/countersign/cmd/client/records"
-	"github.com/countersign/countersign/controllers/rules/approval"
-	"github.com/countersign/countersign/controllers/rules/approval/record"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/archive"
+	"github.com/countersign/countersign/internal/client/delivery"
+	"github.com/countersign/countersign/internal/client/records"
 )
 
 // TestReportOfAYear opens the HTML file. Its records are invented and have no signatures, because no test can wait for a year.

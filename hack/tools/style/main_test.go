@@ -59,13 +59,13 @@ func TestGeneratedFilesAreSkipped(t *testing.T) {
 
 func TestBelongsToProduct(t *testing.T) {
 	for path, want := range map[string]bool{
-		"main.go":                          true,
-		"controllers/release/act/act.go":   true,
-		"controllers/hack/a.go":            true,
-		"hack/sim/sim.go":                  false,
-		"controllers/release/a_test.go":    false,
-		"cmd/client/testdata/program/a.go": false,
-		"controllers/rules/stagetest/a.go": false,
+		"main.go":                               true,
+		"controllers/release/act/act.go":        true,
+		"controllers/hack/a.go":                 true,
+		"hack/sim/sim.go":                       false,
+		"controllers/release/a_test.go":         false,
+		"internal/client/testdata/program/a.go": false,
+		"internal/rollout/stagetest/a.go":      false,
 	} {
 		if got := belongsToProduct(path); got != want {
 			t.Errorf("%s: got %t, want %t", path, got, want)

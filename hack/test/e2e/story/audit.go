@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/controllers/rules/chart/servicespec"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // Request is an API request from the API server's audit log.

@@ -1,0 +1,215 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package releaseindex
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/server/paging"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// smallPages reads a whole list, but only a few objects at once. People can make each of them large.
+var smallPages = paging.Limits{PageSize: 10}
+
+// copyName matches the name of a copy of a ConfigMap or Secret, in the JSON of a Pod.
+var copyName = regexp.MustCompile(`"([a-z0-9.-]{1,236}\.countersign-copy)"`)
+
+// inspection looks at the objects that people could write before a namespace had its label. It cannot use a label
+// selector, because an object can have the labels of Countersign in its Pod template alone.
+//
+// A deleted Release or a backup can leave Deployments with ReplicaSets and Pods. Those may stay, because the
+// policies and the operator control them from now on. Their Pods never count as those of a candidate.
+//
+// For example, the first Release of a namespace is shop, and the inspection finds two objects:
+//
+//   - Deployment shop-blue has the name, the selector and the Pod labels that the operator would give it. It may
+//     stay, but no candidate can use the revision hash in its template.
+//   - ReplicaSet old has the same Pod labels, but no owner. It could run unapproved Pods behind the Service. So
+//     replicaset/old is the blocking object, and Release shop waits until somebody deletes it.
+type inspection struct {
+	// hasActiveRevision is true for each Release with an active revision. The namespace had its label when that
+	// revision was promoted.
+	hasActiveRevision map[string]bool
+	// selectors has the selector of each Deployment that the operator could have created.
+	selectors map[types.UID]map[string]string
+	// untrustedNames has the revision hashes and the names of copies that the objects use. No candidate may use them.
+	untrustedNames map[string]bool
+	// blockingObject is the first object that people have to delete, such as replicaset/old.
+	blockingObject string
+}
+
+// inspectNamespace writes the result of an inspection to the index.
+//
+//guard:i1
+func (r *Reconciler) inspectNamespace(ctx context.Context, index *v1alpha1.ReleaseIndex) error {
+	var releases v1alpha1.ReleaseList
+	if err := r.Client.List(ctx, &releases, client.InNamespace(index.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return err
+	}
+	in := inspection{
+		hasActiveRevision: map[string]bool{},
+		selectors:         map[types.UID]map[string]string{},
+		untrustedNames:    map[string]bool{},
+	}
+	for i := range releases.Items {
+		rel := &v1alpha1.Release{} // the list has only an outline of a large Release
+		if err := r.Client.Get(ctx, client.ObjectKeyFromObject(&releases.Items[i]), rel); client.IgnoreNotFound(err) != nil {
+			return err
+		}
+		in.hasActiveRevision[releases.Items[i].Name] = rel.Status.Active != nil
+	}
+
+	// Deployments come first, because the inspection of a ReplicaSet needs the selector of its owner.
+	kinds := []client.ObjectList{
+		&appsv1.DeploymentList{},
+		&appsv1.ReplicaSetList{},
+		&batchv1.CronJobList{},
+		&batchv1.JobList{},
+		&corev1.PodList{},
+	}
+	for _, kind := range kinds {
+		for object, err := range paging.List[client.Object](ctx, r.Live, kind, smallPages, client.InNamespace(index.Namespace)) {
+			if err != nil {
+				return err
+			}
+			if err := in.inspectObject(ctx, r.Client, object); err != nil {
+				return err
+			}
+		}
+	}
+
+	index.Planted = in.blockingObject
+	index.Inspected = in.blockingObject == ""
+	if index.Inspected {
+		index.Spent = slices.Sorted(maps.Keys(in.untrustedNames))
+	}
+	return nil
+}
+
+// inspectObject adds one object to the inspection. An object is regular if the operator could have created it.
+//
+//guard:i1
+func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runtime.Object) error {
+	switch o := o.(type) {
+	case *appsv1.Deployment:
+		name, selector := workloadOf(o.Spec.Template.Labels)
+		regular := isRegularDeployment(o, name, selector)
+		if regular {
+			in.selectors[o.UID] = selector
+		}
+		in.addFinding("deployment/"+o.Name, o.Spec.Template.Labels, regular, nil)
+	case *appsv1.ReplicaSet:
+		in.addFinding("replicaset/"+o.Name, o.Spec.Template.Labels, in.isRegularReplicaSet(o), nil)
+	case *batchv1.CronJob:
+		podLabels := o.Spec.JobTemplate.Spec.Template.Labels
+		name, selector := workloadOf(podLabels)
+		regular := o.Name == name && selector[v1alpha1.PartLabel] != ""
+		in.addFinding("cronjob/"+o.Name, podLabels, regular, nil)
+	case *batchv1.Job:
+		// Its result could be forged, and people may not delete it. The operator runs a missing check again.
+		release, hasReleaseLabel := o.Labels[v1alpha1.ReleaseLabel]
+		if hasReleaseLabel && !in.hasActiveRevision[release] {
+			return client.IgnoreNotFound(c.Delete(ctx, o, client.PropagationPolicy(metav1.DeletePropagationBackground)))
+		}
+	case *corev1.Pod:
+		// A kubelet keeps the data of an immutable object for as long as any Pod uses its name.
+		spec, _ := json.Marshal(o.Spec) // it came from JSON
+		var copies []string
+		for _, match := range copyName.FindAllSubmatch(spec, v1alpha1.IndexLimit+1) {
+			copies = append(copies, string(match[1]))
+		}
+		getsNoTraffic := o.Labels[v1alpha1.ColorLabel] == "" && o.Labels[v1alpha1.RoutableLabel] == ""
+		belongsToCheck := getsNoTraffic && in.hasActiveRevision[o.Labels[v1alpha1.ReleaseLabel]]
+		name, _ := workloadOf(o.Labels)
+		in.addFinding("pod/"+o.Name, o.Labels, name != "" || belongsToCheck, copies)
+	}
+	return nil
+}
+
+// isRegularDeployment reports whether a Deployment has this name and exactly this selector, and will keep
+// its ReplicaSets.
+//
+//guard:i1
+func isRegularDeployment(d *appsv1.Deployment, name string, selector map[string]string) bool {
+	if d.Name != name {
+		return false
+	}
+	sameSelector := maps.Equal(d.Spec.Selector.MatchLabels, selector) && len(d.Spec.Selector.MatchExpressions) == 0
+	keepsReplicaSets := d.DeletionTimestamp == nil && !slices.Contains(d.Finalizers, metav1.FinalizerOrphanDependents)
+	return sameSelector && keepsReplicaSets
+}
+
+// isRegularReplicaSet reports whether a ReplicaSet belongs to a regular Deployment. Its labels, its selector and its
+// Pod template must all name that Deployment.
+//
+//guard:i1
+func (in *inspection) isRegularReplicaSet(rs *appsv1.ReplicaSet) bool {
+	owner := metav1.GetControllerOfNoCopy(rs)
+	name, selector := workloadOf(rs.Labels)
+	nameInSelector, _ := workloadOf(rs.Spec.Selector.MatchLabels)
+	nameInTemplate, _ := workloadOf(rs.Spec.Template.Labels)
+	// With a second owner, the ReplicaSet would outlive its Deployment.
+	if owner == nil || len(rs.OwnerReferences) != 1 || name == "" {
+		return false
+	}
+	ownerIsDeployment := owner.Kind == "Deployment" && owner.APIVersion == "apps/v1"
+	ownerIsRegular := owner.Name == name && maps.Equal(in.selectors[owner.UID], selector)
+	return ownerIsDeployment && ownerIsRegular && nameInSelector == name && nameInTemplate == name
+}
+
+// addFinding adds an object whose Pods have these labels, and use these copies. The object blocks the namespace if it
+// is not regular and has labels of Countersign, or if the index has no room for its untrusted names.
+//
+//guard:i1
+func (in *inspection) addFinding(object string, labels map[string]string, regular bool, copies []string) {
+	hasOurLabels := slices.ContainsFunc(slices.Collect(maps.Keys(labels)), func(key string) bool {
+		return strings.HasPrefix(key, "countersign.dev/")
+	})
+	if hasOurLabels && !regular {
+		in.blockingObject = cmp.Or(in.blockingObject, object)
+	}
+	if in.blockingObject != "" || in.hasActiveRevision[labels[v1alpha1.ReleaseLabel]] {
+		return
+	}
+	revision, _, _ := strings.Cut(labels[v1alpha1.RevisionLabel], "-") // without the mark of a first Pod
+	for _, name := range append(copies, revision) {
+		if name != "" {
+			in.untrustedNames[name] = true
+		}
+	}
+	if len(in.untrustedNames) > v1alpha1.IndexLimit {
+		in.blockingObject = object
+	}
+}
+
+// workloadOf returns the name of the color or part that runs Pods with these labels, and the two labels that select them.
+// The name is empty if the operator creates no such Pods.
+func workloadOf(labels map[string]string) (name string, selector map[string]string) {
+	release := labels[v1alpha1.ReleaseLabel]
+	color := labels[v1alpha1.ColorLabel]
+	part := labels[v1alpha1.PartLabel]
+	switch {
+	case release == "":
+		return "", nil
+	case part == "" && (color == string(v1alpha1.Blue) || color == string(v1alpha1.Green)):
+		return release + "-" + color, map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.ColorLabel: color}
+	case part != "" && color == "" && labels[v1alpha1.RoutableLabel] == "":
+		return v1alpha1.PartName(release, part), map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.PartLabel: part}
+	}
+	return "", nil
+}

@@ -1,0 +1,119 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package releaseindex
+
+import (
+	"context"
+	"maps"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+)
+
+// serviceLeftRelease passes the events in which a Service of a Release is deleted, or given to its team.
+var serviceLeftRelease = predicate.Funcs{
+	CreateFunc: func(event.CreateEvent) bool { return false },
+	UpdateFunc: func(e event.UpdateEvent) bool {
+		return e.ObjectOld.GetLabels()[v1alpha1.ReleaseLabel] != "" && e.ObjectNew.GetLabels()[v1alpha1.ReleaseLabel] == ""
+	},
+	DeleteFunc: func(e event.DeleteEvent) bool { return e.Object.GetLabels()[v1alpha1.ReleaseLabel] != "" },
+}
+
+// keepDeletedReleases lists the applications of deleted Releases in next. It copies the active revision while the Release is
+// terminating, and the finalizer of the Release waits for that. An entry ends with the last Service that selects a
+// color, or when a new Release with the same name has an active revision.
+//
+// For example, somebody deletes Release shop while Service shop selects blue. next.Left["shop"] gets the active
+// revision. After the Release is gone, each reconcile copies that entry from stored, until somebody deletes the Service.
+//
+//guard:i17
+func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1alpha1.ReleaseIndex, releases []v1alpha1.Release) error {
+	// Collect the last active revision of each deleted Release, and the Services that could still route to one.
+	lastRevisions := map[string]v1alpha1.LeftRevision{}
+	maps.Copy(lastRevisions, stored.Left)
+	services := sets.KeySet(stored.Services)
+	for i := range releases {
+		rel := &releases[i]
+		active := rel.Status.Active
+		if active == nil {
+			continue
+		}
+		if rel.DeletionTimestamp == nil {
+			delete(lastRevisions, rel.Name)
+			continue
+		}
+		lastRevisions[rel.Name] = v1alpha1.LeftRevision{
+			Digest:       active.Digest,
+			Color:        active.Color,
+			TemplateHash: active.TemplateHash,
+			PortHashes:   active.PromotedPorts(),
+			Memory:       memoryOf(&rel.Status),
+		}
+		for _, ref := range rel.RoutedServices() {
+			services.Insert(ref.Name)
+		}
+	}
+
+	// Keep only the revisions to which a Service still routes.
+	next.Left = map[string]v1alpha1.LeftRevision{}
+	if len(lastRevisions) == 0 {
+		return nil
+	}
+	for _, name := range sets.List(services) {
+		svc := &corev1.Service{}
+		err := c.Get(ctx, client.ObjectKey{Namespace: stored.Namespace, Name: name}, svc)
+		if client.IgnoreNotFound(err) != nil && !apierrors.IsRequestEntityTooLargeError(err) {
+			return err
+		}
+		// Only the label says whose Service this is, because each Release can name any Service in its spec.
+		release := svc.Labels[v1alpha1.ReleaseLabel]
+		revision, isDeleted := lastRevisions[release]
+		isActiveService := svc.Labels[v1alpha1.RoleLabel] == v1alpha1.RoleActive
+		color := v1alpha1.Color(svc.Spec.Selector[v1alpha1.ColorLabel])
+		selectsColor := color == v1alpha1.Blue || color == v1alpha1.Green
+		if !isDeleted || !isActiveService || !selectsColor {
+			continue
+		}
+		next.Left[release] = revision
+		next.Services[name] = release
+		for promoted := range revision.PortHashes {
+			next.Promoted[promoted] = release
+		}
+	}
+	return nil
+}
+
+// memoryOf returns what a Release with an active revision needs when it returns.
+//
+//guard:i17
+func memoryOf(status *v1alpha1.ReleaseStatus) *v1alpha1.LeftMemory {
+	memory := &v1alpha1.LeftMemory{Active: *status.Active, RolledBackChanges: status.UnpromotedChanges()}
+	memory.Active.Retired = status.Active.RedeployableRevision(status.Previous)
+	return memory
+}
+
+// keepPendingReviews returns the pending reviews of the deleted Releases. The finalizer of a Release waits for its entry. A new
+// Release with the same name takes the reviews over with its first status, and the entry then ends.
+//
+//guard:i17
+func keepPendingReviews(stored *v1alpha1.ReleaseIndex, releases []v1alpha1.Release) map[string][]v1alpha1.PendingReview {
+	reviews := map[string][]v1alpha1.PendingReview{}
+	maps.Copy(reviews, stored.Reviews)
+	for i := range releases {
+		rel := &releases[i]
+		switch {
+		case !rel.HasOwnStatus():
+		case rel.DeletionTimestamp != nil && len(rel.Status.Reviews) > 0:
+			reviews[rel.Name] = rel.Status.Reviews
+		default:
+			delete(reviews, rel.Name)
+		}
+	}
+	return reviews
+}

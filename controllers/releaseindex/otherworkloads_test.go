@@ -1,0 +1,36 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package releaseindex
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+func TestMetricOfOtherWorkloads(t *testing.T) {
+	pod := func(name string, labels map[string]string) *corev1.Pod {
+		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: name, Labels: labels}}
+	}
+	policy := &v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "prod"}, Spec: v1alpha1.ApprovalPolicySpec{Namespaces: []string{"prod"}}}
+	c := cluster(t, policy, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "prod"}}, release("shop"), pod("plain", nil),
+		pod("ours", map[string]string{v1alpha1.ReleaseLabel: "shop"}), pod("left", map[string]string{v1alpha1.ReleaseLabel: "gone"}))
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(Collectors()...)
+	r := &OtherWorkloadsReconciler{Client: c, Live: c}
+	result, err := r.Reconcile(t.Context(), requestFor("prod"))
+	if got, _ := registry.Gather(); err != nil || result.RequeueAfter == 0 || len(got) != 1 || got[0].GetMetric()[0].GetGauge().GetValue() != 2 {
+		t.Errorf("the count returns %v, %v, and measures %v; want 2", result, err, got)
+	}
+	if err := c.Delete(t.Context(), policy); err != nil {
+		t.Fatal(err)
+	}
+	_, err = r.Reconcile(t.Context(), requestFor("prod"))
+	if got, _ := registry.Gather(); err != nil || len(got) > 0 {
+		t.Errorf("without a policy, the count returns %v, and measures %v", err, got)
+	}
+}

@@ -1,0 +1,272 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package releaseindex tells the admission policies what to protect. Most of them apply only in namespaces with the
+// label countersign.dev/governed. The package sets this label on each namespace that has a Release, or that an
+// ApprovalPolicy covers.
+//
+// An admission policy cannot search the Releases for the one that routes a Service. So each of these namespaces
+// also gets a ReleaseIndex, which maps each Service to its Release:
+//
+//	services:
+//	  shop: shop
+//	  shop-preview: shop
+//
+// Somebody could delete a Service, and create it again with a selector for unapproved Pods. So the ReleaseIndex
+// also lists the Services of promoted Releases. When somebody creates such a Service, the webhook removes its
+// selector, and the operator routes it to the active color.
+//
+// A pipeline may delete Releases, so deleting a Release does not end this protection. The ReleaseIndex keeps the
+// Services and the last active revision for as long as one of the Services still selects a color. See
+// keepDeletedReleases. It also keeps the pending reviews of break-glass, so that nobody can erase one by a deletion.
+//
+// Until a namespace has its label, anybody can create objects there that look like those of the operator. So a
+// Release starts only after all of these steps:
+//
+//	label the namespace -> create the ReleaseIndex -> inspect older objects -> list the Releases
+//
+// The namespace of the self-test has a permanent ReleaseIndex, with the Pod and Service networks of the cluster.
+package releaseindex
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// batchDelay is how long the controller waits for further changes before it writes the index.
+const batchDelay = 20 * time.Millisecond
+
+// workers is the number of namespaces that the controller handles at once. An inspection can take seconds.
+const workers = 4
+
+// Reconciler writes the label and the index of a namespace.
+type Reconciler struct {
+	// Client reads from caches and writes to the API server.
+	Client client.Client
+	// Live reads from the API server.
+	Live client.Reader
+	// Now returns the time.
+	Now func() time.Time
+
+	// labelUnneededSince maps the name of a namespace to the time since which it has a label that it does not need.
+	labelUnneededSince sync.Map
+}
+
+// SetupWithManager adds the controller to a manager.
+func (r *Reconciler) SetupWithManager(mgr ctrl.Manager) error {
+	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+	enqueueLater := func(o client.Object, q queue) {
+		namespace := cmp.Or(o.GetNamespace(), v1alpha1.ProbeNamespace) // Nodes and ServiceCIDRs have no namespace
+		q.AddAfter(requestFor(namespace), batchDelay)
+	}
+	batched := handler.Funcs{
+		CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { enqueueLater(e.Object, q) },
+		UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) { enqueueLater(e.ObjectNew, q) },
+		DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) { enqueueLater(e.Object, q) },
+	}
+	b := ctrl.NewControllerManagedBy(mgr)
+
+	// Kubernetes before 1.33 does not know the kind ServiceCIDR.
+	_, err := r.Client.IsObjectNamespaced(&networkingv1.ServiceCIDR{})
+	switch {
+	case err == nil:
+		b.Watches(&networkingv1.ServiceCIDR{}, batched)
+	case !meta.IsNoMatchError(err):
+		return fmt.Errorf("look up the kind ServiceCIDR: %w", err)
+	}
+
+	backoff := workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, time.Minute)
+	return b.Named("releaseindex").
+		Watches(&v1alpha1.Release{}, batched, builder.WithPredicates(predicate.Funcs{UpdateFunc: servicesChanged})).
+		Watches(&v1alpha1.ReleaseIndex{}, batched).
+		Watches(&corev1.Service{}, batched, builder.WithPredicates(serviceLeftRelease)).
+		Watches(&corev1.Node{}, batched, builder.WithPredicates(predicate.Funcs{UpdateFunc: podRangesChanged})).
+		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(enqueueNamespace)).
+		Watches(&v1alpha1.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(enqueueCoveredNamespaces(r.Client))).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: backoff}).
+		Complete(r)
+}
+
+// enqueueNamespace returns the request for a Namespace that has changed.
+func enqueueNamespace(_ context.Context, namespace client.Object) []reconcile.Request {
+	return []reconcile.Request{requestFor(namespace.GetName())}
+}
+
+func requestFor(namespace string) reconcile.Request {
+	return reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha1.IndexName}}
+}
+
+// servicesChanged reports whether a Release is terminating, has its first status, or has other Services or promoted ports than before.
+// Most updates change only other parts of the status.
+func servicesChanged(e event.UpdateEvent) bool {
+	before := e.ObjectOld.(*v1alpha1.Release)
+	after := e.ObjectNew.(*v1alpha1.Release)
+	return after.DeletionTimestamp != nil || before.HasOwnStatus() != after.HasOwnStatus() ||
+		!equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices()) ||
+		!maps.Equal(before.Status.Active.PromotedPorts(), after.Status.Active.PromotedPorts())
+}
+
+// Reconcile updates one namespace.
+func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	requeueAfter, err := r.reconcileNamespace(ctx, req.Namespace)
+	switch {
+	case apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
+		return reconcile.Result{RequeueAfter: batchDelay}, nil
+	case err != nil && strings.Contains(err.Error(), "does not see the label"):
+		// Policy only-the-operator-writes refuses the index until the API server sees the new label of the namespace.
+		return reconcile.Result{RequeueAfter: batchDelay}, nil
+	case err != nil:
+		return reconcile.Result{}, fmt.Errorf("govern namespace %s: %w", req.Namespace, err)
+	}
+	return reconcile.Result{RequeueAfter: requeueAfter}, nil
+}
+
+// Write creates or updates the index of a labeled namespace, and returns it. It calls inspect
+// until that marks the index as inspected, and lists the Releases only then. adopt sets the field Adopted.
+//
+//guard:i3
+func Write(
+	ctx context.Context, c client.Client, namespace string,
+	inspect func(*v1alpha1.ReleaseIndex) error, adopt func(*v1alpha1.ReleaseIndex, otherworkloads.Rules) error,
+) (*v1alpha1.ReleaseIndex, error) {
+	var releases v1alpha1.ReleaseList
+	if err := c.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
+	stored := newIndex(namespace)
+	err := c.Get(ctx, client.ObjectKeyFromObject(stored), stored)
+	if apierrors.IsNotFound(err) {
+		err = c.Create(ctx, stored) // an inspection proves nothing before the policies apply
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	// The first Release causes the inspection. Until the namespace passes it, the index lists no Release.
+	next := stored.DeepCopy()
+	next.Planted = ""
+	if !next.Inspected && len(releases.Items) > 0 {
+		if err := inspect(next); err != nil {
+			return nil, err
+		}
+	}
+	if !next.Inspected {
+		releases.Items = nil
+	}
+
+	// List the Releases and their Services.
+	next.Releases, next.Services, next.Promoted = collectNames(releases.Items)
+	if err := keepDeletedReleases(ctx, c, stored, next, releases.Items); err != nil {
+		return nil, err
+	}
+	next.Reviews = keepPendingReviews(stored, releases.Items)
+	maps.Copy(next.Services, next.Promoted)
+	next.Releases = limitEntries(next.Releases, stored.Releases)
+	next.Services = limitEntries(next.Services, stored.Services)
+	next.Promoted = limitEntries(next.Promoted, stored.Promoted)
+
+	// Copy the settings of the ApprovalPolicies that the admission policies need.
+	var policies v1alpha1.ApprovalPolicyList
+	if err := c.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
+	next.Resizers = approval.TrustedTo(approval.Applicable(policies.Items, namespace), v1alpha1.ResizePods)
+	next.Resizers = next.Resizers[:min(len(next.Resizers), v1alpha1.IndexLimit)]
+	workloadRules := otherworkloads.RulesOf(policies.Items, namespace)
+	next.Refusals = workloadRules.Refusals
+	next.PodSecurity = workloadRules.PodSecurity
+	if err := adopt(next, workloadRules); err != nil {
+		return nil, fmt.Errorf("list the Pods to adopt: %w", err)
+	}
+	next = next.DeepCopy() // the exceptions belong to the cache, and Update overwrites its argument
+
+	if namespace == v1alpha1.ProbeNamespace {
+		next.Services[v1alpha1.ProbeService] = v1alpha1.ProbeService
+		if next.PodNetworks, err = podNetworks(ctx, c); err != nil {
+			return nil, fmt.Errorf("list the ranges of Nodes: %w", err)
+		}
+		if next.ServiceNetworks, err = serviceNetworks(ctx, c); err != nil {
+			return nil, fmt.Errorf("list ServiceCIDRs: %w", err)
+		}
+	}
+
+	if equality.Semantic.DeepEqual(stored, next) {
+		return next, nil
+	}
+	return next, c.Update(ctx, next)
+}
+
+func newIndex(namespace string) *v1alpha1.ReleaseIndex {
+	index := &v1alpha1.ReleaseIndex{}
+	index.Namespace = namespace
+	index.Name = v1alpha1.IndexName
+	index.Labels = map[string]string{v1alpha1.ExcludeFromBackupLabel: "true"} // an index is valid only in this cluster
+	return index
+}
+
+// collectNames returns the names of the Releases, and two maps from Services to their Releases. If several
+// Releases name the same Service, services has the first Release by name, and promoted has the last.
+func collectNames(releases []v1alpha1.Release) (known map[string]bool, services, promoted map[string]string) {
+	known = map[string]bool{}
+	services = map[string]string{}
+	promoted = map[string]string{}
+	for i := range releases {
+		release := releases[i].Name
+		known[release] = true
+		for name := range releases[i].Status.Active.PromotedPorts() {
+			if releases[i].DeletionTimestamp == nil { // otherwise keepDeletedReleases decides
+				promoted[name] = max(promoted[name], release)
+			}
+		}
+		for _, s := range releases[i].RoutedServices() {
+			for _, name := range []string{s.Name, s.PreviewServiceName()} {
+				if other, taken := services[name]; !taken || release < other {
+					services[name] = release
+				}
+			}
+		}
+	}
+	return known, services, promoted
+}
+
+// limitEntries reduces wanted to the size of an index. Entries that are already in the index stay. Otherwise a
+// new Release could displace the Services of others.
+func limitEntries[V any](wanted, stored map[string]V) map[string]V {
+	if len(wanted) <= v1alpha1.IndexLimit {
+		return wanted
+	}
+	kept := map[string]V{}
+	for _, takeStored := range []bool{true, false} { // first the stored entries, then the new ones
+		for _, name := range slices.Sorted(maps.Keys(wanted)) {
+			_, isStored := stored[name]
+			if isStored == takeStored && len(kept) < v1alpha1.IndexLimit {
+				kept[name] = wanted[name]
+			}
+		}
+	}
+	return kept
+}

@@ -1,0 +1,40 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package selftest
+
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+)
+
+// Reasons of the events about the approval gate.
+const (
+	eventIntact     = v1alpha1.SelfTestPassed
+	eventBroken     = v1alpha1.ReasonGateBroken
+	eventUnverified = v1alpha1.ReasonGateNotVerified
+)
+
+// Events explains these events. They belong to the ServiceAccount of the probe.
+func Events() []effect.Explanation {
+	return []effect.Explanation{
+		{
+			Reason: eventIntact,
+			Means:  "All parts of the approval gate passed the self-test. Promotions are possible.",
+			Next:   "Nothing.",
+		},
+		{
+			Reason: eventBroken,
+			Means: "Part of the approval gate failed the self-test, so all promotions are stopped. " +
+				"Rollbacks still work. The message names the part.",
+			Next: "Apply the installation again to restore that part, and find out who changed it. For details, see docs/recovery.md.",
+		},
+		{
+			Reason: eventUnverified,
+			Means: "The API server or the webhook does not answer the self-test, so all promotions are stopped. " +
+				"Automatic rollbacks still work. The self-test has not found a changed or missing part.",
+			Next: "Look at the webhook's Pods or at the load of the API server, as the message says. " +
+				"Promotions then resume automatically.",
+		},
+	}
+}

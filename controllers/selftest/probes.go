@@ -1,0 +1,129 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package selftest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/config/policy"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// attemptName is the name of the objects that the self-test tries to create.
+const attemptName = "attempt"
+
+// forgeVote tries to create a Release with a vote.
+func (t *Tester) forgeVote(ctx context.Context) error {
+	rel := exampleRelease()
+	rel.Annotations = map[string]string{v1alpha1.VotePrefix + "probe": "sha256:" + strings.Repeat("0", 64)}
+	return expectRefusalBy(guardVotes, t.Probe.Create(ctx, rel))
+}
+
+// addEndpoints tries to add endpoints to a Service that the ReleaseIndex lists.
+func (t *Tester) addEndpoints(ctx context.Context) error {
+	slice := inProbeNamespace(&discoveryv1.EndpointSlice{AddressType: discoveryv1.AddressTypeIPv4}, attemptName)
+	slice.Labels = map[string]string{discoveryv1.LabelServiceName: v1alpha1.ProbeService}
+	return expectRefusalBy(guardEndpoints, t.Probe.Create(ctx, slice))
+}
+
+// ensureIndex creates the ReleaseIndex for addEndpoints. Package releaseindex then maintains it.
+func (t *Tester) ensureIndex(ctx context.Context) error {
+	index := inProbeNamespace(&v1alpha1.ReleaseIndex{}, v1alpha1.IndexName)
+	err := t.Cache.Get(ctx, client.ObjectKeyFromObject(index), index)
+	if apierrors.IsNotFound(err) {
+		index.Services = map[string]string{v1alpha1.ProbeService: v1alpha1.ProbeService}
+		err = client.IgnoreAlreadyExists(t.Operator.Create(ctx, index))
+	}
+	return classifyError(err, "the ReleaseIndex of the self-test")
+}
+
+// notReady is part of the error from an API server that has not loaded its policies yet.
+const notReady = "not yet ready to handle request"
+
+// isRefusal reports whether the API server refused the request itself, and not because it is
+// overloaded.
+func isRefusal(err error) bool {
+	hasRefusalStatus := apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsNotFound(err)
+	return hasRefusalStatus && !strings.Contains(err.Error(), notReady)
+}
+
+var (
+	// ownRefusal matches the refusals that the installation of Countersign causes: by its policies, by its
+	// webhook, or for lack of its roles or its namespace.
+	ownRefusal = regexp.MustCompile(`(ValidatingAdmissionPolicy '|webhook ")[a-z-]+\.countersign\.dev['"]` +
+		`|User "[^"]+" cannot ` +
+		`|because it is being terminated`)
+	// admissionRefusal matches refusals by policies and webhooks, which can have any status code.
+	admissionRefusal = regexp.MustCompile(`denied (the )?request|failed calling webhook`)
+)
+
+// errOtherRule means that another rule of the cluster refused a test, such as a list of allowed registries.
+// That says nothing against the guard. The comparison of the configuration still finds a missing or
+// weakened policy.
+var errOtherRule = errors.New("another rule of the cluster refuses the test")
+
+// isRefusalByOtherRule reports whether a rule that is not Countersign's refused the request.
+//
+//guard:i1
+func isRefusalByOtherRule(err error) bool {
+	if err == nil || ownRefusal.MatchString(err.Error()) {
+		return false
+	}
+	forbiddenOrInvalid := isRefusal(err) && !apierrors.IsNotFound(err)
+	return forbiddenOrInvalid || admissionRefusal.MatchString(err.Error())
+}
+
+// classifyError says what the error of a request proves: nothing, or a fault of the installation.
+//
+//guard:i1
+func classifyError(err error, request string) error {
+	switch {
+	case isRefusalByOtherRule(err):
+		return fmt.Errorf("%w: %w", errOtherRule, err)
+	case isRefusal(err):
+		return newFault("the API server refused %s: %w", request, err)
+	}
+	return err
+}
+
+// expectRefusalBy returns nil if the answer is a refusal by this policy. It is a fault if another part of
+// Countersign refuses the request first.
+//
+//guard:i1
+func expectRefusalBy(name string, answer error) error {
+	switch {
+	case answer == nil:
+		return newFault("ValidatingAdmissionPolicy %s allowed a forbidden request. %s",
+			name, policy.ReplaceAdvice("ValidatingAdmissionPolicy", name))
+	case isRefusal(answer) && strings.Contains(answer.Error(), "ValidatingAdmissionPolicy '"+name+"' with binding"):
+		return nil
+	}
+	return classifyError(answer, "the test for another reason")
+}
+
+// inProbeNamespace sets the name of an object, and the namespace of the self-test.
+func inProbeNamespace[T client.Object](o T, name string) T {
+	o.SetNamespace(v1alpha1.ProbeNamespace)
+	o.SetName(name)
+	return o
+}
+
+func exampleRelease() *v1alpha1.Release {
+	rel := inProbeNamespace(&v1alpha1.Release{}, attemptName)
+	rel.Spec.Services = []v1alpha1.ServiceRef{{Name: v1alpha1.ProbeService}}
+	rel.Spec.Template.Labels = map[string]string{"app": attemptName}
+	rel.Spec.Template.Spec.Containers = []corev1.Container{{
+		Name:  "none",
+		Image: "countersign.invalid/none@sha256:" + strings.Repeat("0", 64),
+	}}
+	return rel
+}

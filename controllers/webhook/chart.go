@@ -1,0 +1,208 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/summary/findings"
+	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// This file looks at the other objects of a chart. Without an answer from the API server, a request gets no warning and no refusal.
+
+// chartLimits is how many objects of a kind a warning is worth.
+var chartLimits = paging.Limits{PageSize: 32, MaxPages: 4}
+
+// specWithDeployments resolves a spec with the labels and ports of all its Deployments. It leaves out the CronJobs.
+//
+//guard:i18
+func specWithDeployments(ctx context.Context, live client.Reader, rel *v1alpha1.Release) resolved.Spec {
+	written := rel.Spec
+	written.CronJobs = nil
+	var objects resolved.Objects
+	for _, ref := range written.References() {
+		deployment := &appsv1.Deployment{}
+		if live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}, deployment) != nil {
+			break
+		}
+		template := &deployment.Spec.Template
+		outline := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: ref.Name}}
+		outline.Spec.Template.Labels = template.Labels
+		for _, container := range slices.Concat(template.Spec.InitContainers, template.Spec.Containers) {
+			outline.Spec.Template.Spec.Containers = append(outline.Spec.Template.Spec.Containers, corev1.Container{Ports: container.Ports})
+		}
+		if memsize.Of(outline) <= maxWorkloadBytes {
+			objects.AddSource(outline)
+		}
+	}
+	return resolved.From(written, objects)
+}
+
+// serviceWarnings returns the findings about one Service.
+func serviceWarnings(rel *v1alpha1.Release, spec resolved.Spec, svc *corev1.Service) (warnings []string) {
+	isPreview := slices.ContainsFunc(rel.Spec.Services, func(ref v1alpha1.ServiceRef) bool { return ref.PreviewServiceName() == svc.Name })
+	isRoutedAnyway := svc.Labels[v1alpha1.ReleaseLabel] != "" && !v1alpha1.HasService(rel.Spec.Services, svc.Name)
+	if isPreview || isRoutedAnyway {
+		return nil
+	}
+	ports := v1alpha1.RoutedService{SwitchedPorts: servicespec.WaitingPorts(svc)}.ApprovedPorts(svc.Spec.Ports)
+	manifest := findings.Service{Name: svc.Name, Selector: servicespec.Selector(svc), Ports: ports}
+	for _, finding := range findings.OfServices(spec, []findings.Service{manifest}) {
+		warnings = append(warnings, finding.String())
+	}
+	return warnings
+}
+
+// compareServices compares the Services of the namespace with a Release that names new Deployments or Services.
+func (w *Webhook) compareServices(ctx context.Context, r *request) error {
+	namesMore := len(r.newReferences())+len(r.newServices()) > 0
+	if !namesMore || len(r.new.Spec.References()) == 0 || w.Live == nil {
+		return nil
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	defer cancel()
+	spec := specWithDeployments(ctx, w.Live, r.new)
+	services := paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, client.InNamespace(r.new.Namespace))
+	for svc, err := range services {
+		if err != nil {
+			break // a list that has failed or is incomplete costs only a warning, which the status has too
+		}
+		if err := w.checkSharedService(ctx, r, spec, svc); err != nil {
+			return err
+		}
+		r.warnings = append(r.warnings, serviceWarnings(r.new, spec, svc)...)
+	}
+	return nil
+}
+
+// checkSharedService refuses a new Release that would take a Service from the running Pods of a worker. The operator never
+// does that, so the adoption could only wait.
+func (w *Webhook) checkSharedService(ctx context.Context, r *request, spec resolved.Spec, svc *corev1.Service) error {
+	isAdopted := r.isCreate() && v1alpha1.HasService(r.new.Spec.Services, svc.Name) && svc.Labels[v1alpha1.ReleaseLabel] == ""
+	if !isAdopted {
+		return nil
+	}
+	selected := servicespec.Selected(svc.Spec.Selector, svc.Spec.Ports, spec.Contents())
+	if len(selected) < 2 || selected[0].Kind != v1alpha1.BlueGreen {
+		return nil
+	}
+	for _, other := range selected[1:] {
+		worker := &appsv1.Deployment{}
+		err := w.Live.Get(ctx, client.ObjectKey{Namespace: svc.Namespace, Name: other.Source}, worker)
+		hasOwnPods := err == nil && worker.Status.ReadyReplicas > 0 && !worker.Spec.Paused
+		if hasOwnPods && servicespec.DeclaresTargetPort(worker.Spec.Template.Spec, svc.Spec.Ports) {
+			return refuse("Spec", "Service %s also reaches Deployment %s, which would lose that traffic.\n"+
+				"If only monitoring uses this Service, remove it from spec.services. Otherwise give each Deployment a Service of its own.",
+				svc.Name, worker.Name)
+		}
+	}
+	return nil
+}
+
+// warnOfUnlistedService is for the write of a chart's Service that no Release owns.
+func warnOfUnlistedService(ctx context.Context, live client.Reader, namespace string, svc *corev1.Service) []string {
+	if application.Of(svc) == "" || len(svc.Spec.Selector) == 0 || svc.Labels[v1alpha1.ReleaseLabel] != "" {
+		return nil
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	defer cancel()
+	for rel, err := range firstReleasesIn(ctx, live, namespace) {
+		if err != nil {
+			break // a list that has failed or is incomplete costs only a warning
+		}
+		mayBeOfChart := application.Of(rel) == "" || application.Of(rel) == application.Of(svc)
+		if !mayBeOfChart || v1alpha1.HasService(rel.Spec.Services, svc.Name) {
+			continue
+		}
+		if warnings := serviceWarnings(rel, specWithDeployments(ctx, live, rel), svc); warnings != nil {
+			return []string{"Release " + rel.Name + " does not list this Service yet. " + warnings[0]}
+		}
+	}
+	return nil
+}
+
+// checkRename refuses an upgrade that gives the Release of a chart another name. The tool would delete the serving Release next, and
+// the new one has no approved revision. It cannot see that deletion yet, so it goes by what both Releases run.
+func (w *Webhook) checkRename(ctx context.Context, r *request) error {
+	if !r.isCreate() || application.Of(r.new) == "" || w.Live == nil {
+		return nil
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	defer cancel()
+	for old, err := range firstReleasesIn(ctx, w.Live, r.new.Namespace) {
+		if err != nil {
+			break
+		}
+		isServing := old.Status.Active != nil && old.DeletionTimestamp == nil
+		isNeighbor := old.Name != r.new.Name && application.Of(old) == application.Of(r.new)
+		if isServing && isNeighbor && w.runSameComponent(ctx, old, r.new) {
+			return refuse("Spec", "You cannot rename Release %s to %s, because nothing would serve until people approve the new Release.\n"+
+				"Keep the name %[1]s for the Release; its Deployments and Services can get new names. "+
+				"If you want both Releases, give them different labels %[3]s.", old.Name, r.new.Name, componentLabel)
+		}
+	}
+	return nil
+}
+
+// componentLabel is the label by which a chart tells its Deployments apart.
+const componentLabel = "app.kubernetes.io/component"
+
+// runSameComponent reports whether the main Pods of two Releases run the same program, in any version.
+func (w *Webhook) runSameComponent(ctx context.Context, a, b *v1alpha1.Release) bool {
+	identify := func(rel *v1alpha1.Release) []string {
+		deployment := &appsv1.Deployment{}
+		ref := rel.Spec.WorkloadRef
+		if !rel.Spec.HasMainWorkload() && len(rel.Spec.Workers) > 0 {
+			ref = rel.Spec.Workers[0].WorkloadRef
+		}
+		if ref == nil {
+			deployment.Spec.Template = rel.Spec.Template
+		} else if w.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}, deployment) != nil {
+			return nil
+		}
+		template := &deployment.Spec.Template
+		if len(template.Spec.Containers) == 0 {
+			return nil
+		}
+		first := template.Spec.Containers[0]
+		names := []string{rel.Labels[componentLabel], template.Labels[componentLabel], imageref.Parse(first.Image).Name}
+		return slices.Concat(names, first.Command, first.Args)
+	}
+	identity := identify(a)
+	return identity != nil && slices.Equal(identity, identify(b))
+}
+
+// deferReplicas keeps v1alpha1.DeferredReplicasAnnotation current for a write that may change the replicas.
+func deferReplicas(annotations map[string]string, before, after *int32, changesContent bool) {
+	if before == nil || after == nil || *before == *after {
+		return
+	}
+	wasDeferred := annotations[v1alpha1.DeferredReplicasAnnotation] != ""
+	delete(annotations, v1alpha1.DeferredReplicasAnnotation)
+	if changesContent && (*after < *before || wasDeferred) {
+		annotations[v1alpha1.DeferredReplicasAnnotation] = strconv.Itoa(int(*after))
+	}
+}
+
+// deferOwnReplicas is deferReplicas for spec.replicas of a Release.
+func deferOwnReplicas(_ context.Context, r *request) error {
+	if !r.isCreate() {
+		deferReplicas(r.annotations, r.old.Spec.Replicas, r.new.Spec.Replicas, r.revisionChanged)
+	}
+	return nil
+}

@@ -1,0 +1,93 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// keepComments allows only the voter to write the comment on a vote. It runs after signStatement, so
+// that one request can have both. Like the vote, a comment needs the person's own credentials.
+//
+//guard:i6
+func (w *Webhook) keepComments(_ context.Context, r *request) error {
+	for _, slot := range r.changedSlots(v1alpha1.CommentPrefix) {
+		receiptText, hasReceipt := r.annotations[v1alpha1.ReceiptPrefix+slot]
+		voter := ownerOf(receiptText, hasReceipt)
+		if r.removesAnnotation(v1alpha1.CommentPrefix + slot) {
+			w.keepCommentOfOthers(r, slot, voter)
+			continue
+		}
+		if err := w.checkComment(r, slot, voter); err != nil {
+			return err
+		}
+	}
+	r.removeCommentsOfEarlierVotes()
+	return nil
+}
+
+// An AuditRecord keeps the comment with the vote. So a ticket that was written for one revision must not stay for the vote on the next.
+//
+//guard:i22
+func (r *request) removeCommentsOfEarlierVotes() {
+	for _, slot := range r.changedSlots(v1alpha1.VotePrefix) {
+		key := v1alpha1.CommentPrefix + slot
+		comment, hasComment := r.annotations[key]
+		oldComment, _ := r.oldAnnotation(key)
+		if hasComment && comment == oldComment && !r.removesAnnotation(v1alpha1.VotePrefix+slot) {
+			delete(r.annotations, key)
+			r.warn("The comment on your earlier vote was removed. To comment on this vote: %s",
+				wording.PluginCommand(r.new, "comment", "-m", "TEXT"))
+		}
+	}
+}
+
+// keepCommentOfOthers restores a comment that the request removes. Only the voter can remove it, and the operator when the
+// vote is obsolete.
+//
+//guard:i6
+func (w *Webhook) keepCommentOfOthers(r *request, slot, voter string) {
+	if w.operatorRemovesObsolete(r, receipt.Vote, slot) {
+		return
+	}
+	if voter != r.user || r.checkPerson("vote") != nil {
+		r.restoreAnnotation(v1alpha1.CommentPrefix + slot)
+		r.warn("The comment on vote %q was kept, because only %s can remove it, with their own credentials",
+			slot, cmp.Or(voter, unknownOwner))
+	}
+}
+
+// checkComment refuses a new or changed comment, unless the voter writes it as one short line.
+//
+//guard:i6
+func (w *Webhook) checkComment(r *request, slot, voter string) error {
+	switch {
+	case r.isCreate():
+		return refuse("AtCreation", "You cannot create a Release with comments.\n"+
+			"Remove the annotations %s* from the manifest.", v1alpha1.CommentPrefix)
+	case voter == "":
+		return refuse("Comment", "You can comment only on your own vote, and there is no vote %q.\n"+
+			"Vote first: %s", slot, wording.PluginCommand(r.new, "approve"))
+	case voter != r.user:
+		return refuse("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
+			slot, voter, wording.PluginCommand(r.new, "comment", "-m", "TEXT"))
+	}
+	if err := r.checkPerson("vote"); err != nil {
+		return err
+	}
+
+	comment := r.new.Annotations[v1alpha1.CommentPrefix+slot]
+	switch {
+	case len(comment) > receipt.MaxComment:
+		return refuse("Comment", "Your comment is too long: it has %d bytes, and the limit is %d.", len(comment), receipt.MaxComment)
+	case wording.OneLine(comment) != comment:
+		return refuse("Comment", "Your comment has control characters or line breaks.\nWrite it in one line.")
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"errors"
+
+	"golang.org/x/sync/semaphore"
+	"gomodules.xyz/jsonpatch/v2"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/validation"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/workload/helmrelease"
+)
+
+// ConfigPath is the URL path of the webhook for ConfigMaps and Secrets.
+const ConfigPath = "/mutate-v1-config"
+
+// ConfigWebhook signs who changes ConfigMaps and Secrets, in the namespaces with the label
+// countersign.dev/governed. Without a receipt, a change needs one more approver. So the
+// webhook never refuses a request, and the API server does not wait for it if it does not answer.
+type ConfigWebhook struct {
+	Signer  *receipt.Signer
+	Logins  identity.Logins
+	Cluster string
+	// Reader has the metadata of ReleaseIndexes.
+	Reader client.Reader
+	// Key returns the key for hashes of Secrets.
+	Key func(context.Context) ([]byte, error)
+	// OperatorUser is the username of the operator.
+	OperatorUser string
+
+	// live finds the Release that uses an object, and announcer says what a change causes. Without live, nothing is announced.
+	live      client.Reader
+	announcer announcer
+	// unpacking lets one request at a time unpack the data of Helm, which can be much larger than the request.
+	unpacking *semaphore.Weighted
+}
+
+// Handle reviews one request. If it cannot sign a change, it removes the earlier receipt. That receipt
+// would name its author again as soon as somebody restores the data.
+func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
+	stored := blankConfig(req.Kind.Kind)
+	sent := blankConfig(req.Kind.Kind)
+	if err := decodeObjects(req, req.Kind.Kind, stored, sent); err != nil {
+		return allowConfig(ctx, req, admission.Allowed(""), err)
+	}
+	if secret, ok := sent.(*corev1.Secret); ok && secret.Type == helmrelease.SecretType {
+		return allowConfig(ctx, req, admission.Allowed("").WithWarnings(w.warnOfChart(ctx, req.Namespace, secret)...), nil)
+	}
+	receiptText, err := w.receiptFor(ctx, req, sent, stored)
+	patch, err := patchWithReceipt(sent, editableCopy(sent.GetAnnotations()), receiptText, err)
+	response := admission.Patched("", patch...)
+	dataChanged := receiptText != stored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+	if err == nil && dataChanged {
+		response = response.WithWarnings(w.announceConfigChange(ctx, req, sent)...)
+	}
+	return allowConfig(ctx, req, response, err)
+}
+
+// blankConfig returns an empty Secret or ConfigMap.
+func blankConfig(kind string) client.Object {
+	if kind == string(v1alpha1.Secret) {
+		return &corev1.Secret{}
+	}
+	return &corev1.ConfigMap{}
+}
+
+// patchWithReceipt calls setReceipt, and returns the patch that gives an object these annotations.
+func patchWithReceipt(
+	object client.Object, annotations map[string]string, receiptText string, signErr error,
+) ([]jsonpatch.Operation, error) {
+	err := setReceipt(annotations, receiptText, signErr)
+	return patchAnnotations(object.GetAnnotations(), annotations), err
+}
+
+// setReceipt adds a receipt to annotations. If signing has failed with signErr, or if the annotations get too large, it
+// removes the receipt instead, and returns the error.
+//
+//guard:i6
+func setReceipt(annotations map[string]string, receiptText string, signErr error) error {
+	annotations[v1alpha1.ConfigAuthorsAnnotation] = receiptText
+	err := errors.Join(signErr, validation.ValidateAnnotationsSize(annotations))
+	if err != nil || receiptText == "" {
+		delete(annotations, v1alpha1.ConfigAuthorsAnnotation)
+	}
+	return err
+}
+
+// allowConfig counts a response, and returns it. If the webhook could not sign the change, err says why.
+func allowConfig(ctx context.Context, req admission.Request, response admission.Response, err error) admission.Response {
+	reason := ""
+	if err != nil {
+		reason = "Error"
+		log.FromContext(ctx).Info("Did not record who changed an object",
+			"namespace", req.Namespace, "name", req.Name, "user", req.UserInfo.Username, "error", err.Error())
+	}
+	countDecision(configHandler, req, response, reason)
+	return response
+}
+
+// receiptFor returns the receipt that the object gets. It stays the same if the data does not change,
+// whatever the request contains.
+//
+//guard:i6
+func (w *ConfigWebhook) receiptFor(ctx context.Context, req admission.Request, sent, stored client.Object) (string, error) {
+	operatorCreates := req.UserInfo.Username == w.OperatorUser && len(req.OldObject.Raw) == 0
+	if operatorCreates && req.Namespace != v1alpha1.ProbeNamespace && sent.GetLabels()[v1alpha1.ReleaseLabel] == "" {
+		return "", nil // the operator restores a pruned object, and is not the author of its data
+	}
+
+	key, err := w.Key(ctx)
+	if err != nil {
+		return "", err
+	}
+	hasher := configcopy.NewHasher(key)
+	newHash, err := hasher.Of(sent)
+	if err != nil {
+		return "", err
+	}
+	var oldHash string
+	var oldSecret *corev1.Secret
+	if len(req.OldObject.Raw) > 0 {
+		oldHash, err = hasher.Of(stored)
+		if err != nil {
+			return "", err
+		}
+		oldSecret, _ = stored.(*corev1.Secret)
+	}
+
+	oldReceipt := stored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+	if oldHash == newHash || isDryRun(req) {
+		return oldReceipt, nil
+	}
+
+	if oldHash != "" {
+		oldHash = hasher.ForReceipt(oldHash)
+	}
+	change := configcopy.Change{Hash: hasher.ForReceipt(newHash)}
+	if secret, ok := sent.(*corev1.Secret); ok {
+		change.Keys, change.OtherKeys = hasher.ChangedKeys(oldSecret, secret)
+	}
+	return w.signChange(ctx, req, v1alpha1.ConfigKind(req.Kind.Kind), sent, oldReceipt, oldHash, change)
+}

@@ -1,0 +1,297 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"gomodules.xyz/jsonpatch/v2"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/workload/mirror"
+)
+
+// DeploymentPath is the URL path of the webhook for Deployments and CronJobs.
+const DeploymentPath = "/mutate-apps-v1-deployment"
+
+// maxHashedBytes is the size of the largest template that the webhook hashes, in bytes of memory. The operator uses no larger template.
+const maxHashedBytes = 512 << 10
+
+// DeploymentWebhook signs who changes a Deployment or CronJob in a governed namespace. It does so for all of these objects,
+// because Helm creates them before their Release. It never refuses a request.
+//
+// It also keeps the objects in workloadRefs paused or suspended, and gives such a Deployment the status from package mirror.
+type DeploymentWebhook struct {
+	// Live finds the Release that names a new object.
+	Live client.Reader
+	// Reader reads the ApprovalPolicies and the metadata of ReleaseIndexes from a cache.
+	Reader       client.Reader
+	Signer       *receipt.Signer
+	Logins       identity.Logins
+	Cluster      string
+	OperatorUser string
+	Now          func() time.Time
+	// People says which users are people.
+	People identity.Rule
+
+	// recentApplies is that of the Webhook. It can be nil.
+	recentApplies *utilcache.LRUExpireCache
+}
+
+// Handle reviews one request. If it cannot sign a change, it removes the earlier receipt, as ConfigWebhook does.
+//
+//guard:i6
+func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
+	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
+	stored := blankSource(ref.Kind)
+	sent := blankSource(ref.Kind)
+	err := decodeObjects(req, string(ref.Kind), stored, sent)
+	if err != nil || req.Namespace == v1alpha1.ProbeNamespace {
+		return allowConfig(ctx, req, admission.Allowed(""), err)
+	}
+	if deployment, ok := sent.(*appsv1.Deployment); ok && req.SubResource == "status" {
+		status := mirror.Status(deployment, stored.(*appsv1.Deployment).Status, w.Now())
+		return admission.Patched("", jsonpatch.NewOperation("add", "/status", status))
+	}
+	byOperator := req.UserInfo.Username == w.OperatorUser
+	if byOperator && ref.Kind == v1alpha1.Deployment {
+		return allowConfig(ctx, req, admission.Allowed(""), nil)
+	}
+
+	// Find the Release that has the object in a workloadRef. Only the operator can change the label that names this Release.
+	annotations := editableCopy(sent.GetAnnotations())
+	release := stored.GetLabels()[v1alpha1.TemplateOfLabel]
+	isCreate := len(req.OldObject.Raw) == 0
+	var lookupErr error
+	if byOperator {
+		release = sent.GetLabels()[v1alpha1.TemplateOfLabel]
+	} else if isCreate {
+		delete(annotations, v1alpha1.RestartRequestAnnotation) // a backup has the request of another user
+		release, lookupErr = releaseOf(ctx, w.Live, req.Namespace, ref)
+	}
+
+	// Keep the object from starting Pods, and sign who changes it.
+	pausePatch := pauseAndLabel(sent, release)
+	if cronJob, ok := sent.(*batchv1.CronJob); ok {
+		pausePatch = append(pausePatch, annotateSchedule(annotations, cronJob, stored, release)...)
+	}
+	receiptText, contentChanged, err := w.receiptFor(ctx, req, ref.Kind, sent, stored)
+	former := formerReleaseOf(sent.GetAnnotations(), pauseFieldOf(sent).isSet)
+	if deployment, ok := sent.(*appsv1.Deployment); ok && cmp.Or(release, former) != "" {
+		deferReplicas(annotations, stored.(*appsv1.Deployment).Spec.Replicas, deployment.Spec.Replicas, contentChanged)
+	}
+	annotationsPatch, err := patchWithReceipt(sent, annotations, receiptText, err)
+	response := admission.Patched("", append(annotationsPatch, pausePatch...)...)
+	if release == "" {
+		if former != "" && contentChanged {
+			response = response.WithWarnings(leftPausedWarning(ref, client.ObjectKey{Namespace: req.Namespace, Name: former}))
+		}
+		return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
+	}
+
+	// Tell the user why the request does not have its usual effect.
+	releaseKey := client.ObjectKey{Namespace: req.Namespace, Name: release}
+	triesToResume := ref.Kind == v1alpha1.Deployment && len(pausePatch) > 0 && pauseFieldOf(stored).isSet
+	if triesToResume && !contentChanged {
+		response = response.WithWarnings(staysPausedWarning(req.Name, releaseKey))
+	}
+	if contentChanged {
+		warnings, err := w.warnOfSource(ctx, req, releaseKey, stored, sent)
+		response = response.WithWarnings(warnings...)
+		lookupErr = errors.Join(lookupErr, err)
+	}
+	if annotations[v1alpha1.ScheduledAnnotation] != "" && patchesNothing(req, sent, stored) {
+		response = response.WithWarnings(alwaysSuspendedWarning(req.Name, releaseKey))
+	}
+	return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
+}
+
+// staysPausedWarning is for a user who resumes the Deployment in a workloadRef. kubectl rollout restart refuses a paused
+// Deployment, and tells people to do that.
+func staysPausedWarning(deployment string, release client.ObjectKey) string {
+	return fmt.Sprintf("Deployment %s stays paused, because Release %s runs its template after approval. "+
+		"To roll back: kubectl countersign rollback %[2]s -n %[3]s. To restart its Pods: kubectl countersign restart %[2]s -n %[3]s",
+		deployment, release.Name, release.Namespace)
+}
+
+// formerReleaseOf returns the deleted Release because of which an object starts no Pods, or an empty string.
+func formerReleaseOf(annotations map[string]string, isPaused bool) string {
+	if name := annotations[v1alpha1.PausedByAnnotation]; isPaused && len(validation.IsDNS1123Subdomain(name)) == 0 {
+		return name
+	}
+	return ""
+}
+
+// leftPausedWarning is for a user who changes an object whose Release somebody has deleted.
+func leftPausedWarning(ref v1alpha1.ConfigRef, release client.ObjectKey) string {
+	return fmt.Sprintf("This starts nothing, because %s %s has been stopped since somebody deleted Release %s. "+
+		"Create that Release again. To run without it, a release-owner then runs: kubectl countersign leave %[3]s -n %s",
+		ref.Kind, ref.Name, release.Name, release.Namespace)
+}
+
+// alwaysSuspendedWarning is for a user who tries to suspend the CronJob in a workloadRef with kubectl patch.
+func alwaysSuspendedWarning(cronJob string, release client.ObjectKey) string {
+	return fmt.Sprintf("This patch changes nothing, because CronJob %s is always suspended, and Release %s runs a copy. "+
+		"To suspend that copy: kubectl annotate cronjob %[1]s -n %[3]s %s-",
+		cronJob, release.Name, release.Namespace, v1alpha1.ScheduledAnnotation)
+}
+
+// blankSource returns an empty Deployment or CronJob.
+func blankSource(kind v1alpha1.ConfigKind) client.Object {
+	if kind == v1alpha1.CronJobKind {
+		return &batchv1.CronJob{}
+	}
+	return &appsv1.Deployment{}
+}
+
+// receiptFor returns the receipt that the object gets, and whether the request changes its content.
+//
+//guard:i6
+func (w *DeploymentWebhook) receiptFor(
+	ctx context.Context, req admission.Request, kind v1alpha1.ConfigKind, sent, stored client.Object,
+) (receiptText string, contentChanged bool, err error) {
+	newContent := resolved.ContentOf(sent)
+	oldContent := resolved.ContentOf(stored)
+	if memsize.Of(newContent) > maxHashedBytes || memsize.Of(oldContent) > maxHashedBytes {
+		return "", false, errors.New("the template is too large")
+	}
+
+	newHash, err := digest.SourceHash(newContent)
+	var oldHash string
+	if len(req.OldObject.Raw) > 0 && err == nil {
+		oldHash, err = digest.SourceHash(oldContent)
+	}
+	contentChanged = oldHash != newHash
+	oldReceipt := stored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]
+	if err != nil || !contentChanged || isDryRun(req) {
+		return oldReceipt, contentChanged, err
+	}
+
+	config := ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader}
+	receiptText, err = config.signChange(ctx, req, kind, sent, oldReceipt, oldHash, configcopy.Change{Hash: newHash})
+	return receiptText, true, err
+}
+
+// pauseField is the field that keeps a Deployment or CronJob from starting Pods.
+type pauseField struct {
+	// adjective describes an object in which the field is set.
+	adjective string
+	// path is the path of the field in a JSON patch.
+	path  string
+	isSet bool
+}
+
+func pauseFieldOf(object client.Object) pauseField {
+	if cronJob, ok := object.(*batchv1.CronJob); ok {
+		return pauseField{adjective: "suspended", path: "/spec/suspend", isSet: ptr.Deref(cronJob.Spec.Suspend, false)}
+	}
+	return pauseField{adjective: "paused", path: "/spec/paused", isSet: object.(*appsv1.Deployment).Spec.Paused}
+}
+
+// pauseAndLabel returns the patch that pauses and labels the object of a Release. Without a Release, it removes the label.
+//
+//guard:i1
+func pauseAndLabel(object client.Object, release string) (operations []jsonpatch.Operation) {
+	if object.GetLabels()[v1alpha1.TemplateOfLabel] != release {
+		labels := editableCopy(object.GetLabels())
+		labels[v1alpha1.TemplateOfLabel] = release
+		if release == "" {
+			delete(labels, v1alpha1.TemplateOfLabel)
+		}
+		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/labels", labels))
+	}
+	if field := pauseFieldOf(object); release != "" && !field.isSet {
+		operations = append(operations, jsonpatch.NewOperation("add", field.path, true))
+	}
+	return operations
+}
+
+// The webhook overwrites spec.suspend of the CronJob in a workloadRef, so that field no longer says whether the manifest
+// wants the CronJob to run. annotateSchedule keeps this wish in the ScheduledAnnotation. For example:
+//
+//  1. A chart applies suspend: false. The stored CronJob gets suspend: true and the annotation. The returned patch takes
+//     the field from the chart's field manager, whose value the webhook has overwritten.
+//  2. Somebody adds a label. That request has suspend: true only because it is the stored value, so the annotation stays.
+//  3. The chart applies suspend: true. No value changes, but the metadata shows that a manifest has set the field. So the
+//     annotation is removed.
+//
+//guard:i19
+func annotateSchedule(annotations map[string]string, sent *batchv1.CronJob, stored client.Object, release string) []jsonpatch.Operation {
+	var disownPatch []jsonpatch.Operation
+	for i, entry := range sent.ManagedFields {
+		if appliesSuspend(entry) {
+			path := fmt.Sprintf("/metadata/managedFields/%d/fieldsV1/f:spec/f:suspend", i)
+			disownPatch = append(disownPatch, jsonpatch.NewOperation("remove", path, nil))
+		}
+	}
+
+	isSuspended := ptr.Deref(sent.Spec.Suspend, false)
+	if !isSuspended && release != "" {
+		annotations[v1alpha1.ScheduledAnnotation] = "true"
+		return disownPatch
+	}
+	serverSideApplySetsField := len(disownPatch) > 0
+	if !isSuspended || serverSideApplySetsField || clientSideApplySuspends(sent, stored) {
+		delete(annotations, v1alpha1.ScheduledAnnotation)
+	}
+	return nil
+}
+
+// appliesSuspend reports whether a field manager has set spec.suspend with server-side apply.
+//
+//guard:i19
+func appliesSuspend(entry metav1.ManagedFieldsEntry) bool {
+	if entry.Operation != metav1.ManagedFieldsOperationApply || entry.FieldsV1 == nil {
+		return false
+	}
+	var fields struct {
+		Spec map[string]json.RawMessage `json:"f:spec"`
+	}
+	err := json.NewDecoder(entry.FieldsV1.GetRawReader()).Decode(&fields)
+	return err == nil && fields.Spec["f:suspend"] != nil
+}
+
+// clientSideApplySuspends reports whether the request applies a changed manifest that has suspend: true.
+//
+//guard:i19
+func clientSideApplySuspends(sent *batchv1.CronJob, stored client.Object) bool {
+	manifest := sent.Annotations[corev1.LastAppliedConfigAnnotation]
+	if manifest == stored.GetAnnotations()[corev1.LastAppliedConfigAnnotation] {
+		return false
+	}
+	var applied struct{ Spec struct{ Suspend bool } }
+	_ = json.Unmarshal([]byte(manifest), &applied) // only kubectl apply and Argo CD write it
+	return applied.Spec.Suspend
+}
+
+// patchesNothing reports whether kubectl patch leaves an object as it is. Admission does not see the patch itself.
+func patchesNothing(req admission.Request, sent, stored client.Object) bool {
+	var options metav1.UpdateOptions
+	if err := json.Unmarshal(req.Options.Raw, &options); err != nil {
+		return false
+	}
+	return options.FieldManager == "kubectl-patch" && equality.Semantic.DeepEqual(sent, stored)
+}

@@ -1,0 +1,140 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"strconv"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/selection"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/server/paging"
+)
+
+// The webhook has seconds to find the step that names a new Job, and a namespace can have 1,000 large Releases. So a Release has a
+// label for each of its hooks, and the API server does the search. A label cannot have a star, so its value is a hash:
+//
+//	steps:                                   labels:
+//	- workloadRef: {name: shop-migrate-*}      hooks.countersign.dev/0: the hash of shop-migrate-*
+//	- workloadRef: {name: shop-seed}           hooks.countersign.dev/1: the hash of shop-seed
+//
+// For Job shop-seed, the webhook asks for the hashes of shop-seed, s*, sh*, sho* and so on. A selector can allow several values,
+// but not several keys. So the key is only a position, and the webhook sends one request for each position.
+const hookLabelPrefix = "hooks.countersign.dev/"
+
+// maxHookNameLength is the limit of the CRD for the name in the workloadRef of a step.
+const maxHookNameLength = 63
+
+func hookLabelKey(position int) string { return hookLabelPrefix + strconv.Itoa(position) }
+
+func hookLabelValue(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return hex.EncodeToString(sum[:8])
+}
+
+// hookLabelValuesFor returns the label value of each workloadRef that would match a Job.
+func hookLabelValuesFor(job string) []string {
+	values := []string{hookLabelValue(job)}
+	for i := range min(len(job), maxHookNameLength) {
+		values = append(values, hookLabelValue(job[:i+1]+"*"))
+	}
+	return values
+}
+
+// releaseStep is a step or a check with the name of its Release.
+type releaseStep struct {
+	release string
+	use     v1alpha1.HookUse
+}
+
+// stepSearch looks for the step that names one Job.
+type stepSearch struct {
+	live      client.Reader
+	namespace string
+	job       string
+}
+
+// findStep returns the step that names the Job. It returns nil without an error only if no step does.
+//
+//guard:i20
+func (s stepSearch) findStep(ctx context.Context) (*releaseStep, error) {
+	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
+	defer cancel()
+
+	// Most namespaces have few Releases with hooks, and need only this request.
+	withHooks := labels.SelectorFromSet(labels.Set{v1alpha1.HookLabel: "true"})
+	step, err := s.findAmong(ctx, withHooks, paging.Limits{PageSize: releasesAtOnce, MaxPages: 1})
+	if !errors.Is(err, paging.ErrIncomplete) {
+		return step, err
+	}
+
+	step, err = s.findByHookLabels(ctx)
+	if step != nil || err != nil {
+		return step, err
+	}
+
+	// A Release that version 0.2.0 wrote has no labels for its hooks, so the webhook has to read all such Releases.
+	lacksHookLabels, err := labels.NewRequirement(hookLabelKey(0), selection.DoesNotExist, nil)
+	if err != nil {
+		return nil, err
+	}
+	step, err = s.findAmong(ctx, withHooks.Add(*lacksHookLabels), paging.Limits{PageSize: releasesAtOnce})
+	if step != nil || err != nil {
+		return step, err
+	}
+
+	// If a Release got its labels between the last two searches, both have missed it.
+	return s.findByHookLabels(ctx)
+}
+
+// findByHookLabels asks for all positions at once, because the API server can delay each list by 100 ms.
+//
+//guard:i20
+func (s stepSearch) findByHookLabels(ctx context.Context) (*releaseStep, error) {
+	values := hookLabelValuesFor(s.job)
+	var steps [v1alpha1.MaxHooks]*releaseStep
+	var problems [v1alpha1.MaxHooks]error
+	var requests sync.WaitGroup
+	for position := range v1alpha1.MaxHooks {
+		namesJob, err := labels.NewRequirement(hookLabelKey(position), selection.In, values)
+		if err != nil {
+			return nil, err
+		}
+		requests.Go(func() {
+			steps[position], problems[position] = s.findAmong(ctx, labels.NewSelector().Add(*namesJob), paging.Limits{PageSize: 1})
+		})
+	}
+	requests.Wait()
+
+	for _, step := range steps {
+		if step != nil {
+			return step, nil
+		}
+	}
+	return nil, cmp.Or(problems[:]...)
+}
+
+// findAmong looks at the steps of the Releases that a selector matches.
+//
+//guard:i20
+func (s stepSearch) findAmong(ctx context.Context, selector labels.Selector, limits paging.Limits) (*releaseStep, error) {
+	filter := &client.ListOptions{Namespace: s.namespace, LabelSelector: selector}
+	for rel, err := range paging.List[*v1alpha1.Release](ctx, s.live, &v1alpha1.ReleaseList{}, limits, filter) {
+		if err != nil {
+			return nil, err
+		}
+		if use := rel.Spec.UseOfHook(s.job); use != nil && rel.DeletionTimestamp == nil {
+			return &releaseStep{release: rel.Name, use: *use}, nil
+		}
+	}
+	return nil, nil
+}

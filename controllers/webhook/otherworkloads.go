@@ -1,0 +1,203 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	admissionv1 "k8s.io/api/admission/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/hook"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
+)
+
+// OtherWorkloadsPath is the URL path of the webhook for workloads that belong to no Release.
+const OtherWorkloadsPath = "/validate-other-workloads"
+
+// maxWorkloadBytes is the size of the largest workload that gets a warning, in bytes. Decoded, it takes many times as much memory.
+const maxWorkloadBytes = 128 << 10
+
+// anyWorkload has the fields of a Pod, and of each kind that creates Pods.
+type anyWorkload struct {
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     struct {
+		corev1.PodSpec
+		Template    *corev1.PodTemplateSpec  `json:"template"`
+		JobTemplate *batchv1.JobTemplateSpec `json:"jobTemplate"`
+		Paused      bool                     `json:"paused"`
+		Suspend     bool                     `json:"suspend"`
+		Parallelism *int32                   `json:"parallelism"`
+	} `json:"spec"`
+}
+
+func (w *anyWorkload) podSpec() *corev1.PodSpec {
+	switch {
+	case w.Spec.JobTemplate != nil:
+		return &w.Spec.JobTemplate.Spec.Template.Spec
+	case w.Spec.Template != nil:
+		return &w.Spec.Template.Spec
+	}
+	return &w.Spec.PodSpec
+}
+
+// isHeldHook reports whether HandleJob keeps the workload from starting Pods.
+func (w *anyWorkload) isHeldHook() bool {
+	return w.Metadata.Annotations[v1alpha1.HookAnnotation] != "" && ptr.Deref(w.Spec.Parallelism, 1) == 0
+}
+
+// replacesPods reports whether a request changes the Pods of a StatefulSet or DaemonSet. Kubernetes ends such a Pod before
+// it creates the new one.
+func replacesPods(req admission.Request, sent *anyWorkload) bool {
+	endsPodsFirst := req.Kind.Kind == "StatefulSet" || req.Kind.Kind == "DaemonSet"
+	if !endsPodsFirst || len(req.OldObject.Raw) > maxWorkloadBytes {
+		return false
+	}
+	var stored anyWorkload
+	if err := json.Unmarshal(req.OldObject.Raw, &stored); err != nil {
+		return false
+	}
+	return !equality.Semantic.DeepEqual(stored.Spec.Template, sent.Spec.Template)
+}
+
+// releaseOfRun returns the Release whose CronJob somebody runs by hand, or an empty string.
+func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWorkload) (release string) {
+	if owner := metav1.GetControllerOfNoCopy(&job.Metadata); owner != nil && owner.Kind == "CronJob" {
+		ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+		defer cancel()
+		cronJob := v1alpha1.ConfigRef{Kind: v1alpha1.CronJobKind, Name: owner.Name}
+		release, _ = releaseOf(ctx, w.Live, namespace, cronJob) // it is only for a warning
+	}
+	return release
+}
+
+// handleOtherWorkload warns about a workload that belongs to no Release. It cannot refuse a Deployment or CronJob, because Helm
+// creates these before their Release. It refuses only a change that would end running Pods without a replacement.
+func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request) admission.Response {
+	allowed := admission.Allowed("")
+	if len(req.Object.Raw) > maxWorkloadBytes {
+		return allowed
+	}
+	var workload anyWorkload
+	if err := json.Unmarshal(req.Object.Raw, &workload); err != nil {
+		return allowed
+	}
+	if canBeInWorkloadRef(req.Kind.Kind) && workload.Metadata.Labels[v1alpha1.TemplateOfLabel] != "" {
+		return allowed
+	}
+	if formerReleaseOf(workload.Metadata.Annotations, workload.Spec.Paused || workload.Spec.Suspend) != "" {
+		return allowed // it does not run, and DeploymentWebhook says so
+	}
+	if workload.isHeldHook() {
+		return allowed
+	}
+
+	var policies v1alpha1.ApprovalPolicyList
+	if err := w.Reader.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		log.FromContext(ctx).Error(err, "Cannot list ApprovalPolicies")
+		return allowed
+	}
+	verdict := otherworkloads.RulesOf(policies.Items, req.Namespace).Judge(workload.podSpec())
+	if verdict.Allowed || w.isLeftToChart(ctx, req, &workload) {
+		return allowed
+	}
+
+	release := w.releaseOfRun(ctx, req.Namespace, &workload)
+	if verdict.Refused() && replacesPods(req, &workload) {
+		return admission.Denied(fmt.Sprintf("You cannot change the Pods of %s: "+
+			"Kubernetes would end the running ones, and the ApprovalPolicies refuse the new ones.\n"+
+			"First ask the platform team for an exception in spec.otherWorkloads that allows the new Pods.", kindAndName(req)))
+	}
+	warning := otherWorkloadWarning(req, &workload, verdict, release)
+	if verdict.Refused() && req.Operation == admissionv1.Create && req.Kind.Kind != "Job" {
+		warning += w.describeServicesOf(ctx, req.Namespace, workload.Spec.Template)
+	}
+	return allowed.WithWarnings(warning)
+}
+
+// describeServicesOf returns a sentence with the Services that wait for the Pods of a template, or is empty. template can be nil.
+func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, template *corev1.PodTemplateSpec) string {
+	if template == nil || w.Live == nil {
+		return ""
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	defer cancel()
+
+	var names []string
+	for svc, err := range paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, client.InNamespace(namespace)) {
+		if err != nil {
+			break // a list that has failed or is incomplete costs only a warning
+		}
+		if len(svc.Spec.Selector) > 0 && labels.SelectorFromValidatedSet(svc.Spec.Selector).Matches(labels.Set(template.Labels)) {
+			names = append(names, "Service "+svc.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return ". Its Pods are needed by " + wording.Few(names, 3)
+}
+
+// otherWorkloadWarning says what happens to a workload that the policies do not allow, and what to do instead. release is
+// the result of releaseOfRun.
+func otherWorkloadWarning(req admission.Request, workload *anyWorkload, verdict otherworkloads.Verdict, release string) string {
+	name := kindAndName(req)
+	result := "it runs without approval"
+	if verdict.RefusedBy != "" {
+		result = "it cannot run (ApprovalPolicy " + verdict.RefusedBy + ")"
+	}
+	const ask = "ask the platform team for an exception"
+	hookTime := hook.TimeOf(&workload.Metadata)
+	canWait := req.Kind.Kind == "Job" && (hookTime == hook.BeforeUpgrade || hookTime == hook.AfterUpgrade)
+
+	switch {
+	case release != "":
+		return fmt.Sprintf("%s comes from a CronJob whose template may not be approved yet, so %s. "+
+			"To run the approved Job: kubectl countersign run %s -n %s", name, result, release, req.Namespace)
+	case verdict.Insecure != "":
+		return fmt.Sprintf("%s has an exception, but starts no Pod, "+
+			"because it does not meet the Pod Security level of the ApprovalPolicies: %.400s", name, verdict.Insecure)
+	case verdict.Exception != "":
+		return fmt.Sprintf("%s belongs to no Release, so %s. Exception %s lacks %.100q in %s",
+			name, result, verdict.Exception, verdict.Value, verdict.Field)
+	case canBeInWorkloadRef(req.Kind.Kind) && req.Operation == admissionv1.Create && application.Of(&workload.Metadata) != "":
+		return fmt.Sprintf("%s is new, and waits a few seconds for a Release to name it in a workloadRef. Otherwise, %s", name, result)
+	case canBeInWorkloadRef(req.Kind.Kind):
+		return fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in a workloadRef of a Release, or %s", name, result, ask)
+	case hookTime != hook.NoHook && !canWait:
+		return fmt.Sprintf("%s is a hook that no Release can hold, so %s. Turn it off, or %s", name, result, ask)
+	case hookTime == hook.AfterUpgrade:
+		return fmt.Sprintf("%s is a hook that belongs to no Release, so %s, while the old version serves. If it tests the new version, "+
+			"name it in the workloadRef of an afterSwitch check. Otherwise name it in that of a step", name, result)
+	case hookTime == hook.BeforeUpgrade:
+		return fmt.Sprintf("%s is a hook that belongs to no Release, so %s. "+
+			"A hook does not wait for the promotion: name it in the workloadRef of a step, or %s", name, result, ask)
+	case req.Kind.Kind == "Job":
+		return fmt.Sprintf("%s belongs to no Release, so %s. Make it a step of a Release, or %s", name, result, ask)
+	}
+	return fmt.Sprintf("%s belongs to no Release, so %s. "+
+		"A Release can run only Deployments and CronJobs: use one of these, or %s", name, result, ask)
+}
+
+func canBeInWorkloadRef(kind string) bool { return kind == "Deployment" || kind == "CronJob" }
+
+// kindAndName names the object of a request in a message. An object with generateName has no name yet.
+func kindAndName(req admission.Request) string {
+	return strings.TrimSpace(req.Kind.Kind + " " + req.Name)
+}

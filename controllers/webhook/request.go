@@ -1,0 +1,274 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/text/wording"
+	"gomodules.xyz/jsonpatch/v2"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// request is the state of one request to the webhook.
+type request struct {
+	req  admission.Request
+	user string
+	// logins are the proofs of a personal login.
+	logins identity.Logins
+	people identity.Rule
+	// old is the Release before the request, or nil if the request creates it.
+	old *v1alpha1.Release
+	// new is the Release in the request.
+	new *v1alpha1.Release
+	// specChanged is true if any field of the spec changes.
+	specChanged bool
+	// revisionChanged is true if a field changes that approvals cover.
+	revisionChanged bool
+	// annotations are the annotations that the Release gets in the end.
+	annotations map[string]string
+	warnings    []string
+	// missing names the objects in new workloadRefs that do not exist.
+	missing []string
+	// updatePermissions caches what the user may update.
+	updatePermissions map[authorizationv1.ResourceAttributes]bool
+}
+
+func newRequest(req admission.Request) (*request, error) {
+	// A decoded Release can take much memory, so check its size first.
+	stored := outline{raw: req.OldObject.Raw}
+	sent := outline{raw: req.Object.Raw}
+	err := decodeObjects(req, "Release", &stored, &sent)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkSize(req, stored, sent); err != nil {
+		return nil, err
+	}
+
+	r := &request{
+		req:               req,
+		user:              req.UserInfo.Username,
+		old:               &v1alpha1.Release{},
+		new:               &v1alpha1.Release{},
+		updatePermissions: map[authorizationv1.ResourceAttributes]bool{},
+	}
+	if err := decodeObjects(req, "Release", r.old, r.new); err != nil {
+		return nil, err
+	}
+	r.new.Namespace = cmp.Or(r.new.Namespace, req.Namespace)
+	r.annotations = editableCopy(r.new.Annotations)
+
+	if len(stored.raw) == 0 {
+		r.old = nil
+		r.specChanged = true
+		r.revisionChanged = true
+		return r, nil
+	}
+	r.specChanged, r.revisionChanged, err = compareSpecs(stored.Spec, sent.Spec)
+	return r, err
+}
+
+// decodeObjects reads the object of a request into sent, and the object before the request into stored. If the request
+// creates the object, stored does not change.
+func decodeObjects(req admission.Request, kind string, stored, sent any) error {
+	if err := json.Unmarshal(req.Object.Raw, sent); err != nil {
+		return fmt.Errorf("decode the %s: %w", kind, err)
+	}
+	if len(req.OldObject.Raw) == 0 {
+		return nil
+	}
+	if err := json.Unmarshal(req.OldObject.Raw, stored); err != nil {
+		return fmt.Errorf("decode the previous %s: %w", kind, err)
+	}
+	return nil
+}
+
+// editableCopy returns a copy of labels or annotations that is never nil.
+func editableCopy(entries map[string]string) map[string]string { return labels.Merge(entries, nil) }
+
+func isDryRun(req admission.Request) bool { return ptr.Deref(req.DryRun, false) }
+
+// notCovered are the fields of the spec that approvals do not cover.
+var notCovered = [...]string{"replicas", "previewReplicas", "abortScaleDownDelaySeconds", "paused"}
+
+// notCoveredInParts maps each list of parts to the field of its entries that approvals do not cover.
+var notCoveredInParts = map[string]string{"workers": "replicas", "cronJobs": "suspend"}
+
+// compareSpecs compares the specs as JSON. The admission policies do the same, so both agree on whether
+// a spec has changed.
+func compareSpecs(stored, sent []byte) (specChanged, revisionChanged bool, err error) {
+	if bytes.Equal(stored, sent) {
+		return false, false, nil
+	}
+	var specs [2]map[string]any
+	for i, raw := range [][]byte{stored, sent} {
+		if len(raw) == 0 {
+			continue // the Release has no spec
+		}
+		if err := json.Unmarshal(raw, &specs[i]); err != nil {
+			return false, false, fmt.Errorf("decode the spec: %w", err)
+		}
+	}
+	specChanged = !reflect.DeepEqual(specs[0], specs[1])
+	for _, spec := range specs {
+		removeFieldsNotCovered(spec)
+	}
+	return specChanged, !reflect.DeepEqual(specs[0], specs[1]), nil
+}
+
+// removeFieldsNotCovered leaves only the fields of a decoded spec that approvals cover.
+func removeFieldsNotCovered(spec map[string]any) {
+	for _, field := range notCovered {
+		delete(spec, field)
+	}
+	for list, field := range notCoveredInParts {
+		parts, _ := spec[list].([]any)
+		for _, part := range parts {
+			fields, _ := part.(map[string]any)
+			delete(fields, field)
+		}
+		if len(parts) == 0 {
+			delete(spec, list)
+		}
+	}
+}
+
+func (r *request) isCreate() bool { return r.old == nil }
+
+// oldAnnotation returns the value of an annotation before the request.
+func (r *request) oldAnnotation(key string) (string, bool) {
+	if r.old == nil {
+		return "", false
+	}
+	value, ok := r.old.Annotations[key]
+	return value, ok
+}
+
+// changedSlots returns the slots whose annotation with this prefix the request adds, changes or removes.
+func (r *request) changedSlots(prefix string) []string {
+	slots := receipt.Slots(r.new.Annotations, prefix)
+	if r.old != nil {
+		slots = append(slots, receipt.Slots(r.old.Annotations, prefix)...)
+	}
+	slices.Sort(slots)
+	return slices.DeleteFunc(slices.Compact(slots), func(slot string) bool { return !r.changesAnnotation(prefix + slot) })
+}
+
+// changesAnnotation reports whether the request adds, changes or removes an annotation.
+func (r *request) changesAnnotation(key string) bool {
+	oldValue, had := r.oldAnnotation(key)
+	newValue, has := r.new.Annotations[key]
+	return oldValue != newValue || had != has
+}
+
+// protectAnnotation restores an annotation that only Countersign may change, and warns the user who changed it.
+//
+//guard:i6
+func (r *request) protectAnnotation(key string) {
+	if r.changesAnnotation(key) {
+		r.restoreAnnotation(key)
+		r.warn("Annotation %s was kept, because only Countersign may change it", key)
+	}
+}
+
+// removesAnnotation reports whether the request removes an annotation.
+func (r *request) removesAnnotation(key string) bool {
+	_, had := r.oldAnnotation(key)
+	_, has := r.new.Annotations[key]
+	return had && !has
+}
+
+// restoreAnnotation gives an annotation its previous value.
+func (r *request) restoreAnnotation(key string) {
+	if value, had := r.oldAnnotation(key); had {
+		r.annotations[key] = value
+	} else {
+		delete(r.annotations, key)
+	}
+}
+
+func (r *request) warn(format string, args ...any) {
+	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
+}
+
+// kubectlAnnotate returns the command that sets an annotation of the Release.
+func (r *request) kubectlAnnotate(assignment string) string {
+	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", r.new.Name, r.new.Namespace, assignment)
+}
+
+// kubectlDescribe returns the command that shows the Release.
+func (r *request) kubectlDescribe() string {
+	return fmt.Sprintf("kubectl describe release %s -n %s", r.new.Name, r.new.Namespace)
+}
+
+// kubectlGetWide returns the command that shows the digest of the candidate.
+func (r *request) kubectlGetWide() string {
+	return fmt.Sprintf("kubectl get release %s -n %s -o wide", r.new.Name, r.new.Namespace)
+}
+
+// kubectlDiff returns the command that shows the changes of the candidate, with its digest.
+func (r *request) kubectlDiff() string {
+	return wording.PluginCommand(r.new, "diff")
+}
+
+// maxFirstLine is the longest first line of a refusal.
+const maxFirstLine = 100
+
+// withExplanation appends an explanation to a refusal. The advice goes to its own line, and so does a long reason.
+func withExplanation(refused string, why approval.Explanation) string {
+	if text := refused + ": " + why.Reason + "."; len(text) <= maxFirstLine {
+		refused = text
+	} else {
+		refused += ":" + bulletList([]string{why.Reason})
+	}
+	if why.Advice == "" {
+		return refused
+	}
+	refused += "\n" + strings.ToUpper(why.Advice[:1]) + why.Advice[1:]
+	if why.Command != "" {
+		return refused + ": " + why.Command
+	}
+	return refused + "."
+}
+
+// bulletList formats a list with one item per line.
+func bulletList(lines []string) string { return "\n- " + strings.Join(lines, "\n- ") }
+
+// patchAnnotations returns the operations that change the annotations of an object from have to want.
+func patchAnnotations(have, want map[string]string) (operations []jsonpatch.Operation) {
+	if len(have) == 0 && len(want) > 0 {
+		return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/annotations", want)}
+	}
+	for _, key := range slices.Sorted(maps.Keys(want)) {
+		if value, has := have[key]; !has || value != want[key] {
+			operations = append(operations, jsonpatch.NewOperation("add", annotationPath(key), want[key]))
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(have)) {
+		if _, wanted := want[key]; !wanted {
+			operations = append(operations, jsonpatch.NewOperation("remove", annotationPath(key), nil))
+		}
+	}
+	return operations
+}
+
+// annotationPath returns the path of an annotation in a JSON patch.
+func annotationPath(key string) string {
+	return "/metadata/annotations/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
+}

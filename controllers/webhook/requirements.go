@@ -1,0 +1,161 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/speccheck"
+	"github.com/countersign/countersign/internal/server/access"
+	authorizationv1 "k8s.io/api/authorization/v1"
+)
+
+// Permitter reports what RBAC allows people. Package access implements it.
+type Permitter interface {
+	Permits(ctx context.Context, who access.Person, namespace, rule string) (bool, error)
+	Unrestricted(ctx context.Context, who access.Person, namespace string) (bool, error)
+	May(ctx context.Context, who access.Person, what authorizationv1.ResourceAttributes) (bool, error)
+}
+
+// checkRequirements refuses a spec that the policies do not allow, regardless of approvals. It warns
+// about requirements that nobody can satisfy. The requirements do not apply to the self-test: the owner of a policy
+// must not be able to stop the promotions of others.
+//
+//guard:i6
+func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
+	if !r.revisionChanged || r.isSelfTest(w.OperatorUser) {
+		return nil
+	}
+	policies, err := w.policiesFor(ctx, r)
+	if err != nil {
+		return err
+	}
+
+	if policy := approval.RequiresImageDigests(policies); policy != "" {
+		if problems := imageref.Unpinned(inlineSpec(r.new)); len(problems) > 0 {
+			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s",
+				r.new.Name, policy, bulletList(problems))
+		}
+	}
+	if policy, problems := approval.LacksObservation(policies, r.new.Spec); len(problems) > 0 {
+		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
+	}
+	if err := w.checkRequiredTemplates(ctx, r, policies); err != nil {
+		return err
+	}
+	warnOfPreviews(r, policies)
+	if err := checkPodSecurity(r, policies); err != nil {
+		return err
+	}
+	r.warnings = append(r.warnings, templateWarnings(r.old, r.new, inlineSpec(r.old), w.specWithNewSources(ctx, r), policies)...)
+	return w.warnIfNobodyCanApprove(r, policies)
+}
+
+// warnIfNobodyCanApprove warns if the policies lack rules or approvers for the new revision, and during a change freeze.
+//
+//guard:i6
+func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy) error {
+	if approval.NeedsNoApproval(policies) {
+		return nil
+	}
+	if !approval.AcceptsVotes(policies) {
+		r.warn("Nobody can approve Release %s, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one",
+			r.new.Name, r.new.Namespace)
+		return nil
+	}
+	specHash, err := digest.SpecHash(r.new.Spec)
+	if err != nil {
+		return err
+	}
+	if r.restoresActive(specHash) { // that needs no approval
+		return nil
+	}
+	authors, err := receipt.ParseAuthors(r.annotations[v1alpha1.AuthorsAnnotation])
+	if err != nil {
+		return err
+	}
+	for _, sentence := range approval.Unsatisfiable(policies, approval.Subject{Authors: authors, People: w.People}) {
+		r.warn("Nobody can approve Release %s as it is: %s", r.new.Name, sentence)
+	}
+	if freeze := approval.ChangeFreeze(policies); freeze.Reason != "" {
+		r.warn("%s", freeze)
+	}
+	return nil
+}
+
+// checkPodSecurity refuses Pods that violate the policies.
+//
+//guard:i1
+func checkPodSecurity(r *request, policies []approval.Policy) error {
+	level, policy := approval.RequiresPodSecurity(policies)
+	if level == "" {
+		return nil
+	}
+	if problems := speccheck.InsecurePods(inlineSpec(r.new), level); len(problems) > 0 {
+		return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, bulletList(problems))
+	}
+	return nil
+}
+
+const (
+	// maxGroups and maxGroupsLength limit the groups that a receipt can contain, in number and in
+	// bytes.
+	maxGroups       = 128
+	maxGroupsLength = 8192
+)
+
+// groupsFitInReceipt reports whether a receipt can contain all groups of a voter.
+//
+//guard:i6
+func groupsFitInReceipt(groups []string) bool {
+	return len(groups) <= maxGroups && len(strings.Join(groups, "")) <= maxGroupsLength
+}
+
+// rbacUser returns the user who sent the request, with everything that RBAC needs.
+func (r *request) rbacUser() access.Person {
+	user := r.req.UserInfo
+	who := access.Person{User: user.Username, Groups: user.Groups, Extra: map[string]authorizationv1.ExtraValue{}}
+	for key, value := range user.Extra {
+		who.Extra[key] = authorizationv1.ExtraValue(value)
+	}
+	return who
+}
+
+// permittedRules returns the rules that RBAC allows the user to approve under. It also returns the groups
+// for the receipt. If RBAC allows a rule, the receipt gets all groups of the user, so that the operator can ask
+// RBAC again. Otherwise it gets only the groups that the policies name.
+//
+//guard:i6
+func (w *Webhook) permittedRules(ctx context.Context, r *request, policies []approval.Policy) (rules, groups []string, err error) {
+	rbacRules := approval.RulesByRBAC(policies)
+	user := r.req.UserInfo
+	if len(rbacRules) == 0 || w.Access == nil {
+		return nil, r.namedGroups(policies), nil
+	}
+	if !groupsFitInReceipt(user.Groups) {
+		r.warn("You are in too many groups to store them with your vote, so you cannot approve under these RBAC rules: %s",
+			strings.Join(rbacRules, ", "))
+		return nil, r.namedGroups(policies), nil
+	}
+	for _, rule := range rbacRules {
+		permits, err := w.Access.Permits(ctx, r.rbacUser(), r.new.Namespace, rule)
+		if err != nil {
+			return nil, nil, err
+		}
+		if permits {
+			rules = append(rules, rule)
+		}
+	}
+	if len(rules) == 0 {
+		return nil, r.namedGroups(policies), nil
+	}
+	return rules, slices.Clone(user.Groups), nil
+}

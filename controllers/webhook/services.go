@@ -1,0 +1,185 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+
+	"gomodules.xyz/jsonpatch/v2"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// ServicePath is the URL path of the webhook for the Services of Releases.
+const ServicePath = "/mutate-v1-service"
+
+// ServiceWebhook lets people apply the manifest of a Service that the operator routes. It restores what the operator
+// wrote. It refuses nothing: the policies only-releases-route-traffic and no-foreign-endpoints check the result.
+//
+// It also signs who writes the ports of each Service in a governed namespace, because a Release can list that Service later.
+type ServiceWebhook struct {
+	*ConfigWebhook
+	// Live reads the ReleaseIndex. The cache has only its metadata.
+	Live client.Reader
+}
+
+// Handle reviews one request.
+func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
+	var stored, sent corev1.Service
+	err := decodeObjects(req, "Service", &stored, &sent)
+	if req.UserInfo.Username == w.OperatorUser {
+		if entry := servicespec.OperatorEntry(&sent); entry > 0 { // a server-side apply of the manifest would have a conflict
+			return admission.Patched("", jsonpatch.NewOperation(servicespec.Disown(entry)))
+		}
+		return admission.Allowed("")
+	}
+
+	if err != nil {
+		return allowConfig(ctx, req, admission.Allowed(""), err)
+	}
+	release := stored.Labels[v1alpha1.ReleaseLabel]
+	if release == "" {
+		return w.handleUnownedService(ctx, req, &stored, &sent)
+	}
+
+	var options metav1.UpdateOptions
+	_ = json.Unmarshal(req.Options.Raw, &options) // a request needs no field manager
+	admitted := servicespec.Admit(&stored, &sent, options.FieldManager)
+	err = w.signRoute(ctx, req, &stored, admitted)
+
+	response := admission.Patched("", patchService(&sent, admitted.Service)...)
+	if admitted.OldPortsHash != admitted.NewPortsHash && servicespec.WaitingPorts(admitted.Service) != nil {
+		response = response.WithWarnings("Service " + req.Name + " gets its new ports with the next promotion of Release " + release)
+	}
+	if fields := servicespec.FieldsThatChangeAtOnce(&stored, admitted.Service); len(fields) > 0 {
+		response = response.WithWarnings(fmt.Sprintf("Service %s gets its new %s at once, and a rollback of Release %s does not undo that",
+			req.Name, wording.Few(fields, 3), release))
+	}
+	return allowConfig(ctx, req, response, err)
+}
+
+// handleUnownedService reviews the creation of a Service, or the change of a Service that no Release owns.
+func (w ServiceWebhook) handleUnownedService(ctx context.Context, req admission.Request, stored, sent *corev1.Service) admission.Response {
+	admitted := servicespec.Admitted{Service: sent.DeepCopy(), NewPortsHash: servicespec.ManifestHash(sent)}
+	admitted.Annotations = editableCopy(sent.Annotations)
+	if len(req.OldObject.Raw) > 0 {
+		admitted.OldPortsHash = servicespec.ManifestHash(stored)
+	}
+	signErr := w.signRoute(ctx, req, stored, admitted)
+
+	var warnings []string
+	var indexErr error
+	if len(stored.Spec.Selector) == 0 { // never take the Pods from a Service that selects another workload
+		warnings, indexErr = w.withholdSelector(ctx, req.Namespace, admitted.Service)
+	}
+	warnings = append(warnings, warnOfUnlistedService(ctx, w.Live, req.Namespace, admitted.Service)...)
+	response := admission.Patched("", patchService(sent, admitted.Service)...).WithWarnings(warnings...)
+	return allowConfig(ctx, req, response, errors.Join(signErr, indexErr))
+}
+
+// patchService returns the operations that change the labels, annotations, selector and ports of a Service from have to want.
+func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation) {
+	if !maps.Equal(want.Labels, have.Labels) {
+		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/labels", want.Labels))
+	}
+	if !maps.Equal(want.Annotations, have.Annotations) {
+		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/annotations", want.Annotations))
+	}
+	switch {
+	case maps.Equal(want.Spec.Selector, have.Spec.Selector):
+	case want.Spec.Selector == nil:
+		operations = append(operations, jsonpatch.NewOperation("remove", "/spec/selector", nil))
+	default:
+		operations = append(operations, jsonpatch.NewOperation("add", "/spec/selector", want.Spec.Selector))
+	}
+	if !reflect.DeepEqual(want.Spec.Ports, have.Spec.Ports) {
+		operations = append(operations, jsonpatch.NewOperation("add", "/spec/ports", want.Spec.Ports))
+	}
+	return operations
+}
+
+// Somebody can delete a promoted Service, and create it again with a selector that could match any Pod. So
+// withholdSelector moves that selector into an annotation. The operator then routes the Service to the active color.
+//
+//guard:i1
+func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (warnings []string, err error) {
+	if len(svc.Spec.Selector) == 0 || svc.Labels[v1alpha1.ReleaseLabel] != "" { // only a backup may have the label
+		return nil, nil
+	}
+	var indexes v1alpha1.ReleaseIndexList
+	if err := w.Live.List(ctx, &indexes, client.InNamespace(namespace)); err != nil || len(indexes.Items) == 0 {
+		return nil, err
+	}
+	release := indexes.Items[0].Promoted[svc.Name]
+	if release == "" {
+		return nil, nil
+	}
+
+	ownSelector, _ := servicespec.Split(svc.Spec.Selector)
+	svc.Annotations[v1alpha1.SelectorAnnotation] = servicespec.EncodeSelector(ownSelector)
+	svc.Spec.Selector = nil
+	return []string{"Service " + svc.Name + " selects no Pods until Release " + release + " routes it to its active revision"}, nil
+}
+
+// signRoute gives a Service the receipt that says who changed its ports or its selector. If it cannot sign a change, it removes the earlier
+// receipt, so that the author is unknown.
+//
+//guard:i6
+func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, stored *corev1.Service, admitted servicespec.Admitted) error {
+	receiptText := stored.Annotations[v1alpha1.ConfigAuthorsAnnotation]
+	var err error
+	oldPortsHash := admitted.OldPortsHash
+	change := configcopy.Change{Hash: admitted.NewPortsHash}
+	if change.Hash == "" { // The ports stay the same.
+		oldPortsHash = servicespec.ManifestHash(stored)
+		change.Hash = oldPortsHash
+	}
+	if selector := servicespec.SelectorHash(admitted.Service); selector != servicespec.SelectorHash(stored) {
+		change.Selector = selector
+	}
+	changesManifest := change.Hash != oldPortsHash || change.Selector != ""
+	if changesManifest && !isDryRun(req) {
+		receiptText, err = w.signChange(ctx, req, servicespec.Kind, admitted.Service, receiptText, oldPortsHash, change)
+	}
+	return setReceipt(admitted.Annotations, receiptText, err)
+}
+
+// checkReplacement refuses a new Release that takes the place of a running Deployment with the same name. Helm and
+// GitOps tools delete that Deployment next, and nothing would serve until people approve. Without an answer from the
+// API server, it allows the Release.
+func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
+	if !r.isCreate() || r.new.Spec.WorkloadRef != nil || !r.new.Spec.HasColors() || w.Live == nil {
+		return nil
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	defer cancel()
+
+	deployment := &appsv1.Deployment{}
+	if err := w.Live.Get(ctx, client.ObjectKeyFromObject(r.new), deployment); err != nil {
+		return nil
+	}
+	if deployment.Status.ReadyReplicas == 0 || deployment.DeletionTimestamp != nil {
+		return nil
+	}
+	selector, err := metav1.LabelSelectorAsSelector(deployment.Spec.Selector)
+	if err != nil || !selector.Matches(labels.Set(r.new.Spec.Template.Labels)) {
+		return nil
+	}
+	return refuse("Spec", "Release %s would replace Deployment %[1]s, and nothing would serve until people approve it.\n"+
+		"Keep the Deployment and the selector of its Service. Write workloadRef: {name: %[1]s} instead of spec.template.", r.new.Name)
+}

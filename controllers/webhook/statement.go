@@ -1,0 +1,290 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// statementKind is a kind of statement, with the parts that only the webhook needs.
+type statementKind struct {
+	receipt.Kind
+	// verb completes the sentence "You cannot ...".
+	verb string
+	// command is the command of the plugin that makes such a statement, followed by its flags.
+	command []string
+	// admit refuses a statement that the user cannot make. Otherwise it adds the user's groups and permissions.
+	admit func(context.Context, *request, *receipt.Statement) error
+}
+
+func (w *Webhook) voteKind() statementKind {
+	return statementKind{receipt.Vote, "vote", []string{"approve"}, w.admitVote}
+}
+
+func (w *Webhook) statementKinds() []statementKind {
+	return []statementKind{
+		w.voteKind(),
+		{receipt.BreakGlass, "use break-glass", []string{"break-glass", "--ticket", "TICKET", "--reason", "REASON"}, w.admitBreakGlass},
+		{receipt.BreakGlassReview, "review a break-glass", []string{"review"}, w.admitReview},
+	}
+}
+
+// signStatement signs the statement that the request makes or withdraws. A request can have only one.
+//
+//guard:i6
+func (w *Webhook) signStatement(ctx context.Context, r *request) error {
+	var changedKind statementKind
+	var slots []string
+	for _, k := range w.statementKinds() {
+		if r.isCreate() && len(r.changedSlots(k.Prefix))+len(r.changedSlots(k.ReceiptPrefix)) > 0 {
+			return refuse("AtCreation", "You cannot create a Release with %ss.\n"+
+				"Remove the annotations %s* and %s* from the manifest.", k.Noun, k.Prefix, k.ReceiptPrefix)
+		}
+		own := w.keepStatements(r, k)
+		if err := w.keepReceipts(r, k, own); err != nil {
+			return err
+		}
+		if len(own) > 0 {
+			changedKind = k
+			slots = append(slots, own...)
+		}
+	}
+
+	switch {
+	case len(slots) == 0:
+		r.warnOfUncountedVote()
+		return nil
+	case len(slots) > 1:
+		return refuse("OneVote", "You can send only one vote, break-glass or review in a request, not %d (%s).\n"+
+			"Run a separate kubectl annotate for each.",
+			len(slots), strings.Join(slots, ", "))
+	case r.removesAnnotation(changedKind.Prefix + slots[0]):
+		return w.withdrawStatement(ctx, r, changedKind, slots[0])
+	}
+	return w.makeStatement(ctx, r, changedKind, slots[0])
+}
+
+// keepStatements restores the statements that the user cannot remove. It returns the slots in which
+// the user makes or withdraws one.
+//
+// Only the owner can withdraw a statement, and not together with a change of the spec. Otherwise a GitOps
+// sync would withdraw votes, because they are not in Git. Anybody can remove a statement without a
+// receipt, because it never counts.
+//
+// For example, alice and bob have voted, and a request by alice removes both votes. keepStatements restores the vote of
+// bob, and returns the slot of alice. If the request also changes the spec, it restores both votes, and returns no slot.
+//
+//guard:i6
+func (w *Webhook) keepStatements(r *request, k statementKind) (own []string) {
+	for _, slot := range r.changedSlots(k.Prefix) {
+		key := k.Prefix + slot
+		owner := r.slotOwner(k.Kind, slot)
+		mayWithdraw := owner == r.user && !r.specChanged
+		switch {
+		case !r.removesAnnotation(key) || mayWithdraw:
+			own = append(own, slot)
+		case owner != "" && !w.operatorRemovesObsolete(r, k.Kind, slot):
+			r.restoreAnnotation(key)
+			r.warn("The %s %q was kept, because %s", k.Noun, slot, r.explainWhoCanWithdraw(key, owner))
+		}
+	}
+	return own
+}
+
+func (r *request) explainWhoCanWithdraw(key, owner string) string {
+	command := r.kubectlAnnotate(key + "-")
+	if strings.HasPrefix(key, v1alpha1.VotePrefix) {
+		command = wording.PluginCommand(r.new, "withdraw")
+	}
+	switch owner {
+	case unknownOwner:
+		return "its receipt names no user, so nobody can withdraw it, and it does not count"
+	case r.user:
+		return "you cannot withdraw it and change the spec in one request: " + command
+	}
+	return fmt.Sprintf("only %s can withdraw it: %s", owner, command)
+}
+
+// keepReceipts restores receipts that the request removes, and refuses those that it adds or
+// changes. The webhook itself writes the receipts of the slots in own.
+//
+//guard:i6
+func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error {
+	for _, slot := range r.changedSlots(k.ReceiptPrefix) {
+		key := k.ReceiptPrefix + slot
+		switch {
+		case slices.Contains(own, slot) || w.operatorRemovesObsolete(r, k.Kind, slot):
+		case r.removesAnnotation(key):
+			r.restoreAnnotation(key)
+			r.warn("Receipt %s was kept, because only Countersign may change it", key)
+		default:
+			return refuse("Receipt", "You cannot write %s: only Countersign may.\n"+
+				"To %s, run: %s", key, k.verb, r.kubectlStatement(k))
+		}
+	}
+	return nil
+}
+
+// operatorRemovesObsolete reports whether the operator removes a statement that no longer has an effect, with its receipt.
+//
+//guard:i6
+func (w *Webhook) operatorRemovesObsolete(r *request, k receipt.Kind, slot string) bool {
+	if r.user != w.OperatorUser {
+		return false
+	}
+	_, statementStays := r.new.Annotations[k.Prefix+slot]
+	if statementStays || !r.removesAnnotation(k.ReceiptPrefix+slot) {
+		return false
+	}
+	receiptText, _ := r.oldAnnotation(k.ReceiptPrefix + slot)
+	return approval.IsObsoleteReceipt(receiptText, k.Subjects(&r.old.Status)...)
+}
+
+//guard:i6
+func (w *Webhook) withdrawStatement(ctx context.Context, r *request, k statementKind, slot string) error {
+	if err := r.checkPerson(k.verb); err != nil {
+		return err
+	}
+	if k.SignsWithdrawal {
+		return w.addReceipt(ctx, r, k, receipt.Statement{Slot: slot, Decision: receipt.Withdrawn})
+	}
+	delete(r.annotations, k.ReceiptPrefix+slot)
+	return nil
+}
+
+// makeStatement signs a new or changed statement.
+//
+//guard:i6
+func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind, slot string) error {
+	if r.specChanged {
+		return refuse("WithChange", "You cannot %s and change the spec in one request.\n"+
+			"Apply the change first, then wait for the new candidate: %s", k.verb, r.kubectlGetWide())
+	}
+	if err := r.checkPerson(k.verb); err != nil {
+		return err
+	}
+
+	s, parseErr := k.Parse(r.new.Annotations[k.Prefix+slot])
+	s.Slot = slot
+	if s.Decision == receipt.Reject {
+		k.command = []string{"reject"}
+	}
+	if err := r.checkSlot(k, s); err != nil {
+		return err
+	}
+	if why, isMalformed := errors.AsType[approval.Explanation](parseErr); isMalformed {
+		advice := "Review the candidate, and use the digest that you see there: " + r.kubectlDiff()
+		if k.Prefix == receipt.BreakGlass.Prefix { // its value has more parts than the digest
+			advice = "Run: " + r.kubectlStatement(k)
+		}
+		return refuse("Malformed", "%s\n%s", withExplanation("Your "+k.Noun+" is not valid", why), advice)
+	}
+
+	if err := k.admit(ctx, r, &s); err != nil {
+		return err
+	}
+	return w.addReceipt(ctx, r, k, s)
+}
+
+// checkSlot refuses a statement in another user's slot, a second one by the same user, and more than
+// a Release can have.
+//
+//guard:i6
+func (r *request) checkSlot(k statementKind, s receipt.Statement) error {
+	if owner := r.slotOwner(k.Kind, s.Slot); owner != "" && owner != r.user {
+		return refuse("Slot", "The %s %q belongs to %s.\n"+
+			"Use your own name in the annotation, or run: %s", k.Noun, s.Slot, owner, r.kubectlStatement(k))
+	}
+	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
+	for _, other := range others {
+		otherSubject := k.SlotPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
+		if r.slotOwner(k.Kind, other) == r.user && !otherSubject {
+			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\n"+
+				"To change it, run: %s", k.Noun, other, r.kubectlStatement(k))
+		}
+	}
+	if len(others) >= k.MaxSlots {
+		return refuse("TooManySlots", "You cannot %s: Release %s has %d %ss, which is the limit.\n"+
+			"Ask one of their owners to withdraw. Details: %s",
+			k.verb, r.new.Name, k.MaxSlots, k.Noun, r.kubectlDescribe())
+	}
+	return nil
+}
+
+// addReceipt binds a statement to the Release, the user and the request, and adds its receipt to the annotations.
+//
+//guard:i6
+func (w *Webhook) addReceipt(ctx context.Context, r *request, k statementKind, s receipt.Statement) error {
+	s.Cluster = w.Cluster
+	s.Namespace = r.old.Namespace
+	s.Name = r.old.Name
+	s.UID = string(r.old.UID)
+	s.User = r.user
+	s.At = w.Now()
+	s.Nonce = string(r.req.UID)
+	s.DryRun = isDryRun(r.req)
+
+	envelope, err := w.Signer.Sign(ctx, k.Kind, s)
+	if err != nil {
+		return fmt.Errorf("slot %s: %w", s.Slot, err)
+	}
+	r.annotations[k.ReceiptPrefix+s.Slot] = receipt.Format(r.user, s.Summary(), envelope)
+	return nil
+}
+
+// unknownOwner stands for the owner of a slot with an unreadable receipt. It is not a valid username.
+const unknownOwner = "an unknown user"
+
+// slotOwner returns the user whose statement is in a slot before the request. A slot without a receipt has
+// no owner. If the receipt is unreadable, no user can take the slot. The admission policies apply the same rule.
+func (r *request) slotOwner(k receipt.Kind, slot string) string {
+	return ownerOf(r.oldAnnotation(k.ReceiptPrefix + slot))
+}
+
+func ownerOf(receiptText string, has bool) string {
+	if !has {
+		return ""
+	}
+	if user, named := receipt.Owner(receiptText); named {
+		return user
+	}
+	return unknownOwner
+}
+
+// kubectlStatement returns the command that makes a statement. It has no digest, because people paste such commands, and would
+// approve a revision that they have never seen. Without a digest, the plugin shows the changes first.
+func (r *request) kubectlStatement(k statementKind) string {
+	return wording.PluginCommand(r.new, k.command[0], k.command[1:]...)
+}
+
+// checkDigest refuses a statement on another digest than the candidate's. It does not name the right
+// one, because the user has not seen that revision.
+//
+//guard:i6
+func (r *request) checkDigest(verb, named, current string) error {
+	switch {
+	case current == "":
+		return refuse("NoCandidate", "You cannot %s Release %s yet, because its current spec has no digest.\n"+
+			"Wait until it has one: %s", verb, r.new.Name, r.kubectlGetWide())
+	case named != current:
+		return refuse("Digest", "You named %s, which is not the current candidate.\n"+
+			"Review the current candidate first: %s", wording.ShortDigest(named), r.kubectlDiff())
+	}
+	return nil
+}
+
+// namedGroups returns the groups of the user that the policies name.
+func (r *request) namedGroups(policies []approval.Policy) []string {
+	named := approval.GroupsNamed(policies)
+	return slices.DeleteFunc(slices.Clone(r.req.UserInfo.Groups), func(group string) bool { return !slices.Contains(named, group) })
+}

@@ -1,0 +1,210 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gomodules.xyz/jsonpatch/v2"
+	batchv1 "k8s.io/api/batch/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/revision/stepjob"
+	"github.com/countersign/countersign/internal/workload/hook"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
+)
+
+// JobPath is the URL path of the webhook for new Jobs.
+const JobPath = "/mutate-batch-v1-job"
+
+// holdTimeout is how long the webhook looks for the Release of a new hook or workload. The API server waits 5 seconds for the
+// webhook, and then lets the Pods start.
+const holdTimeout = 3 * time.Second
+
+// HandleJob signs who creates a hook, and holds it if a step names it. See package hook.
+//
+// It also holds a hook whose Pods a policy refuses. The tool would wait for that Job until it gives up, and the Release that names
+// the hook may be later in the same apply.
+//
+//guard:i20
+func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admission.Response {
+	job := &batchv1.Job{}
+	if len(req.Object.Raw) > maxWorkloadBytes || json.Unmarshal(req.Object.Raw, job) != nil {
+		return admission.Allowed("")
+	}
+	job.Namespace = req.Namespace
+	if hook.TimeOf(job) == hook.AtOtherEvents {
+		return w.handleHookOfOtherEvent(ctx, job)
+	}
+	search := stepSearch{live: w.Live, namespace: job.Namespace, job: cmp.Or(job.Name, job.GenerateName)}
+	step, err := search.findStep(ctx)
+	if step == nil && hook.TimeOf(job) == hook.NoHook {
+		return admission.Allowed("")
+	}
+	if err != nil {
+		return admission.Denied(fmt.Sprintf("You cannot run hook %s now, because the API server does not say "+
+			"whether it has to wait for an approval: %v.\nTry again.", job.Name, err))
+	}
+	problem := w.findHookProblem(ctx, job)
+	if step != nil && problem != "" {
+		return admission.Denied(fmt.Sprintf("You cannot use this Job as %s of Release %s.\n%s.", step.use, step.release, problem))
+	}
+
+	held := job.DeepCopy()
+	var warnings []string
+	switch policy := w.findRefusingPolicy(ctx, job); {
+	case step != nil:
+		hook.Hold(held)
+		if hook.TimeOf(job) == hook.AfterUpgrade && !step.use.IsCheck {
+			warnings = append(warnings, hook.RunsEarlier(job.Name))
+		}
+	case policy != "" && problem != "":
+		return admission.Denied(fmt.Sprintf("You cannot run hook %s, because ApprovalPolicy %s refuses its Pods, "+
+			"and no step can run it.\n%s.", job.Name, policy, problem))
+	case policy != "":
+		hook.Hold(held)
+		warnings = append(warnings, fmt.Sprintf("Hook %s does not run now, because ApprovalPolicy %s refuses its Pods. "+
+			"It runs after the approval if a step of a Release names it in its workloadRef", job.Name, policy))
+	}
+
+	receiptText, err := w.signHook(ctx, req, job)
+	patch, err := patchWithReceipt(job, editableCopy(held.Annotations), receiptText, err)
+	if held.Annotations[v1alpha1.HookAnnotation] != "" {
+		patch = append(patch,
+			jsonpatch.NewOperation("add", "/spec/parallelism", held.Spec.Parallelism),
+			jsonpatch.NewOperation("add", "/spec/completions", held.Spec.Completions),
+			jsonpatch.NewOperation("add", "/spec/completionMode", held.Spec.CompletionMode),
+			jsonpatch.NewOperation("add", "/spec/suspend", held.Spec.Suspend),
+		)
+	}
+	return allowConfig(ctx, req, admission.Patched("", patch...).WithWarnings(warnings...), err)
+}
+
+// handleHookOfOtherEvent keeps a tool from waiting for a hook whose Pods a policy refuses. A rollback or an uninstall goes on without
+// the hook. A test must not pass without running, so the webhook refuses it.
+func (w *Webhook) handleHookOfOtherEvent(ctx context.Context, job *batchv1.Job) admission.Response {
+	policy := w.findRefusingPolicy(ctx, job)
+	if policy == "" {
+		return admission.Allowed("")
+	}
+	message := fmt.Sprintf("Hook %s does not run, because ApprovalPolicy %s refuses its Pods. "+
+		"If you need it, ask the platform team for an exception in spec.otherWorkloads", job.Name, policy)
+	if hook.IsTest(job) {
+		return admission.Denied(message + ".")
+	}
+	job.Annotations[v1alpha1.HookAnnotation] = hook.Completed
+	return admission.Patched("",
+		jsonpatch.NewOperation("add", "/metadata/annotations", job.Annotations),
+		jsonpatch.NewOperation("add", "/spec/parallelism", 0),
+		jsonpatch.NewOperation("add", "/spec/completions", 0),
+	).WithWarnings(message)
+}
+
+// findHookProblem is hook.Problem. Without an answer about the ServiceAccount, the status shows that problem later.
+func (w *Webhook) findHookProblem(ctx context.Context, job *batchv1.Job) string {
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	defer cancel()
+	account := hook.AccountOf(job)
+	_ = w.Live.Get(ctx, client.ObjectKeyFromObject(account), account)
+	return hook.Problem(job, account)
+}
+
+// findRefusingPolicy returns a policy that has no exception for the Pods of a Job, or an empty string.
+func (w *Webhook) findRefusingPolicy(ctx context.Context, job *batchv1.Job) string {
+	var policies v1alpha1.ApprovalPolicyList
+	if err := w.Reader.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		return ""
+	}
+	return otherworkloads.RulesOf(policies.Items, job.Namespace).Judge(&job.Spec.Template.Spec).RefusedBy
+}
+
+// signHook returns the receipt of a new hook.
+//
+//guard:i6
+func (w *Webhook) signHook(ctx context.Context, req admission.Request, job *batchv1.Job) (string, error) {
+	content, err := hook.Content(job)
+	if err != nil || isDryRun(req) {
+		return "", err
+	}
+	config := ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader}
+	return config.signChange(ctx, req, v1alpha1.JobKind, job, "", "", configcopy.Change{Hash: hook.Hash(content)})
+}
+
+// newHookRefs returns the hooks that the previous spec does not name.
+func (r *request) newHookRefs() (refs []*v1alpha1.HookRef) {
+	for _, use := range r.new.Spec.HookUses() {
+		hasSameHook := func(old v1alpha1.HookUse) bool { return *old.WorkloadRef == *use.WorkloadRef }
+		if r.old == nil || !slices.ContainsFunc(r.old.Spec.HookUses(), hasSameHook) {
+			refs = append(refs, use.WorkloadRef)
+		}
+	}
+	return refs
+}
+
+// checkHooks refuses a new step if its Job exists and cannot be a step. HandleJob and the status find the other such Jobs.
+func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
+	if w.Live == nil {
+		return nil
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	defer cancel()
+	for _, ref := range r.newHookRefs() {
+		job := &batchv1.Job{}
+		if strings.HasSuffix(ref.Name, "*") || w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, job) != nil {
+			continue
+		}
+		if problem := w.findHookProblem(ctx, job); problem != "" {
+			return refuse("Spec", "You cannot use this Job as a step of Release %s.\n%s.", r.new.Name, problem)
+		}
+		if hook.TimeOf(job) == hook.AfterUpgrade && !r.new.Spec.UseOfHook(job.Name).IsCheck {
+			r.warn("%s", hook.RunsEarlier(job.Name))
+		}
+	}
+	return nil
+}
+
+// checkStepContainers refuses a command that could run in several containers. Naming the container is right for each version of the
+// Deployment, so it makes no difference whether the tool changes that Deployment later. A rollback to an earlier spec always works.
+func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
+	needsDefault := func(step v1alpha1.Step) bool { return step.IsCommand() && step.Container == "" }
+	if !r.revisionChanged || !slices.ContainsFunc(r.new.Spec.Steps, needsDefault) {
+		return nil
+	}
+	specHash, _ := digest.SpecHash(r.new.Spec) // checkSpec refuses what has no hash
+	hasSpec := func(promoted *v1alpha1.RevisionStatus) bool { return promoted.SpecHash == specHash }
+	if r.old != nil && slices.ContainsFunc(r.old.Status.PromotedRevisions(), hasSpec) {
+		return nil
+	}
+
+	deployments := slices.DeleteFunc(r.new.Spec.References(), func(ref v1alpha1.Reference) bool {
+		runsStep := func(step v1alpha1.Step) bool { return needsDefault(step) && step.Worker == ref.Part }
+		return !slices.ContainsFunc(r.new.Spec.Steps, runsStep)
+	})
+	if problems := stepjob.Ambiguous(w.specWithSources(ctx, r, deployments)); len(problems) > 0 {
+		return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems))
+	}
+	return nil
+}
+
+// ambiguousStepWarnings is for a Deployment that gains a container. The same apply may name the container in the Release next, so the
+// webhook cannot refuse the Deployment.
+func ambiguousStepWarnings(rel *v1alpha1.Release, sent client.Object) (warnings []string) {
+	var objects resolved.Objects
+	objects.AddSource(sent)
+	for _, problem := range stepjob.Ambiguous(resolved.From(rel.Spec, objects)) {
+		warnings = append(warnings, fmt.Sprintf("Release %s cannot start this version yet: %s", rel.Name, problem))
+	}
+	return warnings
+}

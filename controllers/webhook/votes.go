@@ -1,0 +1,189 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// admitVote refuses a vote on another candidate, or by a user who cannot vote on it.
+//
+//guard:i6
+func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statement) error {
+	current := digest.OfCandidate(r.old)
+	if s.Decision == receipt.Reject {
+		current = digest.Rejectable(r.old)
+	}
+	if err := r.checkDigest("vote on", s.Digest, current); err != nil {
+		return err
+	}
+
+	policies, err := w.policiesFor(ctx, r)
+	if err != nil {
+		return err
+	}
+	s.Permitted, s.Groups, err = w.permittedRules(ctx, r, policies)
+	if err != nil {
+		return err
+	}
+	if s.Decision == receipt.Reject && groupsFitInReceipt(r.req.UserInfo.Groups) { // a policy can give one of these groups a veto later
+		s.Groups = slices.Clone(r.req.UserInfo.Groups)
+	}
+	return w.checkEligible(ctx, r, policies, approval.Vote{
+		Slot:      s.Slot,
+		Decision:  approval.Decision(s.Decision),
+		Digest:    s.Digest,
+		User:      r.user,
+		At:        w.Now(),
+		Groups:    s.Groups,
+		Permitted: s.Permitted,
+	})
+}
+
+// warnOfUncountedVote answers a voter who repeats a vote that no longer counts. The request changes nothing
+// then, so kubectl reports success. Helm sends such a request too, when it upgrades only the other objects of a chart.
+func (r *request) warnOfUncountedVote() {
+	var options metav1.UpdateOptions
+	if err := json.Unmarshal(r.req.Options.Raw, &options); err == nil && options.FieldManager != "kubectl-annotate" {
+		return
+	}
+	if r.specChanged || !maps.Equal(r.old.Annotations, r.new.Annotations) || !maps.Equal(r.old.Labels, r.new.Labels) {
+		return
+	}
+
+	slot, voted := receipt.Vote.SlotOf(r.old, r.user)
+	if !voted {
+		return
+	}
+	key := v1alpha1.VotePrefix + slot
+	advice := "first withdraw the vote: " + wording.PluginCommand(r.new, "withdraw")
+	candidate := r.old.Status.Candidate
+	if candidate != nil && candidate.Digest != "" && !strings.HasSuffix(r.old.Annotations[key], candidate.Digest) {
+		advice = "first review the current candidate: " + r.kubectlDiff()
+	}
+	for _, vote := range r.old.Status.Votes {
+		if vote.Slot == slot && !vote.Counted {
+			r.warn("This request changes nothing, and your vote does not count: %s. To vote again, %s", vote.Why, advice)
+		}
+	}
+}
+
+// checkEligible refuses a vote that can never count. Examples are an approval by an author, and a
+// rejection without a veto by somebody who has not approved. If the vote could count but does not
+// count now, it only warns. Package approval makes these decisions, and the operator asks it again
+// before the promotion.
+//
+//guard:i6
+func (w *Webhook) checkEligible(ctx context.Context, r *request, policies []approval.Policy, vote approval.Vote) error {
+	if !approval.AcceptsVotes(policies) {
+		return refuse("NoPolicy", "You cannot vote, because no ApprovalPolicy with rules covers namespace %s.\n"+
+			"Ask the platform team for one. Existing policies: kubectl get approvalpolicies", r.new.Namespace)
+	}
+	subject, doubt := w.approvalSubject(r)
+	others := slices.DeleteFunc(receipt.Votes(r.old, w.Cluster, w.Verifier),
+		func(v approval.Vote) bool { return v.Slot == vote.Slot })
+
+	if vote.Decision == approval.Reject {
+		mayReject, why := approval.MayReject(policies, subject, vote.User, vote.Groups, vote.Permitted...)
+		_, hasVoted := r.oldAnnotation(v1alpha1.VotePrefix + vote.Slot)
+		if !mayReject && !hasVoted {
+			refused := withExplanation("You cannot reject Release "+r.new.Name, why)
+			return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+		}
+	} else if ok, why := approval.Eligibility(policies, subject, vote.User, vote.Groups, vote.Permitted...); !ok {
+		if err := w.refuseWildcardRole(ctx, r, policies, subject, vote); err != nil {
+			return err
+		}
+		return r.refuseApproval(why, doubt, approval.Evaluate(policies, subject, others, w.Now()), subject)
+	}
+
+	r.warnOfVerdict(vote, approval.Evaluate(policies, subject, append(others, vote), w.Now()))
+	return nil
+}
+
+// A cluster administrator may use every verb, and so expects to be able to approve. But a wildcard role
+// does not count as an approval role. refuseWildcardRole says that, if an approval role is all that the voter lacks.
+func (w *Webhook) refuseWildcardRole(
+	ctx context.Context, r *request, policies []approval.Policy, subject approval.Subject, vote approval.Vote,
+) error {
+	if w.Access == nil || !approval.LacksRole(policies, subject, vote.User, vote.Groups) {
+		return nil
+	}
+	unrestricted, err := w.Access.Unrestricted(ctx, r.rbacUser(), r.new.Namespace)
+	if unrestricted {
+		why := approval.ExplainWildcardRole(r.user, r.new.Namespace)
+		return refuse("Ineligible", "%s", withExplanation("You cannot approve Release "+r.new.Name, why))
+	}
+	return err
+}
+
+// approvalSubject returns the candidate with all of its known authors. If their list may be incomplete,
+// doubt says why.
+//
+//guard:i6
+func (w *Webhook) approvalSubject(r *request) (subject approval.Subject, doubt string) {
+	specAuthors := w.knownAuthors(r)
+	status := &r.old.Status
+	subject = approval.SubjectOf(status, status.Candidate)
+	// People can only vote on a candidate that has the current spec.
+	if !v1alpha1.SpecIsPromoted(status.Candidate.SpecHash, status.Active, status.Candidate) {
+		subject.Authors = append(subject.Authors, specAuthors.Names...)
+	}
+	subject.AuthorsKnown = specAuthors.Known
+	subject.People = w.People
+	return subject, specAuthors.Why
+}
+
+// withDoubt adds to an explanation why the list of authors may be incomplete.
+func withDoubt(why approval.Explanation, doubt string) approval.Explanation {
+	if doubt != "" {
+		why.Reason += " (" + doubt + ")"
+	}
+	return why
+}
+
+// refuseApproval says why the user cannot approve, and which approvals are missing.
+func (r *request) refuseApproval(why approval.Explanation, doubt string, verdict approval.Verdict, subject approval.Subject) error {
+	refused := withExplanation("You cannot approve Release "+r.new.Name, withDoubt(why, doubt))
+	if doubt != "" {
+		return refuse("AuthorsUnknown", "%s", refused)
+	}
+	if slices.Contains(subject.Authors, r.user) && verdict.Outcome != approval.Blocked {
+		refused = r.explainAuthorship("approve it")
+	}
+	if needs := verdict.Needs(); len(needs) > 0 {
+		refused += "\nStill needed:" + bulletList(needs)
+	}
+	return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+}
+
+// explainAuthorship says what an author cannot do.
+func (r *request) explainAuthorship(verb string) string {
+	explanation := fmt.Sprintf("You changed this release, so you cannot %s (signed in as %s).", verb, r.user)
+	if changed := r.old.Status.Candidate.ChangedBy[r.user]; changed != "" {
+		explanation += "\nYour change is in " + changed + "."
+	}
+	return explanation
+}
+
+func (r *request) warnOfVerdict(vote approval.Vote, verdict approval.Verdict) {
+	for _, v := range verdict.Votes {
+		if v.Slot == vote.Slot && !v.Counted {
+			r.warn("Your vote is saved, but it does not count now: %s", v.Why)
+		}
+	}
+}

@@ -1,0 +1,165 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/utils/ptr"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/revision/speccheck"
+	"github.com/countersign/countersign/internal/summary/findings"
+)
+
+// inlineSpec resolves the spec of a Release without reading other objects. It is empty for nil.
+//
+// The webhook refuses a Release only for this content. A tool can write the Release before its Deployments, so the
+// objects in workloadRefs may be about to change. Their content causes only warnings, and the operator checks it later.
+func inlineSpec(rel *v1alpha1.Release) resolved.Spec {
+	if rel == nil {
+		return resolved.Spec{}
+	}
+	return resolved.From(rel.Spec, resolved.Objects{})
+}
+
+// specWithNewSources resolves the spec of a request with the objects that the Release begins to name. People get the warnings
+// about the other objects when they change these objects.
+func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.Spec {
+	return w.specWithSources(ctx, r, r.newReferences())
+}
+
+// specWithSources resolves the spec of a request with some of its objects. It leaves out an object that does not arrive in time.
+func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alpha1.Reference) resolved.Spec {
+	if w.Live == nil {
+		return inlineSpec(r.new)
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	defer cancel()
+	var objects resolved.Objects
+	for _, ref := range refs {
+		source := blankSource(ref.Kind)
+		if w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, source) == nil {
+			objects.AddSource(source)
+		}
+	}
+	return resolved.From(r.new.Spec, objects)
+}
+
+// warnOfSource returns the warnings about a change of the Deployment or CronJob in a workloadRef.
+func (w *DeploymentWebhook) warnOfSource(
+	ctx context.Context, req admission.Request, release client.ObjectKey, stored, sent client.Object,
+) ([]string, error) {
+	policies, err := policiesOf(ctx, w.Reader, release.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := forOptionalReads(ctx, timeout)
+	defer cancel()
+	rel := &v1alpha1.Release{}
+	if err := w.Live.Get(ctx, release, rel); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	resolveWith := func(source client.Object) resolved.Spec {
+		var objects resolved.Objects
+		objects.AddSource(source)
+		spec := resolved.From(rel.Spec, objects)
+		// The Jobs of steps and checks had their warnings when somebody wrote the Release.
+		spec.Written.Steps = nil
+		spec.Checks = nil
+		return spec
+	}
+	warnings := templateWarnings(rel, rel, resolveWith(stored), resolveWith(sent), policies)
+	warnings = append(warnings, ambiguousStepWarnings(rel, sent)...)
+	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
+
+	ref := v1alpha1.ConfigRef{Kind: cmp.Or(v1alpha1.ConfigKind(req.Kind.Kind), v1alpha1.Deployment), Name: req.Name}
+	effects := announcer{live: w.Live, people: w.People, logins: w.Logins, recent: w.recentApplies}
+	effect := effects.announceUnder(ctx, policies, objectChange{req: req, release: rel, isPartOf: hasSource(sent, ref)})
+	return append(warnings, effect...), nil
+}
+
+// templateWarnings returns the warnings about a spec. old and before are the Release and its spec before the request, and old can
+// be nil. People get the same warnings whether they write a template into the Release or into the object of a workloadRef.
+func templateWarnings(old, rel *v1alpha1.Release, before, spec resolved.Spec, policies []approval.Policy) []string {
+	warnings := slices.Concat(
+		podSecurityWarnings(rel, spec, policies),
+		imageTagWarnings(rel, spec, policies),
+	)
+	earlier := findings.Input{Annotations: ptr.Deref(old, v1alpha1.Release{}).Annotations, Spec: before, Policies: policies}
+	for _, finding := range findings.Introduced(earlier, findings.Input{Annotations: rel.Annotations, Spec: spec, Policies: policies}) {
+		warnings = append(warnings, finding.String())
+	}
+	return warnings
+}
+
+// podSecurityWarnings names the Pods that violate the level of a policy. If no policy requires a level, it names the
+// privileged Pods that start before anybody approves them.
+func podSecurityWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []approval.Policy) (warnings []string) {
+	if level, policy := approval.RequiresPodSecurity(policies); level != "" {
+		for _, problem := range speccheck.InsecurePods(spec, level) {
+			warnings = append(warnings, fmt.Sprintf("Policy %s does not allow the Pods of Release %s: %s", policy, rel.Name, problem))
+		}
+		return warnings
+	}
+
+	startsAfterApproval := approval.RequiresApprovalBeforeStart(policies) != "" || withoutPreviews(rel)
+	blueGreen := spec.BlueGreen()
+	if startsAfterApproval || blueGreen == nil {
+		return nil
+	}
+	// Steps, workers and CronJobs always start after the approval.
+	startsEarly := resolved.Spec{Workloads: []resolved.Workload{*blueGreen}, Checks: spec.Checks}
+	for _, problem := range speccheck.InsecurePods(startsEarly, "baseline") {
+		warnings = append(warnings, fmt.Sprintf(
+			"These insecure Pods start before people approve them, unless namespace %s enforces a Pod Security level: %s",
+			rel.Namespace, problem))
+	}
+	return warnings
+}
+
+// imageTagWarnings names a tag that a policy does not allow.
+func imageTagWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []approval.Policy) []string {
+	if policy := approval.RequiresImageDigests(policies); policy != "" {
+		for template := range spec.PodTemplates() {
+			if tagged := imageref.TaggedContainers(template.Spec); len(tagged) > 0 {
+				return []string{fmt.Sprintf(
+					"Release %s cannot run image %q, because policy %s requires digests: write NAME@sha256:<64 hex digits>",
+					rel.Name, tagged[0].Image, policy)}
+			}
+		}
+	}
+	return nil
+}
+
+// checkStrategy refuses a new Release whose colors would run two versions of a Deployment with the strategy Recreate. A Release
+// that returns after its deletion is not new.
+func (w *Webhook) checkStrategy(ctx context.Context, r *request) error {
+	ref := r.new.Spec.WorkloadRef
+	if !r.isCreate() || ref == nil || !r.new.Spec.HasColors() || w.Live == nil {
+		return nil
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	defer cancel()
+	deployment := &appsv1.Deployment{}
+	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, deployment); err != nil {
+		return nil // the operator checks it too
+	}
+	isReturning := deployment.Annotations[v1alpha1.PausedByAnnotation] == r.new.Name
+	if deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType || isReturning {
+		return nil
+	}
+	return refuse("Spec", "You cannot use Deployment %s for blue/green, because its strategy Recreate says that two versions must not "+
+		"run at the same time.\n%s.", ref.Name, findings.RecreateAdvice)
+}

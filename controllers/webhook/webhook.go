@@ -1,0 +1,298 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package webhook has the admission webhooks for Releases, for ApprovalPolicies and for the objects that
+// Releases use. A stored object does not show who wrote it. Only admission sees the user of a request, so the
+// webhook signs who voted and who changed something. For example, when somebody runs
+//
+//	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
+//
+// the webhook checks whether this user can approve the candidate. If so, it adds a signed receipt to the
+// Release. If not, it refuses the request and says what to do instead. Start with Webhook.stepsFor, which lists
+// the steps for a write to a Release.
+//
+// No decision of the webhook depends on an earlier request, and it does not decide on promotions. The operator verifies the receipts and counts
+// the votes again before it promotes a candidate.
+//
+// The ValidatingAdmissionPolicies in config/policy repeat the rules that must hold without the webhook, so an
+// attacker would have to bypass both. The webhook can read ApprovalPolicies, so it gives the better messages.
+//
+// The webhook also changes a few objects that a chart owns. For example, it suspends the CronJob in a
+// workloadRef. If the operator wrote that field, the next server-side apply of the chart would report a
+// conflict.
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/server/access"
+	"golang.org/x/sync/semaphore"
+	admissionv1 "k8s.io/api/admission/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+)
+
+// Path is the URL path of the webhook for Releases.
+const Path = "/mutate-countersign-dev-v1alpha1-release"
+
+// Webhook reviews writes to Releases and signs votes.
+type Webhook struct {
+	// Reader reads the ApprovalPolicies and CheckTemplates.
+	Reader client.Reader
+	// Live reads from the API server, without a cache.
+	Live client.Reader
+	// DryRun creates Deployments and CronJobs in the namespace of the self-test, as a dry run. Optional.
+	DryRun client.Writer
+	// Signer signs the receipts.
+	Signer *receipt.Signer
+	// Verifier verifies receipts, including those that older keys signed.
+	Verifier *receipt.Verifier
+	// Logins are the proofs that a person signed in. Without any, nobody can vote.
+	Logins identity.Logins
+	// People says which users are people.
+	People identity.Rule
+	// Cluster is the ID of the cluster. Each receipt has it.
+	Cluster string
+	// Now returns the time.
+	Now func() time.Time
+	// Lease names the Lease of the operator, which shows whether the operator runs. Optional.
+	Lease client.ObjectKey
+	// OperatorUser is the username of the operator, which can neither change the spec nor vote.
+	OperatorUser string
+	// WebURL is the address of the web pages. Optional.
+	WebURL string
+	// ConfigKey returns the key for hashes of Secrets.
+	ConfigKey func(context.Context) ([]byte, error)
+	// Access asks what RBAC allows a user. If it is nil, RBAC allows nothing. SetupWithManager sets a default.
+	Access Permitter
+
+	// recentApplies lets the webhook say the effect of an apply only once. It can be nil.
+	recentApplies *utilcache.LRUExpireCache
+}
+
+// SetupWithManager adds all webhooks of this package to the manager's webhook server.
+func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
+	if w.Access == nil {
+		authorizer, err := access.ForManager(mgr)
+		if err != nil {
+			return err
+		}
+		w.Access = authorizer
+	}
+
+	w.recentApplies = utilcache.NewLRUExpireCache(maxRecent)
+	config := &ConfigWebhook{
+		Signer:       w.Signer,
+		Logins:       w.Logins,
+		Cluster:      w.Cluster,
+		Reader:       w.Reader,
+		Key:          w.ConfigKey,
+		unpacking:    semaphore.NewWeighted(1),
+		OperatorUser: w.OperatorUser,
+		live:         w.Live,
+		announcer:    w.newAnnouncer(),
+	}
+	deployments := &DeploymentWebhook{
+		Live:          w.Live,
+		Reader:        w.Reader,
+		Signer:        w.Signer,
+		Logins:        w.Logins,
+		Cluster:       w.Cluster,
+		OperatorUser:  w.OperatorUser,
+		Now:           w.Now,
+		People:        w.People,
+		recentApplies: w.recentApplies,
+	}
+	restarts := &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}
+	services := ServiceWebhook{ConfigWebhook: config, Live: w.Live}
+	policies := &PolicyWebhook{Reader: w.Reader, Now: w.Now, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster}
+
+	register := func(path string, limits limiter, handler admission.Handler) {
+		mgr.GetWebhookServer().Register(path, limits.limit(&admission.Webhook{Handler: handler}))
+	}
+	register(ConfigPath, newLimiter(2, 1), config)
+	register(RestartPath, newLimiter(2, 1), restarts)
+	register(BackupPath, newLimiter(2, 1), admission.HandlerFunc(w.handleBackup))
+	register(ServicePath, newLimiter(4, 1), services)
+	register(DeploymentPath, newLimiter(2, 1), deployments)
+	register(OtherWorkloadsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleOtherWorkload))
+	register(JobPath, newLimiter(2, 1), admission.HandlerFunc(w.HandleJob))
+	register(FirstPodsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleFirstPods))
+	register(CheckTemplatePath, newLimiter(2, 1), admission.HandlerFunc(handleCheckTemplate))
+	register(PinPath, newLimiter(2, 1), admission.HandlerFunc(handlePinPod))
+	register(BudgetPath, newLimiter(2, 1), admission.HandlerFunc(HandleBudget))
+	register(DeletionPath, newLimiter(2, 1), admission.HandlerFunc(w.handleDeletion))
+
+	shared := newLimiter(maxSmallRequests, maxLargeRequests)
+	register(Path, shared, w)
+	register(PolicyPath, shared, policies)
+	return nil
+}
+
+// Handle reviews one request.
+func (w *Webhook) Handle(ctx context.Context, req admission.Request) admission.Response {
+	response, reason := w.reviewRelease(ctx, req)
+	countDecision(releaseHandler, req, response, reason)
+	if !response.Allowed {
+		logRefusal(ctx, req, reason)
+	}
+	return response
+}
+
+// logRefusal logs a refusal with the previous status of the Release.
+func logRefusal(ctx context.Context, req admission.Request, reason string) {
+	var stored struct {
+		Status v1alpha1.ReleaseStatus `json:"status"`
+	}
+	_ = json.Unmarshal(req.OldObject.Raw, &stored) // a request that creates the Release has no old object
+	rel := v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: req.Namespace, Name: req.Name}, Status: stored.Status}
+	log.FromContext(ctx).WithValues(rel.LogValues()...).Info("Refused a write", "user", req.UserInfo.Username, "reason", reason)
+}
+
+// reviewRelease returns the response to a request, and a reason for the log and the metrics.
+func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (admission.Response, string) {
+	isWrite := req.Operation == admissionv1.Create || req.Operation == admissionv1.Update
+	if !isWrite || req.SubResource != "" {
+		return admission.Allowed(""), ""
+	}
+
+	r, err := newRequest(req)
+	if err != nil {
+		return responseForError(err, http.StatusBadRequest, "Malformed")
+	}
+	r.logins = w.Logins
+	r.people = w.People
+	if r.isSelfTest(v1alpha1.ProbeUser) { // only the admission policies may refuse its requests
+		return admission.Allowed(""), "Probe"
+	}
+
+	steps, err := w.stepsFor(ctx, r)
+	if err != nil {
+		return admission.Errored(http.StatusInternalServerError, err), "Error"
+	}
+	for _, step := range steps {
+		if err := step(ctx, r); err != nil {
+			return responseForError(err, http.StatusInternalServerError, "Error")
+		}
+	}
+
+	operations := slices.Concat(
+		patchAnnotations(r.new.Annotations, r.annotations),
+		w.ensureFinalizer(r),
+		defaultReplicas(r),
+		labelReferences(r),
+	)
+	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
+}
+
+// A reviewStep can refuse a request, add warnings to it, and change request.annotations.
+type reviewStep func(context.Context, *request) error
+
+// stepsFor lists the steps that review a write to a Release, in their order.
+func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error) {
+	isFromBackup, err := w.restoresRelease(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if isFromBackup { // the operator checks the requirements before a candidate starts
+		return []reviewStep{w.checkSpec, w.checkRights, w.checkReleaseCount, w.restoreRelease}, nil
+	}
+	return []reviewStep{
+		// May this user write this spec?
+		w.checkSpec,
+		w.checkRights,
+		w.checkReleaseCount,
+		w.checkRename,
+
+		// Sign or protect the annotations of Countersign.
+		w.signStatement,
+		w.keepComments,
+		w.admitCommands,
+		w.updateAuthors,
+		w.confirmRestore,
+
+		// Can the new revision run?
+		w.checkRequirements,
+		w.checkTemplate,
+		w.checkParts,
+		w.checkReplacement,
+		w.checkStrategy,
+		w.checkStepContainers,
+		w.checkHooks,
+
+		deferOwnReplicas,
+		w.compareServices,
+		w.warnOfSync,
+		w.announceEffect,
+		w.addLink,
+	}, nil
+}
+
+// argoLink is the annotation that Argo CD shows as a link beside an object.
+const argoLink = "link.argocd.argoproj.io/external-link"
+
+// addLink links a new revision to its web page. It keeps a link from the manifest, because Argo CD would report a difference.
+func (w *Webhook) addLink(_ context.Context, r *request) error {
+	if _, has := r.annotations[argoLink]; !has && r.revisionChanged && w.WebURL != "" {
+		r.annotations[argoLink] = r.new.PageURL(w.WebURL)
+	}
+	return nil
+}
+
+// isSelfTest reports whether the request is a dry run of the self-test, sent as this user.
+//
+//guard:i6
+func (r *request) isSelfTest(user string) bool {
+	return r.user == user && r.new.Namespace == v1alpha1.ProbeNamespace && isDryRun(r.req)
+}
+
+// policiesFor returns the policies that apply to the Release.
+func (w *Webhook) policiesFor(ctx context.Context, r *request) ([]approval.Policy, error) {
+	return policiesOf(ctx, w.Reader, r.new.Namespace)
+}
+
+// policiesOf returns the policies that cover a namespace.
+func policiesOf(ctx context.Context, cache client.Reader, namespace string) ([]approval.Policy, error) {
+	var list v1alpha1.ApprovalPolicyList
+	if err := cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list ApprovalPolicies: %w", err)
+	}
+	return approval.Applicable(list.Items, namespace), nil
+}
+
+// refusal is an error with a message for the user.
+type refusal struct {
+	// reason is a single word for the log and the metrics.
+	reason  string
+	message string
+}
+
+func (r *refusal) Error() string { return r.message }
+
+func refuse(reason, format string, args ...any) error {
+	return &refusal{reason: reason, message: fmt.Sprintf(format, args...)}
+}
+
+// responseForError answers a request that has failed, and returns the reason for the log and the metrics. A refusal has a reason of
+// its own, so code and reason apply only to other errors.
+func responseForError(err error, code int32, reason string) (admission.Response, string) {
+	if refused, ok := errors.AsType[*refusal](err); ok {
+		return admission.Denied(refused.message), refused.reason
+	}
+	return admission.Errored(code, err), reason
+}

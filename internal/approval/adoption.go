@@ -1,0 +1,70 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/deadlines"
+)
+
+// maxAdoption is how far ahead an adoption may end.
+const maxAdoption = 14 * 24 * time.Hour
+
+// AdoptionUntil returns the end of a namespace's entry in spec.adoptions. It is zero without such an entry.
+func AdoptionUntil(policy *v1alpha1.ApprovalPolicy, namespace string) time.Time {
+	for _, adoption := range policy.Spec.Adoptions {
+		if adoption.Namespace == namespace {
+			return adoption.Until.UTC()
+		}
+	}
+	return time.Time{}
+}
+
+// EndOfGracePeriod returns until when all policies that refuse unknown authors make an exception in spec.adoptions. It is zero if
+// one of them makes no exception, or if there is no such policy.
+//
+//guard:i6
+func EndOfGracePeriod(policies []Policy) (deadline time.Time) {
+	for _, policy := range policies {
+		if !policy.RefuseUnknownAuthor {
+			continue
+		}
+		if policy.AdoptionUntil.IsZero() {
+			return time.Time{}
+		}
+		deadline = deadlines.Earliest(deadline, policy.AdoptionUntil)
+	}
+	return deadline
+}
+
+// AdoptionProblems returns the mistakes in spec.adoptions, in the form of Problems.
+func AdoptionProblems(policy *v1alpha1.ApprovalPolicy, now time.Time) (problems []string) {
+	for _, adoption := range policy.Spec.Adoptions {
+		field := fmt.Sprintf("adoptions[namespace=%s]", adoption.Namespace)
+		if !Covers(policy, adoption.Namespace) {
+			problems = append(problems, field+" has no effect; add the namespace to spec.namespaces")
+		}
+		if adoption.Until.After(now.Add(maxAdoption)) {
+			problems = append(problems, field+".until is more than 14 days ahead; write an earlier time")
+		}
+	}
+	return problems
+}
+
+// isExcusedBy reports whether a policy accepts the unknown author of an adopted application. That never covers what a program
+// writes now, a ConfigMap or Secret that is not copied, or the unknown author of a commit.
+//
+//guard:i6
+func (s Subject) isExcusedBy(policy Policy) bool {
+	if !s.OnlyAdopts || policy.AdoptionUntil.IsZero() || s.UnknownAuthor == nil {
+		return false
+	}
+	others := s
+	others.UnknownAuthor = nil
+	isOlderThanPolicy := s.UnknownAuthor.Is(v1alpha1.CauseChanged) || s.UnknownAuthor.Is(v1alpha1.CauseAdoptedChanged)
+	return isOlderThanPolicy && DescribeRefusableAuthor(others) == ""
+}

@@ -1,0 +1,281 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/attestation"
+)
+
+// RequiresAttestations reports whether any policy requires attestations.
+func RequiresAttestations(policies []Policy) bool {
+	return slices.ContainsFunc(policies, func(p Policy) bool { return p.Attestations != nil })
+}
+
+// AttestationKeys returns the public keys of all policies, sorted.
+func AttestationKeys(policies []Policy) (keys []string) {
+	for i := range policies {
+		if a := policies[i].Attestations; a != nil {
+			keys = append(keys, a.PublicKeys...)
+		}
+	}
+	return sortedSet(keys)
+}
+
+// AttestsImage reports whether an image needs an attestation. names are the ways to write its repository.
+//
+//guard:i6
+func AttestsImage(a *v1alpha1.Attestations, names ...string) bool {
+	return slices.ContainsFunc(a.Images, func(pattern string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return matchesPattern(strings.ToLower(pattern), name) })
+	})
+}
+
+func normalizeAttestations(a *v1alpha1.Attestations) *v1alpha1.Attestations {
+	if a == nil {
+		return nil
+	}
+	a = a.DeepCopy()
+	for i, key := range a.PublicKeys {
+		a.PublicKeys[i] = strings.TrimSpace(key)
+	}
+	a.PublicKeys = sortedSet(a.PublicKeys)
+	a.Images = sortedSet(a.Images)
+	return a
+}
+
+func attestationProblems(a *v1alpha1.Attestations) (problems []string) {
+	if a == nil {
+		return nil
+	}
+	const field = "requirements.attestations."
+	for _, key := range a.PublicKeys {
+		if _, err := attestation.ParsePublicKey(key); err != nil {
+			problems = append(problems, fmt.Sprintf("%spublicKeys has an invalid key (%v); "+
+				"write the output of: openssl pkey -in KEY -pubout", field, err))
+		}
+	}
+	for _, image := range a.Images {
+		name := image[strings.LastIndex(image, "/")+1:]
+		hasTagOrDigest := strings.ContainsAny(name, ":@")
+		hasScheme := strings.Contains(image, "://")
+		if hasTagOrDigest || hasScheme {
+			problems = append(problems, fmt.Sprintf("%simages has %q; "+
+				"write it without scheme, tag and digest, as in registry.example.com/shop/*", field, image))
+		}
+	}
+	if _, err := regexp.Compile(a.TicketPattern); err != nil {
+		problems = append(problems, fmt.Sprintf("%sticketPattern is not valid (%v); "+
+			"write a regular expression such as ^SHOP-[0-9]+$", field, err))
+	}
+	return problems
+}
+
+// contributorIndex has the commit authors that attestations name.
+type contributorIndex struct {
+	// byAccount has each author under each spelling of their account.
+	byAccount map[string]v1alpha1.Contributor
+	// byPerson has the authors that a policy lists in spec.people, by the ID of the person.
+	byPerson map[string]v1alpha1.Contributor
+	// unlistedAccount is the first author that no policy lists in spec.people. This account could belong to any
+	// voter who is not listed either.
+	unlistedAccount string
+}
+
+// accountSpellings returns the names by which an attestation and a policy can mean the same account: its login and its ID.
+// The API server can add a prefix to an email address.
+//
+//guard:i6
+func accountSpellings(user string) []string {
+	if _, address, prefixed := strings.Cut(user, ":"); prefixed && strings.Contains(address, "@") {
+		user = address
+	}
+	login, id := attestation.SplitAccount(strings.ToLower(user))
+	if id == "" {
+		return []string{login}
+	}
+	return []string{login, id}
+}
+
+// indexContributors finds the person behind each commit author. It skips the authors that are unknown.
+//
+//guard:i6
+func (p personIndex) indexContributors(all []v1alpha1.Contributor) (index contributorIndex) {
+	if len(all) == 0 {
+		return index
+	}
+	index.byAccount = map[string]v1alpha1.Contributor{}
+	index.byPerson = map[string]v1alpha1.Contributor{}
+	for _, contributor := range all {
+		if contributor.Account == "" || contributor.Account == attestation.UnknownAuthor {
+			continue
+		}
+		listed := false
+		for _, name := range accountSpellings(contributor.Account) {
+			index.byAccount[name] = contributor
+			for _, person := range p.idsBySpelling[name] {
+				index.byPerson[person] = contributor
+				listed = true
+			}
+		}
+		if !listed {
+			index.unlistedAccount = cmp.Or(index.unlistedAccount, contributor.Account)
+		}
+	}
+	return index
+}
+
+// findContributor returns what an attestation says about this person, if it names them.
+//
+//guard:i6
+func (e *electorate) findContributor(user string) (v1alpha1.Contributor, bool) {
+	if len(e.contributors.byAccount) == 0 {
+		return v1alpha1.Contributor{}, false
+	}
+	if c, found := e.contributors.byPerson[e.persons.personID(user)]; found {
+		return c, true
+	}
+	for _, name := range accountSpellings(user) {
+		if c, found := e.contributors.byAccount[name]; found {
+			return c, true
+		}
+	}
+	return v1alpha1.Contributor{}, false
+}
+
+// whyExcludedByAttestation says why the attestations keep a user from approving.
+//
+//guard:i6
+func (e *electorate) whyExcludedByAttestation(user string) Explanation {
+	if c, found := e.findContributor(user); found {
+		return Explanation{
+			Reason: fmt.Sprintf("%s wrote %s%s", user, describeCommit(c), aliasSuffix(user, c.Account)),
+			Advice: "ask another person to approve it",
+		}
+	}
+	return e.whyCouldBeUnlistedAuthor(user)
+}
+
+// whyCouldBeUnlistedAuthor says that the account of a commit author could belong to a user. It is empty if it cannot.
+//
+//guard:i6
+func (e *electorate) whyCouldBeUnlistedAuthor(user string) Explanation {
+	_, userIsListed := e.persons.idByAccount[user]
+	unlistedAuthor := e.contributors.unlistedAccount
+	if !userIsListed && unlistedAuthor != "" {
+		return Explanation{
+			Reason: fmt.Sprintf("no policy lists %s in spec.people, so they could be the commit author %s", user, unlistedAuthor),
+			Advice: "ask the platform team to add this person with all their accounts",
+		}
+	}
+	return Explanation{}
+}
+
+func describeCommit(c v1alpha1.Contributor) string {
+	if c.Title == "" {
+		return "commit " + c.Commit
+	}
+	return fmt.Sprintf("commit %s %q", c.Commit, c.Title)
+}
+
+// describeUnknownContributor describes a commit of which the Git host could not name all authors, or an image
+// without an attestation. It returns an empty string if there is neither.
+//
+//guard:i6
+func (s Subject) describeUnknownContributor() string {
+	for _, c := range s.Contributors {
+		if c.Account == attestation.UnknownAuthor {
+			return "it is unknown who wrote " + describeCommit(c)
+		}
+	}
+	for _, p := range s.Provenance {
+		if p.VotesSuffice && p.Subject != v1alpha1.ManifestsSubject { // the webhook has recorded who applied the manifests
+			return "it is unknown who wrote " + ShortSubject(p.Subject)
+		}
+	}
+	return ""
+}
+
+// describeUnattestedImage describes an image that lacks its attestation, if a program has applied the candidate. An attestation of the
+// manifests names who changed the tag, but that can be a bot, which takes any image in the registry.
+//
+//guard:i6
+func (s Subject) describeUnattestedImage() string {
+	if !slices.ContainsFunc(s.Authors, func(author string) bool { return !s.People.IsPerson(author) }) {
+		return ""
+	}
+	for _, p := range s.Provenance {
+		if p.Subject != v1alpha1.ManifestsSubject && !p.Vendor && p.Commit == "" {
+			return "it is unknown who wrote " + ShortSubject(p.Subject)
+		}
+	}
+	return ""
+}
+
+// describeUncutAttestation describes an attestation that does not list the commit of the active revision, or returns
+// an empty string. Such an attestation can lack earlier authors, so each policy requires one more approval. But no
+// policy refuses the candidate, because the first release under a policy always has such an attestation.
+//
+//guard:i6
+func (s Subject) describeUncutAttestation() string {
+	for _, p := range s.Provenance {
+		if p.Uncut {
+			return "the attestation of " + ShortSubject(p.Subject) + " does not list the commit of the active revision"
+		}
+	}
+	return ""
+}
+
+// describeMissingAttestation says what the attestations lack, or is empty.
+//
+//guard:i6
+func (s Subject) describeMissingAttestation(policies []Policy) string {
+	switch {
+	case !RequiresAttestations(policies):
+		return ""
+	case len(s.Provenance) == 0:
+		return "the operator has not read the attestations yet"
+	case len(s.Contributors) > MaxContributors:
+		return "the attestations name more authors than the status can hold; " +
+			"apply the active revision, then release fewer changes at once"
+	}
+	for _, p := range s.Provenance {
+		if p.Problem != "" && !p.VotesSuffice {
+			return ShortSubject(p.Subject) + ": " + p.Problem
+		}
+	}
+	return ""
+}
+
+// ShortSubject names the subject of a Provenance in a message.
+func ShortSubject(subject string) string {
+	if subject == v1alpha1.ManifestsSubject {
+		return "the manifests"
+	}
+	if name, digest, has := strings.Cut(subject, "@"); has {
+		return "image " + name + "@" + describeDigest(digest)
+	}
+	return "image " + subject
+}
+
+// attestationNotes explains why the attestations make a quorum harder to reach.
+func (b *ballot) attestationNotes() (notes string) {
+	if r := b.subject.CodeReviews; r != nil && r.Problem != "" {
+		notes = "; " + NotStandard(r)
+	}
+	if why := cmp.Or(b.subject.describeUnknownContributor(), b.subject.describeUncutAttestation()); why != "" {
+		notes += "; " + why
+	}
+	if b.contributors.unlistedAccount != "" {
+		notes += "; no policy lists the commit author " + b.contributors.unlistedAccount +
+			" in spec.people, so only the users in that list can approve"
+	}
+	return notes
+}

@@ -1,0 +1,116 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/identity"
+)
+
+// describeUnknownAuthor describes the first change without a known human author, such as a change by a program.
+// It returns an empty string if every author is known.
+//
+// If the manifests are attested, the attestation names the people behind a program. A change that the attestation
+// does not explain is then in UnknownAuthor.
+//
+//guard:i6
+func (s Subject) describeUnknownAuthor() string {
+	for _, author := range sortedSet(s.Authors) {
+		if !s.People.IsPerson(author) && !ManifestsAttested(s.Provenance) {
+			return author + " changed this release for an unknown person"
+		}
+	}
+	if s.UnknownAuthor != nil {
+		return "it is unknown who changed " + s.UnknownAuthor.String()
+	}
+	return ""
+}
+
+// ManifestsAttested reports whether an attestation matches the manifests of a candidate. It may still lack a ticket.
+//
+//guard:i6
+func ManifestsAttested(all []v1alpha1.Provenance) bool {
+	return slices.ContainsFunc(all, func(p v1alpha1.Provenance) bool { return p.Subject == v1alpha1.ManifestsSubject && p.Commit != "" })
+}
+
+// explainRefusal returns the message for a policy that refuses an unknown author. An attestation of the manifests
+// could name that author, so the message also says why there is no such attestation.
+func (s Subject) explainRefusal(refusal Explanation) string {
+	for _, p := range s.Provenance {
+		if p.Subject == v1alpha1.ManifestsSubject && p.Commit == "" {
+			return ShortSubject(p.Subject) + ": " + p.Problem + ". Until then, " + refusal.Reason
+		}
+		if p.Subject == v1alpha1.ManifestsSubject && p.Uncut && s.UnknownAuthor.Is(v1alpha1.CauseProgram) {
+			refusal.Advice = "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
+		}
+	}
+	if !s.IsFirst && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
+		refusal.Advice = "a person has to apply the active revision and then the change, or to create that object again, " +
+			"or the policy has to allow an extra approval instead"
+	}
+	if s.IsFirst && !s.OnlyAdopts && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
+		refusal.Advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
+	}
+	return refusal.String()
+}
+
+// requireExtraApproval handles changes by an unknown author. Any voter could be that author, so
+// each policy gets one more seat, which the people of all its rules can fill.
+//
+//guard:i6
+func (e *electorate) requireExtraApproval() {
+	if e.unknownAuthor == "" {
+		return
+	}
+	for i := range e.policies {
+		extra := seatGroup{
+			policyIndex: i,
+			seats:       1,
+			rule:        Rule{Name: RuleUnknownAuthor},
+			problem:     "nobody can satisfy any rule of the policy",
+		}
+		for _, group := range e.seatGroups {
+			if group.policyIndex == i && group.problem == "" {
+				extra.problem = ""
+				extra.acceptedRules = append(extra.acceptedRules, group.acceptedRules...)
+				extra.rule.Users = append(extra.rule.Users, group.rule.Users...)
+				extra.rule.Groups = append(extra.rule.Groups, group.rule.Groups...)
+			}
+		}
+		e.seatGroups = append(e.seatGroups, extra)
+	}
+}
+
+// ChangedByProgram returns an unknown author if only the cluster's rule shows that an author is
+// a program. Approvers cannot read that rule, so the status has to say it.
+func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha1.UnknownAuthor {
+	for _, author := range authors {
+		if !rule.IsPerson(author) && (identity.Rule{}).IsPerson(author) {
+			return &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: author}
+		}
+	}
+	return nil
+}
+
+// DescribeUnknownAuthor describes a change of the subject whose author could be any approver. It is empty if there is none.
+//
+//guard:i6
+func DescribeUnknownAuthor(s Subject) string {
+	return cmp.Or(DescribeRefusableAuthor(s), s.describeUnknownAuthor(), s.describeUncutAttestation())
+}
+
+// DescribeRefusableAuthor describes an unknown author that a policy can refuse. It is empty if there is none. No policy refuses an
+// attestation that only lacks the commit of the active revision. Nor does it refuse a change that a person has applied again, because
+// that change could then never be released.
+//
+//guard:i6
+func DescribeRefusableAuthor(s Subject) string {
+	if s.UnknownAuthor.Is(v1alpha1.CauseReturned) {
+		s.UnknownAuthor = nil
+	}
+	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor())
+}

@@ -1,0 +1,98 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/internal/approval/identity"
+)
+
+// Eligibility reports whether a user could fill a seat for the subject, regardless of other votes.
+// permitted are the IDs of the rules that RBAC allows the user to approve under.
+// Evaluate applies the same conditions.
+//
+// The subject needs no digest yet. The answer is about approvals only, because users who cannot
+// approve may still reject. MayReject is about rejections.
+//
+//guard:i6
+func Eligibility(policies []Policy, subject Subject, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
+	e := newElectorate(policies, subject)
+	switch {
+	case len(e.policies) == 0:
+		return false, noPolicy
+	case !subject.authorsKnown():
+		return false, noAuthors
+	case e.unknownAuthorRefusal.Reason != "":
+		return false, e.unknownAuthorRefusal
+	}
+	if why := whyNotPerson(subject.People, user); why.Reason != "" {
+		return false, why
+	}
+	if why := e.whyExcluded(user); why.Reason != "" {
+		return false, why
+	}
+	if !slices.Contains(e.matchingSeatGroups(user, groups, permitted), true) {
+		return false, e.explainNoMatchingRule(user)
+	}
+	return true, Explanation{}
+}
+
+// LacksRole reports whether the user could fill a seat if RBAC allowed them to approve.
+func LacksRole(policies []Policy, subject Subject, user string, groups []string) bool {
+	ok, _ := Eligibility(policies, subject, user, groups, RulesByRBAC(policies)...)
+	return ok
+}
+
+// MayReject reports whether a rejection by the user could have an effect. It is a veto, or it
+// replaces an approval by the same person. The arguments and why are as in Eligibility.
+//
+// The list of authors may be incomplete here. Known authors may reject, and their veto counts once
+// the list is complete.
+//
+//guard:i6
+func MayReject(policies []Policy, subject Subject, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
+	e := newElectorate(policies, subject)
+	if len(e.policies) == 0 {
+		return false, noPolicy
+	}
+	if why := whyNotPerson(subject.People, user); why.Reason != "" {
+		return false, why
+	}
+	// The person's other accounts could be in a group that a rule names. Only the groups of this
+	// account are known here.
+	_, isAuthor := e.findAuthorAccount(user)
+	if isAuthor || e.persons.hasOtherAccounts(user) {
+		return true, Explanation{}
+	}
+	for _, group := range e.seatGroups {
+		if group.acceptsVoter(user, groups, permitted) {
+			return true, Explanation{}
+		}
+	}
+	return false, e.explainNoMatchingRule(user)
+}
+
+// whyNotPerson says why the user cannot vote at all.
+//
+//guard:i6
+func whyNotPerson(rule identity.Rule, user string) Explanation {
+	switch {
+	case user == "":
+		return Explanation{Reason: "the user has no name", Advice: "vote with your own credentials"}
+	case !rule.IsPerson(user):
+		return Explanation{Reason: user + " is not a person", Advice: "ask a person whom a policy names"}
+	}
+	return Explanation{}
+}
+
+// hasOtherAccounts reports whether a policy lists other accounts of the same person.
+func (p personIndex) hasOtherAccounts(user string) bool {
+	for account := range p.idByAccount {
+		if account != user && p.personID(account) == p.personID(user) {
+			return true
+		}
+	}
+	return false
+}

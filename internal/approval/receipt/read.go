@@ -1,0 +1,270 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package receipt
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// MaxComment is the longest comment, in bytes.
+const MaxComment = 512
+
+// CheckedStatement is a statement in an annotation. Without a valid receipt, Err says why, and the statement
+// has only its slot and the fields of the annotation's value.
+type CheckedStatement struct {
+	Statement
+	Err error
+}
+
+// Problem returns the text of Err, or an empty string.
+func (c CheckedStatement) Problem() string {
+	if c.Err == nil {
+		return ""
+	}
+	return c.Err.Error()
+}
+
+// Read returns the statements of one kind on a Release, sorted by slot, and at most kind.MaxSlots.
+//
+//guard:i6
+func Read(rel *v1alpha1.Release, kind Kind, cluster string, v *Verifier) (all []CheckedStatement) {
+	slots := Slots(rel.Annotations, kind.Prefix)
+	for _, slot := range slots[:min(len(slots), kind.MaxSlots)] {
+		claimed, err := kind.Parse(rel.Annotations[kind.Prefix+slot])
+		claimed.Slot = slot
+		switch {
+		case err != nil: // the value of the annotation is not valid
+		case kind.ExcessVoidsAll && len(slots) > kind.MaxSlots:
+			err = approval.Explanation{
+				Reason: fmt.Sprintf("the Release has %d %ss, but only %d are allowed, so none counts",
+					len(slots), kind.Noun, kind.MaxSlots),
+				Advice: "remove those without an owner",
+			}
+		default:
+			claimed, err = verifyStatement(rel, kind, cluster, claimed, v)
+		}
+		all = append(all, CheckedStatement{Statement: claimed, Err: err})
+	}
+	return all
+}
+
+// Slots returns the sorted slots of the annotations with a prefix.
+func Slots(annotations map[string]string, prefix string) (slots []string) {
+	for key := range annotations {
+		if slot, ok := strings.CutPrefix(key, prefix); ok {
+			slots = append(slots, slot)
+		}
+	}
+	slices.Sort(slots)
+	return slots
+}
+
+// SlotOf returns the first slot whose receipt names the user. It verifies no signature.
+func (k Kind) SlotOf(rel *v1alpha1.Release, user string) (slot string, owns bool) {
+	for _, slot := range Slots(rel.Annotations, k.ReceiptPrefix) {
+		if owner, named := Owner(rel.Annotations[k.ReceiptPrefix+slot]); named && owner == user {
+			return slot, true
+		}
+	}
+	return "", false
+}
+
+// verifyStatement compares the statement that an annotation claims with the receipt in the same slot. It returns the
+// signed statement if both match. Otherwise it returns the claimed statement and an error.
+//
+// For example, alice approves sha256:1b2c in her slot. If somebody then changes her annotation to sha256:9f00, the
+// signature is still valid, but the error is "the receipt is for another digest".
+//
+//guard:i6
+func verifyStatement(rel *v1alpha1.Release, kind Kind, cluster string, claimed Statement, v *Verifier) (Statement, error) {
+	text, ok := rel.Annotations[kind.ReceiptPrefix+claimed.Slot]
+	if !ok {
+		return claimed, fmt.Errorf("the %s has no receipt, so the webhook did not sign it", kind.Noun)
+	}
+	annotation, err := Parse(text)
+	if err != nil {
+		return claimed, err
+	}
+	signed, err := v.Verify(kind, annotation.Envelope)
+	if err != nil {
+		return claimed, fmt.Errorf("the receipt is not valid: %w", err)
+	}
+
+	thisRelease := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}
+	signedRelease := releaseID{signed.Cluster, signed.Namespace, signed.Name, signed.UID}
+	switch {
+	case thisRelease != signedRelease:
+		return claimed, fmt.Errorf("the receipt is for another Release: %s", thisRelease.describeDifference(signedRelease))
+	case signed.Slot != claimed.Slot:
+		return claimed, fmt.Errorf("the receipt is for slot %s", signed.Slot)
+	case signed.Decision != claimed.Decision:
+		return claimed, fmt.Errorf("the receipt says %s", signed.Decision)
+	case signed.Use != claimed.Use:
+		return claimed, errors.New("the receipt is for another use of break-glass")
+	case signed.Digest != claimed.Digest || annotation.Summary != claimed.Summary():
+		return claimed, errors.New("the receipt is for another digest")
+	case signed.Ticket != claimed.Ticket:
+		return claimed, errors.New("the receipt is for another ticket")
+	case signed.Reason != claimed.Reason:
+		return claimed, errors.New("the receipt is for another reason")
+	case signed.User != annotation.User:
+		return claimed, errors.New("the receipt and its envelope name different users")
+	case signed.DryRun:
+		return claimed, errors.New("the receipt is from a dry run")
+	}
+	return signed, nil
+}
+
+// Votes returns the votes on a Release, with their comments.
+func Votes(rel *v1alpha1.Release, cluster string, v *Verifier) (votes []approval.Vote) {
+	for _, c := range Read(rel, Vote, cluster, v) {
+		if c.Err != nil && !errors.As(c.Err, new(approval.Explanation)) {
+			// The webhook signs only changes, so the voter has to remove the annotation first.
+			withdraw := wording.PluginCommand(rel, "withdraw")
+			if _, hasReceipt := rel.Annotations[Vote.ReceiptPrefix+c.Slot]; !hasReceipt { // the plugin cannot know whose vote it is
+				withdraw = fmt.Sprintf("kubectl annotate release %s -n %s %s-", rel.Name, rel.Namespace, Vote.Prefix+c.Slot)
+			}
+			c.Err = approval.Explanation{Reason: c.Err.Error(), Advice: "to vote again, first withdraw the vote", Command: withdraw}
+		}
+		votes = append(votes, approval.Vote{
+			Slot:      c.Slot,
+			Decision:  approval.Decision(c.Decision),
+			Digest:    c.Digest,
+			Comment:   truncateComment(rel.Annotations[v1alpha1.CommentPrefix+c.Slot]),
+			User:      c.User,
+			Groups:    c.Groups,
+			At:        c.At,
+			Permitted: c.Permitted,
+			Invalid:   c.Problem(),
+		})
+	}
+	return votes
+}
+
+// BreakGlassRequests returns the break-glass requests on a Release.
+func BreakGlassRequests(rel *v1alpha1.Release, cluster string, v *Verifier) (requests []approval.BreakGlassRequest) {
+	for _, c := range Read(rel, BreakGlass, cluster, v) {
+		requests = append(requests, approval.BreakGlassRequest{
+			Slot:    c.Slot,
+			Digest:  c.Digest,
+			Ticket:  c.Ticket,
+			Reason:  c.Reason,
+			User:    c.User,
+			Groups:  c.Groups,
+			At:      c.At,
+			Invalid: c.Problem(),
+			ID:      BreakGlassID(rel.Annotations[BreakGlass.ReceiptPrefix+c.Slot]),
+		})
+	}
+	return requests
+}
+
+// Reviews returns the reviews of break-glass on a Release.
+func Reviews(rel *v1alpha1.Release, cluster string, v *Verifier) (reviews []approval.BreakGlassReview) {
+	for _, c := range Read(rel, BreakGlassReview, cluster, v) {
+		reviews = append(reviews, approval.BreakGlassReview{
+			Slot:      c.Slot,
+			ID:        c.Use,
+			User:      c.User,
+			Groups:    c.Groups,
+			At:        c.At,
+			Permitted: c.Permitted,
+			Invalid:   c.Problem(),
+		})
+	}
+	return reviews
+}
+
+// releaseID identifies a Release across clusters and after it was created again.
+type releaseID struct{ cluster, namespace, name, uid string }
+
+func (i releaseID) describeDifference(other releaseID) string {
+	switch {
+	case i.cluster != other.cluster:
+		return "it was written in another cluster"
+	case i.namespace != other.namespace:
+		return "it was written in namespace " + other.namespace
+	case i.name != other.name:
+		return "it was written for " + other.name
+	}
+	return "it was written for an earlier Release of the same name"
+}
+
+// AuthorList is the list of users who changed the spec since the last promotion.
+type AuthorList struct {
+	// Names are the usernames.
+	Names []string
+	// Latest are those who made the last change. It is empty if that can be any of them.
+	Latest []string
+	// ChangeTime is when the webhook signed the last change, in whole seconds.
+	ChangeTime time.Time
+	// Known is true if the list has a valid receipt for this Release and revision. Otherwise Names is empty.
+	Known bool
+	// Why says what is wrong if Known is false.
+	Why string
+}
+
+// KnownAuthors returns the authors of a revision.
+func KnownAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) AuthorList {
+	signed, err := verifyAuthors(rel, revision, cluster, v)
+	if err != nil {
+		return AuthorList{Why: err.Error()}
+	}
+	return AuthorList{Names: signed.Authors, Latest: signed.Latest, ChangeTime: signed.At, Known: true}
+}
+
+// verifyAuthors compares the annotation that lists the authors with its receipt, and returns the signed content.
+//
+//guard:i6
+func verifyAuthors(rel *v1alpha1.Release, revision, cluster string, v *Verifier) (signed Authors, err error) {
+	text, ok := rel.Annotations[v1alpha1.AuthorsAnnotation]
+	if !ok {
+		return signed, fmt.Errorf("the Release has no list of the authors of this revision")
+	}
+	names, err := ParseAuthors(text)
+	if err != nil {
+		return signed, err
+	}
+	envelope, err := ParseAuthorsReceipt(rel.Annotations[v1alpha1.AuthorsReceiptAnnotation])
+	if err != nil {
+		return signed, err
+	}
+	signed, err = v.Authors(envelope)
+	if err != nil {
+		return signed, fmt.Errorf("the receipt of the authors is not valid: %w", err)
+	}
+
+	thisRelease := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}
+	signedRelease := releaseID{signed.Cluster, signed.Namespace, signed.Name, signed.UID}
+	if signed.UID == "" {
+		signedRelease.uid = thisRelease.uid // when a Release is created, it has no UID yet
+	}
+	switch {
+	case thisRelease != signedRelease:
+		return signed, fmt.Errorf("the receipt of the authors is for another Release: %s", thisRelease.describeDifference(signedRelease))
+	case !slices.Equal(signed.Authors, names):
+		return signed, fmt.Errorf("the list of authors does not match its receipt")
+	case signed.Revision != revision:
+		return signed, fmt.Errorf("the receipt of the authors is for another spec")
+	case signed.DryRun:
+		return signed, fmt.Errorf("the receipt of the authors is from a dry run")
+	}
+	return signed, nil
+}
+
+// truncateComment shortens a comment to the limit without splitting a character.
+func truncateComment(s string) string {
+	if len(s) <= MaxComment {
+		return s
+	}
+	return strings.ToValidUTF8(s[:MaxComment], "")
+}

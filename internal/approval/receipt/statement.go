@@ -1,0 +1,186 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package receipt
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+)
+
+// Decisions in the receipt of a vote.
+const (
+	Approve = string(approval.Approve)
+	Reject  = string(approval.Reject)
+	// Withdrawn means that the user withdrew the vote.
+	Withdrawn = "withdrawn"
+)
+
+// Statement proves that a person stated something about a candidate: a vote, a break-glass request,
+// or the review of a break-glass.
+type Statement struct {
+	// Cluster is the ID of the cluster. Namespace, Name and UID identify the Release.
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	UID       string `json:"uid"`
+	// Slot is the part of the annotation's key after the slash.
+	Slot string `json:"slot"`
+	// Digest identifies the candidate. It is empty in a review, and if a vote was withdrawn.
+	Digest string `json:"digest,omitempty"`
+	// Use is the BreakGlassID of the reviewed use. Only a review has it.
+	Use string `json:"use,omitempty"`
+	// Decision is Approve, Reject or Withdrawn. Only a vote has it.
+	Decision string `json:"decision,omitempty"`
+	// Ticket and Reason are from the user. Only a break-glass request has them.
+	Ticket string `json:"ticket,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	// User is the user whom the API server authenticated.
+	User string `json:"user"`
+	// Groups are the groups of the user that the policies named at that time. If Permitted is not
+	// empty, they are all groups of the user.
+	Groups []string `json:"groups,omitempty"`
+	// Permitted are the IDs of the rules that RBAC allowed the user to approve under at that time.
+	Permitted []string `json:"permitted,omitempty"`
+	// At is the time of the request, in UTC and whole seconds.
+	At time.Time `json:"at"`
+	// Nonce is the UID of the admission request.
+	Nonce string `json:"nonce"`
+	// DryRun is true if the request was a dry run. Then the statement never counts.
+	DryRun bool `json:"dryRun,omitempty"`
+}
+
+// Kind is a kind of annotation that the webhook signs for a person.
+type Kind struct {
+	// Noun names the kind in messages.
+	Noun string
+	// Prefix begins the key of the annotation. The slot follows.
+	Prefix string
+	// ReceiptPrefix begins the key of the annotation with the receipt. The slot follows.
+	ReceiptPrefix string
+	// PayloadType is signed, too, so that no receipt is valid as another kind.
+	PayloadType string
+	// MaxSlots is how many of these annotations a Release can have.
+	MaxSlots int
+	// Parse returns the fields that the value of the annotation has. Its error is an approval.Explanation.
+	Parse func(value string) (Statement, error)
+	// Subjects returns the digests or IDs on which such a statement can still have an effect.
+	Subjects func(*v1alpha1.ReleaseStatus) []string
+
+	// SignsWithdrawal leaves a receipt after a withdrawal. The slot then keeps its owner, and
+	// nobody can restore the earlier receipt.
+	SignsWithdrawal bool
+	// ExcessVoidsAll makes all statements invalid if there are more than MaxSlots. Otherwise
+	// somebody could hide a rejection behind many votes without an effect.
+	ExcessVoidsAll bool
+	// SlotPerSubject gives a person one slot for each digest or ID, because several promotions can wait
+	// for a review. Otherwise a person has only one slot.
+	SlotPerSubject bool
+
+	// hasRequiredFields reports whether a statement has the fields of this kind.
+	hasRequiredFields func(Statement) bool
+}
+
+// The kinds of statements.
+var (
+	Vote = Kind{
+		Noun:            "vote",
+		Prefix:          v1alpha1.VotePrefix,
+		ReceiptPrefix:   v1alpha1.ReceiptPrefix,
+		PayloadType:     "application/vnd.countersign.vote.v1+json",
+		MaxSlots:        approval.MaxVotes,
+		Subjects:        approval.VoteDigests,
+		SignsWithdrawal: true,
+		ExcessVoidsAll:  true,
+		Parse: func(value string) (Statement, error) {
+			decision, digest, err := approval.ParseVote(value)
+			return Statement{Digest: digest, Decision: string(decision)}, err
+		},
+		hasRequiredFields: func(s Statement) bool {
+			if s.Digest == "" {
+				return s.Decision == Withdrawn
+			}
+			return s.Decision == Approve || s.Decision == Reject
+		},
+	}
+	BreakGlass = Kind{
+		Noun:           "break-glass request",
+		Prefix:         v1alpha1.BreakGlassPrefix,
+		ReceiptPrefix:  v1alpha1.BreakGlassReceiptPrefix,
+		PayloadType:    "application/vnd.countersign.break-glass.v1+json",
+		MaxSlots:       8,
+		Subjects:       approval.BreakGlassDigests,
+		SlotPerSubject: true,
+		Parse: func(value string) (Statement, error) {
+			request, err := approval.ParseBreakGlass(value)
+			return Statement{Digest: request.Digest, Ticket: request.Ticket, Reason: request.Reason}, err
+		},
+		hasRequiredFields: func(s Statement) bool { return s.Digest != "" && s.Ticket != "" && s.Reason != "" },
+	}
+	BreakGlassReview = Kind{
+		Noun:              "review",
+		Prefix:            v1alpha1.ReviewPrefix,
+		ReceiptPrefix:     v1alpha1.ReviewReceiptPrefix,
+		PayloadType:       "application/vnd.countersign.review.v1+json",
+		MaxSlots:          8,
+		Subjects:          approval.ReviewIDs,
+		SlotPerSubject:    true,
+		Parse:             func(value string) (Statement, error) { return Statement{Use: value}, nil },
+		hasRequiredFields: func(s Statement) bool { return s.Use != "" },
+	}
+)
+
+// Summary returns the part of a statement that its receipt repeats for the admission policies.
+//
+//guard:i6
+func (s Statement) Summary() string {
+	switch s.Decision {
+	case Withdrawn:
+		return Withdrawn
+	case Reject:
+		return v1alpha1.RejectPrefix + s.Digest
+	}
+	return cmp.Or(s.Use, s.Digest)
+}
+
+// BreakGlassID returns the ID of the use of break-glass that has this receipt. The webhook signs each request with a nonce, so
+// two requests never share an ID. A request keeps its ID from its first step to its switch, and after a crash.
+//
+//guard:i6
+func BreakGlassID(receipt string) string {
+	sum := sha256.Sum256([]byte(receipt))
+	return hex.EncodeToString(sum[:8])
+}
+
+// canonicalForm returns the statement in the only format that is valid.
+func (s Statement) canonicalForm() Statement {
+	s.At = wholeSecondsUTC(s.At)
+	s.Groups = sortedUnique(s.Groups)
+	s.Permitted = sortedUnique(s.Permitted)
+	return s
+}
+
+//guard:i6
+func (k Kind) checkFields(s Statement) error {
+	switch {
+	case !IsSafeUser(s.User):
+		return errors.New("user is missing or has unsupported characters")
+	case !k.hasRequiredFields(s):
+		return fmt.Errorf("it does not have the fields of a %s", k.Noun)
+	}
+	return requireFields(map[string]string{
+		"cluster":   s.Cluster,
+		"namespace": s.Namespace,
+		"name":      s.Name,
+		"uid":       s.UID,
+		"slot":      s.Slot,
+		"nonce":     s.Nonce,
+	})
+}

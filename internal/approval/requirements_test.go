@@ -1,0 +1,64 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+)
+
+func TestRequiredTemplates(t *testing.T) {
+	type template = v1alpha1.CheckTemplateSpec
+	type check = v1alpha1.Check
+	query, tcp, job := &v1alpha1.PrometheusCheck{}, &v1alpha1.TCPCheck{}, &v1alpha1.JobCheck{}
+	ref := &v1alpha1.CheckTemplateRef{Name: "test"}
+	before := func(c check) *v1alpha1.Checks { c.TemplateRef = ref; return &v1alpha1.Checks{BeforeSwitch: []check{c}} }
+	after := func(c check) *v1alpha1.Checks { c.TemplateRef = ref; return &v1alpha1.Checks{AfterSwitch: []check{c}} }
+	for name, tc := range map[string]struct {
+		template *template
+		checks   *v1alpha1.Checks
+		says     string
+	}{
+		"no checks":                       {&template{TCP: tcp}, nil, "beforeSwitch does not use CheckTemplate test"},
+		"an own check with the same name": {&template{TCP: tcp}, &v1alpha1.Checks{BeforeSwitch: []check{{Name: "test", TCP: tcp}}}, "does not use"},
+		"http before the switch":          {&template{HTTP: &v1alpha1.HTTPCheck{}}, before(check{}), ""},
+		"grpc after the switch":           {&template{GRPC: &v1alpha1.GRPCCheck{}}, after(check{}), "beforeSwitch does not use"},
+		"a query before the switch":       {&template{Prometheus: query}, before(check{}), "afterSwitch does not use"},
+		"a query in its own stage":        {&template{Prometheus: query, Stage: v1alpha1.StageBeforeSwitch}, before(check{}), ""},
+		"the defaults of the schema":      {&template{Prometheus: query}, after(check{PeriodSeconds: 5, TimeoutSeconds: 1, SuccessThreshold: 1, FailureThreshold: 3}), ""},
+		"more failures":                   {&template{Prometheus: query}, after(check{FailureThreshold: 100}), "failureThreshold is 100"},
+		"a longer period":                 {&template{Prometheus: query}, after(check{PeriodSeconds: 50}), "periodSeconds is 50"},
+		"a longer timeout":                {&template{TCP: tcp}, before(check{TimeoutSeconds: 5}), "timeoutSeconds is 5"},
+		"quicker successes":               {&template{TCP: tcp, SuccessThreshold: 10}, before(check{PeriodSeconds: 1}), "periodSeconds is 1"},
+		"a delay after the switch":        {&template{Prometheus: query}, after(check{InitialDelaySeconds: 59}), "initialDelaySeconds is 59"},
+		"a delay before the switch":       {&template{TCP: tcp}, before(check{InitialDelaySeconds: 59}), ""},
+		"a value that the template sets":  {&template{Prometheus: query, FailureThreshold: 1}, after(check{FailureThreshold: 100}), ""},
+		"too little time to fail":         {&template{Prometheus: query, InitialDelaySeconds: 1, PeriodSeconds: 20}, after(check{}), "write at least 61"},
+		"the observation waits for a Job": {&template{Job: job, Stage: v1alpha1.StageAfterSwitch, InitialDelaySeconds: 100}, after(check{}), ""},
+		"a missing template":              {nil, after(check{}), ""},
+		"a missing template is not named": {nil, nil, "spec.checks does not use"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			policies := []approval.Policy{approval.FromSpec("prod", v1alpha1.ApprovalPolicySpec{Requirements: v1alpha1.Requirements{CheckTemplates: []string{"test"}}})}
+			templates := map[string]*v1alpha1.CheckTemplate{}
+			if tc.template != nil {
+				templates["test"] = &v1alpha1.CheckTemplate{Spec: *tc.template}
+			}
+			// The webhook has the spec as people wrote it, and the operator has the resolved one.
+			for _, checks := range []*v1alpha1.Checks{tc.checks, tc.checks.Resolve(templates)} {
+				spec := v1alpha1.ReleaseSpec{Services: []v1alpha1.ServiceRef{{Name: "shop"}}, Checks: checks, ObservationSeconds: 60}
+				_, problems := approval.LacksTemplates(policies, spec, templates)
+				if got := strings.Join(problems, "; "); (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
+					t.Errorf("the problems are %q, want %q", got, tc.says)
+				}
+			}
+			if _, problems := approval.LacksTemplates(policies, v1alpha1.ReleaseSpec{}, templates); len(problems) > 0 {
+				t.Errorf("a Release without Services has the problems %q", problems)
+			}
+		})
+	}
+}

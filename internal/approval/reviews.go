@@ -1,0 +1,306 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+const (
+	// maxReviewerGroups is how many different groups of reviewers the status of a candidate can hold.
+	maxReviewerGroups = 100
+	// maxReviewers is how many people each of these groups can have.
+	maxReviewers = 32
+)
+
+// AcceptsReviews reports whether a rule of the policy accepts code reviews.
+func (p Policy) AcceptsReviews() bool {
+	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.CodeReviews != nil })
+}
+
+// VotesSuffice reports whether votes can promote a revision that lacks an attestation for these policies. A policy that
+// accepts code reviews asks for votes whenever its evidence is incomplete. But only an attestation can show a ticket.
+//
+//guard:i6
+func VotesSuffice(lacking ...Policy) bool {
+	insistsOnAttestation := func(p Policy) bool { return !p.AcceptsReviews() || p.Attestations.TicketPattern != "" }
+	return len(lacking) > 0 && !slices.ContainsFunc(lacking, insistsOnAttestation)
+}
+
+// TrustedForReviews returns the attestations that code reviews need, as one policy. It has the images of all policies.
+// It has only the keys that are in each policy that accepts reviews, because a key can sign any review.
+//
+//guard:i6
+func TrustedForReviews(policies []Policy) Policy {
+	var names []string
+	trusted := &v1alpha1.Attestations{PublicKeys: AttestationKeys(policies), Manifests: true}
+	for _, p := range policies {
+		own := cmp.Or(p.Attestations, &v1alpha1.Attestations{})
+		trusted.Images = append(trusted.Images, own.Images...)
+		if p.AcceptsReviews() {
+			names = append(names, p.Name)
+			isForeignKey := func(key string) bool { return !slices.Contains(own.PublicKeys, key) }
+			trusted.PublicKeys = slices.DeleteFunc(trusted.PublicKeys, isForeignKey)
+		}
+	}
+	return Policy{Name: strings.Join(names, " together with "), Attestations: trusted}
+}
+
+var teamName = regexp.MustCompile(`^[a-z]+:[^\sA-Z]+$`)
+
+func reviewProblems(p Policy) (problems []string) {
+	attestsManifests := p.Attestations != nil && p.Attestations.Manifests
+	if p.AcceptsReviews() && !attestsManifests {
+		problems = append(problems, "codeReviews needs attested manifests; "+
+			"add requirements.attestations with publicKeys, images and manifests: true")
+	}
+	for _, r := range p.Rules {
+		reviewers := cmp.Or(r.CodeReviews, &v1alpha1.CodeReviewers{})
+		for _, account := range reviewers.Accounts {
+			if _, id := attestation.SplitAccount(account); id == "" {
+				problems = append(problems, fmt.Sprintf("codeReviews.accounts has %q, but people can rename a login; "+
+					"add the numeric ID, as in github:alice#583231", account))
+			}
+		}
+		for _, team := range reviewers.Teams {
+			if !teamName.MatchString(team) {
+				problems = append(problems, fmt.Sprintf("codeReviews.teams has %q; "+
+					"write it in lower case and with its host, as in github:acme/reviewers", team))
+			}
+		}
+	}
+	return problems
+}
+
+// NotStandard says why a candidate needs votes although a rule accepts code reviews, with the page of the change.
+func NotStandard(r *v1alpha1.CodeReviews) string {
+	text := "this is not a standard change, because " + r.Problem
+	if r.Change != nil && r.Change.URL != "" {
+		text += " (" + wording.OneLine(r.Change.URL) + ")"
+	}
+	return text
+}
+
+// CountReviews returns the rules for which each of the changes has enough code reviews. teams has the members of each
+// team. If a change lacks reviews, Problem completes a sentence about that Change.
+//
+// A review counts for a rule if the rule names the reviewer's ID or team, and the reviewer wrote nothing of that change.
+// A team can contain bots, so by default spec.people also has to list that ID.
+// Each reviewer fills one seat. If the reviewers are too few for all rules, the rules that come first by name get them.
+//
+// For example, the rules qa and security of policy prod need one review each, and both name Bob and Carol. Bob and Carol
+// have reviewed commit 9f2c, but only Bob has reviewed 41d0. Rules is then [prod/qa], and Change is 41d0. So security needs a vote.
+//
+//guard:i6
+func CountReviews(policies []Policy, changes []v1alpha1.Change, teams map[string][]string) *v1alpha1.CodeReviews {
+	e := newElectorate(policies, Subject{})
+	result := &v1alpha1.CodeReviews{}
+
+	// Changes with the same reviewers share one entry of result.Changes.
+	var firstChanges []*v1alpha1.Change // for each entry of result.Changes
+	for i := range changes {
+		c := &changes[i]
+		if slices.Contains(c.Authors, attestation.UnknownAuthor) {
+			return &v1alpha1.CodeReviews{Change: c, Problem: "has an unknown author" + reasonSuffix(c.Note)}
+		}
+		reviewers := e.reviewersOf(c, teams)
+		hasSameReviewers := func(r v1alpha1.ReviewedChange) bool { return maps.EqualFunc(r.Reviewers, reviewers, slices.Equal) }
+		if !slices.ContainsFunc(result.Changes, hasSameReviewers) {
+			result.Changes = append(result.Changes, v1alpha1.ReviewedChange{Reviewers: reviewers})
+			firstChanges = append(firstChanges, c)
+		}
+		if len(result.Changes) > maxReviewerGroups {
+			problem := fmt.Sprintf("its changes have more than %d different groups of reviewers", maxReviewerGroups)
+			return &v1alpha1.CodeReviews{Problem: problem}
+		}
+	}
+
+	// Add one rule after another. A rule stays if the reviewers of each change fill its seats and those of the earlier rules.
+	filledSeats := 0
+	for _, group := range e.seatGroups {
+		if group.rule.CodeReviews == nil {
+			continue
+		}
+		trial := &v1alpha1.CodeReviews{Rules: append(slices.Clip(result.Rules), e.ruleLabel(group)), Changes: result.Changes}
+		requiredSeats := filledSeats + group.seats
+		lacking := e.firstChangeWithTooFewReviews(trial, requiredSeats)
+		if lacking < 0 {
+			result.Rules = trial.Rules
+			filledSeats = requiredSeats
+		} else if result.Change == nil {
+			result.Change = firstChanges[lacking]
+			result.Problem = e.explainMissingReviews(firstChanges[lacking], group, result.Changes[lacking])
+		}
+	}
+	if len(result.Rules) == 0 {
+		result.Changes = nil
+	}
+	return result
+}
+
+// firstChangeWithTooFewReviews returns the index of the first entry of r.Changes whose reviewers fill fewer seats
+// than required, or -1.
+//
+//guard:i6
+func (e electorate) firstChangeWithTooFewReviews(r *v1alpha1.CodeReviews, requiredSeats int) int {
+	b := &ballot{electorate: e, subject: Subject{CodeReviews: r}}
+	b.addReviews()
+	return slices.IndexFunc(b.reviewsByChange, func(reviews []int) bool {
+		filled, _ := b.assignSeats(time.Time{}, reviews).countSeats()
+		return filled < requiredSeats
+	})
+}
+
+func reasonSuffix(why string) string {
+	if why == "" {
+		return ""
+	}
+	return ": " + why
+}
+
+// reviewersOf returns the rules for which each review of a change counts.
+//
+//guard:i6
+func (e electorate) reviewersOf(c *v1alpha1.Change, teams map[string][]string) map[string][]string {
+	rulesByReviewer := map[string][]string{}
+	seen := map[string]bool{}
+	for _, reviewer := range c.Reviewers {
+		_, id := attestation.SplitAccount(reviewer)
+		if id == "" || seen[id] || len(rulesByReviewer) == maxReviewers || e.wroteChange(c, reviewer) {
+			continue
+		}
+		seen[id] = true
+		for _, group := range e.seatGroups {
+			if group.rule.acceptsReviewer(id, teams) && !e.refusesAsUnlisted(group.rule, reviewer) {
+				rulesByReviewer[reviewer] = append(rulesByReviewer[reviewer], e.ruleLabel(group))
+			}
+		}
+	}
+	return rulesByReviewer
+}
+
+// acceptsReviewer reports whether the rule accepts code reviews from the Git account with this ID, or from one of its teams.
+//
+//guard:i6
+func (r Rule) acceptsReviewer(id string, teams map[string][]string) bool {
+	if r.CodeReviews == nil {
+		return false
+	}
+	isReviewer := func(account string) bool {
+		_, accountID := attestation.SplitAccount(account)
+		return accountID == id
+	}
+	includesReviewer := func(team string) bool { return slices.ContainsFunc(teams[team], isReviewer) }
+	return slices.ContainsFunc(r.CodeReviews.Accounts, isReviewer) || slices.ContainsFunc(r.CodeReviews.Teams, includesReviewer)
+}
+
+// refusesAsUnlisted reports whether a rule with codeReviews accepts only the reviewers in spec.people, and no policy lists this one.
+//
+//guard:i6
+func (e electorate) refusesAsUnlisted(r Rule, reviewer string) bool {
+	_, id := attestation.SplitAccount(reviewer)
+	return !r.CodeReviews.AllowUnlistedReviewers && e.persons.idByAccount[id] == ""
+}
+
+// wroteChange reports whether the person behind an account is an author of one change.
+//
+//guard:i6
+func (e electorate) wroteChange(c *v1alpha1.Change, account string) bool {
+	authors := make([]v1alpha1.Contributor, len(c.Authors))
+	for i, author := range c.Authors {
+		authors[i].Account = author
+	}
+	e.contributors = e.persons.indexContributors(authors) // e is a copy, so the caller keeps its contributors.
+	_, found := e.findContributor(account)
+	return found
+}
+
+// explainMissingReviews completes a sentence about a change that has too few reviews for a rule.
+func (e electorate) explainMissingReviews(c *v1alpha1.Change, group seatGroup, counted v1alpha1.ReviewedChange) string {
+	rule := e.ruleLabel(group)
+	why := c.Note
+	for _, reviewer := range c.Reviewers {
+		if e.wroteChange(c, reviewer) {
+			why = "its reviewer " + reviewer + " is one of its authors"
+		} else if e.refusesAsUnlisted(group.rule, reviewer) {
+			why = cmp.Or(why, "no policy lists its reviewer "+reviewer+" in spec.people; "+
+				"if that is a person, ask the platform team to add them")
+		} else if !slices.Contains(counted.Reviewers[reviewer], rule) {
+			why = cmp.Or(why, "the rule does not name its reviewer "+reviewer)
+		}
+	}
+	return "has too few reviews for rule " + rule + reasonSuffix(why)
+}
+
+// addReviews adds the code reviews to the ballot, as approvals that count only for their change. A rejection by the same
+// person cancels a review like a vote.
+//
+//guard:i6
+func (b *ballot) addReviews() {
+	r := b.subject.CodeReviews
+	if r == nil || len(r.Rules) == 0 || b.unknownAuthor != "" {
+		return
+	}
+	for _, change := range r.Changes {
+		var reviews []int
+		for _, account := range slices.Sorted(maps.Keys(change.Reviewers)) {
+			_, rejects := b.rejectionSlots[b.persons.personID(account)]
+			matches := make([]bool, len(b.seatGroups))
+			for i, group := range b.seatGroups {
+				rule := b.ruleLabel(group)
+				acceptsReviews := group.problem == "" && group.rule.CodeReviews != nil
+				countsForRule := slices.Contains(r.Rules, rule) && slices.Contains(change.Reviewers[account], rule)
+				matches[i] = !rejects && acceptsReviews && countsForRule
+			}
+			reviews = append(reviews, len(b.votes))
+			b.votes = append(b.votes, ExplainedVote{Vote: Vote{Decision: Approve, User: account}})
+			b.matchesRule = append(b.matchesRule, matches)
+		}
+		b.reviewsByChange = append(b.reviewsByChange, reviews)
+	}
+}
+
+// assignSeatsForChange assigns the seats for one change, from its code reviews and from the votes.
+//
+// The reviewer github:bob#42 and the voter bob@example.com could be the same person, who must not fill two seats. That
+// is ruled out only if spec.people lists the reviewer's ID, or the ID of a Git account of the voter. So this function
+// leaves out either the reviewers or the voters without such an entry, whichever fills more seats.
+//
+//guard:i6
+func (b *ballot) assignSeatsForChange(now time.Time, reviews []int) *seating {
+	listedReviews := slices.DeleteFunc(slices.Clone(reviews), func(review int) bool {
+		_, id := attestation.SplitAccount(b.votes[review].User)
+		return b.persons.idByAccount[id] == ""
+	})
+	withAllVotes := b.assignSeats(now, slices.Concat(listedReviews, b.approvals))
+	if len(listedReviews) == len(reviews) {
+		return withAllVotes
+	}
+
+	votesWithGitID := slices.DeleteFunc(slices.Clone(b.approvals), func(vote int) bool {
+		return !b.persons.hasGitID[b.persons.personID(b.votes[vote].User)]
+	})
+	withAllReviews := b.assignSeats(now, slices.Concat(reviews, votesWithGitID))
+	return slices.MaxFunc([]*seating{withAllReviews, withAllVotes}, byFilledSeats)
+}
+
+// countedReviewers returns the accounts whose code review fills a seat.
+func (b *ballot) countedReviewers() (accounts []string) {
+	for _, v := range b.votes[b.castCount:] {
+		if v.Counted {
+			accounts = append(accounts, v.User)
+		}
+	}
+	return sortedSet(accounts)
+}

@@ -1,0 +1,205 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"pgregory.net/rapid"
+)
+
+const aliceGit, bobGit, danaGit = "github:alice#1", "github:bob#2", "github:dana#4"
+
+func reviewedBy(r approval.Rule, accounts ...string) approval.Rule {
+	r.CodeReviews = &v1alpha1.CodeReviewers{Accounts: accounts, Teams: []string{"github:acme/" + r.Name}}
+	return r
+}
+
+func commit(author string, reviewers ...string) v1alpha1.Change {
+	return v1alpha1.Change{Commit: "9f2c", Authors: strings.Fields(author), Reviewers: reviewers}
+}
+
+// withReviews judges changes and votes as the operator does.
+func withReviews(p approval.Policy, changes []v1alpha1.Change, votes []approval.Vote) approval.Verdict {
+	policies, s := []approval.Policy{p}, byDev()
+	s.CodeReviews = approval.CountReviews(policies, changes, map[string][]string{"github:acme/peer": {danaGit}})
+	for _, c := range changes {
+		for _, author := range c.Authors {
+			s.Contributors = append(s.Contributors, v1alpha1.Contributor{Account: author})
+		}
+	}
+	return approval.Evaluate(policies, s, votes, noon())
+}
+
+func TestCodeReviewsMeetARule(t *testing.T) {
+	peer, security := reviewedBy(veto(group("peer", 1, "dev")), aliceGit, bobGit), group("security", 1, "security")
+	people := func(p *approval.Policy) {
+		p.Persons = []approval.Person{
+			{Name: "alice", Users: []string{"alice", aliceGit, "Alice@example.com"}}, {Name: "bob", Users: []string{"bob", bobGit}}, {Name: "carol", Users: []string{"carol"}},
+		}
+	}
+	one, two := with(policy("p", peer), people), with(policy("p", peer, security), people)
+	lenient := peer
+	lenient.CodeReviews = peer.CodeReviews.DeepCopy()
+	lenient.CodeReviews.AllowUnlistedReviewers = true
+	lenientOne, lenientTwo := with(policy("p", lenient), people), with(policy("p", lenient, security), people)
+	listsDana := func(account string) approval.Policy {
+		return with(policy("p", peer), func(p *approval.Policy) { p.Persons = []approval.Person{{Name: "dana", Users: []string{account}}} })
+	}
+	frozen := with(one, func(p *approval.Policy) { p.ChangeFreeze = "an incident" })
+	const eve, standard = "github:eve#5", "this is a standard change"
+	type changes = []v1alpha1.Change
+	type votes = []approval.Vote
+	for name, c := range map[string]struct {
+		policy   approval.Policy
+		changes  changes
+		votes    votes
+		approved bool
+		says     string
+	}{
+		"a reviewed change":                     {one, changes{commit(eve, aliceGit)}, nil, true, standard},
+		"colleagues review each other":          {one, changes{commit(bobGit, aliceGit), commit(aliceGit, bobGit)}, nil, true, standard},
+		"a member of the team":                  {listsDana(danaGit), changes{commit(eve, danaGit)}, nil, true, standard},
+		"a member who is not in people":         {one, changes{commit(eve, danaGit)}, nil, false, "no policy lists its reviewer " + danaGit + " in spec.people"},
+		"people has only that login":            {listsDana("github:dana"), changes{commit(eve, danaGit)}, nil, false, "no policy lists its reviewer"},
+		"the rule allows unlisted reviewers":    {lenientOne, changes{commit(eve, danaGit)}, nil, true, standard},
+		"a reviewer has renamed her login":      {one, changes{commit(eve, "github:other#1")}, nil, true, standard},
+		"somebody has taken a reviewer's login": {lenientOne, changes{commit(eve, "github:alice#9")}, nil, false, "does not name its reviewer"},
+		"a reviewer without an ID":              {one, changes{commit(eve, "github:alice")}, nil, false, "too few reviews"},
+		"the same ID on another host":           {one, changes{commit(eve, "gitlab:alice#1")}, nil, false, "too few reviews"},
+		"the author under an earlier login":     {one, changes{commit("github:old#4", danaGit)}, nil, false, "is one of its authors"},
+		"a co-author by her address":            {one, changes{commit(eve+" alice@example.com", aliceGit)}, nil, false, "is one of its authors"},
+		"an unknown author":                     {one, changes{commit("unknown", aliceGit)}, nil, false, "has an unknown author"},
+		"one of two changes lacks a review":     {one, changes{commit(eve, aliceGit), commit(eve)}, nil, false, "too few reviews for rule p/peer"},
+		"a vote approves that":                  {one, changes{commit(eve, aliceGit), commit(eve)}, votes{yes("bob", "dev")}, true, "bob"},
+		"the author of a reviewed change votes": {one, changes{commit("github:renamed#2", aliceGit), commit(eve)}, votes{yes("bob", "dev")}, false, "needs 1 more"},
+		"a veto":                                {one, changes{commit(eve, aliceGit)}, votes{no("bob", "dev")}, false, "rejected by"},
+		"the reviewer rejects without a veto":   {one, changes{commit(eve, aliceGit)}, votes{no("alice")}, false, "needs 1 more"},
+		"a change freeze":                       {frozen, changes{commit(eve, aliceGit)}, nil, false, "an incident"},
+		"another rule still needs a vote":       {two, changes{commit(eve, aliceGit)}, nil, false, "p/security needs 1 more"},
+		"another person gives that vote":        {two, changes{commit(eve, aliceGit)}, votes{yes("bob", "security")}, true, "bob, and the code reviews of " + aliceGit},
+		"the reviewer gives that vote":          {two, changes{commit(eve, aliceGit)}, votes{yes("alice", "security")}, false, "needs 1 more"},
+		"one of two reviewers gives that vote":  {two, changes{commit(eve, aliceGit, bobGit)}, votes{yes("alice", "security")}, true, "alice, and the code reviews of " + bobGit},
+		"the voter could be the reviewer":       {lenientTwo, changes{commit(eve, danaGit)}, votes{yes("carol", "security")}, false, "needs 1 more"},
+		"the voter has another ID":              {lenientTwo, changes{commit(eve, danaGit)}, votes{yes("bob", "security")}, true, "bob"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := withReviews(c.policy, c.changes, c.votes)
+			if (v.Outcome == approval.Approved) != c.approved || !strings.Contains(v.Message, c.says) {
+				t.Errorf("the outcome is %v: %s", v.Outcome, v.Message)
+			}
+			if len(v.Votes) != len(c.votes) || slices.ContainsFunc(v.Votes, func(v approval.ExplainedVote) bool { return v.Why == "" }) {
+				t.Errorf("the votes are %+v", v.Votes)
+			}
+			if c.approved && v.ValidUntil.IsZero() != (len(c.votes) == 0) {
+				t.Errorf("the approval ends at %v, but only votes expire", v.ValidUntil)
+			}
+		})
+	}
+}
+
+func TestReviewsNeedTheKeyOfEachPolicyThatAcceptsThem(t *testing.T) {
+	keyed := func(rule approval.Rule, keys ...string) approval.Policy {
+		return with(policy("p", rule), func(p *approval.Policy) { p.Attestations = &v1alpha1.Attestations{PublicKeys: keys} })
+	}
+	peer := reviewedBy(group("peer", 1, "dev"))
+	got := approval.TrustedForReviews([]approval.Policy{keyed(peer, "a", "b"), keyed(peer, "b", "c"), keyed(group("qa", 1, "qa"), "d")})
+	if keys := got.Attestations.PublicKeys; !slices.Equal(keys, []string{"b"}) {
+		t.Errorf("the keys are %v", keys)
+	}
+}
+
+func TestMistakesInCodeReviewsSayWhatToWrite(t *testing.T) {
+	rule := reviewedBy(group("Peer", 1, "dev"), "github:alice")
+	got := strings.Join(approval.Problems(policy("p", rule), noon()), "\n")
+	for _, want := range []string{"manifests: true", "add the numeric ID", "in lower case"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
+
+// reviewJudge checks I6 for code reviews. It knows which accounts belong to one person, also if no policy says so, and
+// tries each way to seat people. Person i votes as "user-i", and has the Git account with ID i.
+type reviewJudge struct {
+	seats            []approval.Rule // each rule once for each of its seats
+	authors, readers [][]int         // by change
+	voters, listed   []int
+}
+
+func (j reviewJudge) approved() bool {
+	for change := range j.authors {
+		if !j.seatable(change, j.seats, nil) {
+			return false
+		}
+	}
+	return true
+}
+
+func (j reviewJudge) seatable(change int, seats []approval.Rule, taken []int) bool {
+	if len(seats) == 0 {
+		return true
+	}
+	for person := range 5 {
+		votes := slices.Contains(j.voters, person) && !slices.Contains(slices.Concat(j.authors...), person)
+		reviews := seats[0].CodeReviews != nil && slices.Contains(seats[0].CodeReviews.Accounts, gitAccount("listed", person)) &&
+			slices.Contains(j.readers[change], person) && !slices.Contains(j.authors[change], person) &&
+			(seats[0].CodeReviews.AllowUnlistedReviewers || slices.Contains(j.listed, person))
+		if (votes || reviews) && !slices.Contains(taken, person) && j.seatable(change, seats[1:], append(slices.Clip(taken), person)) {
+			return true
+		}
+	}
+	return false
+}
+
+func gitAccount(login string, person int) string {
+	return fmt.Sprint("github:", login, person, "#", person)
+}
+
+func TestEachChangeHasEnoughOtherPeople(t *testing.T) {
+	some := func(t *rapid.T, least, most int) []int {
+		return rapid.SliceOfN(rapid.IntRange(0, 4), least, most).Draw(t, "people")
+	}
+	accounts := func(t *rapid.T, people []int) (all []string) {
+		for _, person := range people {
+			all = append(all, gitAccount(rapid.SampledFrom([]string{"listed", "renamed"}).Draw(t, "login"), person))
+		}
+		return all
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		p, j := approval.Policy{Name: "p", ValidFor: time.Hour}, reviewJudge{voters: some(t, 0, 3), listed: some(t, 0, 8)}
+		for i := range rapid.IntRange(1, 2).Draw(t, "rules") {
+			rule := group(fmt.Sprint("rule-", i), rapid.IntRange(1, 2).Draw(t, "seats"), "all")
+			if i == 0 || rapid.Bool().Draw(t, "reviews") {
+				rule.CodeReviews = &v1alpha1.CodeReviewers{AllowUnlistedReviewers: rapid.Bool().Draw(t, "unlisted")}
+				for _, person := range some(t, 3, 8) {
+					rule.CodeReviews.Accounts = append(rule.CodeReviews.Accounts, gitAccount("listed", person))
+				}
+			}
+			p.Rules, j.seats = append(p.Rules, rule), append(j.seats, slices.Repeat([]approval.Rule{rule}, rule.RequiredApprovals)...)
+		}
+		for _, person := range j.listed {
+			p.Persons = append(p.Persons, approval.Person{Name: fmt.Sprint(person), Users: []string{fmt.Sprint("user-", person), gitAccount("listed", person)}})
+		}
+		var changes []v1alpha1.Change
+		var votes []approval.Vote
+		for i := range rapid.IntRange(1, 3).Draw(t, "changes") {
+			j.authors, j.readers = append(j.authors, some(t, 1, 2)), append(j.readers, some(t, 0, 5))
+			changes = append(changes, v1alpha1.Change{Authors: accounts(t, j.authors[i]), Reviewers: accounts(t, j.readers[i])})
+		}
+		for _, person := range j.voters {
+			votes = append(votes, yes(fmt.Sprint("user-", person), "all"))
+		}
+		// With votes, Evaluate may refuse more: it mixes reviews and votes only for rules that the reviews meet alone.
+		if v := withReviews(p, changes, votes); v.QuorumMet && !j.approved() || len(votes) == 0 && v.QuorumMet != j.approved() {
+			t.Fatalf("the quorum is met: %t; the judge says %t: %s", v.QuorumMet, j.approved(), v.Message)
+		}
+	})
+}

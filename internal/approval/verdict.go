@@ -1,0 +1,190 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/identity"
+)
+
+// Subject is the candidate that people vote on.
+type Subject struct {
+	// Digest identifies the candidate. While it is empty, no approval counts.
+	Digest string
+	// EarlierDigests are those of earlier candidates with the same revision. Only their rejections count.
+	EarlierDigests []string
+	// Authors are the users who changed the revision since the last promotion.
+	Authors []string
+	// Contributors are the authors that attestations have named, also if somebody has deleted the attestation since.
+	Contributors []v1alpha1.Contributor
+	// Provenance has the result of the current attestations, for each image and for the manifests.
+	Provenance []v1alpha1.Provenance
+	// CodeReviews names the rules that code reviews fulfill for the candidate, such as prod/qa. It can be nil.
+	CodeReviews *v1alpha1.CodeReviews
+	// AuthorsKnown is true if Authors is complete. Otherwise the candidate is blocked.
+	AuthorsKnown bool
+	// tooManyAuthors is true if the status could not hold all authors.
+	tooManyAuthors bool
+	// UnknownAuthor is a change of the revision whose author is unknown, or nil.
+	UnknownAuthor *v1alpha1.UnknownAuthor
+	// IsFirst is true if the Release has no active revision.
+	IsFirst bool
+	// OnlyAdopts is true while the policies allow an adoption, and the unsigned objects can be older than the policies.
+	OnlyAdopts bool
+	// PreconditionsMetUntil says when the last yes of each precondition expires. Only the operator knows that.
+	PreconditionsMetUntil map[string]time.Time
+	// People says which authors and voters are people.
+	People identity.Rule
+}
+
+// The status of a candidate lists this many authors and contributors. A longer list can lack names, so no approval counts.
+const (
+	MaxAuthors      = 64
+	MaxContributors = 1000
+)
+
+// SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.
+//
+//guard:i6
+func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject {
+	s := Subject{
+		Digest:         c.Digest,
+		Authors:        slices.Clone(c.Authors),
+		Contributors:   c.Contributors,
+		Provenance:     c.Provenance,
+		CodeReviews:    c.CodeReviews,
+		tooManyAuthors: len(c.Authors) > MaxAuthors,
+		UnknownAuthor:  c.UnknownAuthor,
+		IsFirst:        st.Active == nil,
+		OnlyAdopts:     c.AdoptionDeadline != nil,
+	}
+	for digest, revision := range st.Rejected {
+		if revision == c.RevisionHash {
+			s.EarlierDigests = append(s.EarlierDigests, digest)
+		}
+	}
+	return s
+}
+
+// Concerns reports whether a vote is about this subject. A rejection stays with its revision, because
+// people can get a new digest for it without becoming authors.
+//
+//guard:i6
+func (s Subject) Concerns(v Vote) bool {
+	if v.Digest == s.Digest {
+		return true
+	}
+	return v.Decision == Reject && slices.Contains(s.EarlierDigests, v.Digest)
+}
+
+// Outcome is the result of a vote. Only Approved allows a promotion.
+type Outcome uint8
+
+const (
+	// Pending means that approvals are missing, or that traffic cannot move at this time. It is the
+	// zero value.
+	Pending Outcome = iota
+	// Approved means that every seat is filled and there is no veto.
+	Approved
+	// Rejected means that an author or a voter with a veto rejects the candidate.
+	Rejected
+	// Blocked means that votes cannot help. Reason says whether a policy or the list of authors is
+	// missing.
+	Blocked
+)
+
+// Seat is a filled seat.
+type Seat struct {
+	// Policy and Rule are the names of the rule that the seat belongs to.
+	Policy, Rule string
+	// Person is the name that a policy gives the voter, or User if there is none.
+	Person string
+	// User is the account that voted, and Slot is where its vote is. Slot is empty for a code review.
+	User, Slot string
+}
+
+// ExplainedVote is a vote and its effect.
+type ExplainedVote struct {
+	Vote
+	// Counted is true if the vote has an effect. It fills a seat or is a veto.
+	Counted bool
+	// Rule is the rule under which the vote counts, as policy/rule, or empty.
+	Rule string
+	// Why says what the vote does, or what to do so that it counts. It is one sentence without a
+	// full stop, and never empty. It changes only when the verdict changes.
+	Why string
+}
+
+// Missing is what a rule still needs.
+type Missing struct {
+	// Policy and Rule are the names of the rule. Rule is empty for the policy ExcessName.
+	Policy, Rule string
+	// Count is how many more people have to approve.
+	Count int
+	// Users and Groups are the people who could still approve. Authors and people who already count
+	// are not included.
+	Users, Groups []string
+	// ByRBAC are the IDs of rules that also accept approvers by RBAC.
+	ByRBAC []string
+	// Broken says which mistake in the policy makes it impossible to approve, or is empty.
+	Broken string
+}
+
+// RuleUnknownAuthor names the extra approval that unknownAuthorPolicy requires. It is not in lower
+// case, so no rule can have the same name.
+const RuleUnknownAuthor = "unknownAuthorPolicy"
+
+// Verdict is the result of Evaluate.
+type Verdict struct {
+	Outcome Outcome
+	// Reason is one of these reasons of the API: QuorumMet, AwaitingApproval, Unsatisfiable,
+	// OutsideWindow, PreconditionNotMet, ChangeFreeze, Rejected, NoPolicy, AuthorsUnknown, AttestationMissing.
+	Reason string
+	// Seats are the filled seats, sorted by policy and rule.
+	Seats []Seat
+	// Reviewers are the accounts whose code review fills a seat for any change, sorted. Seats has those of one change.
+	Reviewers []string
+	// Votes are all votes, sorted by slot.
+	Votes []ExplainedVote
+	// Missing is what the policies still need, sorted by policy and rule. Once the votes are judged,
+	// it is empty if every seat is filled. A veto does not change it.
+	Missing []Missing
+	// Filled is how many people have approved, out of the Total that the policies require. Once the
+	// votes are judged, both are equal if every seat is filled. A veto does not change them.
+	Filled, Total int
+	// Vetoes are the users whose rejections block the candidate.
+	Vetoes []string
+	// QuorumMet is true if every seat is filled and there is no veto. A change freeze, a closed
+	// window or a precondition can still delay the promotion.
+	QuorumMet bool
+	// Delays lists all that the candidate still needs, the most important thing first. It is empty if the votes cannot be judged.
+	Delays []Delay
+	// OpensAt is when closed windows open. It is zero if they are open, or if the search for the next one has found none.
+	OpensAt time.Time
+	// WindowsChangeAt is when to check the windows again. It is zero if they never change.
+	WindowsChangeAt time.Time
+	// WindowsMatterLater is true while a candidate lacks approvals, and no approval is about to miss the next change window. The verdict
+	// then has no times of windows, and is the same while they are open or closed. Otherwise each window would change the status.
+	WindowsMatterLater bool
+	// ApproveFrom is from when an approval lasts until OpensAt. It is zero if an approval does that now.
+	ApproveFrom time.Time
+	// ValidUntil is when the approval ends if no vote changes. It is set only if Outcome is Approved.
+	ValidUntil time.Time
+	// Message says what has to happen next, in one sentence without a full stop. It changes only
+	// when the verdict changes.
+	Message string
+	// refusesOnlyVotes is true if a policy refuses an unknown author. That does not stop break-glass.
+	refusesOnlyVotes bool
+}
+
+// Delay is one thing that a candidate still needs under the policies.
+type Delay struct {
+	// Reason is ChangeFreeze, AttestationMissing, AwaitingApproval, Unsatisfiable, OutsideWindow or PreconditionNotMet.
+	Reason string
+	// Message is what Verdict.Message says while this is the first delay.
+	Message string
+}

@@ -1,0 +1,350 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package archive
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/records"
+)
+
+// Kinds are the values of Query.Kind.
+var Kinds = []string{"changes", "emergencies", "control", "inventory", "all"}
+
+// Query selects the rows of a list.
+type Query struct {
+	Kind string
+	// From is the first moment, and Before is the first one that is too late. Zero means no limit.
+	From, Before time.Time
+	// Namespace hides the Releases of other namespaces. Records about the whole cluster stay.
+	Namespace string
+}
+
+func (q Query) documentTitle() string {
+	title := map[string]string{
+		"changes":     "Changes",
+		"emergencies": "Emergency changes",
+		"control":     "Changes of the control",
+		"inventory":   "Inventories",
+		"all":         "Records",
+	}[q.Kind]
+	const layout = time.DateTime + " UTC"
+	return title +
+		withLabel(" in namespace", q.Namespace) +
+		withLabel(" from", formatUTC(layout, q.From)) +
+		withLabel(" before", formatUTC(layout, q.Before))
+}
+
+func (q Query) coversRow(row records.Row) bool {
+	tooEarly := row.Time.Before(q.From)
+	tooLate := !q.Before.IsZero() && !row.Time.Before(q.Before)
+	inOtherNamespace := q.Namespace != "" && row.Namespace != "" && row.Namespace != q.Namespace
+	return !tooEarly && !tooLate && !inOtherNamespace
+}
+
+// List is a verified list. Its rows wait in a temporary file, so that it prints exactly the bytes that it verified.
+type List struct {
+	*Verification
+	query Query
+	// rows is the temporary file, with one row in each line.
+	rows *os.File
+	// seenKeys has the public keys that the records so far have announced.
+	seenKeys map[string]bool
+	// err is set if allRows could not read the file.
+	err error
+}
+
+// NewList verifies an archive, and selects its rows. The caller must close the list.
+func NewList(ctx context.Context, dir fs.FS, trust Trust, q Query) (*List, error) {
+	file, err := os.CreateTemp("", "countersign-audit-")
+	if err != nil {
+		return nil, fmt.Errorf("create a file for the rows: %w", err)
+	}
+	l := &List{query: q, rows: file, seenKeys: map[string]bool{}}
+	buffer := bufio.NewWriter(file)
+	trust.Selects = func(r *record.Record) bool { return q.coversRow(records.RowOf(r)) }
+	l.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
+		hasNewKey := l.rememberKeys(r)
+		if !q.coversRow(row) || q.omitsAsRedundant(r, row, hasNewKey) {
+			return nil
+		}
+		return json.NewEncoder(buffer).Encode(row)
+	})
+	if err == nil {
+		err = buffer.Flush()
+	}
+	if err != nil {
+		l.Close()
+		return nil, err
+	}
+	if q.reachesOutside(l.FirstTime, l.LastTime) {
+		l.Notes = append(l.Notes, "The period exceeds the archive. "+
+			"The list says nothing about the time before its first record, or after its last one.")
+	}
+	return l, nil
+}
+
+// omitsAsRedundant reports whether a record adds nothing to this kind of list.
+func (q Query) omitsAsRedundant(r *record.Record, row records.Row, hasNewKey bool) bool {
+	// The row of the earlier record already says that its switch was canceled.
+	isCancellation := r.Switch != nil && r.Switch.Canceled
+	if isCancellation && q.Kind != "all" {
+		return true
+	}
+	isRepeated := r.Control != nil && r.Control.Repeated
+	isRoutine := r.Inventory != nil || isRepeated
+	changesControl := hasNewKey || len(row.Changes) > 0
+	return q.Kind == "control" && isRoutine && !changesControl
+}
+
+// reachesOutside reports whether a limit of the period is outside these times.
+func (q Query) reachesOutside(first, last time.Time) bool {
+	return slices.ContainsFunc([]time.Time{q.From, q.Before}, func(limit time.Time) bool {
+		return !limit.IsZero() && (limit.Before(first) || limit.After(last))
+	})
+}
+
+// rememberKeys adds the keys that a record announces to seenKeys. It reports whether one of these keys is new.
+func (l *List) rememberKeys(r *record.Record) (hasNewKey bool) {
+	for _, key := range keysAnnouncedBy(r) {
+		if !l.seenKeys[key.Public] {
+			hasNewKey = true
+		}
+		l.seenKeys[key.Public] = true
+	}
+	return hasNewKey
+}
+
+// Close removes the temporary file.
+func (l *List) Close() {
+	_ = l.rows.Close()
+	_ = os.Remove(l.rows.Name())
+}
+
+func (l *List) showsRow(row records.Row) bool {
+	switch l.query.Kind {
+	case "changes":
+		return row.Name != "" && row.Type != record.TypeReview
+	case "emergencies":
+		return row.Emergency || row.Type == record.TypeReview
+	case "control":
+		return row.Type == record.TypeControl || row.Type == record.TypeInventory || row.Event == string(v1alpha1.SwitchRestore)
+	case "inventory":
+		return row.Type == record.TypeInventory
+	}
+	return true
+}
+
+// allRows yields the rows in the temporary file. The totals count all of them, but the list prints only those for which showsRow is true.
+func (l *List) allRows(yield func(records.Row) bool) {
+	if _, err := l.rows.Seek(0, io.SeekStart); err != nil {
+		l.err = err
+		return
+	}
+	decoder := json.NewDecoder(l.rows)
+	for {
+		var row records.Row
+		if err := decoder.Decode(&row); err != nil {
+			if !errors.Is(err, io.EOF) {
+				l.err = fmt.Errorf("read the rows: %w", err)
+			}
+			return
+		}
+		l.links.Complete(&row)
+		if !yield(row) {
+			return
+		}
+	}
+}
+
+// Print writes the list in one of Formats. A CSV file has only the rows, so the rest goes to the second writer.
+func (l *List) Print(out, aside io.Writer, format string) error {
+	var totals records.Totals
+	for row := range l.allRows {
+		totals.Add(row)
+	}
+	if format == "json" {
+		return errors.Join(l.printJSON(out, totals.Summary()), l.err)
+	}
+	header, cellsOf := columnsOf(format)
+	d := document{
+		Title:        l.query.documentTitle(),
+		Verification: l.Verification,
+		Sections:     []section{{Header: header, Rows: l.shownCells(cellsOf)}},
+	}
+	if l.query.Kind != "control" && l.query.Kind != "inventory" {
+		d.Summary = totals.Summary().Text()
+	}
+	return errors.Join(d.print(out, aside, format), l.err)
+}
+
+func (l *List) shownCells(cellsOf func(records.Row) []string) iter.Seq[[]string] {
+	return func(yield func([]string) bool) {
+		for row := range l.allRows {
+			if l.showsRow(row) && !yield(cellsOf(row)) {
+				return
+			}
+		}
+	}
+}
+
+func (l *List) printJSON(out io.Writer, totals records.Summary) error {
+	start, err := json.Marshal(map[string]any{"verification": l.Verification, "totals": totals})
+	if err != nil {
+		return err
+	}
+	// The rows can be too many for the memory. So this removes the closing brace, and appends one row at a time.
+	w := bufio.NewWriter(out)
+	_, _ = fmt.Fprintf(w, `%s,"rows":[`, start[:len(start)-1]) // Flush returns the error
+	comma := ""
+	for row := range l.allRows {
+		if !l.showsRow(row) {
+			continue
+		}
+		line, err := json.Marshal(row)
+		if err != nil {
+			return err
+		}
+		_, _ = fmt.Fprintf(w, "%s\n%s", comma, line)
+		comma = ","
+	}
+	_, _ = w.WriteString("\n]}\n")
+	return w.Flush()
+}
+
+// columnsOf returns the header of a format, and the function that makes the cells of a row.
+func columnsOf(format string) ([]string, func(records.Row) []string) {
+	if format == "csv" {
+		return csvHeader, csvCells
+	}
+	return tableHeader, func(r records.Row) []string { return tableCells(r, format == "wide") }
+}
+
+// csvHeader names the cells of csvCells, line by line.
+var csvHeader = []string{
+	"record", "time", "type", "event", "canceled",
+	"namespace", "release", "uid", "epoch",
+	"from", "to", "object", "approval", "images",
+	"authors", "unknownAuthor", "unattested", "tests",
+	"approvers", "tickets", "waitSeconds", "by", "message",
+	"emergency", "breakGlassID", "dueTime", "reviewer", "reviewTime",
+	"keys", "problem", "standard", "codeReviewers", "comments",
+}
+
+func csvCells(r records.Row) []string {
+	wait := ""
+	if r.WaitSeconds != nil {
+		wait = strconv.FormatInt(*r.WaitSeconds, 10)
+	}
+	return []string{
+		formatNonZero(r.Record), formatRFC3339(r.Time), string(r.Type), r.Event, strconv.FormatBool(r.Canceled),
+		r.Namespace, r.Name, r.UID, formatNonZero(r.Epoch),
+		r.From, r.To, r.Object, formatNonZero(r.Approval), commaList(r.Images),
+		commaList(r.Authors), r.UnknownAuthor, strconv.FormatBool(r.Unattested), commaList(r.Tests),
+		commaList(r.Approvers), commaList(r.Tickets), wait, r.Actor(), messageOf(r),
+		strconv.FormatBool(r.Emergency), r.BreakGlassID, formatRFC3339(r.DueTime), r.Reviewer, formatRFC3339(r.ReviewTime),
+		commaList(r.Keys), r.Problem, strconv.FormatBool(r.Standard), commaList(r.Reviewers), joinClauses(r.Comments...),
+	}
+}
+
+// tableHeader names the cells of tableCells.
+var tableHeader = []string{
+	"RECORD", "TIME (UTC)", "EVENT", "RELEASE", "EPOCH", "DIGEST", "IMAGES", "AUTHORS", "TESTS", "APPROVERS", "DETAILS",
+}
+
+func tableCells(r records.Row, fullDigests bool) []string {
+	digest := cmp.Or(r.To, r.From)
+	images := commaList(r.Images)
+	if !fullDigests {
+		digest = longDigest.ReplaceAllString(digest, "$1")
+		images = longDigest.ReplaceAllString(images, "$1")
+	}
+	if r.Canceled {
+		r.Event += " (canceled)"
+	}
+	if r.UnknownAuthor != "" {
+		r.Authors = append(r.Authors, "an unknown author")
+	}
+	return []string{
+		formatNonZero(r.Record),
+		formatTime(r.Time),
+		r.Event,
+		strings.Trim(r.Namespace+"/"+r.Name, "/"),
+		formatNonZero(r.Epoch),
+		digest,
+		images,
+		commaList(r.Authors),
+		commaList(r.Tests),
+		cmp.Or(commaList(r.Approvers), withLabel("see record", formatNonZero(r.Approval))),
+		detailsOf(r),
+	}
+}
+
+// longDigest matches a digest. Its group is the short form.
+var longDigest = regexp.MustCompile(`(sha256:[0-9a-f]{12})[0-9a-f]{52}`)
+
+// detailsOf returns the last cell of a row. It quotes the text that users wrote, so that this text cannot imitate a review.
+func detailsOf(r records.Row) string {
+	message := messageOf(r)
+	writtenByUser := r.Type != record.TypeControl && (r.Emergency || r.By != "")
+	if message != "" && writtenByUser {
+		message = strconv.Quote(message)
+	}
+	tickets := slices.Clone(r.Tickets)
+	for i, ticket := range tickets {
+		if strings.ContainsFunc(ticket, needsQuotes) {
+			tickets[i] = strconv.Quote(ticket)
+		}
+	}
+	var comments []string
+	for _, comment := range r.Comments {
+		comments = append(comments, strconv.Quote(comment))
+	}
+	unattested := ""
+	if r.Unattested {
+		unattested = "no attestation"
+	}
+	return joinClauses(
+		withLabel("NOT VALID:", r.Problem),
+		r.Object,
+		r.CodeReviews(),
+		unattested,
+		commaList(tickets),
+		commaList(comments),
+		withLabel("break-glass", r.BreakGlassID),
+		withLabel("by", r.Actor()),
+		message,
+		r.Review(),
+		withLabel("keys", commaList(r.Keys)),
+	)
+}
+
+// needsQuotes reports whether a character could make a ticket look like more than one word.
+func needsQuotes(c rune) bool {
+	return c <= ' ' || c > '~' || c == ';' || c == '"'
+}
+
+// messageOf returns the message of a row, with the changes of a policy.
+func messageOf(r records.Row) string {
+	if len(r.Changes) == 0 {
+		return r.Message
+	}
+	return r.Message + ": " + strings.Join(r.Changes, "; ")
+}

@@ -1,0 +1,228 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package delivery computes kubectl countersign audit report: how fast versions reach users, what each rule of a policy costs in
+// waiting, and what its people have stopped.
+//
+//	collector := delivery.NewCollector(query)
+//	verified, err := archive.Verify(ctx, dir, trust, collector.Add)
+//	report, err := collector.Report(verified)
+//
+// The collector keeps a few numbers for each promotion, and no names of people. A figure that the records cannot give is nil, because a
+// zero could make people remove a rule that works.
+//
+// github.com/go-analyze/charts draws the charts. It writes SVG, so the HTML file needs no script and survives a mail program.
+package delivery
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/records"
+)
+
+// Query selects the promotions and vetoes of a report.
+type Query struct {
+	// From is the first moment, and Before is the first one that is too late. Zero means no limit.
+	From, Before time.Time
+	// Namespaces are names, or patterns such as team-*. Empty means all namespaces.
+	Namespaces []string
+}
+
+func (q Query) coversTime(t time.Time) bool {
+	return !t.Before(q.From) && (q.Before.IsZero() || t.Before(q.Before))
+}
+
+// Collector takes the records of an archive in their order.
+type Collector struct {
+	query Query
+	// switches also has those after the period, because a later rollback shows that a version has failed.
+	switches []*trafficSwitch
+	// starts has when the first step of a digest began, until its promotion.
+	starts map[string]time.Time
+	// vetoes has the vetoed digests of each rule. The empty name stands for the records that name no rule.
+	vetoes map[string]sets.Set[string]
+	// unattributed has the namespaces of these records.
+	unattributed sets.Set[string]
+	// personal has the rules that name a single person.
+	personal sets.Set[string]
+	// matched has the entries of Query.Namespaces for which there is a record.
+	matched sets.Set[string]
+}
+
+// trafficSwitch is what the report needs of a promotion or a rollback.
+type trafficSwitch struct {
+	// row has only the fields that identify the switch.
+	row records.Row
+	// leadTime and split are nil if the record lacks a time.
+	leadTime *time.Duration
+	split    *split
+	hasVotes bool
+	rules    map[string]ruleUse
+	// hasFailed and recovery follow from later switches.
+	hasFailed bool
+	recovery  *time.Duration
+}
+
+type split struct{ machines, people, other time.Duration }
+
+// ruleUse is one rule in one promotion.
+type ruleUse struct {
+	canVeto bool
+	// wait is nil if the promotion did not wait for votes under this rule.
+	wait *time.Duration
+}
+
+// NewCollector returns an empty Collector.
+func NewCollector(q Query) *Collector {
+	return &Collector{
+		query:        q,
+		starts:       map[string]time.Time{},
+		vetoes:       map[string]sets.Set[string]{},
+		unattributed: sets.New[string](),
+		personal:     sets.New[string](),
+		matched:      sets.New[string](),
+	}
+}
+
+// Covers reports whether a record is about one of the namespaces, and lies in the period.
+func (c *Collector) Covers(r *record.Record) bool {
+	return c.coversNamespace(r) && c.query.coversTime(records.RowOf(r).Time)
+}
+
+func (c *Collector) coversNamespace(r *record.Record) bool {
+	return len(c.query.Namespaces) == 0 || len(c.patternsFor(r.Release.Namespace)) > 0
+}
+
+func (c *Collector) patternsFor(namespace string) (patterns []string) {
+	for _, pattern := range c.query.Namespaces {
+		if matches, _ := path.Match(pattern, namespace); matches { // Report names a pattern that matches nothing
+			patterns = append(patterns, pattern)
+		}
+	}
+	return patterns
+}
+
+// Add takes the next record. It never fails, and has the signature that archive.Verify calls.
+func (c *Collector) Add(r *record.Record, row records.Row) error {
+	if r.Control != nil && r.Control.Policy != nil {
+		for _, rule := range r.Control.Policy.Rules {
+			c.notePersonalRule(r.Control.Name+"/"+rule.Name, rule.Users, rule.Groups)
+		}
+	}
+	if !c.coversNamespace(r) || row.Problem != "" {
+		return nil
+	}
+	c.matched.Insert(c.patternsFor(row.Namespace)...)
+	switch {
+	case r.Type == record.TypeStart:
+		c.starts[row.To] = cmp.Or(c.starts[row.To], row.Time)
+	case r.Type == record.TypeSwitch:
+		c.addSwitch(r.Switch.Evidence, row)
+	case r.Type == record.TypeVeto && c.query.coversTime(row.Time):
+		rule := r.Details.Rule
+		if c.vetoes[rule] == nil {
+			c.vetoes[rule] = sets.New[string]()
+		}
+		c.vetoes[rule].Insert(row.To)
+		if rule == "" {
+			c.unattributed.Insert(row.Namespace)
+		}
+	}
+	return nil
+}
+
+func (c *Collector) notePersonalRule(name string, users, groups []string) {
+	if len(users) == 1 && len(groups) == 0 {
+		c.personal.Insert(name)
+	}
+}
+
+func (c *Collector) addSwitch(evidence *record.Evidence, row records.Row) {
+	s := &trafficSwitch{row: records.Row{
+		Record: row.Record, Time: row.Time, Type: row.Type, Event: row.Event, Canceled: row.Canceled,
+		Namespace: row.Namespace, UID: row.UID, Epoch: row.Epoch, From: row.From, To: row.To,
+	}}
+	c.switches = append(c.switches, s)
+	if evidence == nil {
+		return
+	}
+	// People can vote while the Pods start. The version then never waits at the gate, and its record has no such time.
+	gate := cmp.Or(evidence.GateTime, evidence.TestTime, row.Time)
+	s.hasVotes = len(evidence.Seats) > 0
+	s.rules = c.rulesOf(evidence, gate)
+	if !evidence.RequestTime.IsZero() {
+		s.leadTime = new(between(evidence.RequestTime, row.Time))
+		s.split = splitLeadTime(evidence, gate, c.starts[row.To], row.Time)
+	}
+	delete(c.starts, row.To)
+}
+
+// rulesOf returns the rules of a promotion. An emergency has no waits, because it did not wait for the missing votes.
+func (c *Collector) rulesOf(evidence *record.Evidence, gate time.Time) map[string]ruleUse {
+	rules := map[string]ruleUse{}
+	for _, policy := range evidence.PolicyContents {
+		for _, rule := range policy.Rules {
+			rules[policy.Name+"/"+rule.Name] = ruleUse{canVeto: rule.CanVeto}
+			c.notePersonalRule(policy.Name+"/"+rule.Name, rule.Users, rule.Groups)
+		}
+	}
+	for _, seat := range evidence.Seats {
+		use := rules[seat.Rule]
+		wait := between(gate, seat.Time)
+		if evidence.BreakGlass == nil && (use.wait == nil || wait > *use.wait) {
+			use.wait = &wait
+		}
+		rules[seat.Rule] = use
+	}
+	return rules
+}
+
+// splitLeadTime divides the time between the apply and the promotion. firstStep is zero for a version without steps. For example:
+//
+//	9:00 apply  9:05 gate  11:00 last vote  14:00 first step  14:02 last check  14:03 promotion
+//	     machines     people           other             machines          other
+//
+// The result is nil if Pods started after the approval, and the records cannot tell that from the wait for a window or a precondition.
+func splitLeadTime(evidence *record.Evidence, gate, firstStep, promotion time.Time) *split {
+	approved := gate
+	for _, seat := range evidence.Seats {
+		approved = latest(approved, seat.Time)
+	}
+	if evidence.BreakGlass != nil {
+		for _, request := range evidence.BreakGlass.Requests() {
+			approved = latest(approved, request.Time)
+		}
+	}
+	endOfWork := evidence.TestTime
+	for _, result := range slices.Concat(evidence.Checks, evidence.Steps) {
+		endOfWork = latest(endOfWork, result.Time)
+	}
+	canDelay := func(p approval.Policy) bool {
+		return len(p.Windows.Allow)+len(p.Windows.Exclude)+len(p.Preconditions) > 0
+	}
+	if endOfWork.After(approved) && firstStep.IsZero() && slices.ContainsFunc(evidence.PolicyContents, canDelay) {
+		return nil
+	}
+
+	s := &split{people: between(gate, approved)}
+	s.machines = between(evidence.RequestTime, gate) + between(latest(approved, firstStep), endOfWork)
+	s.other = max(0, promotion.Sub(evidence.RequestTime)-s.machines-s.people)
+	return s
+}
+
+// between is never negative, although the times come from several clocks.
+func between(from, to time.Time) time.Duration { return max(0, to.Sub(from)) }
+
+func latest(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,273 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package pages
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// countWait is how long the answer to a vote waits until the operator has counted it.
+const countWait = 2 * time.Second
+
+// releasePage is the data of templates/release.html.
+type releasePage struct {
+	view.Report
+	Link     string
+	Release  *v1alpha1.Release
+	Versions summary.Versions
+	Diff     view.Diff
+	Progress view.Progress
+	// IsComplete is true if the diff has each field, and the whole revision.
+	IsComplete bool
+	// IsRolledBack is true if the candidate is only what is left of a rollback.
+	IsRolledBack bool
+	// Reviewed has the changes of each review of the person.
+	Reviewed []view.Diff
+	// OffersBreakGlass is true if the person can use break-glass, and it would help.
+	OffersBreakGlass bool
+	// Preview is where people can try the candidate, or nil.
+	Preview *url.URL
+	// Refusal says why the vote or request was not saved, or is empty.
+	Refusal string
+	// Comment is the comment or reason that the person typed.
+	Comment string
+}
+
+func (v *visit) serveRelease(ctx context.Context) error {
+	return v.readAndShowRelease(ctx, "", v.takeDraft())
+}
+
+func (v *visit) serveHistory(ctx context.Context) error {
+	rel, err := v.session.Release(ctx, v.r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	return v.renderPage(http.StatusOK, "history", frame{Title: "History of " + rel.Name, Page: view.HistoryOf(&view.World{Release: *rel})})
+}
+
+// takeDraft returns the comment that the person typed before their login expired, or an empty string.
+func (v *visit) takeDraft() string {
+	if v.Host == nil {
+		return ""
+	}
+	return v.Host.TakeDraft(v.w, v.r)
+}
+
+// readAndShowRelease reads everything that the page shows, and shows it.
+func (v *visit) readAndShowRelease(ctx context.Context, refusal, comment string) error {
+	w, err := v.session.World(ctx, v.r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	w.Person = new(*v.person)
+	w.People = v.People
+	w.Logins = v.Logins
+	if err := cmp.Or(v.session.ReadPerson(ctx, w), v.session.ReadCandidateChanges(ctx, w)); err != nil {
+		return err
+	}
+	// A page reads at most configBytes. The reviews come last, so that they cannot use up the room for the candidate.
+	for _, r := range view.YouOf(w).Reviews {
+		if err := v.session.ReadChanges(ctx, w, w.Before(r), r.Digest); err != nil {
+			return err
+		}
+	}
+	return v.showRelease(w, refusal, comment)
+}
+
+func (v *visit) showRelease(w *view.World, refusal, comment string) error {
+	rel := &w.Release
+	page := releasePage{
+		Report:       view.ReportOf(w),
+		Link:         v.releaseLink(rel),
+		Release:      rel,
+		Versions:     summary.VersionsOf(&rel.Status),
+		Diff:         view.DiffOf(w),
+		Progress:     view.ProgressOf(w),
+		IsComplete:   v.r.URL.Query().Has("complete"),
+		IsRolledBack: w.IsRolledBack(),
+		Refusal:      refusal,
+		Comment:      comment,
+	}
+
+	if page.IsComplete {
+		page.Diff = page.Diff.Complete()
+		shortenDiff(&page.Diff)
+	} else {
+		layOutDiff(&page.Diff)
+	}
+	isBreakGlass := func(c view.Command) bool { return c.Verb == "break-glass" }
+	page.OffersBreakGlass = page.Diff.Unseen == "" && slices.ContainsFunc(page.Next, isBreakGlass)
+	if page.Diff.Unseen != "" && page.You.MayApprove {
+		page.You.MayApprove = false
+		page.You.Why = "You cannot approve what you cannot see. " + page.Diff.Unseen
+	}
+	for _, r := range page.You.Reviews {
+		changes := view.ReviewOf(w, r)
+		layOutDiff(&changes)
+		page.Reviewed = append(page.Reviewed, changes)
+	}
+
+	// The page has less room than a terminal. It leaves out the checks and the votes of earlier revisions.
+	page.Next = slices.DeleteFunc(page.Next, func(c view.Command) bool { return !slices.Contains(onlyWithKubectl, c.Verb) })
+	page.Checks = slices.DeleteFunc(slices.Clone(page.Checks), func(c v1alpha1.CheckStatus) bool {
+		return c.Digest != rel.Status.NewestDigest()
+	})
+	page.Votes = view.CandidateVotes(rel)
+
+	if web := w.Revision(page.Diff.Candidate).Workload(v1alpha1.BlueGreen, ""); web != nil {
+		page.Preview = parsePreviewURL(web.Template.Annotations[v1alpha1.PreviewURLAnnotation])
+	}
+
+	if refusal != "" {
+		return v.renderPage(http.StatusConflict, "release", frame{Title: rel.Name, Page: page})
+	}
+	refresh := page.Link
+	if page.IsComplete {
+		refresh += "?complete"
+	}
+	return v.renderPage(http.StatusOK, "release", frame{Title: rel.Name, Refresh: refresh, Page: page})
+}
+
+// parsePreviewURL returns nil unless the text is an HTTP or HTTPS address with a host.
+func parsePreviewURL(text string) *url.URL {
+	u, err := url.Parse(text)
+	if err != nil || u.Host == "" {
+		return nil
+	}
+	if u.Scheme != "https" && u.Scheme != "http" {
+		return nil
+	}
+	return u
+}
+
+// onlyWithKubectl are the commands for which the page has no button.
+var onlyWithKubectl = []string{"abort", "resume", "doctor"}
+
+// formComment returns the comment on a vote, or the reason for a request.
+func (v *visit) formComment() string { return v.formLine("comment") }
+
+// formLine returns a field of the form in one line, and without invisible characters.
+func (v *visit) formLine(name string) string {
+	line := strings.Join(strings.Fields(v.r.PostFormValue(name)), " ")
+	return string(slices.DeleteFunc([]rune(line), wording.Hidden))
+}
+
+// submitForm handles each form of the page.
+func (v *visit) submitForm(ctx context.Context) error {
+	switch v.r.PostFormValue("do") {
+	case "review": // the button on the page of a problem
+		return v.readAndShowRelease(ctx, "", v.formComment())
+	case "confirm", "rollback", "undo", "retry":
+		return v.sendRequest(ctx)
+	case string(session.VerbBreakGlass):
+		ticket := strings.ReplaceAll(v.formLine("ticket"), ";", ",") // a semicolon would end the ticket
+		return v.voteOnRelease(ctx, &session.Batch{Verb: session.VerbBreakGlass, Comment: ticket + ";" + v.formComment()})
+	}
+	batch := v.batchFromForm()
+	if batch == nil {
+		return errForm
+	}
+	return v.voteOnRelease(ctx, batch)
+}
+
+// sendRequest sends a review, a rollback, an undo or a retry. The form names the revision or the use of break-glass that the
+// person has seen, and admission refuses the request if that is no longer the current one.
+func (v *visit) sendRequest(ctx context.Context) error {
+	rel, err := v.session.Release(ctx, v.r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	seen := v.r.PostFormValue("id")
+	switch v.r.PostFormValue("do") {
+	case "confirm":
+		err = v.session.Review(ctx, rel, v.person.User, seen)
+	case "rollback":
+		err = v.session.Request(ctx, rel, v1alpha1.RollbackAnnotation, session.WithReason(seen, v.formComment()))
+	case "retry":
+		err = v.session.Request(ctx, rel, v1alpha1.RetryAnnotation, seen)
+	case "undo":
+		if err := v.session.PrepareUndo(ctx, rel); err != nil {
+			return v.readAndShowRelease(ctx, capitalize(session.OneLine(err, "")), "")
+		}
+		err = v.session.Request(ctx, rel, v1alpha1.UndoAnnotation, seen)
+	}
+	return v.showWriteResult(ctx, rel, err)
+}
+
+func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+
+// voteOnRelease reads everything again, and votes or uses break-glass only if the person has seen exactly that.
+func (v *visit) voteOnRelease(ctx context.Context, batch *session.Batch) error {
+	form := v.r.PostFormValue
+	batch.Shorten = layOutDiff
+	item := batch.AddVote(ctx, v.session, "", v.r.PathValue("name"))
+	batch.Expect(item, view.Member{
+		Digest:   form("digest"),
+		Active:   form("active"),
+		Rejected: form("own") == string(approval.Reject),
+	})
+	if item.State == view.StateReady {
+		batch.Send(ctx)
+		return v.showWriteResult(ctx, item.Release, item.Err)
+	}
+
+	// A browser can send the form twice, and the first vote can have promoted the candidate.
+	alreadyDone := item.Voted || batch.Verb == session.VerbWithdraw || slices.Contains(item.Approvers, v.person.User)
+	if item.Err == nil && alreadyDone {
+		return v.readAndShowRelease(ctx, "", "")
+	}
+	return v.readAndShowRelease(ctx, capitalize(item.Says), v.formComment())
+}
+
+// batchFromForm returns the decision in the form, or nil if the form has none.
+func (v *visit) batchFromForm() *session.Batch {
+	verb := session.Verb(v.r.PostFormValue("do"))
+	if !slices.Contains([]session.Verb{session.VerbApprove, session.VerbReject, session.VerbWithdraw}, verb) {
+		return nil
+	}
+	return &session.Batch{
+		Verb:    verb,
+		Comment: v.formComment(),
+		Partial: v.r.PostFormValue("partial") != "",
+		Shorten: shortenDiff,
+	}
+}
+
+// showWriteResult shows the result of a write to a Release.
+func (v *visit) showWriteResult(ctx context.Context, before *v1alpha1.Release, err error) error {
+	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
+		return v.readAndShowRelease(ctx, session.AdmissionPrefix.ReplaceAllString(err.Error(), ""), v.formComment())
+	}
+	if err != nil {
+		p := v.problemOf(err)
+		p.Unsure = p.Status == http.StatusBadGateway
+		return p
+	}
+	// A short wait lets the next page show the result. Without an operator, it says that the vote is not counted yet.
+	_ = wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, countWait, false, func(ctx context.Context) (bool, error) {
+		now, err := v.session.Release(ctx, before.Name)
+		if err != nil {
+			return false, err
+		}
+		return now.Status.Writes != before.Status.Writes && !now.Status.Switch.InFlight(), nil
+	})
+	http.Redirect(v.w, v.r, v.releaseLink(before), http.StatusSeeOther)
+	return nil
+}

@@ -1,0 +1,94 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package records
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/record"
+)
+
+// Totals counts the switches that moved traffic, and the emergencies that only started code. The zero value is ready.
+type Totals struct {
+	counts Summary
+	waits  []int64
+	// unreviewed has the IDs of all uses of break-glass. It is true if a row of the use lacks a review.
+	unreviewed map[string]bool
+}
+
+// Summary is the result of Totals.
+type Summary struct {
+	// Releases is the number of promotions, also by break-glass. Unreviewed is a part of the Emergencies.
+	Releases    int `json:"releases"`
+	Emergencies int `json:"emergencies"`
+	Unreviewed  int `json:"unreviewed"`
+	Rollbacks   int `json:"rollbacks"`
+	// Standard is the number of Releases that code reviews approved, without any vote.
+	Standard int `json:"standard"`
+	// Waited is the number of promotions that people approved. The next fields say how long these waited.
+	Waited             int   `json:"waited"`
+	MedianWaitSeconds  int64 `json:"medianWaitSeconds"`
+	LongestWaitSeconds int64 `json:"longestWaitSeconds"`
+}
+
+// Add counts a row that Links has completed.
+func (t *Totals) Add(row Row) {
+	if t.unreviewed == nil {
+		t.unreviewed = map[string]bool{}
+	}
+	if row.Emergency && !row.Canceled {
+		t.unreviewed[row.BreakGlassID] = t.unreviewed[row.BreakGlassID] || row.Reviewer == ""
+	}
+	if row.Type != record.TypeSwitch || row.Canceled {
+		return
+	}
+	switch v1alpha1.SwitchReason(row.Event) {
+	case v1alpha1.SwitchPromote, v1alpha1.SwitchBreakGlass:
+		t.counts.Releases++
+	case v1alpha1.SwitchRollback:
+		t.counts.Rollbacks++
+	}
+	if row.Standard {
+		t.counts.Standard++
+	}
+	if row.WaitSeconds != nil {
+		t.waits = append(t.waits, *row.WaitSeconds)
+	}
+}
+
+// Summary returns the counts so far.
+func (t *Totals) Summary() Summary {
+	s := t.counts
+	for _, unreviewed := range t.unreviewed {
+		s.Emergencies++
+		if unreviewed {
+			s.Unreviewed++
+		}
+	}
+	if n := len(t.waits); n > 0 {
+		slices.Sort(t.waits)
+		s.Waited = n
+		s.MedianWaitSeconds = (t.waits[(n-1)/2] + t.waits[n/2]) / 2
+		s.LongestWaitSeconds = t.waits[n-1]
+	}
+	return s
+}
+
+// Text returns the summary in one line.
+func (s Summary) Text() string {
+	text := fmt.Sprintf("New versions: %d. Rollbacks: %d. Emergencies: %d (%d not reviewed).",
+		s.Releases, s.Rollbacks, s.Emergencies, s.Unreviewed)
+	if s.Standard > 0 {
+		text += fmt.Sprintf(" Standard changes, which needed no hand-off: %d of %d.", s.Standard, s.Releases)
+	}
+	if s.Waited > 0 {
+		median := time.Duration(s.MedianWaitSeconds) * time.Second
+		longest := time.Duration(s.LongestWaitSeconds) * time.Second
+		text += fmt.Sprintf(" Wait for people: %s (median), %s (longest).", median, longest)
+	}
+	return text
+}

@@ -1,0 +1,395 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"sync"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// Verb is a decision that a person can make.
+type Verb string
+
+// The verbs of a Batch. They are also the names of the commands, and the values of the buttons.
+const (
+	VerbApprove  Verb = "approve"
+	VerbReject   Verb = "reject"
+	VerbWithdraw Verb = "withdraw"
+	VerbRollback Verb = "rollback"
+	// VerbBreakGlass takes TICKET;REASON as its comment.
+	VerbBreakGlass Verb = "break-glass"
+)
+
+// Batch is one decision for one or more Releases, which can be in several clusters. The plugin and the pages cast
+// every vote through a Batch. Each Release gets an ordinary vote or request, and no cluster learns about the
+// others, because a withdrawal would not reach the copies of a portable approval.
+type Batch struct {
+	Verb    Verb
+	Comment string
+	// Partial sends the possible votes, even if others fail.
+	Partial bool
+	// Shorten is optional. It fits a diff to the room that the person has to read it.
+	Shorten func(*view.Diff)
+	Items   []*Item
+}
+
+// Item is one Release of a Batch.
+type Item struct {
+	view.Member
+	// Approvers have approved the active revision.
+	Approvers []string
+	// Err says why the state is failed.
+	Err error
+	// Release has only what the write needs, because authors decide how large a Release is.
+	Release  *v1alpha1.Release
+	Versions summary.Versions
+	session  *Session
+	// doneMessage says what the write did.
+	doneMessage string
+	// write sends the vote or the request. It is set if the state is ready.
+	write func(context.Context) error
+}
+
+// markReady stores the write for the Release. The person reads effect before the write, and doneMessage after it.
+func (it *Item) markReady(effect, doneMessage string, write func(context.Context) error) {
+	it.State = view.StateReady
+	it.Says = effect
+	it.doneMessage = doneMessage
+	it.write = write
+}
+
+func (it *Item) markSkipped(reason string) {
+	it.State = view.StateSkipped
+	it.Says = reason
+	it.Err = nil
+}
+
+// Fail leaves the Release out of the decision, and says why.
+func (it *Item) Fail(err error) {
+	it.State = view.StateFailed
+	it.Says = OneLine(err, it.Context)
+	it.Err = err
+}
+
+var (
+	// AdmissionPrefix is the text that the API server puts before a refusal.
+	AdmissionPrefix = regexp.MustCompile(`^.*? denied (the )?request: `)
+	endsWithCommand = regexp.MustCompile(`: kubectl .*$`)
+)
+
+// OneLine returns an error as one line, in which the suggested commands name the context.
+func OneLine(err error, kubeContext string) string {
+	lines := strings.Split(AdmissionPrefix.ReplaceAllString(err.Error(), ""), "\n")
+	for i, line := range lines {
+		if kubeContext != "" && endsWithCommand.MatchString(line) {
+			line += " --context " + kubeContext
+		}
+		lines[i] = strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(line), "- "), ".")
+	}
+	return strings.ReplaceAll(strings.Join(lines, ". "), ":. ", ": ")
+}
+
+// AddFailure adds a cluster or a name that the caller could not read.
+func (b *Batch) AddFailure(kubeContext string, err error) {
+	it := &Item{Member: view.Member{Context: kubeContext}}
+	it.Fail(err)
+	b.Items = append(b.Items, it)
+}
+
+// AddVote reads a Release, and prepares the vote on its current candidate, or the withdrawal.
+func (b *Batch) AddVote(ctx context.Context, s *Session, kubeContext, name string) *Item {
+	it := b.readItem(ctx, s, kubeContext, name)
+	b.Items = append(b.Items, it)
+	return it
+}
+
+func (b *Batch) readItem(ctx context.Context, s *Session, kubeContext, name string) *Item {
+	it := &Item{Member: view.Member{Context: kubeContext, Namespace: s.Namespace, Name: name}, session: s}
+	if err := b.prepareItem(ctx, it); err != nil {
+		it.Fail(err)
+	}
+	return it
+}
+
+// prepareItem reads the Release, and marks the item as ready or skipped. It writes nothing.
+func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
+	w, err := it.session.World(ctx, it.Name)
+	if err != nil {
+		return err
+	}
+	rel := &w.Release
+	status := &rel.Status
+	if status.Active != nil {
+		it.Active = status.Active.Digest
+		it.Approvers = status.Active.Approvers
+	}
+	it.Versions = summary.VersionsOf(status)
+	it.Release = &v1alpha1.Release{
+		ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: rel.Name, Annotations: rel.Annotations},
+		Status:     v1alpha1.ReleaseStatus{Votes: status.Votes, Writes: status.Writes},
+	}
+	if status.Candidate == nil {
+		return b.skipWithoutCandidate(it, rel)
+	}
+	it.Digest = status.Candidate.Digest
+
+	if err := it.session.ReadPerson(ctx, w); err != nil {
+		return err
+	}
+	you := view.YouOf(w)
+	it.Voted = you.Own != nil
+	it.Rejected = you.Rejected()
+
+	if b.Verb == VerbWithdraw {
+		it.prepareWithdrawal(you.Own)
+		return nil
+	}
+	return b.prepareVote(ctx, it, w, you)
+}
+
+// skipWithoutCandidate skips a Release that has no candidate. It refuses a vote if the latest spec can still become one.
+func (b *Batch) skipWithoutCandidate(it *Item, rel *v1alpha1.Release) error {
+	switch {
+	case b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation:
+		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s",
+			wording.PluginCommand(rel, "status", "--watch"))
+	case b.Verb == VerbReject && rel.Status.RollbackTarget() != "":
+		it.markSkipped("Its newest revision is already promoted. To roll it back: " + wording.PluginCommand(rel, "rollback"))
+	default:
+		it.markSkipped("It has no candidate that waits for votes")
+	}
+	return nil
+}
+
+func (it *Item) prepareWithdrawal(own *view.Vote) {
+	if own == nil {
+		it.markSkipped("You have no vote on its candidate")
+		return
+	}
+	effect := "Withdraws your approval of "
+	if it.Rejected {
+		effect = "Withdraws your rejection, which can allow the promotion of "
+	}
+	it.markReady(effect+it.Digest, "Your vote is withdrawn", func(ctx context.Context) error {
+		return it.session.Withdraw(ctx, it.Release, own.Slot)
+	})
+}
+
+// checkOpenForVotes returns an error if nobody can vote on the candidate now.
+func checkOpenForVotes(rel *v1alpha1.Release, isRejection bool) error {
+	switch candidate := rel.Status.Candidate; {
+	case candidate.Halted != nil:
+		return fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\n"+
+			"See the next steps: %s", rel.Name, candidate.Halted.Reason, wording.PluginCommand(rel, "status"))
+	case !isRejection && digest.OfCandidate(rel) != candidate.Digest:
+		return fmt.Errorf("the spec of Release %s is newer than the digest of its candidate\n"+
+			"Wait for the new digest: %s", rel.Name, wording.PluginCommand(rel, "status", "--watch"))
+	case candidate.Digest == "" && approval.WaitsForObservation(&rel.Status):
+		return fmt.Errorf("the candidate of Release %s cannot start while the active version is under observation\n"+
+			"Roll back, or end the observation, and then repeat this command: %s", rel.Name, wording.PluginCommand(rel, "end-observation"))
+	case candidate.Digest == "":
+		return fmt.Errorf("the candidate of Release %s has no digest yet\n"+
+			"Wait for the digest: %s", rel.Name, wording.PluginCommand(rel, "status", "--watch"))
+	}
+	return nil
+}
+
+// prepareVote reads the changes of the candidate, and prepares an approval, a rejection or a use of break-glass.
+// Only a rejection is possible without the changes.
+func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *view.You) error {
+	rel := &w.Release
+	isRejection := b.Verb == VerbReject
+	if err := checkOpenForVotes(rel, isRejection); err != nil {
+		return err
+	}
+	if err := it.session.ReadCandidateChanges(ctx, w); err != nil && !isRejection {
+		return err
+	}
+	it.Diff = new(view.DiffOf(w))
+	if b.Shorten != nil {
+		b.Shorten(it.Diff)
+	}
+
+	value := it.Digest
+	pastTense := "approved"
+	// The list repeats what an approval starts, because a long diff can bury it.
+	effect := strings.TrimSuffix(strings.Join(append(w.Ahead(), you.Effect+you.Why), ". "), ". ")
+	switch {
+	case isRejection:
+		value = v1alpha1.RejectPrefix + it.Digest
+		pastTense = "rejected"
+		effect = "You have no veto, so others can still approve"
+		if you.Veto {
+			effect = "You have a veto, so your rejection stops the candidate"
+		}
+	case it.Diff.Unseen != "":
+		return fmt.Errorf("you cannot approve what you cannot see\n%s", it.Diff.Unseen)
+	case b.Verb == VerbBreakGlass:
+		b.prepareBreakGlass(it, w, you.User)
+		return nil
+	case it.Rejected: // an old page, or one answer for many Releases, must not end a veto
+		return fmt.Errorf("you have rejected this candidate\nFirst withdraw your vote: %s", wording.PluginCommand(rel, "withdraw"))
+	}
+
+	// The Release can already have the same vote.
+	if own := you.Own; own != nil && rel.Annotations[v1alpha1.VotePrefix+own.Slot] == value {
+		operatorHasSeenVote := own.Why != "" // until then, the status describes an earlier vote
+		mustVoteAgain := operatorHasSeenVote && needsNewReceipt(rel, own.Slot, value)
+		hasNewComment := b.Comment != "" && b.Comment != own.Comment
+		switch {
+		case !mustVoteAgain && !hasNewComment:
+			it.markSkipped("It already has your vote")
+			return nil
+		case mustVoteAgain && !isRejection && you.Ineligible:
+			return errors.New(you.Why) // a dry run of the same value changes nothing, so admission would accept it
+		}
+	}
+
+	slot := SlotOf(rel, you.User, receipt.Vote)
+	doneMessage := fmt.Sprintf("%s %s candidate %s", you.User, pastTense, it.Versions.Candidate)
+	it.markReady(effect, doneMessage, func(ctx context.Context) error {
+		return it.session.writeVote(ctx, it.Release, slot, value, b.Comment)
+	})
+	return nil
+}
+
+func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
+	slot := SlotOf(&w.Release, user, receipt.BreakGlass)
+	request := map[string]any{v1alpha1.BreakGlassPrefix + slot: it.Digest + ";" + b.Comment}
+	effects := w.Ahead()
+	if w.BreakGlassNeedsTwoPeople(user) {
+		effects = append(effects, "An author is unknown, so two people have to request break-glass")
+	}
+	effect := strings.Join(append(effects, "Another person has to review this use of break-glass"), ". ")
+	doneMessage := user + " uses break-glass for candidate " + it.Versions.Candidate
+	it.markReady(effect, doneMessage, func(ctx context.Context) error {
+		return it.session.Annotate(ctx, it.Release, request)
+	})
+}
+
+// AddRollback prepares the rollback of a Release. The request names the active revision, so it cannot end a later one.
+func (b *Batch) AddRollback(s *Session, kubeContext string, rel *v1alpha1.Release, irreversible bool) {
+	it := &Item{Member: view.Member{Context: kubeContext, Namespace: rel.Namespace, Name: rel.Name}}
+	b.Items = append(b.Items, it)
+
+	request, err := RollbackOf(rel, irreversible, s.Now())
+	switch {
+	case errors.Is(err, ErrRolledBack):
+		it.markSkipped("It was already rolled back")
+	case err != nil:
+		it.Fail(err)
+	default:
+		versions := summary.VersionsOf(&rel.Status)
+		since := wording.Clock(rel.Status.Active.StartTime.Time, s.Now())
+		effect := fmt.Sprintf("From %s, active since %s, to %s", versions.Active, since, versions.Previous)
+		it.markReady(effect, effect, func(ctx context.Context) error {
+			return s.Request(ctx, rel, v1alpha1.RollbackAnnotation, WithReason(request, b.Comment))
+		})
+	}
+}
+
+// Expect leaves out the Release unless it is still as the person saw it.
+//
+// For example, bob reads the changes from the active revision A to the candidate B, and then approves. If B is active
+// meanwhile, the item is skipped. If the candidate is now C, or a rollback has ended A, the item fails.
+func (b *Batch) Expect(it *Item, seen view.Member) {
+	isPromoted := seen.Digest != "" && seen.Digest == it.Active
+	verbPromotes := b.Verb == VerbApprove || b.Verb == VerbBreakGlass
+	switch {
+	case isPromoted && verbPromotes:
+		it.markSkipped("The candidate that you saw is already promoted")
+	case isPromoted:
+		it.Fail(errors.New("the candidate was promoted while you were reading\nTo revert that, roll it back"))
+	case it.State == view.StateFailed && (it.Digest == "" || it.Digest == seen.Digest):
+		// The item keeps its own error, because no other candidate is known.
+	case seen.Digest != it.Digest:
+		it.Fail(errors.New("the candidate changed while you were reading\nReview it again"))
+	case verbPromotes && seen.Active != it.Active: // the changes are relative to the active revision
+		it.Fail(errors.New("the active revision changed while you were reading\nReview the changes again"))
+	case b.Verb == VerbWithdraw && it.Rejected && !seen.Rejected:
+		it.Fail(errors.New("you have rejected this candidate meanwhile"))
+	}
+}
+
+// Reread reads the ready Releases again, because they can change while the person reads. It adds no Release.
+func (b *Batch) Reread(ctx context.Context) {
+	for i, seen := range b.Items {
+		if seen.State == view.StateReady {
+			b.Items[i] = b.readItem(ctx, seen.session, seen.Context, seen.Name)
+			b.Expect(b.Items[i], seen.Member)
+		}
+	}
+}
+
+// DryRun asks each API server whether it would accept the vote.
+func (b *Batch) DryRun(ctx context.Context) {
+	for _, it := range b.Items {
+		if it.State != view.StateReady {
+			continue
+		}
+		if err := it.write(context.WithValue(ctx, dryRunKey{}, true)); err != nil {
+			it.Fail(err)
+		}
+	}
+}
+
+// Blocked reports whether a failure keeps the decision from the other Releases. Nothing blocks a rollback.
+func (b *Batch) Blocked() bool {
+	return b.Verb != VerbRollback && !b.Partial && b.Count(view.StateFailed) > 0
+}
+
+// Send writes the decision. Votes end at the first failure, unless the batch is partial.
+// It sends all rollbacks at the same time, so that a slow cluster delays no other cluster.
+func (b *Batch) Send(ctx context.Context) {
+	var rollbacks sync.WaitGroup
+	defer rollbacks.Wait()
+	for _, it := range b.Items {
+		send := func() {
+			it.State = view.StateDone
+			it.Says = it.doneMessage
+			if err := it.write(ctx); err != nil {
+				it.Fail(err)
+			}
+		}
+		switch {
+		case it.State != view.StateReady:
+		case b.Verb == VerbRollback:
+			rollbacks.Go(send)
+		case !b.Blocked():
+			send()
+		}
+	}
+}
+
+// Count returns the number of items in a state.
+func (b *Batch) Count(state view.State) (n int) {
+	for _, it := range b.Items {
+		if it.State == state {
+			n++
+		}
+	}
+	return n
+}
+
+// Members returns the items for a report.
+func (b *Batch) Members() (all view.Members) {
+	for _, it := range b.Items {
+		all = append(all, it.Member)
+	}
+	return all
+}

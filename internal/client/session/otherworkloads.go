@@ -1,0 +1,66 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Tenants can create many large Pods, so Others reads a limited number, in small pages.
+const (
+	podsAtOnce = 10
+	podPages   = 30
+)
+
+// Others lists the other workloads of the namespace. w needs only its policies. The result is nil if
+// none of them covers the namespace.
+func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, error) {
+	o := &view.Others{Namespace: s.Namespace}
+	notAllowedToList := func(resource string) (*view.Others, error) {
+		o.Unread = fmt.Sprintf("You are not allowed to list %s, so the other workloads of namespace %s are unknown. "+
+			"That requires ClusterRole auditor", resource, s.Namespace)
+		return o, nil
+	}
+	if w.PoliciesHidden {
+		return notAllowedToList("ApprovalPolicies")
+	}
+	rules := otherworkloads.RulesOf(w.Policies, s.Namespace)
+	if !rules.Apply {
+		return nil, nil
+	}
+	if len(rules.Refusals) > 0 {
+		o.RefusedBy = rules.Refusals[0].Policy
+	}
+	if err := s.Client.List(ctx, &corev1.PodList{}, client.InNamespace(s.Namespace), client.Limit(1)); apierrors.IsForbidden(err) {
+		return notAllowedToList("Pods")
+	}
+
+	releases, err := s.Names(ctx)
+	if err != nil {
+		return nil, err
+	}
+	filter := &client.ListOptions{Namespace: s.Namespace, LabelSelector: otherworkloads.Selector(releases)}
+	limits := paging.Limits{PageSize: podsAtOnce, MaxPages: podPages}
+	for pod, err := range paging.List[*corev1.Pod](ctx, s.Client, &corev1.PodList{}, limits, filter) {
+		switch {
+		case errors.Is(err, paging.ErrIncomplete):
+			o.Unread = fmt.Sprintf("This report covers only the first %d Pods without a Release in namespace %s",
+				podsAtOnce*podPages, s.Namespace)
+		case err != nil:
+			return nil, s.Explain(err, "list", "pods")
+		default:
+			o.Names = rules.List(releases, []corev1.Pod{*pod}, o.Names...)
+		}
+	}
+	return o, nil
+}

@@ -1,0 +1,322 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package session
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/server/paging"
+)
+
+// Release reads a Release.
+func (s *Session) Release(ctx context.Context, name string) (*v1alpha1.Release, error) {
+	rel := &v1alpha1.Release{}
+	err := s.Client.Get(ctx, s.Key(name), rel)
+	if apierrors.IsNotFound(err) && !IsUninstalled(err) {
+		return nil, s.releaseNotFoundError(ctx, name)
+	}
+	if s.SawOperator != nil {
+		s.SawOperator(rel.Status.OperatorVersion)
+	}
+	return rel, s.Explain(err, "get", "releases")
+}
+
+// Key identifies an object in the namespace of the session.
+func (s *Session) Key(name string) client.ObjectKey {
+	return client.ObjectKey{Namespace: s.Namespace, Name: name}
+}
+
+// World reads a Release, and the Deployments and Services that show where its traffic goes. It notes the objects that the
+// user is not allowed to read.
+func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
+	rel, err := s.Release(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	w := &view.World{
+		Release:     *rel,
+		Deployments: map[v1alpha1.Color]*appsv1.Deployment{},
+		Services:    map[string]*corev1.Service{},
+		Revisions:   map[string]*revision.Stored{},
+		ConfigMaps:  revision.ConfigMaps{},
+		Now:         s.Now(),
+	}
+	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		deployment := &appsv1.Deployment{}
+		found, err := s.getOptional(ctx, w, world.DeploymentName(name, color), deployment, "deployments")
+		if err != nil {
+			return nil, err
+		}
+		if found && rel.Spec.HasColors() {
+			w.Deployments[color] = deployment
+		}
+	}
+	for service := range serviceNames(rel) {
+		svc := &corev1.Service{}
+		found, err := s.getOptional(ctx, w, service, svc, "services")
+		if err != nil {
+			return nil, err
+		}
+		if found {
+			w.Services[service] = svc
+		}
+	}
+	return w, nil
+}
+
+// serviceNames returns the Services of the spec and of the active revision. They differ
+// if the candidate adds or removes a Service.
+func serviceNames(rel *v1alpha1.Release) map[string]bool {
+	refs := rel.Spec.Services
+	if active := rel.Status.Active; active != nil {
+		refs = slices.Concat(refs, active.ServiceRefs())
+	}
+	names := map[string]bool{}
+	for _, ref := range refs {
+		names[ref.Name] = true
+		names[ref.PreviewServiceName()] = true
+	}
+	return names
+}
+
+// getOptional reads an object, and reports whether it could. If the user is not allowed to read the object, it adds a note
+// instead of failing, so that the report has all other details.
+func (s *Session) getOptional(ctx context.Context, w *view.World, name string, into client.Object, resource string) (bool, error) {
+	err := s.Client.Get(ctx, s.Key(name), into)
+	switch {
+	case apierrors.IsNotFound(err):
+		return false, nil
+	case apierrors.IsForbidden(err):
+		w.NoteUnread(fmt.Sprintf("You are not allowed to get %s in namespace %s, so some details are missing. "+
+			"Ask an administrator for ClusterRole view there", resource, s.Namespace))
+		return false, nil
+	}
+	return err == nil, s.Explain(err, "get", resource)
+}
+
+// Pods lists the Pods that a label selector chooses.
+func (s *Session) Pods(ctx context.Context, selector string) ([]corev1.Pod, error) {
+	parsed, err := labels.Parse(selector)
+	if err != nil {
+		return nil, err
+	}
+	var pods corev1.PodList
+	err = s.Client.List(ctx, &pods, client.InNamespace(s.Namespace), client.MatchingLabelsSelector{Selector: parsed})
+	if apierrors.IsForbidden(err) {
+		return nil, fmt.Errorf("you are not allowed to list Pods in namespace %s\n"+
+			"Ask an administrator for ClusterRole view there", s.Namespace)
+	}
+	return pods.Items, s.Explain(err, "list", "pods")
+}
+
+// ReadPods reads the Pods of a Release. If that fails, the status is still useful, and many approvers may not list Pods.
+func (s *Session) ReadPods(ctx context.Context, w *view.World) {
+	var err error
+	w.Pods, err = s.Pods(ctx, v1alpha1.ReleaseLabel+"="+w.Release.Name+",!"+v1alpha1.JobLabel)
+	if err != nil && view.SummaryOf(w).Wrong {
+		w.NoteUnread("The Pods are not shown: " + OneLine(err, ""))
+	}
+}
+
+// ReadPolicies reads all ApprovalPolicies, if the user may.
+func (s *Session) ReadPolicies(ctx context.Context, w *view.World) error {
+	var policies v1alpha1.ApprovalPolicyList
+	err := s.Client.List(ctx, &policies)
+	w.Policies = policies.Items
+	w.PoliciesHidden = apierrors.IsForbidden(err)
+	if w.PoliciesHidden {
+		w.NoteUnread("You are not allowed to list ApprovalPolicies, so you cannot see whose approvals count. " +
+			"Ask an administrator for a ClusterRoleBinding to ClusterRole policy-viewer")
+		return nil
+	}
+	return s.Explain(err, "list", "approvalpolicies")
+}
+
+// ReadPerson reads the policies, and the identity and the rights of the user.
+func (s *Session) ReadPerson(ctx context.Context, w *view.World) (err error) {
+	if err := s.ReadPolicies(ctx, w); err != nil {
+		return err
+	}
+	if w.Person == nil {
+		w.Person, err = s.WhoAmI(ctx)
+		if err != nil {
+			return err
+		}
+		w.Logins, w.People = s.Voters(ctx)
+	}
+	return s.ReadRights(ctx, w)
+}
+
+// ReadReader finds out which commands the user may run. If that fails, the user stays unknown, because a status is still useful.
+func (s *Session) ReadReader(ctx context.Context, w *view.World) {
+	withPerson := *w
+	withPerson.Unread = nil
+	if s.ReadPerson(ctx, &withPerson) == nil {
+		w.Reader = view.YouOf(&withPerson)
+	}
+}
+
+// The status can have the digest of a candidate before its ControllerRevision exists. storeWait is how long
+// ReadCandidateChanges waits for it.
+const storeWait = 2 * time.Second
+
+// ReadCandidateChanges reads what the candidate changes.
+func (s *Session) ReadCandidateChanges(ctx context.Context, w *view.World) error {
+	candidate := digest.Rejectable(&w.Release)
+	err := wait.PollUntilContextTimeout(ctx, storeWait/10, storeWait, true, func(context.Context) (bool, error) {
+		notesBefore := len(w.Unread)
+		found, err := s.readRevision(ctx, w, candidate)
+		isForbidden := len(w.Unread) > notesBefore
+		return found || isForbidden, err
+	})
+	if err != nil && !wait.Interrupted(err) {
+		return err
+	}
+	active := cmp.Or(w.Release.Status.Active, &v1alpha1.ActiveStatus{}).Digest
+	return s.ReadChanges(ctx, w, active, candidate)
+}
+
+// ReadChanges reads the stored revisions of two digests, and the ConfigMaps in which they differ.
+//
+//guard:i1
+func (s *Session) ReadChanges(ctx context.Context, w *view.World, from, to string) error {
+	for _, digest := range []string{to, from} {
+		if _, err := s.readRevision(ctx, w, digest); err != nil {
+			return err
+		}
+		if w.Revision(to) == nil {
+			return nil // there are no changes to show
+		}
+	}
+
+	for _, changed := range revision.ConfigMapsToCompare(w.Revision(from), w.Revision(to)) {
+		if w.ConfigMaps[changed.Hash] != nil || w.TooLarge {
+			continue
+		}
+		configMap := &corev1.ConfigMap{}
+		found, err := s.getOptional(ctx, w, changed.Copy, configMap, "configmaps")
+		if err != nil {
+			return err
+		}
+		if found && s.fitsSizeLimit(w, configMap) {
+			w.ConfigMaps[configcopy.NewHasher(nil).ConfigMap(configMap)] = configMap
+		}
+	}
+	return nil
+}
+
+// readRevision reads the stored revision of a digest, unless the World has it. It reports whether its object exists.
+//
+//guard:i1
+func (s *Session) readRevision(ctx context.Context, w *view.World, digest string) (bool, error) {
+	if digest == "" || w.Revisions[digest] != nil || w.TooLarge {
+		return true, nil
+	}
+	object := &appsv1.ControllerRevision{}
+	found, err := s.getOptional(ctx, w, revision.ObjectName(w.Release.Name, digest), object, "controllerrevisions")
+	stored, decodeErr := revision.Decode(object.Data.Raw)
+	if decodeErr == nil && s.fitsSizeLimit(w, stored) {
+		w.Revisions[stored.Digest] = stored
+	}
+	return found, err
+}
+
+// fitsSizeLimit reports whether the revisions and ConfigMaps stay within ConfigBytes with one more of them.
+// If they do not, it sets TooLarge in the World, and nothing fits from then on.
+//
+//guard:i18
+func (s *Session) fitsSizeLimit(w *view.World, more any) bool {
+	if !w.TooLarge && s.ConfigBytes > 0 {
+		size := memsize.Of(w.Revisions) + memsize.Of(w.ConfigMaps) + memsize.Of(more)
+		w.TooLarge = size > s.ConfigBytes
+	}
+	return !w.TooLarge
+}
+
+// releasesAtOnce limits the memory for one request of Releases.
+const releasesAtOnce = 32
+
+// Releases yields the Releases that match a field selector. An error ends the sequence.
+func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha1.Release, error] {
+	return func(yield func(*v1alpha1.Release, error) bool) {
+		filter := &client.ListOptions{Namespace: s.Namespace, FieldSelector: selector}
+		limits := paging.Limits{PageSize: releasesAtOnce}
+		for rel, err := range paging.List[*v1alpha1.Release](ctx, s.Client, &v1alpha1.ReleaseList{}, limits, filter) {
+			if !yield(rel, s.Explain(err, "list", "releases")) {
+				return
+			}
+		}
+	}
+}
+
+// Names returns the names of all Releases, or nil after an error.
+func (s *Session) Names(ctx context.Context) (names []string, _ error) {
+	for rel, err := range s.Releases(ctx, nil) {
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, rel.Name)
+	}
+	return names, nil
+}
+
+// Count returns the number of Releases. It reads only the first.
+func (s *Session) Count(ctx context.Context) (int, error) {
+	var list v1alpha1.ReleaseList
+	err := s.Client.List(ctx, &list, client.InNamespace(s.Namespace), client.Limit(1))
+	return len(list.Items) + int(ptr.Deref(list.RemainingItemCount, 0)), s.Explain(err, "list", "releases")
+}
+
+// MayList reports whether the user may list Releases.
+func (s *Session) MayList(ctx context.Context) (bool, error) {
+	return s.isAllowedOnReleases(ctx, "list")
+}
+
+// votesPolicy is the admission policy for votes.
+const votesPolicy = "votes-are-personal.countersign.dev"
+
+// Voters returns the logins and the names that can vote. Each is empty if the user cannot read it from the admission policy.
+func (s *Session) Voters(ctx context.Context) (identity.Logins, identity.Rule) {
+	votes := &admissionregistrationv1.ValidatingAdmissionPolicy{}
+	if s.Client.Get(ctx, client.ObjectKey{Name: votesPolicy}, votes) != nil {
+		return nil, identity.Rule{}
+	}
+	expressions := map[string]string{}
+	for _, v := range votes.Spec.Variables {
+		expressions[v.Name] = v.Expression
+	}
+	logins, _ := identity.ParseLogins(expressions["logins"])
+	people, _ := identity.FromVariables(expressions)
+	return logins, people
+}
+
+// OperatorStopped reports whether the operator has no available Pod. It is false if the user cannot read its Deployment.
+func (s *Session) OperatorStopped(ctx context.Context, system string) bool {
+	deployment := &appsv1.Deployment{}
+	err := s.Client.Get(ctx, client.ObjectKey{Namespace: system, Name: view.OperatorName}, deployment)
+	return err == nil && deployment.Status.AvailableReplicas == 0
+}

@@ -1,0 +1,125 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/summary"
+)
+
+// History is the report of kubectl countersign history, which lists the latest switches.
+type History struct {
+	Name      string                  `json:"name"`
+	Namespace string                  `json:"namespace"`
+	Switches  []v1alpha1.HistoryEntry `json:"switches"`
+	Notes     []string                `json:"notes,omitempty"`
+}
+
+// HistoryOf lists the switches that the status of the Release stores.
+func HistoryOf(w *World) History {
+	return History{
+		Name:      w.Release.Name,
+		Namespace: w.Release.Namespace,
+		Switches:  w.status().History,
+		Notes:     slices.Concat(unprocessedSpecNotes(&w.Release), w.Unread, w.undoNotes()),
+	}
+}
+
+// Text prints the report.
+func (h History) Text(style Style) string {
+	p := &page{Style: style}
+	if len(h.Switches) == 0 {
+		p.printLine(cell{fmt.Sprintf("No revision of Release %s in namespace %s was promoted yet.", h.Name, h.Namespace), strong})
+	} else {
+		p.printLine(cell{fmt.Sprintf("History of Release %s in namespace %s, latest first", h.Name, h.Namespace), strong})
+		var rows [][]cell
+		for _, e := range h.Switches {
+			row := newRow(formatTime(e.Time.Time), h.Describe(e))
+			if p.Wide {
+				row = append(row, newRow(fmt.Sprint("epoch ", e.Epoch), e.Reason, e.Color, e.Image, e.Digest)...)
+			}
+			details := nonEmpty(Details(e), formatUnlessEmpty(e.Authors, "written by %s"), formatUnlessEmpty(e.Cause, "%q"))
+			rows = append(rows, append(row, plainCell("%s", strings.Join(details, "; "))))
+		}
+		p.printTable(rows)
+		if h.IsIncomplete() {
+			p.printLine(plainCell("  Auditors find earlier versions in the AuditRecords: kubectl countersign audit export DIR"))
+		}
+	}
+	p.printNotes(h.Notes)
+	return p.String()
+}
+
+// IsIncomplete reports whether the status has dropped earlier switches.
+func (h History) IsIncomplete() bool {
+	return len(h.Switches) > 0 && h.Switches[len(h.Switches)-1].Epoch > 1
+}
+
+// Describe says what a switch did, for people who do not know the reasons of the API.
+func (h History) Describe(e v1alpha1.HistoryEntry) string {
+	version := h.nameVersion(e)
+	switch e.Reason {
+	case v1alpha1.SwitchPromote:
+		return "Promoted " + version
+	case v1alpha1.SwitchBreakGlass:
+		return "Promoted " + version + " in an emergency"
+	case v1alpha1.SwitchUndo:
+		return "Reinstated " + version
+	case v1alpha1.SwitchRollback:
+		return "Rolled back to " + version
+	case v1alpha1.SwitchRestore:
+		return "Restored " + version
+	}
+	return "Routed a Service to " + version
+}
+
+// nameVersion calls a version as summary.VersionsOf does.
+func (h History) nameVersion(e v1alpha1.HistoryEntry) string {
+	tag := imageref.Parse(e.Image).Tag
+	if tag == "" && e.RevisionNumber == 0 {
+		return Style{}.Image(e.Image)
+	}
+	name := summary.NameVersion(tag, e.RevisionNumber)
+	sharesTag := func(other v1alpha1.HistoryEntry) bool {
+		return other.Digest != e.Digest && imageref.Parse(other.Image).Tag == tag
+	}
+	if tag != "" && e.RevisionNumber != 0 && slices.ContainsFunc(h.Switches, sharesTag) {
+		return fmt.Sprintf("%s (revision %d)", name, e.RevisionNumber)
+	}
+	return name
+}
+
+// Details says who caused a switch.
+func Details(e v1alpha1.HistoryEntry) string {
+	switch {
+	case e.BreakGlass != nil:
+		review := cmp.Or(formatUnlessEmpty(e.BreakGlass.ReviewedBy, "reviewed by %s"), "not reviewed yet")
+		by := v1alpha1.JoinRequesters(e.BreakGlass.By, e.BreakGlass.SecondBy)
+		return fmt.Sprintf("break-glass by %s (%q: %q), %s", by, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
+	case e.Reason == v1alpha1.SwitchUndo:
+		return "reinstated by " + e.AskedBy
+	case e.Reason == v1alpha1.SwitchRestore && e.AskedBy != "":
+		return "restored from a backup by " + e.AskedBy
+	case e.AskedBy != "":
+		return cmp.Or(e.Message, "requested by "+e.AskedBy) // the message also has their reason
+	case len(e.Approvers) > 0:
+		return "approved by " + strings.Join(e.Approvers, ", ")
+	}
+	return cmp.Or(e.Message, "automatic")
+}
+
+// Image returns the last part of an image's name, unless the style is wide.
+func (s Style) Image(name string) string {
+	if s.Wide {
+		return name
+	}
+	name, _, _ = strings.Cut(name, "@")
+	return name[strings.LastIndex(name, "/")+1:]
+}

@@ -1,0 +1,45 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// GuardOthers is the line of doctor about workloads that belong to no Release.
+const GuardOthers = "other workloads"
+
+// othersShown is how many workloads a report names.
+const othersShown = 10
+
+// Others are the workloads of a namespace whose Pods belong to no Release and have no exception.
+type Others struct {
+	Namespace string
+	// Names are sorted, for example deployment/redis.
+	Names []string
+	// RefusedBy is a policy that refuses new ones, or empty.
+	RefusedBy string
+	// Unread says why the list may be incomplete, or is empty.
+	Unread string
+}
+
+// checkOtherWorkloads never reports a broken guard, because other workloads stop no promotion.
+func (c *Checkup) checkOtherWorkloads(o *Others) {
+	switch {
+	case o == nil:
+	case len(o.Names) > 0:
+		refused := formatUnlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s refuses their replacements. "+
+			"See docs/application.md")
+		c.addFinding(GuardOthers, StateOpen, "Namespace %s has Pods that no Release runs: %s. %s",
+			o.Namespace, wording.Few(o.Names, othersShown),
+			cmp.Or(o.Unread, refused, "They can change without approval. See docs/application.md"))
+	case o.Unread != "":
+		c.addFinding(GuardOthers, StateUnknown, "%s", o.Unread)
+	default:
+		policy := cmp.Or(formatUnlessEmpty(o.RefusedBy, "ApprovalPolicy %s"), "no policy")
+		c.addFinding(GuardOthers, StateIntact, "namespace %s has none, and %s refuses them", o.Namespace, policy)
+	}
+}

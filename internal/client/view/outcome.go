@@ -1,0 +1,221 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// Outcome says in plain words what users get, what has happened, and who has to do what. Its sentences have no final period.
+type Outcome struct {
+	// Headline is, for example, "Users get 1.4 again".
+	Headline string `json:"headline"`
+	// Detail says what has happened. It can be empty.
+	Detail string `json:"detail,omitempty"`
+	// Next says who has to do what. It is empty if nothing is left to do.
+	Next string `json:"next,omitempty"`
+	// Evidence describes the Pods of the revision that was rolled back, until the next promotion.
+	Evidence []string `json:"evidence,omitempty"`
+	// namesObstacle is true if Next only repeats the first obstacle.
+	namesObstacle bool
+	// review is the ID of the pending review that the outcome describes, or empty.
+	review string
+	// Level is good if users get what they should, and bad if they do not.
+	Level Level `json:"-"`
+}
+
+// OutcomeOf describes the state of a Release. It needs only the Release.
+func OutcomeOf(w *World) Outcome {
+	status := w.status()
+	versions := summary.VersionsOf(status)
+	outcome, hasTrouble := w.describeTraffic(versions)
+	switch {
+	case hasTrouble:
+	case w.IsRolledBack():
+		outcome = w.describeRollback(versions)
+	case status.Candidate != nil:
+		outcome = w.describeProgress(versions)
+	default:
+		outcome = w.describeActiveRevision(versions)
+	}
+	if status.RolledBack != nil {
+		outcome.Evidence = describeEvidence(status)
+		if hasTrouble || !w.IsRolledBack() { // the headline is about something newer
+			outcome.Evidence = slices.Insert(outcome.Evidence, 0, "Earlier: "+summary.DescribeRollback(status, w.Now))
+		}
+	}
+	return outcome
+}
+
+// IsRolledBack reports whether the last thing that happened is a rollback: no new version and no undo came after it.
+func (w *World) IsRolledBack() bool {
+	status := w.status()
+	candidate := status.Candidate
+	if status.RolledBack == nil {
+		return false
+	}
+	return candidate == nil || (candidate.Halted != nil && candidate.Digest == status.RolledBack.Digest)
+}
+
+// usersGet returns "Users get 1.4". A Release without colors may have no users, so the result is then "1.4 runs".
+func (w *World) usersGet(version string) string {
+	switch {
+	case version == "" && meta.IsStatusConditionTrue(w.status().Conditions, v1alpha1.ConditionAvailable):
+		return "Users get the version that ran before"
+	case version == "":
+		return "No version is released yet"
+	case !w.Release.Spec.HasColors():
+		return "The workers run " + version
+	}
+	return "Users get " + version
+}
+
+// describeTraffic describes a switch in progress, or a problem of the active revision. Both matter more than any candidate.
+func (w *World) describeTraffic(versions summary.Versions) (outcome Outcome, found bool) {
+	status := w.status()
+	reason, isProblem := mainReason(&w.Release)
+	active := status.Active
+	switch {
+	case status.Phase == "":
+		return Outcome{Headline: "Nothing has happened yet", Detail: reason, Level: doubtful}, true
+	case status.Phase == v1alpha1.PhaseDeleting:
+		return Outcome{Headline: "The Release is being deleted", Next: formatUnlessEmpty(status.WaitingFor, "It waits for %s")}, true
+	case status.Switch.InFlight() && (status.Phase == v1alpha1.PhaseRollingBack || status.Phase == v1alpha1.PhaseSwitching):
+		target := summary.NameVersion(status.Switch.To.Version, status.Switch.To.RevisionNumber)
+		return Outcome{Headline: "The traffic is moving to " + target, Detail: status.Switch.Message, Level: doubtful}, true
+	case active == nil:
+		return Outcome{}, false
+	case isUnavailable(status):
+		return Outcome{Headline: versions.Active + " is not available", Detail: reason, Level: bad}, true
+	case active.FailureTime != nil:
+		return Outcome{Headline: w.usersGet(versions.Active) + ", and it is failing", Detail: reason, Level: bad}, true
+	case isProblem && status.Candidate == nil:
+		return Outcome{Headline: w.usersGet(versions.Active) + ", but there is a problem", Detail: reason, Level: bad}, true
+	}
+	return Outcome{}, false
+}
+
+func isUnavailable(status *v1alpha1.ReleaseStatus) bool {
+	available := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionAvailable)
+	return available != nil && available.Status == metav1.ConditionFalse && available.Reason != v1alpha1.ReasonScaledToZero
+}
+
+func (w *World) describeRollback(versions summary.Versions) Outcome {
+	status := w.status()
+	outcome := Outcome{Headline: w.usersGet(versions.Active) + " again", Detail: summary.DescribeRollback(status, w.Now), Level: good}
+	if status.Candidate != nil {
+		outcome.Next = nameAuthors(status.RolledBack.Authors) + " can now find the cause, and deploy a fixed version"
+	}
+	return outcome
+}
+
+func nameAuthors(authors []string) string { return cmp.Or(wording.Few(authors, 3), "The team") }
+
+func describeEvidence(status *v1alpha1.ReleaseStatus) (sentences []string) {
+	evidence := status.RolledBack.Evidence
+	before := "Before the rollback of " + summary.VersionsOf(status).RolledBack + ": "
+	if evidence.Check != "" { // otherwise the outcome has this message
+		sentences = append(sentences, before+evidence.Message)
+	}
+	if evidence.Crash != "" {
+		sentences = append(sentences, before+evidence.Crash)
+	}
+	return nonEmpty(append(sentences, WhereLogsAre(status))...)
+}
+
+// WhereLogsAre names the Pods of the revision that was rolled back. It is empty if the status does not have them.
+func WhereLogsAre(status *v1alpha1.ReleaseStatus) string {
+	if status.RolledBack == nil || len(status.RolledBack.Evidence.Pods) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("To find the logs of %s, search your log system for its Pods: %s",
+		summary.VersionsOf(status).RolledBack, strings.Join(status.RolledBack.Evidence.Pods, ", "))
+}
+
+// describeProgress describes a Release with a candidate.
+func (w *World) describeProgress(versions summary.Versions) Outcome {
+	status := w.status()
+	candidate := status.Candidate
+	unchanged := w.usersGet(versions.Active)
+	reason, isProblem := mainReason(&w.Release)
+	veto := slices.IndexFunc(status.Votes, func(v v1alpha1.VoteStatus) bool { return v.Counted && v.Decision == string(approval.Reject) })
+	switch {
+	case candidate.Halted != nil:
+		headline := unchanged + ", because " + versions.Candidate + " was stopped"
+		return Outcome{Headline: headline, Detail: candidate.Halted.Message, Level: doubtful}
+	case veto >= 0:
+		vote := status.Votes[veto]
+		outcome := Outcome{
+			Headline: fmt.Sprintf("%s, because %s rejected %s", unchanged, vote.User, versions.Candidate),
+			Detail:   "They gave no reason",
+			Next: fmt.Sprintf("%s can deploy a fixed version, or %s can withdraw the rejection",
+				nameAuthors(candidate.Authors), vote.User),
+			Level: doubtful,
+		}
+		if vote.VetoReason != "" {
+			outcome.Detail = "Their reason: " + summary.Quote(vote.VetoReason)
+		}
+		return outcome
+	case isProblem:
+		return Outcome{Headline: unchanged + ", and " + versions.Candidate + " cannot continue", Detail: reason, Level: bad}
+	}
+	waitsFor := cmp.Or(status.WaitingFor, "the operator")
+	if status.Phase == v1alpha1.PhaseObserving && len(status.Obstacles) > 0 { // WAITING-FOR is then about the active revision
+		waitsFor = status.Obstacles[0].WaitingFor
+	}
+	return Outcome{Headline: unchanged, Next: versions.Candidate + " waits for " + waitsFor, namesObstacle: len(status.Obstacles) > 0}
+}
+
+// describeActiveRevision describes a Release whose newest revision is active.
+func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
+	status := w.status()
+	outcome := Outcome{Headline: w.usersGet(versions.Active), Level: good}
+	active := status.Active
+	if active == nil {
+		return Outcome{Headline: outcome.Headline, Next: formatUnlessEmpty(status.WaitingFor, "Waiting for: %s")}
+	}
+
+	since := wording.Clock(active.StartTime.Time, w.Now)
+	outcome.Detail = "It was released at " + since + formatUnlessEmpty(wording.Few(active.Approvers, 3), ", approved by %s")
+	if len(status.History) > 0 && status.History[0].BreakGlass != nil {
+		outcome.Detail += ", with " + Details(status.History[0])
+	}
+	if active.CompletionTime == nil && status.Previous != nil && !active.Irreversible {
+		outcome.Detail += ". It is rolled back automatically if it fails within " + wording.Seconds(active.ObservationSeconds)
+	}
+	for _, review := range status.Reviews {
+		if review.Digest == active.Digest {
+			outcome.Level = doubtful
+			outcome.review = review.ID
+			outcome.Detail = fmt.Sprintf("%s released it at %s in an emergency, without the usual approvals. Their reason: %s, ticket %s",
+				review.Requesters(), since, summary.Quote(review.Reason), summary.Quote(review.Ticket))
+		}
+	}
+	if len(status.Reviews) > 0 {
+		outcome.Next = fmt.Sprintf("An approver who had no part in the emergency release has to review it by %s. "+
+			"The next release waits for that", wording.Clock(status.Reviews[0].DueTime.Time, w.Now))
+	}
+	return outcome
+}
+
+func (p *page) printOutcome(o Outcome) {
+	p.printLine(cell{strings.Join(nonEmpty(o.Headline, o.Detail), ". "), o.Level})
+	for _, sentence := range o.Evidence {
+		p.printMessage(sentence, plain)
+	}
+	if !o.namesObstacle {
+		p.printUnlessEmpty(o.Next, "Next: %s")
+	}
+}

@@ -1,0 +1,325 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// Text prints the report. The command status has to fit on one screen, so only explain and the wide style have all details.
+func (r Report) Text(style Style) string {
+	p := &page{Style: style}
+	hasDetails := style.Wide || r.You != nil
+	if !style.Wide {
+		p.versions = r.versions
+	}
+	state := cell{string(r.Phase), r.Level()}
+	if r.State == RolledBack {
+		state.text = string(RolledBack)
+	}
+	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s:", r.Name, r.Namespace), strong}, state)
+	p.printOutcome(r.Outcome)
+	if r.otherProblem != "" {
+		p.printLine(cell{"Problem: " + r.otherProblem, bad})
+	}
+	p.printUnlessEmpty(r.URL, "In the browser: %s")
+	p.printLine()
+
+	p.printVersions(r)
+	p.printObstacles(r)
+	if hasDetails {
+		p.printDetails(r)
+	} else {
+		p.printResults(r)
+	}
+	next := slices.DeleteFunc(slices.Clone(r.Next), func(c Command) bool { return strings.Contains(r.Outcome.Detail, c.Line) })
+	printList(p, "Next steps", next, func(c Command) []cell { return newRow("To "+c.For+":", c.Line) })
+	p.printNotes(r.Notes)
+	return p.String()
+}
+
+// printVersions prints each version with its Pods, and then the workers and CronJobs.
+func (p *page) printVersions(r Report) {
+	if len(r.Colors) == 0 {
+		p.printMessage("No version is active, and there is no candidate yet.", plain)
+	}
+	for _, c := range r.Colors {
+		role := c.Role
+		isRolledBack := c.Role == RoleCandidate && r.Candidate.Halted == v1alpha1.ReasonRolledBack
+		switch {
+		case !p.Wide && (c.Role == RoleIdle || isRolledBack): // Pods without users must not look like an outage.
+			continue
+		case c.Role == RolePrevious:
+			role = "kept for a rollback"
+		}
+		facts := strings.Join(nonEmpty(describePods(c), formatUnlessEmpty(wording.Few(c.Authors, 3), "by %s")), ", ")
+		p.printLine(cell{"  " + cmp.Or(c.Name, "-"), strong}, plainCell("(%s)%s", role, formatUnlessEmpty(facts, ": %s")))
+		if p.Wide {
+			number := formatUnlessEmpty(c.RevisionNumber, "revision %d")
+			p.printMessage("  "+strings.Join(nonEmpty(string(c.Color), number, c.Digest, c.About), ", "), plain)
+		}
+		p.printPods(c.Pods)
+	}
+	p.printWorkers(r.Parts)
+	p.printUnlessEmpty(r.Observation, "  %s.")
+}
+
+// workersShown is how many workers and CronJobs fit on the screen. Of more, the plugin counts those that run well.
+const workersShown = 4
+
+func (p *page) printWorkers(all []PartState) {
+	shown := all
+	if !p.Wide && len(all) > workersShown {
+		shown = slices.DeleteFunc(slices.Clone(all), func(s PartState) bool {
+			return s.Healthy && !slices.ContainsFunc(s.Pods, func(pod Pod) bool { return pod.Restarts > 0 })
+		})
+	}
+	printList(p, "", shown, func(s PartState) []cell {
+		return newRow(s.Kind, s.Name, s.Object, cell{s.State, s.Level()}, strings.Join(nonEmpty(countRestarts(s.Pods...), s.Message), ", "))
+	})
+	p.printUnlessEmpty(formatUnlessEmpty(len(all)-len(shown), "%d"), "  Further workers and CronJobs, all healthy: %s")
+}
+
+// printResults prints the checks, steps and votes that the lines above have not described. The outcome says why a candidate is halted.
+func (p *page) printResults(r Report) {
+	isShown := func(digest string) bool {
+		if digest == r.Candidate.Digest {
+			return r.Candidate.Halted == ""
+		}
+		return r.Observation != "" && digest == r.Colors[0].Digest
+	}
+	var rows [][]cell
+	for _, c := range r.Checks {
+		if c.State == v1alpha1.CheckPassed || strings.Contains(r.Outcome.Detail, c.Message) {
+			c.Message = ""
+		}
+		if isShown(c.Digest) {
+			rows = append(rows, newRow(p.Digest(c.Digest), "check "+c.Name, cell{string(c.State), CheckLevel(c)}, c.Message))
+		}
+	}
+	for _, s := range r.Steps {
+		if isShown(s.Digest) && s.State != stepNotStarted {
+			rows = append(rows, newRow(p.Digest(s.Digest), "step "+s.Name, cell{string(s.State), s.Level()}, s.Message))
+		}
+	}
+	for _, vote := range r.Votes {
+		voter := cmp.Or(vote.User, "an unknown voter")
+		if !vote.Counted {
+			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Not counted", doubtful}, vote.Why))
+		} else if vote.Decision == string(approval.Approve) {
+			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Approved", good}, formatUnlessEmpty(vote.Comment, "%q")))
+		}
+	}
+	printList(p, "So far", rows, func(row []cell) []cell { return row })
+}
+
+// printDetails prints all that the status knows about the checks, the steps and the votes.
+func (p *page) printDetails(r Report) {
+	p.printParts(append([]Part{{Name: "After the approval", Level: doubtful, Says: r.Ahead}}, r.Provenance...))
+	printList(p, "Steps", r.Steps, func(s StepState) []cell {
+		return newRow(cell{string(s.State), s.Level()}, s.Name, p.Digest(s.Digest), formatUnlessEmpty(s.JobName, "Job %s"), s.Message)
+	})
+	p.printChecks(r.Checks, r.now)
+	p.printUnlessEmpty(r.Observed, "  The checks after the switch ended at %s, with the observation. They do not run any more.")
+	printList(p, "Preconditions", r.Preconditions, func(precondition v1alpha1.PreconditionStatus) []cell {
+		level := doubtful // a no only delays the candidate
+		if precondition.State == v1alpha1.CheckPassed {
+			level = good
+		}
+		return newRow(cell{precondition.Describe(), level}, "since "+formatTime(precondition.Time.Time))
+	})
+
+	if r.Candidate.Halted == "" || len(r.Votes) > 0 {
+		p.printVotes(r.Votes, r.Approvals)
+	}
+	printList(p, "Missing approvals", r.Missing, func(m Missing) []cell {
+		return newRow(m.Rule, cell{fmt.Sprintf("%d more", m.Count), doubtful}, m.People())
+	})
+	p.printExclusions(r.Excluded)
+	if r.You != nil {
+		p.printParts([]Part{r.You.asPart()})
+	}
+	p.printPolicies("Policies", r.Policies)
+	if r.Because != r.Outcome.Detail && r.otherProblem == "" {
+		p.printParts([]Part{{Name: "Reason", Says: []string{r.Because}}})
+	}
+}
+
+// Level is the weight of the phase.
+func (s Summary) Level() Level {
+	switch {
+	case s.State == RolledBack:
+		return doubtful
+	case s.Wrong:
+		return bad
+	case s.WaitingFor != "":
+		return doubtful
+	}
+	return good
+}
+
+// Versions names the active version and that of the candidate, such as "1.4 → 1.5".
+func (s Summary) Versions() string {
+	if s.State == RolledBack {
+		return s.Version
+	}
+	return strings.Join(nonEmpty(s.Version, s.Candidate.Version), " → ")
+}
+
+// CheckLevel is the weight of the result of a check.
+func CheckLevel(c v1alpha1.CheckStatus) Level {
+	switch c.State {
+	case v1alpha1.CheckPassed:
+		return good
+	case v1alpha1.CheckFailed:
+		return bad
+	}
+	return doubtful
+}
+
+// printObstacles says what the candidate waits for, and who acts. It leaves out a veto or a halt, which the outcome has described.
+func (p *page) printObstacles(r Report) {
+	obstacles := r.Obstacles.OtherThan(r.Candidate.Halted, v1alpha1.ReasonRejected)
+	printList(p, r.Candidate.Version+" waits for", obstacles, func(obstacle v1alpha1.Obstacle) []cell {
+		if strings.Contains(r.Outcome.Detail, obstacle.Advice) {
+			obstacle.Advice = ""
+		}
+		wait := cell{obstacle.WaitingFor + " (who acts: " + WhoActs(obstacle) + ")", doubtful}
+		if obstacle.Actor == v1alpha1.ActorOperator {
+			wait = plainCell("%s (automatic)", obstacle.WaitingFor)
+		}
+		wait.text += formatUnlessEmpty(obstacle.Advice, ". %s")
+		return newRow(wait)
+	})
+}
+
+func (p *page) printChecks(checks []v1alpha1.CheckStatus, now time.Time) {
+	stages := map[v1alpha1.CheckStage]string{v1alpha1.StageBeforeSwitch: "before the switch", v1alpha1.StageAfterSwitch: "after the switch"}
+	printList(p, "Checks", checks, func(c v1alpha1.CheckStatus) []cell {
+		state := cell{string(c.State), CheckLevel(c)}
+		return newRow(state, wording.Ago(c.Time.Time, now), c.Name, stages[c.Stage], p.Digest(c.Digest), c.Message)
+	})
+}
+
+func describePods(c Color) string {
+	pods := ""
+	if c.Replicas != nil {
+		pods = fmt.Sprintf("%d/%d Pods ready", *c.Ready, *c.Replicas)
+	}
+	return strings.Join(nonEmpty(pods, formatUnlessEmpty(strings.Join(c.Services, ", "), "behind Service %s")), ", ")
+}
+
+func (p *page) printVotes(votes []Vote, approvals string) {
+	if len(votes) == 0 && approvals == "" {
+		return
+	}
+	p.printHeading(cmp.Or(formatUnlessEmpty(approvals, "Approvals: %s"), "Votes"))
+	var rows [][]cell
+	for _, vote := range votes {
+		rows = append(rows, voteRow(vote))
+		if vote.Comment != "" {
+			rows = append(rows, newRow("", "", "", "", plainCell("comment: %q", vote.Comment)))
+		}
+	}
+	p.printTable(rows)
+	if len(rows) == 0 {
+		p.printLine(plainCell("  No votes yet."))
+	}
+}
+
+// maxExclusions is how many authors the report lists. A candidate can have the commits of a thousand people.
+const maxExclusions = 16
+
+func (p *page) printExclusions(all []approval.Exclusion) {
+	shown := all[:min(len(all), maxExclusions)]
+	printList(p, "Cannot approve", shown, func(e approval.Exclusion) []cell { return newRow(e.User, e.Why) })
+	if len(all) > len(shown) {
+		p.printLine(plainCell("  and %d more", len(all)-len(shown)))
+	}
+}
+
+func voteRow(vote Vote) []cell {
+	isRejection := vote.Decision == string(approval.Reject)
+	counts := cell{"does not count", doubtful}
+	if vote.Counted {
+		counts = cell{"counts", good}
+		if isRejection {
+			counts.level = bad
+		}
+	}
+	at := "-"
+	if vote.Time != nil {
+		at = formatTime(vote.Time.Time)
+	}
+	why := vote.Why
+	if isRejection { // the explanation of an approval already names its rule
+		why += formatUnlessEmpty(vote.Rule, " (%s)")
+	}
+	voter := cmp.Or(vote.User, "slot "+vote.Slot)
+	verb := cmp.Or(formatUnlessEmpty(vote.Decision, "%ss"), "-") // approves or rejects
+	return newRow(counts, voter, verb, at, why)
+}
+
+func (y *You) asPart() Part {
+	part := Part{Name: "You (" + y.User + ")", Says: nonEmpty(y.Why, formatUnlessEmpty(y.Effect, "You can approve this candidate. %s"))}
+	if y.Own != nil && len(part.Says) == 0 {
+		part.Says = []string{"You have approved this candidate"}
+	}
+	if y.MayReject && !y.MayApprove {
+		part.Says = append(part.Says, "You can reject this candidate")
+	}
+	return part
+}
+
+func (p *page) printNotes(notes []string) {
+	p.printParts([]Part{{Name: "Notes", Says: notes, Level: doubtful}})
+}
+
+// printParts prints the parts that have content.
+func (p *page) printParts(all []Part) {
+	for _, part := range withoutEmptyParts(all) {
+		p.printHeading(part.Name)
+		for _, c := range part.Commits {
+			p.printCommit(c)
+		}
+		for _, c := range part.Changes {
+			p.printChange(c)
+		}
+		for _, says := range part.Says {
+			p.printMessage(says, part.Level)
+		}
+	}
+}
+
+// Text prints the list.
+func (o Overview) Text(style Style) string {
+	p := &page{Style: style}
+	if len(o.Releases) == 0 {
+		p.printLine(plainCell("No Releases found%s.", formatUnlessEmpty(o.Namespace, " in namespace %s")))
+		if o.Namespace != "" {
+			p.printLine(plainCell("Search all namespaces: kubectl get releases -A"))
+		}
+		return p.String()
+	}
+	rows := [][]cell{newRow("NAME", "VERSION", "PHASE", "APPROVALS", "WAITING FOR")}
+	for _, r := range o.Releases {
+		if o.Namespace == "" {
+			r.Name = r.Namespace + "/" + r.Name
+		}
+		if steps := r.Obstacles.Find(v1alpha1.ObstacleSteps); steps != nil && r.Phase == v1alpha1.PhaseAwaitingApproval {
+			r.WaitingFor += ", then " + steps.WaitingFor
+		}
+		rows = append(rows, newRow(cell{r.Name, strong}, r.Versions(), cell{string(r.Phase), r.Level()}, r.Approvals, r.WaitingFor))
+	}
+	p.printTable(rows)
+	return p.String()
+}

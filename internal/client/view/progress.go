@@ -1,0 +1,177 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/summary"
+)
+
+// ListState sorts Releases by what people have to do about them.
+type ListState string
+
+// Values of ListState.
+const (
+	NeedsAttention   ListState = "Needs attention"
+	RolledBack       ListState = "Rolled back"
+	WaitsForApproval ListState = "Waits for approval"
+	InProgress       ListState = "In progress"
+	Paused           ListState = "Paused"
+	Stable           ListState = "Stable"
+)
+
+// ListStates begins with the most urgent state.
+var ListStates = []ListState{NeedsAttention, RolledBack, WaitsForApproval, InProgress, Paused, Stable}
+
+// Level is the weight of the state.
+func (s ListState) Level() Level {
+	return map[ListState]Level{NeedsAttention: bad, RolledBack: doubtful, WaitsForApproval: doubtful, Stable: good}[s]
+}
+
+func (w *World) listState() ListState {
+	status := w.status()
+	_, isProblem := mainReason(&w.Release)
+	switch {
+	case w.IsRolledBack() && !w.hasFault() && len(status.Reviews) == 0:
+		return RolledBack
+	case isProblem || len(status.Reviews) > 0:
+		return NeedsAttention
+	case status.Phase == v1alpha1.PhasePaused:
+		return Paused
+	case status.Phase == v1alpha1.PhaseAwaitingApproval && status.Obstacles.Find(v1alpha1.ReasonAwaitingApproval) != nil:
+		return WaitsForApproval
+	case status.Phase == v1alpha1.PhaseStable:
+		return Stable
+	}
+	return InProgress
+}
+
+// hasFault reports whether something is wrong now. A finished rollback or a veto also stalls a Release, but users are fine then.
+func (w *World) hasFault() bool {
+	status := w.status()
+	stalled := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionStalled)
+	if stalled != nil && (stalled.Reason == v1alpha1.ReasonRolledBack || stalled.Reason == v1alpha1.ReasonRejected) {
+		return status.Active != nil && isUnavailable(status)
+	}
+	_, isProblem := mainReason(&w.Release)
+	return isProblem
+}
+
+// Progress says how far the newest version has got between its apply and the end of its observation.
+type Progress struct {
+	Version string
+	Stages  []Stage
+}
+
+// Stage is a part of that way.
+type Stage struct {
+	Name string
+	// State is done, current, stopped or ahead.
+	State string
+}
+
+// Names of stages.
+const (
+	stageStart       = "Start"
+	stageChecks      = "Checks"
+	stageApproval    = "Approval"
+	stageSteps       = "Steps"
+	stagePromotion   = "Promotion"
+	stageObservation = "Observation"
+)
+
+// ProgressOf needs only the Release. The result has no stages if the operator has seen no version yet.
+func ProgressOf(w *World) Progress {
+	status := w.status()
+	versions := summary.VersionsOf(status)
+	switch {
+	case w.IsRolledBack():
+		return w.progressUpTo(versions.RolledBack, stageObservation, true)
+	case status.Candidate != nil:
+		return w.progressUpTo(versions.Candidate, w.stageOfCandidate(), status.Phase == v1alpha1.PhaseHalted)
+	case status.Active == nil:
+		return Progress{}
+	case status.Active.CompletionTime == nil || status.Active.Failed != "":
+		return w.progressUpTo(versions.Active, stageObservation, status.Active.Failed != "")
+	}
+	return w.progressUpTo(versions.Active, "", false)
+}
+
+// stageOfReason has the stages of obstacles. The operator lists obstacles in the order in which they end.
+var stageOfReason = map[string]string{
+	v1alpha1.ObstacleObservation:            stageStart,
+	v1alpha1.ObstaclePods:                   stageStart,
+	v1alpha1.ReasonProgressDeadlineExceeded: stageStart,
+	v1alpha1.ObstacleChecks:                 stageChecks,
+	v1alpha1.ReasonCheckFailed:              stageChecks,
+	v1alpha1.ReasonAwaitingApproval:         stageApproval,
+	v1alpha1.ObstacleSteps:                  stageSteps,
+	v1alpha1.ReasonStepFailed:               stageSteps,
+}
+
+func (w *World) stageOfCandidate() string {
+	status := w.status()
+	candidate := status.Candidate
+	isBeforeStart := w.Unstarted() && len(status.Obstacles) > 0 && status.Obstacles[0].Reason == v1alpha1.ObstacleObservation
+	if isBeforeStart {
+		return stageApproval
+	}
+	for _, obstacle := range status.Obstacles {
+		if stage := stageOfReason[obstacle.Reason]; stage != "" {
+			return stage
+		}
+	}
+	switch {
+	case candidate.Halted == nil && meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionApproved):
+		return stagePromotion
+	case status.Obstacles.Find(v1alpha1.ReasonOutsideWindow, v1alpha1.ReasonChangeFreeze, v1alpha1.ReasonPreconditionNotMet) != nil:
+		return stagePromotion
+	case candidate.GateTime != nil || w.Unstarted():
+		return stageApproval
+	}
+	return stageStart
+}
+
+// progressUpTo marks the stages before the current one as done. Without a current stage, all are done.
+func (w *World) progressUpTo(version, current string, isStopped bool) Progress {
+	names := []string{"Apply", stageStart, stageChecks, stageApproval, stageSteps, stagePromotion, stageObservation}
+	isApproved := meta.IsStatusConditionTrue(w.status().Conditions, v1alpha1.ConditionApproved)
+	startsAfterApproval := isApproved && len(w.stepsAhead()) == 0 && (current == stageStart || current == stageChecks)
+	if w.Unstarted() || startsAfterApproval {
+		names = []string{"Apply", stageApproval, stageSteps, stageStart, stageChecks, stagePromotion, stageObservation}
+	}
+	spec := &w.Release.Spec
+	hasChecks := spec.Checks != nil && len(spec.Checks.BeforeSwitch) > 0
+	isUnused := map[string]bool{stageSteps: len(spec.Steps) == 0, stageChecks: !hasChecks, stageApproval: w.lacksApproval()}
+	names = slices.DeleteFunc(names, func(name string) bool { return isUnused[name] && name != current })
+
+	progress := Progress{Version: version}
+	position := slices.Index(names, current)
+	for i, name := range names {
+		stage := Stage{Name: name, State: "current"}
+		switch {
+		case position < 0 || i < position:
+			stage.State = "done"
+		case i > position:
+			stage.State = "ahead"
+		case isStopped:
+			stage.State = "stopped"
+		}
+		progress.Stages = append(progress.Stages, stage)
+	}
+	return progress
+}
+
+// lacksApproval reports whether break-glass has promoted the version that ProgressOf describes.
+func (w *World) lacksApproval() bool {
+	status := w.status()
+	if w.IsRolledBack() {
+		return status.RolledBack.BreakGlassID != ""
+	}
+	return status.Candidate == nil && status.Active.BreakGlassID != ""
+}

@@ -1,0 +1,568 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// Roles of a color.
+const (
+	RoleActive    = "active"
+	RoleCandidate = "candidate"
+	RolePrevious  = "previous"
+	RoleIdle      = "idle"
+)
+
+// Report is the state of a Release, and what people can do next. The commands status and explain print it, and the
+// web page of a Release renders it. They differ only in how much of the World they read.
+type Report struct {
+	Summary
+	Outcome Outcome `json:"outcome"`
+	// URL is the web page of the Release, or empty.
+	URL string `json:"url,omitempty"`
+	// Colors begins with the active revision.
+	Colors []Color                `json:"colors"`
+	Checks []v1alpha1.CheckStatus `json:"checks,omitempty"`
+	// Preconditions are the answers of other systems about the candidate.
+	Preconditions []v1alpha1.PreconditionStatus `json:"preconditions,omitempty"`
+	// Obstacles are everything that the candidate still waits for, in order.
+	Obstacles v1alpha1.Obstacles `json:"obstacles,omitempty"`
+	// Ahead says what an approval of the candidate starts.
+	Ahead []string    `json:"ahead,omitempty"`
+	Steps []StepState `json:"steps,omitempty"`
+	Parts []PartState `json:"parts,omitempty"`
+	// Provenance has the latest commits of the candidate, and the problems of its attestations.
+	Provenance []Part `json:"provenance,omitempty"`
+	// Observation says how much of the observation is done, or is empty if none runs.
+	Observation string `json:"observation,omitempty"`
+	// Observed is when the checks after the switch ended, or empty if they still run.
+	Observed string `json:"observed,omitempty"`
+	Votes    []Vote `json:"votes,omitempty"`
+	// Excluded are the people who cannot approve the candidate.
+	Excluded []approval.Exclusion `json:"excluded,omitempty"`
+	// Missing, You and Policies need the Person and the policies of the World.
+	Missing  []Missing       `json:"missing,omitempty"`
+	You      *You            `json:"you,omitempty"`
+	Policies []PolicySummary `json:"policies,omitempty"`
+	// Because is the operator's reason for the phase.
+	Because string    `json:"because,omitempty"`
+	Next    []Command `json:"next,omitempty"`
+	Notes   []string  `json:"notes,omitempty"`
+	// otherProblem is a problem that Outcome does not describe, or empty.
+	otherProblem string
+	// versions has the name of each version, by its short digest.
+	versions map[string]string
+	now      time.Time
+}
+
+// Summary is the part of a Report that lists show.
+type Summary struct {
+	Name       string         `json:"name"`
+	Namespace  string         `json:"namespace"`
+	Phase      v1alpha1.Phase `json:"phase,omitempty"`
+	WaitingFor string         `json:"waitingFor,omitempty"`
+	Approvals  string         `json:"approvals,omitempty"`
+	// Version is what people call the active revision, such as 1.4. It is empty if there is none.
+	Version string `json:"version,omitempty"`
+	// State is what a list shows instead of the phase.
+	State ListState `json:"state"`
+	// Wrong is true if people have to fix a problem.
+	Wrong     bool      `json:"wrong,omitempty"`
+	Candidate Candidate `json:"candidate,omitzero"`
+}
+
+// Candidate describes the newest revision in a few words. It needs only the Release.
+type Candidate struct {
+	Digest string `json:"digest,omitempty"`
+	// Halted is the reason if the candidate is halted.
+	Halted string `json:"halted,omitempty"`
+	// Version is what people call the candidate, such as 1.5.
+	Version string `json:"version,omitempty"`
+	// Cause is the reason for the candidate in the words of its author, or empty.
+	Cause   string    `json:"cause,omitempty"`
+	Authors []string  `json:"authors,omitempty"`
+	Since   time.Time `json:"-"`
+	Tested  bool      `json:"tested"`
+	// Unstarted is true if its Pods start only after the approval.
+	Unstarted bool `json:"unstarted,omitempty"`
+	// Steps have yet to run.
+	Steps   []string          `json:"steps,omitempty"`
+	Commits ProvenanceSummary `json:"-"`
+}
+
+// Color is a color and its revision.
+type Color struct {
+	// Color is empty for a Release without colors.
+	Color          v1alpha1.Color `json:"color,omitempty"`
+	Role           string         `json:"role"`
+	Digest         string         `json:"digest,omitempty"`
+	RevisionNumber int64          `json:"revisionNumber,omitempty"`
+	Version        string         `json:"version,omitempty"`
+	Authors        []string       `json:"authors,omitempty"`
+	// Ready and Replicas count Pods. They are nil if the plugin cannot read the Deployment.
+	Ready    *int32 `json:"ready,omitempty"`
+	Replicas *int32 `json:"replicas,omitempty"`
+	// Services whose selectors select this color.
+	Services []string `json:"services,omitempty"`
+	// Name is what messages call the revision.
+	Name string `json:"name,omitempty"`
+	// Pods is empty if the plugin has not read them.
+	Pods []Pod `json:"pods,omitempty"`
+	// About has the epoch and the times of the revision.
+	About string `json:"about,omitempty"`
+}
+
+// Command is a suggestion for the next step. For is its purpose.
+type Command struct {
+	// Verb is the command of the plugin, and Line is the whole command line.
+	Verb string `json:"-"`
+	Line string `json:"line"`
+	For  string `json:"for"`
+}
+
+// Vote is a vote as the status stores it, with the voter's comment.
+type Vote struct {
+	v1alpha1.VoteStatus
+	Comment string `json:"comment,omitempty"`
+}
+
+// Missing is a rule that needs more approvals, and the people who can give them.
+type Missing struct {
+	Rule   string   `json:"rule"`
+	Count  int      `json:"count"`
+	Users  []string `json:"users,omitempty"`
+	Groups []string `json:"groups,omitempty"`
+	// ByRBAC has the names of the approvalrules on which RBAC must allow approve.
+	ByRBAC []string `json:"byRBAC,omitempty"`
+	// Broken explains why nobody can satisfy the rule.
+	Broken string `json:"broken,omitempty"`
+}
+
+// ReportOf describes the Release of a World.
+func ReportOf(w *World) Report {
+	rel := &w.Release
+	status := w.status()
+	r := Report{
+		Summary:     SummaryOf(w),
+		Outcome:     OutcomeOf(w),
+		URL:         status.URL,
+		Colors:      w.describeColors(),
+		Checks:      status.Checks,
+		Observation: w.describeObservation(),
+		Ahead:       w.Ahead(),
+		Steps:       w.stepStates(),
+		Parts:       w.partStates(),
+		Provenance:  w.candidateProvenance(),
+		Notes:       slices.Concat(unprocessedSpecNotes(rel), w.Unread, status.Warnings, w.rollbackNotes(), w.undoNotes()),
+		now:         w.Now,
+	}
+	r.Because, _ = mainReason(rel)
+	if w.hasFault() && r.Because != r.Outcome.Detail {
+		r.otherProblem = r.Because
+	}
+	r.versions = w.namesByDigest(r.Colors)
+	r.Preconditions = status.Preconditions
+	r.Obstacles = status.Obstacles
+	if active := status.Active; active != nil && active.CompletionTime != nil && len(active.AfterSwitch) > 0 {
+		r.Observed = formatTime(active.CompletionTime.Time)
+	}
+	for _, review := range status.Reviews {
+		if w.Person != nil || r.Outcome.review != review.ID {
+			r.Notes = append(r.Notes, Review(review))
+		}
+	}
+	if rel.Spec.Paused && status.Phase != v1alpha1.PhasePaused {
+		r.Notes = append(r.Notes, "The Release is paused, so no candidate is promoted. Rollbacks still work")
+	}
+	for _, vote := range status.Votes {
+		if w.Person != nil || !isSpent(rel, vote) { // only explain has all votes
+			r.Votes = append(r.Votes, Vote{vote, rel.Annotations[v1alpha1.CommentPrefix+vote.Slot]})
+		}
+	}
+	if candidate := status.Candidate; candidate != nil && candidate.Halted == nil {
+		r.Excluded = approval.Exclusions(w.People, candidate)
+	}
+
+	if w.Person == nil {
+		r.Provenance = keepLatestCommits(rel, r.Provenance)
+	} else {
+		w.explainVotes(&r)
+	}
+	r.Next = w.suggestCommands(cmp.Or(r.You, w.Reader))
+	return r
+}
+
+func (w *World) namesByDigest(colors []Color) map[string]string {
+	names := map[string]string{}
+	history := History{Switches: w.status().History}
+	for _, e := range history.Switches {
+		names[wording.ShortDigest(e.Digest)] = history.nameVersion(e)
+	}
+	for _, c := range colors {
+		names[wording.ShortDigest(c.Digest)] = c.Name
+	}
+	return names
+}
+
+// isSpent reports whether a vote is for an earlier revision, or was withdrawn.
+func isSpent(rel *v1alpha1.Release, vote v1alpha1.VoteStatus) bool {
+	candidate := rel.Status.Candidate
+	if candidate == nil || candidate.Halted != nil {
+		return true
+	}
+	annotation, exists := rel.Annotations[v1alpha1.VotePrefix+vote.Slot]
+	_, votedDigest, err := approval.ParseVote(annotation)
+	isMalformed := exists && err != nil
+	return !vote.Counted && !isMalformed && votedDigest != candidate.Digest
+}
+
+// explainVotes adds whose votes count. It uses only votes that the operator verified.
+func (w *World) explainVotes(r *Report) {
+	r.You = YouOf(w)
+	candidate := w.status().Candidate
+	if candidate == nil {
+		return
+	}
+
+	r.Policies = summarizePolicies(w.Policies, r.Namespace, w.Now)
+	if what := candidate.UnknownAuthor; what != nil && !what.Is(v1alpha1.CauseNotCopied) && !what.Is(v1alpha1.CauseProgram) {
+		r.Notes = append(r.Notes, fmt.Sprintf("It is unknown who changed %s. "+
+			"Countersign knows an author only if a policy covered namespace %s at the time of the change, "+
+			"and the namespace had the label %s", what, r.Namespace, v1alpha1.GovernedLabel))
+	}
+	r.Notes = append(r.Notes, rotationNotes(candidate.Config)...)
+	if candidate.Halted != nil || w.PoliciesHidden {
+		return
+	}
+
+	verdict := approval.Evaluate(w.Applicable(), w.approvalSubject(), verifiedVotes(&w.Release), w.Now)
+	for _, missing := range verdict.Missing {
+		r.Missing = append(r.Missing, Missing{
+			Rule:   strings.TrimSuffix(missing.Policy+"/"+missing.Rule, "/"),
+			Count:  missing.Count,
+			Users:  missing.Users,
+			Groups: missing.Groups,
+			ByRBAC: missing.ByRBAC,
+			Broken: missing.Broken,
+		})
+	}
+}
+
+// People lists the people who can approve.
+func (m Missing) People() string {
+	if m.Broken != "" {
+		return "nobody: " + m.Broken
+	}
+	return cmp.Or(describePeople(m.Users, m.Groups, m.ByRBAC), "nobody: ask the owners of the policy to add people")
+}
+
+func describePeople(users, groups, byRBAC []string) string {
+	who := slices.Clone(users)
+	for _, g := range groups {
+		who = append(who, "members of "+g)
+	}
+	for _, id := range byRBAC {
+		who = append(who, "users with RBAC verb approve on approvalrules/"+id)
+	}
+	return strings.Join(who, " or ")
+}
+
+// SummaryOf describes a Release for a list.
+func SummaryOf(w *World) Summary {
+	status := w.status()
+	versions := summary.VersionsOf(status)
+	listed := Summary{
+		Version:    versions.Active,
+		Name:       w.Release.Name,
+		Namespace:  w.Release.Namespace,
+		Phase:      status.Phase,
+		WaitingFor: status.WaitingFor,
+		Approvals:  status.Approvals,
+	}
+	_, listed.Wrong = mainReason(&w.Release)
+	listed.State = w.listState()
+	candidate := status.Candidate
+	if candidate == nil {
+		return listed
+	}
+
+	listed.Candidate = Candidate{
+		Digest:    candidate.Digest,
+		Halted:    ptr.Deref(candidate.Halted, v1alpha1.HaltedStatus{}).Reason,
+		Authors:   candidate.Authors,
+		Since:     candidate.StartTime.Time,
+		Tested:    candidate.TestTime != nil && !w.Unstarted(),
+		Unstarted: w.Unstarted(),
+		Version:   versions.Candidate,
+		Cause:     candidate.Cause,
+		Commits:   summarizeProvenance(candidate.Provenance),
+	}
+	if candidate.Halted == nil {
+		listed.Candidate.Steps = w.stepsAhead()
+	}
+	return listed
+}
+
+func (w *World) describeObservation() string {
+	active := w.status().Active
+	if active == nil || active.CompletionTime != nil {
+		return ""
+	}
+	version := summary.VersionsOf(w.status()).Active
+	remaining := active.ObservationSeconds - active.ObservedSeconds
+	if active.ObservedTime == nil {
+		return fmt.Sprintf("The observation ends when %s has been healthy for another %s", version, wording.Seconds(remaining))
+	}
+	end := active.ObservedTime.Add(time.Duration(remaining) * time.Second)
+	return fmt.Sprintf("The observation ends at about %s, if %s stays healthy", wording.Clock(end, w.Now), version)
+}
+
+// isUndoingRollback reports whether the operator works on a request to undo the last rollback.
+func isUndoingRollback(status *v1alpha1.ReleaseStatus) bool {
+	isRequested := status.RolledBack != nil && status.RolledBack.AskedBy != ""
+	return isRequested && status.Candidate != nil && status.Candidate.Halted == nil
+}
+
+// undoNotes says whether people can undo the last rollback.
+func (w *World) undoNotes() []string {
+	status := w.status()
+	rolledBack := status.RolledBack
+	if isUndoingRollback(status) {
+		return []string{rolledBack.AskedBy + " requested to reinstate the rolled-back version. The operator has not finished that yet"}
+	}
+	if !rolledBack.Undoable(w.Now) {
+		return nil
+	}
+	note := fmt.Sprintf("Until %s, an approver can reinstate %s without new votes.",
+		formatTime(rolledBack.UndoDeadline.Time), summary.VersionsOf(status).RolledBack)
+	if status.WhyNoUndo(w.Now) != "" {
+		note += " They have to apply that revision again first."
+	}
+	return []string{note}
+}
+
+// rollbackNotes describes an unhealthy previous revision, and a rollback that has not happened yet.
+func (w *World) rollbackNotes() (notes []string) {
+	rel := &w.Release
+	status := w.status()
+	active := status.Active
+	if active == nil || status.Previous == nil {
+		return nil
+	}
+	if why := status.Previous.Unhealthy; why != "" && active.FailureTime == nil { // otherwise the outcome says so
+		notes = append(notes, "The operator would not roll back automatically, because the previous revision is not healthy: "+why)
+	}
+	if request, _ := v1alpha1.ParseRollback(rel.Annotations[v1alpha1.RollbackAnnotation]); request == active.RollbackRequest() {
+		requester := cmp.Or(rel.Annotations[v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix], "Somebody")
+		notes = append(notes, requester+" requested a rollback. The operator has not finished it yet")
+	}
+	return notes
+}
+
+// Review describes a use of break-glass that needs a review.
+func Review(r v1alpha1.PendingReview) string {
+	return fmt.Sprintf("%s used break-glass for %s (%q: %q). "+
+		"The review of this use (ID %s) is due at %s. The next release waits for that review.",
+		r.Requesters(), Style{}.Digest(r.Digest), r.Ticket, r.Reason, r.ID, formatTime(r.DueTime.Time))
+}
+
+// describeColors lists the active revision, the previous revision and the candidate, as far as they exist.
+func (w *World) describeColors() (all []Color) {
+	status := w.status()
+	if status.Adopted != nil && status.Adopted.PodTemplateHash != "" && status.Active == nil {
+		name := "Deployment " + status.Adopted.Name
+		all = append(all, Color{Color: v1alpha1.Adopted, Role: RoleActive, Name: name, About: "adopted " + name})
+	}
+	if status.Active != nil {
+		all = append(all, w.describeActive())
+	}
+	if status.Previous != nil {
+		all = append(all, w.describePrevious())
+	}
+	if status.Candidate != nil {
+		all = append(all, w.describeCandidate())
+	}
+	if status.Active != nil && len(all) == 1 && w.Release.Spec.HasColors() {
+		all = append(all, w.describeColor(RoleIdle, status.Active.Color.Other()))
+	}
+	return all
+}
+
+func (w *World) describeActive() Color {
+	active := w.status().Active
+	color := w.describeColor(RoleActive, active.Color)
+	color.Name = summary.VersionsOf(w.status()).Active
+	color.Digest = active.Digest
+	color.RevisionNumber = active.RevisionNumber
+	color.Version = active.Version
+	color.Authors = active.Authors
+
+	color.About = fmt.Sprintf("epoch %d, since %s", active.Epoch, formatTime(active.StartTime.Time))
+	if active.CompletionTime == nil {
+		color.About += ", under observation"
+	}
+	return color
+}
+
+func (w *World) describePrevious() Color {
+	previous := w.status().Previous
+	color := w.describeColor(RolePrevious, previous.Color)
+	color.Name = summary.VersionsOf(w.status()).Previous
+	color.Digest = previous.Digest
+	color.RevisionNumber = previous.RevisionNumber
+	color.Version = previous.Version
+	color.Authors = previous.Authors
+
+	color.About = "available for a rollback during the observation"
+	if previous.ScaleDownTime != nil {
+		color.About = "available for a rollback until " + formatTime(previous.ScaleDownTime.Time)
+	}
+	if previous.Unhealthy != "" {
+		color.About += ", but not healthy"
+	}
+	return color
+}
+
+func (w *World) describeCandidate() Color {
+	status := w.status()
+	candidate := status.Candidate
+	color := w.describeColor(RoleCandidate, candidate.Color)
+	color.Name = summary.VersionsOf(status).Candidate
+	color.Pods = w.podsWith(v1alpha1.RevisionLabel, candidate.RevisionHash, candidate.RevisionHash+v1alpha1.FirstPodSuffix)
+	color.Digest = candidate.Digest
+	color.RevisionNumber = candidate.RevisionNumber
+	color.Version = candidate.Version
+	color.Authors = candidate.Authors
+
+	colorRunsPrevious := status.Previous != nil && status.Previous.Color == candidate.Color
+	color.About = "since " + formatTime(candidate.StartTime.Time)
+	if candidate.Halted != nil {
+		color.About = fmt.Sprintf("halted at %s (%s)", formatTime(candidate.Halted.Time.Time), candidate.Halted.Reason)
+	} else if colorRunsPrevious {
+		color.About += ", starts when " + w.colorNameOr(candidate.Color, "the previous revision") + " is no longer needed for a rollback"
+	}
+
+	if deployment := w.Deployments[candidate.Color]; deployment != nil {
+		outdatedPods := deployment.Status.Replicas - deployment.Status.UpdatedReplicas // they run an earlier candidate
+		color.Ready = new(max(0, deployment.Status.ReadyReplicas-outdatedPods))
+	}
+	if colorRunsPrevious {
+		color.Ready = nil
+		color.Replicas = nil
+		color.Services = nil
+		color.Pods = nil
+	}
+	return color
+}
+
+// colorNameOr returns the name of a color, or another text for a Release without colors.
+func (w *World) colorNameOr(c v1alpha1.Color, otherwise string) string {
+	if !w.Release.Spec.HasColors() {
+		return otherwise
+	}
+	return string(c)
+}
+
+// describeColor returns a Color with its Pods and Services. The caller adds the revision.
+func (w *World) describeColor(role string, color v1alpha1.Color) Color {
+	described := Color{Color: v1alpha1.Color(w.colorNameOr(color, "")), Role: role, Pods: w.podsWith(v1alpha1.ColorLabel, string(color))}
+	if deployment := w.Deployments[color]; deployment != nil {
+		described.Ready = &deployment.Status.ReadyReplicas
+		described.Replicas = new(ptr.Deref(deployment.Spec.Replicas, 1))
+	}
+	for _, ref := range w.Release.Spec.Services {
+		for _, name := range []string{ref.Name, ref.PreviewServiceName()} {
+			if w.serviceSelects(name, color) {
+				described.Services = append(described.Services, name)
+			}
+		}
+	}
+	return described
+}
+
+// serviceSelects reports whether a Service selects the Pods of a color. It is false if the World lacks the Service.
+func (w *World) serviceSelects(name string, color v1alpha1.Color) bool {
+	svc := w.Services[name]
+	if svc == nil || svc.Spec.Selector[v1alpha1.ReleaseLabel] != w.Release.Name {
+		return false
+	}
+	selectsBothColors := svc.Spec.Selector[v1alpha1.RoutableLabel] != ""
+	return selectsBothColors || svc.Spec.Selector[v1alpha1.ColorLabel] == string(color)
+}
+
+// mainReason returns the message of the most important condition. Problems come first.
+func mainReason(rel *v1alpha1.Release) (message string, isProblem bool) {
+	status := &rel.Status
+	find := func(conditionType string) metav1.Condition {
+		return ptr.Deref(meta.FindStatusCondition(status.Conditions, conditionType), metav1.Condition{})
+	}
+	stalled := find(v1alpha1.ConditionStalled)
+	ready := find(v1alpha1.ConditionReady)
+	approved := find(v1alpha1.ConditionApproved)
+
+	switch {
+	case stalled.Status == metav1.ConditionTrue:
+		return stalled.Message, true
+	case status.Active != nil && isUnavailable(status):
+		return find(v1alpha1.ConditionAvailable).Message, true
+	case ready.Status == metav1.ConditionFalse && status.Phase != v1alpha1.PhaseAwaitingApproval:
+		return ready.Message, false
+	case approved.Type != "" && status.Candidate != nil && status.Phase != v1alpha1.PhaseObserving:
+		return approved.Message, false
+	case ready.Type != "":
+		return ready.Message, false
+	}
+	return "The operator has not processed this Release yet. " +
+		"Check that the operator is running: kubectl get deployments -n countersign-system", true
+}
+
+// approvedHasReason reports whether the condition Approved has one of the reasons.
+func approvedHasReason(rel *v1alpha1.Release, reasons ...string) bool {
+	c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved)
+	return c != nil && slices.Contains(reasons, c.Reason)
+}
+
+// unprocessedSpecNotes returns a note if the status does not describe the latest spec yet.
+func unprocessedSpecNotes(rel *v1alpha1.Release) []string {
+	if seen := rel.Status.ObservedGeneration; seen == 0 || seen >= rel.Generation {
+		return nil
+	}
+	return []string{"The operator has not processed the latest spec yet. " +
+		"If this does not change, check that the operator is running: kubectl get deployments -n countersign-system"}
+}
+
+// Overview is the output of kubectl countersign status without a name. It lists the
+// Releases of a namespace, and begins with those that cannot continue.
+type Overview struct {
+	Namespace string   `json:"namespace"`
+	Releases  []Report `json:"releases"`
+}
+
+// OverviewOf needs only the Releases, so the command reads no other objects.
+func OverviewOf(namespace string, releases []v1alpha1.Release, now time.Time) Overview {
+	var withProblem, others []Report
+	for i := range releases {
+		report := ReportOf(&World{Release: releases[i], Now: now})
+		if report.Wrong {
+			withProblem = append(withProblem, report)
+		} else {
+			others = append(others, report)
+		}
+	}
+	return Overview{Namespace: namespace, Releases: append(withProblem, others...)}
+}

@@ -1,0 +1,327 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/client/rights"
+	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/rulekinds"
+)
+
+// Way is a way in which one person or program could ship or run code without an approval.
+type Way struct {
+	Name string `json:"name"`
+	// Decision is its number among the ten decisions of SECURITY.md, or 0.
+	Decision int `json:"decision,omitempty"`
+	// State is open, trusted, intact or unknown. It is empty if the plugin does not examine this way.
+	State string `json:"state,omitempty"`
+	Says  string `json:"says"`
+	// Grants are the subjects who can go this way, each with the binding that allows it.
+	Grants []rights.Grant `json:"grants,omitempty"`
+	Remedy string         `json:"remedy,omitempty"`
+}
+
+func (w Way) label() string {
+	if w.Decision == 0 {
+		return w.Name
+	}
+	return fmt.Sprintf("%s (%d)", w.Name, w.Decision)
+}
+
+const (
+	writeVerbs = "create update patch"
+	// unbind is the remedy for each way that only RBAC can close.
+	unbind = "remove each subject from its binding, and give it a role without this right"
+)
+
+var (
+	ourGroup = v1alpha1.GroupVersion.Group
+
+	runPods = []rights.Right{
+		rights.To(writeVerbs, "", "pods pods/ephemeralcontainers replicationcontrollers"),
+		rights.To("get create", "", "pods/exec pods/attach"),
+		rights.To(writeVerbs, "apps", "deployments replicasets statefulsets daemonsets"),
+		rights.To(writeVerbs, "batch", "jobs cronjobs"),
+	}
+	// The verb patch on Releases only allows votes and requests.
+	writeRevisions = []rights.Right{
+		rights.To("create update", ourGroup, "releases"),
+		rights.To(writeVerbs, "apps", "deployments"),
+		rights.To(writeVerbs, "", "configmaps secrets"),
+	}
+	useAccounts = slices.Concat(runPods, []rights.Right{
+		rights.To("impersonate", "", "serviceaccounts"),
+		rights.To("impersonate:serviceaccount", "authentication.k8s.io", "serviceaccounts"),
+		rights.To("create", "", "serviceaccounts/token"),
+		rights.To("get list watch", "", "secrets"),
+	})
+)
+
+// examination collects the ways of one namespace.
+type examination struct {
+	*Gate
+	ways []Way
+	// administrators may do everything. They would appear under each way, and bury the other subjects.
+	administrators []rights.Grant
+}
+
+func examineWays(g *Gate) []Way {
+	e := examination{Gate: g, administrators: g.RBAC.WhoMay("", rights.To("*", "*", "*"))}
+	if g.PoliciesHidden {
+		e.ways = append(e.ways, Way{Name: "policies", State: StateUnknown, Says: "You cannot see the answers to decisions 1 to 4"})
+	} else {
+		e.examineAuthors()
+		e.examinePods()
+	}
+	e.examineTraffic()
+	e.examineCluster()
+	e.examineAccounts()
+	return e.ways
+}
+
+// whoMay leaves out the cluster administrators, the controllers of Kubernetes, and Countersign itself.
+func (e *examination) whoMay(namespace string, anyOf ...rights.Right) []rights.Grant {
+	return slices.DeleteFunc(e.RBAC.WhoMay(namespace, anyOf...), func(grant rights.Grant) bool {
+		subject := grant.Subject
+		isController := subject.Namespace == metav1.NamespaceSystem || strings.HasPrefix(subject.Name, "system:kube-")
+		isOfKubernetes := isController && strings.HasPrefix(grant.Binding.Name, "system:")
+		isOurs := subject.Namespace == e.OperatorNamespace && strings.HasPrefix(subject.Name, "countersign-")
+		return isOfKubernetes || isOurs || slices.Contains(e.administrators, grant)
+	})
+}
+
+// addByRBAC adds a way that is open to its Grants. Its Says completes the words "These subjects can".
+func (e *examination) addByRBAC(way Way) {
+	switch {
+	case len(way.Grants) > 0:
+		if way.State == StateTrusted {
+			way.Remedy = "remove each subject from its binding, unless you trust it or Kubernetes needs it"
+		}
+		way.State = cmp.Or(way.State, StateOpen)
+		way.Says = "These subjects can " + way.Says
+		way.Remedy = cmp.Or(way.Remedy, unbind)
+	case len(e.HiddenRBAC) > 0:
+		way.State = StateUnknown
+		way.Says = "You cannot see who can " + way.Says
+	default:
+		way.State = StateIntact
+		way.Says = "Apart from administrators, the plugin found no binding that lets a subject " + way.Says
+		way.Remedy = ""
+	}
+	e.ways = append(e.ways, way)
+}
+
+// addUnlessPolicy adds a way that a setting of any policy closes.
+func (e *examination) addUnlessPolicy(setting string, hasSetting func(approval.Policy) bool, way Way) {
+	if i := slices.IndexFunc(e.Policies, hasSetting); i >= 0 {
+		says := fmt.Sprintf("ApprovalPolicy %s sets %s", e.Policies[i].Name, setting)
+		e.ways = append(e.ways, Way{Name: way.Name, Decision: way.Decision, State: StateIntact, Says: says})
+		return
+	}
+	way.State = StateOpen
+	way.Remedy = "set " + setting + " in an ApprovalPolicy"
+	e.ways = append(e.ways, way)
+}
+
+func (e *examination) examineAuthors() {
+	if !approval.AcceptsVotes(e.Policies) {
+		e.addUnlessPolicy("rules", func(approval.Policy) bool { return false }, Way{
+			Name:   "no approvers",
+			Says:   "No policy requires an approval in namespace " + e.Namespace,
+			Grants: e.whoMay(e.Namespace, writeRevisions...),
+		})
+	}
+	var approvers []string
+	for _, policy := range e.Policies {
+		for _, rule := range policy.Rules {
+			approvers = slices.Concat(approvers, rule.Groups, rule.Users)
+		}
+	}
+	slices.Sort(approvers)
+	anApprover := "An approver" + formatUnlessEmpty(wording.Few(slices.Compact(approvers), othersShown), " (%s)")
+	attestsImages := func(p approval.Policy) bool { return p.Attestations != nil && len(p.Attestations.Images) > 0 }
+	e.addUnlessPolicy("requirements.attestations.images", attestsImages, Way{
+		Name: "authors of code", Decision: 1,
+		Says: anApprover + " who wrote the code of an image can approve it",
+	})
+	e.addUnlessPolicy("unknownAuthorPolicy: Refuse", func(p approval.Policy) bool { return p.RefuseUnknownAuthor }, Way{
+		Name: "unknown authors", Decision: 4,
+		Says: anApprover + " can vote on their own change if a program applies it. One more person has to approve then",
+	})
+}
+
+func (e *examination) examinePods() {
+	e.addUnlessPolicy("requirements.start: AfterApproval", func(p approval.Policy) bool { return p.ApprovalBeforeStart }, Way{
+		Name: "candidates", Decision: 2,
+		Says:   "Authors can run a candidate with any Secret of the namespace before its approval",
+		Grants: e.whoMay(e.Namespace, writeRevisions...),
+	})
+	refusesOthers := func(p approval.Policy) bool { return p.OtherWorkloads.Action == v1alpha1.RefuseOthers }
+	e.addUnlessPolicy("otherWorkloads.action: Refuse and requirements.start: AfterApproval", refusesOthers, Way{
+		Name: "other Pods", Decision: 3,
+		Says:   "People can run Pods outside a Release, or commands in approved Pods",
+		Grants: e.whoMay(e.Namespace, runPods...),
+	})
+	if slices.ContainsFunc(e.Policies, refusesOthers) {
+		e.addByRBAC(Way{
+			Name: "debugging", Decision: 3,
+			Says:   "run commands in approved Pods, with the verb debug on Releases",
+			Grants: e.whoMay(e.Namespace, rights.To("debug", ourGroup, "releases")),
+		})
+	}
+	for _, policy := range e.Policies {
+		hasExceptions := len(policy.OtherWorkloads.Except) > 0 || e.Now.Before(policy.AdoptionUntil)
+		if refusesOthers(policy) && hasExceptions {
+			e.addByRBAC(Way{
+				Name: "exceptions", Decision: 3,
+				Says:   "start the Pods that ApprovalPolicy " + policy.Name + " excepts or adopts, with their own configuration",
+				Grants: e.whoMay(e.Namespace, runPods...),
+				Remedy: "remove otherWorkloads.except and adoptions from that policy",
+			})
+		}
+		for _, program := range policy.Programs {
+			says := fmt.Sprintf("ApprovalPolicy %s trusts %s with %v", policy.Name, program.User, program.May)
+			e.ways = append(e.ways, Way{Name: "programs", State: StateTrusted, Says: says})
+		}
+	}
+}
+
+func (e *examination) examineTraffic() {
+	e.addByRBAC(Way{
+		Name: "deletion", Decision: 6,
+		Says:   "delete a Release, and then use the names of its Services for any code",
+		Grants: e.whoMay(e.Namespace, rights.To("delete deletecollection", ourGroup, "releases"), rights.To("delete", "", "namespaces")),
+	})
+	var writeRoutes []rights.Right
+	for _, kind := range rulekinds.Routes {
+		writeRoutes = append(writeRoutes, rights.To(writeVerbs, kind.Group, kind.Resource))
+	}
+	e.addByRBAC(Way{
+		Name: "routes", Decision: 7,
+		Says:   "send users to any Service, by editing an Ingress or another route",
+		Grants: e.whoMay(e.Namespace, writeRoutes...),
+	})
+
+	var previews []string
+	for i := range e.Releases {
+		for _, service := range e.Releases[i].RoutedServices() {
+			previews = append(previews, service.PreviewServiceName())
+		}
+	}
+	slices.Sort(previews)
+	for _, preview := range slices.Compact(previews) {
+		for _, route := range e.Routes {
+			if rulekinds.NamesService(&route, preview) {
+				e.ways = append(e.ways, Way{
+					Name: "preview", Decision: 7, State: StateOpen,
+					Says:   fmt.Sprintf("%s %s reaches unapproved versions through %s", route.GetKind(), route.GetName(), preview),
+					Remedy: "route to the Service of the Release instead, or let only testers reach this route",
+				})
+			}
+		}
+	}
+}
+
+func (e *examination) examineCluster() {
+	inSystem := slices.Concat(e.whoMay(e.OperatorNamespace, useAccounts...), e.whoMay(metav1.NamespaceSystem, useAccounts...))
+	e.addByRBAC(Way{
+		Name:   "system namespaces",
+		Says:   "use the keys or the accounts in " + e.OperatorNamespace + " or kube-system",
+		Grants: withoutRepeats(inSystem),
+	})
+	e.addByRBAC(Way{
+		Name:   "escalation",
+		Says:   "gain any right in the namespace, with the verb bind or escalate",
+		Grants: e.whoMay(e.Namespace, rights.To("bind escalate", rbacv1.GroupName, "roles clusterroles")),
+	})
+	e.addByRBAC(Way{
+		Name: "policy owners", State: StateTrusted,
+		Says:   "change who has to approve",
+		Grants: e.whoMay("", rights.To(writeVerbs+" delete deletecollection", ourGroup, "approvalpolicies checktemplates")),
+	})
+
+	says := "act as any user, such as a controller of Kubernetes"
+	if e.Logins.TrustImpersonation() {
+		says += ". This cluster trusts an access proxy, so they can also vote in any name"
+	}
+	e.addByRBAC(Way{
+		Name: "impersonation", State: StateTrusted,
+		Says: says,
+		Grants: e.RBAC.WhoMay("",
+			rights.To("impersonate", "", "users groups"),
+			rights.To("impersonate:user-info", "authentication.k8s.io", "users groups")),
+	})
+	e.addByRBAC(Way{
+		Name: "administrators", Decision: 10, State: StateTrusted,
+		Says: "remove the admission policies, restore a backup, or act as a node",
+		Grants: slices.Concat(e.administrators, e.whoMay("",
+			rights.To(writeVerbs+" delete deletecollection", "admissionregistration.k8s.io",
+				"validatingadmissionpolicies validatingadmissionpolicybindings mutatingadmissionpolicies mutatingwebhookconfigurations"),
+			rights.To("update patch delete", "apiextensions.k8s.io", "customresourcedefinitions"),
+			rights.To("restore", ourGroup, "releases"),
+			rights.To("get create", "", "nodes/proxy"),
+			rights.To("update patch", "certificates.k8s.io", "certificatesigningrequests/approval"))),
+	})
+}
+
+// The role edit can use each ServiceAccount of its namespace. examineAccounts adds that way if such an account has a way of its own.
+func (e *examination) examineAccounts() {
+	var accounts []string
+	for _, way := range e.ways {
+		for _, grant := range way.Grants {
+			if grant.Subject.HasAccountIn(e.Namespace) && !slices.Contains(accounts, grant.Subject.String()) {
+				accounts = append(accounts, grant.Subject.String())
+			}
+		}
+	}
+	if len(accounts) > 0 {
+		e.addByRBAC(Way{
+			Name:   "ServiceAccounts",
+			Says:   "use the rights that this list names for " + strings.Join(accounts, ", "),
+			Grants: e.whoMay(e.Namespace, useAccounts...),
+		})
+	}
+}
+
+func withoutRepeats(grants []rights.Grant) (unique []rights.Grant) {
+	for _, grant := range grants {
+		if !slices.Contains(unique, grant) {
+			unique = append(unique, grant)
+		}
+	}
+	return unique
+}
+
+// listUnexamined names what neither the policies nor RBAC decide, and what the user is not allowed to read.
+func listUnexamined(g *Gate) []Way {
+	ways := []Way{
+		{Name: "pipelines", Decision: 1, Says: "who controls Git, builds, signing keys and the values that Helm stores"},
+		{Name: "people", Decision: 5, Says: "who is in a group, and who has two accounts"},
+		{Name: "other routes", Decision: 7, Says: "DNS, meshes, other kinds of routes, routes in other namespaces, and other Services"},
+		{Name: "addresses", Decision: 8, Says: "whether a Service with externalIPs, or a Pod with a hostPort or NET_RAW, can take traffic"},
+		{Name: "records", Decision: 9, Says: "who can reach etcd, and whether the bucket has an object lock"},
+		{Name: "other rights", Decision: 10, Says: "rights from a cloud or on nodes, and who can use ServiceAccounts of other namespaces"},
+		{Name: "adoption", Says: "what people change before the first promotion of a Release"},
+		{Name: "data", Says: "what Pods read at run time, such as volumes, databases and live configuration"},
+	}
+	hidden := slices.Concat(g.HiddenRBAC, g.HiddenRoutes)
+	if g.PoliciesHidden {
+		hidden = append(hidden, "ApprovalPolicies")
+	}
+	if len(hidden) > 0 {
+		says := strings.Join(hidden, ", ") + ". To list them, you need ClusterRole auditor"
+		ways = append(ways, Way{Name: "hidden from you", Says: says})
+	}
+	return ways
+}

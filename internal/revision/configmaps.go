@@ -1,0 +1,66 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package revision
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+)
+
+// ChangedConfigMaps returns the ConfigMaps of rev, and of the revision that it adopted, whose data base does not have under
+// the same name. Both revisions can be nil.
+func ChangedConfigMaps(base, rev *Revision) (changed []v1alpha1.ConfigCopy) {
+	if rev == nil {
+		return nil
+	}
+	for _, config := range rev.Config {
+		if config.Kind != v1alpha1.ConfigMap || config.Absent {
+			continue
+		}
+		if base == nil || !slices.Contains(base.Config, config) {
+			changed = append(changed, config)
+		}
+	}
+	return append(changed, ChangedConfigMaps(base, rev.Adopted)...)
+}
+
+// ConfigMapsToCompare returns the ConfigMaps whose data Diff needs, from both revisions. before can be nil.
+func ConfigMapsToCompare(before, after *Revision) []v1alpha1.ConfigCopy {
+	if before != nil {
+		before = &Revision{Config: before.Config} // without the revision that it adopted
+	}
+	return append(ChangedConfigMaps(before, after), ChangedConfigMaps(after, before)...)
+}
+
+// maxReadBytes limits the memory for the result of ReadConfigMaps.
+const maxReadBytes = 8 << 20
+
+// ReadConfigMaps returns the data that Diff needs. get reads the ConfigMap with a name. The result lacks the copies that no longer
+// exist, and those after the first 8 MiB.
+//
+//guard:i18
+func ReadConfigMaps(before, after *Revision, get func(name string, into *corev1.ConfigMap) error) (ConfigMaps, error) {
+	data := ConfigMaps{}
+	size := 0
+	for _, config := range ConfigMapsToCompare(before, after) {
+		if size > maxReadBytes {
+			break
+		}
+		configMap := &corev1.ConfigMap{}
+		err := get(config.Copy, configMap)
+		if apierrors.IsNotFound(err) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		size += configMap.Size()
+		data[configcopy.NewHasher(nil).ConfigMap(configMap)] = configMap
+	}
+	return data, nil
+}

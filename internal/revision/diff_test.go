@@ -1,0 +1,255 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package revision
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"pgregory.net/rapid"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/text/jsondiff"
+)
+
+func podWith(image string) corev1.PodTemplateSpec {
+	return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}}}
+}
+
+func stepWith(name, image string) v1alpha1.Step {
+	return v1alpha1.Step{Name: name, Job: v1alpha1.StepJob{Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"app","image":"` + image + `"}]}}`)}}}
+}
+
+// everything returns a revision with one thing of each kind.
+func everything() *Revision {
+	r := &Revision{
+		Kind: kind, Owner: Owner{"cluster", "prod", "shop", "uid"}, Number: 1, SpecHash: "spec",
+		Spec: Settings{
+			Services: []v1alpha1.ServiceRef{{Name: "shop"}}, Steps: []v1alpha1.Step{stepWith("migrate", "db:1"), stepWith("seed", "db:1")},
+			Checks: &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{{Name: "smoke", PeriodSeconds: 1}}},
+		},
+		Workloads: []v1alpha1.Workload{
+			{Kind: v1alpha1.BlueGreen, Template: podWith("app:v1@sha256:1")}, {Kind: v1alpha1.PartWorker, Name: "mail", Template: podWith("app:v1")}, {Kind: v1alpha1.PartCronJob, Name: "invoices"},
+		},
+		Services: []Service{{Name: "shop", Ports: []corev1.ServicePort{{Name: "http", Port: 80}}}},
+		Config:   []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "log", Copy: "shop-log-1", Hash: "info"}, {Kind: v1alpha1.Secret, Name: "key", Copy: "shop-key-1", Hash: "hmac:1"}},
+		Images:   []string{"app:v1@sha256:1"},
+		Sources:  []v1alpha1.Source{{Hash: "source"}},
+	}
+	*r.Workloads[2].Pod() = podWith("app:v1")
+	return r
+}
+
+var levels = ConfigMaps{
+	"info":  {Data: map[string]string{"level": "info"}},
+	"debug": {Data: map[string]string{"level": "debug"}, BinaryData: map[string][]byte{"evil.conf": []byte("x")}},
+}
+
+func TestDiff(t *testing.T) {
+	const image = "spec.containers[app].image"
+	for _, row := range []struct {
+		name   string
+		change func(*Revision)
+		want   string
+	}{
+		{"nothing", func(*Revision) {}, ""},
+		{"only the number", func(r *Revision) { r.Number = 2 }, `Number and hashes|~ number: "1" -> "2"`},
+		{"a new tag", func(r *Revision) {
+			r.Number, r.SpecHash, r.Workloads[0].Template, r.Images = 2, "other", podWith("app:v2@sha256:2"), append(r.Images, "app:v2@sha256:2")
+		}, `Pod template|~ ` + image + `: app:v1 -> app:v2|Image digests|+ ["app:v2"]: sha256:2`},
+		{"a tag that moved", func(r *Revision) {
+			r.Workloads[0].Template, r.Images = podWith("app:v1@sha256:2"), []string{"app:v1@sha256:2"}
+		},
+			`Image digests|~ ["app:v1"]: sha256:1 -> sha256:2`},
+		{"a digest that an author wrote", func(r *Revision) { r.Workloads[1].Template = podWith("app:v1@sha256:3") }, "Worker mail|~ template." + image + ": app:v1 -> app:v1@sha256:3"},
+		{"a schedule", func(r *Revision) { r.Workloads[2].CronJob.Schedule = "@hourly" }, `CronJob invoices|~ schedule: "" -> @hourly`},
+		{"a step", func(r *Revision) { r.Spec.Steps[1] = stepWith("seed", "db:2") }, "Step seed|~ template." + image + ": db:1 -> db:2"},
+		{"the order of steps", func(r *Revision) { slices.Reverse(r.Spec.Steps) }, `Parameters|~ steps: ["migrate","seed"] -> ["seed","migrate"]`},
+		{"a check", func(r *Revision) { r.Spec.Checks.BeforeSwitch[0].PeriodSeconds = 7 }, "Checks|~ beforeSwitch[smoke].periodSeconds: 1 -> 7"},
+		{"a port", func(r *Revision) { r.Services[0].Ports[0].Port = 81 }, "Service shop|~ ports[http].port: 80 -> 81"},
+		{"a setting", func(r *Revision) { r.Spec.Irreversible = true }, "Parameters|+ irreversible: true"},
+		{"sec/173 binary data", func(r *Revision) { r.Config[0].Hash, r.Config[0].Copy = "debug", "shop-log-2" },
+			`ConfigMap log|+ binaryData["evil.conf"]: eA==|~ data.level: info -> debug`},
+		{"another Secret", func(r *Revision) { r.Config[1].Name = "new" }, "Secret new (added)|+ hash: hmac:1|Secret key (removed)|- hash: hmac:1"},
+		{"sec/91 the name of a copy", func(r *Revision) {
+			c := &r.Workloads[0].Template.Spec.Containers[0]
+			c.Args, c.EnvFrom = []string{"shop-log-1"}, []corev1.EnvFromSource{{ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "shop-log-1"}}}}
+		}, `Pod template|+ spec.containers[app].args: ["shop-log-1"]|+ spec.containers[app].envFrom[0].configMapRef.name: log`},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			b := everything()
+			row.change(b)
+			if got := strings.ReplaceAll(strings.Join(Lines(Diff(everything(), b, levels)), "|"), "|  ", "|"); got != row.want {
+				t.Errorf("got  %s\nwant %s", got, row.want)
+			}
+		})
+	}
+}
+
+func TestDiffShowsAllOfWhatRanBeforeAnAdoption(t *testing.T) {
+	b := everything()
+	b.Adopted = everything()
+	b.Adopted.Config = append(b.Adopted.Config, v1alpha1.ConfigCopy{Kind: v1alpha1.ConfigMap, Name: "legacy", Hash: "debug"})
+	b.Adopted.Workloads[0].Template = podWith("app:v0")
+	text := strings.Join(Lines(Diff(nil, b, levels)), "\n")
+	for _, want := range []string{
+		"Pod template\n  ~ spec.containers[app].image: app:v0 -> app:v1", "Rollback target: ConfigMap log\n  + data.level: info",
+		"Rollback target: ConfigMap legacy\n  + binaryData[\"evil.conf\"]: eA==\n  + data.level: debug", "Rollback target: Worker mail\n",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q in\n%s", want, text)
+		}
+	}
+	if text := fmt.Sprint(Lines(Diff(b, everything(), levels))); strings.Contains(text, "Rollback target") {
+		t.Errorf("the next diff shows the adoption again: %s", text)
+	}
+}
+
+// mutate sets one random field below a value, and returns its path. It creates the objects and lists on the way.
+func mutate(t *rapid.T, v reflect.Value) string {
+	switch raw, isRaw := v.Addr().Interface().(*runtime.RawExtension); {
+	case isRaw:
+		*raw = stepWith("", "mutated").Job.Template
+	case v.Kind() == reflect.Pointer:
+		if v.IsNil() {
+			v.Set(reflect.New(v.Type().Elem()))
+		}
+		return mutate(t, v.Elem())
+	case v.Kind() == reflect.Slice:
+		if v.Len() == 0 {
+			v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		}
+		return mutate(t, v.Index(rapid.IntRange(0, v.Len()-1).Draw(t, "item")))
+	case v.Kind() == reflect.Map:
+		key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+		key.SetString("mutated")
+		v.Set(reflect.MakeMap(v.Type()))
+		v.SetMapIndex(key, value)
+	case v.Kind() == reflect.Struct && v.NumField() > 0:
+		if i := rapid.IntRange(0, v.NumField()-1).Draw(t, "field"); v.Field(i).CanSet() {
+			return "." + v.Type().Field(i).Name + mutate(t, v.Field(i))
+		}
+	case v.Kind() == reflect.String:
+		v.SetString("mutated")
+	case v.Kind() == reflect.Bool:
+		v.SetBool(!v.Bool())
+	case v.CanInt():
+		v.SetInt(v.Int() + 7)
+	}
+	return ""
+}
+
+// Each field that changes the digest changes the diff. Beside a new number, only what identifies the revision stays unseen.
+func TestDiffLeavesOutNothingThatTheDigestCovers(t *testing.T) {
+	identifies := []string{".Kind", ".Owner", ".Number", ".SpecHash", ".Sources", ".Config.Copy", ".Services.PortsHash"}
+	rapid.Check(t, func(t *rapid.T) {
+		for range 3 {
+			a, b := everything(), everything()
+			a.Adopted, b.Adopted = everything(), everything()
+			field := mutate(t, reflect.ValueOf(b).Elem())
+			before, _ := digest.Content(a)
+			after, err := digest.Content(b)
+			if differs := string(before) != string(after); err == nil && differs != (len(Lines(Diff(a, b, nil))) > 0) {
+				t.Fatalf("%s changes the digest: %t, and the diff is %q", field, differs, Lines(Diff(a, b, nil)))
+			}
+			field = strings.ReplaceAll(field, ".Adopted", "")
+			if b.Number++; err != nil || string(before) == string(after) || slices.ContainsFunc(identifies, func(p string) bool { return strings.HasPrefix(field, p) }) {
+				continue
+			}
+			if slices.ContainsFunc(Diff(a, b, nil), func(s Section) bool { return s.Name == "Number and hashes" }) {
+				t.Fatalf("no section has %s: %s", field, jsondiff.Compare("", a, b))
+			}
+		}
+	})
+}
+
+func TestAGeneratedConfigMapIsComparedWithTheOneThatItReplaces(t *testing.T) {
+	using := func(names ...string) *Revision {
+		r := &Revision{Workloads: []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: podWith("app:v1")}}}
+		pod := &r.Workloads[0].Template.Spec
+		for _, name := range names {
+			volume, _, _ := strings.Cut(name, "-")
+			source := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "copy-" + name}}
+			pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{ConfigMap: source}})
+			r.Config = append(r.Config, v1alpha1.ConfigCopy{Kind: v1alpha1.ConfigMap, Name: name, Copy: "copy-" + name, Hash: name})
+		}
+		return r
+	}
+	data := ConfigMaps{
+		"log-a":  {Data: map[string]string{"format": "json", "level": "info"}},
+		"log-b":  {Data: map[string]string{"format": "json", "level": "debug"}},
+		"mail-a": {Data: map[string]string{"format": "json"}},
+	}
+	for after, want := range map[string]string{
+		"log-b":  "ConfigMap log-b (replaces log-a)|  ~ data.level: info -> debug",
+		"mail-a": "ConfigMap mail-a (added)|  + data.format: json|ConfigMap log-a (removed)|  - data.format: json|  - data.level: info",
+	} {
+		if got := strings.Join(Lines(Diff(using("log-a"), using(after), data)), "|"); !strings.HasSuffix(got, want) {
+			t.Errorf("got %s\nwant %s at its end", got, want)
+		}
+	}
+}
+
+func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
+	version := func(tag, configMap string) *Revision {
+		return &Revision{
+			Workloads: []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: podWith("app:" + tag)}},
+			Images:    []string{"app:" + tag + "@sha256:" + tag},
+			Config:    []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: configMap, Hash: configMap}},
+		}
+	}
+	withoutChecks := version("v1", "settings-a")
+	active := version("v1", "settings-a")
+	active.Spec.Checks = everything().Spec.Checks
+	withChecks := func(r *Revision) *Revision {
+		r.Spec.Checks = active.Spec.Checks
+		return r
+	}
+	withAliases := func(addresses ...string) *Revision {
+		r := withChecks(version("v1", "settings-a"))
+		pod := &r.Workloads[0].Template.Spec
+		for _, address := range addresses {
+			pod.HostAliases = append(pod.HostAliases, corev1.HostAlias{IP: address})
+		}
+		return r
+	}
+	for name, tc := range map[string]struct {
+		first, second *Revision
+		share         bool
+	}{
+		"the same image":                      {withChecks(version("v2", "settings-b")), withChecks(version("v2", "settings-c")), true},
+		"the same ConfigMap":                  {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-b")), true},
+		"an item at another position":         {withAliases("192.0.2.1"), withAliases("192.0.2.2", "192.0.2.1"), true},
+		"another item":                        {withAliases("192.0.2.1"), withAliases("192.0.2.2"), false},
+		"both remove a check":                 {withoutChecks, version("v3", "settings-c"), true},
+		"both replace a tag, and a ConfigMap": {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-c")), false},
+	} {
+		second := HashChanges(active, tc.second, nil)
+		if share := slices.ContainsFunc(HashChanges(active, tc.first, nil), func(hash string) bool { return slices.Contains(second, hash) }); share != tc.share {
+			t.Errorf("%s: they share a hash: %t", name, share)
+		}
+	}
+}
+
+func TestTheRemovalOfAKeyOfASecretIsAChange(t *testing.T) {
+	secret := func(keys map[string]string) *Revision {
+		config := v1alpha1.ConfigCopy{Kind: v1alpha1.Secret, Name: "db", Hash: fmt.Sprint(keys)}
+		return &Revision{Config: []v1alpha1.ConfigCopy{config}, SecretKeys: map[string]map[string]string{"db": keys}}
+	}
+	active := secret(map[string]string{"user": "1", "tls": "1"})
+	removal := sets.New(HashChanges(active, secret(map[string]string{"user": "1"}), nil)...)
+	if !removal.HasAny(HashChanges(active, secret(map[string]string{"user": "2"}), nil)...) {
+		t.Error("the removal has no hash of its own")
+	}
+	if removal.HasAny(HashChanges(active, secret(map[string]string{"user": "2", "tls": "1"}), nil)...) {
+		t.Error("the removal shares a hash with another change")
+	}
+}

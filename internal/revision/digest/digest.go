@@ -1,0 +1,153 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package digest
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/placement"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Each hash includes its kind, so that a hash of one kind never matches another. If existing
+// specs must be approved again, increase the version. A new field needs no new version if it is
+// optional and has no default.
+const (
+	kindSpec     = "countersign.dev/spec/v1"
+	kindTemplate = "countersign.dev/template/v1"
+	kindPart     = "countersign.dev/part/v1"
+)
+
+// shortDigits is the length of the hash of a spec or revision. It is short enough for a label, and long enough that
+// nobody can find two specs with the same hash.
+const shortDigits = 32
+
+// OfContent returns the digest that people vote on, for the output of Content. It is "sha256:" and 64 lower-case hex digits.
+func OfContent(content string) string {
+	sum := sha256.Sum256([]byte(content))
+	return "sha256:" + hex.EncodeToString(sum[:])
+}
+
+// SpecHash returns a hash of a spec, with 32 lower-case hex digits. It ignores the same fields as
+// the digest. It is for names of objects and for detecting changes. Approvals use the digest of a revision.
+func SpecHash(spec v1alpha1.ReleaseSpec) (string, error) {
+	sum, err := hashContent(struct {
+		Kind string               `json:"kind"`
+		Spec v1alpha1.ReleaseSpec `json:"spec"`
+	}{kindSpec, ApprovedSpec(spec)})
+	if err != nil {
+		return "", fmt.Errorf("hash of the spec: %w", err)
+	}
+	return hex.EncodeToString(sum)[:shortDigits], nil
+}
+
+// OfCandidate returns the digest that people can vote on, or an empty string. It compares the hash
+// of the spec and not its generation, because autoscalers increase that, too.
+//
+//guard:i6
+func OfCandidate(rel *v1alpha1.Release) string {
+	c := rel.Status.Candidate
+	if c == nil {
+		return ""
+	}
+	if specHash, err := SpecHash(rel.Spec); err != nil || specHash != c.SpecHash {
+		return ""
+	}
+	return c.Digest
+}
+
+// Rejectable returns the digest that people can reject, or an empty string. Unlike OfCandidate, it ignores the
+// spec. Otherwise an author could apply a faulty spec to prevent all vetoes, and restore the spec of the candidate later.
+func Rejectable(rel *v1alpha1.Release) string {
+	if c := rel.Status.Candidate; c != nil {
+		return c.Digest
+	}
+	return ""
+}
+
+// TemplateHash returns a hash of a Pod template without the operator's own labels. It is "sha256:"
+// and 64 lower-case hex digits, and the same for both colors.
+func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
+	sum, err := hashContent(struct {
+		Kind     string                 `json:"kind"`
+		Template corev1.PodTemplateSpec `json:"template"`
+	}{kindTemplate, ApprovedTemplate(template)})
+	if err != nil {
+		return "", fmt.Errorf("template hash: %w", err)
+	}
+	return "sha256:" + hex.EncodeToString(sum), nil
+}
+
+// ApprovedSpec returns a spec without the fields that people can change without an approval.
+func ApprovedSpec(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
+	spec.Replicas = nil
+	spec.PreviewReplicas = nil
+	spec.AbortScaleDownDelaySeconds = nil
+	spec.Paused = false
+	if spec.WorkloadRef != nil {
+		spec.Template = corev1.PodTemplateSpec{} // nothing uses it then
+	}
+	spec.Workers = slices.Clone(spec.Workers)
+	spec.CronJobs = slices.Clone(spec.CronJobs)
+	for i := range spec.Workers {
+		spec.Workers[i].Replicas = nil
+	}
+	for i := range spec.CronJobs {
+		spec.CronJobs[i].Suspend = nil
+	}
+	return spec
+}
+
+// ApprovedTemplate returns the fields of a template that approvals cover, which are the same for both colors. It
+// removes the labels and annotations of the operator. An annotation that should be a number or a hash stays if it has
+// any other value, because somebody could use that value to pass unapproved data to a Pod.
+//
+//guard:i1
+func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
+	template = placement.WithoutSeparation(template)
+	template.Labels = maps.Clone(template.Labels)
+	for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, v1alpha1.RevisionLabel, v1alpha1.RoutableLabel} {
+		delete(template.Labels, label)
+	}
+	template.Annotations = maps.Clone(template.Annotations)
+	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation) // it follows from the rest
+	if OriginOf(template) != "" {
+		delete(template.Annotations, v1alpha1.OriginAnnotation)
+	}
+	for _, annotation := range []string{v1alpha1.RestartsAnnotation, v1alpha1.WrittenAnnotation} {
+		if v1alpha1.ParseNumber(template.Annotations[annotation]) > 0 {
+			delete(template.Annotations, annotation)
+		}
+	}
+	return template
+}
+
+// hashContent returns the SHA-256 of the output of Content.
+func hashContent(v any) ([]byte, error) {
+	canonical, err := Content(v)
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.Sum256(canonical)
+	return sum[:], nil
+}
+
+// Content returns the canonical JSON of a value, without null members and empty lists.
+func Content(v any) ([]byte, error) {
+	canonical, err := Canonical(v)
+	if err != nil {
+		return nil, err
+	}
+	var tree any
+	if err := json.Unmarshal(canonical, &tree); err != nil {
+		return nil, fmt.Errorf("read JSON: %w", err)
+	}
+	return Canonical(removeEmptyMembers(tree))
+}

@@ -1,0 +1,36 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package imageref_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestImagesOfAllPods(t *testing.T) {
+	pod := func(image string) string { return `"template":{"spec":{"containers":[{"image":"` + image + `"}]}}` }
+	var spec v1alpha1.ReleaseSpec
+	if err := json.Unmarshal([]byte(`{"services":[{"name":"shop"}],
+		"template":{"spec":{"containers":[{"image":"app:1"}],"initContainers":[{"image":"init"}],"volumes":[{"image":{"reference":"volume"}}]}},
+		"workers":[{"name":"w"}], "cronJobs":[{"name":"c"}],
+		"steps":[{"name":"s","job":{`+pod("step")+`}}],
+		"checks":{"afterSwitch":[{"name":"k","job":{`+pod("app:1")+`}}]}}`), &spec); err != nil {
+		t.Fatal(err)
+	}
+	all := resolved.From(spec, resolved.Objects{})
+	for i, image := range []string{"worker", "cron"} {
+		part := &all.Parts()[i]
+		part.Unread = false
+		part.Pod().Spec.Containers = []corev1.Container{{Image: image}}
+	}
+	if got := strings.Join(imageref.All(all, []string{"app:1@sha256:a"}), " "); got != "app:1@sha256:a cron init step volume worker" {
+		t.Errorf("the images are %s", got)
+	}
+}

@@ -1,0 +1,155 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package resolved_test
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/resolved"
+)
+
+func decode[T any](t *testing.T, text string) *T {
+	t.Helper()
+	value := new(T)
+	if err := yaml.UnmarshalStrict([]byte(text), value); err != nil {
+		t.Fatal(err)
+	}
+	return value
+}
+
+func cluster(t *testing.T) (objects resolved.Objects) {
+	t.Helper()
+	objects.AddSource(decode[appsv1.Deployment](t, `{metadata: {name: shop}, spec: {replicas: 4, minReadySeconds: 7, strategy: {type: Recreate},
+		template: {spec: {containers: [{image: "shop:1", readinessProbe: {tcpSocket: {port: 8080}}}]}}}}`))
+	const job = `jobTemplate: {spec: {template: {spec: {containers: [{image: "cron:1"}]}}}}`
+	objects.AddSource(decode[batchv1.CronJob](t, `{metadata: {name: running}, spec: {`+job+`}}`))
+	objects.AddSource(decode[batchv1.CronJob](t, `{metadata: {name: stopped}, spec: {suspend: true, `+job+`}}`))
+	objects.AddSource(decode[batchv1.CronJob](t, `{metadata: {name: held, annotations: {countersign.dev/scheduled: "true"}},
+		spec: {suspend: true, `+job+`}}`))
+	objects.CheckTemplates = map[string]*v1alpha1.CheckTemplate{"ready": {Spec: v1alpha1.CheckTemplateSpec{ReadinessProbe: true}}}
+	return objects
+}
+
+// describe lists the fields of a workload that are set.
+func describe(w resolved.Workload) string {
+	text := fmt.Sprintf("%s/%s from %q", w.Kind, w.Name, w.Source)
+	for _, c := range w.Pod().Spec.Containers {
+		text += " " + c.Image
+	}
+	if w.Unread {
+		text += " unread"
+	}
+	if w.Replicas != nil {
+		text += fmt.Sprint(" replicas=", *w.Replicas)
+	}
+	if w.Suspend != nil {
+		text += fmt.Sprint(" suspend=", *w.Suspend)
+	}
+	if w.MinReadySeconds > 0 || w.Strategy.Type != "" {
+		text += fmt.Sprintf(" minReady=%d strategy=%s", w.MinReadySeconds, w.Strategy.Type)
+	}
+	if w.CronJob.Suspend != nil {
+		text += " with suspend in its content"
+	}
+	return text
+}
+
+func TestFrom(t *testing.T) {
+	const (
+		services = `services: [{name: shop}], `
+		inline   = `template: {spec: {containers: [{image: "inline:1"}]}}`
+	)
+	for _, tc := range []struct {
+		spec     string
+		replicas int32
+		want     []string
+	}{
+		{services + inline + `, replicas: 2`, 2, []string{`BlueGreen/ from "" inline:1`}},
+		{services + `workloadRef: {name: shop}`, 4, []string{`BlueGreen/ from "shop" shop:1`}},
+		{services + `workloadRef: {name: shop}, replicas: 2`, 2, []string{`BlueGreen/ from "shop" shop:1`}},
+		{services + `workloadRef: {name: gone}`, -1, []string{`BlueGreen/ from "gone" unread`}},
+		{inline + `, replicas: 2, minReadySeconds: 3, workers: [{name: w, workloadRef: {name: gone}}]`, 2, []string{
+			`Worker/main from "" inline:1 replicas=2 minReady=3 strategy=`,
+			`Worker/w from "gone" unread`,
+		}},
+		{`workloadRef: {name: shop}, minReadySeconds: 3, cronJobs: [{name: c, workloadRef: {name: gone}}]`, -1, []string{
+			`Worker/main from "shop" shop:1 replicas=4 minReady=7 strategy=Recreate`,
+			`CronJob/c from "gone" unread`,
+		}},
+		{`workers: [{name: w, replicas: 0, workloadRef: {name: shop}}]`, -1, []string{
+			`Worker/w from "shop" shop:1 replicas=0 minReady=7 strategy=Recreate`,
+		}},
+		{`cronJobs: [{name: a, workloadRef: {name: running}}, {name: b, workloadRef: {name: stopped}, suspend: false},
+			{name: c, workloadRef: {name: held}}, {name: d, workloadRef: {name: held}, suspend: true}]`, -1, []string{
+			`CronJob/a from "running" cron:1 suspend=false`,
+			`CronJob/b from "stopped" cron:1 suspend=true`,
+			`CronJob/c from "held" cron:1 suspend=false`,
+			`CronJob/d from "held" cron:1 suspend=true`,
+		}},
+		{``, -1, []string{`Worker/main from ""`}},
+	} {
+		spec := resolved.From(*decode[v1alpha1.ReleaseSpec](t, "{"+tc.spec+"}"), cluster(t))
+		var got []string
+		for _, workload := range spec.Workloads {
+			got = append(got, describe(workload))
+		}
+		if replicas := ptr.Deref(spec.Replicas, -1); !slices.Equal(got, tc.want) || replicas != tc.replicas {
+			t.Errorf("%s:\n got %q with %d replicas\nwant %q with %d", tc.spec, got, replicas, tc.want, tc.replicas)
+		}
+	}
+}
+
+func TestChecksUseTheProbeOfTheDeploymentAndTheSpecStaysAsWritten(t *testing.T) {
+	written := decode[v1alpha1.ReleaseSpec](t, `{services: [{name: shop}], workloadRef: {name: shop},
+		checks: {afterSwitch: [{name: up, templateRef: {name: ready}}]}}`)
+	before := written.DeepCopy()
+	spec := resolved.From(*written, cluster(t))
+	if tcp := spec.Checks.AfterSwitch[0].TCP; tcp == nil || tcp.Port.IntVal != 8080 {
+		t.Errorf("the check connects to %+v, want port 8080", tcp)
+	}
+
+	other := spec.WithContent(v1alpha1.BlueGreen, "", v1alpha1.Workload{Template: corev1.PodTemplateSpec{}})
+	if len(other.BlueGreenTemplate().Spec.Containers) > 0 || len(spec.BlueGreenTemplate().Spec.Containers) == 0 {
+		t.Errorf("the workloads are %+v with other content, and %+v before", other.Workloads, spec.Workloads)
+	}
+	if !reflect.DeepEqual(written, before) || !reflect.DeepEqual(&spec.Written, before) {
+		t.Errorf("the spec has changed to %+v", spec.Written)
+	}
+}
+
+func TestPodTemplatesSayWherePeopleWroteThem(t *testing.T) {
+	const job, invalid = `job: {template: {spec: {containers: [{image: i}]}}}`, `job: {template: {unknown: true}}`
+	written := decode[v1alpha1.ReleaseSpec](t, `{services: [{name: shop}], workloadRef: {name: shop},
+		workers: [{name: w, workloadRef: {name: gone}}], cronJobs: [{name: c, workloadRef: {name: running}}],
+		steps: [{name: command, args: [migrate]}, {name: s, `+job+`}, {name: invalid, `+invalid+`}],
+		checks: {beforeSwitch: [{name: invalid, `+invalid+`}], afterSwitch: [{name: k, `+job+`}]}}`)
+	want := []string{
+		"Deployment shop: spec.template",
+		"CronJob running: spec.jobTemplate.spec.template",
+		"spec.steps[name=s].job.template",
+		"spec.checks.afterSwitch[name=k].job.template",
+	}
+	for n := 1; n <= len(want)+1; n++ { // a loop can end after any template
+		var got []string
+		for template := range resolved.From(*written, cluster(t)).PodTemplates() {
+			got = append(got, template.Path)
+			if len(got) == n {
+				break
+			}
+		}
+		if !slices.Equal(got, want[:min(n, len(want))]) {
+			t.Errorf("the first %d paths are %q", n, got)
+		}
+	}
+}

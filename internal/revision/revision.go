@@ -1,0 +1,257 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package revision defines a Revision: everything that people approve for one version of an application.
+// Approvers see this value, the digest covers it, the operator runs it, and the archive keeps it. So these four
+// cannot disagree:
+//
+//	resolved.Spec, ports, ConfigMaps --New--> Revision --Seal--> Stored --> ControllerRevision, AuditRecord
+//	                                             |                  |
+//	                                           Hash               Digest
+//
+// Hash covers only what people wrote. So the operator can tell at once whether somebody applied a new revision,
+// the active revision or the previous revision.
+//
+// Digest is what people vote on. It also covers what becomes known later: the images behind the tags, and the
+// Pod template after admission. It includes the UID of the Release and the number of the candidate, so a vote is
+// valid for one candidate only. It covers no policies and no attestations, so a new policy or a late attestation
+// does not end a vote by itself.
+//
+// A ControllerRevision stores each revision under a name that follows from the digest. Each reader verifies the
+// content against the digest, so it does not matter who wrote that object.
+package revision
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Revision is everything that people approve. Its JSON is the text behind the digest. Treat a Revision as read-only,
+// because it shares memory with the objects that it was made from.
+type Revision struct {
+	// Kind is the version of this format. If existing revisions must be approved again, increase it.
+	Kind string `json:"kind"`
+	Owner
+	// Number counts the candidates of the Release, so people vote again if somebody restores an earlier spec. It is 0
+	// for what already ran when the Release arrived, or when somebody restored it.
+	Number int64 `json:"number,string"`
+	// Spec has the Services, steps, checks and settings.
+	Spec Settings `json:"spec"`
+	// Workloads are as people wrote them. The blue/green template of a candidate comes from its Deployment, so it
+	// includes changes by admission controllers.
+	Workloads []v1alpha1.Workload `json:"workloads"`
+	Services  []Service           `json:"services"`
+	// Hooks has the content of the hook Jobs that the steps name, by the name in their workloadRef.
+	Hooks map[string]v1alpha1.StepJob `json:"hooks,omitempty"`
+	// Config are the ConfigMaps and Secrets that the operator copies.
+	Config []v1alpha1.ConfigCopy `json:"config"`
+	// SecretKeys has a keyed hash of each value, by the name of the Secret and the key. So approvers see which keys
+	// change, without the right to read Secrets. It lacks a Secret with more than about 200 keys.
+	SecretKeys map[string]map[string]string `json:"secretKeys,omitempty"`
+	// Images are the tags whose digest a Pod has shown, each as NAME:TAG@sha256:….
+	Images []string `json:"images"`
+	// SpecHash and Sources identify the Release and the objects in its workloadRefs, as their authors wrote them.
+	SpecHash string            `json:"specHash"`
+	Sources  []v1alpha1.Source `json:"sources"`
+	// Adopted is what ran before the first promotion, if the approval also makes it the rollback target.
+	Adopted *Revision `json:"adopted,omitempty"`
+	// WithoutPods lists the sources of such an adopted revision for which no Pod has shown that they ran.
+	WithoutPods []v1alpha1.ConfigRef `json:"withoutPods,omitempty"`
+}
+
+// AdoptedAndRunning returns what approvers compare a first revision with: the adopted revision, without the templates that no Pod ran.
+// It is nil without an adopted revision.
+//
+//guard:i6
+func (r *Revision) AdoptedAndRunning() *Revision {
+	if r.Adopted == nil {
+		return nil
+	}
+	running := *r.Adopted
+	running.WithoutPods = nil
+	running.Workloads = slices.DeleteFunc(slices.Clone(running.Workloads), func(w v1alpha1.Workload) bool {
+		return slices.Contains(r.Adopted.WithoutPods, v1alpha1.ConfigRef{Kind: w.Kind.ObjectKind(), Name: w.Source})
+	})
+	return &running
+}
+
+const kind = "countersign.dev/revision/v1"
+
+// Settings are the fields of a spec that approvals cover, without its workloads. Its checks have the content of their
+// CheckTemplates. The type has the fields of the API, so approvals cover a new field without any code here.
+type Settings v1alpha1.ReleaseSpec
+
+// Owner is the Release of a revision. All fields are required, because an approval is valid for one object only.
+type Owner struct {
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	UID       string `json:"uid"`
+}
+
+// Service is a Service of a revision, with the ports that it has while the revision is active.
+type Service struct {
+	Name  string               `json:"name"`
+	Ports []corev1.ServicePort `json:"ports"`
+	// PortsHash is from servicespec.RevisionHashes. It is empty for the ports that the Service began with.
+	PortsHash string `json:"portsHash,omitempty"`
+	// Worker is the worker that gets its traffic. It is empty if the color gets it.
+	Worker string `json:"worker,omitempty"`
+}
+
+// Objects are what a revision takes from other objects than its Release.
+type Objects struct {
+	Sources  []v1alpha1.Source
+	Services []Service
+	Config   []v1alpha1.ConfigCopy
+}
+
+// New returns the revision of a spec. specHash is the digest.SpecHash of what people wrote.
+//
+//guard:i1
+func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revision {
+	r := Revision{
+		Kind:      kind,
+		Owner:     owner,
+		Spec:      settingsOf(spec),
+		Workloads: spec.Contents(),
+		Services:  slices.Clone(objects.Services),
+		Config:    objects.Config,
+		SpecHash:  specHash,
+		Sources:   objects.Sources,
+	}
+	for _, use := range spec.Written.HookUses() {
+		if hook, hasArrived := spec.Hooks[use.WorkloadRef.Name]; hasArrived {
+			if r.Hooks == nil {
+				r.Hooks = map[string]v1alpha1.StepJob{}
+			}
+			r.Hooks[use.WorkloadRef.Name] = hook
+		}
+	}
+	for i := range r.Services {
+		r.Services[i].Ports = digest.ApprovedPorts(r.Services[i].Ports)
+	}
+	return r
+}
+
+//guard:i1
+func settingsOf(spec resolved.Spec) Settings {
+	settings := Settings(digest.ApprovedSpec(spec.Written))
+	settings.Checks = spec.Checks
+	// Revision.Workloads has all of these.
+	settings.Template = corev1.PodTemplateSpec{}
+	settings.WorkloadRef = nil
+	settings.Workers = nil
+	settings.CronJobs = nil
+	return settings
+}
+
+// ResolvedSpec returns the revision in the form that readers of Pod templates take. The result lacks what approvals do
+// not cover, such as the replicas.
+func (r *Revision) ResolvedSpec() resolved.Spec {
+	spec := resolved.Spec{Written: v1alpha1.ReleaseSpec(r.Spec), Checks: r.Spec.Checks, Hooks: r.Hooks}
+	for _, workload := range r.Workloads {
+		spec.Workloads = append(spec.Workloads, resolved.Workload{Workload: workload})
+	}
+	return spec
+}
+
+// Hash identifies what people wrote, with 32 lower-case hex digits. A new CheckTemplate does not change it, or each
+// stable Release would get a candidate. It includes the UID, so a Release never takes the Pods of another one for its own.
+//
+//guard:i1
+func (r *Revision) Hash() string {
+	sum := sha256.Sum256([]byte(r.textToHash()))
+	return hex.EncodeToString(sum[:16])
+}
+
+// The hash is a label of running Pods, so an upgrade must never change the text behind it (docs/stability.md). Version 0.1.0
+// printed Go structs there, which is why the text looks like Go. These formats keep that text if the structs change.
+const (
+	sourceFormat = `{{%q %q} %q}`
+	configFormat = ` v1alpha1.ConfigCopy{Kind:%q, Name:%q, Copy:%q, Hash:%q, Absent:%t, Rotates:%t}`
+)
+
+//guard:i1
+func (r *Revision) textToHash() string {
+	var sources []string
+	for _, s := range r.Sources {
+		sources = append(sources, fmt.Sprintf(sourceFormat, s.Kind, s.Name, s.Hash))
+	}
+
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s %q %q [%s]", kind, r.UID, r.SpecHash, strings.Join(sources, " "))
+	for _, s := range r.Services {
+		if s.PortsHash != "" {
+			fmt.Fprintf(&text, " %q=%q", s.Name, s.PortsHash)
+		}
+		if s.Worker != "" && v1alpha1.HasService(r.Spec.Services, s.Name) { // a restored revision also has the removed Services
+			fmt.Fprintf(&text, " %q->%q", s.Name, s.Worker)
+		}
+	}
+	for _, c := range r.Config {
+		fmt.Fprintf(&text, configFormat, c.Kind, c.Name, c.Copy, c.Hash, c.Absent, c.Rotates)
+	}
+	return text.String()
+}
+
+// Workload returns a workload, or nil. It is nil for a nil revision, too.
+func (r *Revision) Workload(kind v1alpha1.PartKind, name string) *v1alpha1.Workload {
+	if r == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(r.Workloads, func(w v1alpha1.Workload) bool { return w.Kind == kind && w.Name == name }); i >= 0 {
+		return &r.Workloads[i]
+	}
+	return nil
+}
+
+// Version returns the tag of the image of the first container, which people take for the version of the application. It is
+// empty if that image has no tag.
+func (r *Revision) Version() string {
+	if len(r.Workloads) == 0 || len(r.Workloads[0].Pod().Spec.Containers) == 0 {
+		return ""
+	}
+	return imageref.Parse(r.Workloads[0].Pod().Spec.Containers[0].Image).Tag
+}
+
+// Steps returns the steps that run, with the content of their hooks.
+func (r *Revision) Steps() []v1alpha1.Step { return r.ResolvedSpec().Steps() }
+
+// Parts returns the workers and CronJobs.
+func (r *Revision) Parts() []v1alpha1.Workload {
+	return slices.DeleteFunc(slices.Clone(r.Workloads), func(w v1alpha1.Workload) bool { return w.Kind == v1alpha1.BlueGreen })
+}
+
+// WithTemplate returns the revision with the Pod template of a color's Deployment. So approvals cover what other
+// admission controllers have added to it.
+//
+//guard:i1
+func (r Revision) WithTemplate(deployed corev1.PodTemplateSpec) Revision {
+	r.Workloads = slices.Clone(r.Workloads)
+	if main := r.Workload(v1alpha1.BlueGreen, ""); main != nil {
+		main.Template = digest.ApprovedTemplate(deployed)
+	}
+	return r
+}
+
+// Render returns a copy of a workload that uses the copies and the image digests of the revision. Each Deployment and
+// CronJob of the operator gets its content from here.
+//
+//guard:i1
+func (r *Revision) Render(w *v1alpha1.Workload) *v1alpha1.Workload {
+	w = w.DeepCopy()
+	configcopy.Rewrite(w.Pod(), r.Config)
+	imageref.UsePinned(w.Pod(), r.Images)
+	return w
+}

@@ -1,0 +1,51 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package speccheck
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"k8s.io/apimachinery/pkg/util/validation"
+)
+
+// MaxCopies is the maximum number of copies in the status of a Release.
+const MaxCopies = 64
+
+// configProblems returns the mistakes in the references to ConfigMaps and Secrets, and in spec.config.live.
+func configProblems(spec resolved.Spec) (problems []string) {
+	copied, live := configcopy.Split(spec)
+	if len(copied) > MaxCopies {
+		problems = append(problems, fmt.Sprintf(
+			"spec.template and the templates of checks use %d ConfigMaps and Secrets, but the operator can copy only %d; "+
+				"combine some of them, or add some to spec.config.live",
+			len(copied), MaxCopies))
+	}
+
+	used := slices.Clone(live)
+	for _, source := range copied {
+		used = append(used, source.ConfigRef)
+	}
+	for _, ref := range used {
+		if len(validation.IsDNS1123Subdomain(ref.Name)) > 0 {
+			problems = append(problems, fmt.Sprintf(
+				"spec.template or the template of a check uses %s %q, which is not a valid name; write lowercase letters, digits, - and .",
+				ref.Kind, ref.Name))
+		}
+	}
+
+	lacksHooks := len(spec.Hooks) < len(spec.Written.HookUses())
+	if spec.Written.Config == nil || spec.HasUnread() || lacksHooks { // an unread template may use the object
+		return problems
+	}
+	for _, ref := range spec.Written.Config.Live {
+		if !slices.Contains(live, ref) {
+			problems = append(problems, fmt.Sprintf(
+				"spec.config.live names %s %s, but neither spec.template nor a check uses it; remove it", ref.Kind, ref.Name))
+		}
+	}
+	return problems
+}

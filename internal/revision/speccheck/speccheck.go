@@ -1,0 +1,87 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package speccheck finds mistakes in the spec of a Release that the CRD schema cannot find:
+//
+//	speccheck.Problems(spec) // ["spec.template.spec.containers is empty; add a container"]
+//
+// The webhook refuses such a spec. If a spec gets past the webhook, the Release stalls with the same message.
+package speccheck
+
+import (
+	"fmt"
+
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// reservedPrefix is the domain of the operator's own labels and annotations.
+const reservedPrefix = "countersign.dev/"
+
+// Problems returns the mistakes in a spec. Each message names the field, and says how to fix it.
+func Problems(spec resolved.Spec) []string {
+	written := spec.Written
+	if written.TemplateError != "" { // the other rules would only find an empty template
+		return []string{fmt.Sprintf("spec.template is not a valid Pod template (%s); fix it", written.TemplateError)}
+	}
+	var problems []string
+	if blueGreen := spec.BlueGreen(); blueGreen != nil && !blueGreen.Unread {
+		problems = templateProblems(blueGreen.TemplatePath(), blueGreen.Template)
+	}
+	problems = append(problems, partsProblems(spec)...)
+	if written.ProgressDeadlineSeconds > 0 && written.MinReadySeconds >= written.ProgressDeadlineSeconds {
+		problems = append(problems, fmt.Sprintf(
+			"spec.minReadySeconds is %d, but spec.progressDeadlineSeconds is only %d; "+
+				"decrease spec.minReadySeconds, or increase spec.progressDeadlineSeconds",
+			written.MinReadySeconds, written.ProgressDeadlineSeconds))
+	}
+	problems = append(problems, configProblems(spec)...)
+	problems = append(problems, stepsProblems(spec)...)
+	return append(problems, checksProblems(spec)...)
+}
+
+// maxContainers limits the memory that the operator needs for the state of each container.
+const maxContainers = 64
+
+// CommonProblems returns the mistakes that every Pod template can have. at is the path of the template, for messages.
+//
+//guard:i18
+func CommonProblems(at string, t corev1.PodTemplateSpec) (problems []string) {
+	if n := len(t.Spec.InitContainers) + len(t.Spec.Containers); n > maxContainers {
+		problems = append(problems, fmt.Sprintf(
+			"%s.spec has %d containers, but only %d are allowed; move some to other Pods", at, n, maxContainers))
+	}
+	return append(problems, reservedKeyProblems(at+".metadata.labels", t.Labels)...)
+}
+
+// podProblems returns the mistakes that the templates of colors, workers and CronJobs can have.
+//
+//guard:i1
+func podProblems(at string, t corev1.PodTemplateSpec) []string {
+	problems := append(CommonProblems(at, t), reservedKeyProblems(at+".metadata.annotations", t.Annotations)...)
+	if len(t.Spec.Containers) == 0 {
+		problems = append(problems, at+".spec.containers is empty; add a container")
+	}
+	for _, v := range imageref.TaggedVolumes(t.Spec) {
+		problems = append(problems, fmt.Sprintf("%s.spec.volumes[name=%s].image.reference is %q; add the digest, as in "+
+			"NAME@sha256:<64 hex digits>, because somebody can change a tag after the approval", at, v.Name, v.Image.Reference))
+	}
+	if len(t.Spec.EphemeralContainers) > 0 {
+		problems = append(problems, at+".spec.ephemeralContainers is not allowed in a template; remove it")
+	}
+	return problems
+}
+
+// templateProblems returns the mistakes in the template of a color or a worker, whose Pods keep running.
+func templateProblems(at string, t corev1.PodTemplateSpec) []string {
+	problems := podProblems(at, t)
+	pod := t.Spec
+	if pod.RestartPolicy != "" && pod.RestartPolicy != corev1.RestartPolicyAlways {
+		problems = append(problems, fmt.Sprintf("%s.spec.restartPolicy is %s; write Always, or remove it", at, pod.RestartPolicy))
+	}
+	if pod.ActiveDeadlineSeconds != nil {
+		problems = append(problems, at+".spec.activeDeadlineSeconds would stop active Pods; remove it")
+	}
+	return problems
+}

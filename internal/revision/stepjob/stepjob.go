@@ -1,0 +1,140 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package stepjob makes the Job of a step. Most steps are only a command, such as args: [migrate]. Such a step runs in the Pod
+// template of the application, so it has the same image, variables and volumes as the revision that people approve.
+package stepjob
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/resolved"
+)
+
+// defaultContainer is the annotation by which kubectl chooses among the containers of a Pod.
+const defaultContainer = "kubectl.kubernetes.io/default-container"
+
+// Ambiguous returns a message for each command that could run in several containers. A chart can list a new sidecar first.
+// Version 0.1.0 took the first container, so package speccheck does not report them: a revision that people have approved stays valid.
+func Ambiguous(spec resolved.Spec) (problems []string) {
+	for _, step := range spec.Steps() {
+		workload := Workload(spec, &step)
+		if workload == nil || step.Container != "" || len(workload.Template.Spec.Containers) < 2 {
+			continue
+		}
+		var names []string
+		for _, container := range workload.Template.Spec.Containers {
+			names = append(names, container.Name)
+		}
+		if !slices.Contains(names, workload.Template.Annotations[defaultContainer]) {
+			problems = append(problems, fmt.Sprintf("spec.steps[name=%s].container is missing, and the Pod has several containers; "+
+				"write one of: %s", step.Name, strings.Join(names, ", ")))
+		}
+	}
+	return problems
+}
+
+// Workload returns the workload whose Pod template runs a command. It is nil for other steps, and if the spec lacks the worker.
+//
+//guard:i20
+func Workload(spec resolved.Spec, step *v1alpha1.Step) *resolved.Workload {
+	switch {
+	case !step.IsCommand():
+		return nil
+	case step.Worker != "" || spec.BlueGreen() == nil:
+		return spec.Workload(v1alpha1.PartWorker, cmp.Or(step.Worker, v1alpha1.MainWorker))
+	}
+	return spec.BlueGreen()
+}
+
+// Container returns the index of the container that runs a command, or -1 if the template lacks it.
+//
+//guard:i20
+func Container(template *corev1.PodTemplateSpec, step *v1alpha1.Step) int {
+	name := cmp.Or(step.Container, template.Annotations[defaultContainer])
+	i := slices.IndexFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
+	if i < 0 && step.Container == "" && len(template.Spec.Containers) > 0 {
+		return 0
+	}
+	return i
+}
+
+// neverReady is a readiness gate that nobody sets. The Pod of a command has the labels of the application, so that
+// NetworkPolicies let it reach the database. This gate keeps Services from sending it traffic.
+const neverReady = "countersign.dev/never-ready"
+
+// Of returns the Job of a step, with the Pod template of its workload if the step is a command. job is nil if the
+// caller has not read that workload. The caller puts the path of the step before a problem, such as `.worker is "mail"; …`.
+//
+//guard:i20
+func Of(spec resolved.Spec, step *v1alpha1.Step) (job *v1alpha1.JobCheck, problem string) {
+	job = step.Job.Fields().DeepCopy()
+	if !step.IsCommand() {
+		return job, ""
+	}
+	workload := Workload(spec, step)
+	if workload == nil {
+		return nil, fmt.Sprintf(".worker is %q; write the name of an entry in spec.workers", step.Worker)
+	}
+
+	template := workload.Template.DeepCopy()
+	containers := template.Spec.Containers
+	if len(containers) == 0 {
+		return nil, ""
+	}
+	i := Container(template, step)
+	if i < 0 {
+		return nil, fmt.Sprintf(".container is %q; write the name of a container, such as %s", step.Container, containers[0].Name)
+	}
+	convertToStepPod(&template.Spec, i, step)
+	job.Template.Raw, _ = json.Marshal(template) // it came from JSON
+	return job, ""
+}
+
+// convertToStepPod changes a Pod of the application, so that the container at an index runs the command of a step once.
+//
+// For example, a Pod has the containers app and db-proxy, and the step runs in app. Afterwards, app is the only container,
+// and has no ports and no probes. db-proxy is a sidecar, which Kubernetes stops when the command has ended.
+//
+//guard:i20
+func convertToStepPod(pod *corev1.PodSpec, index int, step *v1alpha1.Step) {
+	container := pod.Containers[index]
+	container.Args = step.Args
+	if len(step.Command) > 0 {
+		container.Command = step.Command
+	}
+	container.Lifecycle = nil
+	removePortsAndProbes(&container)
+	isSkipped := func(c corev1.Container) bool { return slices.Contains(step.SkipInitContainers, c.Name) }
+	pod.InitContainers = slices.DeleteFunc(pod.InitContainers, isSkipped)
+
+	for _, sidecar := range slices.Delete(pod.Containers, index, index+1) {
+		sidecar.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
+		removePortsAndProbes(&sidecar)
+		pod.InitContainers = append(pod.InitContainers, sidecar)
+	}
+	pod.Containers = []corev1.Container{container}
+	pod.RestartPolicy = corev1.RestartPolicyNever
+	pod.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: neverReady}}
+
+	// The Pods of the application may already use all nodes.
+	pod.TopologySpreadConstraints = nil
+	if pod.Affinity != nil {
+		pod.Affinity.PodAntiAffinity = nil
+	}
+}
+
+//guard:i20
+func removePortsAndProbes(container *corev1.Container) {
+	container.Ports = nil
+	container.StartupProbe = nil
+	container.ReadinessProbe = nil
+	container.LivenessProbe = nil
+}

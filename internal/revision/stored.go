@@ -1,0 +1,114 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package revision
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/gowebpki/jcs"
+)
+
+// Stored is a revision with its canonical JSON, and the digest of that text.
+type Stored struct {
+	Revision
+	// Content is the canonical JSON.
+	Content string
+	// Digest is "sha256:" and 64 lower-case hex digits.
+	Digest string
+}
+
+// People can write ControllerRevisions, and an empty container of two bytes takes a kilobyte of memory. So a revision
+// has limits for its size and for the number of its JSON objects.
+const (
+	maxBytes   = 512 << 10
+	maxObjects = 1 << 14
+)
+
+//guard:i18
+func checkSize(content []byte) error {
+	if len(content) > maxBytes || bytes.Count(content, []byte("{")) > maxObjects {
+		return fmt.Errorf("it has more than %d KiB or %d JSON objects; move large values into ConfigMaps", maxBytes>>10, maxObjects)
+	}
+	return nil
+}
+
+// Seal computes the digest. It returns an error if the revision lacks its owner, is too large, or has no canonical JSON.
+//
+//guard:i1
+func (r *Revision) Seal() (*Stored, error) {
+	if slices.Contains([]string{r.Cluster, r.Namespace, r.Name, r.UID}, "") {
+		return nil, fmt.Errorf("its Release is not known: %+v", r.Owner)
+	}
+	content, err := digest.Content(r)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkSize(content); err != nil {
+		return nil, err
+	}
+	return &Stored{Revision: *r, Content: string(content), Digest: digest.OfContent(string(content))}, nil
+}
+
+// Decode reads the data of a ControllerRevision or the content in an AuditRecord. The data can have any notation, because
+// the API server and backup tools encode it again. Compare the Digest of the result with the one that you expect.
+//
+//guard:i1
+func Decode(data []byte) (*Stored, error) {
+	if err := checkSize(data); err != nil {
+		return nil, err
+	}
+	content, err := jcs.Transform(data)
+	if err != nil {
+		return nil, err
+	}
+	s := &Stored{Content: string(content), Digest: digest.OfContent(string(content))}
+	if err := json.Unmarshal(content, &s.Revision); err != nil {
+		return nil, err
+	}
+	if s.Kind != kind {
+		return nil, fmt.Errorf("its kind is %.64q, and not %s", s.Kind, kind)
+	}
+	return s, nil
+}
+
+// ObjectName returns the name of the ControllerRevision that stores a digest. With an empty digest, it returns
+// what all these names of a Release begin with.
+func ObjectName(release, digest string) string {
+	return fmt.Sprintf("%s.countersign-revision-%.32s", release, strings.TrimPrefix(digest, "sha256:"))
+}
+
+// Status returns what the status of a Release keeps of a promoted revision. The caller adds the color and the Services.
+//
+//guard:i1
+func (s *Stored) Status() v1alpha1.RevisionStatus {
+	spec := &s.Spec
+	status := v1alpha1.RevisionStatus{
+		Digest:                  s.Digest,
+		RevisionHash:            s.Hash(),
+		RevisionNumber:          s.Number,
+		Version:                 s.Version(),
+		SpecHash:                s.SpecHash,
+		Sources:                 s.Sources,
+		Config:                  s.Config,
+		Images:                  s.Images,
+		Irreversible:            spec.Irreversible,
+		ObservationSeconds:      spec.ObservationSeconds,
+		OverlapSeconds:          spec.OverlapSeconds,
+		ScaleDownDelaySeconds:   *cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600))),
+		ReadinessGraceSeconds:   *cmp.Or(spec.ReadinessGraceSeconds, new(int32(15))),
+		MinReadySeconds:         spec.MinReadySeconds,
+		ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
+	}
+	if spec.Checks != nil {
+		status.AfterSwitch = spec.Checks.AfterSwitch
+	}
+	return *status.DeepCopy()
+}

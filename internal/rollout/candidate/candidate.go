@@ -1,0 +1,312 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package candidate is the stage that prepares the newest revision for its promotion. It changes only the idle
+// color. Each decision moves the candidate a little further along this path:
+//
+//	select -> deploy -> compute the digest -> test -> (people approve) -> run the steps -> scale up to the full size
+//	                                           +-> halt
+//
+// A decision calls the stage four times, because the candidate and the gate depend on each other:
+//
+//	Advance           selects the candidate, and deploys it          select.go, halt.go, pins.go, deploy.go, digest.go
+//	StopIfUnapproved  stops Pods that may run only when approved     start.go
+//	RunChecks         tests the Pods                                 checks.go, ports.go, jobs.go
+//	Proceed           does what the gate permits                     steps.go, start.go, workers.go, size.go
+//
+// A candidate has two hashes. The revision hash covers the spec with the data of its ConfigMaps and Secrets, and is
+// known at once. The digest covers everything that people approve. Other admission controllers can change a Pod
+// template, and people have to approve what really runs. So the operator creates the Deployment first, and computes the
+// digest from the result. If the Pods may start only after the approval, it creates that Deployment with zero replicas.
+//
+// A Release with only workers, such as a queue consumer, has no colors, because both colors would take work from
+// the queue. Its template runs as a worker, which the operator updates at the promotion.
+package candidate
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/checklist"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// State is the state of the newest revision of the spec, until it is promoted.
+type State struct {
+	// in is the input of the decision: the Release, its objects and the time. For example, in.RevisionHash is the revision hash
+	// that the spec has now, and in.Deployment(color) is the Deployment of a color with its Pods.
+	in *world.World
+	// out collects what this stage decides: writes, events, faults, checks to run, and when to decide again.
+	out effect.Output
+
+	// traffic and serving are the results of the earlier stages.
+	traffic traffic.State
+	serving serving.State
+
+	// Status is the next status.candidate. It is nil if there is no candidate.
+	Status *v1alpha1.CandidateStatus
+	// revisionNumber is the highest number that a candidate of this Release has had.
+	revisionNumber int64
+	// RolledBack is the revision that the last rollback replaced, or nil. The next promotion clears it.
+	RolledBack *v1alpha1.RolledBackStatus
+	// earlierChanges is the next status.rolledBackChanges.
+	earlierChanges changeList
+	// usedCauses is the next status.usedCauses.
+	usedCauses []string
+	// Checks are the results of the beforeSwitch checks.
+	Checks checklist.List
+	// Steps is the next status.steps. It keeps the steps of an earlier candidate until a newer one starts its first step.
+	Steps []v1alpha1.StepStatus
+
+	// The status does not store the fields below. They describe only this decision.
+
+	// GateIsOpenForStep is true while the gate is open for the next step.
+	GateIsOpenForStep bool
+	// startsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
+	startsIrreversibleStep bool
+	// stepHasJustSucceeded is true if this decision is the first to see the success of a step.
+	stepHasJustSucceeded bool
+	// faults are what the inspection of the Release has found for people to fix.
+	faults []*effect.Wait
+	// replacesPrevious is true if this decision replaces the Deployment of the previous revision.
+	replacesPrevious bool
+	// unapproved is true if the candidate starts after its approval, and the gate is closed for its Pods.
+	unapproved bool
+	// scalesWithPermit is true if the candidate is deployed, but its Pods need an approval to start. Only
+	// startPodsIfPermitted may then scale it.
+	scalesWithPermit bool
+}
+
+// FromStatus returns the state that the status has stored. It decides nothing.
+func FromStatus(in *world.World, services traffic.State, active serving.State) State {
+	stored := &in.Release.Status
+	c := State{
+		in:             in,
+		out:            effect.NewOutput(in),
+		traffic:        services,
+		serving:        active,
+		Status:         stored.Candidate,
+		revisionNumber: stored.RevisionNumber,
+		RolledBack:     stored.RolledBack.DeepCopy(),
+		earlierChanges: stored.RolledBackChanges,
+		usedCauses:     stored.UsedCauses,
+		Checks:         checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
+		Steps:          stored.Steps,
+	}
+	c.copyBeforeChange()
+	return c
+}
+
+// FollowSwitch only takes note of what has already happened: a promotion, a rollback, or the end of a step.
+// It starts nothing, so it is also right for a Release that is being deleted.
+func FollowSwitch(in *world.World, services traffic.State, active serving.State) State {
+	c := FromStatus(in, services, active)
+	c.followCompletedSwitch()
+	c.readStepResults()
+	return c
+}
+
+// Advance makes the newest revision of the spec the candidate, and deploys it. faults are what people have to
+// fix in the Release. With a fault, the candidate gets no digest and is not deployed.
+func Advance(in *world.World, faults []*effect.Wait, services traffic.State, active serving.State) State {
+	// 1. Which revision is the candidate? A completed switch comes first. Otherwise, the revision that was just
+	// rolled back would look like a new one, because the spec still has it.
+	c := FollowSwitch(in, services, active)
+	c.faults = faults
+	c.selectCandidate()
+	c.takeNewCause()
+
+	// 2. What do people request? Each request names a revision, so these calls follow the selection.
+	c.abortIfRequested()
+	c.retryIfRequested()
+	c.forbidUndoIfVetoed()
+	c.undoRollbackIfRequested()
+
+	// 3. Which code does the candidate run, and who wrote it? Each call needs the result of the call before it. The images
+	// select the attestations, the attestations name authors, and the rejection of an author is a veto.
+	c.pinAttestedImages()
+	c.updateProvenance()
+	c.excuseAdoptedWorkloads()
+	c.stopIfVetoed()
+
+	// 4. Deploy it. This comes last, because each call above can replace, halt or stop the candidate.
+	c.returnPreviewsIfUnserved()
+	c.deployToIdleColor()
+	c.warnIfCompetingWithActivePods()
+	if c.WaitsForRestOfApply() {
+		c.out.WakeBy(c.endOfApply())
+	}
+	return c
+}
+
+// Permits are what the gate allows the candidate to do in this decision.
+type Permits struct {
+	// RunSteps is nil while the gate is closed for steps.
+	RunSteps *effect.VerifyGate
+	// StartPods is nil while the gate is closed for Pods that start after the approval.
+	StartPods *effect.VerifyGate
+	// StartWorkers is nil while the gate is closed for new workers. IsClosed is true if those that run have to end.
+	StartWorkers *effect.VerifyGate
+	IsClosed     bool
+	// ScaleUp is true if only its size keeps the candidate from its promotion.
+	ScaleUp bool
+	// IgnoredRequests are the break-glass requests that do not count.
+	IgnoredRequests []effect.IgnoredRequest
+}
+
+// Proceed does what the gate permits. The steps come before the Pods, because the first step restarts the checks and the
+// deadline of the candidate.
+func Proceed(c State, permits Permits) State {
+	c.copyBeforeChange()
+	c.reportIgnoredRequests(permits.IgnoredRequests)
+	c.runStepsIfPermitted(permits.RunSteps)
+	c.startPodsIfPermitted(permits.StartPods)
+	c.runNewWorkersIfPermitted(permits)
+	if permits.ScaleUp {
+		c.growToFullSize()
+	}
+	return c
+}
+
+// copyBeforeChange copies the fields that the stage changes in place. A State is passed by value, and a change
+// must not show in the value of the caller, or in the World.
+func (c *State) copyBeforeChange() {
+	c.Status = c.Status.DeepCopy()
+	c.Checks = slices.Clone(c.Checks)
+	c.Steps = slices.Clone(c.Steps)
+}
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (c *State) Output() effect.Output { return c.out }
+
+// FillStatus sets the fields of the status that this stage owns.
+func (c *State) FillStatus(status *v1alpha1.ReleaseStatus) {
+	status.Candidate = c.Status
+	status.RevisionNumber = c.revisionNumber
+	status.RolledBack = c.RolledBack
+	status.RolledBackChanges = c.earlierChanges
+	status.UsedCauses = c.usedCauses
+	status.UsedHooks = c.usedHooks()
+	status.Steps = c.Steps
+}
+
+// usedHooks returns the next status.usedHooks. New hooks count as used only when a revision of the status has them. A spec with a
+// missing ConfigMap makes no candidate, for example. Its hooks must still be new after people have fixed that.
+//
+//guard:i20
+func (c *State) usedHooks() string {
+	isCandidate := c.Status != nil && c.Status.RevisionHash == c.in.RevisionHash
+	isActive := c.serving.Active != nil && c.serving.Active.RevisionHash == c.in.RevisionHash
+	if isCandidate || isActive {
+		return c.in.Apply.UsedHooks
+	}
+	return c.in.Release.Status.UsedHooks
+}
+
+// IdleColor is the color for the next candidate. If a revision is active, that is the other color.
+func (c *State) IdleColor() v1alpha1.Color { return c.in.IdleColor(c.serving.Active, c.Status) }
+
+// IdleColorUse tells stage serving how the candidate uses the idle color.
+func (c *State) IdleColorUse() effect.IdleColorUse {
+	use := effect.IdleColorUse{
+		Idle:                   c.IdleColor(),
+		MayChange:              c.MayChangeIdleColor(),
+		ReplacesPrevious:       c.replacesPrevious,
+		StartsIrreversibleStep: c.startsIrreversibleStep,
+		StoppedSince:           c.stoppedSince(),
+	}
+	if c.Status != nil {
+		hasStarted := c.Status.Size == v1alpha1.FullSize && c.deployment().Replicas != 0
+		use.Candidate = c.Status.Color
+		use.Unapproved = c.unapproved
+		use.WaitsForApprovalToStart = c.in.StartsAfterApproval() && !hasStarted
+		use.IsPreview = c.Status.Size == v1alpha1.PreviewSize
+	}
+	return use
+}
+
+// deployment returns the Deployment in the color of the candidate, as the operator has read it. It may not exist yet, or
+// still run another revision. IsDeployed tells whether it runs the candidate.
+func (c *State) deployment() world.Deployment { return c.in.Deployment(c.Status.Color) }
+
+// matchesSpec reports whether there is a candidate, and the spec with its ConfigMaps and Secrets has not changed since its selection.
+//
+//guard:i1
+func (c *State) matchesSpec() bool {
+	return c.Status != nil && c.Status.RevisionHash == c.in.RevisionHash
+}
+
+// MayContinue reports whether there is a candidate that is not halted, vetoed, paused or blocked.
+//
+//guard:i2
+func (c *State) MayContinue() bool {
+	if c.Status == nil {
+		return false
+	}
+	isStopped := c.Status.Halted != nil || c.Status.VetoTime != nil
+	return !isStopped && !c.in.Spec.Written.Paused && len(c.Blockers()) == 0
+}
+
+// Blockers returns what people have to fix before the candidate can continue, the most important fault first.
+//
+//guard:i1
+func (c *State) Blockers() []*effect.Wait {
+	return slices.Concat(
+		c.faults,
+		c.serving.Output().WaitsOf(effect.Blocker),
+		c.traffic.Output().WaitsOf(effect.Blocker),
+		c.out.WaitsOf(effect.Blocker),
+	)
+}
+
+// MayChangeIdleColor reports whether the operator may change the idle color for the candidate.
+//
+//guard:i2
+func (c *State) MayChangeIdleColor() bool { return c.MayContinue() && c.WaitForIdleColor() == nil }
+
+// WaitForIdleColor says why the candidate cannot have its color yet: a rollback needs the Pods of that color, or traffic can reach
+// them. It is nil if the color is free.
+//
+//guard:i2
+func (c *State) WaitForIdleColor() *effect.Wait {
+	switch {
+	case c.serving.RedeployingPrevious:
+		return c.WaitForRedeployment()
+	case c.serving.SpecIsRollbackTarget:
+		return effect.WaitFor("the rollback to the previous revision, which somebody applied")
+	case c.serving.KeepsPrevious():
+		return effect.NewWait(v1alpha1.ObstacleObservation, "the end of the observation").By(v1alpha1.ActorOperator, "end-observation")
+	case c.traffic.IsSwitching() || c.traffic.IsNarrowingSelectors(): // A Service can still select each Pod of the application.
+		return effect.WaitFor("the operator to change the selectors of the Services")
+	case !c.traffic.AllCanceledSwitchesAreFenced():
+		return effect.WaitFor("the operator to cancel the interrupted switch on all Services")
+	case c.traffic.CanceledSwitchMayStillRoute():
+		return effect.WaitFor("the endpoints of the canceled switch to drain")
+	case c.traffic.CanReach(c.Status.Color):
+		return effect.WaitFor("the traffic to leave %s", c.Status.Color)
+	}
+	return nil
+}
+
+// WaitForRedeployment says what a rollback waits for while the operator deploys the previous revision to the idle color again.
+func (c *State) WaitForRedeployment() *effect.Wait {
+	idle := c.IdleColor()
+	deployment := c.in.Deployment(idle)
+	if deployment.Total == deployment.Updated {
+		if wait := effect.WaitForOutdatedPod(deployment); wait != nil {
+			return wait
+		}
+	}
+
+	alternative := ""
+	hasAnnotation := !c.serving.SpecIsRollbackTarget && c.serving.Active.IdleColor != v1alpha1.IdleColorReclaimed
+	if c.Status != nil && c.Status.Halted == nil && hasAnnotation {
+		alternative = " (to start the candidate instead, withdraw the request)"
+	}
+	return effect.WaitFor("the Pods of %s for the rollback to %s%s%s",
+		idle, wording.ShortDigest(c.serving.Active.Replaced), alternative, c.in.TroubleSuffix(idle))
+}

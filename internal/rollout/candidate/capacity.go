@@ -1,0 +1,81 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/placement"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// YieldsCapacity reports whether the candidate waits, because the active Pods need the capacity that its Pods would use.
+func (c *State) YieldsCapacity() bool {
+	return c.serving.LimitIdleReplicas(c.DesiredReplicas()) < c.DesiredReplicas()
+}
+
+// usualStartDelay is how long the Pods of a candidate may wait for a node or a volume without a warning.
+const usualStartDelay = 20 * time.Second
+
+// The Pods of the candidate may not start because the active Pods have something that they need, such as a volume or a host port.
+// The active Pods keep it, so only people can help. warnIfCompetingWithActivePods names it in a warning, which stays after the
+// candidate has missed its deadline.
+func (c *State) warnIfCompetingWithActivePods() {
+	active := c.in.AdoptedDeployment.Deployment // serves until the first promotion
+	if c.serving.Active != nil {
+		active = c.in.Deployment(c.serving.Active.Color)
+	}
+	if c.Status == nil || c.WaitsForApprovalToStart() || c.Status.ReadyTime != nil || active.Ready == 0 {
+		return
+	}
+	deployment := c.deployment()
+	missedDeadline := c.Status.Halted != nil && c.Status.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded
+	if !missedDeadline && deployment.PodsWithoutCapacity() == 0 {
+		return
+	}
+	if claim := c.in.DeletedClaimOf(c.Status.Color); claim != "" {
+		c.out.Warn("The Pods of the candidate do not start, because PersistentVolumeClaim %s has been deleted", claim).
+			Advise("It ends with the last Pod that uses it, so save its data now. Then apply a version with another claim")
+		return
+	}
+	if warnAt := c.Status.StartTime.Add(usualStartDelay); !c.in.HasPassed(warnAt) {
+		c.out.WakeBy(warnAt)
+		return
+	}
+
+	if deployment.PodsWithoutCapacity() > 0 {
+		c.warnOfMissingRoom()
+	}
+
+	name := active.Name
+	if c.serving.Active == nil && c.serving.Adopted != nil {
+		name = c.serving.Adopted.Name
+	}
+	if claim := placement.SharedClaim(active.Template.Spec, deployment.Template.Spec); claim != "" {
+		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their PersistentVolumeClaim %s", name, claim).
+			Advise("Both colors need it at the same time, so use the access mode ReadWriteMany, or an ephemeral volume")
+	}
+	if port := placement.SharedHostPort(active.Template.Spec, deployment.Template.Spec); port != 0 {
+		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their hostPort %d", name, port).
+			Advise("Add a node for each Pod of the candidate, or remove hostPort and hostNetwork")
+	}
+	if c.serving.Active == nil && placement.Repels(active.Template.Spec, deployment.Template.Labels) {
+		c.out.Warn("The Pods of the candidate do not start, "+
+			"and the required podAntiAffinity of Deployment %s keeps them away from its Pods", name).
+			Advise("Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own")
+	}
+}
+
+// warnOfMissingRoom says how much room the promotion needs. A rolling update needs room for only a few more Pods, so a quota that
+// was enough before can be too small.
+func (c *State) warnOfMissingRoom() {
+	needed := c.FullReplicas()
+	if c.serving.FirstRollbackTarget() != nil {
+		needed += c.in.Replicas() // for the copy of the old Pods
+	}
+	c.out.Warn("The promotion needs room for %s beside those that serve, and the candidate lacks quota, a node or a volume",
+		wording.Plural(int(needed), "Pod")).
+		Advise("With spec.previewReplicas: 1, the other Pods start only after the approval")
+}

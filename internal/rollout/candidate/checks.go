@@ -1,0 +1,135 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/checklist"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// RunChecks runs the beforeSwitch checks when all Pods of the candidate are available, until the candidate is
+// promoted. It halts a candidate that fails a check, or that exceeds its deadline.
+func RunChecks(c State, active serving.State) State {
+	c.copyBeforeChange()
+	c.serving = active
+	if c.Status == nil {
+		return c
+	}
+
+	if active.Output().FirstWait(effect.Blocker) != nil {
+		c.Status.ProgressTime = nil // People have to fix the copy of the adopted Pods.
+	}
+	if c.IsRunningSteps() {
+		c.Status.ProgressTime = nil // Steps have their own timeouts, and only checks after the steps count.
+		return c
+	}
+	if c.stepHasJustSucceeded && c.Status.Size == v1alpha1.PreviewSize {
+		return c // Proceed may give the candidate its full size first, so that the checks run only once more.
+	}
+
+	c.testAvailablePods()
+	c.haltIfDeadlineExceeded()
+	return c
+}
+
+// testAvailablePods asks for the checks to run, reads their results, and halts the candidate or marks it as tested.
+func (c *State) testAvailablePods() {
+	cand := c.Status
+	if !c.MayChangeIdleColor() || cand.Digest == "" || c.in.HasNoColors() || c.WaitsForApprovalToStart() {
+		return
+	}
+	deployment := c.deployment()
+	if !IsDeployed(cand, deployment) || !deployment.IsComplete(c.DesiredReplicas()) {
+		return
+	}
+
+	// The order matters: testConnections also reports the declared checks that cannot connect.
+	declared := checklist.BeforeSwitch(c.in.Spec)
+	c.out.DeclareChecks(v1alpha1.StageBeforeSwitch, cand.Digest, cand.Attempt, declared, deployment, c.DesiredReplicas(), c.Checks)
+	c.out.DescribeRevision(cand.Digest, cand.Color, cand.StartTime.Time)
+	c.testConnections(deployment)
+	c.Checks.UpdateResults(c.in, v1alpha1.StageBeforeSwitch, cand.Digest, cand.Attempt, declared)
+	if cand.TestTime == nil {
+		c.runJobChecks(declared, deployment)
+	}
+
+	if failure := c.Checks.DescribeFailure(cand.Digest); failure != "" {
+		c.haltCandidate(v1alpha1.ReasonCheckFailed, text.Sentences(failure, c.howToRetry()))
+		return
+	}
+	if c.out.FirstWait(effect.Alarm) != nil {
+		cand.ProgressTime = nil // People have to fix the ports or the network.
+	}
+	if cand.TestTime == nil && c.PassesChecks() {
+		cand.TestTime = c.in.TimestampPtr()
+		cand.ProgressTime = nil
+		c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(
+			fmt.Sprintf("Revision %d (%s) is ready in %s", cand.RevisionNumber, wording.ShortDigest(cand.Digest), cand.Color),
+			c.describePassedChecks()+c.OnAllPodsPhrase(),
+			c.in.IrreversibleWarning(),
+		))
+	}
+}
+
+func (c *State) describePassedChecks() string {
+	if count := len(checklist.BeforeSwitch(c.in.Spec)); count > 0 {
+		return fmt.Sprintf("All checks before the switch passed (%d)", count)
+	}
+	return "There are no checks before the switch"
+}
+
+// PassesChecks reports whether the candidate has passed its checks, and the operator can still connect to it.
+//
+//guard:i8
+func (c *State) PassesChecks() bool {
+	canConnect := c.out.FirstWait(effect.Alarm) == nil && c.out.ChecksPassNow(effect.StageConnect)
+	return canConnect && c.Checks.Passed(c.Status.Digest, checklist.BeforeSwitch(c.in.Spec))
+}
+
+// restartChecks forgets the results of the checks, because they are about other Pods or other data. The candidate gets the
+// full time of its deadline again.
+//
+//guard:i1
+func (c *State) restartChecks() {
+	c.Status.Attempt++
+	c.Status.ReadyTime = nil
+	c.Status.TestTime = nil
+	c.Status.ProgressTime = c.in.TimestampPtr()
+	c.Status.TestedReplicas = 0
+	c.Checks = nil
+}
+
+// haltIfDeadlineExceeded halts a candidate that was not ready and tested within spec.progressDeadlineSeconds.
+func (c *State) haltIfDeadlineExceeded() {
+	cand := c.Status
+	seconds := c.in.Spec.Written.ProgressDeadlineSeconds
+	isInProgress := cand.Halted == nil && cand.TestTime == nil && cand.ProgressTime != nil
+	if !isInProgress || seconds <= 0 {
+		return
+	}
+	if deadline := c.in.DeadlineAfter(cand.ProgressTime.Time, seconds); !c.in.HasPassed(deadline) {
+		c.out.WakeBy(deadline)
+		return
+	}
+
+	problem := fmt.Sprintf("The candidate in %s was not ready and tested%s within %s%s",
+		cand.Color, c.OnAllPodsPhrase(), wording.Seconds(seconds), c.in.TroubleOrInitSuffix(cand.Color))
+	unfinishedCheck := cmp.Or(c.Checks.DescribeInconclusive(cand.Digest), c.describeUnfinishedJob())
+	advice := c.howToRetry()
+	causeIsUnknown := unfinishedCheck == "" && c.in.TroubleSuffix(cand.Color) == ""
+	unready := world.Find(c.deployment().Pods, func(pod *world.Pod) bool { return !pod.Ready })
+	if causeIsUnknown && unready != nil { // the Pod is about to end, but its events stay
+		advice = adviceToRetry + fmt.Sprintf(". To see what was wrong: kubectl events -n %s --for pod/%s",
+			c.in.Release.Namespace, unready.Name)
+	}
+	c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, unfinishedCheck, c.AdviceOnHeldParts(), advice))
+}

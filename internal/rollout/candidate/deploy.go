@@ -1,0 +1,312 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// IsDeployed reports whether a Deployment has the template of the candidate, unchanged since the digest was computed.
+// A Release without colors needs no Deployment, so its candidate always counts as deployed.
+//
+//guard:i2
+func IsDeployed(cand *v1alpha1.CandidateStatus, deployment world.Deployment) bool {
+	if deployment.NotNeeded {
+		return true
+	}
+	templateIsUnchanged := cand.TemplateHash == "" || cand.TemplateHash == deployment.TemplateHash
+	return wasWrittenFor(cand, deployment) && templateIsUnchanged
+}
+
+// wasWrittenFor reports whether a Deployment belongs to the Release, and was made from the revision of the candidate.
+// Each revision counts its own restarts, so a Deployment with restarts is not that of a candidate.
+//
+//guard:i2
+func wasWrittenFor(cand *v1alpha1.CandidateStatus, deployment world.Deployment) bool {
+	return deployment.Exists && !deployment.Foreign && deployment.RevisionHash == cand.RevisionHash && deployment.Restarts == 0
+}
+
+// WaitBeforeDeploying says why the operator does not deploy the candidate yet, although it may change the idle color.
+// It is nil if there is no such reason.
+//
+//guard:i1
+func (c *State) WaitBeforeDeploying() *effect.Wait {
+	switch {
+	case c.Status != nil && c.YieldsCapacity():
+		return effect.WaitFor("room for the active Pods of %s%s", c.serving.Active.Color, c.in.TroubleSuffix(c.serving.Active.Color))
+	case c.WaitsForRestOfApply():
+		return effect.WaitFor("more changes of the same apply")
+	case c.in.AwaitsAdoption():
+		return effect.WaitFor("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)",
+			c.in.Source.Name, c.in.Release.Namespace)
+	case c.serving.AwaitsAdoptedImages():
+		return effect.WaitFor("a ready Pod of Deployment %s that reports its images", c.serving.Adopted.Name)
+	}
+	return nil
+}
+
+// deployToIdleColor gives the idle color the template and the size of the candidate. When all its Pods are available, the
+// preview Services select it.
+//
+// ProgressTime is when the time of spec.progressDeadlineSeconds began. It is nil while the candidate has to wait for
+// anything other than its own Pods and checks, so that waiting never fails a release.
+//
+//guard:i1
+func (c *State) deployToIdleColor() {
+	if !c.MayChangeIdleColor() || c.WaitBeforeDeploying() != nil {
+		if c.Status != nil {
+			c.Status.ProgressTime = nil
+		}
+		c.pinWhileWaiting()
+		return
+	}
+	tags := c.readPins()
+	c.pinTags(tags)
+	if tags.state == pinsPending || c.tagThatNeedsDigest() != "" {
+		c.Status.ProgressTime = nil
+		return
+	}
+	deployment := c.deployment()
+	if deployment.NotNeeded {
+		c.prepareWithoutColors()
+		return
+	}
+
+	c.chooseSize(deployment)
+	if c.Status.TestTime == nil && c.Status.ProgressTime == nil && !c.WaitsForApprovalToStart() {
+		c.Status.ProgressTime = c.in.TimestampPtr()
+	}
+
+	// The template needs its copies of ConfigMaps and Secrets. An old object with the same name has to disappear first.
+	if deployment.IsTerminating() {
+		return
+	}
+	copyNamesAreFree := c.out.EnsureConfigCopies(c.Status.Config)
+	if !copyNamesAreFree {
+		return
+	}
+	if !IsDeployed(c.Status, deployment) || c.containerWithLostDigest(deployment) != "" {
+		c.writeTemplate(deployment)
+		return
+	}
+	c.Status.OverwrittenTemplateHash = ""
+
+	c.scaleToDesiredReplicas(deployment)
+	if c.WaitsForApprovalToStart() || !deployment.IsComplete(c.DesiredReplicas()) {
+		return
+	}
+	c.markPodsAvailable()
+	c.routePreviews(c.Status.Color)
+}
+
+// scaleToDesiredReplicas scales the Deployment of the candidate, unless that needs a permit of the gate.
+//
+//guard:i1
+func (c *State) scaleToDesiredReplicas(deployment world.Deployment) {
+	desired := c.DesiredReplicas()
+	c.scalesWithPermit = c.NeedsPermitToStart()
+	if deployment.Replicas != desired && !c.scalesWithPermit {
+		c.out.Scale(c.Status.Color, desired, "the candidate needs another number of Pods")
+	}
+
+	// An autoscaler can add Pods shortly before the deadline. These Pods get the full time to start.
+	getsMorePods := deployment.Replicas < desired && deployment.Ready > 0
+	if c.Status.ProgressTime != nil && getsMorePods {
+		c.Status.ProgressTime = c.in.TimestampPtr()
+	}
+}
+
+// markPodsAvailable stores since when all desired Pods are available, and how many Pods the checks test at least.
+//
+//guard:i1
+func (c *State) markPodsAvailable() {
+	if c.Status.ReadyTime == nil {
+		c.Status.ReadyTime = c.in.TimestampPtr()
+		c.Status.TestedReplicas = c.DesiredReplicas()
+		c.out.RecordEvent(effect.EventCandidateReady, c.describeAvailablePods())
+	}
+	if c.Status.TestTime == nil {
+		c.Status.TestedReplicas = min(c.Status.TestedReplicas, c.DesiredReplicas())
+	}
+}
+
+// writeTemplate writes the template of the spec to the idle color. It does not repeat a write that cannot succeed, because
+// another admission controller changes the template each time.
+func (c *State) writeTemplate(deployment world.Deployment) {
+	// If the Deployment comes from the operator's own write for this candidate, then admission has caused each difference.
+	lastWrite := c.in.LastTemplateWrite(c.Status.Color)
+	isOwnWrite := lastWrite != nil && lastWrite.RevisionNumber == c.revisionNumber
+
+	container := c.containerWithLostDigest(deployment)
+	if container != "" && isOwnWrite {
+		c.haltForLostDigest(container)
+		return
+	}
+	if container == "" {
+		wasRestored := isOwnWrite && c.Status.OverwrittenTemplateHash != ""
+		renumbered := c.renumberIfRestoreFailed(deployment, wasRestored)
+		if renumbered {
+			return
+		}
+	}
+
+	previous := c.serving.Previous
+	c.replacesPrevious = previous != nil && previous.Color == c.Status.Color
+	c.narrowOrphanedServices(c.Status.Color)
+
+	if len(c.Status.Images) == 0 {
+		tagsAreResolved := c.resolveTags(deployment)
+		if !tagsAreResolved {
+			return
+		}
+	}
+	apply := c.newApplyDeployment(c.Status.RevisionHash, c.DesiredReplicas())
+	if c.NeedsPermitToStart() {
+		apply.Replicas = 0 // A new template inherits no Pods. Only startPodsIfPermitted adds Pods.
+	}
+	c.out.Do(apply)
+}
+
+// newApplyDeployment returns the write that gives the idle color the template of the candidate.
+func (c *State) newApplyDeployment(revisionHash string, replicas int32) effect.ApplyDeployment {
+	apply := effect.NewApplyDeployment(c.in, c.revisionContent(), revisionHash, c.Status.Color, replicas)
+	apply.RevisionNumber = c.revisionNumber
+	apply.MinReadySeconds = c.in.Spec.MinReadySeconds // That of a Deployment needs no approval, because it can only delay the candidate.
+	return apply
+}
+
+// When the Deployment of the candidate has another template than the digest covers, the operator writes the template again.
+// That usually restores it. But somebody may have changed the Deployment before its digest was computed, or other admission
+// controllers may change the template differently now. Then no write produces the template that the digest covers.
+//
+// renumberIfRestoreFailed lets the operator try once. If the template still differs, the Deployment as it is becomes a new
+// revision, which needs new votes. wasRestored is true if the Deployment is known to come from that try.
+//
+//guard:i1
+func (c *State) renumberIfRestoreFailed(deployment world.Deployment, wasRestored bool) (renumbered bool) {
+	if !wasWrittenFor(c.Status, deployment) {
+		return false
+	}
+	isFirstTry := c.Status.OverwrittenTemplateHash != deployment.TemplateHash && !wasRestored
+	if isFirstTry {
+		c.Status.OverwrittenTemplateHash = deployment.TemplateHash
+		return false
+	}
+
+	c.renumberCandidate()
+	c.Status.Digest = ""
+	c.Status.TemplateHash = ""
+	c.Status.OverwrittenTemplateHash = ""
+	c.out.RecordWarningEvent(effect.EventCandidateDetected, fmt.Sprintf(
+		"The candidate needs new approvals, because the Pod template of its Deployment in %s has changed, "+
+			"and the operator cannot restore it. It is now revision %d",
+		c.Status.Color, c.Status.RevisionNumber))
+	return true
+}
+
+// An orphaned Service selects a color, although the Release does not own it. It would send traffic to the next candidate
+// in that color. So narrowOrphanedServices adds the revision that runs there now to its selector.
+func (c *State) narrowOrphanedServices(color v1alpha1.Color) {
+	revisionHash := revisionWithTraffic(c.in.Deployment(color).Pods)
+	for i := range c.in.OrphanedServices {
+		svc := &c.in.OrphanedServices[i]
+		if svc.Color != color {
+			continue
+		}
+		narrow := effect.NarrowSelector{Seen: svc.Seen(), Color: color, RevisionHash: revisionHash}
+		if svc.Owner != "" {
+			narrow.Epoch = svc.Epoch + 1
+		}
+		c.out.Do(narrow)
+	}
+}
+
+// revisionWithTraffic returns the revision hash of a Pod that a Service would route to. Without such a Pod, it returns
+// a value that no Pod has.
+func revisionWithTraffic(pods []world.Pod) string {
+	if i := slices.IndexFunc(pods, world.Pod.IsServing); i >= 0 {
+		return pods[i].RevisionHash
+	}
+	if i := slices.IndexFunc(pods, func(pod world.Pod) bool { return pod.Ready }); i >= 0 {
+		return pods[i].RevisionHash // Nodes use a terminating Pod if there is no other Pod.
+	}
+	return "none"
+}
+
+// routePreviews makes the preview Services select a color. Call it only when all Pods of the
+// color are available, so that a preview has endpoints.
+func (c *State) routePreviews(color v1alpha1.Color) {
+	for i := range c.in.Services {
+		svc := &c.in.Services[i]
+		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.serving.Active, svc.Name) && c.in.NewestWorkerOf(svc) == "" {
+			c.routePreview(svc, color, world.PortsWith(c.in.SpecServices(), svc))
+		}
+	}
+}
+
+// returnPreviewsIfUnserved makes the preview Services select the active color, if the idle color has no Pods for them or is
+// about to lose them. The Job of a check must never reach the active revision, so a candidate keeps the previews during its tests.
+//
+//guard:i8
+func (c *State) returnPreviewsIfUnserved() {
+	active := c.serving.Active
+	if active == nil || c.traffic.IsSwitching() || c.serving.ReadyPods() == 0 {
+		return
+	}
+	idle := c.in.Deployment(active.Color.Other())
+	if cand := c.Status; cand != nil && IsDeployed(cand, idle) && idle.Replicas > 0 {
+		isBeingTested := cand.TestTime == nil && cand.Halted == nil
+		if isBeingTested || idle.Ready > 0 || idle.Available > 0 {
+			return
+		}
+	}
+	for i := range c.in.Services {
+		svc := &c.in.Services[i]
+		if svc.Owner == c.in.Release.Name && svc.Preview.Color == active.Color.Other() && active.Routes(svc.Name) {
+			c.routePreview(svc, active.Color, svc.Ports)
+		}
+	}
+}
+
+// routePreview makes the preview of one Service select a color. If the operator has created the preview, it also gives it
+// these ports.
+func (c *State) routePreview(svc *world.Service, color v1alpha1.Color, ports []corev1.ServicePort) {
+	preview := svc.Preview
+	route := effect.RoutePreview{
+		Service:  svc.Name,
+		Preview:  preview.Name,
+		Exists:   preview.Exists,
+		Selector: preview.Selector,
+		Color:    color,
+		Headless: svc.Headless,
+		Keys:     c.in.SelectorKeysFor(preview.Manifest.Selector, color),
+	}
+	if !preview.HasManifest {
+		route.Ports = ports
+	}
+
+	if preview.Foreign { // The Release does not own the Service with this name.
+		if preview.CanBeTakenOver && v1alpha1.HasService(c.in.Spec.Written.Services, svc.Name) {
+			route.TakeOver = preview.ResourceVersion
+			c.out.Do(route)
+		}
+		return
+	}
+
+	keys, _ := servicespec.Split(preview.Selector)
+	hasSelector := preview.Exists && preview.Color == color && maps.Equal(keys, route.Keys)
+	hasPorts := preview.HasManifest || world.SamePorts(preview.Ports, route.Ports)
+	if !hasSelector || !hasPorts {
+		c.out.Do(route)
+	}
+}

@@ -1,0 +1,91 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+)
+
+// attestationReadDelay is the delay until the operator reads more ConfigMaps with attestations.
+const attestationReadDelay = time.Second
+
+// updateProvenance writes to the status what the attestations say about the candidate. It never removes a contributor,
+// so an author cannot become an approver by deleting an attestation.
+//
+//guard:i6
+func (c *State) updateProvenance() {
+	if !c.matchesSpec() {
+		return
+	}
+	traced := c.in.TraceProvenance(c.Status, c.serving.Active)
+	c.Status.Contributors = traced.Contributors(c.Status.Contributors)
+	if c.in.Attestations.Unread > 0 {
+		c.out.WakeBy(c.in.Now.Add(attestationReadDelay))
+		if c.Status.Provenance != nil {
+			// A new leader has not read all attestations yet. With an incomplete result, it would stop the Pods of an
+			// approved candidate. The stored result is safe to keep, because the gate waits for the attestations.
+			return
+		}
+	}
+	c.Status.Provenance = traced.Brief()
+	c.Status.CodeReviews = c.judgeCodeReviews()
+}
+
+// judgeCodeReviews says whether code reviews can replace the votes for the candidate. It returns nil if no rule accepts code reviews.
+// Package provenance judges the images and the manifests. The cases here are about everything else that differs from the
+// active revision.
+//
+//guard:i6
+func (c *State) judgeCodeReviews() *v1alpha1.CodeReviews {
+	if !slices.ContainsFunc(c.in.Policies, approval.Policy.AcceptsReviews) {
+		return nil
+	}
+	if problem := c.whyVotesAreRequired(); problem != "" {
+		return &v1alpha1.CodeReviews{Problem: problem}
+	}
+	active := c.serving.Active
+	reviews := c.in.CodeReviews(c.Status, active, c.RolledBack)
+	if len(reviews.Rules) == 0 {
+		return reviews
+	}
+
+	// The reviews meet some rules. But they count only if the reviewers have seen each change.
+	git := c.in.FromGit(active, approval.TrustedForReviews(c.in.Policies))
+	for _, changed := range c.in.ChangedConfig(active) {
+		if !git.Has(changed.Kind, changed.Name) {
+			problem := fmt.Sprintf("%s %s differs from the active revision, and no attested commit has that change",
+				changed.Kind, changed.Name)
+			return &v1alpha1.CodeReviews{Problem: problem}
+		}
+	}
+	if unknown := approval.DescribeUnknownAuthor(c.in.ApprovalSubject(c.Status)); unknown != "" {
+		return &v1alpha1.CodeReviews{Problem: unknown}
+	}
+	return reviews
+}
+
+// whyVotesAreRequired says why no code review is enough for the candidate, or is empty.
+//
+//guard:i6
+func (c *State) whyVotesAreRequired() string {
+	rejectedHashes := slices.Collect(maps.Values(c.in.Release.Status.Rejected))
+	isOtherRevision := func(hash string) bool { return hash != c.Status.RevisionHash }
+	switch {
+	case c.serving.Active == nil:
+		return "it is the first promotion"
+	case c.in.Spec.Written.Irreversible:
+		return "it is irreversible"
+	case c.RolledBack != nil && c.RolledBack.RevisionHash == c.Status.RevisionHash:
+		return "this revision was rolled back"
+	case slices.ContainsFunc(rejectedHashes, isOtherRevision):
+		return "somebody vetoed an earlier candidate, and this candidate may contain the same changes"
+	}
+	return ""
+}

@@ -1,0 +1,165 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/apply"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// selectCandidate makes the newest revision of the spec the candidate. Once the Deployment of the candidate exists, it
+// also computes the digest.
+//
+// One apply often consists of several writes, and each write changes the revision hash. The writes should result in one
+// candidate with one number. For example, revision 4 is active in blue, and Helm writes three objects:
+//
+//	10:00:00  the ConfigMap changes   revision 5 is the candidate, without a digest. It waits until 10:00:07
+//	10:00:02  the Secret changes      a new candidate replaces it, and is also revision 5. It waits until 10:00:09
+//	10:00:05  the Deployment changes  the same again. It waits until 10:00:12
+//	10:00:12  nothing has changed     deployToIdleColor writes the template to green
+//	10:00:12  green has the template  the next decision computes the digest, and people can vote
+//
+// Another write at 10:00:20 makes revision 6. The authors of a replaced candidate are always authors of the next one.
+//
+//guard:i1
+func (c *State) selectCandidate() {
+	// The person who wrote a spec with a fault is an author too, so this comes before the first return.
+	if c.Status != nil {
+		c.addAuthorsOfSpec(c.Status)
+	}
+	specIsUnusable := len(c.in.SpecProblems) > 0 || len(c.in.Config.Missing) > 0
+	if c.traffic.IsSwitching() || specIsUnusable {
+		return
+	}
+
+	active := c.serving.Active
+	switch {
+	case active != nil && active.RevisionHash == c.in.RevisionHash:
+		c.withdrawCandidate()
+	case c.serving.SpecIsRollbackTarget:
+		c.selectRollbackTarget()
+	case c.matchesSpec():
+		c.Status.Color = c.IdleColor()
+		c.addAuthorsOfObjects()
+		c.refreshDigest()
+	case c.WaitsForRestOfApply():
+		c.replaceWithinApply()
+	default:
+		c.selectNewRevision()
+	}
+}
+
+// selectRollbackTarget handles an apply of the previous revision, which requests a rollback. The candidate only stands for
+// that request. It gets no digest, because a rollback needs no votes.
+//
+//guard:i1
+func (c *State) selectRollbackTarget() {
+	if c.matchesSpec() {
+		return
+	}
+	c.replaceCandidate()
+	c.out.WakeBy(apply.RollbackSettlesAt(c.Status))
+}
+
+// replaceWithinApply handles a further write of the same apply. The new candidate gets the number of the replaced candidate,
+// because no digest has that number yet.
+//
+//guard:i1
+func (c *State) replaceWithinApply() {
+	c.revisionNumber-- // replaceCandidate counts it up again
+	c.replaceCandidate()
+	if warning := c.in.IrreversibleWarning(); warning != "" {
+		c.out.RecordEvent(effect.EventCandidateDetected, warning)
+	}
+}
+
+// selectNewRevision makes the spec a candidate with the next number, and announces it.
+//
+//guard:i1
+func (c *State) selectNewRevision() {
+	hadNoCandidate := c.Status == nil
+	c.replaceCandidate()
+	message := fmt.Sprintf("The operator prepares revision %d%s", c.Status.RevisionNumber, c.in.InColorPhrase(c.Status.Color))
+	c.out.RecordEvent(effect.EventCandidateDetected, text.Sentences(message, c.in.IrreversibleWarning()))
+
+	// The operator can postpone the write of the status by a few seconds. An earlier decision has then found the same
+	// candidate, and may have created its Deployment.
+	wasFoundBefore := hadNoCandidate && !c.in.PostponedSince.IsZero() && c.traffic.CompletedSwitch == nil
+	if wasFoundBefore {
+		c.Status.StartTime = *world.WholeSeconds(c.in.PostponedSince)
+		c.refreshDigest()
+	}
+}
+
+// replaceCandidate makes a new candidate from the spec. If there is an earlier candidate, the new one contains its changes,
+// and so inherits its authors. addAuthorsOfObjects decides whether an unknown author stays.
+func (c *State) replaceCandidate() {
+	next := c.newCandidate(c.IdleColor())
+	var replacedConfig []v1alpha1.ConfigCopy
+	replaced := c.Status
+	if replaced != nil {
+		next.Authors = mergeAuthors(next.Authors, replaced.Authors)
+		for _, author := range replaced.Authors {
+			noteChange(next, replaced.ChangedBy[author], author)
+		}
+		next.Contributors = replaced.Contributors
+		next.UnknownAuthor = replaced.UnknownAuthor
+		next.Unsigned = replaced.Unsigned
+		next.StartedWorkers = replaced.StartedWorkers // It has no digest yet, so it ends them.
+		replacedConfig = withSources(replaced.Config, replaced.Sources)
+	}
+	c.Status = next
+	c.attributeChanges(replaced)
+	c.addAuthorsOfObjects(replacedConfig...)
+}
+
+// newCandidate takes the next revision number, and returns a candidate for the spec as it is now.
+func (c *State) newCandidate(color v1alpha1.Color) *v1alpha1.CandidateStatus {
+	c.revisionNumber++
+	content := c.in.NewestRevision()
+	next := &v1alpha1.CandidateStatus{
+		Color:              color,
+		Version:            content.Version(),
+		RevisionHash:       c.in.RevisionHash,
+		SpecHash:           c.in.SpecHash,
+		Sources:            c.in.Sources(),
+		RevisionNumber:     c.revisionNumber,
+		Config:             slices.Clone(c.in.Config.Wanted),
+		ObservedGeneration: c.in.Release.Generation,
+		StartTime:          c.in.Timestamp(),
+		RoutesToWorkers:    true,
+	}
+	usesSecrets := len(c.in.Secrets.Originals) > 0
+	next.MayStartRotating = usesSecrets && len(c.in.Secrets.Rotators) == 0
+	c.addAuthorsOfSpec(next)
+	return next
+}
+
+// WaitsForRestOfApply reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments
+// and the Release in any order. Each state in between would replace the previous Pods by a mix that nobody wrote.
+//
+//guard:i1
+func (c *State) WaitsForRestOfApply() bool {
+	if c.Status == nil || c.Status.Digest != "" || c.Status.Halted != nil {
+		return false
+	}
+	return !c.in.HasPassed(c.endOfApply())
+}
+
+// endOfApply is until when the candidate waits for more changes, or zero.
+func (c *State) endOfApply() time.Time {
+	return apply.CandidateSettlesAt(c.Status, c.serving.Active, c.serving.Previous)
+}
+
+// RequestsRollback reports whether the candidate is the rollback target, and that rollback is not aborted.
+func (c *State) RequestsRollback() bool {
+	return c.serving.SpecIsRollbackTarget && c.Status != nil && c.Status.Halted == nil
+}

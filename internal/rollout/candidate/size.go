@@ -1,0 +1,129 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// FullReplicas is the number of Pods with which a candidate is promoted. It is at least 1, because zero Pods pass no check.
+//
+//guard:i8
+func (c *State) FullReplicas() int32 { return max(c.in.Replicas(), 1) }
+
+// DesiredReplicas is the number of Pods that the candidate should have now. An approval can take days, so spec.previewReplicas
+// lets the candidate wait with fewer Pods. For example, with replicas 10, these are status.candidate.size and the number of Pods:
+//
+//	previewReplicas  before the approval  after the approval
+//	unset            Full     10          Full  10
+//	2                Preview   2          Full  10, and the checks run again on all 10 Pods
+//	15               Preview  10          Full  10, and the checks do not run again
+//	0                None      0          Full  10, and the checks run for the first time
+//
+// If a policy requires the approval before the start, the last row applies to each value of previewReplicas.
+//
+//guard:i1
+func (c *State) DesiredReplicas() int32 {
+	if c.WaitsForApprovalToStart() {
+		return 0
+	}
+	preview := c.in.Spec.Written.PreviewReplicas
+	if c.Status == nil || c.Status.Size == v1alpha1.FullSize || preview == nil {
+		return c.FullReplicas()
+	}
+	return min(max(*preview, 1), c.FullReplicas())
+}
+
+// RequiredReplicas is the number of available Pods that the candidate needs to continue. A switch needs at least as many
+// as the active revision has. For example, if replicas has just dropped from 12 to 10, the switch waits until the active
+// revision is scaled down too.
+//
+//guard:i1
+func (c *State) RequiredReplicas() int32 {
+	needsFewerPods := c.serving.Replicas() > c.in.Replicas() // Its replicas have come with its template.
+	if c.Status.Size != v1alpha1.FullSize || needsFewerPods {
+		return c.DesiredReplicas()
+	}
+	return max(c.FullReplicas(), c.serving.ReadyPods())
+}
+
+// chooseSize sets the size with which the candidate waits for its approval. See DesiredReplicas for an example.
+//
+//guard:i1
+func (c *State) chooseSize(deployment world.Deployment) {
+	cand := c.Status
+	// The Pods of the previous revision can already be those of the candidate. A rollback needs all of them.
+	previous := c.serving.Previous
+	runsAsPrevious := previous != nil && previous.Color == cand.Color && IsDeployed(cand, deployment)
+	hasPreviews := c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval()
+	// People usually set previewReplicas only when they see that the candidate has no room, so it applies to that candidate.
+	mayShrink := hasPreviews && !cand.KeepsFullSize && !c.IsUndoingRollback()
+	switch {
+	case cand.Size == v1alpha1.FullSize && !mayShrink:
+	case c.in.StartsAfterApproval():
+		c.resetToUnstarted()
+	case !hasPreviews || runsAsPrevious:
+		c.growToFullSize()
+	default:
+		hadFullSize := cand.Size == v1alpha1.FullSize
+		cand.Size = v1alpha1.PreviewSize
+		if hadFullSize { // The other Pods end, so those that start after the approval need a test.
+			cand.TestedReplicas = min(cand.TestedReplicas, c.DesiredReplicas())
+		}
+	}
+}
+
+// growToFullSize gives the candidate its full size, and deployToIdleColor then scales its Deployment. The checks run again,
+// unless they have already passed on that many Pods.
+//
+//guard:i1
+func (c *State) growToFullSize() {
+	cand := c.Status
+	cand.Size = v1alpha1.FullSize
+	if c.in.Spec.Written.PreviewReplicas != nil { // It grows in spite of that field, so chooseSize must not undo it.
+		cand.KeepsFullSize = true
+	}
+	if cand.TestTime != nil && cand.TestedReplicas >= c.FullReplicas() {
+		return
+	}
+	cand.TestTime = nil
+	if cand.ReadyTime == nil {
+		return // Nothing was tested yet.
+	}
+	c.restartChecks()
+	message := fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", cand.Color, c.FullReplicas(), c.OnAllPodsPhrase())
+	c.out.RecordEvent(effect.EventCandidateScaledUp, message)
+}
+
+// HasScaledUp reports whether the candidate was tested with previewReplicas, and has its full size now.
+func (c *State) HasScaledUp() bool {
+	startsAsPreview := c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval()
+	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && startsAsPreview
+}
+
+// OnAllPodsPhrase marks messages about the repeated checks on all Pods.
+func (c *State) OnAllPodsPhrase() string {
+	if !c.HasScaledUp() {
+		return ""
+	}
+	return fmt.Sprintf(" on all %d Pods", c.FullReplicas())
+}
+
+// describeAvailablePods says how many Pods of the candidate are available.
+func (c *State) describeAvailablePods() string {
+	if desired := c.DesiredReplicas(); desired < c.FullReplicas() {
+		return fmt.Sprintf("%d of %d Pods of %s are available. The others start after the approval (previewReplicas)",
+			desired, c.FullReplicas(), c.Status.Color)
+	}
+	return fmt.Sprintf("All Pods of %s are available", c.Status.Color)
+}
+
+// WaitForScaleUp waits for the Pods that the candidate gets after its approval.
+func (c *State) WaitForScaleUp() *effect.Wait {
+	return effect.NewWait(v1alpha1.ObstaclePods, "the candidate to scale up to %d Pods", c.FullReplicas()).By(v1alpha1.ActorOperator)
+}

@@ -1,0 +1,114 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// With previewReplicas 0, or under a policy that requires it, a candidate starts after its approval. Its Deployment has
+// zero replicas until the gate opens, and loses its Pods when the gate closes again.
+
+// WaitsForApprovalToStart reports whether the candidate has no Pods and runs no checks, because it starts after its approval.
+func (c *State) WaitsForApprovalToStart() bool {
+	return c.Status != nil && c.Status.Size == v1alpha1.NoSize
+}
+
+// NeedsPermitToStart reports whether only startPodsIfPermitted may give the candidate Pods. An undo needs a permit under
+// each policy, because the operator has to store its AuditRecord before its Pods start.
+//
+//guard:i22
+func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsUndoingRollback() }
+
+// StopIfUnapproved stops a candidate for which the gate is closed, however it got its Pods. Stage serving scales them down, and stage
+// retention deletes the Jobs that the checks no longer list.
+//
+//guard:i21
+func StopIfUnapproved(c State, gateIsClosed bool) State {
+	if !gateIsClosed || c.traffic.IsSwitching() || c.serving.SpecIsRollbackTarget {
+		return c
+	}
+	wasRolledBack := c.Status.Halted != nil && c.Status.Halted.Reason == v1alpha1.ReasonRolledBack
+	if wasRolledBack {
+		return c
+	}
+
+	c.copyBeforeChange()
+	c.unapproved = true
+	cand := c.Status
+	if cand.Halted != nil {
+		return c // It keeps the results of its checks, which explain why it is halted.
+	}
+	c.resetToUnstarted()
+
+	stored := c.in.Release.Status.Candidate
+	switch {
+	case cand.Digest == "": // Nobody can vote yet.
+	case stored == nil || stored.Digest != cand.Digest:
+		message := fmt.Sprintf("Revision %d (%s) needs approval. Its Pods and checks start afterwards",
+			cand.RevisionNumber, wording.ShortDigest(cand.Digest))
+		c.out.RecordEvent(effect.EventApprovalRequested, text.Sentences(message, c.in.IrreversibleWarning()))
+	case stored.Size != "" && stored.Size != v1alpha1.NoSize:
+		c.out.RecordWarningEvent(effect.EventCandidateStopped, fmt.Sprintf(
+			"The operator stops revision %d in %s, which may run only while the gate is open", cand.RevisionNumber, cand.Color))
+	}
+	return c
+}
+
+// resetToUnstarted returns the candidate to the state before its start: no Pods, no results and no deadline.
+//
+//guard:i21
+func (c *State) resetToUnstarted() {
+	cand := c.Status
+	hadStarted := cand.Size != "" && !c.WaitsForApprovalToStart()
+	if hadStarted {
+		c.restartChecks()
+	}
+	if cand.Digest != "" { // Until the candidate has a digest, the results are those of the active revision.
+		c.Checks = nil
+	}
+	cand.Size = v1alpha1.NoSize
+	cand.ProgressTime = nil
+	cand.ReadyTime = nil
+	cand.TestTime = nil
+}
+
+// startPodsIfPermitted scales a candidate that needs a permit to start. Nothing else gives such a candidate Pods.
+// permit is nil while the gate is closed.
+//
+//guard:i21
+func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
+	if !c.scalesWithPermit {
+		return
+	}
+	deployment := c.deployment()
+	if !c.WaitsForApprovalToStart() && deployment.Replicas == c.DesiredReplicas() {
+		return
+	}
+	if permit == nil {
+		c.Status.ProgressTime = nil
+		return
+	}
+
+	// While a ReplicaSet of an earlier template still has or wants Pods, Kubernetes would scale up that ReplicaSet.
+	hasEarlierPods := deployment.WantsExtraPods || deployment.Total != deployment.Updated
+	wouldStartEarlierTemplate := deployment.Replicas == 0 && hasEarlierPods
+	if !deployment.StatusIsCurrent || wouldStartEarlierTemplate {
+		return
+	}
+
+	if c.WaitsForApprovalToStart() {
+		c.Status.Size = v1alpha1.FullSize // This changes DesiredReplicas.
+		c.Status.ProgressTime = c.in.TimestampPtr()
+	}
+	c.out.Do(*permit)
+	if deployment.Replicas != c.DesiredReplicas() {
+		c.out.Scale(c.Status.Color, c.DesiredReplicas(), "the gate is open for the Pods of the candidate")
+	}
+}

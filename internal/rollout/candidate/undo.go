@@ -1,0 +1,193 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// undoWindow is how long a person can undo a rollback.
+const undoWindow = 24 * time.Hour
+
+// undoAttemptOffset keeps the attempts of an undo apart from those before the promotion, which had the same digest.
+// Their Jobs would otherwise have the same names.
+const undoAttemptOffset = 1000
+
+// rememberRolledBackRevision stores the revision that a rollback replaced. People can undo a rollback once for each promotion.
+//
+//guard:i1
+func (c *State) rememberRolledBackRevision(failed *v1alpha1.ActiveStatus, rollback *v1alpha1.SwitchStatus) {
+	c.RolledBack = &v1alpha1.RolledBackStatus{
+		RevisionStatus: failed.RevisionStatus,
+		Time:           c.in.Timestamp(),
+		Evidence:       rollback.Evidence,
+		Requested:      rollback.Request != "",
+	}
+	if !failed.Restored {
+		c.RolledBack.UndoDeadline = world.WholeSeconds(c.in.Now.Add(undoWindow))
+	}
+}
+
+// IsUndoingRollback reports whether the candidate is the revision that was rolled back, and a person has undone that. The
+// candidate then keeps its approved digest, and needs no votes.
+//
+//guard:i1
+func (c *State) IsUndoingRollback() bool {
+	undoIsRequested := c.RolledBack != nil && c.RolledBack.AskedBy != ""
+	return undoIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
+}
+
+// Each person has one vote on a Release, so their next vote replaces a veto. forbidUndoIfVetoed stores a veto on the revision that was
+// rolled back. That revision can then return only as a new candidate.
+//
+//guard:i1
+func (c *State) forbidUndoIfVetoed() {
+	rolledBack := c.RolledBack
+	if !rolledBack.Undoable(c.in.Now) || c.traffic.IsSwitching() || !c.hasRejection() {
+		return
+	}
+	// The veto can be on the approved digest, or on a later candidate with the same content, which this decision may have replaced.
+	approved := v1alpha1.CandidateStatus{Digest: rolledBack.Digest, RevisionHash: rolledBack.RevisionHash, Authors: rolledBack.Authors}
+	vetoes := c.in.EvaluateVotes(&approved).Vetoes
+	if stored := c.in.Release.Status.Candidate; stored != nil && stored.RevisionHash == rolledBack.RevisionHash {
+		vetoes = append(vetoes, c.in.EvaluateVotes(stored).Vetoes...)
+	}
+	if len(vetoes) == 0 {
+		return
+	}
+	rolledBack.VetoedBy = vetoes[0]
+	rolledBack.UndoDeadline = nil
+	if c.Status != nil && c.Status.Digest == rolledBack.Digest {
+		why := rolledBack.VetoedBy + " has vetoed the revision, so nobody can reinstate it"
+		c.haltUndo(text.Sentences(text.Clip(rolledBack.Evidence.Message, 600), why))
+	}
+}
+
+// undoRollbackIfRequested makes the revision that was rolled back the candidate again, if the undo annotation names it. The operator
+// then deploys and tests it like each candidate, but needs no votes. The undo ends if its request no longer counts.
+//
+//guard:i1
+func (c *State) undoRollbackIfRequested() {
+	rolledBack := c.RolledBack
+	if rolledBack == nil || c.traffic.IsSwitching() {
+		return
+	}
+
+	// Only a person may undo, so a request counts only if the webhook has seen who made it.
+	requester := ""
+	if c.in.Release.Annotations[v1alpha1.UndoAnnotation] == rolledBack.Digest {
+		requester = c.in.AnnotationWriter(v1alpha1.UndoAnnotation)
+	}
+	hasRequest := requester != "" && rolledBack.Undoable(c.in.Now)
+	if hasRequest {
+		c.out.WakeBy(rolledBack.UndoDeadline.Time)
+	}
+
+	// End an undo in progress. An attestation or a policy can show later that the person is an author.
+	if c.IsUndoingRollback() && approval.WhyAuthorCannotUndo(c.in.Policies, rolledBack, c.Status, rolledBack.AskedBy).Reason != "" {
+		c.haltUndo(rolledBack.AskedBy + " cannot reinstate the version, because they are an author")
+	}
+	if !hasRequest {
+		if c.IsUndoingRollback() {
+			c.haltUndo("The request to reinstate the version was withdrawn or has expired")
+		}
+		rolledBack.AskedBy = ""
+		return
+	}
+
+	// Start an undo.
+	if rolledBack.AskedBy != "" {
+		return // This request has already started one. Each request gets one try.
+	}
+	if obstacle, advice := c.undoObstacle(requester); obstacle != "" {
+		refusal := effect.NewWait(v1alpha1.ReasonRollbackImpossible,
+			"The operator cannot reinstate the version, as %s requested, because %s", requester, obstacle)
+		c.out.Report(effect.Refusal, refusal).
+			Advise("%s", advice).
+			Advise("To withdraw the request: %s", c.in.AnnotateCommand(v1alpha1.UndoAnnotation+"-"))
+		return
+	}
+	if !c.specHasJustReturned() {
+		c.startUndo(requester)
+	}
+}
+
+// startUndo gives the candidate the identity of the revision that was rolled back.
+//
+//guard:i1
+func (c *State) startUndo(requester string) {
+	rolledBack := c.RolledBack
+	rolledBack.AskedBy = requester
+
+	cand := c.Status
+	cand.Digest = rolledBack.Digest
+	cand.RevisionNumber = rolledBack.RevisionNumber
+	cand.TemplateHash = rolledBack.TemplateHash
+	cand.Images = slices.Clone(rolledBack.Images)
+	cand.Halted = nil
+	cand.OverwrittenTemplateHash = ""
+	cand.Size = v1alpha1.FullSize
+	cand.Attempt += undoAttemptOffset
+	c.restartChecks()
+
+	c.out.RecordWarningEvent(effect.EventUndoStarted, fmt.Sprintf(
+		"%s reinstates a version. The operator starts %s in %s again, and switches to it when its checks pass",
+		requester, wording.ShortDigest(rolledBack.Digest), cand.Color))
+}
+
+func (c *State) haltUndo(why string) {
+	c.haltCandidate(v1alpha1.ReasonRolledBack, text.Sentences(why, adviceAfterRollback))
+}
+
+// A person can request the undo first, and apply the spec of that revision afterward. specHasJustReturned reports whether that
+// apply has only just happened. The undo then waits for the rest of the apply, and until the status no longer has the replaced candidate.
+func (c *State) specHasJustReturned() bool {
+	stored := c.in.Release.Status.Candidate
+	replacesStored := stored != nil && stored.RevisionHash != c.Status.RevisionHash
+	return c.WaitsForRestOfApply() || replacesStored
+}
+
+// undoObstacle says why the operator cannot undo the rollback. It is empty if the operator can.
+//
+//guard:i1
+func (c *State) undoObstacle(requester string) (obstacle, advice string) {
+	rolledBack := c.RolledBack
+	portHashes := c.in.PortHashes(c.in.SpecServices())
+	hasOtherPorts := func(ref v1alpha1.ServiceRef) bool { return portHashes[ref.Name] != rolledBack.PortHashes[ref.Name] }
+
+	refusal := approval.WhyAuthorCannotUndo(c.in.Policies, rolledBack, c.Status, requester)
+	switch {
+	case refusal.Reason != "":
+		return refusal.Reason, "Ask an approver who is not an author to request it again"
+	case c.Status == nil || c.Status.RevisionHash != rolledBack.RevisionHash || c.in.RevisionHash != rolledBack.RevisionHash:
+		return "the spec or its configuration has changed since",
+			"Apply the spec and the configuration of the revision that was rolled back"
+	case c.MayBeVetoed():
+		return "somebody has vetoed the revision", ""
+	case c.in.Requester(v1alpha1.RollbackAnnotation, rolledBack.RollbackRequest()) != "":
+		return "the annotation " + v1alpha1.RollbackAnnotation + " still requests the rollback", "Remove it"
+	case slices.ContainsFunc(c.in.Spec.Written.Services, hasOtherPorts):
+		return "a Service no longer has the approved ports", ""
+	}
+	return "", ""
+}
+
+// UndoesWithOtherPorts reports whether an undo would give a Service ports that the rolled-back revision did not have.
+// The operator does not compute the digest of an undo again, so the digest would not show that change.
+//
+//guard:i1
+func (c *State) UndoesWithOtherPorts() bool {
+	return c.IsUndoingRollback() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
+		return c.in.AwaitsPorts(&svc) && c.in.PortHashes(c.in.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
+	})
+}

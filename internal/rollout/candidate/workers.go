@@ -1,0 +1,198 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package candidate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/parts"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/hook"
+)
+
+// A worker changes with the promotion. But a new worker with a Service may have to run before the switch:
+//
+//	the new worker                                     starts                      the switch waits for it
+//	takes over a Service that has traffic              when the candidate is       yes
+//	                                                   tested and approved
+//	may be needed by Pods that start after approval    with the approval           no, because it may need these Pods too
+//
+// Such a worker runs only while the gate is open.
+
+// newWorkers returns the workers of the spec that the active revision lacks, and that can run beside all present Pods.
+//
+//guard:i19
+func (c *State) newWorkers() (workers []v1alpha1.Workload) {
+	var running []v1alpha1.Workload
+	if active := c.serving.Active; active != nil {
+		running = c.in.WorkloadsOf(&active.RevisionStatus)
+	}
+	replacesWorkload := slices.ContainsFunc(running, func(old v1alpha1.Workload) bool {
+		return cmp.Or(c.in.Spec.Workload(old.Kind, old.Name), &resolved.Workload{}).Source != old.Source
+	})
+	for _, part := range c.in.Spec.Parts() {
+		if part.Kind != v1alpha1.PartWorker || world.WorkloadBehind(part.Name, running) != nil {
+			continue
+		}
+		isFromElsewhere := c.in.Worker(part.Name).UID != "" && !slices.Contains(c.Status.StartedWorkers, part.Name)
+		mayHavePredecessor := replacesWorkload || c.in.OldPodsRemain(&part.Workload)
+		mustRunAlone := part.Strategy.Type == appsv1.RecreateDeploymentStrategyType && mayHavePredecessor
+		if !isFromElsewhere && !mustRunAlone {
+			workers = append(workers, part.Workload)
+		}
+	}
+	return workers
+}
+
+// takesOverTraffic reports whether the promotion switches a Service from other Pods to a new worker.
+func (c *State) takesOverTraffic(worker v1alpha1.Workload) bool {
+	return slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
+		hasOtherPods := svc.Color != "" || c.in.Worker(svc.Worker).Exists || len(c.in.SourceOfPart(worker.Name).ReplicaSets) > 0
+		return hasOtherPods && c.in.NewestWorkerOf(&svc) == worker.Name
+	})
+}
+
+// mayBeNeeded reports whether other Pods can call a new worker, and get no answer until it starts.
+func (c *State) mayBeNeeded(worker v1alpha1.Workload) bool {
+	if c.in.OldPodsRemain(&worker) || c.takesOverTraffic(worker) {
+		return false
+	}
+	for _, selector := range c.in.OtherServices {
+		if world.SelectorMatches(selector, worker.Template.Labels) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.in.SpecServices(), func(ref v1alpha1.RoutedService) bool { return ref.Worker == worker.Name })
+}
+
+// workersMayPrecedeNextStep keeps the order of Helm, which starts a new Deployment after its pre-upgrade hooks, and before the others.
+func (c *State) workersMayPrecedeNextStep() bool {
+	next := c.nextStep()
+	return next == nil || slices.ContainsFunc(c.in.Hooks.OfSteps, func(stored hook.Stored) bool {
+		return stored.IsAfterUpgrade && next.WorkloadRef.Matches(stored.Job)
+	})
+}
+
+// runNewWorkersIfPermitted starts the new workers that cannot wait for the promotion, and ends them when the gate closes.
+//
+//guard:i21
+func (c *State) runNewWorkersIfPermitted(permits Permits) {
+	if c.Status == nil || c.traffic.IsSwitching() {
+		return
+	}
+	if permits.IsClosed || c.Status.Halted != nil || c.Status.Digest == "" {
+		c.endStartedWorkers()
+		return
+	}
+	if permits.StartWorkers == nil {
+		return
+	}
+
+	isReadyToSwitch := c.Status.TestTime != nil && c.Status.Size == v1alpha1.FullSize && c.StepsDone()
+	startsWithApproval := c.in.StartsAfterApproval() && c.workersMayPrecedeNextStep()
+	for _, worker := range c.newWorkers() {
+		switch {
+		case isReadyToSwitch && c.takesOverTraffic(worker):
+			c.startWorker(worker.Name, *permits.StartWorkers)
+			c.haltIfWorkerFails(worker.Name)
+		case startsWithApproval && c.mayBeNeeded(worker):
+			c.startWorker(worker.Name, *permits.StartWorkers)
+		}
+	}
+}
+
+//guard:i21
+func (c *State) startWorker(name string, permit effect.VerifyGate) {
+	content := &c.in.StoredRevision(c.Status.Digest).Revision
+	write, isNeeded := parts.StartBeforePromotion(c.in, c.serving.Active, content, name)
+	if !isNeeded {
+		return
+	}
+	if effect.FindVerifyGate(c.out.Actions) == nil {
+		c.out.Do(permit)
+	}
+	c.out.Do(write)
+	c.Status.StartedWorkers = sortedUnion(c.Status.StartedWorkers, []string{name})
+}
+
+// endStartedWorkers deletes the workers that have started for a candidate. The status names each of them until it is gone, or until a
+// rollback has made it a worker of the active revision.
+//
+//guard:i21
+func (c *State) endStartedWorkers() {
+	var remaining []string
+	for _, name := range c.Status.StartedWorkers {
+		isActive := slices.ContainsFunc(c.serving.Parts.Status, func(part v1alpha1.PartStatus) bool {
+			return part.Kind == v1alpha1.PartWorker && part.Name == name
+		})
+		if worker := c.in.Worker(name); worker.Exists && !isActive {
+			c.out.Do(effect.DeletePart(worker))
+			remaining = append(remaining, name)
+		}
+	}
+	c.Status.StartedWorkers = remaining
+}
+
+func (c *State) healthOfWorker(name string) world.Health {
+	return c.in.HealthOf(c.in.Worker(name).Deployment, c.in.Spec.Written.ProgressDeadlineSeconds, time.Time{})
+}
+
+func (c *State) haltIfWorkerFails(name string) {
+	health := c.healthOfWorker(name)
+	c.out.WakeBy(health.ValidUntil)
+	if health.CrashLoops || health.StartTimedOut {
+		problem := "The new worker " + name + " does not become ready"
+		c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, text.Clip(health.Trouble, 384), c.howToRetry()))
+	}
+}
+
+// WaitForNewWorkers is nil unless the switch would leave a Service without Pods.
+//
+//guard:i4
+func (c *State) WaitForNewWorkers() *effect.Wait {
+	for _, worker := range c.newWorkers() {
+		replicas := ptr.Deref(c.in.Spec.Workload(worker.Kind, worker.Name).Replicas, 1)
+		if !c.takesOverTraffic(worker) || c.in.Worker(worker.Name).IsComplete(replicas) {
+			continue
+		}
+		wait := effect.NewWait(v1alpha1.ObstaclePods, "the Pods of worker %s", worker.Name).By(v1alpha1.ActorOperator)
+		if trouble := c.healthOfWorker(worker.Name).Trouble; trouble != "" {
+			return wait.UnlessTroubled(": " + text.Clip(trouble, 384))
+		}
+		return wait
+	}
+	return nil
+}
+
+// AdviceOnHeldParts is for a candidate whose Pods are not ready. It names what these Pods may need, but what cannot exist before
+// the approval. It is empty if there is nothing of that kind.
+func (c *State) AdviceOnHeldParts() string {
+	if c.in.StartsAfterApproval() || c.Status.ReadyTime != nil {
+		return ""
+	}
+	var held []string
+	for _, worker := range c.newWorkers() {
+		if c.mayBeNeeded(worker) {
+			held = append(held, "the new worker "+worker.Name)
+		}
+	}
+	if next := c.nextStep(); next != nil && len(c.in.Config.Live) > 0 {
+		held = append(held, "step "+next.Name)
+	}
+	if len(held) == 0 {
+		return ""
+	}
+	return "The operator holds " + wording.Few(held, 3) + " until the approval. " +
+		"If the Pods cannot start without that, add previewReplicas: 0 to the spec of the Release"
+}

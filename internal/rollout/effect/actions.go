@@ -1,0 +1,255 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/mirror"
+	"github.com/countersign/countersign/internal/workload/propagation"
+)
+
+// Action is one write to the API server. Package act has a case for each implementation.
+type Action interface {
+	// Why returns the reason of the write for the debug log, as a sentence without a capital letter or a period.
+	Why() string
+}
+
+// NarrowSelector makes an orphaned Service select only the revision that it has now.
+type NarrowSelector struct {
+	world.Seen
+	Color        v1alpha1.Color
+	RevisionHash string
+	// Epoch is its next epoch if another Release owns it, or 0.
+	Epoch int64
+}
+
+// TakeOwnership takes ownership of a Service, so that the admission policies protect it.
+type TakeOwnership struct {
+	world.Seen
+	// Unroute also makes the Service select nothing.
+	Unroute bool
+	// Restore, if not nil, is the selector for the old Pods of the adopted Deployment.
+	Restore map[string]string
+	Epoch   int64
+}
+
+// MarkService labels a Service as deletable for people, or removes that label.
+type MarkService struct {
+	world.Seen
+	Deletable bool
+	// Annotations changes the marks of package pruning. An empty value removes a key.
+	Annotations map[string]string
+}
+
+// ApplyDeployment deploys a revision to a color. Generation 0 means that the Deployment does not exist yet.
+type ApplyDeployment struct {
+	Color        v1alpha1.Color
+	Generation   int64
+	RevisionHash string
+	Replicas     int32
+	// Template already uses the copies and the image digests.
+	Template corev1.PodTemplateSpec
+	// MinReadySeconds and ProgressDeadlineSeconds of the Deployment, as approved with the revision.
+	MinReadySeconds, ProgressDeadlineSeconds int32
+	// RevisionNumber is that of the candidate. Any other revision has its Digest instead.
+	RevisionNumber int64
+	Digest         string
+	// Restarts is the number of the last restart of the revision, or 0.
+	Restarts int64
+	// EndOld ends the old Pods of the color at once, and not when the new ones are ready.
+	EndOld bool
+	// Metadata comes from the team's Deployment. ChangesMetadata is true if the color has inherited other metadata.
+	Metadata        propagation.Metadata
+	ChangesMetadata bool
+}
+
+// InheritMetadata gives a Deployment or CronJob the metadata of the team's object, and keeps its spec.
+type InheritMetadata struct {
+	Ref
+	Metadata propagation.Metadata
+}
+
+// EndDeferral removes v1alpha1.DeferredReplicasAnnotation from the Deployment in a workloadRef.
+type EndDeferral struct {
+	Name       string
+	Generation int64
+}
+
+// StoreRevision creates the ControllerRevision of a revision.
+type StoreRevision struct {
+	*revision.Stored
+	// Label is the value of v1alpha1.RevisionLabel on its Pods, by which a restore finds it.
+	Label string
+}
+
+// RestoreOriginal creates a deleted ConfigMap or Secret from its copy. Kubernetes deletes it with its Owners.
+type RestoreOriginal struct {
+	v1alpha1.ConfigCopy
+	Owners []Ref
+}
+
+// CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
+type CopyConfig struct{ v1alpha1.ConfigCopy }
+
+// RotateSecret writes the values of some keys of a Secret into its copy, if the Secret still has the data with the hash From.
+type RotateSecret struct {
+	v1alpha1.ConfigCopy
+	From string
+	Keys []string
+}
+
+// MarkConfig marks a copy as unused, or as used again. The operator marks a copy before it deletes
+// it. If the copy is needed again, the mark changes, and a slow process cannot delete it.
+type MarkConfig struct {
+	v1alpha1.ConfigRef
+	ResourceVersion string
+	Unused          bool
+}
+
+// Scale sets the replicas of a color's Deployment, unless that has changed since it was read.
+type Scale struct {
+	Color           v1alpha1.Color
+	Generation      int64
+	ResourceVersion string
+	Replicas        int32
+	// Resume also makes a paused Deployment continue.
+	Resume bool
+	// Because is the reason for this write, which the debug log shows.
+	Because string
+}
+
+// Restart replaces the Pods of a color by writing the number of the restart to the template of its
+// Deployment.
+type Restart struct {
+	Color      v1alpha1.Color
+	Generation int64
+	Number     int64
+	// Requested is the time of the request that it fulfills, in microseconds since 1970, or 0.
+	Requested int64
+}
+
+// RoutePreview makes a preview Service select a color, and creates it with Ports if it does not
+// exist.
+type RoutePreview struct {
+	Service, Preview string
+	Exists           bool
+	Selector         map[string]string
+	Color            v1alpha1.Color
+	// Ports is nil for a preview that people wrote.
+	Ports    []corev1.ServicePort
+	Headless bool
+	// Keys are those of its manifest that the selector keeps.
+	Keys map[string]string
+	// TakeOver, if not empty, is the resourceVersion of a preview that the Release does not own yet.
+	TakeOver string
+}
+
+// ShiftTraffic makes Services select a color. Each write compares the Service with what was read,
+// and has a larger epoch than the one before.
+type ShiftTraffic struct {
+	Epoch int64
+	To    v1alpha1.Color
+	// Overlap makes Services that select the other color select both.
+	Overlap bool
+	// Urgent is true for a rollback that must not wait for the webhook.
+	Urgent bool
+	// Policies are those that approved the promotion. If not nil, the operator reads the policies
+	// again from the API server, and writes nothing if they differ.
+	Policies []approval.Policy
+	// ValidUntil is when an approval expires or a window closes. Afterwards nothing is written,
+	// unless the switch has Begun. Zero means never.
+	ValidUntil time.Time
+	// Begun is true when some Services already select the target. Then the switch continues,
+	// because a half-finished one is worse.
+	Begun bool
+	// Config are the approved ConfigMaps and Secrets. Unless the switch has Begun, the operator
+	// reads them and their copies again as well.
+	Config   []v1alpha1.ConfigCopy
+	Services []world.Seen
+	// Ports are the new ports of those Services whose ports change, by their names.
+	Ports map[string][]corev1.ServicePort
+	// Keys are the keys of their manifests that the selectors keep, by the names of the Services.
+	Keys map[string]map[string]string
+	// Workers has the worker of each Service that does not select the color.
+	Workers map[string]string
+}
+
+// Fence raises the epoch of Services but keeps their selectors. So a slow process cannot carry out a
+// canceled switch.
+type Fence struct {
+	Epoch    int64
+	Services []world.Seen
+}
+
+// PauseSource pauses the Deployment or suspends the CronJob in a workloadRef, and gives it the label of the Release.
+type PauseSource struct {
+	Name       string
+	CronJob    bool
+	Generation int64
+}
+
+// ShowPods tells the Deployment in a workloadRef what its status shows.
+type ShowPods struct {
+	Name string
+	Pods mirror.Pods
+}
+
+// NarrowBudget tells a PodDisruptionBudget which Deployments of the Release it has to leave out.
+type NarrowBudget struct {
+	Name string
+	// Idle is a result of budget.IdleValue.
+	Idle string
+}
+
+// OrphanSource removes the label of the Release, and ends ShowPods. Resume also resumes the Deployment or CronJob.
+type OrphanSource struct {
+	Name       string
+	CronJob    bool
+	Generation int64
+	Resume     bool
+	// WasScheduled is that of the world.Source. Shown is true after ShowPods.
+	WasScheduled, Shown bool
+	// IsDeleted is true if somebody has deleted the Release. An object that stays paused then gets v1alpha1.PausedByAnnotation.
+	IsDeleted bool
+}
+
+// NewOrphanSource returns the action for a Deployment or CronJob that a Release no longer uses.
+func NewOrphanSource(s world.Source, resume bool) OrphanSource {
+	return OrphanSource{
+		Name:         s.Name,
+		CronJob:      s.CronJob,
+		Generation:   s.Generation,
+		Resume:       resume,
+		WasScheduled: s.WasScheduled,
+		Shown:        s.MirroredPods.Generation > 0,
+	}
+}
+
+// AddFinalizer and RemoveFinalizer change the finalizer of the Release.
+type (
+	AddFinalizer    struct{}
+	RemoveFinalizer struct{}
+)
+
+// RemoveAnnotations removes votes and other annotations that no longer have an effect.
+type RemoveAnnotations struct {
+	Annotations []string
+}
+
+// OrphanService removes the labels and annotations of the operator. The Service keeps working, and belongs
+// to people from then on.
+type OrphanService struct {
+	world.Seen
+	// Annotations removes the marks of package pruning.
+	Annotations map[string]string
+	// Restore, if not nil, is the selector of its manifest.
+	Restore map[string]string
+}

@@ -1,0 +1,95 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/apicheck/apirequest"
+	"github.com/countersign/countersign/internal/rollout/checklist"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// Runs of these stages are the operator's own. status.checks does not list them.
+const (
+	// StageConnect tests before the switch that the Services and the afterSwitch checks can connect to the candidate.
+	StageConnect v1alpha1.CheckStage = "Connect"
+	// StagePrevious watches the previous revision during the observation.
+	StagePrevious v1alpha1.CheckStage = "Previous"
+	// StagePrecondition asks a precondition about the candidate. Such a run has no targets.
+	StagePrecondition v1alpha1.CheckStage = "Precondition"
+)
+
+// CheckRun is one check that should be running.
+type CheckRun struct {
+	Stage v1alpha1.CheckStage
+	// Digest of the tested revision. A new digest starts without results.
+	Digest string
+	// Attempt is that of the candidate. A new one also starts without results. It is
+	// 0 after the switch.
+	Attempt int32
+	Check   v1alpha1.Check
+	// Targets must all answer. A run without targets neither passes nor fails.
+	Targets []world.CheckTarget
+	// Subject has the values of the placeholders, if the check is of the kind api.
+	Subject apirequest.AskedRevision
+	// Version tells apart the runs of one check, such as the questions of a precondition. A new version starts without an answer.
+	Version string
+	// IgnoredFaults are the faults that count as a success.
+	IgnoredFaults world.CheckFault
+	// Failures is the recorded number of failed rounds in a row, with which a new run begins.
+	Failures int32
+	// StoppedPod is the Pod of the last result, if Kubernetes has stopped it. The runner then forgets its failures.
+	StoppedPod string
+}
+
+// DeclareChecks adds checks against the ready Pods of a workload. With fewer than atLeast ready Pods,
+// the checks have no targets and so no result.
+func (o *Output) DeclareChecks(
+	stage v1alpha1.CheckStage, digest string, attempt int32,
+	declared []v1alpha1.Check, deployment world.Deployment, atLeast int32, results checklist.List,
+) {
+	for _, check := range declared {
+		if check.Job != nil {
+			continue
+		}
+		run := CheckRun{Stage: stage, Digest: digest, Attempt: attempt, Check: check}
+		run.Targets = checklist.Targets(check, deployment, atLeast)
+		if i := slices.IndexFunc(results, func(r v1alpha1.CheckStatus) bool { return r.Name == check.Name && r.Digest == digest }); i >= 0 {
+			run.Failures = results[i].Failures
+		}
+		o.CheckRuns = append(o.CheckRuns, run)
+	}
+}
+
+// DescribeRevision tells the checks of the kind api which revision they ask about. start is the value of ${start}.
+func (o *Output) DescribeRevision(digest string, color v1alpha1.Color, start time.Time) {
+	for i := range o.CheckRuns {
+		if run := &o.CheckRuns[i]; run.Check.API != nil && run.Digest == digest {
+			run.Subject = o.in.SubjectOfCheck(digest, color, start)
+		}
+	}
+}
+
+// Result returns the current result of the run. It is Running if there is none yet.
+func (run CheckRun) Result(in *world.World) world.CheckResult {
+	for _, r := range in.CheckResults {
+		isOfCheck := r.Stage == run.Stage && r.Name == run.Check.Name && r.Version == run.Version
+		if isOfCheck && r.Digest == run.Digest && r.Attempt == run.Attempt {
+			return r
+		}
+	}
+	return world.CheckResult{Name: run.Check.Name, State: v1alpha1.CheckRunning}
+}
+
+// ChecksPassNow reports whether all runs of a stage pass now. The status can be older than the operator process.
+//
+//guard:i8
+func (o Output) ChecksPassNow(of v1alpha1.CheckStage) bool {
+	return !slices.ContainsFunc(o.CheckRuns, func(run CheckRun) bool {
+		return run.Stage == of && run.Result(o.in).State != v1alpha1.CheckPassed
+	})
+}

@@ -1,0 +1,43 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package effect
+
+import (
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// AlignSelector changes only those keys of a selector that come from the manifest, so it needs no epoch.
+type AlignSelector struct {
+	world.Seen
+	With map[string]string
+}
+
+// DisownFields removes the operator's entry from metadata.managedFields of a Service. Otherwise a server-side
+// apply of its manifest would report a conflict. Package act does this with each write of a Service, so a decision
+// needs the action only after a crash or a failed request. Entry is its position, from 1.
+type DisownFields struct {
+	Service string
+	Entry   int
+}
+
+// EndPreview deletes a preview Service that the operator created. If people wrote it, it gets its own selector back.
+func EndPreview(pv world.Preview) Action {
+	if !pv.HasManifest {
+		return Delete{
+			Ref:     Ref{Kind: Service, Name: pv.Name, ResourceVersion: pv.ResourceVersion},
+			Because: "the Release no longer needs this preview Service",
+		}
+	}
+	seen := world.Seen{Service: pv.Name, Selector: pv.Selector, ResourceVersion: pv.ResourceVersion}
+	return OrphanService{Seen: seen, Restore: servicespec.Join(pv.Manifest.Selector, nil)}
+}
+
+// PruneService deletes a Service in the place of the tool that has left it.
+func PruneService(svc *world.Service) Delete {
+	return Delete{
+		Ref:     Ref{Kind: Service, Name: svc.Name, UID: svc.UID},
+		Because: "the chart no longer has this Service, and no revision needs it",
+	}
+}

@@ -1,0 +1,177 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package evidence
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/rollout/effect"
+)
+
+// MaxWaiting is how many records wait in the status before vetoes, rotations and lost Services share one record for each type.
+const MaxWaiting = 64
+
+// enqueueUnlessRepeated adds the record of a veto, a rotation or a lost Service, unless a record with its ID waits or was stored
+// recently. Tenants can cause all three at will, so the caller chooses an ID that their repeats share.
+//
+// For example, somebody replaces Service shop at 10:05, 10:40 and 11:10. The ID has the name and the hour, so the chain gets two
+// records. If MaxWaiting records already wait, one record with Overflow stands for all further lost Services.
+//
+//guard:i22
+func (t *tracker) enqueueUnlessRepeated(kind record.Type, id, user string, details record.Details) {
+	r := t.newRecord(kind, fmt.Sprint(kind, "/", id))
+	if !t.hasRecord(r.ID) && len(t.waiting) >= MaxWaiting {
+		r = t.newRecord(kind, fmt.Sprint(kind, "/after/", t.waiting[0].ID))
+		user = ""
+		details = record.Details{Overflow: true}
+	}
+	if t.hasRecord(r.ID) {
+		return
+	}
+	details.Time = t.in.Now.UTC()
+	r.Details = &details
+	r.AttributeTo(t.in.People, user)
+	t.enqueueRecord(r)
+}
+
+// hasRecord reports whether a record with this ID waits in the status, or was stored recently.
+//
+//guard:i22
+func (t *tracker) hasRecord(id string) bool {
+	return slices.Contains(t.in.Audit.Stored, id) || slices.ContainsFunc(t.waiting, func(r record.Record) bool { return r.ID == id })
+}
+
+// currentHour is the part of an ID that merges the repeats of one hour.
+func (t *tracker) currentHour() string {
+	return t.in.Now.UTC().Truncate(time.Hour).Format(time.RFC3339)
+}
+
+// enqueueVetoes adds records for the rejections that block a digest from this decision on. An author can make any number
+// of revisions and veto each of them, so the vetoes of an author are merged by the hour. A veto that gets its reason later has a
+// second record.
+func (t *tracker) enqueueVetoes() {
+	cand := t.after.Candidate
+	if cand == nil {
+		return
+	}
+	digestIsUnchanged := t.before.Candidate != nil && t.before.Candidate.Digest == cand.Digest
+	for _, vote := range t.after.Votes {
+		if !vote.Counted || vote.Decision != string(approval.Reject) {
+			continue
+		}
+		isSameVeto := func(earlier v1alpha1.VoteStatus) bool {
+			return earlier.Counted && earlier.Decision == vote.Decision && earlier.User == vote.User
+		}
+		id := cand.Digest
+		if vote.Rule == "" { // The veto of an author needs no rule.
+			id = t.currentHour()
+		}
+		if i := slices.IndexFunc(t.before.Votes, isSameVeto); digestIsUnchanged && i >= 0 {
+			addsReason := t.before.Votes[i].VetoReason == "" && vote.VetoReason != ""
+			if !addsReason {
+				continue
+			}
+			id += "/reason"
+		}
+		details := record.Details{Digest: cand.Digest, Rule: cmp.Or(vote.Rule, record.RuleOfAuthors), Reason: vote.VetoReason}
+		t.enqueueUnlessRepeated(record.TypeVeto, vote.User+"/"+id, vote.User, details)
+	}
+}
+
+// enqueueRotations adds records for the programs whose new values these actions write to the copy of a Secret. A candidate can name
+// any number of Secrets without an approval, so all Secrets that the active revision does not use share one ID.
+func (t *tracker) enqueueRotations(actions []effect.Action) {
+	active := t.after.Active
+	for _, action := range actions {
+		rotation, isRotation := action.(effect.RotateSecret)
+		if !isRotation {
+			continue
+		}
+
+		details := record.Details{Name: rotation.Name}
+		nameInID := ""
+		isRotatedSecret := func(config v1alpha1.ConfigCopy) bool { return config.Rotates && config.Name == rotation.Name }
+		if active != nil && slices.ContainsFunc(active.Config, isRotatedSecret) {
+			details.Digest = active.Digest
+			nameInID = rotation.Name
+		}
+		for _, key := range rotation.Keys {
+			writer := t.in.Secrets.Originals[rotation.Name].Values[key].Writer
+			t.enqueueUnlessRepeated(record.TypeRotation, nameInID+"/"+writer+"/"+t.currentHour(), writer, details)
+		}
+	}
+}
+
+// enqueueJoinedServices adds records for the Services that the operator protects from this decision on, although no promotion has
+// approved them. The record of a switch already covers the Services of its revision.
+//
+//guard:i22
+func (t *tracker) enqueueJoinedServices() {
+	known := sets.KeySet(t.before.Active.PromotedPorts())
+	if sw := t.before.Switch; sw.IsPatchingServices() {
+		known = known.Union(sets.KeySet((&v1alpha1.ActiveStatus{RevisionStatus: sw.To}).PromotedPorts()))
+	}
+	active := t.after.Active
+	for _, name := range sets.List(sets.KeySet(active.PromotedPorts()).Difference(known)) {
+		details := record.Details{Digest: active.Digest, Name: name}
+		t.enqueueUnlessRepeated(record.TypeServiceJoin, name+"/"+active.Digest, t.writerOfSpec(), details)
+	}
+}
+
+// writerOfSpec returns the user who changed the Release since its last promotion. It is empty if there are several, or if they are unknown.
+func (t *tracker) writerOfSpec() string {
+	if names := t.in.Authors.Names; len(names) == 1 {
+		return names[0]
+	}
+	return ""
+}
+
+// enqueueLostServices adds records for the Services of the active revision that somebody has deleted. The operator may never see
+// the moment in which a replaced Service is missing. So the status stores the UID of each Service, and this function compares them.
+func (t *tracker) enqueueLostServices() {
+	if t.in.IsDeleting() { // The record of the deletion says that the protection ends.
+		t.after.ServiceUIDs = t.before.ServiceUIDs
+		return
+	}
+
+	t.after.ServiceUIDs = nil
+	wasActive := t.before.Active
+	for _, svc := range t.in.Services {
+		storedUID := t.before.ServiceUIDs[svc.Name]
+		wasDeleted := storedUID != "" && storedUID != svc.UID
+		if wasDeleted && wasActive.Routes(svc.Name) && !slices.Contains(wasActive.RemovedServices, svc.Name) {
+			details := record.Details{Digest: wasActive.Digest, Name: svc.Name}
+			t.enqueueUnlessRepeated(record.TypeServiceLoss, svc.Name+"/"+t.currentHour(), "", details)
+		}
+
+		if svc.UID != "" && t.after.Active.Routes(svc.Name) {
+			if t.after.ServiceUIDs == nil {
+				t.after.ServiceUIDs = map[string]string{}
+			}
+			t.after.ServiceUIDs[svc.Name] = svc.UID
+		}
+	}
+}
+
+// enqueueEndOfObservation adds a record if a person has ended the observation. That happens once for each promotion, so it needs no limit.
+//
+//guard:i22
+func (t *tracker) enqueueEndOfObservation() {
+	active := t.after.Active
+	if active == nil || active.EndedBy == "" || (t.before.Active != nil && t.before.Active.EndedBy != "") {
+		return
+	}
+	r := t.newRecord(record.TypeObservationEnd, "observation/"+active.EndObservationRequest())
+	r.Details = &record.Details{Digest: active.Digest, Time: t.in.Now.UTC()}
+	r.AttributeTo(t.in.People, active.EndedBy)
+	t.enqueueRecord(r)
+}

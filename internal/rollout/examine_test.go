@@ -1,0 +1,248 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/countersign/countersign/api/kstatustest"
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// examine checks the invariants on every decision of every scenario.
+func (w *model) examine(s world.World, d effect.Decision) {
+	w.t.Helper()
+	if again := rollout.Decide(s); !reflect.DeepEqual(again, d) {
+		w.t.Errorf("decided again, it is another decision: %+v, before %+v", again, d)
+	}
+	w.ignoresDerived(s, d)
+	w.keepsArguments(s)
+	if problem := schema().problem(d.Status); problem != "" {
+		w.t.Errorf("the status is not valid: %s", problem)
+	}
+	lint(w.t, d)
+}
+
+// ignoresDerived fills the derived fields with garbage, which must not affect the decision.
+func (w *model) ignoresDerived(s world.World, d effect.Decision) {
+	w.t.Helper()
+	st := s.Release.Status.DeepCopy()
+	st.Phase, st.WaitingFor, st.Approvals, st.Replicas, st.Selector = v1alpha1.PhaseHalted, "x", "9/9", 99, "x=y"
+	st.ObservedGeneration = 12345
+	st.Conditions = []metav1.Condition{
+		{Type: v1alpha1.ConditionApproved, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonQuorumMet},
+		{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonDrifted},
+	}
+	st.Votes = []v1alpha1.VoteStatus{{Slot: "mallory", User: "mallory", Decision: "approve", Counted: true, Why: "it is not"}}
+	s.Release.Status = *st
+	g := rollout.Decide(s)
+	if !reflect.DeepEqual(g.Actions, d.Actions) || !reflect.DeepEqual(g.Checks, d.Checks) || !g.WakeAt.Equal(d.WakeAt) || !reflect.DeepEqual(facts(g.Status), facts(d.Status)) {
+		w.t.Errorf("the decision depends on derived fields: %v, without them %v", g.Actions, d.Actions)
+	}
+}
+
+// facts returns the status without its derived fields.
+func facts(st v1alpha1.ReleaseStatus) v1alpha1.ReleaseStatus {
+	st.Phase, st.WaitingFor, st.Approvals, st.Replicas, st.Selector = "", "", "", 0, ""
+	st.Conditions, st.Votes, st.ObservedGeneration = nil, nil, 0
+	return st
+}
+
+// quiet checks an idle world. Until the requested wake-up time,
+// time alone must cause no action and change no message.
+func (w *model) quiet() {
+	w.t.Helper()
+	end := w.last.WakeAt
+	if end.IsZero() {
+		end = w.now.Add(1000 * time.Hour)
+	}
+	if !end.After(w.now) {
+		w.t.Fatalf("it asks to be woken at %s, which is not after %s", end, w.now)
+	}
+	s := w.observe()
+	for _, at := range []time.Duration{end.Sub(w.now) / 2, end.Sub(w.now) - 1} {
+		later := s
+		later.Now = w.now.Add(at)
+		d := rollout.Decide(later)
+		if len(d.Actions) > 0 || len(d.Events) > 0 || !reflect.DeepEqual(d.Status, s.Release.Status) {
+			w.t.Errorf("I13: %s later, before it is woken: actions %v, notices %v, %s", at, d.Actions, d.Events, difference(s.Release.Status, d.Status))
+		}
+	}
+}
+
+// difference is the first line in which two values differ.
+func difference(a, b any) string {
+	lines := func(v any) []string {
+		raw, err := json.MarshalIndent(v, "", " ")
+		if err != nil {
+			return []string{err.Error()}
+		}
+		return strings.Split(string(raw), "\n")
+	}
+	x, y := lines(a), lines(b)
+	for i := range min(len(x), len(y)) {
+		if x[i] != y[i] {
+			return fmt.Sprintf("before %s, then %s", x[i], y[i])
+		}
+	}
+	return fmt.Sprintf("before %d lines, then %d", len(x), len(y))
+}
+
+// permitted checks an action against the invariants before it is applied.
+func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
+	w.t.Helper()
+	idle := func(c v1alpha1.Color) {
+		counted := s
+		if m, ok := a.(effect.ApplyDeployment); ok && m.Digest != "" && s.Release.Status.Active != nil {
+			// An earlier revision, which must not wait for Services of a spec that nobody has approved.
+			counted.Services = slices.DeleteFunc(slices.Clone(s.Services), func(svc world.Service) bool { return !s.Release.Status.Active.Routes(svc.Name) })
+		}
+		if counted.ColorIsInUse(c) {
+			w.t.Errorf("I2: %s, and %s is in use", spell(a), c)
+		}
+		// Deleting a Release gives up the rollback target.
+		if st := d.Status; s.Release.DeletionTimestamp == nil && st.Previous != nil && st.Previous.Color == c && st.Active != nil && st.Active.CompletionTime == nil {
+			w.t.Errorf("I3: %s, but %s is the rollback target", spell(a), c)
+		}
+	}
+	switch a := a.(type) {
+	case effect.ApplyDeployment:
+		if m := s.Deployment(a.Color); m.Exists {
+			idle(a.Color)
+		}
+	case effect.Scale:
+		if a.Replicas == 0 && !s.IsScaledToZero() {
+			idle(a.Color)
+		}
+	case effect.Restart:
+		st := d.Status
+		if st.Active == nil || st.Active.Color != a.Color || !st.Active.Restart.InProgress() || st.Active.Restart.Number != a.Number {
+			w.t.Errorf("I9: %s, but the status records %+v", spell(a), st.Active)
+		}
+		if sw := st.Switch; sw.SettleTime == nil && sw.CancelTime == nil {
+			w.t.Errorf("I2: %s while traffic moves: %+v", spell(a), sw)
+		}
+	case effect.Delete:
+		if c := colorOf(a.Ref); c != "" {
+			idle(c)
+		}
+		w.mayDrop(s, d, a)
+	case effect.ShiftTraffic:
+		w.mayShift(s, d, a)
+	}
+}
+
+// mayShift checks I1 and I9. Traffic moves only by a recorded switch, which
+// begins with a quorum or goes to a revision that was promoted before.
+func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic) {
+	w.t.Helper()
+	sw := d.Status.Switch
+	if sw == nil || sw.Epoch != a.Epoch || sw.To.Color != a.To || sw.CancelTime != nil {
+		w.t.Errorf("I9: %s, and the record is %+v", spell(a), sw)
+		return
+	}
+	had := s.Release.Status.Switch
+	begins := had == nil || had.To.Digest != sw.To.Digest || !had.StartTime.Equal(&sw.StartTime) || had.Reason != sw.Reason
+	if begins && !sw.Reason.Promotes() && !w.promoted[sw.To.Digest] && !w.isCopy(sw) {
+		w.t.Errorf("I1: %s goes to %s, which was never promoted", spell(a), sw.To.Digest)
+	}
+	if !begins || !sw.Reason.Promotes() {
+		return
+	}
+	m := s.Deployment(a.To)
+	w.mayPromote(s, d, a)
+	if sw.To.TemplateHash != m.TemplateHash || !m.NotNeeded && m.Available < max(1, *s.Release.Spec.Replicas) || len(s.SpecProblems) > 0 {
+		w.t.Errorf("I1: %s is a promotion of %+v to a color with %+v", spell(a), sw.To, m)
+	}
+}
+
+// mayPromote checks I1. A promotion needs a quorum and no pending review, or
+// a break-glass request for this revision from a person on call who is not an author.
+func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraffic) {
+	w.t.Helper()
+	c, sw := d.Status.Candidate, d.Status.Switch
+	verdict := approval.Evaluate(s.Policies, approval.Subject{
+		Digest: c.Digest, Authors: slices.Concat(s.Authors.Names, c.Authors), AuthorsKnown: s.Authors.Known,
+		UnknownAuthor: unknownAuthor(s), PreconditionsMetUntil: expiryOfEachYes(s, c.Digest),
+	}, s.Votes, s.Now)
+	if a.Policies == nil {
+		w.t.Errorf("I1: %s does not say by which policies", spell(a))
+	}
+	until := verdict.ValidUntil
+	if back := d.Status.RolledBack; sw.Reason == v1alpha1.SwitchUndo {
+		if !w.promoted[sw.To.Digest] || sw.To.TemplateHash != back.TemplateHash || len(verdict.Vetoes) > 0 || !s.SelfTest.Intact || !a.ValidUntil.Equal(back.Time.Add(24*time.Hour)) {
+			w.t.Errorf("I1: %s undoes the rollback of %+v, and the votes come to %+v", spell(a), back, verdict)
+		}
+		return
+	}
+	if sw.Reason == v1alpha1.SwitchBreakGlass {
+		i := slices.IndexFunc(s.BreakGlassRequests, func(g approval.BreakGlassRequest) bool {
+			return g.Digest == c.Digest && g.User == sw.BreakGlass.By && approval.BreakGlassExpiry(s.Policies, g).After(s.Now)
+		})
+		until = approval.BreakGlassExpiry(s.Policies, s.BreakGlassRequests[max(i, 0)])
+	}
+	if !a.ValidUntil.Equal(until) {
+		w.t.Errorf("I1: %s (%s) may be carried out until %s, which should be %s; the votes come to %+v, the break-glass requests are %+v", spell(a), sw.Reason, a.ValidUntil, until, verdict, s.BreakGlassRequests)
+	}
+	if sw.Reason == v1alpha1.SwitchPromote {
+		if verdict.Outcome != approval.Approved || len(d.Status.Reviews) > 0 {
+			w.t.Errorf("I1: %s is a promotion, with %+v to be reviewed, and the votes come to %+v", spell(a), d.Status.Reviews, verdict)
+		}
+		return
+	}
+	last := len(d.Status.Reviews) - 1
+	stands := slices.ContainsFunc(s.BreakGlassRequests, func(g approval.BreakGlassRequest) bool {
+		return g.Invalid == "" && g.Digest == c.Digest && g.User == sw.BreakGlass.By && slices.Contains(g.Groups, "sre") &&
+			!slices.Contains(s.Authors.Names, g.User) && !g.At.After(s.Now.Add(time.Minute)) && g.At.Add(time.Hour).After(s.Now)
+	})
+	allowed := len(s.Policies) > 0 && !slices.ContainsFunc(s.Policies, func(p approval.Policy) bool { return p.BreakGlass == nil })
+	if !stands || !allowed || len(verdict.Vetoes) > 0 || last < 0 || d.Status.Reviews[last].Digest != sw.To.Digest || d.Status.Reviews[last].By != sw.BreakGlass.By {
+		w.t.Errorf("I1: %s is by break-glass %+v, to be reviewed are %+v, and the votes come to %+v", spell(a), sw.BreakGlass, d.Status.Reviews, verdict)
+	}
+}
+
+// ticking matches text that would change a message while nothing happens.
+var ticking = regexp.MustCompile(`\d{4}-\d\d-\d\d|\b\d\d:\d\d\b|\b\d+(\.\d+)?(ns|µs|ms|s|m|h)\b| ago\b|remaining|elapsed|uid-1|0x[0-9a-f]+|%!`)
+
+// lint checks the rules that people and tools rely on in every message.
+func lint(t tester, d effect.Decision) {
+	t.Helper()
+	texts := map[string]string{}
+	for _, c := range d.Status.Conditions {
+		texts["condition "+c.Type] = c.Message
+		coverage.condition(c)
+	}
+	for _, problem := range kstatustest.Problems(&d.Status) {
+		t.Errorf("kstatus: %s", problem)
+	}
+	for _, n := range d.Events {
+		texts["notice "+n.Reason] = n.Message
+	}
+	for i, warning := range d.Status.Warnings {
+		texts[fmt.Sprint("warning ", i)] = warning
+	}
+	for _, v := range d.Status.Votes {
+		texts["vote "+v.Slot] = v.Why
+	}
+	for where, text := range texts {
+		if text == "" || len(text) > 1024 || !utf8.ValidString(text) || strings.ContainsAny(text, "\n\t") || strings.HasSuffix(text, ".") || ticking.MatchString(text) {
+			t.Errorf("%s is not a stable sentence: %q", where, text)
+		}
+	}
+	if d.Status.WaitingFor == "" && d.Status.Phase != v1alpha1.PhaseStable {
+		t.Errorf("in phase %s, the status does not say what the Release waits for", d.Status.Phase)
+	}
+}

@@ -1,0 +1,19 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"testing"
+
+	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+)
+
+func TestUnreadAttestationsDelayOnlyApprovals(t *testing.T) {
+	unread := func(p *Case) { p.Attestations.Unread = 1 }
+	tables.Answer(t, All(WithCandidate, Approved), func(_ *Case, s *State) any { return len(s.Obstacles()) == 0 && s.MayStart() }, []Row{
+		{"all are read", AsIs, "true"},
+		{"one could name a voter", unread, "false"},
+		{"break-glass", All(unread, WithBreakGlass), "true"},
+	})
+}

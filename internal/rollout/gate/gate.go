@@ -1,0 +1,311 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package gate is the stage that decides whether the candidate may get traffic. CountVotes evaluates the votes. PromoteIfOpen
+// asks for a switch unless there are Obstacles, such as a missing approval or a check that has not passed:
+//
+//	votes := gate.CountVotes(in, services, active, cand)
+//	cand = candidate.Proceed(cand, votes.Permits())
+//	votes = gate.PromoteIfOpen(votes, cand)
+//	if votes.SwitchRequest != nil {
+//
+// The status publishes these obstacles, and the plugin, the pages and the chat only word them. So to add a kind of wait, add it to
+// one of the functions in obstacles.go or people.go.
+//
+// Steps, and Pods that start only after the approval, run new code before the switch. So they need the same
+// approvals, and the gate gives them a permit. A permit is the action VerifyGate, which makes the reconciler
+// check the approvals against the API server, as it does before a switch.
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// State is the result of the votes and break-glass requests for the candidate.
+type State struct {
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Output
+
+	// traffic, serving and candidate are the results of the earlier stages.
+	traffic   traffic.State
+	serving   serving.State
+	candidate candidate.State
+
+	// votes says for each vote whether it counts, and why not.
+	votes []v1alpha1.VoteStatus
+	// approvals is the number of filled and of required seats, such as 1/2. It is empty if no seat is required.
+	approvals string
+	// rejected has the revision hash for each digest that has a rejection.
+	rejected map[string]string
+	// preconditions says what each precondition has answered.
+	preconditions []v1alpha1.PreconditionStatus
+
+	// Verdict is what the policies say about the votes on the candidate.
+	Verdict approval.Verdict
+	// BreakGlass is the valid break-glass request for the candidate, or nil.
+	BreakGlass *approval.BreakGlassRequest
+	// LoneRequest is a break-glass request that still needs a second person, or nil.
+	LoneRequest *approval.BreakGlassRequest
+	// IgnoredRequests are invalid break-glass requests for the digest of the candidate.
+	IgnoredRequests []effect.IgnoredRequest
+	// SwitchRequest is the promotion that this stage asks for, or nil.
+	SwitchRequest *effect.SwitchRequest
+}
+
+// FromStatus returns the votes that the status has stored. It decides nothing.
+func FromStatus(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+	stored := &in.Release.Status
+	return State{
+		in:        in,
+		out:       effect.NewOutput(in),
+		traffic:   services,
+		serving:   active,
+		candidate: cand,
+		votes:     stored.Votes,
+		approvals: stored.Approvals,
+		rejected:  stored.Rejected,
+
+		preconditions: stored.Preconditions,
+	}
+}
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (g *State) Output() effect.Output { return g.out }
+
+// FillStatus sets the fields of the status that this stage owns.
+func (g *State) FillStatus(status *v1alpha1.ReleaseStatus) {
+	status.Votes = g.votes
+	status.Approvals = g.approvals
+	status.Rejected = g.rejected
+	status.Preconditions = g.preconditions
+}
+
+// CountVotes evaluates the votes, the preconditions and the break-glass requests for the candidate, and explains each vote.
+func CountVotes(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+	g := FromStatus(in, services, active, cand)
+	g.votes = nil
+	g.approvals = ""
+	g.preconditions = nil
+	g.rejected = g.rejectedRevisions()
+
+	if cand.Status == nil {
+		for _, vote := range g.in.Votes {
+			why := cmp.Or(g.describeEarlierPromotion(vote), "There is no candidate to vote on, so the vote has no effect")
+			g.addVoteToStatus(approval.ExplainedVote{Vote: vote, Why: why})
+		}
+		return g
+	}
+
+	subject := g.in.ApprovalSubject(cand.Status)
+	subject.PreconditionsMetUntil = g.askPreconditions()
+	g.Verdict = approval.Evaluate(g.in.Policies, subject, g.in.Votes, g.in.Now)
+	g.judgeBreakGlass(cand.Status)
+	for _, vote := range g.Verdict.Votes {
+		if promotion := g.describeEarlierPromotion(vote.Vote); promotion != "" && !vote.Counted {
+			vote.Why = promotion + ". The current candidate needs new votes"
+		}
+		g.addVoteToStatus(vote)
+	}
+	if g.Verdict.Total > 0 {
+		g.approvals = fmt.Sprintf("%d/%d", g.Verdict.Filled, g.Verdict.Total)
+	}
+	g.wakeForVotes(cand.Status)
+	return g
+}
+
+// A rejection names only a digest, and its candidate can be replaced. rejectedRevisions returns the revision hash for each digest
+// that still has a rejection, until the next promotion. It reads the candidate of the stored status, because this decision may
+// have replaced that candidate.
+//
+//guard:i6
+func (g *State) rejectedRevisions() (hashByDigest map[string]string) {
+	// An undo does not count as a promotion here, because an author could roll back and undo that to clear the list.
+	completed := g.traffic.CompletedSwitch
+	if completed != nil && completed.Reason.Promotes() && completed.Reason != v1alpha1.SwitchUndo {
+		return nil
+	}
+
+	stored := g.in.Release.Status.Candidate
+	for _, vote := range g.in.Votes {
+		hash := g.rejected[vote.Digest]
+		if stored != nil && stored.Digest == vote.Digest {
+			hash = stored.RevisionHash
+		}
+		if vote.Decision == approval.Reject && hash != "" {
+			if hashByDigest == nil {
+				hashByDigest = map[string]string{}
+			}
+			hashByDigest[vote.Digest] = hash
+		}
+	}
+	return hashByDigest
+}
+
+// wakeForVotes schedules a new decision for when an approval starts or stops counting. The
+// status shows that even if the candidate is not ready.
+func (g *State) wakeForVotes(cand *v1alpha1.CandidateStatus) {
+	g.out.WakeBy(g.Verdict.ValidUntil)
+	g.out.WakeBy(g.Verdict.WindowsChangeAt)
+	g.out.WakeBy(g.Verdict.ApproveFrom)
+	for _, vote := range g.in.Votes {
+		if vote.Decision != approval.Approve || vote.Digest != cand.Digest {
+			continue
+		}
+		g.out.WakeBy(vote.At.Add(-approval.ClockSkew)) // A vote from a clock that is ahead counts later.
+		for _, policy := range g.in.Policies {
+			g.out.WakeBy(vote.At.Add(policy.ValidFor))
+		}
+	}
+}
+
+// addVoteToStatus adds a vote to status.votes, within the limits of that field.
+func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
+	entry := v1alpha1.VoteStatus{
+		Slot:     text.Clip(vote.Slot, 63),
+		User:     text.Clip(vote.User, 253),
+		Decision: text.Clip(string(vote.Decision), 16),
+		Counted:  vote.Counted,
+		Rule:     text.Clip(vote.Rule, 320),
+		Why:      text.Clip(vote.Why, 512),
+	}
+	if vote.Counted && vote.Decision == approval.Reject {
+		entry.VetoReason = g.in.CommentInSlot(vote.Slot)
+	}
+	if !vote.At.IsZero() {
+		entry.Time = world.WholeSeconds(vote.At)
+	}
+	if len(g.votes) < approval.MaxVotes {
+		g.votes = append(g.votes, entry)
+	}
+}
+
+// A vote stays on the Release after its revision was promoted. describeEarlierPromotion says whether the vote counted for that
+// promotion. It is empty if the vote is not valid, or if the history does not have its revision.
+func (g *State) describeEarlierPromotion(vote approval.Vote) string {
+	if vote.Invalid != "" || vote.Digest == "" {
+		return ""
+	}
+	i := slices.IndexFunc(g.traffic.History, func(entry v1alpha1.HistoryEntry) bool {
+		return entry.Digest == vote.Digest && entry.Reason == v1alpha1.SwitchPromote
+	})
+	if i < 0 {
+		return ""
+	}
+	promotion := g.traffic.History[i]
+
+	promoted := "an earlier revision"
+	if active := g.serving.Active; active != nil && active.Digest == vote.Digest {
+		promoted = "the active revision"
+	}
+	if vote.Decision == approval.Approve && slices.Contains(promotion.Approvers, vote.User) {
+		return "The vote helped to promote " + promoted
+	}
+	return fmt.Sprintf("The vote is for %s, which was promoted without it", promoted)
+}
+
+// VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. Nobody needs an event which says that
+// such a vote does not count for the next candidate.
+func (g *State) VoteIsForPromotedRevision(slot string) bool {
+	return slices.ContainsFunc(g.in.Votes, func(vote approval.Vote) bool {
+		return vote.Slot == slot && g.describeEarlierPromotion(vote) != ""
+	})
+}
+
+// judgeBreakGlass finds the break-glass request that promotes the candidate.
+func (g *State) judgeBreakGlass(cand *v1alpha1.CandidateStatus) {
+	selection := approval.SelectBreakGlass(g.in.Policies, g.in.ApprovalSubject(cand), g.in.BreakGlassRequests, g.in.Now)
+	g.BreakGlass = selection.Use
+	g.LoneRequest = selection.Alone
+	for _, request := range selection.Ignored {
+		g.IgnoredRequests = append(g.IgnoredRequests, effect.IgnoredRequest{Slot: request.Slot, Why: request.Invalid})
+	}
+
+	if valid := cmp.Or(g.BreakGlass, g.LoneRequest); valid != nil {
+		g.out.WakeBy(approval.BreakGlassExpiry(g.in.Policies, *valid))
+	}
+	for _, request := range g.in.BreakGlassRequests {
+		g.out.WakeBy(request.At) // A request from a clock that is ahead counts later.
+	}
+}
+
+// PromotionReason says how people have allowed the promotion of the candidate: by an undo, by approvals or by break-glass.
+// It is empty if they have not.
+//
+// After a use of break-glass, approvals wait until somebody has reviewed that use. Another use of break-glass does not wait.
+// Only a veto stops the undoing of a rollback.
+//
+//guard:i1
+func (g *State) PromotionReason() v1alpha1.SwitchReason {
+	switch {
+	case g.candidate.IsUndoingRollback():
+		if !g.candidate.MayBeVetoed() {
+			return v1alpha1.SwitchUndo
+		}
+	case g.Verdict.Outcome == approval.Approved && !g.awaitsBreakGlassReview():
+		return v1alpha1.SwitchPromote
+	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.hasRoomForReview():
+		return v1alpha1.SwitchBreakGlass
+	}
+	return ""
+}
+
+// awaitsBreakGlassReview reports whether approvals wait for the review of a use of break-glass. A use for the candidate itself
+// does not count. Otherwise, people could not approve the switch after break-glass has started the steps.
+//
+//guard:i1
+func (g *State) awaitsBreakGlassReview() bool {
+	cand := g.candidate.Status
+	isForOtherRevision := func(review v1alpha1.PendingReview) bool { return cand == nil || review.Digest != cand.Digest }
+	return slices.ContainsFunc(g.traffic.PendingReviews, isForOtherRevision)
+}
+
+// hasRoomForReview reports whether the status can hold the pending review of the valid break-glass request.
+//
+//guard:i1
+func (g *State) hasRoomForReview() bool {
+	pending := g.traffic.PendingReviews
+	isForThisRequest := func(review v1alpha1.PendingReview) bool { return review.ID == g.BreakGlass.ID }
+	return len(pending) < approval.ReviewLimit || slices.ContainsFunc(pending, isForThisRequest)
+}
+
+// ValidUntil is when the requested promotion or the one in progress expires, if nothing else changes. Zero means never.
+//
+//guard:i7
+func (g *State) ValidUntil() time.Time {
+	if g.SwitchRequest != nil {
+		return g.openUntil(g.SwitchRequest.Reason)
+	}
+	inProgress := ptr.Deref(g.traffic.PatchingSwitch(), v1alpha1.SwitchStatus{})
+	return g.openUntil(inProgress.Reason)
+}
+
+// openUntil is when the votes, the request to undo or the break-glass expire. Zero means never.
+//
+//guard:i7
+func (g *State) openUntil(reason v1alpha1.SwitchReason) time.Time {
+	rolledBack := g.candidate.RolledBack
+	switch {
+	case reason == v1alpha1.SwitchPromote:
+		return g.Verdict.ValidUntil
+	case reason == v1alpha1.SwitchUndo && rolledBack != nil && rolledBack.UndoDeadline != nil:
+		return rolledBack.UndoDeadline.Time
+	case g.BreakGlass != nil:
+		return approval.BreakGlassExpiry(g.in.Policies, *g.BreakGlass)
+	}
+	return g.in.Now
+}

@@ -1,0 +1,170 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// PromoteIfOpen asks for a switch to the candidate if there is no obstacle. cand is the candidate after it has used its permits.
+//
+//guard:i1
+func PromoteIfOpen(g State, cand candidate.State) State {
+	g.candidate = cand
+	if !cand.MayChangeIdleColor() || len(g.Obstacles()) > 0 {
+		return g
+	}
+	g.SwitchRequest = g.newPromotion()
+	if g.SwitchRequest.Reason == v1alpha1.SwitchPromote {
+		message := fmt.Sprintf("%s approved %s", text.List(g.SwitchRequest.To.Approvers), wording.ShortDigest(cand.Status.Digest))
+		g.out.RecordEvent(effect.EventReleaseApproved, message)
+	}
+	return g
+}
+
+// needsOnlyScaleUp reports whether the candidate can be promoted as soon as it has its full size.
+//
+//guard:i1
+func (g *State) needsOnlyScaleUp() bool {
+	if !g.candidate.MayChangeIdleColor() || g.candidate.Status.Size == v1alpha1.FullSize {
+		return false
+	}
+	return g.waitsOnlyForStepsOrSize() && g.candidate.StepsDone()
+}
+
+// candidateIsPrepared reports whether the digest of the candidate covers the current spec and its Deployment.
+//
+//guard:i1
+func (g *State) candidateIsPrepared() bool {
+	cand := g.candidate.Status
+	digestIsCurrent := cand.Digest != "" && cand.RevisionHash == g.in.RevisionHash
+	if !digestIsCurrent || !candidate.IsDeployed(cand, g.in.Deployment(cand.Color)) {
+		return false
+	}
+	return !g.candidate.UndoesWithOtherPorts()
+}
+
+// awaitsAttestations reports whether approvals have to wait, because an unread attestation could name a voter as an author.
+//
+//guard:i6
+func (g *State) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 && !g.bypassesVotes() }
+
+// bypassesVotes reports whether break-glass or an undo allows the promotion.
+//
+//guard:i1
+func (g *State) bypassesVotes() bool {
+	reason := g.PromotionReason()
+	return reason == v1alpha1.SwitchBreakGlass || reason == v1alpha1.SwitchUndo
+}
+
+// awaitsAuditRecords reports whether the operator cannot store the AuditRecord of a promotion now. The earlier records of the
+// Release have to be stored first. If the cluster has no room for more records, break-glass and an undo still work.
+//
+//guard:i22
+func (g *State) awaitsAuditRecords() bool {
+	if g.in.Audit.HasBacklog {
+		return true
+	}
+	return g.in.Audit.WhyFull != "" && !g.bypassesVotes()
+}
+
+// waitForAuditRecords says why awaitsAuditRecords is true.
+func (g *State) waitForAuditRecords() *effect.Wait {
+	if g.in.Audit.HasBacklog {
+		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.in.Audit.Failure))
+	}
+	return effect.WaitFor("room for its audit record. %s", g.in.Audit.WhyFull).By(v1alpha1.ActorPlatformTeam, "doctor")
+}
+
+// newPromotion returns the request for the switch to the candidate. It has everything that the operator needs to observe
+// the revision, and to roll back to it later.
+//
+//guard:i1
+func (g *State) newPromotion() *effect.SwitchRequest {
+	cand := g.candidate.Status
+	target := g.in.StoredRevision(cand.Digest).Status()
+	target.Color = cand.Color
+	target.TemplateHash = cand.TemplateHash
+
+	// Who wrote it, and who approved it?
+	traced := g.in.TraceProvenance(cand, g.serving.Active)
+	target.Authors = slices.Clone(cand.Authors)
+	for _, contributor := range cand.Contributors {
+		target.CodeAuthors = append(target.CodeAuthors, contributor.Account)
+	}
+	target.HasUnknownAuthor = g.candidate.HasChangeOfUnknownAuthor()
+	target.ObjectUIDs = slices.Sorted(maps.Values(g.in.UIDs))
+	target.Approvers = approversOf(g.Verdict)
+	target.Commits = traced.Commits
+	target.Origins = traced.Origins
+
+	// The switch also moves those Services of the active revision that the spec no longer names.
+	services := g.in.ServicesWithActive(g.serving.Active, g.in.SpecServices())
+	var removed []string
+	for i, service := range services {
+		if !v1alpha1.HasService(g.in.Spec.Written.Services, service.Name) {
+			removed = append(removed, service.Name)
+			services[i].Worker = g.in.NewestWorkerOf(g.in.Service(service.Name))
+		}
+	}
+	target.Services = services
+	target.RemovedServices = removed
+	target.PortHashes = g.in.PortHashes(services)
+	target.ReplacedPorts = g.portsReplacedBy(g.in.SpecServices())
+
+	request := &effect.SwitchRequest{Reason: g.PromotionReason(), NewPods: true, BreakGlass: g.BreakGlass, To: target}
+	if request.Reason == v1alpha1.SwitchUndo {
+		// An undo relies on the promotion that was rolled back.
+		rolledBack := g.candidate.RolledBack
+		request.AskedBy = rolledBack.AskedBy
+		request.Message = rolledBack.AskedBy + " undid the rollback"
+		request.To.Approvers = rolledBack.Approvers
+		request.To.Commits = rolledBack.Commits
+		request.To.Origins = rolledBack.Origins
+		request.To.BreakGlassID = rolledBack.BreakGlassID
+		request.To.Restart = rolledBack.Restart.DeepCopy() // Otherwise, its last request for a restart would count again.
+	}
+	return request
+}
+
+// approversOf returns the sorted users whose votes count, and at most MaxVotes of the code reviewers. The AuditRecord has all reviewers.
+func approversOf(verdict approval.Verdict) []string {
+	users := slices.Clone(verdict.Reviewers[:min(len(verdict.Reviewers), approval.MaxVotes)])
+	for _, vote := range verdict.Votes {
+		if vote.Counted { // It is an approval, because a veto would have stopped the promotion.
+			users = append(users, vote.User)
+		}
+	}
+	slices.Sort(users)
+	return slices.Compact(users)
+}
+
+// portsReplacedBy lists the ports that a rollback of a revision has to restore. These are the current ports of a Service, unless somebody
+// has created that Service again with other ports than the active revision had.
+func (g *State) portsReplacedBy(wanted []v1alpha1.RoutedService) (replaced []v1alpha1.RoutedService) {
+	for i := range g.in.Services {
+		svc := &g.in.Services[i]
+		before := g.in.LostPorts(g.serving.Active, svc)
+		if before == nil && world.PortsDiffer(wanted, svc) {
+			before = svc.Ports
+		}
+		if svc.Exists && before != nil && len(before) <= v1alpha1.MaxServicePorts {
+			replaced = append(replaced, v1alpha1.RoutedService{
+				ServiceRef:    v1alpha1.ServiceRef{Name: svc.Name},
+				SwitchedPorts: v1alpha1.PortsOf(before),
+			})
+		}
+	}
+	return replaced
+}

@@ -1,0 +1,96 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// IsClosedForPods reports whether the candidate starts after its approval, and must not run now. It ignores the
+// self-test, because a new leader has not run it yet. Otherwise, each restart of the operator would stop approved Pods. For the
+// same reason, it does not wait until that leader has asked the preconditions again.
+//
+//guard:i21
+func IsClosedForPods(in *world.World, services traffic.State, active serving.State, cand candidate.State) bool {
+	if cand.Status == nil || !in.StartsAfterApproval() {
+		return false
+	}
+	g := CountVotes(in, services, active, cand)
+	return g.isClosedForRunningCode()
+}
+
+//guard:i21
+func (g *State) isClosedForRunningCode() bool {
+	return g.candidate.Status != nil && g.PromotionReason() == "" && !g.awaitsOnlyRepeatedYes()
+}
+
+// workerPermit returns the Verification for the new workers that start before the switch. It is nil if they have to wait.
+//
+//guard:i22
+func (g *State) workerPermit() *effect.VerifyGate {
+	if len(g.in.Spec.Written.Workers) == 0 || !g.MayStart() || g.awaitsAuditRecords() {
+		return nil
+	}
+	return new(g.Verification())
+}
+
+// Permits returns what the candidate may do in this decision.
+func (g *State) Permits() candidate.Permits {
+	return candidate.Permits{
+		RunSteps:        g.stepPermit(),
+		StartPods:       g.podPermit(),
+		StartWorkers:    g.workerPermit(),
+		IsClosed:        g.isClosedForRunningCode(),
+		ScaleUp:         g.needsOnlyScaleUp(),
+		IgnoredRequests: g.IgnoredRequests,
+	}
+}
+
+// MayStart reports whether the gate is open for a start: of a step, or of Pods that wait for the approval.
+// The action from Verification has to precede the action that starts them.
+//
+//guard:i21
+func (g *State) MayStart() bool {
+	if !g.candidate.MayChangeIdleColor() || g.waitForPreparation() != nil || g.awaitsAttestations() {
+		return false
+	}
+	if g.PromotionReason() == "" || !g.in.SelfTest.Intact || g.in.Audit.StartFailed {
+		return false
+	}
+	// If no code of the candidate has run yet, its start waits for the AuditRecords as its promotion would.
+	isFirstStart := g.candidate.WaitsForApprovalToStart() && g.candidate.OwnSteps() == nil
+	return !isFirstStart || !g.awaitsAuditRecords()
+}
+
+// Verification returns the action that makes the operator confirm a start like a promotion. Call it only if MayStart is true.
+//
+//guard:i21
+func (g *State) Verification() effect.VerifyGate {
+	reason := g.PromotionReason()
+	verify := effect.VerifyGate{
+		Reason:     reason,
+		Policies:   g.in.Policies,
+		Config:     g.candidate.Status.Config,
+		ValidUntil: g.openUntil(reason),
+	}
+	if reason == v1alpha1.SwitchBreakGlass {
+		verify.BreakGlass = g.BreakGlass
+	}
+	return verify
+}
+
+// podPermit returns the Verification for the Pods of a candidate that starts after its approval. It is nil if they have to wait.
+//
+//guard:i21
+func (g *State) podPermit() *effect.VerifyGate {
+	if !g.candidate.NeedsPermitToStart() || !g.MayStart() || !g.candidate.StepsDone() {
+		return nil
+	}
+	return new(g.Verification())
+}

@@ -1,0 +1,327 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/speccheck"
+	"github.com/countersign/countersign/internal/revision/stepjob"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/summary/findings"
+	"github.com/countersign/countersign/internal/workload/hook"
+)
+
+// sourcePoll is how often the operator looks for a missing object that the template in a workloadRef uses.
+const sourcePoll = 5 * time.Second
+
+// inspection lists what people have to fix before a candidate can continue.
+// These faults never stop the active revision, its repair or a rollback.
+type inspection struct {
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Output
+
+	active *v1alpha1.ActiveStatus
+}
+
+func findFaults(in *world.World) effect.Output {
+	i := inspection{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
+	if !slices.Contains(in.Release.Finalizers, v1alpha1.Finalizer) {
+		i.out.Do(effect.AddFinalizer{}) // before anything exists that a deletion has to clean up
+	}
+
+	// The status shows the first fault, so the most basic ones come first.
+	for _, problem := range in.SpecProblems {
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
+	}
+	if !i.specIsActive() { // a policy can be newer than the active revision
+		i.findImageFaults()
+		i.findSecurityFaults()
+		i.findRecreateFault()
+		i.findMissingTests()
+		i.findAmbiguousSteps()
+		i.warnOfHookSteps()
+	}
+	i.warnOfHooksAhead()
+	i.warnOfFindings()
+	i.findNamespaceFaults()
+	i.findConfigFaults()
+	i.findPartFaults()
+	i.inspectServices()
+	i.findForeignDeployment()
+	return i.out
+}
+
+func (i *inspection) specIsActive() bool {
+	return i.active != nil && i.active.RevisionHash == i.in.RevisionHash
+}
+
+func (i *inspection) warnOfFindings() {
+	subject := findings.Input{Annotations: i.in.Release.Annotations, Spec: i.in.Spec, Policies: i.in.Policies}
+	for _, name := range slices.Sorted(maps.Keys(i.in.OtherServices)) {
+		subject.Services = append(subject.Services, findings.Service{Name: name, Selector: i.in.OtherServices[name]})
+	}
+	for _, svc := range i.in.Services {
+		if v1alpha1.HasService(i.in.Spec.Written.Services, svc.Name) {
+			manifest := findings.Service{Name: svc.Name, Selector: svc.Manifest.Selector, Ports: svc.ManifestPorts()}
+			subject.Services = append(subject.Services, manifest)
+		}
+		if svc.HasDirectLoadBalancer {
+			subject.DirectServices = append(subject.DirectServices, svc.Name)
+		}
+	}
+	for _, finding := range findings.Of(subject) {
+		hasEnded := finding.OnlyForCandidate && i.specIsActive()
+		if !hasEnded && !finding.OnlyAtWrite {
+			i.out.Warn("%s", finding.Problem).Advise("%s", finding.Advice)
+		}
+	}
+}
+
+// findAmbiguousSteps spares a candidate that got its digest from version 0.1.0.
+func (i *inspection) findAmbiguousSteps() {
+	if cand := i.in.Release.Status.Candidate; cand != nil && cand.Digest != "" && cand.RevisionHash == i.in.RevisionHash {
+		return
+	}
+	for _, problem := range stepjob.Ambiguous(i.in.Spec) {
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
+	}
+}
+
+// warnOfHookSteps names the steps that do not run when their authors expect it.
+func (i *inspection) warnOfHookSteps() {
+	for _, use := range i.in.Spec.Written.HookUses() {
+		if _, hasArrived := i.in.Spec.Hooks[use.WorkloadRef.Name]; !hasArrived {
+			i.out.Warn("The %s does not run for this candidate, because no hook Job %s has arrived", use, use.WorkloadRef.Name).
+				Advise("If the chart has such a hook, compare its name, and run the upgrade or the sync again")
+		}
+	}
+	for _, stored := range i.in.Hooks.OfSteps {
+		if use := i.in.Spec.Written.UseOfHook(stored.Job); stored.IsAfterUpgrade && use != nil && !use.IsCheck {
+			i.out.Warn("%s", hook.RunsEarlier(stored.Job))
+		}
+	}
+}
+
+// warnOfHooksAhead reports an apply that has ended after its hooks.
+func (i *inspection) warnOfHooksAhead() {
+	i.out.WakeBy(i.in.Apply.SettlesAt)
+	if i.in.Apply.HooksAreAhead && i.in.Apply.SettlesAt.IsZero() {
+		i.out.Warn("A new hook has arrived, but the rest of its upgrade has not, so the hook does not run").
+			Advise("If that upgrade has failed, run it again")
+	}
+}
+
+// findRecreateFault finds what the webhook could not refuse, because the Release arrived before its Deployment.
+func (i *inspection) findRecreateFault() {
+	if i.in.RefusesRecreate() {
+		i.out.WakeBy(i.in.Now.Add(sourcePoll)) // no watch reports a Deployment that the operator has not paused
+		i.out.Block(v1alpha1.ReasonInvalidSpec,
+			"Deployment %s has the strategy Recreate, but blue/green runs two versions at once", i.in.Source.Name).
+			Advise(findings.RecreateAdvice)
+	}
+}
+
+// findMissingTests reports a spec that has a shorter observation or fewer checks than a policy requires.
+func (i *inspection) findMissingTests() {
+	policy, problems := approval.LacksObservation(i.in.Policies, i.in.Spec.Written)
+	if policy == "" {
+		policy, problems = approval.LacksTemplates(i.in.Policies, i.in.Spec.Written, i.in.CheckTemplates)
+	}
+	for _, problem := range problems {
+		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
+	}
+}
+
+func (i *inspection) inspectServices() {
+	for _, ref := range i.in.SpecServices() {
+		if svc := i.in.Service(ref.Name); svc != nil {
+			i.findServiceFaults(svc)
+			i.findPortFaults(ref, svc)
+		}
+	}
+	i.findRouteFaults()
+	i.warnOfLostServices()
+	if len(i.in.OtherServices) > 0 {
+		i.out.WakeBy(i.in.Now.Add(world.PollInterval)) // no watch reports their changes
+	}
+	if n := len(i.in.ServicesWithActive(i.active, i.in.SpecServices())); n > world.ServiceLimit {
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
+			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
+	}
+}
+
+// findRouteFaults reports a listed Service whose worker the spec has removed, and a color without a Service.
+//
+//guard:i4
+func (i *inspection) findRouteFaults() {
+	for _, ref := range i.in.SpecServices() {
+		if i.in.ServicesExist() && ref.Worker != "" && i.in.Spec.Workload(v1alpha1.PartWorker, ref.Worker) == nil {
+			i.out.Block(v1alpha1.ReasonInvalidSpec, "Service %s in spec.services selects no Deployment of the Release", ref.Name).
+				Advise("Remove it from spec.services, or add its Deployment to spec.workers")
+		}
+	}
+	if !i.in.HasNoColors() && len(i.in.PreviewedServices()) == 0 {
+		i.out.Block(v1alpha1.ReasonInvalidSpec, "Each Service in spec.services selects a worker, so blue and green would get no traffic").
+			Advise("Add the Service of the main Deployment, or name one of these workers in spec.workloadRef instead")
+	}
+}
+
+// warnOfLostServices is for a late rollback to a revision whose Service the next upgrade has removed.
+func (i *inspection) warnOfLostServices() {
+	if i.active == nil {
+		return
+	}
+	for _, ref := range cmp.Or(i.in.StoredRevision(i.active.Digest), &revision.Stored{}).Spec.Services {
+		if i.in.Service(ref.Name) == nil {
+			i.out.Warn("The active revision has Service %s, but an upgrade has removed that Service", ref.Name).
+				Advise("If its clients still need it, apply the manifests of the active revision again")
+		}
+	}
+}
+
+// findForeignDeployment reports a Deployment of others that has the name of the idle color.
+func (i *inspection) findForeignDeployment() {
+	idle := i.in.Deployment(i.in.IdleColor(i.active, i.in.Release.Status.Candidate))
+	if idle.Foreign {
+		i.out.WakeBy(i.in.Now.Add(world.PollInterval))
+		i.out.Block(v1alpha1.ReasonNameTaken, "Deployment %s exists and does not belong to this Release", idle.Name).
+			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s",
+				idle.Name, i.in.Release.Namespace)
+	}
+}
+
+// findImageFaults reports images without a digest if a policy requires digests.
+//
+//guard:i1
+func (i *inspection) findImageFaults() {
+	policy := approval.RequiresImageDigests(i.in.Policies)
+	if policy == "" {
+		return
+	}
+	for _, problem := range imageref.Unpinned(i.in.Spec) {
+		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires image digests: %s", policy, problem)
+	}
+}
+
+// findSecurityFaults keeps Pods from starting that a policy does not allow. Admission
+// refuses them as well, but a policy may be newer than the spec.
+//
+//guard:i1
+func (i *inspection) findSecurityFaults() {
+	level, policy := approval.RequiresPodSecurity(i.in.Policies)
+	if level == "" {
+		return
+	}
+	for _, problem := range speccheck.InsecurePods(i.in.Spec, level) {
+		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s does not allow these Pods: %s", policy, problem)
+	}
+}
+
+// findPartFaults reports foreign objects with the name of a part, which could not follow a promotion.
+func (i *inspection) findPartFaults() {
+	for _, p := range i.in.Spec.Parts() {
+		if have := i.in.Part(world.IDOf(p.Workload)); have.Foreign {
+			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
+			i.out.Report(effect.Blocker, effect.ForeignPart(i.in.Release.Namespace, have.ID.ObjectKind(), have.Name))
+		}
+	}
+}
+
+// findConfigFaults reports missing originals and foreign objects with the name of a copy.
+func (i *inspection) findConfigFaults() {
+	for _, problem := range i.in.Config.Missing {
+		// If another object has the Pod template, the spec does not name the missing object. So no watch reports its creation.
+		if i.in.Source.Name != "" || len(i.in.PartSources)+len(i.in.CheckTemplates) > 0 {
+			i.out.WakeBy(i.in.Now.Add(sourcePoll))
+		}
+		i.out.Block(v1alpha1.ReasonObjectMissing, "%s", problem)
+	}
+	for _, c := range i.in.Config.Wanted {
+		if have := i.in.CopyOf(c); have != nil && have.Foreign {
+			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
+			i.out.Block(v1alpha1.ReasonNameTaken, "%s %s does not belong to this Release, but has the name of the copy of %s",
+				c.Kind, c.Copy, c.Name).
+				Advise("Delete it: kubectl delete %s %s -n %s", strings.ToLower(string(c.Kind)), c.Copy, i.in.Release.Namespace)
+		}
+	}
+}
+
+//guard:i1
+func (i *inspection) findServiceFaults(svc *world.Service) {
+	const (
+		unusablePreview = "Service %s cannot be the preview of Service %s, because %s"
+		otherPreview    = "Set services[].previewName to another name"
+	)
+	name := svc.Name
+	preview := svc.Preview.Name
+	switch {
+	case i.previewTaken(svc):
+		i.out.Block(v1alpha1.ReasonInvalidSpec, unusablePreview, preview, name, "the active revision or another Service uses it").
+			Advise(otherPreview)
+	case svc.ForeignEndpoints != "":
+		i.out.Report(effect.Blocker, effect.ForeignEndpoints(i.in.Release.Namespace, name, svc.ForeignEndpoints))
+	case svc.Preview.ForeignEndpoints != "":
+		i.out.Report(effect.Blocker, effect.ForeignEndpoints(i.in.Release.Namespace, preview, svc.Preview.ForeignEndpoints))
+	case !svc.Exists:
+		missing := i.out.Block(v1alpha1.ReasonObjectMissing, "Service %s in spec.services does not exist", name).
+			Advise("Create it in namespace %s", i.in.Release.Namespace)
+		if i.active.Routes(name) {
+			missing.Advice += " with the ports that it had. With other ports, it gets no traffic until the next promotion"
+		}
+	case svc.Owner != "" && svc.Owner != i.in.Release.Name:
+		i.out.Block(v1alpha1.ReasonNameTaken, "Service %s in spec.services belongs to Release %s", name, svc.Owner).
+			Advise("Use another Service, or ask the owner of that Release")
+	case !svc.InIndex && i.in.IndexFull:
+		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned,
+			"Namespace %s has too many Releases, so the operator cannot protect the endpoints of Service %s", i.in.Release.Namespace, name).
+			Advise("Create the Release in another namespace")
+	case svc.Unsupported != "":
+		i.out.Block(v1alpha1.ReasonServiceUnsupported, "Service %s in spec.services %s", name, svc.Unsupported)
+	case world.PortsDiffer(i.in.SpecServices(), svc) && len(svc.Ports) > v1alpha1.MaxServicePorts:
+		i.out.Block(v1alpha1.ReasonServiceUnsupported,
+			"Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha1.MaxServicePorts).
+			Advise("Apply its earlier manifest again. To change the ports, use a new Service")
+	case svc.Preview.Foreign && !svc.Preview.CanBeTakenOver:
+		i.out.Block(v1alpha1.ReasonNameTaken, unusablePreview, preview, name, "it has another owner or cannot select Pods").
+			Advise(otherPreview)
+	}
+}
+
+// findPortFaults reports a number in services[].ports that the manifest of the Service lacks. Otherwise, a
+// mistyped number would turn off the test of the port that people meant.
+//
+//guard:i8
+func (i *inspection) findPortFaults(ref v1alpha1.RoutedService, svc *world.Service) {
+	for _, number := range ref.Ports {
+		hasNumber := func(port corev1.ServicePort) bool { return port.Port == number }
+		if svc.Exists && !slices.ContainsFunc(ref.ApprovedPorts(svc.Ports), hasNumber) {
+			i.out.Block(v1alpha1.ReasonInvalidSpec,
+				"spec.services[].ports lists port %d, but Service %s has no such port", number, svc.Name).
+				Advise("List numbers from spec.ports[].port of the Service, or remove the list")
+		}
+	}
+}
+
+// previewTaken reports whether a preview Service has another use. The spec alone cannot show this,
+// because the active revision can have other Services.
+//
+//guard:i13
+func (i *inspection) previewTaken(svc *world.Service) bool {
+	return slices.ContainsFunc(i.in.Services, func(other world.Service) bool {
+		return other.Name != svc.Name && (other.Name == svc.Preview.Name || other.Preview.Name == svc.Preview.Name)
+	})
+}

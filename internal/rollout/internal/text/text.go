@@ -1,0 +1,42 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package text helps to write messages that fit into the status:
+//
+//	text.Clip(text.Sentences(problem, advice), 1024)
+package text
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// Clip returns a text in one line, and shortens it to the limit of its field in the status.
+func Clip(s string, n int) string {
+	s = wording.OneLine(s)
+	if len(s) <= n {
+		return s
+	}
+	return strings.ToValidUTF8(s[:n], "")
+}
+
+// Sentences joins the parts of a message that are not empty. Like each part, the message has
+// no full stop at its end, because it often ends with a command to copy.
+func Sentences(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ". ")
+}
+
+// List joins names with commas.
+func List(names []string) string { return strings.Join(names, ", ") }
+
+// Describe names a revision for people: its color and short digest. Without colors, its number replaces the color.
+func Describe(r v1alpha1.RevisionStatus) string {
+	if r.TemplateHash == "" {
+		return fmt.Sprintf("revision %d (%s)", r.RevisionNumber, wording.ShortDigest(r.Digest))
+	}
+	return fmt.Sprintf("%s (%s)", r.Color, wording.ShortDigest(r.Digest))
+}

@@ -1,0 +1,527 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/rollout"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+)
+
+// run decides and acts until there is nothing left to do. It has to come to an
+// end by itself: a quiet world gets no writes (I13).
+func (w *model) run() {
+	w.t.Helper()
+	for range 25 {
+		if w.step() {
+			continue
+		}
+		if !w.postponed.IsZero() {
+			return
+		}
+		if w.quiet(); !strings.Contains(w.rel.Status.WaitingFor, "more changes") {
+			return
+		}
+		w.now = w.last.WakeAt
+	}
+	w.t.Fatalf("it does not come to rest; the last actions: %v", w.did[max(0, len(w.did)-6):])
+}
+
+// step decides once, commits and acts, and reports whether anything changed.
+func (w *model) step() bool {
+	w.t.Helper()
+	s := w.observe()
+	d := rollout.Decide(s)
+	w.examine(s, d)
+	if later, postponed := rollout.Postpone(&s, d); postponed && w.postpones {
+		d, w.postponed = later, cmp.Or(w.postponed, w.now)
+	} else {
+		w.postponed = time.Time{}
+	}
+	if w.last = d; !reflect.DeepEqual(s.Release.Status, d.Status) {
+		w.statuses = append(w.statuses, d.Status.Phase)
+	}
+	idle := len(d.Actions) == 0 && reflect.DeepEqual(s.Release.Status, d.Status)
+	w.rel.Status = *d.Status.DeepCopy()
+	w.offer()
+	for _, n := range d.Events {
+		w.reported = append(w.reported, n.Reason)
+		coverage.notice(n.Reason)
+	}
+	idle = !w.probe(d.Checks) && idle
+	for _, a := range d.Actions {
+		w.permitted(s, d, a)
+		if show, is := a.(effect.ShowPods); is {
+			w.shown = maps.Collect(maps.All(w.shown))
+			w.shown[show.Name] = show.Pods
+		} else if !w.carry(a) {
+			break
+		}
+	}
+	if sw := w.rel.Status.Switch; sw != nil && sw.Reason.Promotes() && sw.CancelTime == nil {
+		w.promoted[sw.To.Digest] = true
+	}
+	return !idle
+}
+
+// probe runs the declared checks, and reports whether a result changed.
+func (w *model) probe(runs []effect.CheckRun) bool {
+	var results []world.CheckResult
+	for _, r := range runs {
+		found := w.find(r)
+		for _, had := range w.results {
+			if had.Stage == found.Stage && had.Name == found.Name && had.Digest == found.Digest && had.State == found.State {
+				found.At = had.At
+			}
+		}
+		results = append(results, found)
+	}
+	news := !reflect.DeepEqual(results, w.results)
+	w.results = results
+	return news
+}
+
+// find returns the result of a run once its threshold is reached.
+func (w *model) find(r effect.CheckRun) world.CheckResult {
+	if r.Stage == effect.StagePrecondition {
+		return w.askTicketServer(r)
+	}
+	found := world.CheckResult{Stage: r.Stage, Name: r.Check.Name, Digest: r.Digest, Attempt: r.Attempt, Version: r.Version, State: v1alpha1.CheckPassed, Message: "as told", At: w.now}
+	if state := w.outcomes[r.Check.Name]; state != "" && (r.Stage == v1alpha1.StageBeforeSwitch || r.Stage == v1alpha1.StageAfterSwitch) {
+		found.State = state
+	}
+	if i := slices.IndexFunc(w.results, func(had world.CheckResult) bool { return had.Stage == r.Stage && had.Name == found.Name }); i >= 0 && r.Stage == effect.StagePrevious {
+		if found.PassedFrom = w.results[i].PassedFrom; found.PassedFrom.IsZero() && w.results[i].State == v1alpha1.CheckPassed {
+			found.PassedFrom = w.results[i].At
+		}
+	}
+	if slices.ContainsFunc(r.Targets, func(target world.CheckTarget) bool { return target.Pod == w.silentPod }) {
+		found.State = v1alpha1.CheckRunning
+		found.Pod = w.silentPod
+		found.Failures = w.failuresOfSilentPod
+	}
+	if r.Stage == effect.StagePrevious {
+		found.UnreachedSince = w.previousUnreachedSince
+	}
+	for c, fault := range w.sick {
+		if fault&^r.IgnoredFaults == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
+			continue
+		}
+		found.State, found.Unreachable = v1alpha1.CheckFailed, fault&^world.WrongAnswer
+		if r.Stage == effect.StageConnect || r.Stage == v1alpha1.StageBeforeSwitch && fault == world.NoAnswer {
+			found.State = v1alpha1.CheckInconclusive
+		}
+	}
+	return found
+}
+
+// admitted passes a write of the operator through the other admission controllers.
+func (w *model) admitted(c v1alpha1.Color, revisionNumber int64, of string) {
+	m := w.colors[c]
+	sent := m.template.DeepCopy()
+	if w.admit != nil {
+		w.admit(&m.template)
+	}
+	before, _ := digest.TemplateHash(*sent)
+	after, _ := digest.TemplateHash(m.template)
+	w.written[c] = world.TemplateWrite{
+		Sent: before, Stored: after, LostDigest: imageref.LostDigest(sent.Spec, m.template.Spec), Digest: of, RevisionNumber: revisionNumber, Time: w.now,
+	}
+}
+
+// carry does what package act does, and reports whether to continue.
+func (w *model) carry(a effect.Action) bool {
+	switch a := a.(type) {
+	case effect.ApplyPart:
+		return w.writePart(a)
+	case effect.StoreRevision:
+		return w.writeRecord(a)
+	case effect.Delete:
+		return w.delete(a)
+	case effect.Orphan:
+		return w.orphan(a)
+	case effect.CreatePinJob:
+		return w.createPinJob(a)
+	}
+	w.did = append(w.did, spell(a))
+	switch a := a.(type) {
+	case effect.AddFinalizer:
+		w.rel.Finalizers = []string{v1alpha1.Finalizer}
+	case effect.RemoveFinalizer:
+		w.rel.Finalizers = nil
+	case effect.ApplyDeployment:
+		return w.applyDeployment(a)
+	case effect.CopyConfig, effect.MarkConfig:
+		return w.writeConfig(a)
+	case effect.RestoreOriginal:
+		w.config[v1alpha1.ConfigRef{Kind: a.Kind, Name: a.Name}] = a.Hash
+	case effect.CreateJob:
+		return w.createJob(a)
+	case effect.StartJob:
+		w.startJob(a)
+	case effect.Scale:
+		m := w.colors[a.Color]
+		return m.generation() == a.Generation && w.touch(&m.version, func() { m.replicas, m.paused = a.Replicas, false; m.missing = min(m.missing, a.Replicas) })
+	case effect.Restart:
+		m := w.colors[a.Color]
+		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color, 0, "") })
+	case effect.TakeOwnership:
+		svc := w.services[a.Service]
+		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() {
+			svc.owner, svc.epoch = "shop", a.Epoch
+			if a.Unroute {
+				svc.selector = ours(v1alpha1.ColorNone)
+			}
+			if a.Restore != nil {
+				svc.selector = a.Restore
+			}
+		})
+	case effect.MarkService:
+		svc := w.services[a.Service]
+		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() { svc.deletable = a.Deletable })
+	case effect.RoutePreview:
+		return w.pointPreview(a)
+	case effect.ShiftTraffic:
+		defer func() {
+			for name, ports := range a.Ports {
+				if svc := w.services[name]; svc != nil && svc.epoch == a.Epoch {
+					svc.ports = ports
+				}
+			}
+		}()
+		return w.write(a.Services, a.Epoch, func(had map[string]string) map[string]string {
+			if a.Overlap && had[v1alpha1.ColorLabel] == string(a.To.Other()) {
+				return bothColors
+			}
+			return ours(string(a.To))
+		})
+	case effect.Fence:
+		return w.write(a.Services, a.Epoch, nil)
+	case effect.PauseSource:
+		w.source.held, w.adopted.paused = true, true
+	case effect.OrphanSource:
+		w.source.held, w.adopted.paused = false, !a.Resume
+	case effect.RemoveAnnotations:
+		for _, key := range a.Annotations {
+			delete(w.rel.Annotations, key)
+		}
+	case effect.NarrowSelector:
+		w.returned = nil
+	case effect.OrphanService:
+		w.services[a.Service].owner, w.services[a.Service].epoch = "", 0
+	}
+	return true
+}
+
+// colorOf returns the color of a Deployment. It is empty for other objects.
+func colorOf(ref effect.Ref) v1alpha1.Color {
+	for _, c := range []v1alpha1.Color{blue, green} {
+		if ref.Kind == effect.Deployment && ref.Name == world.DeploymentName("shop", c) {
+			return c
+		}
+	}
+	return ""
+}
+
+func configOf(ref effect.Ref) v1alpha1.ConfigRef {
+	return v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind(ref.Kind), Name: ref.Name}
+}
+
+// partOf returns the worker or CronJob that an object runs, or nil.
+func (w *model) partOf(ref effect.Ref) *world.Part {
+	for id, p := range w.parts.objects {
+		if id.ObjectKind() == ref.Kind && p.Name == ref.Name {
+			return p
+		}
+	}
+	return nil
+}
+
+// delete deletes an object as the API server does, and reports whether to continue.
+func (w *model) delete(a effect.Delete) bool {
+	if p := w.partOf(a.Ref); p != nil {
+		delete(w.parts.objects, p.ID)
+		return true
+	}
+	if a.Kind == effect.ControllerRevision {
+		return w.writeRecord(a)
+	}
+	if job := w.jobs[a.Name]; a.Kind == effect.Job && job != nil && job.OnlyPins {
+		return w.deleteJob(a)
+	}
+	switch w.did = append(w.did, spell(a)); a.Kind {
+	case effect.ConfigMap, effect.Secret:
+		return w.writeConfig(a)
+	case effect.Job:
+		return w.deleteJob(a)
+	case effect.Pod:
+		for _, m := range w.colors {
+			m.leftovers = slices.DeleteFunc(m.leftovers, func(pod world.Pod) bool { return a.Now && pod.Name == a.Name })
+			for i := range m.leftovers {
+				if m.leftovers[i].Name == a.Name {
+					m.leftovers[i].Terminating, m.leftovers[i].DeletionTime = true, w.now
+				}
+			}
+		}
+	case effect.ReplicaSet:
+		if a.Name == "shop-mail-1" {
+			w.parts.earlyStart = time.Time{}
+			break
+		}
+		w.adopted.exists, w.adopted.replicas, w.adopted.missing = false, 0, 0
+	case effect.Service:
+		delete(w.services, a.Name)
+	case effect.Deployment:
+		w.colors[colorOf(a.Ref)] = &color{}
+	}
+	return true
+}
+
+func (w *model) orphan(a effect.Orphan) bool {
+	if a.Part {
+		w.partOf(a.Ref).Labeled = a.Protected
+		return true
+	}
+	if a.Kind == effect.ControllerRevision {
+		return true
+	}
+	if w.did = append(w.did, spell(a)); a.Kind == effect.Deployment {
+		w.colors[colorOf(a.Ref)].foreign = !a.Protected
+	} else if !a.Protected {
+		delete(w.copies, configOf(a.Ref)) // it belongs to no Release now
+	}
+	return true
+}
+
+func ours(color string) map[string]string {
+	return map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: color}
+}
+
+// bothColors is the selector during an overlap.
+var bothColors = map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoutableLabel: "true"}
+
+func (w *model) fresh(have int, read string) bool { return fmt.Sprint(have) == read }
+
+func (w *model) touch(version *int, change func()) bool {
+	w.version++
+	*version = w.version
+	change()
+	return true
+}
+
+func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
+	m := w.colors[a.Color]
+	switch {
+	case a.Generation == 0 && (m.exists || m.leaving):
+		return false
+	case a.Generation != 0 && m.generation() != a.Generation:
+		return false
+	}
+	return w.touch(&m.version, func() {
+		m.exists, m.revision, m.replicas, m.missing = true, a.RevisionHash, a.Replicas, 0
+		m.template = *a.Template.DeepCopy()
+		m.template.Spec.RestartPolicy = corev1.RestartPolicyAlways
+		m.template.Labels = labels.Merge(m.template.Labels, map[string]string{v1alpha1.RoutableLabel: "true"})
+		if m.older = 0; a.Restarts > 0 {
+			m.template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: fmt.Sprint(a.Restarts)}
+		}
+		w.admitted(a.Color, a.RevisionNumber, a.Digest)
+	})
+}
+
+func (m *color) generation() int64 { return int64(m.version) + 1 }
+
+// numbered restarts the Pods with a number in the template.
+func (m *color) numbered(restart int64) {
+	m.template = *m.template.DeepCopy()
+	if m.template.Annotations == nil {
+		m.template.Annotations = map[string]string{}
+	}
+	m.template.Annotations[v1alpha1.RestartsAnnotation] = fmt.Sprint(restart)
+	if m.older = 0; m.stubborn {
+		m.older = m.replicas
+	}
+}
+
+func (w *model) pointPreview(a effect.RoutePreview) bool {
+	svc := w.services[a.Preview]
+	if a.Exists != (svc != nil) {
+		return false
+	}
+	if svc == nil {
+		svc = w.addService(a.Preview)
+		svc.owner, svc.preview = "shop", true
+	}
+	return w.touch(&svc.version, func() { svc.selector, svc.ports = ours(string(a.Color)), a.Ports })
+}
+
+// write is one write for each Service, each refused when the Service changed or
+// its epoch does not grow, as the admission policy has it.
+func (w *model) write(writes []world.Seen, epoch int64, selector func(had map[string]string) map[string]string) bool {
+	for _, write := range writes {
+		svc := w.services[write.Service]
+		if svc == nil || !w.fresh(svc.version, write.ResourceVersion) || w.writes == 0 {
+			return false
+		}
+		if epoch <= svc.epoch {
+			w.t.Errorf("I5: Service %s has epoch %d and is written with %d", write.Service, svc.epoch, epoch)
+		}
+		w.writes--
+		w.touch(&svc.version, func() {
+			svc.epoch = epoch
+			if selector != nil {
+				svc.selector, svc.owner = selector(svc.selector), "shop"
+			}
+		})
+	}
+	return true
+}
+
+// follow brings the endpoints to the selectors.
+func (w *model) follow() {
+	if w.lag {
+		return
+	}
+	for _, svc := range w.services {
+		svc.endpoints = world.Endpoints{Other: svc.others}
+		if w.adopted != nil && selects(svc.selector, labels.Merge(w.adopted.template.Labels, map[string]string{"pod-template-hash": "1"})) {
+			svc.endpoints.Other += int(w.adopted.ready())
+		}
+		for c, m := range w.colors {
+			labels := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(c), v1alpha1.RoutableLabel: "true", "app": m.template.Labels["app"]}
+			if !selects(svc.selector, labels) {
+				continue
+			}
+			if c == blue {
+				svc.endpoints.Blue = int(m.ready())
+			} else {
+				svc.endpoints.Green = int(m.ready())
+			}
+		}
+	}
+}
+
+func selects(selector, labels map[string]string) bool {
+	for k, v := range selector {
+		if labels[k] != v {
+			return false
+		}
+	}
+	return len(selector) > 0
+}
+
+// read is a Service and its preview as package observe reads them.
+func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
+	out := world.Service{Name: ref.Name, InIndex: !w.unlisted, Preview: world.Preview{Name: ref.PreviewServiceName()}}
+	out.ForeignEndpoints, out.Preview.ForeignEndpoints = w.foreign[ref.Name], w.foreign[ref.PreviewServiceName()]
+	if svc := w.services[ref.Name]; svc != nil {
+		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
+		out.ResourceVersion, out.Selector, out.Epoch = fmt.Sprint(svc.version), svc.selector, svc.epoch
+		out.Deletable = svc.deletable
+		out.Color, out.Unrouted = routesTo(svc.selector)
+		out.SelectsBothColors = maps.Equal(svc.selector, bothColors)
+		if original := w.rel.Status.Adopted.Selector(ref.Name); original != nil && maps.Equal(original, svc.selector) {
+			out.Color = v1alpha1.Adopted
+		}
+		out.Ports, out.Endpoints = svc.ports, svc.endpoints
+		out.Manifest.Ports = servicespec.WaitingPorts(svc.stored())
+		out.Manifest.WantedPortsHash, out.Manifest.ServedPortsHash = servicespec.RevisionHashes(svc.stored())
+	}
+	if pv := w.services[ref.PreviewServiceName()]; pv != nil {
+		out.Preview.Exists, out.Preview.Foreign = true, !pv.preview
+		out.Preview.ResourceVersion, out.Preview.Selector = fmt.Sprint(pv.version), pv.selector
+		out.Preview.Color, _ = routesTo(pv.selector)
+		out.Preview.Ports, out.Preview.Endpoints = pv.ports, pv.endpoints
+	}
+	return out
+}
+
+func routesTo(selector map[string]string) (v1alpha1.Color, bool) {
+	if len(selector) != 2 || selector[v1alpha1.ReleaseLabel] != "shop" || selector[v1alpha1.ColorLabel] == "" {
+		return "", false
+	}
+	c := selector[v1alpha1.ColorLabel]
+	if c == v1alpha1.ColorNone {
+		return "", true
+	}
+	return v1alpha1.Color(c), false
+}
+
+// spell names an action as scenarios write it.
+func spell(a effect.Action) string {
+	kind := strings.TrimPrefix(fmt.Sprintf("%T", a), "effect.")
+	switch a := a.(type) {
+	case effect.TakeOwnership:
+		if a.Unroute {
+			return fmt.Sprintf("Unroute %s", a.Service)
+		}
+		if a.Restore != nil {
+			return fmt.Sprintf("LeadBack %s", a.Service)
+		}
+		return fmt.Sprintf("TakeOwnership %s", a.Service)
+	case effect.ApplyDeployment:
+		return fmt.Sprintf("ApplyDeployment %s %d", a.Color, a.Replicas)
+	case effect.StartJob:
+		if a.Step != "" {
+			return "StartStep " + a.Step
+		}
+		return "StartJob " + a.Check
+	case effect.Orphan:
+		verb := map[bool]string{false: "Orphan", true: "Keep"}[a.Protected]
+		if a.Kind == effect.Deployment {
+			return verb + " " + string(colorOf(a.Ref))
+		}
+		return verb + "Config " + a.Name
+	case effect.Delete:
+		switch a.Kind {
+		case effect.Deployment:
+			return "Delete " + string(colorOf(a.Ref))
+		case effect.Service:
+			return "Delete " + a.Name
+		case effect.ConfigMap, effect.Secret:
+			return "DeleteConfig " + a.Name
+		case effect.Pod:
+			return "DeletePod " + a.Name
+		}
+		return kind + a.Kind
+	case effect.Scale:
+		return fmt.Sprintf("Scale %s %d", a.Color, a.Replicas)
+	case effect.Restart:
+		return fmt.Sprintf("Restart %s %d", a.Color, a.Number)
+	case effect.MarkService:
+		return fmt.Sprintf("Mark %s %t", a.Service, a.Deletable)
+	case effect.RoutePreview:
+		return fmt.Sprintf("RoutePreview %s %s", a.Preview, a.Color)
+	case effect.ShiftTraffic:
+		if a.Overlap {
+			return fmt.Sprintf("Shift both, then %s epoch %d", a.To, a.Epoch)
+		}
+		return fmt.Sprintf("Shift %s epoch %d", a.To, a.Epoch)
+	case effect.Fence:
+		return fmt.Sprintf("Fence epoch %d", a.Epoch)
+	case effect.NarrowSelector:
+		return "NarrowSelector " + a.Service
+	case effect.OrphanService:
+		return "Orphan " + a.Service
+	case effect.CopyConfig:
+		return "CopyConfig " + a.Name
+	case effect.MarkConfig:
+		return fmt.Sprintf("MarkConfig %s %t", a.Name, a.Unused)
+	}
+	return kind
+}

@@ -1,0 +1,371 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package retention is the stage for the objects that revisions need or leave behind: copies of ConfigMaps and
+// Secrets, ControllerRevisions, Jobs and old votes. Deleting a Release must not end its traffic, so the stage
+// also hands the running application over to its Services.
+//
+//	Plan          restores what the revisions in the status need, and deletes the rest
+//	PlanDeletion  cleans up after a deleted Release, and makes its Services the owners of the application
+//	Reclaim       takes the application from its Services, if somebody creates the Release again
+package retention
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/gate"
+	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/workload/budget"
+)
+
+// State has the writes that neither move traffic nor change the template of a Deployment.
+type State struct {
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Output
+
+	// outdatedSecrets are the Secrets with other values than the active revision uses.
+	outdatedSecrets []string
+	// requiredObjects is the next status.requiredObjects.
+	requiredObjects []v1alpha1.RequiredObject
+	// otherWorkloads is the next status.otherWorkloads.
+	otherWorkloads []v1alpha1.OtherWorkloadStatus
+	// SwitchRequest is the switch that a deletion waits for, or nil.
+	SwitchRequest *effect.SwitchRequest
+
+	// These are the results of the earlier stages.
+	traffic   traffic.State
+	serving   serving.State
+	candidate candidate.State
+}
+
+func newState(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+	return State{
+		in:              in,
+		out:             effect.NewOutput(in),
+		outdatedSecrets: in.Release.Status.OutdatedSecrets,
+		requiredObjects: in.Release.Status.RequiredObjects,
+		otherWorkloads:  in.Release.Status.OtherWorkloads,
+		traffic:         services,
+		serving:         active,
+		candidate:       cand,
+	}
+}
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (u *State) Output() effect.Output { return u.out }
+
+// FillStatus sets the fields of the status that this stage owns.
+func (u *State) FillStatus(status *v1alpha1.ReleaseStatus) {
+	status.OutdatedSecrets = u.outdatedSecrets
+	status.RequiredObjects = u.requiredObjects
+	status.OtherWorkloads = u.otherWorkloads
+}
+
+// Plan restores what the revisions in the new status need, and deletes what none of them needs.
+func Plan(in *world.World, services traffic.State, active serving.State, cand candidate.State, votes gate.State) State {
+	u := newState(in, services, active, cand)
+	var status v1alpha1.ReleaseStatus
+	services.FillStatus(&status)
+	active.FillStatus(&status)
+	cand.FillStatus(&status)
+	votes.FillStatus(&status)
+
+	if u.in.RefusedWrite != "" {
+		u.out.Alarm(v1alpha1.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.in.RefusedWrite)
+	}
+
+	// Keep the revisions able to run.
+	for _, running := range u.runningRevisions() {
+		u.restoreCopies(running)
+	}
+	u.warnOfPrunedObjects(&status)
+	u.narrowBudgets()
+	u.inheritMetadata()
+	u.endDeferrals()
+	u.rotateSecrets()
+	u.warnOfOutdatedSecrets()
+	u.warnOfUnapprovedRotations()
+	u.restartIdleColorIfRequested()
+
+	// Delete what no revision needs.
+	u.deleteOutdatedPods()
+	u.deleteUnusedCopies(&status)
+	u.deleteJobs()
+	u.deleteRevisions(status.Digests()...)
+	u.freeSlotsIfScarce(&status, votes.BreakGlass)
+
+	u.addOutputOfParts()
+	u.warnOfAutoscaler()
+	u.listOtherWorkloads()
+	u.warnOfWhatRollbackLeaves()
+	return u
+}
+
+// warnOfPrunedObjects lists what the promoted revisions need, and warns of the objects that are gone. The operator does not create
+// them again, because somebody may have deleted a ServiceAccount to revoke its rights.
+func (u *State) warnOfPrunedObjects(status *v1alpha1.ReleaseStatus) {
+	u.requiredObjects = u.in.RequiredObjects(status)
+	if len(u.in.PrunedObjects) > 0 {
+		u.out.WakeBy(u.in.Now.Add(world.PollInterval)) // no watch reports these objects
+	}
+	for _, object := range u.requiredObjects {
+		if object.Missing {
+			u.out.Warn("%s", summary.DescribeMissingObject(object)).Advise("Create it again, unless somebody deleted it on purpose")
+		}
+	}
+}
+
+// narrowBudgets makes the PodDisruptionBudgets of the application count only the Pods that serve.
+func (u *State) narrowBudgets() {
+	var idle []v1alpha1.Color
+	var idleReplicaSets []string
+	switch {
+	case u.serving.Active != nil:
+		idle = []v1alpha1.Color{u.serving.Active.Color.Other()}
+		if adopted := u.serving.Adopted; adopted != nil && adopted.PodTemplateHash != "" {
+			idleReplicaSets = []string{adopted.PodTemplateHash}
+		}
+	case u.serving.AdoptedServes():
+		idle = []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green}
+	}
+	wanted := budget.IdleValue(u.in.Release.Name, idle, idleReplicaSets...)
+	for _, shared := range u.in.SharedBudgets {
+		if shared.Idle == wanted && shared.SelectorIsCurrent {
+			continue
+		}
+		u.out.DoLast(effect.NarrowBudget{Name: shared.Name, Idle: wanted})
+		u.out.WakeBy(u.in.Now.Add(world.PollInterval))
+		if shared.Idle == wanted {
+			u.out.Warn("PodDisruptionBudget %s does not count the right Pods, because the webhook has not changed its selector",
+				shared.Name).
+				Advise("Drain no node until the webhook works again")
+		}
+	}
+}
+
+// warnOfAutoscaler names an autoscaler that a team wrote for one Deployment, and that does not work with two colors.
+func (u *State) warnOfAutoscaler() {
+	hpa := u.in.Autoscaler
+	switch {
+	case hpa.Name == "":
+		return
+	case hpa.ScalesReleaseWithoutReplicas:
+		u.out.Warn("HorizontalPodAutoscaler %s cannot read the scale of the Release, because spec.replicas is unset", hpa.Name).
+			Advise("Set it once: kubectl scale release %s -n %s --replicas=%d", u.in.Release.Name, u.in.Release.Namespace, u.in.Replicas())
+	case hpa.Ignored:
+		u.out.Warn("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", hpa.Name).
+			Advise("Remove that field, or make Release %s its scaleTargetRef", u.in.Release.Name)
+	default:
+		u.out.Warn("HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run", hpa.Name).
+			Advise("Set spec.replicas in the Release, and make Release %s its scaleTargetRef", u.in.Release.Name)
+	}
+	u.out.WakeBy(u.in.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
+}
+
+// deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. Somebody changed or
+// created them while an admission policy was missing. It also deletes the Pods for which the candidate would wait in vain.
+func (u *State) deleteOutdatedPods() {
+	for _, running := range u.runningRevisions() {
+		u.deleteOutdatedPod(running)
+	}
+
+	if u.serving.Previous != nil || !u.candidate.MayChangeIdleColor() {
+		return
+	}
+	cand := u.candidate.Status
+	u.out.ReplaceLostPods(cand.Color)
+	u.removeOverduePods(u.in.Deployment(cand.Color))
+
+	// A backup can also have a Pod without its ReplicaSet, for which the candidate would wait forever.
+	if u.in.Deployment(cand.Color).OutdatedPod(world.Pod.HasNoOwner) != nil {
+		u.deleteOutdatedPod(v1alpha1.RevisionStatus{Color: cand.Color, TemplateHash: cand.TemplateHash})
+	}
+}
+
+// nodeReportsWithin is how long after the grace period a working node needs to report the end of a Pod.
+const nodeReportsWithin = 15 * time.Second
+
+// A candidate waits until the earlier Pods of its color have ended. But a Pod on a lost node keeps terminating until somebody deletes
+// that node. removeOverduePods deletes such Pods by force, so that they get no traffic even if the node returns.
+func (u *State) removeOverduePods(deployment world.Deployment) {
+	for _, pod := range deployment.OutdatedPods() {
+		if pod.Ended || pod.GracePeriod == 0 {
+			continue
+		}
+		deadline := pod.DeletionTime.Add(pod.GracePeriod + nodeReportsWithin)
+		u.out.WakeBy(deadline)
+		if u.in.HasPassed(deadline) {
+			u.out.Do(effect.Delete{
+				Ref:     effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID},
+				Now:     true,
+				Because: "the candidate waits for this Pod, whose node has not ended it within its grace period",
+			})
+		}
+	}
+}
+
+// deleteOutdatedPod deletes one Pod. A ready Pod may be the only one that serves, so the operator deletes it only if the
+// Deployment has all its ready Pods.
+//
+//guard:i1
+func (u *State) deleteOutdatedPod(content v1alpha1.RevisionStatus) {
+	deployment := u.in.Deployment(content.Color)
+	if !u.in.DeploymentIsUnchanged(content) || deployment.Paused || !deployment.StatusIsCurrent || deployment.Total != deployment.Updated {
+		return // the Deployment itself is about to replace Pods
+	}
+	pod := deployment.OutdatedPod(func(pod world.Pod) bool {
+		return !pod.Terminating && !pod.Ended && (!pod.Ready || deployment.Ready >= deployment.Replicas)
+	})
+	if pod == nil {
+		return
+	}
+	u.out.Delete(effect.Pod, pod.Name, pod.UID, "this Pod does not run the revision of its color")
+	u.out.RecordWarningEvent(effect.EventPodDeleted, fmt.Sprintf(
+		"Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, deployment.Name))
+}
+
+// runningRevisions returns the active and the previous revision, as far as they exist.
+func (u *State) runningRevisions() (revisions []v1alpha1.RevisionStatus) {
+	if active := u.serving.Active; active != nil {
+		revisions = append(revisions, active.RevisionStatus)
+	}
+	if previous := u.serving.Previous; previous != nil {
+		revisions = append(revisions, previous.RevisionStatus)
+	}
+	return revisions
+}
+
+// restoreCopies restores changed or deleted copies of a revision. It reports a copy that it cannot restore, because the
+// original has changed.
+func (u *State) restoreCopies(content v1alpha1.RevisionStatus) {
+	for _, want := range content.Config {
+		have := u.in.CopyOf(want)
+		isUnread := have != nil && have.Unread
+		isOnlyMarkedUnused := have != nil && have.Unused && have.Hash == want.Hash
+		nameIsTaken := have != nil && have.Foreign
+		originalIsUnchanged := slices.Contains(u.in.Config.Wanted, want)
+
+		switch {
+		case u.in.CopyIsUsable(want) || isUnread:
+			continue
+		case isOnlyMarkedUnused:
+			u.out.EnsureConfigCopies([]v1alpha1.ConfigCopy{want})
+		case originalIsUnchanged && !nameIsTaken:
+			u.out.EnsureConfigCopies([]v1alpha1.ConfigCopy{want})
+			u.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
+				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it",
+				want.Kind, want.Copy, want.Name, content.Color))
+		default:
+			harm := "a rollback to it can fail. Restore the original"
+			if active := u.serving.Active; active != nil && active.Color == content.Color {
+				harm = "new Pods cannot start. Promote a new revision, or restore the original"
+			}
+			u.out.Alarm(v1alpha1.ReasonDrifted,
+				"Somebody changed or deleted %s %s, the copy of %s for %s", want.Kind, want.Copy, want.Name, content.Color).
+				Advise("The original has changed too, so %s", harm)
+		}
+	}
+}
+
+// deleteUnusedCopies deletes copies that no revision in the status and no Deployment uses. It marks them as
+// unused first, so that a slow process cannot delete a copy that is needed again.
+//
+//guard:i2
+func (u *State) deleteUnusedCopies(status *v1alpha1.ReleaseStatus) {
+	if u.candidate.UnfinishedStep("") != nil { // it may use the copies of a candidate that is gone
+		return
+	}
+	used := u.in.NeededCopies(status).Insert(u.in.References(v1alpha1.Blue, v1alpha1.Green)...).Insert(u.in.PartCopies...)
+	for _, have := range u.in.Copies {
+		switch {
+		case have.Foreign || used.Has(have.ConfigRef):
+		case have.Unused:
+			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "no revision uses this copy"})
+		default:
+			u.out.Do(effect.MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Unused: true})
+		}
+	}
+}
+
+// deleteJobs deletes Jobs that nobody needs: those of old revisions, earlier runs, and running Jobs of
+// a halted candidate.
+//
+//guard:i8
+func (u *State) deleteJobs() {
+	for _, job := range u.in.Jobs {
+		switch {
+		case job.Foreign || job.Terminating:
+		case job.Step != "":
+			u.deleteStepJobIfUnused(&job)
+		case !u.keepsJob(job):
+			u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs the Job of this check")
+		}
+	}
+}
+
+// keepsJob reports whether the Release still needs the Job of a check, for its result or for its logs.
+//
+//guard:i8
+func (u *State) keepsJob(job world.Job) bool {
+	if u.in.IsDeleting() {
+		return false
+	}
+	if job.OnlyPins {
+		return u.candidate.NeedsPinJob(job.Name)
+	}
+
+	check := cmp.Or(u.candidate.Checks.OfJob(job), u.serving.Checks.OfJob(job))
+	if job.SidecarStillRuns && job.Succeeded && (check == nil || check.State == v1alpha1.CheckPassed) {
+		return false // Kubernetes would let it run until its deadline, and then call it failed
+	}
+
+	if active := u.serving.Active; active != nil && active.Digest == job.Digest {
+		observationNeedsIt := u.serving.IsObserving() && u.serving.Checks.OfJob(job) != nil && check.State != v1alpha1.CheckFailed
+		return job.Done || observationNeedsIt
+	}
+	if rolledBack := u.candidate.RolledBack; rolledBack != nil && rolledBack.Digest == job.Digest && job.TestFailed {
+		return true // its logs explain the rollback
+	}
+
+	if job.Suspended && !u.candidate.MayContinue() {
+		return false // nothing would start it, and the operator creates it again when the candidate continues
+	}
+	cand := u.candidate.Status
+	if cand == nil || cand.Digest == "" || cand.Digest != job.Digest {
+		return false
+	}
+	if cand.Halted != nil && !job.Done {
+		return false
+	}
+	return u.candidate.Checks.OfJob(job) != nil
+}
+
+// deleteRevisions deletes the ControllerRevisions that are invalid, or that store none of the digests to keep. Those of a backup
+// stay until the Release has an active revision, because a restore may need one.
+//
+//guard:i1
+func (u *State) deleteRevisions(keep ...string) {
+	hasColorFromBackup := u.in.IsFromBackup(v1alpha1.Blue) || u.in.IsFromBackup(v1alpha1.Green)
+	for _, object := range u.in.Revisions {
+		isKept := slices.ContainsFunc(keep, func(digest string) bool {
+			return object.Name == revision.ObjectName(u.in.Release.Name, digest)
+		})
+		restoreMayNeedIt := (object.Restored || hasColorFromBackup) && u.serving.Active == nil
+		isNeeded := isKept || restoreMayNeedIt
+		if object.Invalid || !isNeeded {
+			u.out.Delete(effect.ControllerRevision, object.Name, object.UID,
+				"the status does not name this revision, or its data is invalid")
+		}
+	}
+}

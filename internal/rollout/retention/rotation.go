@@ -1,0 +1,100 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+)
+
+// rotateSecrets passes rotations to the copies of all revisions, so that no rollback restores an expired value.
+//
+//guard:i1
+func (u *State) rotateSecrets() {
+	secrets := u.in.Secrets
+	for _, secret := range u.in.RotatingCopies() {
+		difference, _ := secrets.Difference(secret)
+		rotatedKeys := difference.Rotated
+		if len(rotatedKeys) == 0 || !u.in.CopyIsUsable(secret) {
+			continue
+		}
+		original := secrets.Originals[secret.Name]
+		u.out.Do(effect.RotateSecret{ConfigCopy: secret, From: original.Hash, Keys: rotatedKeys})
+		if active := u.serving.Active; active != nil && slices.Contains(active.Config, secret) {
+			u.out.RecordEvent(effect.EventSecretRotated, fmt.Sprintf(
+				"%s rotated Secret %s. The operator passes the new values to the active Pods: %s",
+				original.Values[rotatedKeys[0]].Writer, secret.Name, text.Clip(strings.Join(rotatedKeys, ", "), 256)))
+		}
+	}
+}
+
+// restartIdleColorIfRequested restarts the Pods of the rollback target or the candidate on request. Otherwise, the next switch
+// would send traffic to Pods that have read an expired value. It comes after rotateSecrets, so the new Pods get the new values.
+//
+//guard:i2
+func (u *State) restartIdleColorIfRequested() {
+	color := u.candidate.IdleColor()
+	deployment := u.in.Deployment(color)
+	if deployment.RestartRequest.User == "" || deployment.Replicas == 0 {
+		return
+	}
+	if u.traffic.IsSwitching() || u.traffic.CanReach(color) || u.serving.RedeployingPrevious {
+		return
+	}
+
+	previous := u.serving.Previous
+	runsPrevious := previous != nil && previous.Color == color && u.in.DeploymentIsUnchanged(previous.RevisionStatus)
+	cand := u.candidate.Status
+	runsCandidate := u.candidate.MayContinue() && cand.Color == color && candidate.IsDeployed(cand, deployment)
+	if runsPrevious || runsCandidate {
+		u.out.Do(effect.Restart{Color: color, Generation: deployment.Generation, Requested: deployment.RestartRequest.Time})
+	}
+}
+
+// warnOfOutdatedSecrets warns of Secrets that are outdated in the active revision, and lists them in the status.
+func (u *State) warnOfOutdatedSecrets() {
+	u.outdatedSecrets = nil
+	if u.serving.Active == nil {
+		return
+	}
+	secrets := u.in.Secrets
+	for _, secret := range u.serving.Active.Config {
+		// helm rollback leaves the hooks of the version that it has undone.
+		isHook := u.in.IsHook(secret.Original())
+		if !secrets.Outdated(secret) || (isHook && u.candidate.Status == nil) {
+			continue
+		}
+		u.outdatedSecrets = append(u.outdatedSecrets, secret.Name)
+		difference, _ := secrets.Difference(secret)
+		keys := cmp.Or(text.Clip(text.List(difference.Changed), 128), "unknown keys")
+		u.out.Warn("The active Pods use outdated values of Secret %s (%s), because the new ones need an approval", secret.Name, keys).
+			Advise("Developers have to release a version with the new values before the old ones expire")
+	}
+}
+
+// warnOfUnapprovedRotations warns of Secrets that will be outdated after their next rotation.
+func (u *State) warnOfUnapprovedRotations() {
+	secrets := u.in.Secrets
+	hasTrustedProgram := len(secrets.Rotators) > 0
+	for _, wanted := range u.in.Config.Wanted {
+		isRotatedSecret := wanted.Kind == v1alpha1.Secret && (wanted.Rotates || secrets.Originals[wanted.Name].Managed)
+		switch {
+		case !isRotatedSecret:
+			continue
+		case !hasTrustedProgram:
+			u.out.Warn("A program rotates Secret %s, and each rotation needs an approval before the Pods get it", wanted.Name).
+				Advise("Ask the platform team to add the program to spec.trustedPrograms of each ApprovalPolicy with rules")
+		case !wanted.Rotates:
+			u.out.Warn("A program rotates Secret %s, but this revision has fixed values, so a rotation needs an approval", wanted.Name).
+				Advise("Promote the next revision before the values expire. To get one now, add an annotation to the Pod template")
+		}
+	}
+}

@@ -1,0 +1,48 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// podsEndWithin is how long a deletion waits for Pods. Afterwards their Services keep the operator's selector.
+const podsEndWithin = 5 * time.Minute
+
+// orphanServiceIfSafe gives a Service back, and reports whether it does. If the Service was never routed to a color, it gets its own
+// selector again. That has to wait until no unapproved Pod with the same labels runs.
+//
+//guard:i1
+func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
+	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
+	deadline := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
+	switch {
+	case svc.Worker != "": // Its own selector also matches the Pods of that worker.
+		orphan.Restore = svc.Manifest.Selector
+	case !svc.SelectorIsWithheld():
+	case !u.mayRunUnapprovedPods(v1alpha1.Blue) && !u.mayRunUnapprovedPods(v1alpha1.Green):
+		orphan.Restore = svc.Manifest.Selector
+	case !u.in.HasPassed(deadline):
+		u.out.WakeBy(deadline)
+		return false
+	}
+	u.out.Do(orphan)
+	return true
+}
+
+// mayRunUnapprovedPods reports whether a color other than the active one has a Pod that can get traffic, or can start one.
+func (u *State) mayRunUnapprovedPods(color v1alpha1.Color) bool {
+	deployment := u.in.Deployment(color)
+	isActiveColor := u.serving.Active != nil && u.serving.Active.Color == color
+	if deployment.Foreign || isActiveColor {
+		return false
+	}
+	canGetTraffic := func(pod world.Pod) bool { return !pod.Ended && (pod.Ready || !pod.Terminating) }
+	return deployment.Exists || slices.ContainsFunc(deployment.Pods, canGetTraffic)
+}

@@ -1,0 +1,72 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/effect"
+)
+
+// When this many slots are taken, the operator frees those without an effect. A quarter of the slots
+// is still free then, so that people can vote meanwhile.
+const (
+	voteSlots       = 24
+	breakGlassSlots = 6
+)
+
+// freeSlotsIfScarce frees slots when few are left. Until then, withdrawn votes and votes on earlier revisions
+// stay, so that people can look them up. breakGlass is the valid break-glass request, or nil.
+func (u *State) freeSlotsIfScarce(status *v1alpha1.ReleaseStatus, breakGlass *approval.BreakGlassRequest) {
+	if u.traffic.IsSwitching() {
+		return
+	}
+	reviewIDs := approval.ReviewIDs(status)
+	if breakGlass != nil { // the review of its steps also counts for its switch
+		reviewIDs = append(reviewIDs, breakGlass.ID)
+	}
+
+	votes := u.annotationsToRemove(v1alpha1.ReceiptPrefix, voteSlots, approval.VoteDigests(status),
+		v1alpha1.VotePrefix, v1alpha1.CommentPrefix)
+	requests := u.annotationsToRemove(v1alpha1.BreakGlassReceiptPrefix, breakGlassSlots, approval.BreakGlassDigests(status),
+		v1alpha1.BreakGlassPrefix)
+	reviews := u.annotationsToRemove(v1alpha1.ReviewReceiptPrefix, breakGlassSlots, reviewIDs, v1alpha1.ReviewPrefix)
+	if keys := slices.Concat(votes, requests, reviews); len(keys) > 0 {
+		u.out.Do(effect.RemoveAnnotations{Annotations: keys})
+	}
+}
+
+// annotationsToRemove returns the annotations of the slots without an effect, if at least limit slots are taken. Each slot has a
+// receipt under receiptPrefix, and can have an annotation under each of otherPrefixes. inUse has the digests or IDs that still matter.
+func (u *State) annotationsToRemove(receiptPrefix string, limit int, inUse []string, otherPrefixes ...string) (keys []string) {
+	annotations := u.in.Release.Annotations
+	taken := 0
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		slot, isReceipt := strings.CutPrefix(key, receiptPrefix)
+		if !isReceipt {
+			continue
+		}
+		taken++
+		if !approval.IsObsoleteReceipt(annotations[key], inUse...) {
+			continue
+		}
+		keys = append(keys, key)
+		for _, prefix := range otherPrefixes {
+			if _, exists := annotations[prefix+slot]; exists {
+				keys = append(keys, prefix+slot)
+			}
+		}
+	}
+
+	// Votes from a backup were not cast on this Release, so they do not stay.
+	wasRestored := u.traffic.Switch != nil && u.traffic.Switch.Reason == v1alpha1.SwitchRestore
+	if taken < limit && !wasRestored {
+		return nil
+	}
+	return keys
+}

@@ -1,0 +1,39 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// deleteStepJobIfUnused deletes the Job of a step if nothing needs it. It never deletes a Job that has a Pod and has not finished.
+// A finished Job stays for its logs while the status lists it, unless a sidecar keeps its Pod alive.
+//
+//guard:i20
+func (u *State) deleteStepJobIfUnused(job *world.Job) {
+	steps := u.candidate.Steps
+	i := slices.IndexFunc(steps, func(step v1alpha1.StepStatus) bool { return job.IsRunOf(world.TaskOf(&step), step.Job) })
+	isListed := i >= 0
+
+	if job.Done {
+		if !isListed || job.SidecarStillRuns || u.in.IsDeleting() {
+			u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs the Job of this step")
+		}
+		return
+	}
+
+	hasNoPod := job.Suspended || job.CannotCreatePod
+	isAbandoned := isListed && steps[i].State == v1alpha1.StepPending && !u.candidate.AwaitsStep(&steps[i])
+	if hasNoPod && (!isListed || isAbandoned) {
+		// The cache can miss that the Job has started, so the deletion tests its resourceVersion.
+		u.out.Do(effect.Delete{
+			Ref:     effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion},
+			Because: "this step must no longer start",
+		})
+	}
+}

@@ -1,0 +1,134 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/speccheck"
+	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/world"
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestPausingTheDeployment(t *testing.T) {
+	step := func(p *Case, s *State) { s.pauseSources() }
+	resumed := func(p *Case) {
+		p.Source.Labeled, p.Source.Paused = false, false
+		p.Source.ReplicaSets = []world.ReplicaSet{{Name: "shop-1"}}
+	}
+	rollsOut := All(resumed, func(p *Case) { p.Source.RollingOut = true })
+	tables.Step(t, Adopting, step, []Row{
+		{"it is paused", AsIs, NoEffect},
+		{"it runs", resumed, "PauseSource"},
+		{"it has lost only the label", func(p *Case) { p.Source.Labeled = false }, "PauseSource"},
+		{"it rolls out", rollsOut, "wake 2s"},
+		{"Kubernetes has not seen its spec", All(resumed, func(p *Case) { p.Source.StatusIsCurrent = false }), "wake 2s"},
+		{"it gets no ReplicaSet", All(resumed, func(p *Case) { p.Source.StatusIsCurrent, p.Source.ReplicaSets = false, nil }), "PauseSource"},
+		{"somebody paused its rollout", All(rollsOut, func(p *Case) { p.Source.Paused = true }), "PauseSource"},
+		{"it rolls out after the first promotion", All(rollsOut, func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }), "PauseSource"},
+		{"it is missing", func(p *Case) { p.Source = world.Source{} }, "wake 30s"},
+		{"the Release names another one now", func(p *Case) { p.FormerSources = []world.Source{{}} }, "OrphanSource"},
+	})
+}
+
+func TestRecordingTheAdoptedDeployment(t *testing.T) {
+	step := func(p *Case, s *State) { s.updateAdoptedStatus(); s.syncInitialRevision() }
+	const unusable = "block AdoptedUnusable, wake 30s"
+	promoted := func(p *Case) { p.Status.Active, p.Status.Adopted, p.Status.Arrived = &v1alpha1.ActiveStatus{}, nil, "" }
+	tables.Step(t, Adopting, step, []Row{
+		{"it is read again regularly", AsIs, "wake 30s"},
+		{"first reading", func(p *Case) { p.Status.Adopted = nil }, "wake 30s, +adopted"},
+		{"Kubernetes has not seen the pause", func(p *Case) { p.Status.Adopted, p.Source.StatusIsCurrent = nil, false }, "wake 30s"},
+		{"Kubernetes has not seen a later change", func(p *Case) { p.Source.StatusIsCurrent = false }, "wake 30s"},
+		{"it is not paused", func(p *Case) { p.Status.Adopted, p.Source.Paused = nil, false }, "wake 30s"},
+		{"it is missing", func(p *Case) { p.Source, p.SpecProblems = world.Source{}, []string{"missing"} }, NoEffect},
+		{"the reference is removed", func(p *Case) { p.Release.Spec.WorkloadRef, p.InitialRevision = nil, nil }, "-adopted, -arrived"},
+		{"the reference is removed during a switch", All(Promoting, func(p *Case) { p.Release.Spec.WorkloadRef = nil }), NoEffect},
+		{"after the first promotion", func(p *Case) { p.Status.Active = &v1alpha1.ActiveStatus{} }, "-arrived"},
+		{"after its Pods are gone", promoted, NoEffect},
+		{"somebody created it again", All(promoted, func(p *Case) { p.Source.Paused = false }), "+adopted"},
+		{"it has a ReplicaSet again", All(promoted, func(p *Case) { p.Source.ReplicaSets = []world.ReplicaSet{{}} }), "+adopted"},
+		{"another Deployment starts anew", func(p *Case) { p.Source.Name = "other" }, "wake 30s, -adopted.copyTemplateHash, adopted.name=other, adopted.readsPods=true"},
+		{"a change invalidates the copy", func(p *Case) { p.InitialRevision.SpecHash = "other" }, "StoreRevision, wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"the same revision needs no copy", func(p *Case) { p.RevisionHash = p.InitialRevision.Hash() }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
+		{"the status gets the digest after the revision is stored", func(p *Case) { p.Status.Arrived, p.Revisions = "", nil }, "StoreRevision, wake 30s"},
+		{"the revision is stored", func(p *Case) { p.Status.Arrived = "" }, "wake 30s, arrived=..."},
+		{"its copies come first", func(p *Case) { p.InitialRevision.Config = SettingsOnly }, "CopyConfig, StoreRevision(Config), wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"a ConfigMap is missing", func(p *Case) { p.InitialRevision.Missing = []string{"settings"} }, unusable},
+		{"too many containers", func(p *Case) {
+			p.AdoptedDeployment.Template.Spec.Containers = slices.Repeat(p.AdoptedDeployment.Template.Spec.Containers, 200)
+		}, unusable},
+		{"a volume has an image by a tag", func(p *Case) {
+			image := &corev1.ImageVolumeSource{Reference: "data:1"}
+			p.AdoptedDeployment.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Image: image}}}
+		}, unusable},
+		{"the old Pods have an annotation of the operator", func(p *Case) {
+			p.AdoptedDeployment.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
+		}, unusable},
+		{"too many ConfigMaps", func(p *Case) { p.InitialRevision.Config = make([]v1alpha1.ConfigCopy, speccheck.MaxCopies+1) },
+			unusable + ", -adopted.copyTemplateHash, adopted.revisionHash=..."},
+		{"a Service also selects another Deployment", func(p *Case) { p.AdoptedDeployment.OtherWorkload = "deployment/canary" }, unusable},
+		{"the old Pods violate the Pod Security level", func(p *Case) { p.Policies[0].PodSecurity = "restricted" },
+			"warn The old Pods do not meet the Pod Security level restricted of policy prod, so the first promotion has no rollback, wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
+		{"a tool has deleted a ConfigMap of the old Pods", All(WithCopy, func(p *Case) {
+			p.InitialRevision.CopiesOfDeletedOriginals, p.Source.ReplicaSets = SettingsOnly, []world.ReplicaSet{{}}
+		}), "RestoreOriginal, event ConfigRestored, wake 30s"},
+		{"a selector is too large for the status", func(p *Case) {
+			p.Services[0].Selector = map[string]string{}
+			for i := range SelectorLimit + 1 {
+				p.Services[0].Selector[string(rune('A'+i))] = ""
+			}
+		}, "block AdoptedUnusable, wake 30s"},
+		{"the Service was not read", ServiceNotRead, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash, adopted.services=[]"},
+		{"the Service belongs to another Release", OtherOwner, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash, adopted.services=[]"},
+		{"the Service selects other Pods", func(p *Case) { p.Services[0].Selector = nil }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash, adopted.services=[]"},
+	})
+}
+
+func TestCopyingTheAdoptedDeployment(t *testing.T) {
+	step := func(p *Case, s *State) { *s = CopyAdopted(*s, idleUseOf(p)) }
+	deploys := func(p *Case) string {
+		Adopting(p)
+		return "ApplyDeployment(blue " + p.Blue.RevisionHash + " 3), -adopted.copyTemplateHash"
+	}(Stable())
+	tables.Step(t, All(Adopting, WithCandidate), step, []Row{
+		{"the copy is complete", AsIs, NoEffect},
+		{"the candidate has the same template now", func(p *Case) { p.Status.Adopted.RevisionHash = "" }, "Scale(blue 0)"},
+		{"its hash is recorded", func(p *Case) { p.Status.Adopted.CopyTemplateHash = "" }, "adopted.copyTemplateHash=h1"},
+		{"it follows spec.replicas", ScaledUp, "Scale(blue 5)"},
+		{"it is missing", BlueGone, deploys},
+		{"somebody changed it", BlueChanged, deploys},
+		{"it has another revision", func(p *Case) { p.Blue.RevisionHash = "r0" }, deploys},
+		{"it is terminating", BlueTerminating, NoEffect},
+		{"it is foreign", BlueForeign, "block AdoptedUnusable"},
+		{"its color has traffic", All(BlueChanged, func(p *Case) { p.Services[0].Endpoints.Blue = 1 }), NoEffect},
+		{"the candidate is halted", All(BlueGone, Aborted), NoEffect},
+		{"the original has no ready Pod", All(BlueGone, func(p *Case) { p.AdoptedDeployment.Ready = 0 }), NoEffect},
+		{"its copies do not exist yet", All(BlueGone, func(p *Case) { p.StoredRevision(p.Status.Arrived).Config = SettingsOnly }), NoEffect},
+		{"no old Pod has shown the image of a tag", All(AdoptedByTag, BlueGone), NoEffect},
+		{"an old Pod has shown it", All(AdoptedByTag, BlueGone, func(p *Case) { p.StoredRevision(p.Status.Arrived).Images = []string{"app:1@sha256:1"} }), deploys},
+	})
+}
+
+func TestScalingDownTheAdoptedDeployment(t *testing.T) {
+	step := func(p *Case, s *State) { s.scaleDownAdopted() }
+	tables.Step(t, func(p *Case) {
+		Referencing(p)
+		p.Status.Adopted, p.Status.Active.Sources, p.Source.ReplicaSets = &v1alpha1.AdoptedStatus{Name: "old"}, p.Sources(), []world.ReplicaSet{{}}
+	}, step, []Row{
+		{"the observation is over", AsIs, "DeleteReplicaSet, wake 2s"},
+		{"nothing was adopted", func(p *Case) { p.Status.Adopted = nil }, NoEffect},
+		{"before the first promotion", NoActive, NoEffect},
+		{"the active revision is from another Deployment", func(p *Case) { p.Status.Active.Sources[0].Name = "other" }, NoEffect},
+		{"during a switch", EndpointsLag, NoEffect},
+		{"during the observation", Observed, NoEffect},
+		{"it is not paused", func(p *Case) { p.Source.Paused = false }, NoEffect},
+		{"Kubernetes has not seen the pause", func(p *Case) { p.Source.StatusIsCurrent = false }, NoEffect},
+		{"it has no ReplicaSets", func(p *Case) { p.Source.ReplicaSets = nil }, "event AdoptedScaledDown, -adopted"},
+		{"it still has endpoints", func(p *Case) { p.Services[0].Endpoints.Other = 1 }, "wake 30s"},
+	})
+}

@@ -1,0 +1,126 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"fmt"
+	"testing"
+	"time"
+	"unicode"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// greenHas gives the previous revision a Pod for each letter. Capital letters are ready. A, B and C had the traffic, and the other
+// Pods are successors.
+func greenHas(letters string) func(*Case) {
+	return func(p *Case) {
+		green := &p.Green
+		sample := green.Pods[0]
+		green.Pods = nil
+		green.Ready = 0
+		for _, letter := range letters {
+			pod := sample
+			pod.Name = string(letter)
+			pod.Ready = unicode.IsUpper(letter)
+			pod.CreationTime = Ago(20).Time
+			if letter <= 'C' {
+				pod.CreationTime = Ago(5000).Time
+			}
+			if pod.Ready {
+				green.Ready++
+			}
+			green.Pods = append(green.Pods, pod)
+		}
+		green.Replicas = int32(len(letters))
+		green.Total = green.Replicas
+		green.Updated = green.Replicas
+		green.Available = green.Ready
+	}
+}
+
+func TestReplacingThePreviousPods(t *testing.T) {
+	switched := func(secondsAgo time.Duration) func(*Case) {
+		return func(p *Case) { p.Status.Active.StartTime = *Ago(secondsAgo) }
+	}
+	successor := func(change func(*world.Pod)) func(*Case) { return func(p *Case) { change(&p.Green.Pods[3]) } }
+	step := func(p *Case, s *State) { s.scalePreviousDeployment(idleUseOf(p)) }
+	const (
+		grows   = "Scale(green 4)"
+		shrinks = "Scale(green 3)"
+		deletes = "DeletePod"
+	)
+	tables.Step(t, All(WithPrevious, Observed, ActiveStored, switched(100), greenHas("ABC")), step, []Row{
+		{"the first minute", switched(50), "wake 10s"},
+		{"the minute begins after the overlap", func(p *Case) { p.Status.Active.OverlapSeconds = 60 }, "wake 20s"},
+		{"the first successor", AsIs, grows},
+		{"it starts", greenHas("ABCd"), NoEffect},
+		{"it is ready", greenHas("ABCD"), deletes},
+		{"it may still crash", All(greenHas("ABCD"), successor(func(pod *world.Pod) { pod.CreationTime = Ago(1).Time })), "wake 4s"},
+		{"the Deployment still counts a deleted Pod", All(greenHas("ABCD"), func(p *Case) { p.Green.Pods[0].Terminating, p.Green.Ready = true, 3 }), NoEffect},
+		{"the last old Pod", greenHas("CDEF"), deletes + ", " + shrinks},
+		{"it happens once", greenHas("DEF"), NoEffect},
+		{"the successor has crashed", All(greenHas("ABCD"), successor(func(pod *world.Pod) { pod.Crashes = 1 })),
+			"warn The previous revision no longer starts: its new Pod does not stay ready"},
+		{"it has no room", All(greenHas("ABCd"), successor(func(pod *world.Pod) { pod.Unschedulable, pod.Trouble = true, "no node" })),
+			"warn There is no room for one more Pod of the previous revision: no node"},
+		{"the active revision fails", All(greenHas("ABCd"), func(p *Case) { p.Status.Active.FailureTime = Ago(1) }), shrinks},
+		{"a rollback begins", All(greenHas("ABCD"), SwitchRequested), NoEffect},
+		{"an irreversible revision", Irreversible, NoEffect},
+		{"the previous revision had failed", func(p *Case) { p.Status.Previous.Failed = true }, NoEffect},
+		{"a Service still reaches the Pods", GreenInUse, NoEffect},
+		{"the active Pods need the room", func(p *Case) { p.Status.Active.Shortage = &v1alpha1.ShortageStatus{} }, NoEffect},
+		{"version 0.1.0 has made the promotion", func(p *Case) { p.Status.Active.MovesConnections = false }, NoEffect},
+		{"the spec turns it off", func(p *Case) { p.Release.Spec.KeepPreviousPods = true }, NoEffect},
+		{"the active revision turns it off", func(p *Case) { p.Revisions[0].Stored.Spec.KeepPreviousPods = true }, NoEffect},
+	})
+}
+
+func TestTheAbortDelayBeginsWhenTheServicesDropThePods(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.endOfAbortDelay(Ago(17).Time).Sub(p.Now) }
+	tables.Answer(t, EndpointsLag, ask, []Row{
+		{"without an overlap", AsIs, "-7s"},
+		{"after an overlap", func(p *Case) {
+			p.Status.Switch.Reason, p.Status.Switch.PatchTime = v1alpha1.SwitchEndOverlap, MicroAgo(2)
+		}, "8s"},
+	})
+}
+
+func TestMeasuringAfterARollback(t *testing.T) {
+	query := v1alpha1.Check{Name: "errors", Prometheus: &v1alpha1.PrometheusCheck{}}
+	rolledBack := func(secondsAgo time.Duration) func(*Case) {
+		return func(p *Case) {
+			p.Status.RolledBack = &v1alpha1.RolledBackStatus{Time: *Ago(secondsAgo), Evidence: v1alpha1.RollbackEvidence{Check: "errors"}}
+			p.Status.RolledBack.ObservationSeconds = 100
+			p.Status.RolledBack.AfterSwitch = []v1alpha1.Check{query}
+		}
+	}
+	result := func(state v1alpha1.CheckState) func(*Case) {
+		return func(p *Case) {
+			p.CheckResults = []world.CheckResult{{Stage: effect.StagePrevious, Name: "errors", Digest: p.Status.Active.Digest, State: state}}
+		}
+	}
+	ask := func(_ *Case, s *State) any {
+		s.measureAfterRollback()
+		return fmt.Sprint(len(s.out.CheckRuns), " ", s.out.FirstWait(effect.Alarm) != nil)
+	}
+	for _, row := range []Row{
+		{"it has no result yet", AsIs, "1 false"},
+		{"the restored revision fails too", result(v1alpha1.CheckFailed), "1 true"},
+		{"the query does not fit it", result(v1alpha1.CheckInconclusive), "1 false"},
+		{"the time is over", rolledBack(100), "0 false"},
+		{"it still fails then", All(rolledBack(100), result(v1alpha1.CheckFailed)), "1 true"},
+		{"its own observation runs the query", All(Observed, func(p *Case) { p.Status.Active.AfterSwitch = []v1alpha1.Check{query} }), "0 false"},
+		{"a crash caused the rollback", func(p *Case) { p.Status.RolledBack.Evidence.Check = "" }, "0 false"},
+	} {
+		p := Stable()
+		All(rolledBack(40), row.Given)(p)
+		if got := ask(p, tables(p.Commit())); got != row.Want {
+			t.Errorf("%s: the runs and the alarm are %q, want %q", row.Name, got, row.Want)
+		}
+	}
+}

@@ -1,0 +1,132 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// withPartSource is a Release whose active part mail comes from an object that the operator has paused.
+func withPartSource(p *Case) {
+	p.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{Name: "shop-mail", Hash: "h", Labeled: true, Paused: true, StatusIsCurrent: true}}}
+	ActiveStored(p)
+	p.Revisions[0].Stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.PartWorker, Name: "mail", Source: "shop-mail"}}
+	p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail"}}
+}
+
+func TestPausingTheSourcesOfParts(t *testing.T) {
+	unpromoted := func(p *Case) { p.Status.Parts = nil }
+	ran := func(p *Case) {
+		p.PartSources[0].CronJob, p.PartSources[0].InitialContent, p.Release.Spec.CronJobs = true, &v1alpha1.Workload{}, []v1alpha1.CronJob{{Name: "mail"}}
+	}
+	tables.Step(t, withPartSource, func(_ *Case, s *State) { s.pauseSources(); s.warnOfMissedRuns() }, []Row{
+		{"it is paused", AsIs, NoEffect},
+		{"it runs", func(p *Case) { p.PartSources[0].Paused = false }, "PauseSource"},
+		{"it has no label", func(p *Case) { p.PartSources[0].Labeled = false }, "PauseSource"},
+		{"it is missing", func(p *Case) { p.PartSources[0].Source = world.Source{} }, "wake 30s"},
+		{"a CronJob misses its runs", All(ran, unpromoted), "warn CronJob shop-mail is suspended, and misses its runs until its first promotion"},
+		{"the active revision runs it", ran, NoEffect},
+		{"people suspended it", All(ran, unpromoted, func(p *Case) { p.Release.Spec.CronJobs[0].Suspend = new(true) }), NoEffect},
+	})
+}
+
+func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
+	runs := func(p *Case) { p.PartSources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}} }
+	broken := func(p *Case) { p.Blue.Ready, p.Green.Ready = 0, 0 }
+	shows := func(p *Case, s *State) {
+		s.in.PartSources[0].Replicas = 2
+		s.out.Warn("%s", s.MirroredPods(s.in.PartSources[0], p.Status.Phase != v1alpha1.PhasePreparing))
+	}
+	unpromoted := func(p *Case) { p.Status.Parts = nil }
+	tables.Step(t, withPartSource, shows, []Row{
+		{"it waits for its promotion", unpromoted, `warn {"generation":0,"total":2,"ready":2,"available":2}`},
+		{"the candidate still starts", All(unpromoted, func(p *Case) { p.Status.Phase = v1alpha1.PhasePreparing }), `warn {"generation":0,"own":true}`},
+		{"the application has no ready Pod", All(unpromoted, broken), `warn {"generation":0,"total":2}`},
+		{"its old Pods still run", All(unpromoted, runs), `warn {"generation":0,"own":true}`},
+		{"it is promoted, and its Deployment is missing", AsIs, `warn {"generation":0,"own":true}`},
+	})
+}
+
+func TestEndingTheOldPodsOfWorkers(t *testing.T) {
+	available := func(p *Case) {
+		p.PartSources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}}
+		p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail", UpToDate: true, Replicas: 2, AvailableReplicas: 2}}
+	}
+	starting := func(p *Case) { p.Status.Parts[0].AvailableReplicas = 1 }
+	recreates := func(p *Case) { p.PartSources[0].UsesRecreate = true }
+	unapproved := func(p *Case) { p.Revisions[0].Stored.Workloads = nil }
+	aged := func(seconds time.Duration) func(*Case) {
+		return func(p *Case) { p.PartSources[0].CreationTime = Ago(seconds).Time }
+	}
+	const deleted = "DeleteReplicaSet, wake 2s"
+	const reported = "DeleteReplicaSet, event WorkerStartedEarly, wake 2s"
+	const warned = "warn Deployment shop-mail ran before it became worker mail, so its old Pods keep running until the next promotion"
+	tables.Step(t, All(withPartSource, available), func(_ *Case, s *State) { s.endOldWorkers() }, []Row{
+		{"the worker is available", AsIs, deleted},
+		{"the worker starts", starting, NoEffect},
+		{"with Recreate, they end first", All(starting, recreates), deleted},
+		{"a rollback would remove the worker", All(WithPrevious, Observed), NoEffect},
+		{"nobody approved this Deployment", All(recreates, func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" }), warned},
+		{"it came with the same upgrade", All(unapproved, aged(59)), reported},
+		{"it ran for a minute before its entry", All(unapproved, aged(60)), warned},
+		{"it came with the Release", All(unapproved, aged(5), func(p *Case) { p.Release.CreationTimestamp = *Ago(4) }), warned},
+		{"it came with the Release of a running application", All(NoActive, aged(5), func(p *Case) { p.Source.Name = "shop" }), reported},
+		{"the whole application is new", All(NoActive, aged(5), func(p *Case) { p.Source.Name, p.Source.CreationTime = "shop", Ago(5).Time }), NoEffect},
+		{"it is not paused yet", func(p *Case) { p.PartSources[0].Paused = false }, NoEffect},
+		{"their Pods are ending", func(p *Case) { p.PartSources[0].ReplicaSets, p.PartSources[0].HasTerminatingReplicaSet = nil, true }, "wake 2s"},
+		{"they are gone", func(p *Case) { p.PartSources[0].ReplicaSets = nil }, NoEffect},
+	})
+}
+
+func TestReleasingAFormerSource(t *testing.T) {
+	unlisted := func(p *Case) {
+		p.FormerSources = []world.Source{{Name: "shop-mail", Hash: "h", MayRunAlone: true, UnusedSince: Ago(60).Time}}
+	}
+	tables.Step(t, unlisted, func(_ *Case, s *State) { s.pauseSources() }, []Row{
+		{"no revision has it", AsIs, "OrphanSource(Resume)"},
+		{"a policy refuses its Pods", func(p *Case) { p.FormerSources[0].MayRunAlone = false }, "OrphanSource"},
+		{"the same apply may delete it", func(p *Case) { p.FormerSources[0].UnusedSince = Ago(2).Time }, "wake 5s"},
+		{"the active revision runs it", func(p *Case) { p.Status.Active.Sources = []v1alpha1.Source{p.FormerSources[0].Ref()} }, NoEffect},
+	})
+}
+
+func TestCheckingAWorker(t *testing.T) {
+	checked := func(p *Case) {
+		All(Observed, WithPrevious, withPartSource)(p)
+		p.Status.Active.AfterSwitch = []v1alpha1.Check{{Name: "front", Worker: "mail", HTTP: &v1alpha1.HTTPCheck{Port: intstr.FromInt32(80)}}}
+		p.Status.Parts[0].Written = "a/b"
+		p.Parts = []world.Part{{ID: world.PartID{Kind: v1alpha1.PartWorker, Name: "mail"}, Deployment: Running("w")}}
+		p.Parts[0].Pods = []world.Pod{{Name: "mail-1", IP: "10.0.0.9", Ready: true, RevisionHash: p.Parts[0].RevisionHash}}
+	}
+	fails := func(fault world.CheckFault) func(*Case) {
+		return func(p *Case) {
+			p.CheckResults = []world.CheckResult{
+				{Stage: v1alpha1.StageAfterSwitch, Name: "front", Digest: "d1", State: v1alpha1.CheckFailed, Pod: "mail-1", Unreachable: fault},
+			}
+			p.CheckResults = p.ResultsWithoutStoppedPods()
+		}
+	}
+	for _, row := range []Row{
+		{"it has the active content", AsIs, "[{mail-1 10.0.0.9 80}] false"},
+		{"it has older content", func(p *Case) { p.Status.Parts[0].Written = "" }, "[] false"},
+		{"it answers wrongly", fails(0), "[{mail-1 10.0.0.9 80}] true"},
+		{"a NetworkPolicy may hide it", fails(world.NoAnswer), "[{mail-1 10.0.0.9 80}] false"},
+	} {
+		p := Stable()
+		All(checked, row.Given)(p)
+		s := tables(p.Commit())
+		s.observeActiveRevision()
+		if got := fmt.Sprint(s.out.CheckRuns[0].Targets, s.SwitchRequest != nil); got != row.Want {
+			t.Errorf("%s: the targets and the rollback are %s, want %s", row.Name, got, row.Want)
+		}
+	}
+}

@@ -1,0 +1,83 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// wroteGreen remembers a write of revision 0 that admission turned into the current template.
+func wroteGreen(lostDigest string, age time.Duration) func(*Case) {
+	return func(p *Case) {
+		p.TemplateWrites = map[v1alpha1.Color]world.TemplateWrite{Green: {Digest: "d0", Stored: p.Green.TemplateHash, LostDigest: lostDigest, Time: Ago(age).Time}}
+	}
+}
+
+func TestRestoringARevision(t *testing.T) {
+	ask := func(p *Case, s *State) any {
+		s.redeployPreviousIfRequested()
+		if s.RedeployingPrevious {
+			return "restoring"
+		}
+		return causeOf(s)
+	}
+	tables.Answer(t, All(ReplacedStored, Requested(v1alpha1.RollbackAnnotation, "d1"), func(p *Case) {
+		p.Green, p.Status.Active.Retired.Color = Running("0"), Blue
+	}), ask, []Row{
+		{"its Pods are available", AsIs, "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
+		{"during a switch", Promoting, NoEffect},
+		{"its color still runs it, so rollbackRequested decides", WithPrevious, NoEffect},
+		{"it is the previous revision and is changed", All(WithPrevious, GreenChanged), "restoring, ApplyDeployment(green r0 3), active.retired.color=green, -previous"},
+		{"the replaced revision failed", func(p *Case) { p.Status.Active.Retired = nil }, NoEffect},
+		{"the request is for another revision", Requested(v1alpha1.RollbackAnnotation, "d0"), NoEffect},
+		{"admission changed the template", All(GreenChanged, wroteGreen("", 0)), "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"somebody changed it afterwards", All(wroteGreen("", 0), GreenChanged), "restoring, ApplyDeployment(green r0 3)"},
+		{"admission removed a digest", All(GreenChanged, wroteGreen("app", 20)), "restoring, alarm RollbackImpossible, wake 40s"},
+		{"the rule may be fixed by now", All(GreenChanged, wroteGreen("app", 60)), "restoring, ApplyDeployment(green r0 3)"},
+		{"its record is gone", func(p *Case) { p.Revisions = nil }, "record lost, alarm RollbackImpossible"},
+		{"a foreign Deployment", GreenForeign, "foreign, alarm RollbackImpossible"},
+		{"a canceled switch can still happen", Canceled, "restoring"},
+		{"a canceled switch just happened", LateSwitchUndone, "restoring"},
+		{"traffic just left the color", JustLeftGreen, "restoring"},
+		{"the color has endpoints", GreenInUse, "restoring"},
+		{"a terminating Deployment", GreenTerminating, "restoring"},
+		{"a copy is lost", RetiredHasSettings, "restoring, alarm RollbackImpossible"},
+		{"its copies come first", All(RetiredHasSettings, SettingsWanted), "restoring, CopyConfig"},
+		{"no Deployment", GreenGone, "restoring, ApplyDeployment(green r0 3)"},
+		{"another revision", func(p *Case) { p.Green.RevisionHash = "r2" }, "restoring, ApplyDeployment(green r0 3)"},
+		{"a restarted Deployment", func(p *Case) { p.Green.Restarts = 1 }, "restoring, ApplyDeployment(green r0 3)"},
+		{"scaled to zero", func(p *Case) { p.Green.Replicas = 0 }, "restoring, Scale(green 3)"},
+		{"a Pod of another revision", OtherPodInGreen, "restoring, DeletePod"},
+	})
+}
+
+func TestEndingPodsBeforeARollback(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.endOutdatedPods(p.Green, 3) }
+	tables.Answer(t, All(WithPrevious, OtherPodInGreen), ask, []Row{
+		{"it runs", AsIs, "true, DeletePod"},
+		{"the Deployment is still replacing it", GreenDown, "true"},
+		{"it has ended", func(p *Case) { p.Green.Pods[0].Ended = true }, "false"},
+		{"it terminates", func(p *Case) { p.Green.Pods[0].Terminating, p.Green.Pods[0].DeletionTime = true, Ago(10).Time }, "true, wake 20s"},
+		{"it terminates too slowly", func(p *Case) { p.Green.Pods[0].Terminating, p.Green.Pods[0].DeletionTime = true, Ago(30).Time },
+			"true, DeletePod(Now)"},
+	})
+}
+
+func TestRestoringCopies(t *testing.T) {
+	ask := func(p *Case, s *State) any { return s.restoreConfigCopies(SettingsOnly) }
+	tables.Answer(t, WithCopy, ask, []Row{
+		{"intact", AsIs, "true"},
+		{"not readable", func(p *Case) { p.Copies[0].Unread, p.Copies[0].Hash = true, "" }, "true"},
+		{"marked as unused", func(p *Case) { p.Copies[0].Unused = true }, "true, MarkConfig"},
+		{"marked as unused and changed", func(p *Case) { p.Copies[0].Unused, p.Copies[0].Hash = true, "changed" }, "false"},
+		{"changed while the original is intact", All(SettingsWanted, func(p *Case) { p.Copies[0].Hash = "changed" }), "true, DeleteConfigMap"},
+		{"foreign", All(SettingsWanted, ForeignCopy), "false"},
+	})
+}

@@ -1,0 +1,242 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// Restore waits for the confirmation of a revision from a backup, and then asks for a switch to it. The objects alone
+// prove nothing, because tenants could write them before Countersign was installed.
+//
+// A Release that returns after its deletion needs no administrator. Only the operator writes the ReleaseIndex, and its entry
+// proves that people approved the revision, and that the admission policies have protected it since.
+//
+//guard:i1
+func Restore(in *world.World, services traffic.State) State {
+	s := FromStatus(in, services)
+	s.UnconfirmedRestore = nil
+	restored, to, err := s.revisionInBackup()
+	if err != nil {
+		s.out.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
+		return s
+	}
+	if s.returnsAfterDeletion() { // a Service that somebody has created again needs the ports that people approved
+		maps.Copy(to.PortHashes, in.RevisionOfDeletedRelease.PortHashes)
+	}
+	rememberRevision(&to, in.MemoryOfDeletedRelease(&to))
+	if source := in.Source; source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
+		s.out.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
+	}
+
+	isConfirmed := s.returnsAfterDeletion() || in.Restore.Confirmed == to.Digest
+	mayWrite := isConfirmed && in.SelfTest.Intact
+	hasMisadopted := false
+	if mayWrite {
+		hasMisadopted = s.deleteMisadoptedReplicaSets()
+	}
+	if mayWrite && in.Namespace.Passed && !hasMisadopted {
+		s.activateRestoredRevision(restored, to)
+	} else {
+		s.reportPendingRestore(to, isConfirmed, hasMisadopted)
+	}
+	return s
+}
+
+// activateRestoredRevision stores a confirmed revision. Once it is stored, it asks for the switch.
+//
+//guard:i1
+func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha1.RevisionStatus) {
+	isStored := s.out.EnsureRevisionIsStored(restored, s.in.Deployment(to.Color).RevisionHash)
+	if !isStored {
+		s.UnconfirmedRestore = s.in.Release.Status.Restore
+		if s.in.RefusedWrite != "" {
+			s.out.Block(v1alpha1.ReasonRestorePending,
+				"The restore is confirmed, but the operator cannot store its revision: %s", s.in.RefusedWrite)
+		}
+		return
+	}
+	if s.returnsAfterDeletion() {
+		message := "The Release returned to revision " + s.in.RevisionOfDeletedRelease.Digest +
+			", which was active when somebody deleted it"
+		s.requestSwitch(effect.SwitchRequest{Reason: v1alpha1.SwitchRestore, To: to, Message: message})
+		return
+	}
+	administrator := s.in.Restore.ConfirmedBy
+	s.requestSwitch(effect.SwitchRequest{
+		Reason:  v1alpha1.SwitchRestore,
+		To:      to,
+		AskedBy: administrator,
+		Message: administrator + " confirmed the restore of a backup",
+	})
+	s.out.RecordWarningEvent(effect.EventBackupRestored, fmt.Sprintf(
+		"%s confirmed that %s comes from a backup. It becomes the active revision without votes", administrator, text.Describe(to)))
+}
+
+// reportPendingRestore shows the restored revision in the status, and says what it waits for.
+//
+//guard:i1
+func (s *State) reportPendingRestore(to v1alpha1.RevisionStatus, isConfirmed, hasMisadopted bool) {
+	deployment := s.in.Deployment(to.Color)
+	s.UnconfirmedRestore = &v1alpha1.RestoreStatus{Digest: to.Digest, Color: to.Color}
+	if containers := deployment.Template.Spec.Containers; len(containers) > 0 {
+		s.UnconfirmedRestore.Image = text.Clip(containers[0].Image, 256)
+	}
+	if isConfirmed && !s.in.Namespace.Passed && !hasMisadopted {
+		s.out.BlockUngoverned()
+	}
+	switch {
+	case hasMisadopted:
+		s.out.Block(v1alpha1.ReasonRestorePending,
+			"The restore is confirmed, and waits until Deployment %s and each worker have their own Pods%s",
+			deployment.Name, s.in.TroubleSuffix(to.Color)).
+			Advise("The operator then deletes the restored ReplicaSets that the Deployment in a workloadRef has adopted")
+	case isConfirmed:
+		s.out.Block(v1alpha1.ReasonRestorePending, "The restore is confirmed, but the approval gate is not verified").
+			Advise("%s", s.in.SelfTest.Why)
+	default:
+		pending := s.out.Block(v1alpha1.ReasonRestorePending, "A cluster administrator has to confirm the restore").
+			Advise("The Services select Deployment %s with image %s, and the operator changes nothing",
+				deployment.Name, s.UnconfirmedRestore.Image)
+		if missing := s.in.Restore.Missing; missing.Name != "" {
+			pending.Advise("%s %s is missing, so new Pods cannot start", missing.Kind, missing.Name)
+		}
+		pending.Advise("If these objects come from your backup, run: %s", s.in.PluginCommand("restore"))
+	}
+}
+
+// returnsAfterDeletion reports whether the restored color runs what a deleted Release with this name has left.
+func (s *State) returnsAfterDeletion() bool {
+	deleted := s.in.RevisionOfDeletedRelease
+	color := s.in.Restore.Color
+	return deleted.Color == color && deleted.TemplateHash == s.in.Deployment(color).TemplateHash
+}
+
+// The objects in a backup have no owners. So the Deployment in a workloadRef can adopt the restored ReplicaSets of a color
+// or worker, because its selector matches them. deleteMisadoptedReplicaSets reports whether there are such ReplicaSets.
+// It deletes them when the restored Deployment has as many Pods of its own.
+//
+//guard:i2
+func (s *State) deleteMisadoptedReplicaSets() (found bool) {
+	deleteIfReplaced := func(sets []world.ReplicaSet, restored world.Deployment) {
+		// These include the Pods of the misadopted ReplicaSets.
+		serving := slices.DeleteFunc(slices.Clone(restored.Pods), func(pod world.Pod) bool { return !pod.IsServing() })
+		for _, set := range sets {
+			if !set.OfColor {
+				continue
+			}
+			found = true
+			s.out.WakeBy(s.in.Now.Add(rolloutPoll))
+			ownsHalfOfThePods := 2*int(restored.Available) >= len(serving)
+			if restored.IsComplete(restored.Replicas) || ownsHalfOfThePods {
+				s.out.DoLater(effect.Delete{
+					Ref:     effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID},
+					Because: "the wrong Deployment has adopted this ReplicaSet after a restore",
+				})
+			}
+		}
+	}
+	deleteIfReplaced(s.in.Source.ReplicaSets, s.in.Deployment(s.in.Restore.Color))
+	for _, source := range s.in.PartSources {
+		deleteIfReplaced(source.ReplicaSets, s.in.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Deployment)
+	}
+	return found
+}
+
+// revisionInBackup returns what the restored objects run, as a revision of this Release in this cluster. If the spec is
+// the one that the revision was made from, both get the same hash, and the spec makes no candidate.
+//
+//guard:i1
+func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.RevisionStatus, err error) {
+	content := s.in.RestoredRevision()
+	services, removed := s.servicesInBackup(content.Spec.Services)
+	for i, ref := range services {
+		services[i].Worker = cmp.Or(s.in.Service(ref.Name), &world.Service{}).Worker
+		if approved := world.Find(content.Services, func(svc *revision.Service) bool { return svc.Name == ref.Name }); approved != nil {
+			services[i].Worker = approved.Worker // Somebody may have replaced the Service.
+		}
+	}
+	content.Config = s.in.Restore.Config
+	content.Services = s.portsInBackup(content.Spec.Services, content.Services, services)
+	restored, err = s.in.SealRevision(content, "")
+	if err != nil {
+		return nil, to, err
+	}
+
+	deployment := s.in.Deployment(s.in.Restore.Color)
+	to = restored.Status()
+	to.Color = s.in.Restore.Color
+	to.TemplateHash = deployment.TemplateHash
+	to.Services = services
+	to.RemovedServices = removed
+	to.PortHashes = s.in.PortHashes(services)
+	if deployment.Restarts > 0 { // the next restart needs a larger number
+		to.Restart = &v1alpha1.RestartStatus{
+			Number:         deployment.Restarts,
+			RequestTime:    s.in.Timestamp(),
+			CompletionTime: s.in.TimestampPtr(),
+		}
+	}
+	return restored, to, nil
+}
+
+// portsInBackup returns the Services of the restored revision with the ports that they have now. The spec of that revision
+// has the listed Services, with the approved ports. The routed Services also include all others that select a color.
+//
+//guard:i1
+func (s *State) portsInBackup(
+	listed []v1alpha1.ServiceRef, approved []revision.Service, routed []v1alpha1.RoutedService,
+) []revision.Service {
+	services := s.in.ServedPorts(listed, routed)
+
+	// Somebody may have replaced a Service while there was no Release. The revision keeps the approved ports of that
+	// Service, so that the next diff shows the new ones.
+	for i, served := range services {
+		j := slices.IndexFunc(approved, func(svc revision.Service) bool { return svc.Name == served.Name })
+		if j >= 0 && s.returnsAfterDeletion() && s.in.RevisionOfDeletedRelease.PortHashes[served.Name] != digest.PortsHash(served.Ports) {
+			services[i] = approved[j]
+		}
+	}
+
+	for _, ref := range routed {
+		if !v1alpha1.HasService(listed, ref.Name) {
+			ports := digest.ApprovedPorts(s.in.ApprovedPorts(ref))
+			services = append(services, revision.Service{Name: ref.Name, Ports: ports, Worker: ref.Worker})
+		}
+	}
+	return services
+}
+
+// servicesInBackup adds the Services that select a color or a worker to the approved ones. removed are those that people may delete.
+//
+//guard:i1
+func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (services []v1alpha1.RoutedService, removed []string) {
+	refs := slices.Clone(approved)
+	for i := range s.in.Services {
+		svc := &s.in.Services[i]
+		selectsAColor := svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.SelectsBothColors
+		isRouted := selectsAColor || svc.Worker != ""
+		if svc.Owner != s.in.Release.Name || !isRouted || v1alpha1.HasService(refs, svc.Name) {
+			continue
+		}
+		refs = append(refs, v1alpha1.ServiceRef{Name: svc.Name, PreviewName: svc.Preview.Name})
+		if svc.Deletable {
+			removed = append(removed, svc.Name)
+		}
+	}
+	slices.SortFunc(refs, func(a, b v1alpha1.ServiceRef) int { return cmp.Compare(a.Name, b.Name) }) // the cache has no order
+	slices.Sort(removed)
+	return v1alpha1.Routed(refs), removed
+}

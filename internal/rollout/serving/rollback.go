@@ -1,0 +1,269 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// RollbackTarget returns the previous revision if it can take the traffic now, or nil. Its Deployment must be unchanged
+// and have a ready Pod. At zero replicas, it needs no Pod. The result is also nil while a ready Pod in that color runs
+// another revision. The operator deletes such a Pod.
+//
+//guard:i1
+func (s *State) RollbackTarget() *v1alpha1.RevisionStatus {
+	previous := s.Previous
+	if previous == nil || !s.in.DeploymentIsUnchanged(previous.RevisionStatus) {
+		return nil
+	}
+	deployment := s.in.Deployment(previous.Color)
+	hasEnoughPods := deployment.Ready > 0 || s.in.IsScaledToZero() || s.in.HasNoColors()
+	if !hasEnoughPods || deployment.OutdatedPod(world.Pod.IsServing) != nil {
+		return nil
+	}
+	return &previous.RevisionStatus
+}
+
+// startRollback asks for a rollback, which replaces a switch that is still in progress. request is empty for an automatic rollback.
+func (s *State) startRollback(to v1alpha1.RevisionStatus, why string, request v1alpha1.RollbackRequest) {
+	s.requestSwitch(s.announceRollback(to, why, request))
+}
+
+// announceRollback sends the event of a rollback, and returns the request for its switch. A rollback needs no approval, so it
+// must not allow people to delete any further Service.
+//
+//guard:i14
+func (s *State) announceRollback(to v1alpha1.RevisionStatus, why string, request v1alpha1.RollbackRequest) effect.SwitchRequest {
+	if active := s.Active; active != nil {
+		approved := to.Services
+		isNeededAgain := func(name string) bool {
+			return v1alpha1.HasService(approved, name) && !slices.Contains(to.RemovedServices, name)
+		}
+		to.Services = s.rollbackServices(&to)
+		to.PortHashes = maps.Clone(active.PortHashes)
+		to.RemovedServices = slices.DeleteFunc(slices.Clone(active.RemovedServices), isNeededAgain)
+	}
+	s.restorePorts(&to)
+
+	warning := ""
+	targetIsUnhealthy := s.Previous != nil && s.Previous.Digest == to.Digest && s.Previous.Unhealthy != ""
+	if request != "" && targetIsUnhealthy {
+		warning = ", although it " + s.Previous.Unhealthy
+	}
+	s.out.RecordWarningEvent(effect.EventRollbackStarted,
+		fmt.Sprintf("%s. The operator rolls back to %s%s", why, text.Describe(to), warning))
+
+	annotationOf := map[v1alpha1.RollbackRequest]string{
+		v1alpha1.ByRollback: v1alpha1.RollbackAnnotation,
+		v1alpha1.ByAbort:    v1alpha1.AbortAnnotation,
+	}
+	return effect.SwitchRequest{
+		Reason:   v1alpha1.SwitchRollback,
+		To:       to,
+		Message:  why,
+		Request:  request,
+		AskedBy:  s.in.AnnotationWriter(annotationOf[request]),
+		Evidence: collectEvidence(why, s.in.Deployment(to.Color.Other()).Pods),
+	}
+}
+
+// maxEvidencePods is how many Pods the evidence of a rollback names.
+const maxEvidencePods = 10
+
+// collectEvidence describes the Pods that a rollback is about to end.
+func collectEvidence(why string, pods []world.Pod) v1alpha1.RollbackEvidence {
+	var failed, others []world.Pod
+	for _, pod := range pods {
+		if pod.Crash != "" || pod.Failed {
+			failed = append(failed, pod)
+		} else {
+			others = append(others, pod)
+		}
+	}
+
+	evidence := v1alpha1.RollbackEvidence{Message: text.Clip(why, 1024)}
+	for _, pod := range slices.Concat(failed, others)[:min(len(pods), maxEvidencePods)] {
+		evidence.Pods = append(evidence.Pods, pod.Name)
+		evidence.Crash = cmp.Or(evidence.Crash, text.Clip(pod.Crash, 1536))
+	}
+	return evidence
+}
+
+// rollbackServices returns the Services that a rollback switches: those of the active revision. If the target has another
+// Service, somebody has deleted it since, and its name may belong to another user now.
+//
+//guard:i1
+func (s *State) rollbackServices(target *v1alpha1.RevisionStatus) []v1alpha1.RoutedService {
+	services := s.in.ServicesWithActive(s.Active, target.Services)
+	for i, ref := range services {
+		if !v1alpha1.HasService(target.Services, ref.Name) {
+			services[i].Worker = world.CounterpartOf(ref.Worker, s.in.WorkloadsOf(&s.Active.RevisionStatus), s.in.WorkloadsOf(target))
+		}
+	}
+	return slices.DeleteFunc(services, func(ref v1alpha1.RoutedService) bool { return !s.Active.Routes(ref.Name) })
+}
+
+// restorePorts gives the target of a rollback the ports that its Services had.
+//
+//guard:i1
+func (s *State) restorePorts(to *v1alpha1.RevisionStatus) {
+	to.Services = s.withReplacedPorts(to.Services)
+	hashes := s.in.PortHashes(to.Services)
+	for name, hash := range to.PortHashes {
+		if svc := s.in.Service(name); svc == nil || !world.PortsDiffer(to.Services, svc) {
+			hashes[name] = hash
+		}
+	}
+	to.PortHashes = hashes
+}
+
+// withReplacedPorts returns Services with the ports that they had before the last promotion.
+func (s *State) withReplacedPorts(refs []v1alpha1.RoutedService) []v1alpha1.RoutedService {
+	var replaced []v1alpha1.RoutedService
+	if sw := s.traffic.PatchingSwitch(); sw != nil && sw.Reason.Promotes() {
+		replaced = sw.To.ReplacedPorts
+	} else if s.Active != nil {
+		replaced = s.Active.ReplacedPorts
+	}
+	refs = slices.Clone(refs)
+	for _, before := range replaced {
+		if i := slices.IndexFunc(refs, func(ref v1alpha1.RoutedService) bool { return ref.Name == before.Name }); i >= 0 {
+			refs[i].SwitchedPorts = before.SwitchedPorts
+		}
+	}
+	return refs
+}
+
+// watchUnfinishedPromotion rolls back a promotion that cannot finish, while some Services already select the candidate.
+//
+//guard:i7
+func (s *State) watchUnfinishedPromotion(sw *v1alpha1.SwitchStatus) {
+	target := s.targetOfUnfinishedPromotion()
+	if target == nil || !s.traffic.SomeServicesHaveSwitched(s.Routes()) {
+		return
+	}
+	abortedBy := ""
+	if candidate := s.in.Release.Status.Candidate; candidate != nil && candidate.Digest == sw.To.Digest {
+		abortedBy = s.in.RequesterOf(candidate, v1alpha1.AbortAnnotation)
+	}
+	limit := sw.To.ProgressDeadlineSeconds // the spec may have changed since it was approved
+	deadline := sw.StartTime.Add(world.Seconds(limit))
+	switch {
+	case abortedBy != "":
+		s.startRollback(*target, abortedBy+" aborted the release while the operator was switching the Services", v1alpha1.ByAbort)
+	case s.in.Deployment(sw.To.Color).Ready == 0:
+		s.startRollback(*target, "The candidate lost all ready Pods while the operator was switching the Services", "")
+	case !s.in.HasPassed(deadline):
+		s.out.WakeBy(deadline)
+	case limit > 0:
+		s.startRollback(*target, fmt.Sprintf("The operator could not switch all Services within %s", wording.Seconds(limit)), "")
+	}
+}
+
+// targetOfUnfinishedPromotion returns the revision to which an unfinished promotion rolls back, or nil. That is the
+// active revision. For a first promotion, it is the copy of the adopted Deployment, while that copy has ready Pods.
+func (s *State) targetOfUnfinishedPromotion() *v1alpha1.RevisionStatus {
+	if s.Active != nil {
+		return &s.Active.RevisionStatus
+	}
+	return s.RollbackTarget()
+}
+
+// rollBackIfRequested rolls back to the previous revision on request, also after the observation. One request causes one
+// rollback: afterwards there is no previous revision, and the next promotion has another digest.
+//
+// If the Deployment no longer has the previous revision, redeployPreviousIfRequested handles the request.
+//
+//guard:i1
+func (s *State) rollBackIfRequested() (started bool) {
+	if s.Active == nil || s.Previous == nil {
+		return false
+	}
+	requester := s.rollbackRequester()
+	if requester == "" {
+		return false
+	}
+	to := s.Previous.RevisionStatus
+	switch {
+	case s.RollbackTarget() != nil && !s.awaitsNodeOfPrevious():
+		s.startRequestedRollback(to)
+		return true
+	case s.RollbackTarget() != nil:
+		because := fmt.Sprintf("a Pod of the previous revision in %s cannot be reached", to.Color)
+		s.reportImpossibleRollback(requester, to.Digest, because).
+			Advise("Its node may have died. " +
+				"The operator rolls back when that Pod answers or is no longer ready, and within two minutes in any case")
+	case s.in.DeploymentIsUnchanged(to):
+		s.out.ReplaceLostPods(to.Color)
+		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Deployment(to.Color).WhyNotReady())
+		s.reportImpossibleRollback(requester, to.Digest, because).
+			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color))
+	case s.Previous.Failed: // the operator does not deploy a failed revision again
+		because := "Deployment " + world.DeploymentName(s.in.Release.Name, to.Color) + " no longer has the previous revision"
+		s.reportImpossibleRollback(requester, to.Digest, because).
+			Advise("Apply the template that you need. To withdraw the request: %s", s.howToWithdrawRequest())
+	}
+	return false
+}
+
+// rollbackRequester names who requests a rollback, for messages. It is empty without a request.
+func (s *State) rollbackRequester() string {
+	if s.applyRequestsRollback {
+		return "an apply"
+	}
+	return s.in.Requester(v1alpha1.RollbackAnnotation, s.Active.RollbackRequest())
+}
+
+// startRequestedRollback starts the rollback that an annotation or an apply requests. The operator does not know who made
+// the last of several changes, so the message of an apply names all authors.
+func (s *State) startRequestedRollback(to v1alpha1.RevisionStatus) {
+	if !s.applyRequestsRollback {
+		why := s.rollbackRequester() + " requested a rollback"
+		if _, reason := v1alpha1.ParseRollback(s.in.Release.Annotations[v1alpha1.RollbackAnnotation]); reason != "" {
+			why += fmt.Sprintf(": %q", reason)
+		}
+		s.startRollback(to, why, v1alpha1.ByRollback)
+		return
+	}
+	candidate := s.in.Release.Status.Candidate
+	why := "Somebody applied the previous revision"
+	if len(candidate.Authors) > 0 {
+		why += " (changes by " + text.Clip(text.List(candidate.Authors), 512) + ")"
+	}
+	if candidate.UnknownAuthor != nil {
+		why += ". It is unknown who changed " + candidate.UnknownAuthor.String()
+	}
+	s.startRollback(to, why, v1alpha1.ByApply)
+}
+
+// reportImpossibleRollback reports why the operator cannot carry out the rollback to a digest that somebody requested.
+func (s *State) reportImpossibleRollback(requester, digest, because string) *effect.Wait {
+	return s.out.Alarm(v1alpha1.ReasonRollbackImpossible,
+		"The operator cannot roll back to %s, as %s requested, because %s", wording.ShortDigest(digest), requester, because)
+}
+
+// rollbackCommand returns the command that requests a rollback.
+func (s *State) rollbackCommand() string {
+	if s.Active.Irreversible {
+		return s.in.PluginCommand("rollback", "--irreversible")
+	}
+	return s.in.PluginCommand("rollback")
+}
+
+// howToWithdrawRequest says how to withdraw the request for a rollback.
+func (s *State) howToWithdrawRequest() string {
+	if s.applyRequestsRollback {
+		return "apply another revision"
+	}
+	return s.in.AnnotateCommand(v1alpha1.RollbackAnnotation + "-")
+}

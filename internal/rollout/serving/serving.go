@@ -1,0 +1,258 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package serving is the stage that watches the active revision, and keeps the previous revision ready for a
+// rollback. A rollback has to work in an emergency, so it needs no votes. Decide calls the stage three times:
+//
+//	Watch            observes the active revision, and may ask for a rollback or a repair
+//	CopyAdopted      runs a copy of the adopted Deployment in the color that the candidate leaves free
+//	SyncDeployments  scales, restarts and restores the Deployments of promoted revisions
+//
+// Only a rollback to the previous revision needs no approval. Otherwise, one person could roll back past a
+// security fix. Applying the previous revision counts as a rollback too, because that is what helm rollback and
+// git revert do.
+//
+// When a shared database fails, both revisions fail, and a rollback would not help. So the operator rolls back
+// automatically only if the previous revision passes its own checks. Time in which the operator could not watch
+// the Pods counts neither as observation nor against a deadline.
+//
+// A source is the Deployment or CronJob in a workloadRef. Such a Deployment is paused and has no ReplicaSets, so it
+// runs no Pods. The operator does not scale it to zero, because that would stop the autoscaler of the chart, and
+// GitOps tools would report a difference. The old Pods are those that a source ran before the Release existed.
+//
+// Each file has one topic:
+//
+//	switches.go     which revision is active after a switch
+//	observation.go  whether the active revision fails, and when its observation ends
+//	jobs.go         the checks of the observation that are Jobs
+//	previous.go     whether the previous revision is healthy
+//	failure.go      whether a failure causes a rollback
+//	sharedoutage.go the time to recover after both revisions have failed
+//	idlecolor.go    when a candidate need not wait for the observation
+//	rollback.go     the start of a rollback, and requests for one
+//	revert.go       an apply of the previous revision as such a request
+//	redeploy.go     a rollback to a revision that has no Pods any more
+//	lostnode.go     a rollback to Pods whose node has just died
+//	steps.go        the effect of an irreversible step on a rollback
+//	services.go     new, deleted and changed Services
+//	scaling.go      the Deployments of the two colors
+//	connections.go  the replacement of the previous Pods, which moves open connections
+//	room.go         a shortage of quota or nodes for the active Pods
+//	restart.go      restarts of the active Pods
+//	adopted.go      the sources, and the old Pods until the first promotion
+//	initial.go      the revision that the old Pods run
+//	partsources.go  the sources of workers and CronJobs
+//	mirror.go       the Pods that a source shows in its status
+//	restore.go      a Release from a backup
+//	return.go       what a Release remembers when it returns after its deletion
+package serving
+
+import (
+	"cmp"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout/checklist"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/parts"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// State is the state of the active revision, and of the revision to which people can roll back.
+type State struct {
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Output
+	// traffic says how far the last switch got.
+	traffic traffic.State
+
+	// Active, Previous and Adopted are the next values of these fields of the status. Each can be nil.
+	Active   *v1alpha1.ActiveStatus
+	Previous *v1alpha1.PreviousStatus
+	Adopted  *v1alpha1.AdoptedStatus
+	// UnconfirmedRestore is the revision from a backup that waits for a confirmation, or nil.
+	UnconfirmedRestore *v1alpha1.RestoreStatus
+	// Parts are the workers and CronJobs of the active revision.
+	Parts parts.State
+	// Checks are the results of the checks after the switch.
+	Checks checklist.List
+	// SwitchRequest is the rollback, the repair or the end of an overlap that this stage asks for, or nil.
+	SwitchRequest *effect.SwitchRequest
+	// RolledBackRevision is the revision that a rollback replaced in this decision, or nil.
+	RolledBackRevision *v1alpha1.ActiveStatus
+	// RedeployingPrevious is true while the operator deploys the previous revision to the idle color for a
+	// rollback.
+	RedeployingPrevious bool
+	// SpecIsRollbackTarget is true if somebody has applied the previous revision again. The operator treats that as a
+	// request for a rollback, and deploys no candidate.
+	SpecIsRollbackTarget bool
+	// UnreachableCheck says which check gets no answer, if the operator's own network can be the cause. Otherwise it is nil.
+	UnreachableCheck *effect.Wait
+	// KnowsPods is true if this decision has looked at the Deployments, so that MirroredPods has a current result.
+	KnowsPods bool
+
+	// initialDigest is status.arrived: the digest of the revision that ran before the Release existed.
+	initialDigest string
+	// passedImages is the next status.passedImages.
+	passedImages map[string]v1alpha1.PassedImage
+	// firstRollbackTarget is that initial revision if the first promotion can be rolled back to it, or nil.
+	firstRollbackTarget *revision.Stored
+	// promotionStarts is true if a promotion starts at the end of this decision. Watch cannot know that yet.
+	promotionStarts bool
+	// applyRequestsRollback is true if an apply requests a rollback, and no annotation does.
+	applyRequestsRollback bool
+}
+
+// Watch observes the active revision from the decision to switch to it until its observation ends. If the revision
+// fails, the result asks for a rollback.
+func Watch(in *world.World, services traffic.State) State {
+	s := FromStatus(in, services)
+	s.UnconfirmedRestore = nil
+
+	// 1. Bring status.active up to date, because everything below reads it. The deleted Services are first, so that a
+	// completed rollback does not take them over.
+	s.forgetDeletedServices()
+	s.followCompletedSwitch()
+	s.acceptChangesOfAdmission()
+
+	// 2. Look at the workers and CronJobs. The warning and the observation below need the result.
+	s.Parts = parts.Watch(s.in, s.Active, s.automaticRollbackTarget())
+
+	// 3. Take over from the sources. The initial revision is last, because it needs to know whether the old Pods serve.
+	s.pauseSources()
+	s.warnOfMissedRuns()
+	s.updateAdoptedStatus()
+	s.syncInitialRevision()
+
+	// 4. Ask for a switch. The first request wins, so a rollback comes before each change of the Services. An apply is
+	// one way to request that rollback, so detectRollbackByApply comes before the observation.
+	s.detectRollbackByApply()
+	s.observeActiveRevision()
+	s.endObservationIfRequested()
+	s.updatePassedImages()
+	s.measureAfterRollback()
+	s.routeNewServices()
+	s.repairDriftedServices()
+	s.endOverlapIfDue()
+
+	// 5. Give the promoted revisions what they lack: a ControllerRevision, a Deployment, Pods or room. The redeployment
+	// waits if step 4 has asked for a switch. makeRoom is last, because it must not take Pods that a rollback needs.
+	s.storeActiveRevisionIfLost()
+	s.redeployPreviousIfRequested()
+	s.startPreviousAfterReturn()
+	s.replaceLostPodsAfterRollback()
+	s.makeRoom()
+	return s
+}
+
+// SyncDeployments scales and repairs the Deployments of the active and the previous revision, after it is
+// clear whether this decision starts a promotion. The result asks for a rollback if the active Deployment is gone.
+func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.SwitchRequest) State {
+	s.copyStatusFields()
+
+	// 1. Take note of what the stages candidate and gate have decided, because everything below depends on it.
+	if idleUse.StartsIrreversibleStep {
+		s.markIrreversible()
+	}
+	if idleUse.ReplacesPrevious {
+		if s.IsObserving() {
+			s.Active.IdleColor = v1alpha1.IdleColorLent
+		}
+		s.retirePrevious()
+	}
+	s.promotionStarts = promotion != nil
+	if s.promotionStarts && s.Active == nil {
+		// This cannot wait for the end of the switch, because somebody may change the Deployment while traffic moves.
+		s.Previous = s.adoptedCopyAsPrevious(idleUse.Candidate.Other())
+	}
+
+	if s.in.IsUninstalled() {
+		s.scaleBothColorsToZero()
+		return s
+	}
+
+	// 2. End the Pods that nothing needs. The idle color keeps its Pods while it has the previous revision, so that
+	// revision retires first.
+	s.retirePreviousIfDue()
+	s.scaleDownIdleColor(idleUse)
+	s.scaleDownAdopted()
+	s.endOldWorkers()
+
+	// 3. Keep the promoted revisions running. trackRestart only adds a restart to the status, and syncActiveDeployment
+	// then replaces the Pods.
+	s.trackRestart()
+	s.scalePreviousDeployment(idleUse)
+	s.syncActiveDeployment()
+	s.KnowsPods = true
+	return s
+}
+
+// FollowSwitch only notes which revision is active after a switch.
+func FollowSwitch(in *world.World, services traffic.State) State {
+	s := FromStatus(in, services)
+	s.followCompletedSwitch()
+	return s
+}
+
+// FromStatus returns the state that the status has.
+func FromStatus(in *world.World, services traffic.State) State {
+	status := &in.Release.Status
+	s := State{
+		in:                 in,
+		out:                effect.NewOutput(in),
+		traffic:            services,
+		Active:             status.Active,
+		Previous:           status.Previous,
+		Adopted:            status.Adopted,
+		UnconfirmedRestore: status.Restore,
+		Parts:              parts.State{Status: status.Parts, WorkerReplicas: status.WorkerReplicas},
+		Checks:             checklist.FromStatus(status, v1alpha1.StageAfterSwitch),
+		initialDigest:      status.Arrived,
+		passedImages:       status.PassedImages,
+	}
+	if status.Active == nil && status.Adopted != nil && status.Adopted.RevisionHash != "" {
+		s.firstRollbackTarget = in.StoredRevision(status.Arrived)
+	}
+	s.copyStatusFields()
+	return s
+}
+
+// Output returns the writes, events and faults that this stage has decided so far.
+func (s *State) Output() effect.Output { return s.out }
+
+// FillStatus sets the fields of the status that this stage owns.
+func (s *State) FillStatus(status *v1alpha1.ReleaseStatus) {
+	status.Active = s.Active
+	status.Previous = s.Previous
+	status.Adopted = s.Adopted
+	status.Restore = s.UnconfirmedRestore
+	status.Parts = s.Parts.Status
+	status.WorkerReplicas = s.Parts.WorkerReplicas
+	status.Arrived = s.initialDigest
+	status.PassedImages = s.passedImages
+}
+
+// copyStatusFields copies the fields that this stage changes in place. So a change shows neither in the World nor in an
+// earlier State.
+func (s *State) copyStatusFields() {
+	s.Active = s.Active.DeepCopy()
+	s.Previous = s.Previous.DeepCopy()
+	s.Adopted = s.Adopted.DeepCopy()
+}
+
+// Routes returns where the Services belong.
+func (s *State) Routes() effect.Routes { return effect.Routes{Active: s.Active, Adopted: s.Adopted} }
+
+// requestSwitch asks stage traffic for a switch. The first request of a decision wins.
+func (s *State) requestSwitch(request effect.SwitchRequest) {
+	s.SwitchRequest = cmp.Or(s.SwitchRequest, &request)
+}
+
+// isSwitching reports whether the operator is changing the Services, or will at the end of this decision.
+func (s *State) isSwitching() bool {
+	return s.SwitchRequest != nil || s.promotionStarts || s.traffic.PatchingSwitch() != nil
+}
+
+// trafficIsSettled reports whether the endpoints have followed the last switch, and no other switch is about to start.
+func (s *State) trafficIsSettled() bool { return !s.isSwitching() && s.traffic.SwitchInFlight() == nil }

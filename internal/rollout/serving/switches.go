@@ -1,0 +1,110 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package serving
+
+import (
+	"fmt"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+)
+
+// followCompletedSwitch updates the active and the previous revision, if a switch has just changed its last Service.
+func (s *State) followCompletedSwitch() {
+	sw := s.traffic.CompletedSwitch
+	if sw == nil {
+		return
+	}
+	switch {
+	case sw.Reason.Promotes():
+		s.followPromotion(sw)
+	case sw.Reason == v1alpha1.SwitchRollback:
+		s.followRollback(sw)
+	case sw.Reason == v1alpha1.SwitchRestore:
+		s.followRestore(sw)
+	case s.Active != nil: // a switch such as a repair keeps the revision
+		s.Active.Epoch = sw.Epoch
+	}
+}
+
+// followPromotion makes the candidate the active revision, which begins its observation.
+//
+//guard:i2
+func (s *State) followPromotion(sw *v1alpha1.SwitchStatus) {
+	if replaced := s.Active; replaced != nil {
+		s.cancelRestart(&replaced.RevisionStatus)
+		s.Previous = &v1alpha1.PreviousStatus{RevisionStatus: replaced.RevisionStatus, Failed: replaced.Failed != ""}
+	}
+	s.Active = &v1alpha1.ActiveStatus{
+		RevisionStatus: sw.To,
+		Epoch:          sw.Epoch,
+		StartTime:      s.in.Timestamp(),
+		Restored:       sw.Reason == v1alpha1.SwitchUndo,
+
+		MovesConnections: true,
+	}
+	if s.Previous != nil {
+		s.Active.Replaced = s.Previous.Digest
+	}
+	if s.Active.Restored { // its Pods are new
+		s.cancelRestart(&s.Active.RevisionStatus)
+	}
+	s.Checks = s.dueJobChecks()
+}
+
+// followRollback makes the earlier revision active again, and notes which revision failed. The operator observes the
+// earlier revision, but has no rollback target for it: a rollback does not make an even older revision available.
+//
+//guard:i2
+func (s *State) followRollback(sw *v1alpha1.SwitchStatus) {
+	next := &v1alpha1.ActiveStatus{RevisionStatus: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Timestamp()}
+	s.cancelRestart(&next.RevisionStatus)
+	if before := s.Active; before != nil {
+		next.Services = s.rollbackServices(&next.RevisionStatus)
+		if before.Color == next.Color { // the promotion did not finish, so the same revision stays active
+			next.Replaced = before.Replaced
+			next.Retired = s.redeployableRevision()
+			next.Restored = before.Restored
+			next.MovesConnections = before.MovesConnections
+		} else {
+			s.RolledBackRevision = before
+		}
+	}
+	s.Previous = nil
+	s.Active = next
+	s.out.RecordWarningEvent(effect.EventRolledBack,
+		fmt.Sprintf("%s %s again. Reason for the rollback: %s", text.Describe(sw.To), s.in.ServesPhrase(), sw.Message))
+}
+
+// followRestore makes the revision from a backup active. It needs no new observation, because the traffic has not moved.
+func (s *State) followRestore(sw *v1alpha1.SwitchStatus) {
+	s.Active = &v1alpha1.ActiveStatus{
+		RevisionStatus: *sw.To.DeepCopy(),
+		Epoch:          sw.Epoch,
+		StartTime:      s.in.Timestamp(),
+		CompletionTime: s.in.TimestampPtr(),
+	}
+	s.continueAfterReturn(s.in.MemoryOfDeletedRelease(&sw.To))
+}
+
+// The operator sometimes writes the approved template of the active revision again, for example at a restart. Other
+// admission controllers can then change that template. acceptChangesOfAdmission trusts them, as long as the images stay
+// the same.
+//
+//guard:i1
+func (s *State) acceptChangesOfAdmission() {
+	active := s.Active
+	if active == nil {
+		return
+	}
+	write := s.in.LastTemplateWrite(active.Color)
+	if write == nil {
+		return
+	}
+	sentApprovedTemplate := write.Sent == active.TemplateHash || write.Digest == active.Digest
+	if sentApprovedTemplate && write.LostDigest == "" {
+		active.TemplateHash = write.Stored
+	}
+}

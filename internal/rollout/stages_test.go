@@ -1,0 +1,66 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/gate"
+	"github.com/countersign/countersign/internal/rollout/retention"
+	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// Each field of the status has one owner, so no stage can undo what another one did.
+func TestEachFieldHasOneOwner(t *testing.T) {
+	var full v1alpha1.ReleaseStatus
+	fields := reflect.ValueOf(&full).Elem()
+	for _, f := range fields.Fields() {
+		switch f.Kind() {
+		case reflect.Pointer:
+			f.Set(reflect.New(f.Type().Elem()))
+		case reflect.Slice:
+			f.Set(reflect.MakeSlice(f.Type(), 1, 1))
+		case reflect.Map:
+			f.Set(reflect.MakeMap(f.Type()))
+		case reflect.String:
+			f.SetString("x")
+		default:
+			f.SetInt(1)
+		}
+	}
+	in := &world.World{
+		Release: v1alpha1.Release{Status: full},
+		Newest:  world.Newest{Apply: world.Apply{UsedHooks: "x"}},
+	}
+	flow := traffic.FromStatus(in)
+	active := serving.FromStatus(in, flow)
+	cand := candidate.FromStatus(in, flow, active)
+	ruling, rest := gate.FromStatus(in, flow, active, cand), retention.PlanDeletion(in, flow, active, cand)
+	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
+	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase MissingApprovals Obstacles WaitingFor WaitingReason Warnings Conditions") {
+		owners[name] = []string{"status"}
+	}
+	for stage, fill := range map[string]func(*v1alpha1.ReleaseStatus){
+		"traffic": flow.FillStatus, "serving": active.FillStatus, "candidate": cand.FillStatus, "gate": ruling.FillStatus, "retention": rest.FillStatus,
+	} {
+		var st v1alpha1.ReleaseStatus
+		fill(&st)
+		for field, value := range reflect.ValueOf(st).Fields() {
+			if !value.IsZero() {
+				owners[field.Name] = append(owners[field.Name], stage)
+			}
+		}
+	}
+	for field := range fields.Fields() {
+		if len(owners[field.Name]) != 1 {
+			t.Errorf("field %s has the owners %v, want one", field.Name, owners[field.Name])
+		}
+	}
+}

@@ -1,0 +1,179 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// approvedCondition says whether the candidate may be promoted. If votes are missing, it also tells approvers how to vote.
+func (r *report) approvedCondition() condition {
+	cand := r.status.Candidate
+	verdict := r.gate.Verdict
+	switch {
+	case cand == nil:
+		return conditionUnknown(v1alpha1.ReasonNoCandidate, "There is no candidate")
+	case r.serving.SpecIsRollbackTarget:
+		return conditionUnknown(v1alpha1.ReasonNoCandidate,
+			"Somebody applied the previous revision. That is a rollback, which needs no approval")
+	case cand.Digest == "":
+		return conditionFalse(v1alpha1.ReasonProgressing,
+			"The candidate has no digest yet. You can vote when the operator has created its Deployment")
+	case cand.SpecHash != r.in.SpecHash:
+		return conditionFalse(v1alpha1.ReasonProgressing,
+			"Nobody can vote, because the candidate is from an earlier spec. The operator has not prepared the current one yet")
+	case r.waitsForSelfTest():
+		return conditionFalse(r.selfTestReason(), r.selfTestMessage())
+	case r.gate.PromotionReason() == v1alpha1.SwitchUndo:
+		return conditionTrue(v1alpha1.ReasonRollbackUndone,
+			r.status.RolledBack.AskedBy+" reinstates this revision, which people have approved before")
+	case r.gate.PromotionReason() == v1alpha1.SwitchBreakGlass:
+		request := r.gate.BreakGlass
+		return conditionTrue(v1alpha1.ReasonBreakGlass,
+			fmt.Sprintf("%s used break-glass to promote the candidate (%q: %q)", request.Requesters(), request.Ticket, request.Reason))
+	case verdict.Outcome == approval.Approved && r.gate.PromotionReason() == "" && len(r.status.Reviews) > 0:
+		return conditionFalse(v1alpha1.ReasonReviewPending,
+			"All required approvals are there, but a review is missing. "+r.reviewPendingCondition().message)
+	case verdict.Outcome == approval.Approved:
+		return conditionTrue(v1alpha1.ReasonQuorumMet, "All required approvals are there")
+	case r.needsMoreVotes() && !verdict.ApproveFrom.IsZero():
+		return conditionFalse(verdict.Reason, text.Sentences(verdict.Message, r.breakGlassMessage()))
+	case r.needsMoreVotes():
+		return conditionFalse(verdict.Reason, text.Sentences(
+			verdict.Message,
+			r.rolledBackNote(),
+			r.configNote(),
+			r.in.IrreversibleWarning(),
+			r.breakGlassMessage(),
+			r.exclusionsNote(),
+			"To review and approve it: "+r.in.PluginCommand("approve"),
+		))
+	case verdict.Reason == v1alpha1.ReasonPreconditionNotMet && r.gate.UnmetPrecondition() != nil:
+		return conditionFalse(verdict.Reason, text.Sentences(
+			"No further vote is needed, but precondition "+r.gate.UnmetPrecondition().Describe(),
+			"The candidate keeps its votes, and continues after a yes",
+			r.breakGlassMessage(),
+		))
+	case verdict.Reason == v1alpha1.ReasonUnsatisfiable:
+		return conditionFalse(verdict.Reason, text.Sentences(verdict.Message, r.breakGlassMessage(), r.exclusionsNote()))
+	}
+	return conditionFalse(verdict.Reason, text.Sentences(r.blockedMessage(), r.breakGlassMessage()))
+}
+
+// exclusionsNote names the authors of the candidate, so that the team sees who is left to approve.
+func (r *report) exclusionsNote() string {
+	return text.Clip(approval.DescribeExclusions(approval.Exclusions(r.in.People, r.status.Candidate)), 512)
+}
+
+// needsMoreVotes reports whether further votes would bring the candidate closer to its quorum. A change freeze does not matter.
+func (r *report) needsMoreVotes() bool {
+	verdict := r.gate.Verdict
+	votesCannotHelp := verdict.Reason == v1alpha1.ReasonUnsatisfiable || verdict.Reason == v1alpha1.ReasonAttestationMissing
+	return verdict.Outcome == approval.Pending && !verdict.QuorumMet && !votesCannotHelp
+}
+
+// waitsForSelfTest reports whether people agreed to the promotion, but the self-test has not verified the gate.
+func (r *report) waitsForSelfTest() bool {
+	peopleAgreed := r.gate.Verdict.Outcome == approval.Approved || r.gate.PromotionReason() != ""
+	return peopleAgreed && !r.in.SelfTest.Intact
+}
+
+func (r *report) selfTestMessage() string {
+	if r.in.SelfTest.Untested {
+		return "The approval gate is not verified yet, so the operator promotes nothing: " + r.in.SelfTest.Why
+	}
+	return "The approval gate is broken, so the operator promotes nothing: " + r.in.SelfTest.Why
+}
+
+// selfTestReason distinguishes a broken gate from a gate that the operator could not test.
+func (r *report) selfTestReason() string {
+	if r.in.SelfTest.Untested {
+		return v1alpha1.ReasonGateNotVerified
+	}
+	return v1alpha1.ReasonGateBroken
+}
+
+// blockedMessage returns the message of the verdict. If the authors are unknown, it adds why, because only the code that reads
+// the receipts knows that.
+func (r *report) blockedMessage() string {
+	if r.gate.Verdict.Reason == v1alpha1.ReasonAuthorsUnknown && r.in.Authors.Why != "" {
+		return r.gate.Verdict.Message + " (" + r.in.Authors.Why + ")"
+	}
+	return r.gate.Verdict.Message
+}
+
+// reviewPendingCondition says which use of break-glass needs a review, by whom and how.
+func (r *report) reviewPendingCondition() condition {
+	if len(r.status.Reviews) == 0 {
+		return condition{}
+	}
+	reason := v1alpha1.ReasonReviewPending
+	if slices.ContainsFunc(r.status.Reviews, func(pending v1alpha1.PendingReview) bool { return pending.Overdue }) {
+		reason = v1alpha1.ReasonReviewOverdue
+	}
+	first := r.status.Reviews[0]
+	next := "An approver who did not change the revision runs: " + r.in.PluginCommand("review")
+	subject := approval.Subject{Authors: first.Authors, People: r.in.People}
+	if nobody := approval.WhyNobodyCanReview(r.in.Policies, subject, first.Users()); nobody.Reason != "" {
+		next = "But " + nobody.String() + ". That person runs: " + r.in.PluginCommand("review")
+	}
+	return conditionTrue(reason, fmt.Sprintf(
+		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. %s",
+		first.Requesters(), first.Ticket, first.Reason, next))
+}
+
+// breakGlassMessage says why break-glass does not promote the candidate, although somebody has requested it.
+func (r *report) breakGlassMessage() string {
+	if lone := r.gate.LoneRequest; lone != nil {
+		return lone.User + " has requested break-glass. An author is unknown, so a second person has to request it too"
+	}
+	if len(r.gate.IgnoredRequests) == 0 {
+		return ""
+	}
+	return r.gate.IgnoredRequests[0].String()
+}
+
+// rolledBackNote warns approvers if the candidate has the spec of the revision that was rolled back. A changed Secret is
+// enough to make such a candidate.
+func (r *report) rolledBackNote() string {
+	rolledBack := r.status.RolledBack
+	cand := r.status.Candidate
+	if rolledBack != nil && cand != nil && rolledBack.HasSpecHash(cand.SpecHash) && slices.Equal(rolledBack.Sources, cand.Sources) {
+		return "A revision with the same spec was rolled back"
+	}
+	return ""
+}
+
+// configNote tells approvers about changes that the Release does not show.
+func (r *report) configNote() string {
+	if live := r.in.Config.Live; len(live) > 0 {
+		return fmt.Sprintf("Approvals do not cover the data of %s %s, which is not copied", live[0].Kind, live[0].Name)
+	}
+	cand := r.status.Candidate
+	if cand != nil && cand.UnknownAuthor.Is(v1alpha1.CauseReverted) {
+		return "Somebody changed " + cand.UnknownAuthor.String()
+	}
+
+	changed := r.in.ChangedConfig(r.status.Active)
+	if r.status.Active == nil { // the Release lists its Services, and all of them are new
+		changed = slices.DeleteFunc(changed, func(change world.ConfigChange) bool { return change.Kind == servicespec.Kind })
+	}
+	if len(changed) == 0 {
+		return ""
+	}
+	ref := changed[0].ConfigRef
+	if cand != nil && cand.UnknownAuthor.Is(v1alpha1.CauseChanged) {
+		// The message of the verdict mentions the unknown author, so name the object that this author has changed.
+		ref.Kind = cand.UnknownAuthor.Kind
+		ref.Name = cand.UnknownAuthor.Name
+	}
+	return fmt.Sprintf("%s %s is new or has changed since the last promotion", ref.Kind, ref.Name)
+}

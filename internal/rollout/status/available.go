@@ -1,0 +1,161 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// availableCondition says whether the application serves traffic, whatever happens to the candidate.
+func (r *report) availableCondition() condition {
+	switch {
+	case r.in.HasNoColors():
+		return r.availableConditionOfParts()
+	case r.in.Restore != nil:
+		return r.availableConditionOfRestore()
+	case r.status.Active == nil:
+		return r.availableConditionBeforeFirstPromotion()
+	case r.in.IsScaledToZero():
+		return conditionFalse(v1alpha1.ReasonScaledToZero, scaledToZeroMessage)
+	}
+
+	active := r.status.Active
+	if why := r.whyServiceIsUnavailable(); why != "" {
+		return conditionFalse(v1alpha1.ReasonUnavailable, why)
+	}
+	if why := r.serving.Checks.DescribeFailure(active.Digest); why != "" {
+		return conditionFalse(v1alpha1.ReasonCheckFailed, why)
+	}
+	if doubt := cmp.Or(r.foreignTraffic(), r.serving.UnreachableCheck); doubt != nil {
+		return conditionUnknown(doubt.Reason, doubt.String())
+	}
+	if why := r.serving.Checks.DescribeInconclusive(active.Digest); why != "" {
+		if active.CompletionTime == nil { // Only a measurement shows health.
+			return conditionUnknown(v1alpha1.ReasonChecksInconclusive, why)
+		}
+		return conditionTrue(v1alpha1.ReasonChecksInconclusive,
+			why+". The observation ended without a result, because a newer revision waited")
+	}
+	serves := fmt.Sprintf("Revision %s in %s serves traffic", wording.ShortDigest(active.Digest), active.Color)
+	return conditionTrue(v1alpha1.ReasonServing, text.Sentences(serves, r.drainingNote()))
+}
+
+// availableConditionOfRestore says whether the revision from a backup serves traffic.
+func (r *report) availableConditionOfRestore() condition {
+	color := r.in.Restore.Color
+	if slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return hasReadyEndpoint(&svc, color) }) {
+		return conditionTrue(v1alpha1.ReasonRestorePending, fmt.Sprintf("The restored Pods in %s serve traffic", color))
+	}
+	return conditionFalse(v1alpha1.ReasonRestorePending, fmt.Sprintf("No restored Pod in %s is ready%s", color, r.in.TroubleSuffix(color)))
+}
+
+// availableConditionBeforeFirstPromotion says whether Pods from before this Release serve traffic.
+func (r *report) availableConditionBeforeFirstPromotion() condition {
+	if r.serving.AdoptedServes() {
+		return conditionTrue(v1alpha1.ReasonAdoptedServing,
+			fmt.Sprintf("The adopted Deployment %s serves traffic, because no revision has been promoted yet", r.status.Adopted.Name))
+	}
+	if message := r.earlierPodsMessage(); message != "" {
+		return conditionTrue(v1alpha1.ReasonAdoptedServing, message)
+	}
+	return conditionFalse(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet, so the Services have no endpoints")
+}
+
+// earlierPodsMessage says which Pods from before this Release serve traffic: those of a deleted Release with the same name,
+// or those that a Service selected before. It is empty if there are no such Pods.
+func (r *report) earlierPodsMessage() string {
+	for _, ref := range r.in.PreviewedServices() {
+		svc := r.in.Service(ref.Name)
+		if svc == nil || (svc.Owner != "" && svc.Owner != r.in.Release.Name) {
+			continue
+		}
+		for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+			if svc.Color == color && svc.Endpoints.Of(color) > 0 && r.in.MayServe(r.status.Active, color) {
+				return fmt.Sprintf("Deployment %s of an earlier Release still serves Service %s, because no revision has been promoted yet",
+					world.DeploymentName(r.in.Release.Name, color), svc.Name)
+			}
+		}
+		selectsNoColor := svc.Color == "" || svc.Color == v1alpha1.Adopted
+		if selectsNoColor && svc.Endpoints.Other > 0 {
+			return fmt.Sprintf("Service %s still sends traffic to the Pods that it selected before, "+
+				"because no revision has been promoted yet", svc.Name)
+		}
+	}
+	return ""
+}
+
+// whyServiceIsUnavailable names a Service that does not reach the active revision. It is empty if there is no such Service.
+func (r *report) whyServiceIsUnavailable() string {
+	active := r.status.Active
+	for i := range r.in.Services {
+		svc := &r.in.Services[i]
+		reachesColor := active.Routes(svc.Name) && v1alpha1.WorkerOf(active.Services, svc.Name) == "" // status.parts has the workers
+		if r.in.MayWriteSelector(svc) && reachesColor && !hasReadyEndpoint(svc, active.Color) {
+			return fmt.Sprintf("Service %s has no ready endpoint in %s", svc.Name, active.Color)
+		}
+	}
+	for _, ref := range r.in.Spec.Written.Services {
+		svc := r.in.Service(ref.Name)
+		lacksRoute := svc != nil && svc.Exists && !active.Routes(ref.Name)
+		if !lacksRoute || active.RevisionHash != r.in.RevisionHash {
+			continue
+		}
+		if r.in.JoinsActiveRevision(active, svc) {
+			return fmt.Sprintf("The operator has yet to route Service %s to the active revision", ref.Name)
+		}
+		return fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
+			"ports that are not approved. Change the template of the Release, and get that approved", ref.Name)
+	}
+	return ""
+}
+
+func hasReadyEndpoint(svc *world.Service, color v1alpha1.Color) bool {
+	return svc.Endpoints.Of(color) > svc.Endpoints.Terminating
+}
+
+// foreignTraffic names an object or a Pod that takes traffic from a Service of the active revision, or returns nil.
+func (r *report) foreignTraffic() *effect.Wait {
+	active := r.status.Active
+	for i := range r.in.Services {
+		svc := &r.in.Services[i]
+		if active.Routes(svc.Name) && svc.ForeignEndpoints != "" {
+			return effect.ForeignEndpoints(r.in.Release.Namespace, svc.Name, svc.ForeignEndpoints)
+		}
+	}
+	if active != nil && r.traffic.SwitchInFlight() == nil {
+		if pod := r.in.Deployment(active.Color).OutdatedPod(world.Pod.IsServing); pod != nil {
+			return effect.NewWait(v1alpha1.ReasonForeignEndpoints,
+				"Pod %s gets traffic, but it does not run the active revision", pod.Name).
+				Advise("The operator deletes it")
+		}
+	}
+	return nil
+}
+
+// drainingNote says which Pods of a revision that was rolled back still run. A rollback ends only when they have ended,
+// because their clients can keep connections open.
+func (r *report) drainingNote() string {
+	rolledBack := r.status.RolledBack
+	if rolledBack == nil {
+		return ""
+	}
+	cand := r.status.Candidate
+	if cand != nil && cand.RevisionHash == rolledBack.RevisionHash && cand.Halted == nil {
+		return "" // the revision is the candidate again, so its Pods should run
+	}
+	stillRuns := func(pod world.Pod) bool { return pod.RevisionHash == rolledBack.RevisionHash && !pod.Ended }
+	if !slices.ContainsFunc(r.in.Deployment(rolledBack.Color).Pods, stillRuns) {
+		return ""
+	}
+	return fmt.Sprintf("The failed Pods of %s have not ended yet, and open connections still reach them (abortScaleDownDelaySeconds: %d)",
+		rolledBack.Color, r.in.AbortDelaySeconds())
+}

@@ -1,0 +1,282 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// condition is a metav1.Condition without the fields that setCondition adds. The zero value is a condition that is not true.
+type condition struct {
+	status  metav1.ConditionStatus
+	reason  string
+	message string
+}
+
+func conditionTrue(reason, message string) condition {
+	return condition{metav1.ConditionTrue, reason, message}
+}
+
+func conditionFalse(reason, message string) condition {
+	return condition{metav1.ConditionFalse, reason, message}
+}
+
+func conditionUnknown(reason, message string) condition {
+	return condition{metav1.ConditionUnknown, reason, message}
+}
+
+func (c condition) isTrue() bool { return c.status == metav1.ConditionTrue }
+
+// setConditions sets all conditions as kstatus and Flux expect them. Reconciling, Stalled and Paused exist only while they
+// are true. Reconciling and Stalled are never true together, and Ready is False if one of these two is true.
+func (r *report) setConditions() {
+	if r.in.IsDeleting() {
+		r.status.Conditions = slices.DeleteFunc(r.status.Conditions, func(c metav1.Condition) bool {
+			return c.Type != v1alpha1.ConditionReady && c.Type != v1alpha1.ConditionReconciling
+		})
+		deleting := "Kubernetes is deleting the Release. The application keeps running as long as one of its Services exists"
+		r.setCondition(v1alpha1.ConditionReady, conditionFalse(v1alpha1.ReasonProgressing, deleting))
+		r.setCondition(v1alpha1.ConditionReconciling, conditionTrue(v1alpha1.ReasonProgressing, deleting))
+		return
+	}
+	r.setCondition(v1alpha1.ConditionReady, r.readyCondition())
+	r.setConditionIfTrue(v1alpha1.ConditionReconciling, r.reconcilingCondition())
+	r.setConditionIfTrue(v1alpha1.ConditionStalled, r.stalledCondition())
+	r.setConditionIfTrue(v1alpha1.ConditionPaused, r.pausedCondition())
+	r.setConditionIfTrue(v1alpha1.ConditionReviewPending, r.reviewPendingCondition())
+	r.setCondition(v1alpha1.ConditionReleased, r.releasedCondition())
+	r.setCondition(v1alpha1.ConditionAvailable, r.availableCondition())
+	r.setCondition(v1alpha1.ConditionApproved, r.approvedCondition())
+}
+
+// ReportReadFailure returns the decision for a Release whose objects the operator cannot read. It only says so in the status.
+func ReportReadFailure(release *v1alpha1.Release, why string, now time.Time) effect.Decision {
+	in := &world.World{Now: now, Release: *release}
+	r := &report{in: in, out: effect.NewOutput(in), status: *release.Status.DeepCopy()}
+	stalled := meta.FindStatusCondition(r.status.Conditions, v1alpha1.ConditionStalled)
+	if stalled != nil && stalled.Reason == v1alpha1.ReasonReadFailed {
+		return effect.Decision{Status: r.status} // the error can differ each time
+	}
+
+	if r.status.ObservedGeneration <= 0 {
+		r.status.ObservedGeneration = release.Generation
+	}
+	r.in.Release.Generation = r.status.ObservedGeneration // the other conditions still describe that generation
+
+	message := "The operator cannot read the objects of the Release, so it neither promotes nor rolls back: " + why
+	r.status.WaitingFor = text.Clip("the API server to answer a read: "+why, 256)
+	if r.status.Candidate != nil {
+		unread := obstacleOf(effect.NewWait(v1alpha1.ReasonReadFailed, "%s", r.status.WaitingFor).By(v1alpha1.ActorPlatformTeam))
+		r.status.Obstacles = slices.Insert(r.status.Obstacles, 0, unread)
+	}
+	r.setCondition(v1alpha1.ConditionReady, conditionFalse(v1alpha1.ReasonReadFailed, message))
+	r.setCondition(v1alpha1.ConditionAvailable, conditionUnknown(v1alpha1.ReasonReadFailed, message))
+	r.setCondition(v1alpha1.ConditionStalled, conditionTrue(v1alpha1.ReasonReadFailed, message))
+	meta.RemoveStatusCondition(&r.status.Conditions, v1alpha1.ConditionReconciling)
+	r.listUncountedVotes()
+
+	event := effect.Event{Warning: true, Reason: effect.EventStalled, Message: text.Clip(message, 1024)}
+	return effect.Decision{Status: r.status, Events: []effect.Event{event}}
+}
+
+// listUncountedVotes adds the votes that have arrived since the last decision, so that no voter has to wonder where theirs is.
+//
+//guard:i16
+func (r *report) listUncountedVotes() {
+	for _, slot := range receipt.Slots(r.in.Release.Annotations, v1alpha1.VotePrefix) {
+		isListed := slices.ContainsFunc(r.status.Votes, func(vote v1alpha1.VoteStatus) bool { return vote.Slot == slot })
+		if !isListed && len(r.status.Votes) < approval.MaxVotes {
+			why := "The operator cannot judge this vote until it can read the objects of the Release"
+			r.status.Votes = append(r.status.Votes, v1alpha1.VoteStatus{Slot: slot, Why: why})
+		}
+	}
+}
+
+// setCondition writes a condition to the status. While the Release waits, the reason of Ready is also status.waitingReason.
+func (r *report) setCondition(conditionType string, c condition) {
+	if conditionType == v1alpha1.ConditionReady && r.status.WaitingFor != "" {
+		r.status.WaitingReason = c.reason
+	}
+	meta.SetStatusCondition(&r.status.Conditions, metav1.Condition{
+		Type:               conditionType,
+		Status:             c.status,
+		Reason:             c.reason,
+		Message:            text.Clip(c.message, 1024),
+		ObservedGeneration: r.in.Release.Generation,
+		LastTransitionTime: r.in.Timestamp(),
+	})
+}
+
+// setConditionIfTrue writes a true condition to the status, and removes any other.
+func (r *report) setConditionIfTrue(conditionType string, c condition) {
+	if c.isTrue() {
+		r.setCondition(conditionType, c)
+		return
+	}
+	meta.RemoveStatusCondition(&r.status.Conditions, conditionType)
+}
+
+// readyCondition reports the most urgent problem. If there is no problem, the condition follows from the phase.
+func (r *report) readyCondition() condition {
+	stalled := r.stalledCondition()
+	rollbackIsRefused := r.whyRollbackIsRefused() != ""
+	isUnexplainedOutage := r.isUnavailable() && r.firstFault() == nil && !rollbackIsRefused
+	parts := r.serving.Parts
+
+	switch {
+	case r.status.Phase == v1alpha1.PhaseRollingBack && !rollbackIsRefused:
+		return conditionFalse(v1alpha1.ReasonRollingBack, r.status.Switch.Message)
+	case isUnexplainedOutage && r.in.HasNoColors():
+		return r.availableConditionOfParts()
+	case isUnexplainedOutage:
+		return conditionFalse(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of the active revision in %s is ready. Check its Pods: %s",
+			r.status.Active.Color, r.in.PodsCommand(r.status.Active.Color)))
+	case stalled.isTrue():
+		return conditionFalse(stalled.reason, stalled.message)
+	case r.status.Phase == v1alpha1.PhaseObserving && parts.WaitingFor != "":
+		return conditionFalse(v1alpha1.ReasonProgressing, "Waiting for "+parts.WaitingFor)
+	case parts.WorkerOutage != "" && !r.reconcilingCondition().isTrue():
+		return conditionFalse(v1alpha1.ReasonUnavailable, parts.WorkerOutage)
+	}
+	return r.readyConditionOfPhase()
+}
+
+func (r *report) readyConditionOfPhase() condition {
+	phase := r.status.Phase
+	if r.in.IsScaledToZero() && (phase == v1alpha1.PhaseStable || phase == v1alpha1.PhaseObserving) {
+		return conditionTrue(v1alpha1.ReasonScaledToZero, scaledToZeroMessage)
+	}
+	switch phase {
+	case v1alpha1.PhasePaused:
+		if r.status.Active == nil {
+			return r.falseBeforeFirstPromotion(conditionTrue(v1alpha1.ReasonPaused, "The Release is paused"))
+		}
+		return conditionTrue(v1alpha1.ReasonPaused, "The Release is paused. The active revision keeps serving")
+	case v1alpha1.PhaseAwaitingApproval:
+		return r.falseBeforeFirstPromotion(conditionTrue(v1alpha1.ReasonAwaitingApproval, r.approvedCondition().message))
+	case v1alpha1.PhaseStable:
+		return conditionTrue(v1alpha1.ReasonServing, "The newest revision "+r.in.ServesPhrase())
+	case v1alpha1.PhaseObserving:
+		if why := r.serving.Checks.DescribeInconclusive(r.status.Active.Digest); why != "" {
+			return conditionTrue(v1alpha1.ReasonChecksInconclusive, why+". The observation continues until every check passes")
+		}
+		return conditionTrue(v1alpha1.ReasonServing, "The newest revision "+r.in.ServesPhrase()+" and is under observation")
+	case v1alpha1.PhaseTesting:
+		if why := r.candidate.Checks.DescribeInconclusive(r.status.Candidate.Digest); why != "" {
+			return conditionFalse(v1alpha1.ReasonChecksInconclusive, why)
+		}
+	}
+	return conditionFalse(v1alpha1.ReasonProgressing, r.progressMessage())
+}
+
+const scaledToZeroMessage = "The Release is scaled to zero, so the active revision has no Pods and serves no traffic"
+
+// progressMessage says what the operator is waiting for.
+func (r *report) progressMessage() string {
+	if r.status.WaitingFor == "" {
+		return "The operator is working on the Release"
+	}
+	return "Waiting for " + r.status.WaitingFor
+}
+
+// falseBeforeFirstPromotion keeps a Release from being Ready while nothing serves. If the Pods of an adopted Deployment serve,
+// it is Ready. Otherwise Helm and Flux would wait for people, and then undo the upgrade or uninstall the application.
+func (r *report) falseBeforeFirstPromotion(ready condition) condition {
+	if r.status.Active == nil && !r.serving.AdoptedServes() {
+		return conditionFalse(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet. "+ready.message)
+	}
+	return ready
+}
+
+func (r *report) reconcilingCondition() condition {
+	switch r.status.Phase {
+	case v1alpha1.PhaseRollingBack:
+		if r.whyRollbackIsRefused() == "" {
+			return conditionTrue(v1alpha1.ReasonRollingBack, "The operator is moving traffic back to the previous revision")
+		}
+	case v1alpha1.PhaseSwitching, v1alpha1.PhasePreparing, v1alpha1.PhaseTesting, v1alpha1.PhaseRunningSteps:
+		if !r.stalledCondition().isTrue() {
+			return conditionTrue(v1alpha1.ReasonProgressing, r.progressMessage())
+		}
+	}
+	return condition{}
+}
+
+func (r *report) stalledCondition() condition {
+	active := r.status.Active
+	cand := r.status.Candidate
+	verdict := r.gate.Verdict
+	switch {
+	case r.whyRollbackIsRefused() != "":
+		return conditionTrue(v1alpha1.ReasonWriteRefused,
+			"The API server refuses a write of the rollback. Fix the cause, and the rollback continues: "+r.whyRollbackIsRefused())
+	case r.status.Phase == v1alpha1.PhaseRollingBack:
+		return condition{} // a rollback continues whatever else is wrong
+	case r.firstFault() != nil:
+		return conditionTrue(r.firstFault().Reason, r.firstFault().String())
+	case active != nil && active.Failed != "":
+		return conditionTrue(v1alpha1.ReasonRollbackImpossible,
+			text.Clip(active.Failed, 700)+". The operator could not roll back. Apply a fixed template")
+	case cand != nil && cand.Halted != nil:
+		return conditionTrue(cand.Halted.Reason, cand.Halted.Message)
+	case verdict.Outcome == approval.Rejected:
+		return conditionTrue(v1alpha1.ReasonRejected, verdict.Message)
+	case verdict.Outcome == approval.Blocked && cand != nil && cand.Digest != "" && r.gate.PromotionReason() == "":
+		return conditionTrue(verdict.Reason, r.blockedMessage())
+	case r.waitsForSelfTest() && !r.in.SelfTest.Untested:
+		return conditionTrue(v1alpha1.ReasonGateBroken, r.selfTestMessage())
+	}
+	return condition{}
+}
+
+// whyRollbackIsRefused returns the refusal that keeps a rollback from changing its Services, or is empty. A refusal from before
+// the rollback can be about any write, so it counts only if the old status already has this rollback.
+func (r *report) whyRollbackIsRefused() string {
+	sw := r.traffic.PatchingSwitch()
+	if r.status.Phase != v1alpha1.PhaseRollingBack || sw == nil {
+		return ""
+	}
+	if before := r.in.Release.Status.Switch; before == nil || before.Epoch != sw.Epoch {
+		return ""
+	}
+	return r.in.RefusedWrite
+}
+
+func (r *report) pausedCondition() condition {
+	if r.in.Spec.Written.Paused {
+		return conditionTrue(v1alpha1.ReasonPaused,
+			"spec.paused is true, so the operator prepares and promotes no candidate. Rollbacks still work")
+	}
+	return condition{}
+}
+
+func (r *report) releasedCondition() condition {
+	active := r.status.Active
+	newestIsActive := active != nil && active.RevisionHash == r.in.RevisionHash && len(r.in.SpecProblems) == 0
+	if newestIsActive && r.status.Phase != v1alpha1.PhaseSwitching {
+		if r.in.IsScaledToZero() {
+			return conditionTrue(v1alpha1.ReasonServing, "The newest revision is active, but scaled to zero")
+		}
+		return conditionTrue(v1alpha1.ReasonServing, "The newest revision "+r.in.ServesPhrase())
+	}
+	if stalled := r.stalledCondition(); stalled.isTrue() {
+		return conditionFalse(stalled.reason, stalled.message)
+	}
+	if r.status.Phase == v1alpha1.PhaseAwaitingApproval {
+		return conditionFalse(v1alpha1.ReasonAwaitingApproval, r.approvedCondition().message)
+	}
+	return conditionFalse(v1alpha1.ReasonProgressing, "The newest revision does not serve traffic yet. "+r.progressMessage())
+}

@@ -1,0 +1,225 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package status is the last stage. Report joins the results of the other stages, and adds what people and tools
+// read: the phase, the obstacles, the conditions and the column WAITING-FOR. These fields are a summary, so no stage bases a
+// decision on them.
+//
+// Some risks stop nothing, such as an autoscaler that has no effect. They appear in status.warnings, because a
+// warning at kubectl apply would miss objects that change later.
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/gate"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/retention"
+	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// report has the results of all stages, and the new status.
+type report struct {
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Output
+
+	// faults is what package rollout has found before it called the stages, such as an invalid spec.
+	faults effect.Output
+
+	// These are the results of the earlier stages.
+	traffic   traffic.State
+	serving   serving.State
+	candidate candidate.State
+	gate      gate.State
+	retention retention.State
+
+	// status is the new status. The old one is in.Release.Status.
+	status v1alpha1.ReleaseStatus
+}
+
+// Report joins the results of all stages. Only people and tools read what it adds to the status.
+func Report(
+	in *world.World,
+	faults effect.Output,
+	services traffic.State,
+	active serving.State,
+	cand candidate.State,
+	votes gate.State,
+	cleanup retention.State,
+) effect.Decision {
+	r := report{
+		in:        in,
+		out:       effect.NewOutput(in),
+		faults:    faults,
+		traffic:   services,
+		serving:   active,
+		candidate: cand,
+		gate:      votes,
+		retention: cleanup,
+	}
+	services.FillStatus(&r.status)
+	active.FillStatus(&r.status)
+	cand.FillStatus(&r.status)
+	votes.FillStatus(&r.status)
+	cleanup.FillStatus(&r.status)
+	r.fillSummary()
+	r.recordEvents()
+	r.collectWarnings()
+	r.reportToSources()
+
+	// The operator writes in this order, and stops at the first error. So the writes that an unapproved spec needs come
+	// late: they must not delay a rollback, or the active revision. The events have the same order.
+	outputs := []effect.Output{
+		// 1. The finalizer of a new Release, before anything exists that a deletion has to clean up.
+		faults,
+		// 2. The switch, which can be a rollback, and the fence.
+		services.Output(),
+		// 3. The Deployments of the active and the previous revision.
+		active.Output(),
+		// 4. Their copies, the workers and CronJobs, and the deletion of unused objects.
+		cleanup.Output(),
+		// 5. The writes that a quota or an admission policy could refuse, such as storing a revision or taking over a Service.
+		{Actions: active.Output().LaterActions},
+		{Actions: services.Output().LaterActions},
+		{Actions: cand.Output().LaterActions},
+		// 6. The Deployment, the previews and the steps of the candidate.
+		cand.Output(),
+		// 7. The events of the gate and of this stage.
+		votes.Output(),
+		r.out,
+		// 8. The writes that nothing waits for, such as the Jobs of checks.
+		{Actions: cleanup.Output().LastActions},
+		{Actions: active.Output().LastActions},
+		{Actions: r.out.LastActions},
+		{Actions: cand.Output().LastActions},
+	}
+
+	decision := effect.Decision{
+		Status:                r.status,
+		ColorToReread:         services.ColorToReread,
+		ApplyRequestsRollback: cand.RequestsRollback(),
+	}
+	for _, output := range outputs {
+		decision.Add(output)
+	}
+	return decision
+}
+
+// fillSummary sets the fields of the status that this stage owns, except the warnings.
+func (r *report) fillSummary() {
+	before := &r.in.Release.Status
+	status := &r.status
+	status.Writes = before.Writes
+	status.UID = before.UID
+	status.ObservedGeneration = r.in.Release.Generation
+	status.WorkloadObservedGeneration = r.in.SourceGenerations()
+	status.URL = r.in.URL
+	status.OperatorVersion = r.in.OperatorVersion
+	status.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
+
+	// The scale subresource reads these two fields.
+	if active := status.Active; active != nil {
+		status.Replicas = r.in.Deployment(active.Color).Total
+		status.Selector = r.in.SelectorOf(active.Color)
+	}
+	if r.in.HasNoColors() {
+		status.Replicas, status.Selector = r.scaleOfMainWorker()
+	}
+
+	// Each of these fields depends on those before it.
+	status.Phase = r.currentPhase()
+	status.Obstacles = r.listObstacles()
+	status.WaitingFor = text.Clip(r.waitingFor(), 256)
+	status.MissingApprovals = text.Clip(gate.MissingSeatsPhrase(r.gate.Verdict), 256)
+	status.Conditions = slices.Clone(before.Conditions)
+	r.setConditions()
+}
+
+// firstBlocker returns the most important fault that prevents a promotion, or nil.
+func (r *report) firstBlocker() *effect.Wait {
+	return cmp.Or(
+		r.faults.FirstWait(effect.Blocker),
+		r.serving.Output().FirstWait(effect.Blocker),
+		r.traffic.Output().FirstWait(effect.Blocker),
+		r.candidate.Output().FirstWait(effect.Blocker),
+	)
+}
+
+// firstFault returns the most important fault, or nil. Those about the active revision come first, because users notice them.
+func (r *report) firstFault() *effect.Wait {
+	return cmp.Or(
+		r.serving.Output().FirstWait(effect.Alarm),
+		r.firstBlocker(),
+		r.retention.Output().FirstWait(effect.Alarm),
+		r.candidate.Output().FirstWait(effect.Refusal),
+		r.candidate.Output().FirstWait(effect.Alarm),
+	)
+}
+
+// currentPhase returns the first phase that applies. The traffic and the active revision come before the candidate.
+func (r *report) currentPhase() v1alpha1.Phase {
+	cand := r.status.Candidate
+	switch {
+	case r.in.IsDeleting():
+		return v1alpha1.PhaseDeleting
+	case r.traffic.IsRollingBack() && !r.switchIsStuck():
+		return v1alpha1.PhaseRollingBack
+	case r.traffic.SwitchInFlight() != nil && !r.switchIsStuck():
+		return v1alpha1.PhaseSwitching
+	case r.serving.RedeployingPrevious || r.candidate.RequestsRollback():
+		return v1alpha1.PhasePreparing
+	case r.serving.IsObserving() && (cand == nil || r.serving.KeepsPrevious()):
+		return v1alpha1.PhaseObserving
+	case cand != nil && (cand.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected):
+		return v1alpha1.PhaseHalted
+	case cand != nil && r.in.Spec.Written.Paused:
+		return v1alpha1.PhasePaused
+	case cand == nil && r.isUnavailable():
+		return v1alpha1.PhaseUnavailable
+	case cand == nil && r.status.Active != nil:
+		return v1alpha1.PhaseStable
+	case r.candidate.GateIsOpenForStep || r.candidate.StepRuns():
+		return v1alpha1.PhaseRunningSteps
+	case r.candidate.IsRunningSteps():
+		return v1alpha1.PhaseAwaitingApproval // the gate has closed between two steps
+	case r.candidate.WaitsForApprovalToStart() && cand.Digest != "" && !r.gate.MayStart() && r.firstBlocker() == nil:
+		return v1alpha1.PhaseAwaitingApproval
+	case !r.candidateHasItsPods():
+		return v1alpha1.PhasePreparing
+	case cand.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsUndoingRollback():
+		return v1alpha1.PhaseTesting
+	}
+	return v1alpha1.PhaseAwaitingApproval
+}
+
+// candidateHasItsPods reports whether there is a candidate whose color has all its Pods, and no Pod of an earlier revision.
+func (r *report) candidateHasItsPods() bool {
+	cand := r.status.Candidate
+	if cand == nil || cand.Digest == "" || r.candidate.WaitsForApprovalToStart() {
+		return false
+	}
+	deployment := r.in.Deployment(cand.Color)
+	return deployment.IsComplete(r.candidate.DesiredReplicas()) && deployment.RunningOutdatedPod() == nil
+}
+
+// isUnavailable reports whether the active revision should have Pods, and has no ready one.
+func (r *report) isUnavailable() bool {
+	if r.in.HasNoColors() {
+		return r.stoppedWorker() != ""
+	}
+	return r.status.Active != nil && !r.in.IsScaledToZero() && r.in.Deployment(r.status.Active.Color).Ready == 0
+}
+
+// switchIsStuck reports whether a switch cannot settle, because its target has no ready Pod and so no
+// endpoints. Nothing else waits for such a switch.
+func (r *report) switchIsStuck() bool {
+	return r.traffic.PatchingSwitch() == nil && r.in.Deployment(r.status.Switch.To.Color).Ready == 0
+}

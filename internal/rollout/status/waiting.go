@@ -1,0 +1,160 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// waitingFor returns the text of the column WAITING-FOR. Each phrase in it completes the words "waiting for". The conditions say what
+// people can do. For example, while no Pod of blue is ready and the candidate needs a vote, the text is:
+//
+//	a ready Pod of blue; 1 approval from sre
+func (r *report) waitingFor() string {
+	switch r.status.Phase {
+	case v1alpha1.PhaseDeleting:
+		return joinPhrases(r.candidate.StepPhrase(), "cleanup (the application runs as long as its Services exist)")
+	case v1alpha1.PhaseRollingBack, v1alpha1.PhaseSwitching:
+		return r.waitForSwitch().Problem
+	}
+
+	if r.isUnavailable() { // an outage comes first
+		if r.in.HasNoColors() {
+			return joinPhrases("an available Pod of worker "+r.stoppedWorker(), r.progressPhrase())
+		}
+		color := r.status.Active.Color
+		outage := fmt.Sprintf("a ready Pod of %s%s", color, r.in.TroubleSuffix(color))
+		return joinPhrases(outage, r.progressPhrase(), r.candidate.StepPhrase())
+	}
+	return joinPhrases(r.progressPhrase(), r.candidate.StepPhrase(), r.succeededStepsPhrase())
+}
+
+// joinPhrases joins the phrases that are not empty. It leaves out a repetition.
+func joinPhrases(phrases ...string) string {
+	return strings.Join(slices.Compact(slices.DeleteFunc(phrases, func(phrase string) bool { return phrase == "" })), "; ")
+}
+
+// progressPhrase says what the Release waits for while no traffic moves.
+func (r *report) progressPhrase() string {
+	obstacles := r.status.Obstacles
+	switch {
+	case r.status.Phase == v1alpha1.PhaseObserving:
+		return r.observingPhrase()
+	case r.serving.RedeployingPrevious && r.status.Phase != v1alpha1.PhaseHalted:
+		return r.candidate.WaitForRedeployment().Problem
+	case r.status.Phase == v1alpha1.PhaseAwaitingApproval && len(obstacles) > 0:
+		return r.gatePhrase()
+	case len(obstacles) > 0:
+		return obstacles[0].WaitingFor
+	}
+
+	if fault := cmp.Or(r.waitForRefusedWrite(), r.firstBlocker()); fault != nil {
+		return fault.Problem
+	}
+	if r.status.Active != nil && r.status.Candidate == nil {
+		return r.activeRevisionPhrase()
+	}
+	return ""
+}
+
+// gatePhrase names the first obstacle that needs people. The operator finishes its own work meanwhile.
+func (r *report) gatePhrase() string {
+	obstacles := r.status.Obstacles
+	needsPeople := func(obstacle v1alpha1.Obstacle) bool { return obstacle.Actor != v1alpha1.ActorOperator }
+	first := obstacles[max(0, slices.IndexFunc(obstacles, needsPeople))]
+	if r.firstBlocker() != nil {
+		return first.WaitingFor
+	}
+	if review := obstacles.Find(v1alpha1.ReasonReviewPending); review != nil {
+		return joinPhrases(first.WaitingFor, review.WaitingFor) + r.riskSuffix()
+	}
+	return first.WaitingFor + r.riskSuffix()
+}
+
+// observingPhrase says what the Release waits for in the phase Observing.
+func (r *report) observingPhrase() string {
+	if sw := r.status.Switch; sw != nil && r.traffic.IsOverlapping() {
+		return fmt.Sprintf("%s in which the Services select both colors", wording.Seconds(sw.OverlapSeconds))
+	}
+	phrase := r.endOfObservationPhrase()
+	if r.candidate.MayContinue() && r.serving.RollbackTarget() != nil && !r.status.Active.Irreversible {
+		return phrase + " (the next revision starts afterward, or after a rollback)"
+	}
+	return phrase
+}
+
+// endOfObservationPhrase says what has to happen before the observation ends.
+func (r *report) endOfObservationPhrase() string {
+	active := r.status.Active
+	inconclusive := r.serving.Checks.First(active.Digest, v1alpha1.CheckInconclusive)
+	timeIsOver := active.ObservedSeconds == active.ObservationSeconds
+	switch {
+	case r.in.IsScaledToZero():
+		return "the Release to be scaled up, because time without Pods does not count as observation"
+	case r.serving.ServiceWithoutActivePods() != "":
+		return "Service " + r.serving.ServiceWithoutActivePods() +
+			" to select the active Pods, because time without requests does not count"
+	case active.FailureTime != nil:
+		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.in.InColorPhrase(active.Color))
+	case inconclusive != nil:
+		return fmt.Sprintf("a result of check %s to continue the observation", inconclusive.Name)
+	case r.serving.Parts.WaitingFor != "":
+		return r.serving.Parts.WaitingFor
+	case r.lacksSomePods(active.Color):
+		return fmt.Sprintf("%s of observation, and more Pods of %s%s",
+			wording.Seconds(active.ObservationSeconds), active.Color, r.in.TroubleSuffix(active.Color))
+	case timeIsOver && r.serving.JobCheckInState(v1alpha1.CheckRunning) != "":
+		return "the Job of check " + r.serving.JobCheckInState(v1alpha1.CheckRunning)
+	case timeIsOver && r.serving.StartingPod() != "":
+		return fmt.Sprintf("Pod %s to become ready", r.serving.StartingPod())
+	}
+	return fmt.Sprintf("%s of observation", wording.Seconds(active.ObservationSeconds))
+}
+
+// lacksSomePods reports whether a color has a ready Pod, while other Pods have trouble.
+func (r *report) lacksSomePods(color v1alpha1.Color) bool {
+	return r.in.Deployment(color).Ready > 0 && r.in.TroubleSuffix(color) != ""
+}
+
+// activeRevisionPhrase says what a Release without a candidate waits for. It is usually empty.
+func (r *report) activeRevisionPhrase() string {
+	active := r.status.Active
+	switch {
+	case active.Failed != "":
+		return "a fixed template, because the active revision failed"
+	case active.Restart.InProgress():
+		return "the active Pods to restart"
+	case r.lacksSomePods(active.Color):
+		return fmt.Sprintf("more Pods of %s%s", active.Color, r.in.TroubleSuffix(active.Color))
+	case len(r.status.Reviews) > 0:
+		return r.gate.WaitForReview().Problem
+	case r.firstFault() != nil:
+		return r.firstFault().Problem
+	case r.serving.Parts.WorkerOutage != "" && !r.isUnavailable():
+		return r.serving.Parts.WaitingFor
+	}
+	return ""
+}
+
+// riskSuffix warns approvers of a candidate that was rolled back before, or that cannot be rolled back.
+func (r *report) riskSuffix() string {
+	hasNoRollbackTarget := r.status.Active == nil && r.status.Adopted == nil
+	servesOtherPods := func(svc world.Service) bool { return svc.Endpoints.Other > 0 }
+	switch {
+	case r.rolledBackNote() != "":
+		return " (the same spec was rolled back)"
+	case r.in.Spec.Written.Irreversible:
+		return " (irreversible)"
+	case hasNoRollbackTarget && slices.ContainsFunc(r.in.Services, servesOtherPods):
+		return " (no rollback is possible: name the Deployment that serves now in spec.workloadRef)"
+	}
+	return ""
+}

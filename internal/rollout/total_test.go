@@ -1,0 +1,237 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout_test
+
+import (
+	"reflect"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"pgregory.net/rapid"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// Decide returns a decision for every World, even a senseless one. The decision
+// is always the same, and it promotes nothing that has no votes.
+func TestDecideIsTotal(t *testing.T) { rapid.Check(t, totality) }
+
+func FuzzDecide(f *testing.F) { f.Fuzz(rapid.MakeFuzz(totality)) }
+
+func totality(t *rapid.T) {
+	s := anyWorld(t)
+	d := rollout.Decide(s)
+	if again := rollout.Decide(s); !reflect.DeepEqual(again, d) {
+		t.Fatalf("got %+v, then %+v", d, again)
+	}
+	for _, a := range d.Actions {
+		shift, is := a.(effect.ShiftTraffic)
+		if !is {
+			continue
+		}
+		if shift.Policies != nil && s.Release.Status.Switch == nil {
+			t.Fatalf("I8: %s without votes and without a record", spell(shift))
+		}
+		if sw := d.Status.Switch; sw == nil || sw.Epoch != shift.Epoch {
+			t.Fatalf("I9: %s, and the record is %+v", spell(shift), sw)
+		}
+	}
+}
+
+// Records that contradict each other, which random ones seldom hit.
+func TestSenselessRecords(t *testing.T) {
+	w := decided(t)
+	for _, reason := range []v1alpha1.SwitchReason{v1alpha1.SwitchPromote, v1alpha1.SwitchRollback, v1alpha1.SwitchRepair, "x"} {
+		for _, strip := range []func(*v1alpha1.ReleaseStatus){
+			func(st *v1alpha1.ReleaseStatus) { st.Active = nil },
+			func(st *v1alpha1.ReleaseStatus) { st.Candidate = nil },
+			func(st *v1alpha1.ReleaseStatus) { st.Active, st.Candidate, st.Previous = nil, nil, nil },
+		} {
+			for _, selected := range []v1alpha1.Color{blue, green, ""} {
+				s := w.observe()
+				strip(&s.Release.Status)
+				s.Release.Status.Switch.Reason, s.Release.Status.Switch.Message = reason, "as told"
+				s.Services[0].Color, s.Services[0].Epoch = selected, 2
+				lint(t, rollout.Decide(s))
+			}
+		}
+	}
+}
+
+// A damaged status can lack the switch while the Services select both colors. After three repairs,
+// the operator does not change them either.
+func TestOverlapWithoutSwitch(t *testing.T) {
+	s := overlapping(t).observe()
+	s.Release.Status.Switch = nil
+	repair := v1alpha1.HistoryEntry{Reason: v1alpha1.SwitchRepair, Time: metav1.NewTime(s.Now)}
+	s.Release.Status.History = []v1alpha1.HistoryEntry{repair, repair, repair}
+	lint(t, rollout.Decide(s))
+}
+
+func maybe[T any](t *rapid.T, what string, v func(*rapid.T) T) *T {
+	if rapid.Bool().Draw(t, "has "+what) {
+		return ptr(v(t))
+	}
+	return nil
+}
+
+func anyOf[T any](t *rapid.T, what string, values ...T) T {
+	return rapid.SampledFrom(values).Draw(t, what)
+}
+
+var start = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
+
+func anyTime(t *rapid.T) metav1.Time {
+	return metav1.NewTime(start.Add(time.Duration(anyOf(t, "time", -3600, -1, 0, 1, 1e6)) * time.Second))
+}
+
+func anyMicroTime(t *rapid.T) metav1.MicroTime { return metav1.NewMicroTime(anyTime(t).Time) }
+
+func anyColor(t *rapid.T) v1alpha1.Color { return anyOf(t, "color", blue, green, "") }
+
+func anyInt(t *rapid.T) int64 { return anyOf(t, "number", int64(-1), 0, 1, 2, 1<<62, 1<<63-1) }
+
+func anyText(t *rapid.T) string { return anyOf(t, "text", "", "x", "y") }
+
+func anyServices(t *rapid.T) []v1alpha1.RoutedService {
+	services := v1alpha1.Routed(anyRefs(t))
+	for i := range services {
+		services[i].SwitchedPorts = anyOf(t, "ports", nil, v1alpha1.ServicePorts{{Port: 80}})
+	}
+	return services
+}
+
+func anyRefs(t *rapid.T) []v1alpha1.ServiceRef {
+	return anyOf(t, "refs", nil, []v1alpha1.ServiceRef{{Name: "shop"}}, []v1alpha1.ServiceRef{{Name: "shop", Ports: []int32{80}}, {Name: "admin", PreviewName: "x"}})
+}
+
+func anyRevision(t *rapid.T) v1alpha1.RevisionStatus {
+	return v1alpha1.RevisionStatus{
+		Color: anyColor(t), Digest: anyText(t), RevisionHash: anyText(t), TemplateHash: anyText(t), RevisionNumber: anyInt(t),
+		Services: anyServices(t), ObservationSeconds: int32(anyInt(t)), ScaleDownDelaySeconds: int32(anyInt(t)), ReadinessGraceSeconds: int32(anyInt(t)),
+		AfterSwitch: anyOf(t, "checks", nil, []v1alpha1.Check{check("live")}),
+	}
+}
+
+func anyStatus(t *rapid.T) v1alpha1.ReleaseStatus {
+	return v1alpha1.ReleaseStatus{
+		RevisionNumber: anyInt(t), Epoch: anyInt(t), Phase: v1alpha1.Phase(anyText(t)),
+		Active: maybe(t, "active", func(t *rapid.T) v1alpha1.ActiveStatus {
+			return v1alpha1.ActiveStatus{
+				RevisionStatus: anyRevision(t), Epoch: anyInt(t), StartTime: anyTime(t), CompletionTime: maybe(t, "finished", anyTime),
+				UnreadyTime: maybe(t, "unready", anyTime), Failed: anyText(t), ObservedSeconds: int32(anyInt(t)),
+			}
+		}),
+		Previous: maybe(t, "previous", func(t *rapid.T) v1alpha1.PreviousStatus {
+			return v1alpha1.PreviousStatus{RevisionStatus: anyRevision(t), ScaleDownTime: maybe(t, "kept", anyTime)}
+		}),
+		Candidate: maybe(t, "candidate", anyCandidate),
+		Switch:    maybe(t, "switch", anySwitch),
+		Reviews:   anyOf(t, "pending", nil, []v1alpha1.PendingReview{{ID: "x", Digest: "x", By: "erin", DueTime: metav1.NewTime(start)}}),
+		Checks: anyOf(t, "results", nil, []v1alpha1.CheckStatus{
+			{Stage: v1alpha1.StageAfterSwitch, Name: "live", Digest: "x", State: v1alpha1.CheckFailed},
+			{Stage: v1alpha1.StageBeforeSwitch, Name: "smoke", Digest: "x", State: v1alpha1.CheckPassed},
+			{Stage: v1alpha1.StageBeforeSwitch, Name: "e2e", Digest: "x", State: v1alpha1.CheckRunning, Job: &v1alpha1.JobStatus{
+				Name: "j", UID: anyText(t), Run: int32(anyInt(t)), Trouble: anyText(t),
+			}},
+		}),
+	}
+}
+
+func anyCandidate(t *rapid.T) v1alpha1.CandidateStatus {
+	return v1alpha1.CandidateStatus{
+		Color: anyColor(t), Digest: anyText(t), RevisionHash: anyText(t), TemplateHash: anyText(t), RevisionNumber: anyInt(t),
+		ObservedGeneration: anyInt(t), StartTime: anyTime(t), ReadyTime: maybe(t, "ready", anyTime), TestTime: maybe(t, "tested", anyTime),
+		ProgressTime: maybe(t, "progress", anyTime), Size: anyOf(t, "size", "", v1alpha1.PreviewSize, v1alpha1.FullSize, "x"),
+		Attempt: int32(anyOf(t, "round", 0, 1)), TestedReplicas: int32(anyInt(t)),
+		Halted: maybe(t, "halted", func(t *rapid.T) v1alpha1.HaltedStatus {
+			return v1alpha1.HaltedStatus{Reason: "x", Message: "y", Time: anyTime(t)}
+		}),
+	}
+}
+
+func anySwitch(t *rapid.T) v1alpha1.SwitchStatus {
+	return v1alpha1.SwitchStatus{
+		Epoch: anyInt(t), To: anyRevision(t), Message: anyText(t), StartTime: anyMicroTime(t),
+		Reason:    anyOf(t, "reason", v1alpha1.SwitchPromote, v1alpha1.SwitchBreakGlass, v1alpha1.SwitchRollback, v1alpha1.SwitchRepair, "x"),
+		PatchTime: maybe(t, "patched", anyMicroTime), SettleTime: maybe(t, "settled", anyMicroTime), CancelTime: maybe(t, "canceled", anyMicroTime),
+	}
+}
+
+func anyWorkload(t *rapid.T) world.Deployment {
+	return world.Deployment{
+		Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Name: "w", ResourceVersion: anyText(t),
+		RevisionHash: anyText(t), TemplateHash: anyText(t), Template: template("v1"), Replicas: int32(anyInt(t)),
+		StatusIsCurrent: rapid.Bool().Draw(t, "settled"), Total: int32(anyInt(t)), Updated: int32(anyInt(t)), Ready: int32(anyInt(t)), Available: int32(anyInt(t)),
+		Pods: anyOf(t, "pods", nil, []world.Pod{{Name: "p", IP: "10.0.0.1", RevisionHash: "x", Ready: true}}),
+	}
+}
+
+func anyService(t *rapid.T, name string) world.Service {
+	return world.Service{
+		Name: name, Exists: rapid.Bool().Draw(t, "exists"), Owner: anyOf(t, "owner", "", "shop", "other"), Unsupported: anyOf(t, "unsupported", "", "", "x"),
+		ResourceVersion: anyText(t), Selector: anyOf(t, "selector", nil, ours("blue"), map[string]string{"app": "shop"}),
+		InIndex: rapid.Bool().Draw(t, "listed"), Color: anyColor(t), SelectsBothColors: rapid.Bool().Draw(t, "both"), Unrouted: rapid.Bool().Draw(t, "unrouted"), Epoch: anyInt(t),
+		ForeignEndpoints: anyOf(t, "foreign endpoints", "", "", "endpointslice/x"),
+		Endpoints:        world.Endpoints{Blue: anyOf(t, "n", 0, 1), Green: anyOf(t, "n", 0, 1), Other: anyOf(t, "n", 0, 1)},
+		Preview:          world.Preview{Name: name + "-preview", Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Color: anyColor(t)},
+	}
+}
+
+func anyWorld(t *rapid.T) world.World {
+	w := newModel(t, withChecks, onCall)
+	rel := w.rel
+	rel.Status, rel.Spec.Services = anyStatus(t), anyRefs(t)
+	rel.Generation, rel.Spec.Paused = anyInt(t), rapid.Bool().Draw(t, "paused")
+	rel.Finalizers = anyOf(t, "finalizers", nil, []string{v1alpha1.Finalizer})
+	rel.DeletionTimestamp = maybe(t, "deletion", anyTime)
+	rel.Spec.Replicas = maybe(t, "replicas", func(t *rapid.T) int32 { return int32(anyInt(t)) })
+	rel.Spec.PreviewReplicas = maybe(t, "preview", func(t *rapid.T) int32 { return int32(anyInt(t)) })
+	if rapid.Bool().Draw(t, "no checks") {
+		rel.Spec.Checks = nil
+	}
+	if rapid.Bool().Draw(t, "a job") && rel.Spec.Checks != nil {
+		withJob(w)
+		rel.Spec.Checks = w.rel.Spec.Checks
+	}
+	return world.World{
+		Now:     start,
+		Release: rel,
+		Workloads: world.Workloads{
+			Jobs: anyOf(t, "jobs", nil, []world.Job{{
+				Name: "j", UID: anyText(t), Task: world.Task{Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t)}, Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
+				Suspended: rapid.Bool().Draw(t, "suspended"), Foreign: rapid.Bool().Draw(t, "foreign"), Terminating: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
+			}}),
+			Blue:  anyWorkload(t),
+			Green: anyWorkload(t),
+		},
+		Protection: world.Protection{
+			Namespace: world.NamespaceInspection{Passed: true},
+			SelfTest:  world.SelfTest{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
+		},
+		Newest: world.Newest{
+			Spec:         resolved.From(rel.Spec, resolved.Objects{}),
+			RevisionHash: anyText(t),
+			SpecProblems: anyOf(t, "problems", nil, nil, []string{"x"}),
+		},
+		Operator: world.Operator{Cluster: anyOf(t, "cluster", "", "c1")},
+		Permission: world.Permission{
+			Policies:           anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
+			BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
+			BreakGlassReviews:  anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", ID: anyText(t), User: "bob"}}),
+			Votes:              anyOf(t, "votes", nil, []approval.Vote{{Slot: "s"}}),
+			Authors:            world.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
+		},
+		Routing: world.Routing{
+			UnusedPreviews: anyOf(t, "strays", nil, []world.Preview{{Name: "x", Exists: true}}, []world.Preview{{Name: "x", Foreign: true}}),
+			Services:       anyOf(t, "services", nil, []world.Service{anyService(t, "shop")}, []world.Service{anyService(t, "shop"), anyService(t, "admin")}),
+		},
+	}
+}

@@ -1,0 +1,117 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"maps"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// IsNarrowingSelectors reports whether a Service has yet to select only the old Pods. Until then, a new Pod with their labels
+// would get traffic.
+//
+//guard:i1
+func (t *State) IsNarrowingSelectors() bool { return t.narrowingSelectors }
+
+// selectorOfOldPods returns the selector with which a Service reaches only the Pods of the adopted Deployment, or nil if it
+// never selected them.
+func selectorOfOldPods(adopted *v1alpha1.AdoptedStatus, svc *world.Service) map[string]string {
+	selector := adopted.Selector(svc.Name)
+	if selector == nil || adopted.PodTemplateHash == "" {
+		return selector
+	}
+	return servicespec.Join(selector, map[string]string{servicespec.HashLabel: adopted.PodTemplateHash})
+}
+
+// Before the first promotion, a Service selects the Pods of the adopted Deployment by labels that the candidate has too.
+// narrowSelectorIfNeeded adds the pod-template-hash of these old Pods to the selector, so the Service keeps its endpoints
+// and gets no new ones. It reports whether the Service still lacks that selector.
+//
+//guard:i1
+func (t *State) narrowSelectorIfNeeded(adopted *v1alpha1.AdoptedStatus, svc *world.Service) bool {
+	narrowed := selectorOfOldPods(adopted, svc)
+	if t.active != nil || narrowed[servicespec.HashLabel] == "" {
+		return false
+	}
+	if maps.Equal(svc.Selector, narrowed) || svc.Unrouted || selectsBlueOrGreen(svc) {
+		return false
+	}
+
+	t.narrowingSelectors = true
+	switch {
+	case svc.Owner != "":
+		t.epoch = t.nextEpoch()
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: narrowed, Epoch: t.epoch})
+	case svc.InIndex && svc.ForeignEndpoints == "":
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: narrowed})
+	}
+	return true
+}
+
+// followManifests keeps the Services such that tools can apply their manifests, and see no difference afterwards.
+// It changes no endpoints.
+func (t *State) followManifests() {
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		if preview := svc.Preview; !preview.Foreign && preview.Manifest.OperatorEntry > 0 {
+			t.out.DoLater(effect.DisownFields{Service: preview.Name, Entry: preview.Manifest.OperatorEntry})
+		}
+		if svc.Owner != t.in.Release.Name || !t.in.NamesService(t.active, svc.Name) || t.takingOwnership {
+			continue
+		}
+		if selector := t.selectorWithManifestKeys(svc); !maps.Equal(selector, svc.Selector) {
+			t.out.DoLater(effect.AlignSelector{Seen: svc.Seen(), With: selector})
+		} else if svc.Manifest.OperatorEntry > 0 {
+			t.out.DoLater(effect.DisownFields{Service: svc.Name, Entry: svc.Manifest.OperatorEntry})
+		}
+	}
+}
+
+// selectorWithManifestKeys returns the selector that a Service of the active revision should have: the keys of the operator, and
+// each key of its manifest that the active Pods have. For any other Service, it returns the current selector.
+//
+// While new ports wait for their approval, the selector has no key of the manifest. Helm 3 sends nothing for a manifest that the
+// Service matches, so it could not withdraw those ports otherwise.
+func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
+	if !t.active.Routes(svc.Name) || !svc.HasOwnerAndEpoch || !svc.Selects(&t.active.RevisionStatus) {
+		return svc.Selector
+	}
+	needsRepair := !t.in.Deployment(svc.Color).Exists || t.in.SelectorMissesPods(svc.Selector, svc.Color)
+	if svc.Worker == "" && needsRepair {
+		return svc.Selector
+	}
+	_, operatorKeys := servicespec.Split(svc.Selector)
+	if t.in.AwaitsPorts(svc) {
+		return operatorKeys
+	}
+	return servicespec.Join(t.in.ManifestKeysIn(&t.active.RevisionStatus, svc), operatorKeys)
+}
+
+// manifestKeysAfter returns the keys of its manifest that a Service keeps in a switch. During an overlap, the Pods of both
+// colors must have them.
+func (t *State) manifestKeysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[string]string {
+	keys := t.in.ManifestKeysIn(&sw.To, svc)
+	if sw.OverlapSeconds > 0 && svc.Worker == "" {
+		return t.in.SelectorKeysFor(keys, sw.To.Color.Other())
+	}
+	return keys
+}
+
+// orphanService gives back a Service that the spec no longer names. If the operator has withheld the selector of its manifest,
+// the Service gets that selector again, unless an unrouted Service would then select the candidate.
+//
+//guard:i1
+func (t *State) orphanService(svc *world.Service) {
+	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
+	wouldSelectCandidate := svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)
+	needsOwnSelector := svc.SelectorIsWithheld() || svc.Worker != ""
+	if needsOwnSelector && !wouldSelectCandidate {
+		orphan.Restore = svc.Manifest.Selector
+	}
+	t.out.DoLater(orphan)
+}

@@ -1,0 +1,53 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// Some load balancers send traffic to Pods directly, and learn new Pods late. For them, a switch
+// with an overlap takes two steps: the Services first select both colors, and after
+// overlapSeconds only the target. Both colors run promoted revisions.
+
+// overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports or workers
+// change, or if the Services already select both colors. It is also 0 if the color that loses the traffic has no ready Pod, or
+// if somebody changed its Deployment.
+//
+//guard:i4
+func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
+	from := t.active
+	if from == nil || from.Color == request.To.Color {
+		return 0
+	}
+	if !t.in.DeploymentIsUnchanged(from.RevisionStatus) || t.in.Deployment(from.Color).Ready == 0 {
+		return 0
+	}
+	preventsOverlap := func(svc world.Service) bool {
+		changesWorker := svc.Worker != v1alpha1.WorkerOf(request.To.Services, svc.Name) && from.Routes(svc.Name)
+		return svc.SelectsBothColors || changesWorker || world.PortsDiffer(request.To.Services, &svc)
+	}
+	if slices.ContainsFunc(t.in.Services, preventsOverlap) {
+		return 0
+	}
+	return max(from.OverlapSeconds, request.To.OverlapSeconds)
+}
+
+// ServiceOverlaps reports whether a Service selects both colors because the last switch has an overlap.
+//
+//guard:i4
+func (t *State) ServiceOverlaps(svc *world.Service) bool {
+	sw := t.Switch
+	hasOverlap := sw != nil && sw.CancelTime == nil && sw.OverlapSeconds > 0
+	return hasOverlap && svc.SelectsBothColors && svc.Epoch == sw.Epoch
+}
+
+// IsOverlapping reports whether any Service selects both colors.
+func (t *State) IsOverlapping() bool {
+	return slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return t.in.MayWriteSelector(&svc) && svc.SelectsBothColors })
+}

@@ -1,0 +1,210 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"fmt"
+	"maps"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// ManageServices takes ownership of the Services in the spec, and orphans those that
+// the Release no longer needs. It waits while a switch is in progress or requested.
+func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest) State {
+	t.active = routes.Active
+	t.switchIsRequested = request != nil
+	if t.IsSwitching() {
+		return t
+	}
+
+	if len(t.in.SpecProblems) == 0 && !t.in.AwaitsAdoption() && t.in.AdoptedDeployment.OtherWorkload == "" {
+		t.takeOwnership(routes.Adopted)
+		t.orphanServices()
+	}
+	t.manageRemovals()
+	t.followManifests()
+	t.out.WakeBy(t.canceledSwitchRoutesUntil()) // it depends on the epoch, which the calls above can raise
+	return t
+}
+
+// takeOwnership takes ownership of the Services before they select any revision.
+//
+//guard:i1
+func (t *State) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		if !t.in.MayWriteSelector(svc) || !v1alpha1.HasService(t.in.Spec.Written.Services, svc.Name) {
+			continue
+		}
+		if t.active.Routes(svc.Name) || t.in.JoinsActiveRevision(t.active, svc) {
+			continue // a switch writes this Service
+		}
+		if svc.Unrouted && svc.Owner != "" {
+			continue // it selects nothing until a promotion
+		}
+		if t.narrowSelectorIfNeeded(adopted, svc) {
+			continue
+		}
+		t.takeOwnershipOf(adopted, svc)
+	}
+}
+
+// takeOwnershipOf takes ownership of a Service that the active revision does not route. If its selector would match the Pods of
+// the candidate, the operator makes it match nothing. If the Service has other endpoints, that would be an outage, so people
+// have to change the selector.
+//
+// For example, the Pods of the first candidate have the label app=shop. The Release adopts no Deployment, and nobody owns the Service:
+//
+//	selector  endpoints   result
+//	app=old   any         the operator takes ownership, and keeps the selector
+//	app=shop  none        the operator takes ownership, and makes the Service select nothing
+//	app=shop  other Pods  the Release stalls with the reason SelectorConflict
+//
+//guard:i1
+func (t *State) takeOwnershipOf(adopted *v1alpha1.AdoptedStatus, svc *world.Service) {
+	selectsAllowedColor := svc.Color != "" && t.in.MayServe(t.active, svc.Color)
+	matchesCandidate := t.selectsCandidate(svc.Selector)
+	hasTraffic := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, selectorOfOldPods(adopted, svc))
+	if t.active.PromotedPorts()[svc.Name] != "" || t.in.WasApprovedWithOtherPorts(t.active, svc) {
+		// Somebody has created an approved Service again with other ports, and admission has left its selector in place.
+		// Treat it like a Service that would reach the candidate, and that has no traffic to lose.
+		matchesCandidate = true
+		hasTraffic = false
+	}
+
+	switch {
+	case !selectsAllowedColor && matchesCandidate && hasTraffic:
+		t.out.WakeBy(t.in.Now.Add(world.PollInterval))
+		t.out.Block(v1alpha1.ReasonSelectorConflict,
+			"The selector of Service %s matches the Pods of the candidate, which is not approved yet", svc.Name).
+			Advise("%s", t.selectorAdvice(svc))
+	case svc.Owner == "" && (!svc.InIndex || svc.ForeignEndpoints != ""):
+		// A later decision takes ownership, when the ReleaseIndex lists the Service and no object adds endpoints to it.
+	case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.in.AdoptedDeployment.Ready > 0:
+		// The old Pods still serve, by endpoints that Kubernetes left behind.
+		t.out.Block(v1alpha1.ReasonSelectorConflict,
+			"Service %s has no selector, so the operator cannot keep its traffic on the old Pods", svc.Name).
+			Advise("Add the selector to its manifest again")
+	case t.selectsUnpromotedWorker(svc):
+		t.epoch = t.nextEpoch()
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: svc.Manifest.Selector, Epoch: t.epoch})
+	case selectsAllowedColor, !matchesCandidate && len(svc.Selector) > 0:
+		// The selector can stay.
+		if svc.Owner == "" {
+			t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Epoch: svc.Epoch})
+		}
+	case selectsBlueOrGreen(svc) && adopted.Selector(svc.Name) != nil:
+		// Somebody made it select an unapproved revision instead of the adopted Deployment.
+		t.epoch = t.nextEpoch()
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: selectorOfOldPods(adopted, svc), Epoch: t.epoch})
+	case svc.Color != "" || svc.Owner != "":
+		t.unrouteService(svc)
+	default:
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Epoch: svc.Epoch, Unroute: true})
+	}
+}
+
+// selectsUnpromotedWorker reports whether an unfinished promotion has switched a Service to a worker, and the Service may have its own
+// selector again. That worker can end, while the old Pods of its Deployment still run.
+//
+//guard:i4
+func (t *State) selectsUnpromotedWorker(svc *world.Service) bool {
+	hasSafeSelector := len(svc.Manifest.Selector) > 0 && !t.selectsCandidate(svc.Manifest.Selector)
+	return svc.Worker != "" && svc.Owner != "" && !t.in.WasPromoted(t.active, svc) && hasSafeSelector
+}
+
+// writeOwnership adds the write, and notes that the Release does not own all its Services yet.
+func (t *State) writeOwnership(write effect.TakeOwnership) {
+	t.takingOwnership = true
+	t.out.DoLater(write)
+}
+
+// unrouteService makes a Service select nothing, after somebody made it select an unapproved revision.
+func (t *State) unrouteService(svc *world.Service) {
+	t.epoch = t.nextEpoch()
+	t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true, Epoch: t.epoch})
+}
+
+// selectsBlueOrGreen reports whether a Service selects one color, and not the adopted Deployment.
+//
+//guard:i1
+func selectsBlueOrGreen(svc *world.Service) bool {
+	return svc.Color != "" && svc.Color != v1alpha1.Adopted
+}
+
+// selectsCandidate reports whether a selector would match Pods of the candidate in either color.
+func (t *State) selectsCandidate(selector map[string]string) bool {
+	return t.in.MatchesCandidate(selector, t.in.Spec.BlueGreenTemplate().Labels)
+}
+
+// hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate. The Pods that a deleted Release has left
+// count as soon as the selector matches them, because their endpoints can appear before the operator's write arrives.
+func (t *State) hasOtherEndpoints(svc *world.Service) bool {
+	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
+		deployment := t.in.Deployment(color)
+		selectsOrphanedPods := deployment.Foreign && deployment.Ready > 0 && world.SelectorMatches(svc.Selector, deployment.Template.Labels)
+		if (svc.Endpoints.Of(color) > 0 || selectsOrphanedPods) && t.in.MayServe(t.active, color) {
+			return true
+		}
+	}
+	return svc.Endpoints.Other > 0
+}
+
+// orphanServices orphans Services that neither the spec nor the active revision names. If somebody made
+// such a Service select an unapproved revision, the operator first makes it select nothing.
+func (t *State) orphanServices() {
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		hasMovedToWorker := svc.Worker != "" && t.active.Routes(svc.Name) && t.in.NewestWorkerOf(svc) != ""
+		if hasMovedToWorker && svc.Preview.Exists && !svc.Preview.Foreign {
+			t.out.DoLater(effect.EndPreview(svc.Preview))
+		}
+		if svc.Owner != t.in.Release.Name || t.in.NamesService(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "" {
+			continue
+		}
+		selectsUnapprovedColor := selectsBlueOrGreen(svc) && !t.in.MayServe(t.active, svc.Color)
+		if svc.SelectsBothColors || selectsUnapprovedColor {
+			t.unrouteService(svc)
+			continue
+		}
+		if svc.Preview.Exists && !svc.Preview.Foreign {
+			t.out.DoLater(effect.EndPreview(svc.Preview))
+		}
+		t.orphanService(svc)
+	}
+	t.out.DeleteUnusedPreviews()
+}
+
+// OwnsServices reports whether the Release owns all Services of the spec.
+func (t *State) OwnsServices() bool {
+	if t.takingOwnership {
+		return false // the write can also correct the selector of a Service that the Release already owns
+	}
+	for _, ref := range t.in.Spec.Written.Services {
+		svc := t.in.Service(ref.Name)
+		if svc == nil || !t.in.MayWriteSelector(svc) || svc.Owner != t.in.Release.Name {
+			return false
+		}
+		if !svc.InIndex || svc.HasUnlabeledSlices {
+			return false // people can still add endpoints to it
+		}
+	}
+	return true
+}
+
+// selectorAdvice says how to keep a selector from matching the candidate.
+func (t *State) selectorAdvice(svc *world.Service) string {
+	if svc.OtherWorkload != "" {
+		return fmt.Sprintf("It also selects %s, which would lose its traffic. "+
+			"Give the Service a selector that matches only one of them, or remove it from spec.services", svc.OtherWorkload)
+	}
+	if t.in.MatchesCandidate(svc.Selector, nil) {
+		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: "+
+			"kubectl edit service %s -n %s", svc.Name, t.in.Release.Namespace)
+	}
+	return "Name the Deployment of its current Pods in spec.workloadRef, or give the Pod template other labels"
+}

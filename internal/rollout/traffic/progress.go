@@ -1,0 +1,193 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// updateSwitch updates status.switch from the state of the Services. If no case applies, RunSwitch patches the remaining Services.
+//
+//guard:i12
+func (t *State) updateSwitch() {
+	sw := t.SwitchInFlight()
+	if sw == nil {
+		t.fenceServices()
+		return
+	}
+	all, some := t.switchedServices(sw)
+	switch {
+	case sw.PatchTime != nil:
+		if !all {
+			sw.SettleTime = t.in.MicroTimestamp() // somebody changed a Service: a new switch repairs it
+			return
+		}
+		t.settleIfEndpointsFollow(sw)
+	case all && some:
+		t.completeSwitch(sw)
+	case !some && sw.Reason.Promotes():
+		t.cancelSwitch(sw)
+	}
+}
+
+// switchedServices reports whether all, and whether some, Services of a switch select the target. If somebody has deleted
+// each Service, all is true and some is false. So a switch is complete only if both are true.
+//
+//guard:i22
+func (t *State) switchedServices(sw *v1alpha1.SwitchStatus) (all, some bool) {
+	all = true
+	// If no Service can show that the switch has happened, it has happened unless its AuditRecord is still missing.
+	some = t.awaitsNoService(sw) && t.in.Audit.UnrecordedEpoch != sw.Epoch
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		if t.switchAppliesTo(sw, svc) {
+			all = all && hasSwitched(svc, sw)
+			some = some || hasSwitched(svc, sw)
+		}
+	}
+	return all, some
+}
+
+// awaitsNoService reports whether a switch has no Service to wait for. That also holds for a rollback or a repair
+// after somebody has replaced each Service of the active revision with one that has other ports.
+func (t *State) awaitsNoService(sw *v1alpha1.SwitchStatus) bool {
+	if t.in.HasNoColors() { // Its workers can roll back without their Services.
+		return len(sw.To.Services) == 0 || !sw.Reason.Promotes()
+	}
+	isAwaited := func(ref v1alpha1.RoutedService) bool {
+		svc := t.in.Service(ref.Name)
+		return svc == nil || !svc.Exists || t.switchAppliesTo(sw, svc)
+	}
+	return !sw.Reason.Promotes() && !slices.ContainsFunc(sw.To.Services, isAwaited)
+}
+
+// SomeServicesHaveSwitched reports whether some Services already select the target of the switch in progress.
+func (t *State) SomeServicesHaveSwitched(routes effect.Routes) bool {
+	withRoutes := *t
+	withRoutes.active = routes.Active
+	_, some := withRoutes.switchedServices(t.Switch)
+	return some
+}
+
+// completeSwitch notes in the status that all Services select the target. The target of a promotion is then the active revision.
+func (t *State) completeSwitch(sw *v1alpha1.SwitchStatus) {
+	sw.PatchTime = t.in.MicroTimestamp()
+	if since := t.in.PostponedSince; since.After(sw.StartTime.Time) {
+		// An earlier decision has already seen the switched Services, but the operator postponed its write of the status.
+		sw.PatchTime.Time = since.Truncate(time.Microsecond)
+	}
+	t.recordSwitchEvents(sw)
+
+	t.CompletedSwitch = sw
+	t.addToHistory(sw)
+	if sw.Reason.Promotes() {
+		t.active = &v1alpha1.ActiveStatus{RevisionStatus: sw.To}
+	}
+	t.settleIfEndpointsFollow(sw)
+}
+
+// recordSwitchEvents reports a completed switch. The event is a warning unless the switch belongs to an ordinary release.
+func (t *State) recordSwitchEvents(sw *v1alpha1.SwitchStatus) {
+	selected := string(sw.To.Color)
+	if sw.OverlapSeconds > 0 {
+		selected = fmt.Sprintf("both colors for %s, and then %s", wording.Seconds(sw.OverlapSeconds), selected)
+	}
+	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, wording.ShortDigest(sw.To.Digest), sw.Epoch, sw.Reason)
+	if t.in.HasNoColors() {
+		message = fmt.Sprintf("The workers and CronJobs follow %s (epoch %d, %s)", wording.ShortDigest(sw.To.Digest), sw.Epoch, sw.Reason)
+	}
+	if sw.Reason == v1alpha1.SwitchPromote {
+		message += fmt.Sprintf(". %s approved revision %d", text.List(sw.To.Approvers), sw.To.RevisionNumber)
+	}
+
+	switch sw.Reason {
+	case v1alpha1.SwitchPromote, v1alpha1.SwitchEndOverlap, v1alpha1.SwitchJoin:
+		t.out.RecordEvent(effect.EventTrafficSwitched, text.Clip(message, 1024))
+	default:
+		t.out.RecordWarningEvent(effect.EventTrafficSwitched, text.Clip(message, 1024))
+	}
+	if sw.Reason == v1alpha1.SwitchRepair {
+		t.out.RecordWarningEvent(effect.EventSelectorRepaired, sw.Message)
+	}
+}
+
+// settleIfEndpointsFollow ends a switch once the endpoints follow the selectors.
+func (t *State) settleIfEndpointsFollow(sw *v1alpha1.SwitchStatus) {
+	if !t.endpointsFollow(sw) {
+		return
+	}
+	sw.SettleTime = t.in.MicroTimestamp()
+	if sw.OverlapSeconds == 0 && !t.in.HasNoColors() {
+		t.out.RecordEvent(effect.EventTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
+	}
+}
+
+// endpointsFollow reports whether all endpoints of the Services belong to the target of a switch or, during an overlap, to
+// either color. It is false if all Services are missing.
+func (t *State) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
+	followed := t.awaitsNoService(sw)
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		if !t.switchAppliesTo(sw, svc) {
+			continue
+		}
+		minEndpoints := 1
+		if svc.Unrouted || t.in.IsScaledToZero() {
+			minEndpoints = 0 // it has no endpoints on purpose
+		}
+		endpoints := svc.Endpoints
+		if svc.SelectsBothColors {
+			endpoints = endpoints.Without(sw.To.Color.Other())
+		}
+		follows := endpoints.AllBelongTo(sw.To.Color, minEndpoints)
+		if svc.Worker != "" { // A switch waits for no worker.
+			follows = endpoints.Blue+endpoints.Green == 0
+		}
+		if svc.ForeignEndpoints != "" || !follows {
+			return false
+		}
+		followed = true
+	}
+	return followed
+}
+
+// forwardingDelay is how long nodes may send connections to removed endpoints. kube-proxy updates its
+// rules at most once a second.
+const forwardingDelay = 3 * time.Second
+
+// CanReach reports whether a color can still get traffic. If so, its Pods must stay. This is the
+// case while a Service selects it or has endpoints in it, and until the nodes follow.
+//
+//guard:i2
+func (t *State) CanReach(color v1alpha1.Color) bool {
+	return t.in.ColorIsInUse(color) || t.HasJustLeft(color)
+}
+
+// HasJustLeft reports whether traffic left a color so recently that nodes may still send some.
+//
+//guard:i2
+func (t *State) HasJustLeft(color v1alpha1.Color) bool {
+	return !t.in.HasPassed(t.forwardsUntil()) && *t.Switch.From == color
+}
+
+// forwardsUntil returns until when nodes may send traffic to the color that the last switch left, or zero.
+//
+//guard:i2
+func (t *State) forwardsUntil() time.Time {
+	sw := t.Switch
+	if sw == nil || sw.SettleTime == nil || t.in.HasNoColors() {
+		return time.Time{}
+	}
+	if sw.From == nil || *sw.From == sw.To.Color {
+		return time.Time{} // the traffic has left no color
+	}
+	return sw.SettleTime.Add(forwardingDelay)
+}

@@ -1,0 +1,65 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/pruning"
+)
+
+// The removal of a Service waits for the promotion, like each other change. For example, an upgrade removes a worker with its Service:
+//
+//	what happens          the Service
+//	Helm upgrades         stays, because its marks tell Helm not to prune it
+//	people promote that   stays for a rollback, but people may delete it now
+//	the observation ends  is deleted by the operator, because the Helm release no longer has it
+
+// manageRemovals tells people and tools which Services they may delete, and deletes those that a tool has left.
+//
+//guard:i2
+func (t *State) manageRemovals() {
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		if svc.Owner != t.in.Release.Name {
+			continue
+		}
+		mark := effect.MarkService{Seen: svc.Seen(), Deletable: t.isDeletable(svc)}
+		switch {
+		case !t.active.Routes(svc.Name):
+		case !t.in.MayPrune(t.active, svc):
+			mark.Annotations = svc.Marks.Addition()
+		case len(svc.Marks.Added) == 0:
+		case svc.Presence == pruning.Unread:
+			t.out.WakeBy(t.in.Now.Add(world.PollInterval))
+		case svc.Presence == pruning.Gone:
+			t.out.DoLater(effect.PruneService(svc))
+			continue
+		default:
+			mark.Annotations = svc.Marks.Removal()
+		}
+		if svc.Deletable != mark.Deletable || len(mark.Annotations) > 0 {
+			t.out.DoLater(mark)
+		}
+	}
+}
+
+// isDeletable reports whether people may delete a Service without a further role. They may if the approved spec no longer
+// names it, or if it belongs to a worker that has never been promoted.
+//
+//guard:i2
+func (t *State) isDeletable(svc *world.Service) bool {
+	isInSpec := v1alpha1.HasService(t.in.Spec.Written.Services, svc.Name)
+	if t.active != nil && slices.Contains(t.active.RemovedServices, svc.Name) {
+		return svc.Deletable || !isInSpec
+	}
+	if t.active == nil && t.in.RevisionOfDeletedRelease.Digest != "" {
+		return svc.Deletable
+	}
+	wasRouted := t.active.PromotedPorts()[svc.Name] != "" || svc.Color != ""
+	return !wasRouted && (svc.Deletable || t.in.NewestWorkerOf(svc) != "")
+}

@@ -1,0 +1,198 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package traffic
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// storeBreakGlassUse stores in the status who used break-glass for a switch, and that another user has to review it.
+//
+//guard:i1
+func (t *State) storeBreakGlassUse(sw *v1alpha1.SwitchStatus, request *approval.BreakGlassRequest) {
+	sw.To.BreakGlassID = request.ID
+	sw.BreakGlass = &v1alpha1.BreakGlassUse{
+		ID:       request.ID,
+		By:       request.User,
+		SecondBy: request.SecondUser(),
+		Ticket:   text.Clip(request.Ticket, 64),
+		Reason:   text.Clip(request.Reason, 512),
+	}
+	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", request.Requesters(), request.Ticket, request.Reason), 1024)
+
+	pending := t.newPendingReview(sw.To.Digest, sw.To.Authors, request)
+	if i := t.indexOfPendingReview(request.ID); i >= 0 {
+		t.PendingReviews[i].Authors = pending.Authors
+	} else {
+		t.PendingReviews = append(t.PendingReviews, pending)
+	}
+	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
+		"%s used break-glass to promote %s (%q: %q). Another approver has to review this: %s",
+		request.Requesters(), wording.ShortDigest(sw.To.Digest), request.Ticket, request.Reason, t.in.PluginCommand("review")))
+}
+
+func (t *State) newPendingReview(digest string, authors []string, request *approval.BreakGlassRequest) v1alpha1.PendingReview {
+	return v1alpha1.PendingReview{
+		ID:       request.ID,
+		Digest:   digest,
+		By:       request.User,
+		SecondBy: request.SecondUser(),
+		Ticket:   text.Clip(request.Ticket, 64),
+		Reason:   text.Clip(request.Reason, 512),
+		Authors:  currentAuthors(t.in, digest, authors),
+		DueTime:  *world.WholeSeconds(t.in.Now.Add(approval.ReviewWithin(t.in.Policies))),
+	}
+}
+
+// indexOfPendingReview returns the position of a use of break-glass among the pending reviews, or -1.
+func (t *State) indexOfPendingReview(id string) int {
+	return slices.IndexFunc(t.PendingReviews, func(pending v1alpha1.PendingReview) bool { return pending.ID == id })
+}
+
+// currentAuthors returns the authors of a digest together with the contributors of the candidate, if the candidate has that digest.
+// It also reads the attestations of this decision, because an attestation can arrive after the break-glass, and together with a review.
+//
+//guard:i6
+func currentAuthors(in *world.World, digest string, authors []string) []string {
+	candidate := in.Release.Status.Candidate
+	switch {
+	case candidate == nil || candidate.Digest != digest:
+		return slices.Clone(authors)
+	case candidate.RevisionHash != in.RevisionHash: // the spec has other images now
+		return withContributors(authors, candidate.Contributors)
+	}
+	provenance := in.TraceProvenance(candidate, in.Release.Status.Active)
+	return withContributors(authors, provenance.Contributors(candidate.Contributors))
+}
+
+// inheritPendingReviews gives a new Release the pending reviews of a deleted Release with the same name. Its first status has them.
+//
+//guard:i17
+func (t *State) inheritPendingReviews() {
+	if t.in.Release.HasOwnStatus() {
+		return
+	}
+	for _, review := range t.in.ReviewsOfDeletedRelease {
+		if t.indexOfPendingReview(review.ID) < 0 { // a backup can have it too
+			t.PendingReviews = append(t.PendingReviews, *review.DeepCopy())
+		}
+	}
+}
+
+func withContributors(authors []string, contributors []v1alpha1.Contributor) []string {
+	authors = slices.Clone(authors)
+	for _, contributor := range contributors {
+		if !slices.Contains(authors, contributor.Account) {
+			authors = append(authors, contributor.Account)
+		}
+	}
+	return authors
+}
+
+// RequireReviewOfStart requires a review if break-glass starts code of the candidate in one of these actions. The review
+// is required even if somebody aborts the candidate before the switch.
+//
+//guard:i21
+func RequireReviewOfStart(t State, candidate *v1alpha1.CandidateStatus, actions []effect.Action) State {
+	start := effect.FindVerifyGate(actions)
+	if start == nil || start.BreakGlass == nil {
+		return t
+	}
+	pending := t.newPendingReview(candidate.Digest, withContributors(candidate.Authors, candidate.Contributors), start.BreakGlass)
+	if ReviewOf(t.in, pending) != nil {
+		return t
+	}
+
+	t.PendingReviews = slices.Clone(t.PendingReviews) // the caller's State must not change
+	if i := t.indexOfPendingReview(pending.ID); i >= 0 {
+		t.PendingReviews[i].Started = true
+		return t
+	}
+	pending.Started = true
+	t.PendingReviews = append(t.PendingReviews, pending)
+	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
+		"%s used break-glass to start %s (%q: %q). Another approver has to review this: %s",
+		pending.Requesters(), wording.ShortDigest(candidate.Digest), pending.Ticket, pending.Reason, t.in.PluginCommand("review")))
+	return t
+}
+
+// forgetReview removes the review of a canceled switch, unless its use of break-glass has started code, or may have moved traffic.
+//
+//guard:i21
+func (t *State) forgetReview(use *v1alpha1.BreakGlassUse, mayHaveMoved bool) {
+	i := t.indexOfPendingReview(use.ID)
+	switch {
+	case i < 0:
+		return
+	case mayHaveMoved:
+		t.PendingReviews[i].Started = true
+	case !t.PendingReviews[i].Started:
+		remaining := slices.Delete(t.PendingReviews, i, i+1)
+		t.PendingReviews = append([]v1alpha1.PendingReview(nil), remaining...) // nil if it was the last one
+	}
+}
+
+// updatePendingReviews removes reviewed uses of break-glass from the status, and reports overdue reviews.
+func (t *State) updatePendingReviews() {
+	var stillPending []v1alpha1.PendingReview
+	for _, pending := range t.PendingReviews {
+		pending.Authors = currentAuthors(t.in, pending.Digest, pending.Authors)
+		if review := ReviewOf(t.in, pending); review != nil {
+			t.markReviewed(pending, review.User)
+			continue
+		}
+
+		t.out.WakeBy(pending.DueTime.Time)
+		if !pending.Overdue && t.in.HasPassed(pending.DueTime.Time) {
+			pending.Overdue = true
+			t.out.RecordWarningEvent(effect.EventReviewOverdue, fmt.Sprintf(
+				"The review of the break-glass by %s (%q) is overdue. To review it: %s",
+				pending.Requesters(), pending.Ticket, t.in.PluginCommand("review")))
+		}
+		stillPending = append(stillPending, pending)
+	}
+	t.PendingReviews = stillPending
+}
+
+// ReviewOf returns the review of a use of break-glass by an eligible person, or nil.
+//
+//guard:i1
+func ReviewOf(in *world.World, pending v1alpha1.PendingReview) *approval.BreakGlassReview {
+	for _, review := range in.BreakGlassReviews {
+		if review.Invalid != "" || review.ID == "" || review.ID != pending.ID {
+			continue
+		}
+		subject := approval.Subject{Authors: currentAuthors(in, pending.Digest, pending.Authors), People: in.People}
+		if ok, _ := approval.MayReview(in.Policies, subject, pending.Users(), review.User, review.Groups, review.Permitted...); ok {
+			return &review
+		}
+	}
+	return nil
+}
+
+// markReviewed stores the reviewer in the switch and in the history.
+func (t *State) markReviewed(pending v1alpha1.PendingReview, reviewer string) {
+	mark := func(use *v1alpha1.BreakGlassUse) {
+		if use != nil && use.ID == pending.ID {
+			use.ReviewedBy = reviewer
+			use.ReviewTime = t.in.TimestampPtr()
+		}
+	}
+	for i := range t.History {
+		mark(t.History[i].BreakGlass)
+	}
+	if t.Switch != nil {
+		mark(t.Switch.BreakGlass)
+	}
+	t.out.RecordEvent(effect.EventBreakGlassReviewed,
+		fmt.Sprintf("%s reviewed the break-glass by %s (%q)", reviewer, pending.Requesters(), pending.Ticket))
+}

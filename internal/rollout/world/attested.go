@@ -1,0 +1,94 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/provenance"
+	"github.com/countersign/countersign/internal/workload/manifests"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// Manifests returns the normal form of the newest revision, to compare it with attestations.
+//
+//guard:i6
+func (w *World) Manifests() manifests.Live {
+	in := manifests.Input{Spec: w.Spec, Config: w.Config.Wanted, CheckTemplates: w.CheckTemplates, Ports: map[string][]corev1.ServicePort{}}
+	in.Routes = w.SpecServices()
+	for _, ref := range in.Routes {
+		if svc := w.Service(ref.Name); svc != nil && svc.Exists {
+			in.Ports[ref.Name] = w.ApprovedPorts(ref)
+		}
+	}
+	return manifests.Of(in)
+}
+
+// RequiresManifests reports whether a policy requires an attestation of the manifests.
+func (w *World) RequiresManifests() bool { return slices.ContainsFunc(w.Policies, requiresManifests) }
+
+func requiresManifests(p approval.Policy) bool {
+	return p.Attestations != nil && p.Attestations.Manifests
+}
+
+// manifestsSubject describes the manifests of the newest revision for package provenance.
+//
+//guard:i6
+func (w *World) manifestsSubject() provenance.Subject {
+	live := w.Manifests()
+	name := manifests.SubjectName(w.Release.Namespace, w.Release.Name)
+	return provenance.Subject{
+		Name: v1alpha1.ManifestsSubject, Repository: v1alpha1.ManifestsSubject, Flag: "--manifests FILE -n " + w.Release.Namespace,
+		Required: func(a *v1alpha1.Attestations) bool { return a.Manifests },
+		Matches: func(s *attestation.Statement) (about bool, difference string) {
+			if !slices.ContainsFunc(s.Subject, func(subject attestation.Subject) bool { return subject.Name == name }) {
+				return false, ""
+			}
+			return true, live.Difference(s.Predicate.Manifests)
+		},
+	}
+}
+
+// FromGit is the part of a revision whose authors an attestation of its manifests names. It does not matter who applied that part.
+type FromGit struct {
+	// Release is true if there is such an attestation.
+	Release bool
+	// Objects are the ConfigMaps, Services and workloadRefs that it has.
+	Objects []v1alpha1.ConfigRef
+}
+
+// Has reports whether the attested manifests have an object.
+func (g FromGit) Has(kind v1alpha1.ConfigKind, name string) bool {
+	return slices.Contains(g.Objects, v1alpha1.ConfigRef{Kind: kind, Name: name})
+}
+
+// FromGit returns what the matching attestations for some policies say about the newest revision. It ignores one that lacks
+// the commit of the active revision. Such an attestation can be old, and it does not name who chose that commit.
+//
+//guard:i6
+func (w *World) FromGit(active *v1alpha1.ActiveStatus, policies ...approval.Policy) (g FromGit) {
+	if !w.RequiresManifests() {
+		return g
+	}
+	subject := w.manifestsSubject()
+	activeCommit := ""
+	if active != nil {
+		activeCommit = active.Commits[v1alpha1.ManifestsSubject]
+	}
+	for _, found := range w.Attestations.Found {
+		signed := slices.ContainsFunc(policies, func(p approval.Policy) bool { return requiresManifests(p) && found.SignedFor(p) })
+		isActiveCommit := func(change v1alpha1.Change) bool { return change.Commit == activeCommit }
+		followsActive := activeCommit == "" || slices.ContainsFunc(found.Statement.Predicate.Changes, isActiveCommit)
+		if !signed || !followsActive {
+			continue
+		}
+		if about, difference := subject.Matches(found.Statement); about && difference == "" {
+			g = FromGit{Release: true, Objects: append(g.Objects, manifests.Covered(found.Statement.Predicate.Manifests)...)}
+		}
+	}
+	return g
+}

@@ -1,0 +1,197 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+)
+
+// Config describes the ConfigMaps and Secrets of the newest revision.
+type Config struct {
+	// Wanted are the copies that the Pod templates of the spec need.
+	Wanted []v1alpha1.ConfigCopy
+	// Live are the originals that Pods use without a copy.
+	Live []v1alpha1.ConfigRef
+	// Missing lists what people have to fix before the operator can copy them. Each message
+	// names the field and the remedy.
+	Missing []string
+}
+
+// Original is a ConfigMap or Secret that people wrote.
+type Original struct {
+	configcopy.Found
+	// Hook is nil unless a tool creates the object as a hook.
+	Hook *HookWrite
+	// StoredIn names the Secret that stores such a hook, if the tool has deleted the object. It is empty otherwise.
+	StoredIn string
+}
+
+// ConfigChange is an object whose content differs between the newest and the active revision.
+type ConfigChange struct {
+	// Source has the hash of the newest content.
+	v1alpha1.Source
+	// ActiveHash is empty if the active revision does not use the object.
+	ActiveHash string
+	// Absent is true if the object is optional, and somebody has deleted it.
+	Absent bool
+}
+
+// ChangedConfig returns the ConfigMaps and Secrets with other data than in the active revision. Before
+// the first promotion, those of the adopted Deployment are among them, because a rollback uses them.
+//
+//guard:i6
+func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
+	had := map[v1alpha1.ConfigRef]v1alpha1.ConfigCopy{}
+	if active != nil {
+		for _, c := range active.Config {
+			had[c.Original()] = c
+		}
+	}
+	for _, c := range w.NewConfig() {
+		ref := c.Original()
+		before := had[ref]
+		if before == c { // the revision covers all fields, so each difference has an author
+			continue
+		}
+		if c.Absent && !w.promotedRevisionHas(active, ref) { // nobody wrote it, and nobody deleted it
+			continue
+		}
+		change := ConfigChange{Source: v1alpha1.Source{ConfigRef: ref, Hash: c.Hash}, Absent: c.Absent}
+		if !before.Absent {
+			change.ActiveHash = w.Secrets.Synced(before)
+		}
+		changed = append(changed, change)
+	}
+	return append(changed, w.changedPorts(active)...)
+}
+
+// promotedRevisionHas reports whether the active or the previous revision has the data of a ConfigMap or Secret.
+//
+//guard:i6
+func (w *World) promotedRevisionHas(active *v1alpha1.ActiveStatus, ref v1alpha1.ConfigRef) bool {
+	revisions := w.Release.Status.PromotedRevisions()
+	if active != nil { // this decision may have promoted it
+		revisions = append(revisions, &active.RevisionStatus)
+	}
+	hasData := func(c v1alpha1.ConfigCopy) bool { return c.Kind == ref.Kind && c.Name == ref.Name && !c.Absent }
+	return slices.ContainsFunc(revisions, func(r *v1alpha1.RevisionStatus) bool { return slices.ContainsFunc(r.Config, hasData) })
+}
+
+// NewConfig returns the copies that the next approval covers: those of the spec, and those of the revision that arrived.
+func (w *World) NewConfig() []v1alpha1.ConfigCopy {
+	if w.InitialRevision == nil {
+		return w.Config.Wanted
+	}
+	return slices.Concat(w.Config.Wanted, w.InitialRevision.Config)
+}
+
+// Copy is a copy, or a foreign object with its name.
+type Copy struct {
+	v1alpha1.ConfigRef
+	UID, ResourceVersion string
+	// Foreign is true when it does not carry the Release's label.
+	Foreign bool
+	// Unused is true when the operator has marked it as unused.
+	Unused bool
+	// Hash of its data, before any rotation. Empty if nothing needs the copy.
+	Hash string
+	// Unread is true when the operator could not read its data. Then the copy is neither valid
+	// nor known to be lost.
+	Unread bool
+}
+
+// CopyOf returns the object with the name of a copy, or nil.
+func (w *World) CopyOf(c v1alpha1.ConfigCopy) *Copy {
+	return Find(w.Copies, func(have *Copy) bool { return have.Kind == c.Kind && have.Name == c.Copy })
+}
+
+// CopyIsUsable reports whether a copy exists, has the expected data and is in use.
+//
+//guard:i1
+func (w *World) CopyIsUsable(c v1alpha1.ConfigCopy) bool {
+	have := w.CopyOf(c)
+	if have == nil || have.Foreign || have.Unused {
+		return false
+	}
+	return c.Hash != "" && have.Hash == c.Hash
+}
+
+// CopiesAreUsable reports whether all copies of a revision are valid.
+func (w *World) CopiesAreUsable(config []v1alpha1.ConfigCopy) bool {
+	return !slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool { return !w.CopyIsUsable(c) })
+}
+
+// References are the ConfigMaps and Secrets that the templates of colors use.
+func (w *World) References(colors ...v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
+	for _, color := range colors {
+		for _, source := range configcopy.Sources(w.Deployment(color).Template) {
+			refs = append(refs, source.ConfigRef)
+		}
+	}
+	return refs
+}
+
+// KnownRevision identifies a revision of the status by its hash, and has its copies.
+type KnownRevision struct {
+	Hash   string
+	Config []v1alpha1.ConfigCopy
+}
+
+// KnownRevisions returns the revisions in a status. Rotations can make several of them equal to the spec, and then
+// the first one counts. A halted candidate is first, so that it stays halted.
+func (w *World) KnownRevisions(st *v1alpha1.ReleaseStatus) (known []KnownRevision) {
+	for _, r := range st.PromotedRevisions() {
+		known = append(known, KnownRevision{r.RevisionHash, r.Config})
+	}
+	if c := st.Candidate; c != nil {
+		at := 0
+		if st.Active != nil && c.Halted == nil {
+			at = 1
+		}
+		known = slices.Insert(known, at, KnownRevision{c.RevisionHash, c.Config})
+	}
+	if previous := w.PreviousOfDeletedRelease(); previous != nil {
+		known = append(known, KnownRevision{previous.RevisionHash, previous.Config})
+	}
+	if arrived := w.StoredRevision(st.Arrived); arrived != nil {
+		known = append(known, KnownRevision{arrived.Hash(), arrived.Config})
+	}
+	return known
+}
+
+// NeededCopies returns the copies that the next approval covers, and those of the revisions in a status.
+func (w *World) NeededCopies(st *v1alpha1.ReleaseStatus) sets.Set[v1alpha1.ConfigRef] {
+	needed := sets.New[v1alpha1.ConfigRef]()
+	for _, known := range append(w.KnownRevisions(st), KnownRevision{Config: w.NewConfig()}) {
+		for _, c := range known.Config {
+			needed.Insert(v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy})
+		}
+	}
+	return needed
+}
+
+// RotatingCopies returns the rotating copies of all known revisions, each once.
+func (w *World) RotatingCopies() (copies []v1alpha1.ConfigCopy) {
+	for _, revision := range w.KnownRevisions(&w.Release.Status) {
+		for _, c := range revision.Config {
+			if c.Rotates && !slices.Contains(copies, c) {
+				copies = append(copies, c)
+			}
+		}
+	}
+	return copies
+}
+
+// RotationPending reports whether the operator is about to write new values into one of the copies.
+func (w *World) RotationPending(config []v1alpha1.ConfigCopy) bool {
+	return slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool {
+		d, _ := w.Secrets.Difference(c)
+		return len(d.Rotated) > 0
+	})
+}

@@ -1,0 +1,108 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/workload/hook"
+)
+
+// Hooks describes the Jobs that Helm or Argo CD creates before the rest of an apply.
+type Hooks struct {
+	// InNamespace are all hook Jobs that the operator has stored. OfSteps has the newest one for each step that names a hook.
+	InNamespace, OfSteps []hook.Stored
+	// OfOtherReleases names the hooks that the other Releases of the namespace use. It is read only for a deletion.
+	OfOtherReleases []*v1alpha1.HookRef
+	// Writes identifies the Jobs of OfSteps, by the name in the workloadRef of their step.
+	Writes map[string]HookWrite
+	// Runs are the hook Jobs with Pods that the apply of these steps can still wait for. apply.HooksToWatch names them.
+	Runs []HookRun
+}
+
+// HookWrite is one creation of a hook by a tool. A tool creates its hooks again in each apply, so the UID changes even if Hash does not.
+type HookWrite struct {
+	UID, Hash string
+	Time      time.Time
+}
+
+// HookRun is a hook Job that exists, and that no step holds. With the zero value, the Job runs or the operator could not read it.
+type HookRun struct {
+	Done, Succeeded bool
+	// CompletionTime is when the Job has succeeded, or zero.
+	CompletionTime time.Time
+}
+
+// Apply is what package apply has found out about the writes of the latest apply.
+type Apply struct {
+	// HookHashes has the hook.Hash of each Job of Spec.Hooks, by the name in its workloadRef.
+	HookHashes map[string]string
+	// Kept are the hooks, ConfigMaps and Secrets that the revision takes from a known revision. The receipts in the cluster
+	// are about other content, or are gone.
+	Kept []v1alpha1.ConfigRef
+	// UsedHooks is the next status.usedHooks.
+	UsedHooks string
+	// HooksAreAhead is true if new hooks have arrived, but the rest of their apply has not. The spec then keeps its earlier hooks.
+	HooksAreAhead bool
+	// SettlesAt is until when that rest can follow. It is zero if the apply has failed.
+	SettlesAt time.Time
+}
+
+// IsHook reports whether a tool creates an object of the newest revision again in each apply.
+func (w *World) IsHook(ref v1alpha1.ConfigRef) bool {
+	return ref.Kind == v1alpha1.JobKind || w.Originals[ref].Hook != nil || slices.Contains(w.Apply.Kept, ref)
+}
+
+// ConfigOfHooks returns the ConfigMaps and Secrets that are hooks. If the tool has deleted such an object, the value is the
+// Secret that stores it.
+func (w *World) ConfigOfHooks() map[v1alpha1.ConfigRef]string {
+	storedIn := map[v1alpha1.ConfigRef]string{}
+	for _, c := range w.NewConfig() {
+		if w.IsHook(c.Original()) {
+			storedIn[c.Original()] = w.Originals[c.Original()].StoredIn
+		}
+	}
+	return storedIn
+}
+
+// hookSources identifies the hook Jobs of the spec, and their content.
+//
+//guard:i1
+func (w *World) hookSources() (sources []v1alpha1.Source) {
+	for _, use := range w.Spec.Written.HookUses() {
+		source := v1alpha1.Source{ConfigRef: use.WorkloadRef.Source(), Hash: w.Apply.HookHashes[use.WorkloadRef.Name]}
+		if source.Hash != "" && !slices.Contains(sources, source) {
+			sources = append(sources, source)
+		}
+	}
+	return sources
+}
+
+// OtherWorkload is a Deployment, StatefulSet, DaemonSet or CronJob that belongs to no Release, or an object of package rulekinds.
+type OtherWorkload struct {
+	Kind, Name string
+	// Application is the Helm release or GitOps application of the workload, such as shop. It is empty if the workload has no mark.
+	Application string
+	// Hash identifies its Pod template or its rules.
+	Hash         string
+	CreationTime time.Time
+}
+
+// Application is the Helm release or GitOps application of a Release.
+type Application struct {
+	// Name is the Helm release or GitOps application, such as shop. It comes from the Release, or else from the objects in its workloadRefs.
+	Name string
+	// Workloads are the other workloads with this application. If Name is empty, they are those without one.
+	Workloads []OtherWorkload
+	// ReadTime is when the operator has looked for them, or zero. It does so only while approvers may need them.
+	ReadTime time.Time
+	// IsBeingRead is true while the operator reads a newer list.
+	IsBeingRead bool
+	// IsLate is true if the list belongs to a promotion that has just happened without it.
+	IsLate bool
+	// UnreadKinds are the kinds of which Workloads can lack objects, because a read has failed or the namespace has too many.
+	UnreadKinds []string
+}

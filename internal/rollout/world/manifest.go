@@ -1,0 +1,100 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// Manifest is what people wrote for a Service. Package servicespec says how it is recorded.
+type Manifest struct {
+	// Selector has none of the operator's keys.
+	Selector map[string]string
+	// SelectorAuthors are the users who may have written that selector. It is empty if they are unknown.
+	SelectorAuthors []string
+	// Ports is nil unless the Service has others.
+	Ports v1alpha1.ServicePorts
+	// WantedPortsHash and ServedPortsHash are what the ports of the manifest and those of the Service add to the hash of a revision.
+	WantedPortsHash, ServedPortsHash string
+	// OperatorEntry is the position of the operator's entry in metadata.managedFields, from 1, or 0.
+	OperatorEntry int
+}
+
+// SpecServices are the Services of the spec, each with its worker, and with the ports that its manifest waits for.
+func (w *World) SpecServices() []v1alpha1.RoutedService {
+	services := v1alpha1.Routed(w.Spec.Written.Services)
+	for i, ref := range services {
+		if svc := w.Service(ref.Name); svc != nil {
+			services[i].SwitchedPorts = svc.Manifest.Ports
+			services[i].Worker = w.NewestWorkerOf(svc)
+		}
+	}
+	return services
+}
+
+// AwaitsPorts reports whether the next promotion gives a Service the ports of its manifest.
+func (w *World) AwaitsPorts(svc *Service) bool {
+	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec.Written.Services, svc.Name)
+}
+
+// changedPorts returns the Services of the spec whose ports or worker the active revision lacks. The same rules find their authors as for a
+// ConfigMap: the authors are those since the approved ports, or all if people have not approved this Service with its ports.
+//
+//guard:i6
+func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
+	for _, listed := range w.Spec.Written.Services {
+		svc := w.Service(listed.Name)
+		if svc == nil || !svc.Exists {
+			continue
+		}
+		var change ConfigChange
+		if w.hasApprovedPorts(active, svc) {
+			if !w.AwaitsPorts(svc) && !w.selectorChoosesAnew(active, svc) {
+				continue
+			}
+			change.ActiveHash = servicespec.Hash(svc.Ports)
+		}
+		change.ConfigRef = v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
+		change.Hash = servicespec.Hash(svc.ManifestPorts())
+		changed = append(changed, change)
+	}
+	return changed
+}
+
+// hasApprovedPorts reports whether people approved a Service with the active revision. They did not if it has joined that
+// revision later, or if somebody has created it again with other ports.
+//
+//guard:i6
+func (w *World) hasApprovedPorts(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	promotedPorts := active.PromotedPorts()[svc.Name]
+	if promotedPorts == "" {
+		return false
+	}
+	if stored := w.StoredRevision(active.Digest); stored != nil && !v1alpha1.HasService(stored.Spec.Services, svc.Name) {
+		return false
+	}
+	return active.Routes(svc.Name) || promotedPorts == digest.PortsHash(svc.Ports)
+}
+
+// SelectorKeysFor returns the keys of a selector that the Pods of a color have, or nil. Labels can differ between
+// revisions, and any other key would leave the Service without Pods.
+//
+//guard:i2
+func (w *World) SelectorKeysFor(selector map[string]string, c v1alpha1.Color) map[string]string {
+	keys, _ := servicespec.Split(selector)
+	return sharedKeys(keys, w.Deployment(c).Template.Labels)
+}
+
+// SelectorMissesPods reports whether a selector has a key of people that the Pods of a color lack.
+func (w *World) SelectorMissesPods(selector map[string]string, c v1alpha1.Color) bool {
+	own, _ := servicespec.Split(selector)
+	return w.Deployment(c).Exists && len(own) > len(w.SelectorKeysFor(own, c))
+}
+
+// SelectorIsWithheld reports whether the operator has changed the selector of the manifest, but has not routed the Service to a color.
+func (s *Service) SelectorIsWithheld() bool {
+	return len(s.Manifest.Selector) > 0 && (s.Unrouted || s.Selector[servicespec.HashLabel] != "")
+}

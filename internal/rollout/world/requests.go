@@ -1,0 +1,80 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// Requester is the user who set an annotation to this value, as admission recorded it. It is
+// empty if nobody did.
+//
+//guard:i1
+func (w *World) Requester(key, value string) string {
+	request := w.Release.Annotations[key]
+	if key == v1alpha1.RollbackAnnotation {
+		request, _ = v1alpha1.ParseRollback(request)
+	}
+	if strings.TrimPrefix(value, v1alpha1.IrreversiblePrefix) == "" || request != value {
+		return ""
+	}
+	return cmp.Or(w.AnnotationWriter(key), "an unknown user")
+}
+
+// AnnotationWriter is the user who set an annotation. It is empty if the webhook did not see that user.
+func (w *World) AnnotationWriter(key string) string {
+	return text.Clip(w.Release.Annotations[key+v1alpha1.RequesterSuffix], 253)
+}
+
+// CommentInSlot returns the comment on a vote. Admission lets only the voter write it.
+func (w *World) CommentInSlot(slot string) string {
+	return text.Clip(w.Release.Annotations[v1alpha1.CommentPrefix+slot], 512)
+}
+
+// RequesterOf is the user who requests something for a candidate. The request may name the
+// revision number, because it can be older than the digest.
+//
+//guard:i1
+func (w *World) RequesterOf(c *v1alpha1.CandidateStatus, key string) string {
+	return cmp.Or(w.Requester(key, c.Digest), w.Requester(key, fmt.Sprint(c.RevisionNumber)))
+}
+
+// PluginCommand is a command of the plugin for the Release, such as kubectl countersign reinstate shop -n prod.
+func (w *World) PluginCommand(verb string, flags ...string) string {
+	return wording.PluginCommand(&w.Release, verb, flags...)
+}
+
+// AnnotateCommand is the command that sets or removes an annotation of the Release, for which the plugin has no command.
+func (w *World) AnnotateCommand(assignment string) string {
+	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", w.Release.Name, w.Release.Namespace, assignment)
+}
+
+// PodsCommand is the command that shows the Pods of a color.
+func (w *World) PodsCommand(c v1alpha1.Color) string {
+	return fmt.Sprintf("kubectl get pods -n %s -l %s", w.Release.Namespace, w.SelectorOf(c))
+}
+
+// SelectorOf is the label selector for the Pods of a color, as kubectl reads it.
+func (w *World) SelectorOf(c v1alpha1.Color) string {
+	return fmt.Sprintf("%s=%s,%s=%s", v1alpha1.ReleaseLabel, w.Release.Name, v1alpha1.ColorLabel, c)
+}
+
+// IrreversibleWarning warns approvers about an irreversible candidate. It is empty for others.
+//
+//guard:i11
+func (w *World) IrreversibleWarning() string {
+	if !w.Spec.Written.Irreversible {
+		return ""
+	}
+	if len(w.Spec.Steps()) > 0 {
+		return "The candidate is marked irreversible: from the start of its first step, the operator does not roll back automatically"
+	}
+	return "The candidate is marked irreversible: after the switch, the operator does not roll back automatically"
+}

@@ -1,0 +1,99 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apimachinery/pkg/util/validation"
+)
+
+// ObjectName names an object in the namespace of the Release.
+type ObjectName struct{ Kind, Name string }
+
+// maxRequiredObjects is the limit of status.requiredObjects.
+const maxRequiredObjects = 64
+
+// RequiredObjects returns the next status.requiredObjects for the revisions in a status. Until the first promotion, the revision
+// that ran before the Release existed counts as active.
+func (w *World) RequiredObjects(status *v1alpha1.ReleaseStatus) (required []v1alpha1.RequiredObject) {
+	active := status.Arrived
+	if status.Active != nil {
+		active = status.Active.Digest
+	}
+	seen := sets.New[ObjectName]()
+	for _, digest := range []string{active, status.RollbackTarget()} {
+		stored := w.StoredRevision(digest)
+		if stored == nil {
+			continue
+		}
+		for _, object := range ObjectsThatPodsNeed(stored.ResolvedSpec()) {
+			if seen.Has(object) || len(required) == maxRequiredObjects {
+				continue
+			}
+			seen.Insert(object)
+			required = append(required, v1alpha1.RequiredObject{
+				Kind:            object.Kind,
+				Name:            object.Name,
+				OnlyForRollback: digest != active,
+				Missing:         w.PrunedObjects[object],
+			})
+		}
+	}
+	return required
+}
+
+// ActiveLacksObject reports whether somebody has deleted an object without which the active revision cannot start a Pod.
+func (w *World) ActiveLacksObject() bool {
+	if len(w.PrunedObjects) == 0 {
+		return false
+	}
+	isMissing := func(object v1alpha1.RequiredObject) bool { return object.Missing && !object.OnlyForRollback }
+	return slices.ContainsFunc(w.RequiredObjects(&w.Release.Status), isMissing)
+}
+
+// DeletedClaimOf names a PersistentVolumeClaim that an upgrade has deleted, and that the Pods of a color still use. It is empty if
+// there is no such claim.
+func (w *World) DeletedClaimOf(color v1alpha1.Color) string {
+	for _, volume := range w.Deployment(color).Template.Spec.Volumes {
+		claim := volume.PersistentVolumeClaim
+		if claim != nil && w.PrunedObjects[ObjectName{"PersistentVolumeClaim", claim.ClaimName}] {
+			return claim.ClaimName
+		}
+	}
+	return ""
+}
+
+// ObjectsThatPodsNeed lists the objects that the workloads of a spec name, except for those that the operator copies. The
+// result can have duplicates.
+func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {
+	for _, workload := range spec.Workloads {
+		template := workload.Pod()
+		pod := &template.Spec
+		if name := pod.ServiceAccountName; name != "" && name != "default" { // Kubernetes creates that one again
+			objects = append(objects, ObjectName{"ServiceAccount", name})
+		}
+		for _, secret := range pod.ImagePullSecrets {
+			objects = append(objects, ObjectName{string(v1alpha1.Secret), secret.Name})
+		}
+		for _, volume := range pod.Volumes {
+			if claim := volume.PersistentVolumeClaim; claim != nil {
+				objects = append(objects, ObjectName{"PersistentVolumeClaim", claim.ClaimName})
+			}
+		}
+		if spec.Written.Config == nil {
+			continue
+		}
+		for _, source := range configcopy.Sources(*template) {
+			if source.Required != "" && slices.Contains(spec.Written.Config.Live, source.ConfigRef) {
+				objects = append(objects, ObjectName{string(source.Kind), source.Name})
+			}
+		}
+	}
+	return slices.DeleteFunc(objects, func(object ObjectName) bool { return len(validation.IsDNS1123Subdomain(object.Name)) > 0 })
+}

@@ -1,0 +1,338 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/workload/pruning"
+)
+
+// ServiceLimit is the largest number of Services that one Release can switch.
+const ServiceLimit = 64
+
+// Service is an active Service and its preview.
+type Service struct {
+	Name string
+	// Exists is true until it is gone, because it routes traffic during its deletion.
+	Exists bool
+	// Owner is the Release in its label. Empty before a Release takes ownership.
+	Owner string
+	// HasOwnerAndEpoch is true when that label and the epoch are valid.
+	HasOwnerAndEpoch bool
+	// InIndex is true when the ReleaseIndex has it and its preview. Then the API server refuses
+	// endpoints that people add to them.
+	InIndex bool
+	// Deletable is true when its label allows people to delete it.
+	Deletable bool
+	// Unsupported says why the operator cannot switch the Service, and what to do. Empty if it can.
+	Unsupported          string
+	UID, ResourceVersion string
+	Selector             map[string]string
+	// Color that it selects, or Adopted if it selects the adopted Deployment, or empty.
+	Color v1alpha1.Color
+	// Worker is the worker that it selects instead of a color, or empty.
+	Worker string
+	// SelectsBothColors is true when it selects both colors (spec.overlapSeconds).
+	SelectsBothColors bool
+	// Unrouted is true when the operator made it select nothing.
+	Unrouted bool
+	// Epoch of the last switch that wrote the selector.
+	Epoch     int64
+	Ports     []corev1.ServicePort
+	Endpoints Endpoints
+	// ForeignEndpoints is the first object that adds endpoints which the selector does not match,
+	// in the notation of kubectl. Empty when there is none.
+	ForeignEndpoints string
+	// HasUnlabeledSlices is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
+	// People can still write the others.
+	HasUnlabeledSlices bool
+	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service,
+	// and for a Service that has lost its worker.
+	OtherWorkload string
+	// HasDirectLoadBalancer is true if an annotation shows that its load balancer sends traffic to the addresses of Pods.
+	HasDirectLoadBalancer bool
+	// Headless is true when it has no cluster IP.
+	Headless bool
+	// Marks keep its tool from pruning it. Presence says whether that tool still has it.
+	Marks    pruning.Marks
+	Presence pruning.Presence
+	Manifest Manifest
+	Preview  Preview
+}
+
+// Seen is a Service as it was read. Each write compares it with the current one, so that a decision
+// from old data fails.
+type Seen struct {
+	Service string
+	// UID differs if somebody deleted the Service and it was created again.
+	UID      string
+	Selector map[string]string
+	// SeenEpoch is its epoch.
+	SeenEpoch int64
+	// ResourceVersion is compared until the operator owns the Service. Then it is empty, because
+	// only the operator writes the selector and the epoch, and other changes do not matter.
+	ResourceVersion string
+}
+
+// Seen is the state that a write of the Service compares.
+func (s *Service) Seen() Seen {
+	seen := Seen{Service: s.Name, UID: s.UID, Selector: s.Selector, SeenEpoch: s.Epoch}
+	if !s.HasOwnerAndEpoch {
+		seen.ResourceVersion = s.ResourceVersion
+	}
+	return seen
+}
+
+// Preview is the Service that selects the candidate.
+type Preview struct {
+	Name   string
+	Exists bool
+	// Foreign is true when it exists and is not the Release's preview.
+	Foreign bool
+	// CanBeTakenOver is true when it is Foreign, but the Release may take ownership of it.
+	CanBeTakenOver bool
+	// HasManifest is true when it has a manifest. The operator then changes only its selector.
+	HasManifest     bool
+	Manifest        Manifest
+	ResourceVersion string
+	Selector        map[string]string
+	Color           v1alpha1.Color
+	Ports           []corev1.ServicePort
+	Endpoints       Endpoints
+	// ForeignEndpoints as of a Service.
+	ForeignEndpoints string
+}
+
+// Endpoints counts the endpoints of a Service that can get traffic, by the color of their Pods. For
+// a preview Service, only ready ones count.
+type Endpoints struct {
+	Blue, Green, Other int
+	// OfWorkers are those of Other that belong to the workers of the Release.
+	OfWorkers int
+	// Terminating are the terminating ones among them. Nodes send traffic to these when no other
+	// endpoint is ready.
+	Terminating int
+	// Outdated are those of Blue and Green whose Pods have an older template than their
+	// Deployment.
+	Outdated int
+}
+
+// Of is the number of endpoints of a color. Those of the adopted Deployment are in Other.
+func (e Endpoints) Of(c v1alpha1.Color) int {
+	switch c {
+	case v1alpha1.Blue:
+		return e.Blue
+	case v1alpha1.Adopted:
+		return e.Other - e.OfWorkers
+	}
+	return e.Green
+}
+
+// AllBelongTo reports whether there are at least n ready endpoints, and all belong to the current template
+// of color c.
+func (e Endpoints) AllBelongTo(c v1alpha1.Color, n int) bool {
+	return e.Of(c) >= n+e.Terminating && e.Outdated == 0 && e.Of(c) == e.Blue+e.Green+e.Other
+}
+
+// Without returns the endpoints without those of a color.
+func (e Endpoints) Without(c v1alpha1.Color) Endpoints {
+	if c == v1alpha1.Blue {
+		e.Blue = 0
+	} else {
+		e.Green = 0
+	}
+	return e
+}
+
+// SelectorOfBoth is the selector of a Service that selects both colors.
+func SelectorOfBoth(release string) map[string]string {
+	return map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.RoutableLabel: "true"}
+}
+
+// Service returns the Service with a name, or nil if it was not read.
+func (w *World) Service(name string) *Service {
+	return Find(w.Services, func(svc *Service) bool { return svc.Name == name })
+}
+
+// ColorIsInUse reports whether a Service selects the color by any labels, or still has endpoints in it.
+// Preview Services do not count, because they have no live traffic.
+func (w *World) ColorIsInUse(c v1alpha1.Color) bool {
+	return slices.ContainsFunc(w.Services, func(svc Service) bool { return w.ServiceReaches(&svc, c) })
+}
+
+func (w *World) ServiceReaches(svc *Service, c v1alpha1.Color) bool {
+	return svc.Exists && (svc.Color == c || svc.Endpoints.Of(c) > 0 || SelectorMatches(svc.Selector, w.Deployment(c).Template.Labels))
+}
+
+// MayWriteSelector reports whether the operator may write the selector of a Service. It always may if the
+// Release owns the Service: a rollback must not wait for an unsupported field.
+func (w *World) MayWriteSelector(svc *Service) bool {
+	canBeTakenOver := svc.Owner == "" && svc.Unsupported == ""
+	return svc.Exists && (svc.Owner == w.Release.Name || canBeTakenOver)
+}
+
+// MayRoute reports whether a switch may route a Service. While the Release owns it, nobody else can change
+// or delete it. If somebody deleted it and created it again, it needs the approved ports.
+//
+//guard:i1
+func (w *World) MayRoute(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	if svc.Owner == w.Release.Name || w.JoinsActiveRevision(active, svc) {
+		return true
+	}
+	if active == nil || slices.Contains(active.RemovedServices, svc.Name) {
+		return false
+	}
+	return active.PortHashes[svc.Name] == digest.PortsHash(svc.Ports)
+}
+
+// IsNewService reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
+// of the application. Until the operator routes it, such a Service can reach a candidate. A Service is also new if people have
+// deleted it with approval, and a rollback needs it again.
+func (w *World) IsNewService(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	if active == nil || !v1alpha1.HasService(w.Spec.Written.Services, svc.Name) {
+		return false
+	}
+	isUntouched := svc.Owner == "" && svc.Color == ""
+	wasNeverRouted := (isUntouched || w.approvalOfUnrouted(active, svc) != nil) && active.PromotedPorts()[svc.Name] == ""
+	return wasNeverRouted && w.MayWriteSelector(svc) && w.WorkloadToJoin(active, svc) != nil
+}
+
+// approvalOfUnrouted returns what people approved with the active revision for a Service that the operator has made select nothing,
+// or nil. For example, helm rollback creates a removed Service again, a moment before the operator restores the revision that has it.
+//
+//guard:i1
+func (w *World) approvalOfUnrouted(active *v1alpha1.ActiveStatus, svc *Service) *revision.Service {
+	stored := w.StoredRevision(active.Digest)
+	wasCandidate := stored != nil && stored.Number > 0 // what ran before the Release also lists Services that never reached it
+	if !wasCandidate || svc.Owner != w.Release.Name || !svc.Unrouted {
+		return nil
+	}
+	return w.approvedService(active, svc.Name)
+}
+
+// approvedService returns a Service as the stored active revision has it, or nil.
+//
+//guard:i1
+func (w *World) approvedService(active *v1alpha1.ActiveStatus, name string) *revision.Service {
+	if active == nil || w.StoredRevision(active.Digest) == nil {
+		return nil
+	}
+	return Find(w.StoredRevision(active.Digest).Services, func(approved *revision.Service) bool { return approved.Name == name })
+}
+
+// JoinsActiveRevision reports whether the operator routes a new Service to the active revision without an approval. Anybody can create a
+// Service that selects these Pods. But if the Service also selects another workload, that workload would lose its traffic.
+//
+//guard:i1
+func (w *World) JoinsActiveRevision(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	hasOtherPods := svc.OtherWorkload != "" || svc.ForeignEndpoints != ""
+	return w.IsNewService(active, svc) && !hasOtherPods && !w.WasApprovedWithOtherPorts(active, svc)
+}
+
+// WasApprovedWithOtherPorts reports whether people approved the active revision with other ports for a Service. After a rollback, only
+// the stored revision may know that, because the revision in between can have removed the Service.
+//
+//guard:i1
+func (w *World) WasApprovedWithOtherPorts(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return w.LostPorts(active, svc) != nil
+}
+
+// LostPorts returns the ports that people approved with the active revision, if a Service has other ports now. Otherwise it returns nil.
+//
+//guard:i1
+func (w *World) LostPorts(active *v1alpha1.ActiveStatus, svc *Service) []corev1.ServicePort {
+	approved := w.approvedService(active, svc.Name)
+	if approved == nil || SamePorts(byPort(approved.Ports), byPort(svc.Ports)) {
+		return nil
+	}
+	return append([]corev1.ServicePort{}, approved.Ports...) // a headless Service can have no ports
+}
+
+// MayServe reports whether a color may have traffic. It does if its revision was promoted,
+// or if it belongs to a deleted Release of the same name, whose Pods keep serving.
+func (w *World) MayServe(active *v1alpha1.ActiveStatus, c v1alpha1.Color) bool {
+	if active != nil {
+		return active.Color == c
+	}
+	workload := w.Deployment(c)
+	return (!workload.Exists || workload.Foreign) && len(workload.Pods) > 0
+}
+
+// NamesService reports whether the spec or the active revision names a Service.
+func (w *World) NamesService(active *v1alpha1.ActiveStatus, service string) bool {
+	return v1alpha1.HasService(w.Spec.Written.Services, service) || active.Routes(service)
+}
+
+// ServicesWithActive are the given Services and all others that select the active revision. A Service
+// that was removed from the spec follows every switch until it is deleted. Otherwise it
+// would lose its Pods. Deleted ones are left out, because the status has a limit.
+func (w *World) ServicesWithActive(active *v1alpha1.ActiveStatus, services []v1alpha1.RoutedService) []v1alpha1.RoutedService {
+	refs := slices.DeleteFunc(slices.Clone(services), func(r v1alpha1.RoutedService) bool {
+		svc := w.Service(r.Name)
+		return !v1alpha1.HasService(w.Spec.Written.Services, r.Name) && (svc == nil || !svc.Exists)
+	})
+	if active != nil {
+		for _, r := range active.Services {
+			if svc := w.Service(r.Name); !v1alpha1.HasService(refs, r.Name) && svc != nil && w.MayWriteSelector(svc) {
+				refs = append(refs, r)
+			}
+		}
+	}
+	return refs
+}
+
+// ServicesExist reports whether all Services of the spec exist. Approvals cover their ports as the
+// API server stores them.
+func (w *World) ServicesExist() bool {
+	return !slices.ContainsFunc(w.Spec.Written.Services, func(r v1alpha1.ServiceRef) bool {
+		svc := w.Service(r.Name)
+		return svc == nil || !svc.Exists
+	})
+}
+
+// PreviewsComplete is the barrier before a switch. The preview Services select the same Pods
+// as the active Services will. So their endpoints, at least n, show that the endpoint
+// controller knows these Pods.
+//
+//guard:i1
+func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Color, n int32) bool {
+	for _, ref := range services {
+		svc := w.Service(ref.Name)
+		if svc == nil || svc.Preview.Foreign || svc.Preview.Color != c || !svc.Preview.Endpoints.AllBelongTo(c, int(n)) {
+			return false
+		}
+	}
+	return true
+}
+
+// MatchesCandidate reports whether a selector would match Pods with these labels and those of the operator.
+func (w *World) MatchesCandidate(selector, by map[string]string) bool {
+	own := labels.Merge(by, labels.Set{
+		v1alpha1.ReleaseLabel:  w.Release.Name,
+		v1alpha1.RevisionLabel: w.RevisionHash,
+		v1alpha1.RoutableLabel: "true",
+	})
+	return slices.ContainsFunc([]v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green}, func(c v1alpha1.Color) bool {
+		return SelectorMatches(selector, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(c)}))
+	})
+}
+
+// SelectorMatches reports whether the selector of a Service matches these labels. An empty selector matches nothing.
+func SelectorMatches(selector, of map[string]string) bool {
+	return len(selector) > 0 && labels.SelectorFromValidatedSet(selector).Matches(labels.Set(of))
+}
+
+// WasPromoted reports whether a Service belongs to the active revision, or to the revision that a deleted Release has left.
+//
+//guard:i17
+func (w *World) WasPromoted(active *v1alpha1.ActiveStatus, svc *Service) bool {
+	return active.PromotedPorts()[svc.Name] != "" || w.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""
+}

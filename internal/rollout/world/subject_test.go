@@ -1,0 +1,34 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+)
+
+func TestEachImageOfAServingPodServes(t *testing.T) {
+	image := func(name string) string { return "example.com/" + name + "@sha256:" + strings.Repeat("a", 64) }
+	web := corev1.PodSpec{
+		Containers:     []corev1.Container{{Image: image("app"), VolumeMounts: []corev1.VolumeMount{{Name: "code"}}}},
+		InitContainers: []corev1.Container{{Image: image("init")}, {Image: image("sidecar"), RestartPolicy: new(corev1.ContainerRestartPolicyAlways)}},
+		Volumes:        []corev1.Volume{{Name: "code", VolumeSource: corev1.VolumeSource{Image: &corev1.ImageVolumeSource{Reference: image("volume")}}}},
+	}
+	worker := corev1.PodSpec{Containers: []corev1.Container{{Image: image("worker")}}}
+	stored := &revision.Stored{Revision: revision.Revision{Workloads: []v1alpha1.Workload{
+		{Kind: v1alpha1.BlueGreen, Template: corev1.PodTemplateSpec{Spec: web}},
+		{Kind: v1alpha1.PartWorker, Name: "mail", Template: corev1.PodTemplateSpec{Spec: worker}},
+	}}}
+	w := &World{Past: Past{Revisions: []RevisionObject{{Name: revision.ObjectName("", "one"), Stored: stored}}}}
+	_, serving := w.ImagesByDigest("one")
+	if want := []string{image("app"), image("init"), image("sidecar"), image("volume")}; !slices.Equal(serving, want) {
+		t.Errorf("got %v, want %v", serving, want)
+	}
+}

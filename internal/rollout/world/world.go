@@ -1,0 +1,339 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package world is the input of a decision: a Release, its objects and the time, as package observe read them.
+// The stages read nothing else, so the same World always gives the same decision.
+//
+// The methods of a World only answer questions, and change nothing:
+//
+//	if !in.ColorIsInUse(v1alpha1.Green) && in.HasPassed(deadline) {
+package world
+
+import (
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/provenance"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/text/textdiff"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
+)
+
+// World is the complete input of Decide. Its groups are embedded, so a stage writes in.Blue and not in.Workloads.Blue.
+type World struct {
+	// Now is when the reading began, and ReadDuration is how long it took.
+	Now          time.Time
+	ReadDuration time.Duration
+	// Release as read. Decide ignores its phase and conditions.
+	Release v1alpha1.Release
+
+	Inputs
+	Newest
+	Permission
+	Workloads
+	Routing
+	Past
+	Protection
+	Operator
+}
+
+// Inputs are the objects besides the Release that people write for a revision, as they are now.
+type Inputs struct {
+	// Source is the Deployment in spec.workloadRef. It is the zero value if the Release has no colors.
+	Source Source
+	// PartSources are the objects in the workloadRefs of workers and CronJobs. Spec has their content.
+	PartSources []PartSource
+	// Originals are the ConfigMaps and Secrets that the Pod templates use.
+	Originals map[v1alpha1.ConfigRef]Original
+	// Secrets describes the Secrets of all revisions key by key.
+	Secrets configcopy.Secrets
+	// Settings identifies the lines of the ConfigMaps of all revisions, by the hash of their data.
+	Settings map[string][]textdiff.Setting
+	// Hooks are the hook Jobs that Helm or Argo CD has created.
+	Hooks Hooks
+	// CheckTemplates that the spec or a precondition uses, by name. Spec already has the content of its own.
+	CheckTemplates map[string]*v1alpha1.CheckTemplate
+	// ChangeCauses are the distinct annotations kubernetes.io/change-cause of the Release, and of the objects in its workloadRefs.
+	ChangeCauses []string
+	// Application has the workloads that come with the Release, but do not belong to it.
+	Application Application
+}
+
+// Newest is what the newest revision consists of. Package apply chooses it from the Inputs.
+type Newest struct {
+	// Spec is the spec of the Release, with the content of its workloadRefs, hooks and CheckTemplates.
+	Spec resolved.Spec
+	// RevisionHash identifies the spec of this Release with the data of its ConfigMaps and Secrets.
+	// SpecHash identifies the spec alone.
+	RevisionHash, SpecHash string
+	// SpecProblems of the spec. Each message names the field and the remedy.
+	SpecProblems []string
+	// Config describes the ConfigMaps and Secrets.
+	Config Config
+	// Apply says how the revision differs from the Inputs, and whether more writes can follow.
+	Apply Apply
+}
+
+// Permission is everything that decides who may promote a candidate.
+type Permission struct {
+	// Policies that apply to the Release.
+	Policies []approval.Policy
+	// People says which users are people.
+	People identity.Rule
+	// Votes on the Release, verified by their receipts.
+	Votes []approval.Vote
+	// BreakGlassRequests and BreakGlassReviews on the Release, verified by their receipts.
+	BreakGlassRequests []approval.BreakGlassRequest
+	BreakGlassReviews  []approval.BreakGlassReview
+	// Authors of the Release itself, as the webhook has signed them.
+	Authors Authors
+	// Changes are the signed changes of the other objects. AuthorsSince reads them.
+	Changes map[v1alpha1.ConfigRef][]configcopy.Change
+	// UIDs identifies the objects that these changes belong to.
+	UIDs map[v1alpha1.ConfigRef]string
+	// Attestations are those of the namespace. They are read only if a policy requires some, and the spec is not active.
+	Attestations provenance.Attestations
+	// OtherWorkloads says which Pods the policies refuse without a Release.
+	OtherWorkloads otherworkloads.Rules
+}
+
+// Workloads are the objects that run Pods, and the objects that these Pods depend on.
+type Workloads struct {
+	// Blue and Green are the Deployments of the two colors.
+	Blue, Green Deployment
+	// AdoptedDeployment describes the old Pods of the Source, until the first promotion.
+	AdoptedDeployment AdoptedDeployment
+	// FormerSources are the Deployments and CronJobs that the Release has paused, and no longer names.
+	FormerSources []Source
+	// Parts are the objects that run workers and CronJobs.
+	Parts []Part
+	// Jobs of checks and steps, and foreign Jobs with the name of one.
+	Jobs []Job
+	// Copies are the copies of ConfigMaps and Secrets, and foreign objects with the name of a copy.
+	Copies []Copy
+	// PartCopies are the copies that the Parts, their Jobs or their Pods still use.
+	PartCopies []v1alpha1.ConfigRef
+	// SharedBudgets are the PodDisruptionBudgets that people wrote for the Pods of both colors, sorted by name.
+	SharedBudgets []Budget
+	// PrunedObjects has the objects that a promoted revision needs, and that a tool may have deleted. The value is true
+	// if the object is gone.
+	PrunedObjects map[ObjectName]bool
+	Autoscaler    Autoscaler
+}
+
+// Routing has the Services that reach the Pods of the Release.
+type Routing struct {
+	// Services in the order of spec.services, then other ones of the active revision or of a switch
+	// in progress.
+	Services []Service
+	// OrphanedServices are Services that the Release does not own, but that select a color, whatever runs there.
+	OrphanedServices []Service
+	// OtherServices has the selector of each Service that matches a Deployment of the spec, but that the Release does not switch.
+	OtherServices map[string]map[string]string
+	// UnusedPreviews are preview Services that the Release no longer needs.
+	UnusedPreviews []Preview
+}
+
+// Past has what the cluster keeps of earlier revisions.
+type Past struct {
+	// Revisions are the ControllerRevisions of the Release.
+	Revisions []RevisionObject
+	// InitialRevision is what the sources ran when the Release arrived. It is nil if they ran nothing, and after the first promotion.
+	InitialRevision *InitialRevision
+	// Restore is nil unless the Release comes from a backup, and has no active revision yet.
+	Restore *Restore
+	// RevisionOfDeletedRelease is what the ReleaseIndex keeps of a deleted Release with this name, or the zero value.
+	RevisionOfDeletedRelease v1alpha1.LeftRevision
+	// ReviewsOfDeletedRelease are the pending reviews that the ReleaseIndex keeps for this name.
+	ReviewsOfDeletedRelease []v1alpha1.PendingReview
+}
+
+// Protection says whether the admission policies keep people from bypassing the gate.
+type Protection struct {
+	// SelfTest is the result of the self-test. With the zero value, nothing is promoted.
+	SelfTest SelfTest
+	// Namespace says whether the admission policies protect the namespace of the Release.
+	Namespace NamespaceInspection
+	// NotInIndex is true until the ReleaseIndex has the Release. The guards do not protect its parts before.
+	NotInIndex bool
+	// IndexFull is true when the ReleaseIndex has no room for another Service.
+	IndexFull bool
+}
+
+// Operator has the settings of this process, and its memory since its start.
+type Operator struct {
+	// Cluster is the id of the cluster, part of every digest.
+	Cluster string
+	// URL is the web page of the Release, or empty.
+	URL string
+	// OperatorVersion is the version of this operator.
+	OperatorVersion string
+	// WatchedSince is since when this process runs checks without a break. Earlier time counts neither as observation
+	// nor against a deadline.
+	WatchedSince time.Time
+	// CheckResults of the checks.
+	CheckResults []CheckResult
+	// PostponedSince is since when this process postpones a write of the status (see Postpone), or zero.
+	PostponedSince time.Time
+	// RefusedWrite is the last write for this spec that the API server refused, and why. Empty after it
+	// accepted one.
+	RefusedWrite string
+	// TemplateWrites is the last template that this process wrote to each color.
+	TemplateWrites map[v1alpha1.Color]TemplateWrite
+	// PartWrites has the Fingerprint of the last write of this process to each part.
+	PartWrites map[PartID]string
+	// Audit is the state of the records for auditors.
+	Audit Audit
+}
+
+// NamespaceInspection is what the operator found before the first Release of a namespace. Until then, no admission
+// policy applied there, so anybody could create objects with Countersign's labels.
+type NamespaceInspection struct {
+	// Passed is true once the policies apply, and no such object can run Pods.
+	Passed bool
+	// BlockingObject is an object that people have to delete, such as replicaset/old. It is empty if there is none.
+	BlockingObject string
+	// UntrustedNames are the revision hashes and the names of copies that those objects had. No candidate may use them.
+	UntrustedNames []string
+}
+
+// Budget is a PodDisruptionBudget.
+type Budget struct {
+	Name string
+	// Idle is what the operator has last asked the budget to leave out (see package budget).
+	Idle string
+	// SelectorIsCurrent is true if its selector does that.
+	SelectorIsCurrent bool
+}
+
+// Autoscaler is a HorizontalPodAutoscaler of the Source that measures both colors. Its Name is empty if there is none.
+type Autoscaler struct {
+	Name string
+	// Ignored is true if it has no effect at all, because the Release has its own replicas.
+	Ignored bool
+	// ScalesReleaseWithoutReplicas is true if it scales the Release instead, which has no replicas of its own. Kubernetes cannot read such a scale.
+	ScalesReleaseWithoutReplicas bool
+}
+
+// TemplateWrite is a write of a Pod template. Other admission controllers can change it.
+type TemplateWrite struct {
+	// Sent and Stored are the hashes of the template before and after admission.
+	Sent, Stored string
+	// LostDigest is the container whose image lost its digest in admission, or empty.
+	LostDigest string
+	// Digest is that of the stored revision that the template comes from, or empty for a candidate.
+	Digest string
+	// RevisionNumber is the revision number of the candidate that the write was for, or 0.
+	RevisionNumber int64
+	Time           time.Time
+}
+
+// LastTemplateWrite returns the write that the template of a color comes from. It returns nil if somebody may have changed the
+// template since.
+//
+//guard:i1
+func (w *World) LastTemplateWrite(c v1alpha1.Color) *TemplateWrite {
+	if written, has := w.TemplateWrites[c]; has && written.Stored == w.Deployment(c).TemplateHash {
+		return &written
+	}
+	return nil
+}
+
+// SelfTest is the result of the self-test of the approval gate.
+type SelfTest struct {
+	// Intact is true when all guards passed a recent test.
+	Intact bool
+	// Untested is true when no guard failed, but there is no recent result either.
+	Untested bool
+	// Why it is not intact, and what to do. Empty if it is.
+	Why string
+}
+
+// Authors are the people who changed the spec since the last promotion.
+type Authors struct {
+	Names []string
+	// Latest are those who made the last change. It is empty if that can be any of them.
+	Latest []string
+	// ChangeTime is when the webhook signed the last change, in whole seconds.
+	ChangeTime time.Time
+	// Known is true when a valid receipt proves Names for the current spec.
+	Known bool
+	// Why they are not known. Empty if they are.
+	Why string
+}
+
+// Replicas is the number of Pods that the newest revision should have with traffic. See also ServingReplicas.
+func (w *World) Replicas() int32 {
+	if w.IsUninstalled() {
+		return 0
+	}
+	if r := w.Spec.Replicas; r != nil && *r >= 0 {
+		return *r
+	}
+	return 1
+}
+
+// IsScaledToZero reports whether people or an autoscaler have stopped the application. Only a candidate has a Pod then.
+func (w *World) IsScaledToZero() bool {
+	return w.Replicas() == 0 && w.ServingReplicas(w.Release.Status.Active) == 0 && !w.HasNoColors()
+}
+
+// StartsAfterApproval reports whether a candidate may have Pods and Jobs only while the gate is open. Without
+// Services, a candidate has no Pods at all.
+//
+//guard:i21
+func (w *World) StartsAfterApproval() bool {
+	if w.HasNoColors() {
+		return false
+	}
+	return ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != ""
+}
+
+// AbortDelaySeconds is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even
+// a Pod that ignores SIGTERM has ended after 40 seconds.
+func (w *World) AbortDelaySeconds() int32 {
+	return ptr.Deref(w.Spec.Written.AbortScaleDownDelaySeconds, 10)
+}
+
+// IsDeleting reports whether somebody has deleted the Release.
+func (w *World) IsDeleting() bool { return w.Release.DeletionTimestamp != nil }
+
+// LeaveRequester returns the person who has asked that the deletion of the Release ends its protection, or is empty.
+//
+//guard:i17
+func (w *World) LeaveRequester() string {
+	if w.Release.Annotations[v1alpha1.LeaveAnnotation] != "true" {
+		return ""
+	}
+	return w.Release.Annotations[v1alpha1.LeaveAnnotation+v1alpha1.RequesterSuffix]
+}
+
+// Find returns the first element of a list that matches, or nil.
+func Find[T any](list []T, matches func(*T) bool) *T {
+	for i := range list {
+		if matches(&list[i]) {
+			return &list[i]
+		}
+	}
+	return nil
+}
+
+// EvaluateVotes counts the votes on a candidate. It takes each precondition as not met, because only stage gate reads their answers.
+func (w *World) EvaluateVotes(c *v1alpha1.CandidateStatus) approval.Verdict {
+	return approval.Evaluate(w.Policies, w.ApprovalSubject(c), w.Votes, w.Now)
+}
+
+// ApprovalSubject describes a candidate for package approval.
+//
+//guard:i1
+func (w *World) ApprovalSubject(c *v1alpha1.CandidateStatus) approval.Subject {
+	subject := approval.SubjectOf(&w.Release.Status, c)
+	subject.AuthorsKnown = w.Authors.Known
+	subject.People = w.People
+	return subject
+}

@@ -1,0 +1,36 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package summary
+
+import (
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+)
+
+func TestAnAdoptedTemplateWithoutPodsIsNew(t *testing.T) {
+	mail := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: "mail", Source: "shop-mail"}
+	mail.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: "miner:1"}}
+	for _, withoutPods := range [][]v1alpha1.ConfigRef{nil, {{Kind: v1alpha1.Deployment, Name: "shop-mail"}}} {
+		first := &revision.Revision{Workloads: []v1alpha1.Workload{mail}}
+		first.Adopted = &revision.Revision{Workloads: first.Workloads, WithoutPods: withoutPods}
+		isAdded := revision.Diff(nil, first, nil)[0].IsAdded()
+		hasWarning := slices.Contains(OfContent(nil, first, nil).Warnings, "Starts the new worker mail")
+		if want := withoutPods != nil; isAdded != want || hasWarning != want {
+			t.Errorf("without Pods for %v, the diff shows it as new: %t, and the summary: %t", withoutPods, isAdded, hasWarning)
+		}
+	}
+}
+
+func TestWorkersWithAServiceAreNotTested(t *testing.T) {
+	content := &revision.Revision{Services: []revision.Service{{Name: "shop"}, {Name: "api", Worker: "api"}, {Name: "metrics", Worker: "api"}}}
+	want := Answer{"What was tested", "Only that it starts. It has no checks. Requests also go to the worker api, which nothing tests before the switch"}
+	if got := Of(nil, content, nil, Facts{}).Answers; !slices.Contains(got, want) {
+		t.Errorf("got %v", got)
+	}
+}

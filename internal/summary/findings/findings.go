@@ -1,0 +1,242 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package findings has the one list of things in a Release that are allowed, but that probably do not do what their author expects.
+// Nobody reads the documentation before a deployment, so each tool reports them from this list:
+//
+//	the webhook  warns of the findings that a write introduces, so an ordinary upgrade prints none
+//	the status   has the lasting findings in status.warnings, which the plugin's status and doctor print
+//
+// Before you add a finding, try to make the action work. A finding that an ordinary Release has is noise.
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/hook"
+)
+
+// Finding is one risk.
+type Finding struct {
+	// ID stays the same while the risk does, even if the text names another image tag.
+	ID string
+	// Problem says what will happen, and Advice what to write instead. Neither has a final period.
+	Problem, Advice string
+	// OnlyForCandidate is true if the risk ends with the promotion.
+	OnlyForCandidate bool
+	// OnlyAtWrite is true if the author may have nothing to change. The status leaves it out, because that warning would never end.
+	OnlyAtWrite bool
+}
+
+func (f Finding) String() string { return f.Problem + ". " + f.Advice }
+
+// Input is what the findings are about. A caller that has not read an object gets no findings about that object.
+type Input struct {
+	// Annotations are those of the Release.
+	Annotations map[string]string
+	Spec        resolved.Spec
+	Policies    []approval.Policy
+	// DirectServices are the Services whose load balancer sends traffic to the addresses of Pods.
+	DirectServices []string
+	// Services are those of the namespace that may select a Deployment of the spec, without the preview Services.
+	Services []Service
+}
+
+// Of returns the findings, in the order in which people read them.
+func Of(s Input) []Finding {
+	return slices.Concat(
+		s.sharedVolumeClaim(),
+		s.recreateStrategy(),
+		s.missingOverlap(),
+		s.earlyInitContainer(),
+		s.hookWithOtherTag(),
+		s.forcedSync(),
+		s.unusedSurge(),
+		s.unusedDeadline(),
+		s.checksThatOnlyConnect(),
+		s.checksThatBlameTheWrongThing(),
+		OfServices(s.Spec, s.Services),
+	)
+}
+
+// Introduced returns the findings of after that before does not have.
+func Introduced(before, after Input) []Finding {
+	known := Of(before)
+	return slices.DeleteFunc(Of(after), func(finding Finding) bool {
+		return slices.ContainsFunc(known, func(old Finding) bool { return old.ID == finding.ID })
+	})
+}
+
+// RecreateAdvice says how to release a Deployment whose versions must not run at the same time.
+const RecreateAdvice = "Name it in spec.workers instead of spec.workloadRef, so that its old Pods stop after the approval. " +
+	"If two versions may run together, set the strategy RollingUpdate"
+
+func (s Input) recreateStrategy() []Finding {
+	if !s.Spec.Unused.Recreate {
+		return nil
+	}
+	return []Finding{{
+		ID: "Recreate",
+		Problem: "Deployment " + s.Spec.BlueGreenSource() + " has the strategy Recreate, but a candidate runs beside the active Pods, " +
+			"with the same volumes and before its approval",
+		Advice: RecreateAdvice,
+	}}
+}
+
+// A single Pod can block a volume. People would notice that only with the second revision.
+func (s Input) sharedVolumeClaim() []Finding {
+	volumes := s.Spec.BlueGreenTemplate().Spec.Volumes
+	i := slices.IndexFunc(volumes, func(volume corev1.Volume) bool { return volume.PersistentVolumeClaim != nil })
+	if i < 0 {
+		return nil
+	}
+	return []Finding{{
+		ID:          "VolumeClaim",
+		Problem:     "Both colors use PersistentVolumeClaim " + volumes[i].PersistentVolumeClaim.ClaimName + " at the same time",
+		Advice:      "With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
+		OnlyAtWrite: true,
+	}}
+}
+
+func (s Input) missingOverlap() []Finding {
+	if len(s.DirectServices) == 0 || s.Spec.Written.OverlapSeconds > 0 {
+		return nil
+	}
+	return []Finding{{
+		ID: "Overlap",
+		Problem: "The load balancer of Service " + s.DirectServices[0] + " needs time to register new Pods, " +
+			"so it has no targets for a moment after each switch",
+		Advice: "Set spec.overlapSeconds: 60 in the Release",
+	}}
+}
+
+func (s Input) earlyInitContainer() []Finding {
+	initContainers := s.Spec.BlueGreenTemplate().Spec.InitContainers
+	i := slices.IndexFunc(initContainers, func(c corev1.Container) bool { return c.RestartPolicy == nil }) // others are sidecars
+	if i < 0 || ptr.Deref(s.Spec.Written.PreviewReplicas, 1) == 0 || !approval.StartsEarly(s.Policies) {
+		return nil
+	}
+	return []Finding{{
+		ID:               "InitContainer/" + initContainers[i].Name,
+		Problem:          "Init container " + initContainers[i].Name + " runs before people approve a candidate",
+		Advice:           "If it changes data, set spec.previewReplicas: 0 in the Release",
+		OnlyForCandidate: true,
+	}}
+}
+
+// After a rollback with Helm, the newest hook stays in the namespace. The next change without Helm takes that hook.
+func (s Input) hookWithOtherTag() []Finding {
+	image := hook.ImageWithOtherTag(s.Spec)
+	if image == "" {
+		return nil
+	}
+	return []Finding{{
+		ID:               "HookTag",
+		Problem:          "A hook runs " + image + " as a step, but the application has another version of that image",
+		Advice:           "If the hook is left from another upgrade, run the upgrade or the sync again",
+		OnlyForCandidate: true,
+	}}
+}
+
+func (s Input) forcedSync() []Finding {
+	argoOptions := s.Annotations["argocd.argoproj.io/sync-options"]
+	argoReplaces := strings.Contains(argoOptions, "Force=true") || strings.Contains(argoOptions, "Replace=true")
+	fluxReplaces := strings.EqualFold(s.Annotations["kustomize.toolkit.fluxcd.io/force"], "enabled")
+	if !argoReplaces && !fluxReplaces {
+		return nil
+	}
+	return []Finding{{
+		ID:      "ForcedSync",
+		Problem: "An annotation lets a sync replace the Release, which can drop its votes and the size that an autoscaler has set",
+		Advice:  "Remove Force and Replace from the sync options of the Release",
+	}}
+}
+
+func (s Input) unusedSurge() []Finding {
+	if !s.Spec.Unused.NoSurge {
+		return nil
+	}
+	return []Finding{{
+		ID:          "MaxSurge",
+		Problem:     "Deployment " + s.Spec.BlueGreenSource() + " has maxSurge 0, but all Pods of a candidate run beside the active Pods",
+		Advice:      "Make room for twice the Pods (docs/scaling.md)",
+		OnlyAtWrite: true,
+	}}
+}
+
+// defaultDeadline is the progressDeadlineSeconds of a Deployment whose team has not chosen one.
+const defaultDeadline = 600
+
+func (s Input) unusedDeadline() []Finding {
+	seconds := s.Spec.Unused.ProgressDeadlineSeconds
+	if seconds <= max(defaultDeadline, s.Spec.Written.ProgressDeadlineSeconds) {
+		return nil
+	}
+	return []Finding{{
+		ID:      "ProgressDeadlineSeconds",
+		Problem: "A Deployment gives its Pods " + wording.Seconds(seconds) + " to start, but the Release fails them earlier",
+		Advice:  fmt.Sprintf("Set spec.progressDeadlineSeconds: %d in the Release", seconds),
+	}}
+}
+
+func (s Input) checksThatOnlyConnect() []Finding {
+	checks := ptr.Deref(s.Spec.Checks, v1alpha1.Checks{})
+	all := slices.Concat(checks.BeforeSwitch, checks.AfterSwitch)
+	if len(all) == 0 || slices.ContainsFunc(all, func(check v1alpha1.Check) bool { return check.TCP == nil }) {
+		return nil
+	}
+	return []Finding{{
+		ID:               "OnlyConnects",
+		Problem:          "Check " + all[0].Name + " only opens a connection, which also works if the program hangs",
+		Advice:           "If the program speaks HTTP or gRPC, check a request instead",
+		OnlyForCandidate: true,
+	}}
+}
+
+// checksThatBlameTheWrongThing finds the afterSwitch checks that can roll back a good revision.
+func (s Input) checksThatBlameTheWrongThing() (found []Finding) {
+	checks := ptr.Deref(s.Spec.Checks, v1alpha1.Checks{})
+	runsJobBeforeSwitch := slices.ContainsFunc(checks.BeforeSwitch, func(check v1alpha1.Check) bool { return check.Job != nil })
+
+	for _, check := range checks.AfterSwitch {
+		finding := Finding{ID: "Check/" + check.Name}
+		port, _ := check.Port()
+		probeTimeout := s.longestProbeTimeout(check)
+		switch query := check.Prometheus; {
+		case query != nil && query.DataQuery == "" && !strings.Contains(query.Query, v1alpha1.QueryPods):
+			finding.Problem = "The query of check " + check.Name + " also measures the previous revision"
+			finding.Advice = `Select the tested Pods with pod=~"${pods}". If the query is not about Pods, set dataQuery: vector(1)`
+		case check.Job != nil && check.WorkloadRef == nil && !runsJobBeforeSwitch:
+			finding.Problem = "The Job of check " + check.Name +
+				" first runs after the switch, so a mistake in it rolls back a good revision"
+			finding.Advice = "Also add it to spec.checks.beforeSwitch"
+			finding.OnlyForCandidate = true
+		case port != nil && max(1, check.TimeoutSeconds) < probeTimeout:
+			finding.Problem = "Check " + check.Name +
+				" gives a Pod less time than its readiness probe does, so a slow answer can cause a rollback"
+			finding.Advice = fmt.Sprintf("Set timeoutSeconds: %d in that check", probeTimeout)
+		default:
+			continue
+		}
+		found = append(found, finding)
+	}
+	return found
+}
+
+func (s Input) longestProbeTimeout(check v1alpha1.Check) (seconds int32) {
+	for _, container := range s.Spec.TestedPod(check).Containers {
+		if probe := container.ReadinessProbe; probe != nil && probe.Exec == nil {
+			seconds = max(seconds, probe.TimeoutSeconds)
+		}
+	}
+	return seconds
+}

@@ -1,0 +1,154 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package findings_test
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/summary/findings"
+)
+
+// subjectOf returns a Release of Deployment shop. Both arguments are YAML that changes an ordinary spec.
+func subjectOf(t *testing.T, release, deployment string) findings.Input {
+	t.Helper()
+	var spec v1alpha1.ReleaseSpec
+	source := &appsv1.Deployment{}
+	source.Name = "shop"
+	const ordinary = "template: {spec: {containers: [{name: app, image: 'shop:1', readinessProbe: {httpGet: {port: 80}, timeoutSeconds: 1}}]}}"
+	err := errors.Join(
+		yaml.UnmarshalStrict([]byte(release), &spec),
+		yaml.UnmarshalStrict([]byte(ordinary), &source.Spec),
+		yaml.UnmarshalStrict([]byte(deployment), &source.Spec),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	spec.WorkloadRef = &v1alpha1.WorkloadRef{Name: "shop"}
+	if spec.Services == nil {
+		spec.Services = []v1alpha1.ServiceRef{{Name: "shop"}}
+	}
+	var objects resolved.Objects
+	objects.AddSource(source)
+	policy := approval.Policy{Name: "light", Rules: []approval.Rule{{Name: "colleague", RequiredApprovals: 1, Groups: []string{"developers"}}}}
+	return findings.Input{Spec: resolved.From(spec, objects), Policies: []approval.Policy{policy}}
+}
+
+func idsOf(all []findings.Finding) string {
+	var ids []string
+	for _, finding := range all {
+		ids = append(ids, finding.ID)
+	}
+	return strings.Join(ids, " ")
+}
+
+func TestFindings(t *testing.T) {
+	const (
+		withInit  = "template: {spec: {initContainers: [{name: migrate, image: 'shop:1'}]}}"
+		slowProbe = "template: {spec: {containers: [{name: app, image: 'shop:1', readinessProbe: {httpGet: {port: 80}, timeoutSeconds: 5}}]}}"
+		job       = "{name: e2e, job: {template: {spec: {containers: [{name: test, image: 'shop:1'}]}}}}"
+	)
+	for name, c := range map[string]struct{ release, deployment, want string }{
+		"an ordinary Release":           {"checks: {afterSwitch: [{name: live, http: {port: 80}}]}", "", ""},
+		"Recreate":                      {"", "strategy: {type: Recreate}", "Recreate"},
+		"Recreate in a worker":          {"services: []", "strategy: {type: Recreate}", ""},
+		"an init container":             {"", withInit, "InitContainer/migrate"},
+		"it starts after the approval":  {"previewReplicas: 0", withInit, ""},
+		"a sidecar":                     {"", "template: {spec: {initContainers: [{name: proxy, image: 'shop:1', restartPolicy: Always}]}}", ""},
+		"no surge":                      {"", "strategy: {rollingUpdate: {maxSurge: 0%}}", "MaxSurge"},
+		"a long deadline":               {"", "progressDeadlineSeconds: 1800", "ProgressDeadlineSeconds"},
+		"the Release has it too":        {"progressDeadlineSeconds: 1800", "progressDeadlineSeconds: 1800", ""},
+		"only tcp":                      {"checks: {afterSwitch: [{name: live, tcp: {port: 80}}]}", "", "OnlyConnects"},
+		"tcp beside http":               {"checks: {beforeSwitch: [{name: smoke, http: {port: 80}}], afterSwitch: [{name: live, tcp: {port: 80}}]}", "", ""},
+		"a query about all Pods":        {"checks: {afterSwitch: [{name: errors, prometheus: {query: 'sum(errors)'}}]}", "", "Check/errors"},
+		"a query about the tested Pods": {`checks: {afterSwitch: [{name: errors, prometheus: {query: 'errors{pod=~"${pods}"}'}}]}`, "", ""},
+		"a query about a queue":         {"checks: {afterSwitch: [{name: queue, prometheus: {query: length, dataQuery: vector(1)}}]}", "", ""},
+		"a Job only after the switch":   {"checks: {afterSwitch: [" + job + "]}", "", "Check/e2e"},
+		"a Job before the switch too":   {"checks: {beforeSwitch: [" + job + "], afterSwitch: [" + job + "]}", "", ""},
+		"less time than the probe":      {"checks: {afterSwitch: [{name: live, http: {port: 80}}]}", slowProbe, "Check/live"},
+		"as much time as the probe":     {"checks: {afterSwitch: [{name: live, http: {port: 80}, timeoutSeconds: 5}]}", slowProbe, ""},
+	} {
+		if got := idsOf(findings.Of(subjectOf(t, c.release, c.deployment))); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestFindingsAboutOtherObjects(t *testing.T) {
+	s := subjectOf(t, "", "")
+	s.DirectServices = []string{"shop"}
+	s.Annotations = map[string]string{"argocd.argoproj.io/sync-options": "Prune=false,Replace=true"}
+	if got := idsOf(findings.Of(s)); got != "Overlap ForcedSync" {
+		t.Errorf("got %q", got)
+	}
+	s.Spec.Written.OverlapSeconds = 60
+	s.Annotations = map[string]string{"argocd.argoproj.io/sync-options": "Prune=false"}
+	if got := idsOf(findings.Of(s)); got != "" {
+		t.Errorf("after the fixes, got %q", got)
+	}
+}
+
+func TestAWriteWarnsOnlyOfWhatItIntroduces(t *testing.T) {
+	before := subjectOf(t, "services: []", "")
+	newTag := subjectOf(t, "services: []", "template: {spec: {containers: [{name: app, image: 'shop:2'}]}}")
+	if got := idsOf(findings.Introduced(before, newTag)); got != "" {
+		t.Errorf("another tag of the same image introduces %q", got)
+	}
+	if got := idsOf(findings.Introduced(subjectOf(t, "", "minReadySeconds: 5"), subjectOf(t, "", "{minReadySeconds: 5, strategy: {type: Recreate}}"))); got != "Recreate" {
+		t.Errorf("got %q, want only Recreate", got)
+	}
+}
+
+// A new field of Kubernetes fails this test until somebody has decided what it means for the colors.
+func TestEachFieldOfADeploymentHasAPlace(t *testing.T) {
+	type place struct {
+		// example changes the field. It has to change the resolved spec, or to cause a finding.
+		example string
+		// harmless says why neither is needed.
+		harmless string
+	}
+	places := map[string]place{
+		"Replicas":                              {example: "replicas: 3"},
+		"Template":                              {example: "template: {metadata: {labels: {a: b}}}"},
+		"MinReadySeconds":                       {example: "minReadySeconds: 20"},
+		"ProgressDeadlineSeconds":               {example: "progressDeadlineSeconds: 1800"},
+		"Strategy.Type":                         {example: "strategy: {type: Recreate}"},
+		"Strategy.RollingUpdate.MaxSurge":       {example: "strategy: {rollingUpdate: {maxSurge: 0}}"},
+		"Strategy.RollingUpdate.MaxUnavailable": {harmless: "a switch makes no Pod unavailable"},
+		"Selector":                              {harmless: "the Pods have its labels, and nobody can remove them"},
+		"RevisionHistoryLimit":                  {harmless: "rollbacks use ControllerRevisions"},
+		"Paused":                                {harmless: "the operator sets it, and the webhook warns of a resume"},
+	}
+	describe := func(deployment string) string {
+		subject := subjectOf(t, "", deployment)
+		return fmt.Sprint(ptr.Deref(subject.Spec.Replicas, 1), subject.Spec.MinReadySeconds, subject.Spec.BlueGreenTemplate().Labels, findings.Of(subject))
+	}
+
+	var walk func(prefix string, of reflect.Type)
+	walk = func(prefix string, of reflect.Type) {
+		for field := range of.Fields() {
+			inner := field.Type
+			if inner.Kind() == reflect.Pointer {
+				inner = inner.Elem()
+			}
+			switch p, hasPlace := places[prefix+field.Name]; {
+			case !hasPlace && inner.Kind() == reflect.Struct && inner.PkgPath() == of.PkgPath():
+				walk(prefix+field.Name+".", inner)
+			case p.harmless == "" && describe(p.example) == describe(""):
+				t.Errorf("%s%s neither reaches the colors nor gets a warning", prefix, field.Name)
+			}
+		}
+	}
+	walk("", reflect.TypeFor[appsv1.DeploymentSpec]())
+}

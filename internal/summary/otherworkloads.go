@@ -1,0 +1,82 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package summary
+
+import (
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/rulekinds"
+)
+
+// otherWorkloadPhrases complete a sentence that begins with the workload. Nobody needs a warning about the other states.
+var otherWorkloadPhrases = map[v1alpha1.OtherWorkloadState]string{
+	v1alpha1.WorkloadChanged: "has changed since the last promotion, and does not wait for this approval",
+	v1alpha1.WorkloadAdded:   "is new since the last promotion, and does not wait for this approval",
+	v1alpha1.WorkloadRemoved: "was deleted since the last promotion, without an approval",
+	v1alpha1.HookRan:         "has already run as a hook, without an approval",
+	v1alpha1.HookSkipped:     "is a hook that has not run, because a policy refuses its Pods and no step names it",
+}
+
+// DescribeOtherWorkload says what has happened to a workload outside the approval. It is empty if nothing has.
+func DescribeOtherWorkload(workload v1alpha1.OtherWorkloadStatus) string {
+	phrase, isNews := otherWorkloadPhrases[workload.State]
+	if !isNews {
+		return ""
+	}
+	if rulekinds.Has(workload.Kind) {
+		phrase += ". A rollback does not undo that"
+	}
+	return workload.Kind + " " + workload.Name + " " + phrase
+}
+
+func warnOfOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) (warnings []string) {
+	var unreadKinds []string
+	for _, workload := range workloads {
+		if workload.State == v1alpha1.WorkloadUnread {
+			unreadKinds = append(unreadKinds, workload.Kind)
+		}
+		if warning := DescribeOtherWorkload(workload); warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
+	if len(unreadKinds) > 0 {
+		kinds := wording.Few(unreadKinds, maxNames)
+		warnings = append(warnings, "More can have changed without an approval, because the operator could not check each "+kinds)
+	}
+	return warnings
+}
+
+// describeOtherWorkloads names the objects with Pods, or is empty. Most charts have a route, so only its changes are worth a line.
+func describeOtherWorkloads(workloads []v1alpha1.OtherWorkloadStatus) string {
+	var names []string
+	for _, workload := range workloads {
+		if workload.State == v1alpha1.WorkloadUnread || rulekinds.Has(workload.Kind) {
+			continue
+		}
+		name := workload.Kind + " " + workload.Name
+		if workload.State == v1alpha1.WorkloadUnchanged {
+			name += " (unchanged)"
+		}
+		names = append(names, name)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "The approval does not cover " + wording.Few(names, 2*maxNames)
+}
+
+// DescribeWhatRollbackLeaves names the objects that came with a revision, and that its rollback does not change. It can be empty.
+func DescribeWhatRollbackLeaves(workloads []v1alpha1.OtherWorkloadStatus, digest string) string {
+	var names []string
+	for _, workload := range workloads {
+		if workload.ChangedWith == digest {
+			names = append(names, workload.Kind+" "+workload.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "The rollback leaves " + wording.Few(names, 2*maxNames) + " on the new version, outside the Release. " +
+		"Apply the earlier manifests too, for example with helm rollback"
+}

@@ -1,0 +1,371 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package summary tells an approver in a few lines what a revision changes. The web page, the plugin, the chat message and
+// the report for auditors all begin with these lines:
+//
+//	shop 1.4 → 1.5
+//	! Can read a new Secret: payments-admin
+//	What changes      1 image, 2 settings, 1 Secret
+//	Why               The author writes: “Add the wishlist”
+//	Who wrote it      dana
+//	What was tested   It passed the check smoke
+//	Can it be undone  Yes. It is rolled back automatically if it fails within 10 minutes
+//	Who must agree    alice has approved. Still needed: 1 approval from product
+//
+// An author must not be able to keep a change out of the summary. So the package goes through each difference that
+// revision.Diff finds. A known field gets a plain name, and everything else appears under the name of its field.
+//
+// A warning that appears on every release is no warning. So only a difference from the earlier revision causes one: a new
+// migration does, and the same migration with a new image tag does not. The exception is whatever can still change after the approval.
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// Summary describes a revision, compared with the one before. Its texts can have any characters that authors wrote.
+type Summary struct {
+	// Title names the application and both versions.
+	Title string `json:"title"`
+	// Warnings are the changes that widen what the Pods may do, or that weaken the safety net.
+	Warnings []string `json:"warnings,omitempty"`
+	// LeftOut is a sentence that says how much Rows leaves out. It is empty if Rows has all changes.
+	LeftOut string `json:"leftOut,omitempty"`
+	// Answers are in the order in which people ask.
+	Answers []Answer `json:"answers"`
+	// Changes has everything that differs.
+	Changes []Change `json:"changes,omitempty"`
+}
+
+// Answer answers a question of an approver.
+type Answer struct {
+	Question string `json:"question"`
+	Text     string `json:"text"`
+}
+
+// Facts are what people know about a revision, apart from its content.
+type Facts struct {
+	// Cause and Provenance have the reason for the revision.
+	Cause      string
+	Provenance []v1alpha1.Provenance
+	Authors    []string
+	// UnknownAuthor completes "It is unknown who changed", or is empty.
+	UnknownAuthor string
+	// Checks are the results of the checks before the switch.
+	Checks []v1alpha1.CheckStatus
+	// Untested says why the Pods have not passed all their tests. It is empty if they have.
+	Untested string
+	// HasEarlierRevision is true unless this is the first revision. The content of the earlier revision can be missing.
+	HasEarlierRevision bool
+	// RequiredObjects is status.requiredObjects.
+	RequiredObjects []v1alpha1.RequiredObject
+	// OtherWorkloads is status.otherWorkloads.
+	OtherWorkloads []v1alpha1.OtherWorkloadStatus
+	// Preconditions are the answers of other systems.
+	Preconditions []v1alpha1.PreconditionStatus
+	// Decision says who has agreed, and who still must.
+	Decision string
+}
+
+// Of summarizes a revision. before is nil for the first one. changes is the result of Compare.
+func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary {
+	s := OfContent(before, after, changes)
+	if before == nil && facts.HasEarlierRevision {
+		s.Warnings = slices.Insert(s.Warnings, 0, "The earlier revision is not available, so everything appears as new")
+	}
+	undo := describeUndo(after, before != nil || facts.HasEarlierRevision)
+	for _, object := range facts.RequiredObjects {
+		if object.Missing && !object.OnlyForRollback {
+			s.Warnings = append(s.Warnings, DescribeMissingObject(object))
+			undo += ". But a rollback needs " + object.Kind + " " + object.Name + ", which is gone"
+		}
+	}
+	s.Warnings = append(s.Warnings, warnOfOtherWorkloads(facts.OtherWorkloads)...)
+	if others := describeOtherWorkloads(facts.OtherWorkloads); others != "" {
+		s.Answers = append(s.Answers, Answer{"What is left out", others})
+	}
+	s.Answers = append(s.Answers,
+		Answer{"Why", facts.describeReason()},
+		Answer{"Who wrote it", facts.describeAuthors()},
+		Answer{"What was tested", facts.describeTests() + describeUntestedWorkers(after)},
+		Answer{"Can it be undone", undo},
+	)
+	if len(facts.Preconditions) > 0 {
+		s.Answers = append(s.Answers, Answer{"Preconditions", facts.describePreconditions()})
+	}
+	s.Answers = append(s.Answers, Answer{"Who must agree", facts.Decision})
+	return s
+}
+
+func (f Facts) describePreconditions() string {
+	var phrases []string
+	for _, precondition := range f.Preconditions {
+		phrases = append(phrases, precondition.Describe())
+	}
+	return strings.Join(phrases, "; ")
+}
+
+// DescribeMissingObject describes the harm of a missing object.
+func DescribeMissingObject(object v1alpha1.RequiredObject) string {
+	harm := "the active revision cannot replace a Pod that it loses"
+	if object.OnlyForRollback {
+		harm = "a rollback cannot start Pods of the previous revision"
+	}
+	return fmt.Sprintf("%s %s is gone, so %s", object.Kind, object.Name, harm)
+}
+
+// OfContent is like Of, for a revision about which nothing else is known. It answers only what changes.
+func OfContent(before, after *revision.Revision, changes []Change) Summary {
+	return Summary{
+		Title:    titleOf(cmp.Or(before, after.Adopted), after),
+		Warnings: findWarnings(before, after),
+		Answers:  []Answer{{"What changes", countChanges(changes)}},
+		Changes:  changes,
+		LeftOut:  describeLeftOut(changes),
+	}
+}
+
+func describeLeftOut(changes []Change) string {
+	_, count := shortList(changes)
+	if count == 0 {
+		return ""
+	}
+	return "The short list does not show " + wording.Plural(count, "change") + " in full"
+}
+
+func titleOf(before, after *revision.Revision) string {
+	version := NameVersion(after.Version(), after.Number)
+	switch {
+	case before == nil:
+		return after.Name + " " + version
+	case before.Version() == after.Version():
+		return fmt.Sprintf("%s %s, with changes", after.Name, version)
+	}
+	return fmt.Sprintf("%s %s → %s", after.Name, NameVersion(before.Version(), before.Number), version)
+}
+
+// countChanges returns, for example, "1 image, 2 settings, 1 Secret".
+//
+//guard:i1
+func countChanges(changes []Change) string {
+	counts := map[Kind]int{}
+	for _, change := range changes {
+		counts[change.Kind] += change.Count
+	}
+	if len(counts) == 1 && counts[Other] > 0 { // "2 other changes" would make people look for the rest
+		return wording.Plural(counts[Other], "change")
+	}
+
+	var phrases []string
+	for _, kind := range kindsInOrder {
+		if counts[kind] > 0 {
+			phrases = append(phrases, wording.Plural(counts[kind], string(kind)))
+		}
+	}
+	return strings.Join(phrases, ", ")
+}
+
+// FactsOf returns the facts about the candidate in a status. The status must have a candidate.
+func FactsOf(status *v1alpha1.ReleaseStatus) Facts {
+	candidate := status.Candidate
+	facts := Facts{
+		Cause:      candidate.Cause,
+		Provenance: candidate.Provenance,
+		Authors:    slices.Clone(candidate.Authors),
+		Decision:   describeVotes(status),
+
+		HasEarlierRevision: status.Active != nil,
+		RequiredObjects:    status.RequiredObjects,
+		OtherWorkloads:     status.OtherWorkloads,
+		Preconditions:      status.Preconditions,
+	}
+	for _, contributor := range candidate.Contributors {
+		if contributor.Account != attestation.UnknownAuthor && contributor.Account != "" {
+			facts.Authors = append(facts.Authors, contributor.Account)
+		}
+	}
+	if candidate.UnknownAuthor != nil {
+		facts.UnknownAuthor = candidate.UnknownAuthor.String()
+	}
+	for _, check := range status.Checks {
+		if check.Digest == candidate.Digest && check.Stage == v1alpha1.StageBeforeSwitch {
+			facts.Checks = append(facts.Checks, check)
+		}
+	}
+
+	switch {
+	case candidate.Size == v1alpha1.NoSize || candidate.TemplateHash == "": // without colors, it has no Deployment of its own
+		facts.Untested = "It starts only after the approval"
+	case candidate.TestTime != nil:
+	case candidate.Halted != nil || candidate.VetoTime != nil:
+		facts.Untested = "It was stopped"
+	default:
+		facts.Untested = "The tests are still running"
+	}
+	return facts
+}
+
+// maxNames is how many names an answer has. Authors decide how long the lists are, and a phone has little room.
+const maxNames = 3
+
+func describeVotes(status *v1alpha1.ReleaseStatus) string {
+	var approvers []string
+	for _, vote := range status.Votes {
+		switch {
+		case !vote.Counted:
+		case vote.Decision == "reject":
+			return "Rejected by " + vote.User
+		default:
+			approvers = append(approvers, vote.User)
+		}
+	}
+
+	var sentences []string
+	if len(approvers) > 0 {
+		sentences = append(sentences, "Approved by "+wording.Few(approvers, maxNames))
+	}
+	if status.Candidate.Halted != nil {
+		return strings.Join(append(sentences, "It is halted, so nobody can vote"), ". ")
+	}
+
+	others := status.Obstacles.OtherThan(v1alpha1.ReasonAwaitingApproval)
+	if approvals := status.Obstacles.Find(v1alpha1.ReasonAwaitingApproval); approvals != nil {
+		sentences = append(sentences, "Still needed: "+approvals.WaitingFor)
+		if len(others) > 0 {
+			sentences = append(sentences, "It also waits for "+DescribeObstacles(others))
+		}
+	} else if len(others) > 0 {
+		sentences = append(sentences, "It waits for "+DescribeObstacles(others))
+	}
+	return cmp.Or(strings.Join(sentences, ". "), "No further vote is needed")
+}
+
+// DescribeObstacles completes the words "waits for", such as "step migrate, then the Pods of green".
+func DescribeObstacles(obstacles v1alpha1.Obstacles) string {
+	var phrases []string
+	for _, obstacle := range obstacles[:min(len(obstacles), maxNames)] {
+		phrases = append(phrases, obstacle.WaitingFor)
+	}
+	text := strings.Join(phrases, ", then ")
+	if more := len(obstacles) - maxNames; more > 0 {
+		text += ", and " + wording.Plural(more, "more thing")
+	}
+	return text
+}
+
+// describeReason quotes the cause and the titles of the latest commits.
+func (f Facts) describeReason() string {
+	var reasons []string
+	if f.Cause != "" {
+		reasons = append(reasons, Quote(f.Cause))
+	}
+	seen := map[string]bool{}
+	omitted := 0
+	for _, provenance := range f.Provenance {
+		omitted += int(provenance.Omitted)
+		for _, change := range provenance.Changes {
+			if !seen[change.Commit] {
+				reasons = append(reasons, Quote(wording.Shorten(change.Title, 80)))
+			}
+			seen[change.Commit] = true
+		}
+	}
+	if len(reasons) == 0 {
+		return "The author gave no reason"
+	}
+
+	shown := min(len(reasons), maxNames)
+	text := "In the author's words: " + strings.Join(reasons[:shown], ", ")
+	if more := len(reasons) - shown + omitted; more > 0 {
+		text += " and " + wording.Plural(more, "more commit")
+	}
+	return text
+}
+
+// Quote marks a text as the words of a person. The text cannot end the quotation early, and continue as if Countersign wrote it.
+func Quote(text string) string {
+	return "“" + strings.NewReplacer("“", "'", "”", "'", `"`, "'").Replace(text) + "”"
+}
+
+func (f Facts) describeAuthors() string {
+	authors := wording.Few(f.Authors, 2*maxNames)
+	switch {
+	case f.UnknownAuthor == "":
+		return cmp.Or(authors, "That is unknown")
+	case authors == "":
+		return "It is unknown who changed " + f.UnknownAuthor
+	}
+	return authors + ". It is unknown who changed " + f.UnknownAuthor
+}
+
+func (f Facts) describeTests() string {
+	names := map[v1alpha1.CheckState][]string{}
+	for _, check := range f.Checks {
+		names[check.State] = append(names[check.State], check.Name)
+	}
+	passed := names[v1alpha1.CheckPassed]
+	switch failed := names[v1alpha1.CheckFailed]; {
+	case len(failed) > 0:
+		return "It failed " + nameFew("check", failed)
+	case len(passed) > 0 && f.Untested == "":
+		return "It starts, and passed " + nameFew("check", passed)
+	case len(passed) > 0:
+		return "It passed " + nameFew("check", passed) + ". " + f.Untested
+	case f.Untested == "":
+		return "Only that it starts. It has no checks"
+	}
+	return "Nothing yet. " + f.Untested
+}
+
+// describeUntestedWorkers is a further sentence about the workers with a Service, or empty.
+func describeUntestedWorkers(r *revision.Revision) string {
+	var workers []string
+	for _, service := range r.Services {
+		if service.Worker != "" && !slices.Contains(workers, service.Worker) {
+			workers = append(workers, service.Worker)
+		}
+	}
+	if len(workers) == 0 {
+		return ""
+	}
+	return ". Requests also go to " + nameFew("worker", workers) + ", which nothing tests before the switch"
+}
+
+// nameFew returns, for example, "the checks smoke, load".
+func nameFew(noun string, names []string) string {
+	if len(names) > 1 {
+		noun += "s"
+	}
+	return "the " + noun + " " + wording.Few(names, maxNames)
+}
+
+func describeUndo(after *revision.Revision, hasEarlierRevision bool) string {
+	switch {
+	case !hasEarlierRevision && after.Adopted == nil:
+		return "No. There is no earlier version to return to"
+	case after.Spec.Irreversible:
+		return "Not safely. The author marked it as irreversible, so there is no automatic rollback"
+	}
+
+	answer := "Yes. It is rolled back automatically if it fails within " + wording.Seconds(after.Spec.ObservationSeconds)
+	if after.Spec.ObservationSeconds == 0 {
+		answer = "Yes, but only by hand"
+	}
+	var steps []string
+	for _, step := range after.Steps() {
+		steps = append(steps, step.Name)
+	}
+	if len(steps) > 0 {
+		answer += ". That does not undo " + nameFew("step", steps)
+	}
+	return answer
+}

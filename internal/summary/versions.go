@@ -1,0 +1,95 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// maxVersionLength keeps a tag such as the ID of a commit from filling a phone's screen.
+const maxVersionLength = 24
+
+// NameVersion returns what people call a revision: the tag of its image, or else its number.
+func NameVersion(version string, number int64) string {
+	if version == "" {
+		return fmt.Sprintf("revision %d", number)
+	}
+	return wording.Shorten(version, maxVersionLength)
+}
+
+// Versions names the revisions of a Release so that people can tell them apart. If only a setting has changed, two revisions
+// have the same tag, and their names are like "1.4 (revision 7)". A name is empty if the status lacks that revision.
+type Versions struct{ Active, Previous, Candidate, RolledBack string }
+
+// VersionsOf names the revisions in a status.
+func VersionsOf(status *v1alpha1.ReleaseStatus) (names Versions) {
+	type entry struct {
+		name    *string
+		version string
+		number  int64
+	}
+	var entries []entry
+	addPromoted := func(name *string, r *v1alpha1.RevisionStatus) {
+		entries = append(entries, entry{name, cmp.Or(r.Version, versionInHistory(status, r.Digest)), r.RevisionNumber})
+	}
+	if status.Active != nil {
+		addPromoted(&names.Active, &status.Active.RevisionStatus)
+	}
+	if status.Previous != nil {
+		addPromoted(&names.Previous, &status.Previous.RevisionStatus)
+	} else if status.Active != nil && status.Active.Retired != nil {
+		addPromoted(&names.Previous, status.Active.Retired)
+	}
+	if status.RolledBack != nil {
+		addPromoted(&names.RolledBack, &status.RolledBack.RevisionStatus)
+	}
+	if candidate := status.Candidate; candidate != nil {
+		entries = append(entries, entry{&names.Candidate, candidate.Version, candidate.RevisionNumber})
+	}
+
+	for _, e := range entries {
+		name := NameVersion(e.version, e.number)
+		*e.name = name
+		for _, other := range entries {
+			if other.number != e.number && NameVersion(other.version, other.number) == name {
+				*e.name = fmt.Sprintf("%s (revision %d)", name, e.number)
+			}
+		}
+	}
+	return names
+}
+
+// versionInHistory returns the tag of a revision that version 0.1.0 has promoted, which stored only the image.
+func versionInHistory(status *v1alpha1.ReleaseStatus, digest string) string {
+	for _, entry := range status.History {
+		if entry.Digest == digest {
+			return imageref.Parse(entry.Image).Tag
+		}
+	}
+	return ""
+}
+
+// DescribeRollback says why the last rollback happened, such as "1.5 failed its check live at 14:02 UTC". The status must have
+// a revision that was rolled back.
+func DescribeRollback(status *v1alpha1.ReleaseStatus, now time.Time) string {
+	rolledBack := status.RolledBack
+	version := VersionsOf(status).RolledBack
+	at := wording.Clock(rolledBack.Time.Time, now)
+	switch evidence := rolledBack.Evidence; {
+	case evidence.Check != "":
+		return fmt.Sprintf("%s failed its check %s at %s", version, evidence.Check, at)
+	case evidence.Message == "": // version 0.1.0 kept no evidence
+		return fmt.Sprintf("%s was rolled back at %s", version, at)
+	case rolledBack.Requested:
+		return fmt.Sprintf("%s was rolled back at %s. %s", version, at, evidence.Message)
+	default:
+		return fmt.Sprintf("%s failed at %s. %s", version, at, evidence.Message)
+	}
+}

@@ -1,0 +1,252 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// warnings collects sentences. A sentence that is true of several places appears once.
+type warnings struct {
+	texts  []string
+	places map[string][]string
+}
+
+func (w *warnings) add(place, format string, args ...any) {
+	text := wording.Shorten(fmt.Sprintf(format, args...), 240)
+	if _, exists := w.places[text]; !exists {
+		w.texts = append(w.texts, text)
+	}
+	if !slices.Contains(w.places[text], place) {
+		w.places[text] = append(w.places[text], place)
+	}
+}
+
+// findWarnings says in which ways a revision may do more than the one before, or is watched less. before is nil for the first revision.
+//
+//guard:i1
+func findWarnings(before, after *revision.Revision) (sentences []string) {
+	adopts := before == nil && after.Adopted != nil
+	before = cmp.Or(before, after.AdoptedAndRunning())
+	w := warnings{places: map[string][]string{}}
+	if before != nil {
+		w.compareAccess(podsOf(before), podsOf(after))
+		w.compareSafetyNet(before, after)
+		w.findDowntime(before, after)
+	}
+	w.comparePrivileges(podsOf(cmp.Or(before, &revision.Revision{})), podsOf(after))
+	for _, section := range revision.Diff(before, after, nil) {
+		w.inspectSection(section, before == nil)
+	}
+	w.findWhatCanChange(after)
+	if adopts {
+		w.doubtAdoptedConfig(before)
+	}
+
+	for _, text := range w.texts {
+		if places := w.places[text]; !slices.Contains(places, application) {
+			text += " (in " + wording.Few(places, maxNames) + ")"
+		}
+		sentences = append(sentences, text)
+	}
+	return sentences
+}
+
+// pod is a Pod template of a revision, with the names that its authors wrote.
+type pod struct {
+	place string
+	corev1.PodTemplateSpec
+}
+
+//guard:i1
+func podsOf(r *revision.Revision) (pods []pod) {
+	for _, workload := range r.Workloads {
+		place := application
+		if workload.Kind != v1alpha1.BlueGreen {
+			place = placeOf(revision.Section{Kind: revision.SectionKind(workload.Kind), Object: workload.Name})
+		}
+		pods = append(pods, pod{place, *r.AsWritten(&workload).Pod()})
+	}
+	for _, step := range r.Steps() {
+		if template, err := step.Job.PodTemplate(); err == nil && !step.IsCommand() {
+			pods = append(pods, pod{"step " + step.Name, template})
+		}
+	}
+	checks := cmp.Or(r.Spec.Checks, &v1alpha1.Checks{})
+	for _, check := range slices.Concat(checks.BeforeSwitch, checks.AfterSwitch) {
+		if check.Job != nil {
+			template, _ := check.Job.PodTemplate() // an invalid template never runs
+			pods = append(pods, pod{"check " + check.Name, template})
+		}
+	}
+	return pods
+}
+
+// compareAccess warns of each ServiceAccount, Secret and image that a Pod did not have. It compares a new worker or step with all
+// earlier Pods.
+//
+//guard:i1
+func (w *warnings) compareAccess(before, after []pod) {
+	for _, p := range after {
+		earlier := slices.DeleteFunc(slices.Clone(before), func(old pod) bool { return old.place != p.place })
+		if len(earlier) == 0 {
+			earlier = before
+		}
+		var had []string
+		for _, old := range earlier {
+			had = append(had, old.describeAccess()...)
+		}
+		for _, access := range p.describeAccess() {
+			if !slices.Contains(had, access) {
+				w.add(p.place, "%s", access)
+			}
+		}
+	}
+}
+
+// describeAccess returns the warnings that the Pod gets if all its access is new.
+//
+//guard:i1
+func (p pod) describeAccess() []string {
+	account := cmp.Or(p.Spec.ServiceAccountName, p.Spec.DeprecatedServiceAccount, "default")
+	access := []string{"Runs with the permissions of another account: ServiceAccount " + account}
+	for _, source := range configcopy.Sources(p.PodTemplateSpec) {
+		if source.Kind == v1alpha1.Secret {
+			access = append(access, "Can read a new Secret: "+revision.WithoutNameHash(source.Name))
+		}
+	}
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		access = append(access, "Runs a new image: "+cmp.Or(imageref.Parse(c.Image).Name, c.Image))
+	}
+	return access
+}
+
+//guard:i1
+func (w *warnings) compareSafetyNet(before, after *revision.Revision) {
+	if after.Spec.Irreversible && !before.Spec.Irreversible {
+		w.add(application, "Is marked as irreversible, so there is no automatic rollback")
+	}
+	if seconds := after.Spec.ObservationSeconds; seconds < before.Spec.ObservationSeconds {
+		w.add(application, "Is watched for only %s instead of %s",
+			wording.Seconds(seconds), wording.Seconds(before.Spec.ObservationSeconds))
+	}
+}
+
+// findWhatCanChange warns of each thing that the approval does not fix, also if the earlier revision had it too.
+//
+//guard:i1
+func (w *warnings) findWhatCanChange(r *revision.Revision) {
+	for _, image := range imageref.All(r.ResolvedSpec(), r.Images) {
+		if imageref.Parse(image).Digest == "" {
+			w.add(application, "Has no digest for image %s, so its content can change without an approval", image)
+		}
+	}
+	_, live := configcopy.Split(r.ResolvedSpec())
+	for _, ref := range live {
+		w.add(application, "Lets people change %s %s without an approval", ref.Kind, ref.Name)
+	}
+	for _, config := range r.Config {
+		if config.Rotates {
+			w.add(application, "Lets a trusted program change Secret %s without an approval", config.Name)
+		}
+	}
+}
+
+// A Pod does not say which data it has read at its start. So somebody can edit a ConfigMap, add the Release, and have that edit count as
+// the running version. doubtAdoptedConfig sends the approvers to the whole data.
+//
+//guard:i1
+func (w *warnings) doubtAdoptedConfig(adopted *revision.Revision) {
+	var names []string
+	for _, config := range adopted.Config {
+		if !config.Absent {
+			names = append(names, string(config.Kind)+" "+config.Name)
+		}
+	}
+	if len(names) > 0 {
+		w.add(application, "Also approves data that can have changed since the running Pods started. Read it under Rollback target: %s",
+			wording.Few(names, maxNames))
+	}
+}
+
+// findDowntime warns of each worker whose Pods all end before its new Pods start.
+func (w *warnings) findDowntime(before, after *revision.Revision) {
+	for _, worker := range after.Parts() {
+		earlier := before.Workload(worker.Kind, worker.Name)
+		if earlier == nil || equality.Semantic.DeepEqual(before.Render(earlier).Template, after.Render(&worker).Template) {
+			continue
+		}
+		rolling := cmp.Or(worker.Strategy.RollingUpdate, &appsv1.RollingUpdateDeployment{})
+		if worker.Strategy.Type == appsv1.RecreateDeploymentStrategyType || rolling.MaxUnavailable.String() == "100%" {
+			w.add(application, "Causes downtime: all Pods of %s stop before the new Pods are ready", cmp.Or(worker.Source, worker.Name))
+		}
+	}
+}
+
+//guard:i1
+func (w *warnings) inspectSection(section revision.Section, isFirstRevision bool) {
+	hasPods := []revision.SectionKind{
+		revision.SectionPodTemplate, revision.SectionWorker, revision.SectionCronJob, revision.SectionStep, revision.SectionChecks,
+	}
+	if len(section.Changes) == 0 || !slices.Contains(hasPods, section.Kind) {
+		return
+	}
+	place := placeOf(section)
+	switch {
+	case section.IsAdded() && section.Kind == revision.SectionStep:
+		w.add(application, "Runs the new %s before the switch. A rollback does not undo it", place)
+	case section.IsAdded() && section.Object != "" && !isFirstRevision:
+		w.add(application, "Starts the new %s", place)
+	case section.IsRemoved() && section.Kind != revision.SectionChecks:
+		return
+	}
+
+	fields := changedFields(section)
+	for _, f := range fields {
+		isOrdinary := f.containerField() == "image" || f.onlyMakesRoom() // compareAccess warns of a new image
+		if section.Kind == revision.SectionStep && !section.IsAdded() && !isOrdinary {
+			w.add(application, "Changes the %s, which runs before the switch. A rollback does not undo it", place)
+		}
+	}
+	if section.Kind == revision.SectionChecks {
+		w.inspectChecks(fields)
+	}
+}
+
+// inspectChecks warns of each check that is removed or changed. Whether a changed check is weaker, only a person can tell.
+//
+//guard:i1
+func (w *warnings) inspectChecks(fields []field) {
+	type checkID struct{ stage, name string }
+	states := map[checkID]State{}
+	for _, f := range fields {
+		if len(f.keys) == 3 && f.lastKey() == "name" {
+			states[checkID{f.keys[0], f.keys[1]}] = stateOfField(f.Difference)
+		}
+	}
+	for _, f := range fields {
+		if len(f.keys) < 3 || f.containerField() == "image" {
+			continue
+		}
+		switch name := f.keys[1]; states[checkID{f.keys[0], name}] {
+		case Added:
+		case Removed:
+			w.add(application, "Removes the check %s", name)
+		default:
+			w.add(application, "Changes the check %s", name)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package notify
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+
+	cloudevents "github.com/cloudevents/sdk-go/v2/event"
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+)
+
+// typePrefix is the first part of the type of each CloudEvent. The reason follows.
+const typePrefix = "dev.countersign.release."
+
+// eventData is the data of a CloudEvent.
+type eventData struct {
+	Namespace string `json:"namespace"`
+	Release   string `json:"release"`
+	Reason    string `json:"reason"`
+	Warning   bool   `json:"warning"`
+	Digest    string `json:"digest,omitempty"`
+	Phase     string `json:"phase,omitempty"`
+	// WaitingFor and URL come from the status.
+	WaitingFor string `json:"waitingFor,omitempty"`
+	URL        string `json:"url,omitempty"`
+	// Tested is true if the candidate has run and passed its checks.
+	Tested bool `json:"tested,omitempty"`
+	// Steps are the names of the steps of the candidate, so that a request for votes can name them.
+	Steps []string `json:"steps,omitempty"`
+	// Message comes from the event. Meaning and Next explain its reason, as in docs/observability.md.
+	Message string `json:"message"`
+	Meaning string `json:"meaning,omitempty"`
+	Next    string `json:"next,omitempty"`
+}
+
+// composeMessage returns a CloudEvent in structured mode. Its ID is a hash of the event and the version
+// of the Release, so receivers can ignore a repeated notification.
+//
+//guard:notify
+func (s *Sender) composeMessage(rel *v1alpha1.Release, n effect.Event) (message, error) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s",
+		s.options.Cluster, rel.UID, rel.ResourceVersion, n.Reason, n.Message))
+	m := message{
+		id:        hex.EncodeToString(sum[:16]),
+		logValues: append(rel.LogValues(), "reason", n.Reason),
+		created:   s.options.Now(),
+	}
+
+	explained, _ := effect.ExplainEvent(n.Reason)
+	digest := rel.Status.NewestDigest()
+	var steps []string
+	tested := false
+	if c := rel.Status.Candidate; c != nil {
+		tested = c.TestTime != nil && rel.Spec.HasColors()
+		for _, step := range rel.Spec.Steps {
+			steps = append(steps, step.Name)
+		}
+	}
+
+	e := cloudevents.New()
+	e.SetID(m.id)
+	e.SetType(typePrefix + n.Reason)
+	e.SetSource(fmt.Sprintf("/clusters/%s/namespaces/%s/releases/%s", s.options.Cluster, rel.Namespace, rel.Name))
+	e.SetSubject(digest) // without a digest, the event has no subject
+	e.SetTime(m.created)
+	err := e.SetData("application/json", eventData{
+		Namespace:  rel.Namespace,
+		Release:    rel.Name,
+		Reason:     n.Reason,
+		Warning:    n.Warning,
+		Digest:     digest,
+		Phase:      string(rel.Status.Phase),
+		WaitingFor: rel.Status.WaitingFor,
+		URL:        rel.Status.URL,
+		Tested:     tested,
+		Steps:      steps,
+		Message:    n.Message,
+		Meaning:    explained.Means,
+		Next:       explained.NextFor(rel.Namespace, rel.Name),
+	})
+	if err := cmp.Or(err, e.Validate()); err != nil {
+		return m, fmt.Errorf("compose the notification: %w", err)
+	}
+	body, err := json.Marshal(e)
+	m.send = func(ctx context.Context) error { return s.sendOnce(ctx, m.id, body) }
+	return m, err
+}

@@ -1,0 +1,242 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package hook has the rules for a Job that Helm or Argo CD runs as a hook, and that a step names. The tool creates such a Job
+// before anybody has approved, waits for its end, and often deletes it. So the Job takes this way:
+//
+//	the tool     creates the Job, and waits
+//	the webhook  signs who created it, and makes it start no Pod (Hold)
+//	the operator stores it in a Secret, with the ConfigMaps and Secrets that are hooks too (Stored)
+//	the operator lets it complete, still without a Pod, and the tool goes on
+//	the operator counts one success in its status, for Pods that wait for the Job
+//	the step     runs the stored template after the approval, as a Job of its own
+//
+// The operator also stores the hooks that no step names yet, because the Release can come later in the same apply. Such a
+// hook runs as always, unless a policy refuses its Pods.
+package hook
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/workload/application"
+)
+
+// The values of these annotations are lists with commas. See https://helm.sh/docs/topics/charts_hooks and
+// https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves.
+const (
+	helmEvents       = "helm.sh/hook"
+	helmDeletePolicy = "helm.sh/hook-delete-policy"
+	argoPhases       = "argocd.argoproj.io/hook"
+	argoDeletePolicy = "argocd.argoproj.io/hook-delete-policy"
+)
+
+// Time is when a tool creates an object.
+type Time int
+
+// Values of Time.
+const (
+	// NoHook is an ordinary object.
+	NoHook Time = iota
+	// BeforeUpgrade is before or with the other objects of each upgrade.
+	BeforeUpgrade
+	// AfterUpgrade is after Helm has applied the other objects.
+	AfterUpgrade
+	// AfterSync is when Argo CD finds the application healthy, which is after the promotion.
+	AfterSync
+	// AtInstallation is only once.
+	AtInstallation
+	// AtOtherEvents is at a rollback, a deletion, a test or a failure.
+	AtOtherEvents
+)
+
+// TimeOf reads the annotations of an object. Argo CD also runs the hooks of Helm, but cannot tell an installation from an upgrade.
+func TimeOf(object metav1.Object) Time {
+	annotations := object.GetAnnotations()
+	hasEvent := func(events ...string) bool { return listsAny(annotations[helmEvents], events...) }
+	byArgo := annotations[application.ArgoAnnotation] != ""
+	switch phases := annotations[argoPhases]; {
+	case listsAny(phases, "PreSync", "Sync"):
+		return BeforeUpgrade
+	case listsAny(phases, "PostSync"):
+		return AfterSync
+	case phases == "" && annotations[helmEvents] == "":
+		return NoHook
+	case hasEvent("pre-upgrade") || (byArgo && hasEvent("pre-install")):
+		return BeforeUpgrade
+	case byArgo && hasEvent("post-upgrade", "post-install"):
+		return AfterSync
+	case hasEvent("post-upgrade"):
+		return AfterUpgrade
+	case hasEvent("pre-install", "post-install"):
+		return AtInstallation
+	}
+	return AtOtherEvents
+}
+
+func listsAny(list string, words ...string) bool {
+	for word := range strings.SplitSeq(list, ",") {
+		if slices.Contains(words, strings.TrimSpace(word)) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsOfDeployment reports whether a tool creates an object as a hook when it installs or upgrades the application.
+func IsOfDeployment(object metav1.Object) bool {
+	time := TimeOf(object)
+	return time != NoHook && time != AtOtherEvents
+}
+
+// IsTest reports whether helm test creates an object.
+func IsTest(object metav1.Object) bool {
+	return listsAny(object.GetAnnotations()[helmEvents], "test", "test-success")
+}
+
+// IsCreatedAgain reports whether a tool deletes an object only to create it again, as it does with a hook by default.
+func IsCreatedAgain(object metav1.Object) bool {
+	return IsOfDeployment(object) && !endsWithSuccess(object)
+}
+
+func endsWithSuccess(object metav1.Object) bool {
+	annotations := object.GetAnnotations()
+	return listsAny(annotations[helmDeletePolicy], "hook-succeeded") || listsAny(annotations[argoDeletePolicy], "HookSucceeded")
+}
+
+// Problem says why a Job cannot be a step, and what to do instead. It is empty if the Job can. account is the ServiceAccount of
+// the Job, and has no annotations if it is unknown.
+func Problem(job *batchv1.Job, account metav1.Object) string {
+	const useCommand = "give the step a command or a job.template, and turn the Job off"
+	switch time := TimeOf(job); {
+	case time == NoHook:
+		return fmt.Sprintf("Job %s is no hook, so it would not arrive with each version. "+
+			"Annotate it with %s: pre-install,pre-upgrade, or %s", job.Name, helmEvents, useCommand)
+	case time == AtInstallation || time == AtOtherEvents:
+		return fmt.Sprintf("Job %s is no hook for upgrades, but a step runs for each version. Add pre-upgrade to its annotation %s, "+
+			"or remove the step", job.Name, helmEvents)
+	case time == AfterSync:
+		return fmt.Sprintf("Argo CD creates Job %s only after the promotion, so people could not approve it. "+
+			"Annotate it with %s: PreSync, or %s", job.Name, argoPhases, useCommand)
+	case ptr.Deref(job.Spec.Completions, 1) > 1 || ptr.Deref(job.Spec.Parallelism, 1) > 1:
+		return fmt.Sprintf("Job %s runs several Pods, but a step runs one. Remove its completions and parallelism, or %s",
+			job.Name, useCommand)
+	case endsWithSuccess(account) && TimeOf(account) != NoHook:
+		return fmt.Sprintf("Job %s needs ServiceAccount %s, which the tool deletes before the step can run. "+
+			"Let that ServiceAccount and its roles stay (delete policy before-hook-creation), or %s",
+			job.Name, account.GetName(), useCommand)
+	}
+	return ""
+}
+
+// RunsEarlier is the warning for a step that names a post-upgrade hook.
+func RunsEarlier(job string) string {
+	return "Job " + job + " is a post-upgrade hook, but as a step it runs before the switch, while the old version still serves. " +
+		"If it tests the new version, move its entry to spec.checks.afterSwitch"
+}
+
+// Content returns what a step takes from a Job. It is the same for a manifest with its defaults, and before and after Hold.
+//
+//guard:i20
+func Content(job *batchv1.Job) (v1alpha1.StepJob, error) {
+	template := job.Spec.Template.DeepCopy()
+	template.ObjectMeta = metav1.ObjectMeta{Labels: template.Labels, Annotations: template.Annotations}
+	for _, label := range []string{batchv1.JobNameLabel, batchv1.ControllerUidLabel, "job-name", "controller-uid"} {
+		delete(template.Labels, label) // the API server adds them
+	}
+	deadline := ptr.Deref(job.Spec.ActiveDeadlineSeconds, ptr.Deref(template.Spec.ActiveDeadlineSeconds, 0))
+	template.Spec.ActiveDeadlineSeconds = nil
+
+	content := v1alpha1.StepJob{
+		TimeoutSeconds: int32(min(deadline, math.MaxInt32)),
+		BackoffLimit:   ptr.Deref(job.Spec.BackoffLimit, defaultBackoffLimit),
+	}
+	var err error
+	content.Template.Raw, err = digest.Content(template)
+	return content, err
+}
+
+// defaultBackoffLimit is that of Kubernetes.
+const defaultBackoffLimit = 6
+
+// Hash identifies a result of Content, with 32 lower-case hex digits.
+//
+//guard:i1
+func Hash(content v1alpha1.StepJob) string {
+	text := fmt.Appendf(nil, "countersign.dev/hook/v1 %d %d %s", content.TimeoutSeconds, content.BackoffLimit, content.Template.Raw)
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:16])
+}
+
+// Values of v1alpha1.HookAnnotation on a Job.
+const (
+	// Held is a Job that waits until the operator has stored it.
+	Held = "held"
+	// Completed is a Job that ends without a Pod.
+	Completed = "completed"
+)
+
+// Hold changes a new Job so that it starts no Pod, and does not end until the operator sets its completions to 0. Only an Indexed Job
+// allows that write. Kubernetes limits the names of such Jobs, so a Job with another name ends at once, and the operator has to be
+// faster than the tool that deletes it.
+//
+//guard:i20
+func Hold(job *batchv1.Job) {
+	job.Spec.Parallelism = new(int32(0))
+	job.Spec.Suspend = new(false)
+	if len(validation.IsDNS1123Label(job.Name+"-0")) > 0 {
+		job.Spec.Completions = new(int32(0))
+		metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha1.HookAnnotation, Completed)
+		return
+	}
+	job.Spec.Completions = new(int32(1))
+	job.Spec.CompletionMode = new(batchv1.IndexedCompletion)
+	metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha1.HookAnnotation, Held)
+}
+
+// MayHaveRun reports whether a Job has had a Pod, or can start one. It does not rely on the annotation, which people can write.
+func MayHaveRun(job *batchv1.Job) bool {
+	podHasSucceeded := job.Status.Succeeded > 0 && ptr.Deref(job.Spec.Completions, 1) != 0
+	return ptr.Deref(job.Spec.Parallelism, 1) != 0 || podHasSucceeded || job.Status.Active+job.Status.Failed > 0
+}
+
+// LacksSuccess reports whether a Job has completed without a Pod, and still counts no success. Some charts have an init container
+// that waits until their hook has a successful Pod, as k8s-wait-for does. No new Pod of the active revision could then start.
+func LacksSuccess(job *batchv1.Job) bool {
+	return job.Status.CompletionTime != nil && job.Status.Succeeded == 0 && !MayHaveRun(job)
+}
+
+// ImageWithOtherTag returns an image of a hook that the workloads of a spec use only in other versions, or is empty. Such a hook
+// probably belongs to another version of the application.
+func ImageWithOtherTag(spec resolved.Spec) string {
+	ofWorkloads := imageref.All(resolved.Spec{Workloads: spec.Workloads}, nil)
+	ofHooks := imageref.All(resolved.Spec{Written: v1alpha1.ReleaseSpec{Steps: spec.Written.HookSteps()}, Hooks: spec.Hooks}, nil)
+	for _, image := range ofHooks {
+		hasSameName := func(other string) bool { return imageref.Parse(other).Name == imageref.Parse(image).Name }
+		if slices.ContainsFunc(ofWorkloads, hasSameName) && !slices.Contains(ofWorkloads, image) {
+			return image
+		}
+	}
+	return ""
+}
+
+// AccountOf returns an empty ServiceAccount with the name that a Job uses.
+func AccountOf(job *batchv1.Job) *corev1.ServiceAccount {
+	name := cmp.Or(job.Spec.Template.Spec.ServiceAccountName, "default")
+	return &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: job.Namespace, Name: name}}
+}

@@ -1,0 +1,169 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package manifests
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/text/jsondiff"
+)
+
+// Live is the normal form of a Release in the cluster.
+type Live struct {
+	form      form
+	templates map[string]*v1alpha1.CheckTemplate
+}
+
+// Of returns the normal form of a Release in the cluster.
+func Of(in Input) Live { return Live{normalForm(in), in.CheckTemplates} }
+
+// Difference names the first difference to an attested form. It is empty if they match. A ConfigMap or
+// Service that the manifests lack makes no difference, and Covered does not return it.
+//
+//guard:i6
+func (l Live) Difference(attested json.RawMessage) string {
+	var want form
+	if len(attested) == 0 || json.Unmarshal(attested, &want) != nil {
+		return "the attestation has no valid manifests"
+	}
+
+	// The platform team owns the CheckTemplates, so the manifests do not have them.
+	want.Spec.Checks = want.Spec.Checks.Resolve(l.templates)
+	addSpecDefaults(&want.Spec)
+	normalizeJobs(&want.Spec)
+	if d := describeFirstDifference(l.form.Spec, want.Spec); d != "" {
+		return "in the Release, " + d
+	}
+
+	for _, ref := range l.form.Spec.References() {
+		if _, has := want.Objects[objectKey(ref.Kind, ref.Name)]; !has {
+			return "the attested manifests lack " + objectKey(ref.Kind, ref.Name)
+		}
+	}
+	for _, use := range l.form.Spec.HookUses() {
+		key := objectKey(v1alpha1.JobKind, use.WorkloadRef.Name)
+		_, hasArrived := l.form.Objects[key]
+		_, isAttested := want.Objects[key]
+		if hasArrived && !isAttested {
+			return "the attested manifests lack " + key
+		}
+		if !hasArrived { // a first installation runs no pre-upgrade hook
+			delete(want.Objects, key)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(want.Objects)) {
+		have, exists := l.form.Objects[name]
+		if !exists {
+			return fmt.Sprintf("%.270s of the attested manifests does not exist", name)
+		}
+		if have.Data != want.Objects[name].Data {
+			return name + " has other data than in the attested manifests"
+		}
+		if d := describeFirstDifference(have.Spec, want.Objects[name].Spec); d != "" {
+			return "in " + name + ", " + d
+		}
+	}
+	return ""
+}
+
+// describeFirstDifference names the first field in which two specs differ, or is empty.
+func describeFirstDifference(have, want any) string {
+	changes := jsondiff.Compare("spec", have, want)
+	if len(changes) == 0 {
+		return ""
+	}
+	first := changes[0]
+	return fmt.Sprintf("%.300s is %s, but %s in the attested manifests", first.Path, formatValue(first.Before), formatValue(first.After))
+}
+
+var longDigest = regexp.MustCompile(`(sha256:[0-9a-f]{12})[0-9a-f]{52}`)
+
+// formatValue shortens a value for a message.
+func formatValue(value jsondiff.Value) string {
+	text := []rune(longDigest.ReplaceAllString(cmp.Or(string(value), "unset"), "${1}..."))
+	const limit = 160
+	if len(text) > limit {
+		return string(text[:limit]) + "..."
+	}
+	return string(text)
+}
+
+// versionLabel is the label into which many charts copy the tag of their image.
+const versionLabel = "app.kubernetes.io/version"
+
+// MovedImages returns the names of the images whose tag or digest differs between two attested forms. onlyVersions is
+// false if anything else differs, also the name of an image.
+//
+// For example, if example.com/shop:v1 becomes example.com/shop:v2, it returns example.com/shop and true. If a variable
+// of the container changes too, it returns nil and false.
+//
+//guard:i6
+func MovedImages(before, after json.RawMessage) (names []string, onlyVersions bool) {
+	oldRest, oldImages, oldErr := withoutVersions(before)
+	newRest, newImages, newErr := withoutVersions(after)
+	if oldErr != nil || newErr != nil || !bytes.Equal(oldRest, newRest) {
+		return nil, false
+	}
+	for i, image := range newImages { // both forms have the same containers
+		if image != oldImages[i] {
+			names = append(names, imageref.Parse(image).Name)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names))), true
+}
+
+// withoutVersions removes the tags and digests from a form. It also returns the images as they were.
+//
+//guard:i6
+func withoutVersions(attested json.RawMessage) (rest []byte, images []string, err error) {
+	var f form
+	if err := json.Unmarshal(attested, &f); err != nil {
+		return nil, nil, err
+	}
+	images = removeVersions(&f.Spec.Template)
+	for _, job := range jobsOf(&f.Spec) {
+		if template, err := job.PodTemplate(); err == nil {
+			images = append(images, removeVersions(&template)...)
+			job.Template.Raw, _ = json.Marshal(template) // it was JSON before
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.Objects)) {
+		o := f.Objects[name]
+		images = append(images, removeVersions(&o.Spec.Template)...)
+		if o.Spec.CronJobSpec != nil {
+			images = append(images, removeVersions(&o.Spec.JobTemplate.Spec.Template)...)
+		}
+		f.Objects[name] = o
+	}
+	rest, err = json.Marshal(f)
+	return rest, images, err
+}
+
+// removeVersions removes the tags and digests from the images of a template, and the versionLabel if it has one of
+// these tags. It returns the images as they were.
+//
+//guard:i6
+func removeVersions(template *corev1.PodTemplateSpec) (images []string) {
+	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
+		for i, c := range containers {
+			images = append(images, c.Image)
+			parsed := imageref.Parse(c.Image)
+			containers[i].Image = cmp.Or(parsed.Name, c.Image)
+			if template.Labels[versionLabel] == parsed.Tag {
+				delete(template.Labels, versionLabel)
+			}
+		}
+	}
+	return images
+}

@@ -1,0 +1,216 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package manifests checks whether a candidate is what a pipeline has rendered from Git. If it is, the authors
+// of the commits are the authors of the candidate, and it does not matter which program applied it.
+//
+// Objects in a cluster have defaults that their manifests lack. So the package converts both to the same form,
+// and compares the forms:
+//
+//	helm template ... -> Read -> attestation -+
+//	                                          +-> Live.Difference
+//	the objects in the cluster -> Of ---------+
+//
+// The form has the spec of the Release, the content of its workloadRefs, a hash of each ConfigMap, and the ports
+// of its Services. It has nothing about the data of Secrets.
+//
+// An attestation contains the whole form and not only its hash, so a message can name the first field that
+// differs.
+package manifests
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/kubedefaults"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// SubjectName is the name under which an attestation has the manifests of a Release.
+func SubjectName(namespace, name string) string { return "release:" + namespace + "/" + name }
+
+// form is the normal form. The keys of Objects are like "ConfigMap shop".
+type form struct {
+	Spec    v1alpha1.ReleaseSpec `json:"spec"`
+	Objects map[string]object    `json:"objects,omitempty"`
+}
+
+// object is what a revision takes from a Deployment, CronJob, hook Job, ConfigMap or Service.
+type object struct {
+	Spec objectSpec `json:"spec,omitzero"`
+	// Data is the hash of the data of a ConfigMap.
+	Data string `json:"data,omitempty"`
+	// Worker is the worker that a Service selects.
+	Worker string `json:"worker,omitempty"`
+}
+
+// objectSpec has the names of the fields in these objects, so that a difference has their path.
+type objectSpec struct {
+	Template        corev1.PodTemplateSpec    `json:"template,omitzero"`
+	Strategy        appsv1.DeploymentStrategy `json:"strategy,omitzero"`
+	MinReadySeconds int32                     `json:"minReadySeconds,omitempty"`
+	Ports           []corev1.ServicePort      `json:"ports,omitempty"`
+	// These are the limits of a hook Job.
+	ActiveDeadlineSeconds int32 `json:"activeDeadlineSeconds,omitempty"`
+	BackoffLimit          int32 `json:"backoffLimit,omitempty"`
+	*batchv1.CronJobSpec
+}
+
+func objectKey(kind v1alpha1.ConfigKind, name string) string { return string(kind) + " " + name }
+
+// Input is a Release with the objects that it uses.
+type Input struct {
+	Spec resolved.Spec
+	// Config are the ConfigMaps and Secrets that the operator copies.
+	Config []v1alpha1.ConfigCopy
+	// Ports are those in the manifests of the Services, by name.
+	Ports map[string][]corev1.ServicePort
+	// Routes says which Services reach a worker.
+	Routes []v1alpha1.RoutedService
+	// CheckTemplates are those whose content Spec has, by name.
+	CheckTemplates map[string]*v1alpha1.CheckTemplate
+}
+
+// normalForm converts a Release and its objects to the form that is the same for manifests and for the cluster.
+//
+//guard:i6
+func normalForm(in Input) form {
+	f := form{Spec: normalSpec(in.Spec), Objects: map[string]object{}}
+	for _, workload := range in.Spec.Workloads {
+		if workload.Source != "" {
+			f.Objects[objectKey(workload.Kind.ObjectKind(), workload.Source)] = normalSource(workload.Workload)
+		}
+	}
+	for _, use := range in.Spec.Written.HookUses() {
+		if job, hasArrived := in.Spec.Hooks[use.WorkloadRef.Name]; hasArrived {
+			f.Objects[objectKey(v1alpha1.JobKind, use.WorkloadRef.Name)] = normalHook(job)
+		}
+	}
+	for _, c := range in.Config {
+		if c.Kind == v1alpha1.ConfigMap && !c.Absent {
+			f.Objects[objectKey(c.Kind, c.Name)] = object{Data: c.Hash}
+		}
+	}
+	for _, ref := range f.Spec.Services {
+		if ports, has := in.Ports[ref.Name]; has {
+			ports = v1alpha1.PortsOf(ports).WithDefaults()
+			slices.SortFunc(ports, func(a, b corev1.ServicePort) int {
+				return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
+			})
+			worker := v1alpha1.WorkerOf(in.Routes, ref.Name)
+			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}, Worker: worker}
+		}
+	}
+	return f
+}
+
+// normalSpec returns the normal form of the Release itself.
+//
+//guard:i6
+func normalSpec(from resolved.Spec) v1alpha1.ReleaseSpec {
+	spec := from.Written.DeepCopy()
+	hookChecks := spec.HookChecks() // the form has their Jobs among its objects
+	spec.Checks = from.WithHooks(nil).Checks.DeepCopy()
+	if len(hookChecks) > 0 {
+		spec.Checks.AfterSwitch = append(spec.Checks.AfterSwitch, hookChecks...)
+	}
+	resolved.Spec{}.UseProbes(spec.Checks) // the Pod template in the form already has the probes
+	hideChecksums(&spec.Template)
+
+	// Attestations list the main worker of a Release without colors like each other worker, with the workloadRef.
+	hasMainWorker := len(from.Parts()) > len(spec.Workers)+len(spec.CronJobs)
+	if hasMainWorker {
+		spec.Workers = slices.Insert(spec.Workers, 0, v1alpha1.Worker{Name: v1alpha1.MainWorker, WorkloadRef: spec.WorkloadRef})
+		spec.WorkloadRef = nil
+	}
+
+	addSpecDefaults(spec)
+	normalizeJobs(spec)
+	return digest.ApprovedSpec(*spec)
+}
+
+// normalSource returns the normal form of the Deployment or CronJob in a workloadRef.
+//
+//guard:i6
+func normalSource(workload v1alpha1.Workload) object {
+	content := workload.DeepCopy()
+	hideChecksums(content.Pod())
+	spec := objectSpec{Template: content.Template, Strategy: content.Strategy, MinReadySeconds: content.MinReadySeconds}
+	if content.Kind == v1alpha1.PartCronJob {
+		spec = objectSpec{CronJobSpec: &content.CronJob}
+	}
+	kubedefaults.Remove(&spec)
+	return object{Spec: spec}
+}
+
+// normalHook returns the normal form of the hook Job in the workloadRef of a step.
+//
+//guard:i6
+func normalHook(job v1alpha1.StepJob) object {
+	template, _ := job.PodTemplate() // it comes from a Job
+	hideChecksums(&template)
+	spec := objectSpec{Template: template, ActiveDeadlineSeconds: job.TimeoutSeconds, BackoffLimit: job.BackoffLimit}
+	kubedefaults.Remove(&spec)
+	return object{Spec: spec}
+}
+
+// jobsOf returns the Jobs of the steps and of the checks that have their own template. They share their memory with the spec.
+func jobsOf(spec *v1alpha1.ReleaseSpec) (jobs []*v1alpha1.JobCheck) {
+	for _, job := range spec.StepJobs() {
+		jobs = append(jobs, job)
+	}
+	for _, job := range spec.Checks.Jobs() {
+		jobs = append(jobs, job)
+	}
+	return jobs
+}
+
+// normalizeJobs gives the templates of Jobs one notation. An invalid template stays as it is.
+func normalizeJobs(spec *v1alpha1.ReleaseSpec) {
+	for _, job := range jobsOf(spec) {
+		if template, err := job.PodTemplate(); err == nil {
+			hideChecksums(&template)
+			job.Template.Raw, _ = json.Marshal(template) // it was JSON before
+		}
+	}
+}
+
+var checksumFormat = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
+
+// hideChecksums removes the values of annotations such as checksum/secret, with which charts restart Pods. Somebody
+// could guess a Secret and compare its checksum.
+func hideChecksums(template *corev1.PodTemplateSpec) {
+	for name, value := range template.Annotations {
+		if strings.Contains(strings.ToLower(name), "checksum") && checksumFormat.MatchString(value) {
+			template.Annotations[name] = "(checksum)"
+		}
+	}
+}
+
+// Covered returns the objects that an attested form has besides the Release. Git says nothing about any others, such as Secrets.
+//
+//guard:i6
+func Covered(attested json.RawMessage) (refs []v1alpha1.ConfigRef) {
+	var f struct {
+		Objects map[string]struct{} `json:"objects"`
+	}
+	if json.Unmarshal(attested, &f) != nil {
+		return nil
+	}
+	for _, k := range slices.Sorted(maps.Keys(f.Objects)) {
+		kind, name, _ := strings.Cut(k, " ")
+		refs = append(refs, v1alpha1.ConfigRef{Kind: v1alpha1.ConfigKind(kind), Name: name})
+	}
+	return refs
+}

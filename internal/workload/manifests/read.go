@@ -1,0 +1,250 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package manifests
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	kjson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/workload/hook"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+)
+
+// Attested is what an attestation says about one Release. The digest of Subject is that of Form.
+type Attested struct {
+	Subject attestation.Subject
+	Form    json.RawMessage
+}
+
+// objectID identifies an object in rendered manifests.
+type objectID struct{ apiVersion, kind, namespace, name string }
+
+// rendered has the JSON of all objects. If two objects have the same objectID, the last one counts, as with kubectl apply.
+type rendered struct {
+	// namespace is that of objects without one.
+	namespace string
+	objects   map[objectID]json.RawMessage
+	releases  []objectID
+}
+
+// Read returns the normal form of each Release in a stream of YAML or JSON. It ignores the objects that
+// no Release uses. namespace is that of the objects without one.
+func Read(stream io.Reader, namespace string) (all []Attested, err error) {
+	r := rendered{namespace: namespace, objects: map[objectID]json.RawMessage{}}
+	decoder := yaml.NewYAMLOrJSONDecoder(stream, 4096)
+	for n := 1; ; n++ {
+		var document json.RawMessage
+		err := decoder.Decode(&document)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err == nil {
+			err = r.addDocument(document)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("document %d of the manifests is not valid: %w", n, err)
+		}
+	}
+	if len(r.releases) == 0 {
+		return nil, errors.New("the manifests have no Release. Render it together with the objects that it uses")
+	}
+
+	for _, release := range r.releases {
+		attested, err := r.attestRelease(release)
+		if err != nil {
+			return nil, fmt.Errorf("cannot attest Release %s: %w", release.name, err)
+		}
+		all = append(all, attested)
+	}
+	return all, nil
+}
+
+// attestRelease returns the normal form of one Release, with its hash.
+func (r *rendered) attestRelease(release objectID) (Attested, error) {
+	in, err := r.readInput(release)
+	if err != nil {
+		return Attested{}, err
+	}
+	canonical, err := digest.Canonical(normalForm(in))
+	if err != nil {
+		return Attested{}, err
+	}
+	sum := sha256.Sum256(canonical)
+	subject := attestation.Subject{
+		Name:   SubjectName(release.namespace, release.name),
+		Digest: map[string]string{"sha256": hex.EncodeToString(sum[:])},
+	}
+	return Attested{Subject: subject, Form: canonical}, nil
+}
+
+// addDocument adds an object. If the object is a List, it also adds the items.
+func (r *rendered) addDocument(document json.RawMessage) error {
+	if len(document) == 0 { // it has only comments
+		return nil
+	}
+	var head struct {
+		APIVersion string `json:"apiVersion"`
+		Kind       string `json:"kind"`
+		Metadata   struct {
+			Namespace    string `json:"namespace"`
+			Name         string `json:"name"`
+			GenerateName string `json:"generateName"`
+		} `json:"metadata"`
+		Items []json.RawMessage `json:"items"`
+	}
+	if err := kjson.Unmarshal(document, &head); err != nil {
+		return err
+	}
+	for _, item := range head.Items {
+		if err := r.addDocument(item); err != nil {
+			return err
+		}
+	}
+
+	name := cmp.Or(head.Metadata.Name, head.Metadata.GenerateName)
+	id := objectID{head.APIVersion, head.Kind, cmp.Or(head.Metadata.Namespace, r.namespace), name}
+	isRelease := id.apiVersion == v1alpha1.GroupVersion.String() && id.kind == "Release"
+	if isRelease && r.objects[id] == nil {
+		r.releases = append(r.releases, id)
+	}
+	r.objects[id] = document
+	return nil
+}
+
+// decodeObject decodes an object, and reports whether the manifests have it.
+func (r *rendered) decodeObject(id objectID, into any) (found bool, err error) {
+	raw, found := r.objects[id]
+	if !found {
+		return false, nil
+	}
+	if err := kjson.Unmarshal(raw, into); err != nil {
+		return false, fmt.Errorf("%s %s is not valid: %w", id.kind, id.name, err)
+	}
+	return true, nil
+}
+
+// readInput collects a Release and its objects, as the operator reads them from the cluster.
+func (r *rendered) readInput(release objectID) (in Input, err error) {
+	if release.namespace == "" {
+		return in, errors.New("it has no namespace. Add --namespace")
+	}
+	var rel v1alpha1.Release
+	if _, err := r.decodeObject(release, &rel); err != nil {
+		return in, err
+	}
+	sources, err := r.readSources(rel.Spec, release.namespace)
+	if err != nil {
+		return in, err
+	}
+	if sources.Hooks, err = r.readHooks(rel.Spec, release.namespace); err != nil {
+		return in, err
+	}
+	in.Spec = resolved.From(rel.Spec, sources)
+
+	copied, _ := configcopy.Split(in.Spec)
+	for _, source := range copied {
+		if source.Kind != v1alpha1.ConfigMap {
+			continue
+		}
+		var configMap corev1.ConfigMap
+		found, err := r.decodeObject(objectID{"v1", "ConfigMap", release.namespace, source.Name}, &configMap)
+		if err != nil {
+			return in, err
+		}
+		if found {
+			hash := configcopy.Hasher{}.ConfigMap(&configMap)
+			in.Config = append(in.Config, v1alpha1.ConfigCopy{Kind: source.Kind, Name: source.Name, Hash: hash})
+		}
+	}
+
+	in.Ports = map[string][]corev1.ServicePort{}
+	for _, ref := range rel.Spec.Services {
+		var svc corev1.Service
+		found, err := r.decodeObject(objectID{"v1", "Service", release.namespace, ref.Name}, &svc)
+		if err != nil {
+			return in, err
+		}
+		if found {
+			in.Ports[ref.Name] = svc.Spec.Ports
+		}
+		ports := v1alpha1.PortsOf(svc.Spec.Ports).WithDefaults()
+		if selected := servicespec.Selected(svc.Spec.Selector, ports, in.Spec.Contents()); len(selected) > 0 {
+			in.Routes = append(in.Routes, v1alpha1.RoutedService{ServiceRef: ref, Worker: selected[0].Name})
+		}
+	}
+	return in, nil
+}
+
+// readSources returns the objects in the workloadRefs of a spec. It fails if one is missing, or if the API server
+// would refuse the workloads of the spec.
+func (r *rendered) readSources(spec v1alpha1.ReleaseSpec, namespace string) (sources resolved.Objects, err error) {
+	if slices.ContainsFunc(spec.Workers, func(w v1alpha1.Worker) bool { return w.WorkloadRef == nil }) ||
+		slices.ContainsFunc(spec.CronJobs, func(c v1alpha1.CronJob) bool { return c.WorkloadRef == nil }) {
+		return sources, errors.New("a worker or CronJob has no workloadRef. Add one that names its Deployment or CronJob")
+	}
+	if spec.TemplateError != "" {
+		return sources, fmt.Errorf("spec.template is not valid: %s", spec.TemplateError)
+	}
+	var problems []error
+	for _, ref := range spec.References() {
+		id := objectID{"apps/v1", string(ref.Kind), namespace, ref.Name}
+		var source any = &appsv1.Deployment{}
+		if ref.Kind == v1alpha1.CronJobKind {
+			id.apiVersion = "batch/v1"
+			source = &batchv1.CronJob{}
+		}
+		found, err := r.decodeObject(id, source)
+		switch {
+		case err != nil:
+			problems = append(problems, err)
+		case !found:
+			problems = append(problems,
+				fmt.Errorf("the manifests lack %s %s in namespace %s. Render it together with the Release", ref.Kind, ref.Name, namespace))
+		default:
+			sources.AddSource(source)
+		}
+	}
+	return sources, errors.Join(problems...)
+}
+
+// readHooks returns the Jobs that the steps of a spec name. A chart can have turned off such a Job.
+func (r *rendered) readHooks(spec v1alpha1.ReleaseSpec, namespace string) (map[string]v1alpha1.StepJob, error) {
+	hooks := map[string]v1alpha1.StepJob{}
+	for _, use := range spec.HookUses() {
+		for id := range r.objects {
+			if id.apiVersion != "batch/v1" || id.kind != "Job" || id.namespace != namespace || !use.WorkloadRef.Matches(id.name) {
+				continue
+			}
+			if _, isAmbiguous := hooks[use.WorkloadRef.Name]; isAmbiguous {
+				return nil, fmt.Errorf("step %s names several Jobs. Make the name in its workloadRef longer", use.Name)
+			}
+			var job batchv1.Job
+			_, err := r.decodeObject(id, &job)
+			if err == nil {
+				hooks[use.WorkloadRef.Name], err = hook.Content(&job)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return hooks, nil
+}

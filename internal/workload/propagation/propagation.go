@@ -1,0 +1,134 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package propagation says which labels and annotations the objects of the operator take from those of a team. Policies of the cluster often
+// require them, and tools for costs and alerts select by them. So the operator takes all of them, except the marks by which
+// tools own, prune, scale or restart an object.
+package propagation
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// A domain includes its subdomains. The keys of Countersign, kube-proxy and the Deployment controller would change what an object does.
+var (
+	keysOfTools = []string{
+		"app.kubernetes.io/instance", "tanka.dev/environment", "deprecated.deployment.rollback.to", v1alpha1.ChangeCauseAnnotation,
+		"helm.sh/resource-policy", "helm.sh/hook", "image.openshift.io/triggers",
+	}
+	domainsOfTools = []string{
+		"countersign.dev", "service.kubernetes.io", "deployment.kubernetes.io", "kubectl.kubernetes.io",
+		// These own and prune.
+		"meta.helm.sh", "applyset.kubernetes.io", "argocd.argoproj.io", "fluxcd.io", "kapp.k14s.io", "objectset.rio.cattle.io",
+		"kluctl.io", "qbec.io", "skaffold.dev", "spinnaker.io", "config.k8s.io", "configsync.gke.io", "configmanagement.gke.io",
+		"generate.kyverno.io", "hnc.x-k8s.io", "reconcile.external-secrets.io", "secrets.hashicorp.com", "secrets-store.csi.k8s.io",
+		"janitor",
+		// These restart, update or scale.
+		"reloader.stakater.com", "wave.pusher.com", "operator.1password.io", "secrets.doppler.com", "secrets.infisical.com",
+		"keel.sh", "downscaler",
+	}
+)
+
+// managedByLabel names the tool that manages an object.
+const managedByLabel = "app.kubernetes.io/managed-by"
+
+// These limit the labels, and the annotations, from each object. The admission policies limit the metadata of the operator's objects.
+const (
+	maxKeys  = 64
+	maxBytes = 16 << 10
+)
+
+// Filter returns the labels or annotations that an object inherits, or nil.
+//
+//guard:i2
+func Filter(from map[string]string) (inherited map[string]string) {
+	size := 0
+	for _, key := range slices.Sorted(maps.Keys(from)) {
+		value := from[key]
+		if key == managedByLabel {
+			value = v1alpha1.FieldManager
+		}
+		if belongsToATool(key) || len(inherited) == maxKeys || size+len(value) > maxBytes {
+			continue
+		}
+		if inherited == nil {
+			inherited = map[string]string{}
+		}
+		inherited[key] = value
+		size += len(value)
+	}
+	return inherited
+}
+
+func belongsToATool(key string) bool {
+	if slices.Contains(keysOfTools, key) {
+		return true
+	}
+	domain, _, hasDomain := strings.Cut(key, "/")
+	return hasDomain && slices.ContainsFunc(domainsOfTools, func(own string) bool { return strings.HasSuffix("."+domain, "."+own) })
+}
+
+// Annotation has the Stamp of what an object has inherited. So the operator knows which keys to remove, and leaves those of others.
+const Annotation = "countersign.dev/inherited"
+
+// Metadata is what a Deployment or CronJob of the operator inherits.
+type Metadata struct {
+	Labels, Annotations map[string]string
+}
+
+// From returns what the copy of an object inherits.
+func From(object metav1.Object) Metadata {
+	return Metadata{Labels: Filter(object.GetLabels()), Annotations: Filter(object.GetAnnotations())}
+}
+
+// stamp is the value of the Annotation.
+type stamp struct {
+	Labels      []string `json:"labels,omitempty"`
+	Annotations []string `json:"annotations,omitempty"`
+	Hash        string   `json:"hash"`
+}
+
+// Stamp lists the keys, and has a hash of the values. It is empty without any key.
+func (m Metadata) Stamp() string {
+	if len(m.Labels)+len(m.Annotations) == 0 {
+		return ""
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", m.Labels, m.Annotations))
+	text, _ := json.Marshal(stamp{ // strings always have an encoding
+		Labels:      slices.Sorted(maps.Keys(m.Labels)),
+		Annotations: slices.Sorted(maps.Keys(m.Annotations)),
+		Hash:        hex.EncodeToString(sum[:8]),
+	})
+	return string(text)
+}
+
+// WriteTo gives an object this metadata, and removes the other keys of its last Stamp.
+func (m Metadata) WriteTo(object metav1.Object) {
+	var earlier stamp
+	_ = json.Unmarshal([]byte(object.GetAnnotations()[Annotation]), &earlier) // without a stamp, there is nothing to remove
+	object.SetLabels(replaceKeys(object.GetLabels(), earlier.Labels, m.Labels))
+
+	annotations := replaceKeys(object.GetAnnotations(), earlier.Annotations, m.Annotations)
+	delete(annotations, Annotation)
+	if text := m.Stamp(); text != "" {
+		annotations[Annotation] = text
+	}
+	object.SetAnnotations(annotations)
+}
+
+func replaceKeys(all map[string]string, oldKeys []string, with map[string]string) map[string]string {
+	kept := maps.Clone(all)
+	maps.DeleteFunc(kept, func(key, _ string) bool { return slices.Contains(oldKeys, key) && !belongsToATool(key) })
+	return labels.Merge(kept, with)
+}

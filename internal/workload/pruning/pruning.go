@@ -1,0 +1,106 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package pruning keeps a Service that an upgrade removes, for as long as the serving version needs it. The tools delete such an
+// object at once. If admission refused that, the upgrade would fail. With a finalizer, Argo CD would wait, and nobody could undo
+// the deletion. But each tool leaves an object that has certain annotations in the cluster. So the operator adds these marks:
+//
+//	tool     mark                                           when no revision needs the Service any more
+//	Helm     helm.sh/resource-policy: keep                  the operator deletes it, if the Helm release no longer has it
+//	Argo CD  argocd.argoproj.io/sync-options: Prune=false   the operator removes the mark, and Argo CD prunes it
+//	Flux     kustomize.toolkit.fluxcd.io/prune: disabled    the operator deletes it, if its selector matches no Pod
+//
+// Helm and Argo CD ignore these marks when they uninstall. Flux does not, and an application runs as long as a Service selects its
+// color. So Flux gets marks only on the Services of workers.
+package pruning
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/workload/application"
+)
+
+// addedAnnotation lists the keys of the marks that the operator has added, with commas. The other marks belong to the team.
+const addedAnnotation = "countersign.dev/added-annotations"
+
+var marksOfTool = map[application.Tool]map[string]string{
+	application.Helm: {"helm.sh/resource-policy": "keep"},
+	application.Argo: {"argocd.argoproj.io/sync-options": "Prune=false", "argocd.argoproj.io/compare-options": "IgnoreExtraneous"},
+	application.Flux: {"kustomize.toolkit.fluxcd.io/prune": "disabled"},
+}
+
+// Annotations returns the keys of the annotations that MarksOf reads.
+func Annotations() []string {
+	keys := []string{addedAnnotation, application.HelmAnnotation, application.ArgoAnnotation}
+	for _, marks := range marksOfTool {
+		keys = slices.AppendSeq(keys, maps.Keys(marks))
+	}
+	return keys
+}
+
+// Marks describes the marks of one Service.
+type Marks struct {
+	Tool application.Tool
+	// Application is the name of its Helm release or GitOps application.
+	Application string
+	// Added has the keys of the marks that the operator has added. Wanted has those that it should have added. Both are sorted.
+	Added, Wanted []string
+}
+
+// MarksOf reads the marks of a Service.
+func MarksOf(svc *corev1.Service) Marks {
+	m := Marks{Tool: application.ToolOf(svc), Application: application.Of(svc)}
+	listed := strings.Split(svc.Annotations[addedAnnotation], ",")
+	wouldOutliveUninstall := m.Tool == application.Flux && svc.Spec.Selector[v1alpha1.PartLabel] == ""
+	for tool, marks := range marksOfTool {
+		for key, value := range marks {
+			isAdded := slices.Contains(listed, key) && svc.Annotations[key] == value
+			belongsToTeam := svc.Annotations[key] != "" && !isAdded
+			if isAdded {
+				m.Added = append(m.Added, key)
+			}
+			if tool == m.Tool && !belongsToTeam && !wouldOutliveUninstall {
+				m.Wanted = append(m.Wanted, key)
+			}
+		}
+	}
+	slices.Sort(m.Added)
+	slices.Sort(m.Wanted)
+	return m
+}
+
+// Addition returns the annotations that give the Service its marks, or nil if it has them. An empty value removes a key.
+func (m Marks) Addition() map[string]string {
+	if slices.Equal(m.Added, m.Wanted) {
+		return nil
+	}
+	annotations := map[string]string{addedAnnotation: strings.Join(m.Wanted, ",")}
+	for _, key := range m.Added {
+		annotations[key] = ""
+	}
+	for _, key := range m.Wanted {
+		annotations[key] = marksOfTool[m.Tool][key]
+	}
+	return annotations
+}
+
+// Removal is like Addition, but removes the marks of the operator.
+func (m Marks) Removal() map[string]string { return Marks{Added: m.Added}.Addition() }
+
+// Presence says whether a tool still has a marked Service.
+type Presence int
+
+// Values of Presence.
+const (
+	// Unread means that the operator has not looked, or that the read has failed.
+	Unread Presence = iota
+	// MayRemain means that the tool has the Service, or that nothing shows the opposite.
+	MayRemain
+	// Gone means that the tool would have deleted the Service without its marks.
+	Gone
+)
