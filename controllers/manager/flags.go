@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package manager
 
 import (
 	"flag"
@@ -11,8 +11,8 @@ import (
 	"github.com/countersign/countersign/internal/approval/identity"
 )
 
-// options has the values of the flags. bindFlags describes each flag.
-type options struct {
+// Options has the values of the flags. BindFlags describes each flag.
+type Options struct {
 	controller     bool
 	webhook        bool
 	namespace      string
@@ -51,8 +51,8 @@ type options struct {
 	auditSize   string
 }
 
-// bindFlags defines the flags. serve.Main adds those for logs and memory.
-func (o *options) bindFlags(flags *flag.FlagSet) {
+// BindFlags defines the flags. serve.Main adds those for logs and memory.
+func (o *Options) BindFlags(flags *flag.FlagSet) {
 	// The process.
 	flags.BoolVar(&o.controller, "controller", true,
 		"reconcile Releases, manage keys and certificates, and test the approval gate; "+
@@ -148,6 +148,6 @@ func (o *options) bindFlags(flags *flag.FlagSet) {
 }
 
 // operatorUser is the name of the operator's ServiceAccount as a user.
-func (o *options) operatorUser() string {
+func (o *Options) operatorUser() string {
 	return "system:serviceaccount:" + o.namespace + ":" + operatorAccount
 }

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package manager
 
 import (
 	"context"
@@ -27,7 +27,7 @@ import (
 
 // process is what the operator and the webhook have in common.
 type process struct {
-	options options
+	options Options
 	config  *rest.Config
 	scheme  *runtime.Scheme
 	// direct reads from and writes to the API server without a cache.
@@ -49,7 +49,7 @@ type process struct {
 
 // newProcess connects to the cluster. If a client of the process later finds that etcd was restored from a backup,
 // it calls stop.
-func newProcess(ctx context.Context, o options, stop context.CancelCauseFunc) (*process, error) {
+func newProcess(ctx context.Context, o Options, stop context.CancelCauseFunc) (*process, error) {
 	p := &process{options: o, scheme: runtime.NewScheme(), readyChecks: map[string]healthz.Checker{}}
 	utilruntime.Must(clientgoscheme.AddToScheme(p.scheme))
 	utilruntime.Must(v1alpha1.AddToScheme(p.scheme))

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package manager
 
 import (
 	"bytes"
@@ -63,7 +63,7 @@ func startServers(t *testing.T, secure bool) (metrics, health string) {
 	certificates, _ := newCertificates(t)
 	s := started{t: t, addresses: map[string]string{}}
 	p := process{
-		options: options{metricsAddress: "127.0.0.1:0", metricsSecure: secure, healthAddress: "127.0.0.1:0"},
+		options: Options{metricsAddress: "127.0.0.1:0", metricsSecure: secure, healthAddress: "127.0.0.1:0"},
 		mgr:     s, readyChecks: map[string]healthz.Checker{"caches": healthz.Ping},
 	}
 	if err := p.setUpServers(certificates); err != nil {
@@ -189,7 +189,7 @@ func newCertificates(t *testing.T) (*certs.Certificates, *process) {
 	configuration := &admissionregistrationv1.MutatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: webhookConfiguration},
 		Webhooks: []admissionregistrationv1.MutatingWebhook{{Name: "releases.countersign.dev"}}}
 	p := &process{
-		options: options{controller: true, namespace: "countersign-system", webhookURL: "https://127.0.0.1", webhookHost: "127.0.0.1"},
+		options: Options{controller: true, namespace: "countersign-system", webhookURL: "https://127.0.0.1", webhookHost: "127.0.0.1"},
 		direct:  fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(configuration, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "countersign-system"}}).Build(),
 	}
 	certificates, err := p.ensureCertificates(t.Context())
