@@ -116,11 +116,11 @@ test-neighbors: ## Run KEDA, cert-manager, Traefik, NetworkPolicies, an OpenID p
 docs-test: ## Run the commands of README.md and docs/ on a real cluster (root on Linux).
 	hack/run test/docs $(FLAGS)
 
-picture: ## Play hack/test/docs/picture.md on a real cluster, and draw the README's picture from it (root on Linux).
-	hack/run test/docs -only hack/test/docs/picture.md -record
+picture: ## Play test/e2e/docs/picture.md on a real cluster, and draw the README's picture from it (root on Linux).
+	hack/run test/docs -only test/e2e/docs/picture.md -record
 
 screenshots: ## Take the pictures of the web pages in README.md and docs/ again. It needs Chromium and npm.
-	hack/test/web/test.sh -run 'TestPeopleDecideAndAuditorsReadWhy|TestReportOfAYear'
+	test/e2e/web/test.sh -run 'TestPeopleDecideAndAuditorsReadWhy|TestReportOfAYear'
 	cp dist/screenshots/report.png docs/images/report.png
 	cp dist/screenshots/readme.png docs/images/page.png
 	cp dist/screenshots/readme-phone.png docs/images/page-phone.png

@@ -1,4 +1,4 @@
-// The tools and tests of this folder. They use the versions of ../go.mod, so that Go compiles each library once.
+// The generators, the release scripts and the local cluster. They use the versions of ../go.mod, so that Go compiles each library once.
 module github.com/countersign/countersign/hack
 
 go 1.26.0

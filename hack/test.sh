@@ -17,7 +17,7 @@ cd "$(dirname "$0")/.."
 export GOFLAGS="${GOFLAGS:-} -vet=off" # hack/verify.sh runs go vet, which takes minutes with empty caches
 if [ "${FORCE:-0}" != 0 ]; then GOFLAGS+=" -count=1"; fi # Go also remembers which tests have passed
 
-# make test runs these tests of hack/test/apiserver and hack/test/e2e. None of them needs Helm or Chromium.
+# make test runs these tests of test/integration and test/demo. None of them needs Helm or Chromium.
 main_policy_tests=(
   TestVotesPolicy TestAuthorsPolicy TestRequestsPolicy TestStatusPolicy TestKeysPolicy
   TestServicePolicy TestWorkloadPolicy TestConfigPolicy
@@ -50,9 +50,9 @@ run_layer() {
   unit) unit && tools ;;
   apiserver) api_server ;;
   e2e) e2e ;;
-  web) hack/test/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
+  web) test/e2e/web/test.sh -v -bench=. -benchtime=1x ;; # also writes dist/screenshots
   platforms) oldest -v && api_server -run Platform -v ;;
-  hosts) hack/run cluster install gitea && gitea_tests -v && hack/test/github/schemas.sh ;;
+  hosts) hack/run cluster install gitea && gitea_tests -v && test/e2e/pipelines/github/schemas.sh ;;
   fips) go test -short -exec='env GODEBUG=fips140=on' ./... ;;
   vulnerabilities) go tool -modfile=hack/tools/workflows/go.mod govulncheck ./... ;; # asks Go's vulnerability database
   signer) signer ;;
@@ -135,7 +135,7 @@ main_without_operator() {
 }
 
 simulation() { # a seed always gives the same result
-  step "$1" nice -n 19 hack/unless-passed.sh "$1" api internal/client controllers config go.mod hack/go.mod hack/sim -- \
+  step "$1" nice -n 19 hack/unless-passed.sh "$1" api internal/client controllers config go.mod hack/go.mod test/simulation -- \
     go -C hack test -count=1 -timeout=60m ./sim/ "${@:2}"
 }
 
@@ -164,7 +164,7 @@ part_operator() {
 
 part_clients() {
   if has chromium && has npm; then
-    step "web pages" hack/test/web/test.sh
+    step "web pages" test/e2e/web/test.sh
   else
     echo "--- web pages: NOT RUN, because they need chromium and npm; install both, and run: make test ONLY=web"
   fi
@@ -180,9 +180,9 @@ part_clients() {
 part_computing() {
   step "verify" nice -n 19 hack/verify.sh
   simulation "simulation" -args -enough=100
-  module "cost of policies" hack/test/celcost config
+  module "cost of policies" test/celcost config
   module "chart" hack/gen/chart charts config docs/values.md
-  module "alerts and dashboard" hack/test/alerts controllers/release/checks/testdata config/observability docs
+  module "alerts and dashboard" test/alerts controllers/release/checks/testdata config/observability docs
 }
 
 # A step hides its output, and people have to see what gets installed. So this is not part of a step.

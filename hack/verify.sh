@@ -88,12 +88,12 @@ done
 awk '{ sub(/^require/, "") } $2 !~ /^v[0-9]/ { next }
   $1 in first && first[$1] != $2 { print $1 " is " first[$1] " in go.mod, but " $2 " in hack/go.mod"; differ = 1 }
   { first[$1] = $2 } END { exit differ }' go.mod hack/go.mod
-hack/unless-passed.sh celcost hack/test/celcost -- go -C hack/test/celcost vet ./...
+hack/unless-passed.sh celcost test/celcost -- go -C test/celcost vet ./...
 
 part prose_of_docs hack/tools/prose '*.md' docs
 part prose_of_go hack/tools/prose '*.go'
 part workflows hack/tools/workflows config/samples/pipelines/github config/samples/directory .github hack/test.sh
-part macos hack/test/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
+part macos hack/tools/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
 part api api config/crd docs/api.md hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/values.md
 

@@ -32,7 +32,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-// cluster is a fake API server that records writes and can refuse them. Tests in hack/test/e2e cover
+// cluster is a fake API server that records writes and can refuse them. Tests in test/demo cover
 // the behavior of a real one.
 type cluster struct {
 	*testing.T

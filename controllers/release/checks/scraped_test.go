@@ -32,7 +32,7 @@ func TestQueryWithoutData(t *testing.T) {
 	}
 }
 
-// Each query in the script is the one that the operator sends for the check above it. Module hack/test/alerts runs
+// Each query in the script is the one that the operator sends for the check above it. Module test/alerts runs
 // the script with the engine of Prometheus.
 func TestDataQuery(t *testing.T) {
 	script, err := os.ReadFile("testdata/scraped.promql")

@@ -1400,7 +1400,7 @@ rules:
     attacker: tenant
     attack: creates hundreds of Releases, so that admission policies slow down the API server
     outcome: the cost of a request does not depend on the number of Releases and ApprovalPolicies
-    defense: policies use one ReleaseIndex per namespace as their only parameter; hack/test/celcost
+    defense: policies use one ReleaseIndex per namespace as their only parameter; test/celcost
     residual: a namespace can have 2,048 Services of Releases, and further Releases wait
   - id: sec/80
     attacker: tenant

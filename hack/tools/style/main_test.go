@@ -62,10 +62,10 @@ func TestBelongsToProduct(t *testing.T) {
 		"main.go":                               true,
 		"controllers/release/act/act.go":        true,
 		"controllers/hack/a.go":                 true,
-		"hack/sim/sim.go":                       false,
+		"test/simulation/sim.go":                false,
 		"controllers/release/a_test.go":         false,
 		"internal/client/testdata/program/a.go": false,
-		"internal/rollout/stagetest/a.go":      false,
+		"internal/rollout/stagetest/a.go":       false,
 	} {
 		if got := belongsToProduct(path); got != want {
 			t.Errorf("%s: got %t, want %t", path, got, want)

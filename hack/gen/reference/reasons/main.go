@@ -119,7 +119,7 @@ const introduction = `# Troubleshooting
 If a Release does not continue, its conditions say why, and what to do next:
 
 <!-- prepare
-. hack/test/docs/stage.sh
+. test/e2e/docs/stage.sh
 stage trouble
 release v1
 -->

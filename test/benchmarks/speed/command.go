@@ -1,0 +1,187 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package speed
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"sync"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+
+	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/test/benchmarks/stand"
+	"github.com/countersign/countersign/test/framework"
+)
+
+// Limits: other applications in the same namespace must not slow an application down.
+const (
+	timeGoal     = 1.3 // largest ratio of the times with one and with many namespaces
+	endpointGoal = 2.0 // largest ratio of the times of an endpoint update, with and without other applications in the namespace
+)
+
+// many is the default number of namespaces.
+const many = 30
+
+type options struct {
+	trial
+	runs, rounds                       int
+	alone, tags, realistic, ungoverned bool
+}
+
+// Command returns the subcommand.
+func Command() *cobra.Command {
+	var o options
+	var memory int64
+	cmd := &cobra.Command{
+		Use: "speed", Short: "Measure what an update, a promotion and an observation cost, for many Releases at once", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if o.n < 1 || o.resting < 0 || o.n+o.resting > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 || o.rounds < 1 {
+				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run and round")
+			}
+			if o.n+o.resting+oneByOne > max(1, o.namespaces)*webhook.MaxReleases {
+				return fmt.Errorf("a namespace can have %d Releases, and the single votes need %d more; use more --namespaces", webhook.MaxReleases, oneByOne)
+			}
+			if o.isEqualWork && (o.realistic || o.runs > 1) {
+				return errors.New("use --equal-work without --realistic and --runs")
+			}
+			o.kubernetes = &atomic.Value{}
+			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
+			return o.run(cmd.Context(), os.Stdout)
+		},
+	}
+	flags := cmd.Flags()
+	flags.IntVar(&o.n, "n", 300, "number of Releases")
+	flags.IntVar(&o.namespaces, "namespaces", 0, "number of namespaces; 0 uses 30, and also measures Countersign in one namespace")
+	flags.IntVar(&o.resting, "resting", 0, "number of further Releases, which get no second version")
+	flags.BoolVar(&o.isEqualWork, "equal-work", false, "let both tools check for 600 seconds and end the old Pods; needs root on Linux")
+	flags.IntVar(&o.runs, "runs", 1, "number of runs; the table shows their median and their range")
+	flags.BoolVar(&o.alone, "alone", false, "measure only Countersign")
+	flags.BoolVar(&o.ungoverned, "ungoverned", false, "measure only writes in a namespace without a policy or a Release; takes about two minutes")
+	flags.IntVar(&o.rounds, "rounds", 25, "number of rounds of these writes; more rounds narrow the interval of the result")
+	flags.BoolVar(&o.tags, "tags", false, "name images by tags instead of digests; Countersign then starts a Job to pin them")
+	flags.BoolVar(&o.observe, "observe", true, "measure the observation in the first run, which takes about five minutes")
+	flags.BoolVar(&o.realistic, "realistic", false, "give each application three Pods, the template of a real chart, a ConfigMap and two checks; needs root on Linux")
+	flags.Int64Var(&memory, "memory", 0, "memory limit of the operator in MiB; 0 uses that of config/manager")
+	flags.StringVar(&o.stand.Program, "program", "", "path of another build of the operator; empty builds this checkout")
+	flags.BoolVar(&o.stand.Unlimited, "unlimited", os.Getuid() != 0, "run without memory limits, which need root on Linux")
+	return cmd
+}
+
+func (o options) run(ctx context.Context, out io.Writer) error {
+	dir, err := os.MkdirTemp("", "countersign-bench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if o.stand.Program == "" {
+		if o.stand.Program, err = framework.Build(ctx, dir); err != nil {
+			return err
+		}
+	}
+	if o.ungoverned {
+		return o.measureUngoverned(ctx, out)
+	}
+	trials, err := o.trials(ctx)
+	if err != nil {
+		return err
+	}
+	if o.realistic || o.isEqualWork {
+		if !stand.IsIsolated() {
+			return stand.RunIsolated(ctx, out)
+		}
+		pods, err := servePods()
+		if err != nil {
+			return err
+		}
+		defer pods.Close()
+	}
+	if o.isEqualWork {
+		return o.compareEqualWork(ctx, trials, out)
+	}
+	all := results{}
+	for i := range o.runs { // the contenders alternate, because the speed of a machine changes
+		for _, t := range trials {
+			t.observe = t.observe && i == 0
+			run, err := t.measure(ctx)
+			if err != nil {
+				return fmt.Errorf("%s: %w", t.name, err)
+			}
+			all[t.name] = append(all[t.name], run)
+			run.sum(all[t.name][0])
+		}
+	}
+	o.print(out, all, trials[0].namespaces)
+	return all.judge(out)
+}
+
+func (o options) print(out io.Writer, all results, namespaces int) {
+	fmt.Fprintf(out, "\n%d of %d applications in %d namespaces, realistic=%t, observe=%t, Kubernetes %s, %d CPUs\n\n",
+		o.n, o.n+o.resting, namespaces, o.realistic, o.observe, o.kubernetes.Load(), runtime.NumCPU())
+	all.print(out)
+	all.printGoals(out)
+}
+
+// compareEqualWork runs the tools at the same time, each with its own API server. It measures no durations, and a change in the speed
+// of the machine hits both.
+func (o options) compareEqualWork(ctx context.Context, trials []trial, out io.Writer) error {
+	all := results{}
+	errs := make([]error, len(trials))
+	var running sync.WaitGroup
+	for i, t := range trials {
+		if t.name == ours || t.name == neighbor {
+			runs := make([]figures, 1)
+			all[t.name] = runs
+			running.Go(func() { runs[0], errs[i] = t.measure(ctx) })
+		}
+	}
+	running.Wait()
+	o.print(out, all, trials[0].namespaces)
+	return errors.Join(errs...)
+}
+
+// trials builds Argo Rollouts, and returns a trial for each column.
+func (o options) trials(ctx context.Context) (all []trial, err error) {
+	t, v := o.trial, newWorkload(o.tags, o.realistic)
+	v.equalWork = o.isEqualWork
+	add := func(name string, c contender, namespaces int) {
+		t.name, t.contender, t.namespaces = name, c, namespaces
+		all = append(all, t)
+	}
+	namespaces := cmp.Or(o.namespaces, min(many, o.n))
+	add(ours, &countersign{workload: v}, namespaces)
+	if o.namespaces == 0 {
+		add(oneNamespace, &countersign{workload: v}, 1)
+	}
+	if o.alone {
+		return all, nil
+	}
+	other, err := stand.BuildArgo(ctx, t.stand.Progress)
+	t.stand.Program = ""
+	add(neighbor, &argo{workload: v, Argo: other}, namespaces)
+	t.resting = 0
+	add(byHand, &floor{workload: v}, namespaces)
+	return all, err
+}
+
+// judge checks that Releases do not slow down their namespace.
+func (r results) judge(out io.Writer) error {
+	crowded, line, met := ours, "", true
+	if r[oneNamespace] != nil {
+		ratio := r.median(oneNamespace, row{version, duration}) / r.median(ours, row{version, duration})
+		crowded, line, met = oneNamespace, fmt.Sprintf("time=%.2f (goal %.1f) ", ratio, timeGoal), ratio <= timeGoal
+	}
+	endpoints := r.median(crowded, row{whole, endpointsBeside}) / r.median(crowded, row{whole, endpointsElsewhere})
+	fmt.Fprintf(out, "\nbench: %sendpoint_update=%.2f (goal %.1f)\n", line, endpoints, endpointGoal)
+	if !met || endpoints > endpointGoal {
+		return errors.New("many Releases in one namespace are too slow")
+	}
+	return nil
+}

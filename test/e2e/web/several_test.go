@@ -1,0 +1,97 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package web
+
+import (
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/benchmarks/stand"
+)
+
+func TestSeveralWithoutJavaScript(t *testing.T) {
+	b, s := newBrowser(t), newShop(t, "several")
+	must(as("dev").Create(t.Context(), stand.Service(s.namespace, "mail")))
+	must(as("dev").Create(t.Context(), stand.Release(s.namespace, "mail", "v1")))
+	kubectl(t, "wait", "release/mail", "-n", s.namespace, "--for=jsonpath={.status.phase}=AwaitingApproval", "--timeout=1m")
+	scripts := func(on bool) {
+		check(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: !on}))
+	}
+	b.signIn("bob", "/?namespace=several").shows("2 releases wait for you", "Decide on several at once")
+	b.inspect("inbox-several")
+	scripts(false)
+	if evaluate[bool](b, `!!document.querySelector(":checked")`) {
+		t.Error("a release is preselected")
+	}
+	b.unfold("#choice-0")
+	b.unfold("#choice-1")
+	b.click("#several")
+	b.shows("Decide on 2 releases", "Changes of several/")
+	if n := strings.Count(b.text(), "spec.containers[app].image\n"); n != 1 {
+		t.Errorf("the page shows the image %d times", n)
+	}
+	b.click("#approve")
+	b.shows("You approved", "!#approve")
+	digest := s.candidate()
+	s.wantVote(digest)
+	kubectl(t, "wait", "release/mail", "-n", s.namespace, "--for=jsonpath={.status.approvals}=1/2", "--timeout=1m")
+	scripts(true) // for axe
+	b.click("#withdraw")
+	s.wantVote("")
+	b.inspect("several")
+}
+
+func TestVotesOnSeveral(t *testing.T) {
+	one, two, bob := newShop(t, "first"), newShop(t, "second"), newAgent(t, front.URL)
+	const path = "/several?release=first/shop&release=second/shop"
+	// read returns the form of the page as it is now.
+	read := func(a agent) string {
+		form := url.Values{}
+		for _, field := range regexp.MustCompile(`name="seen" value="([^"]+)"`).FindAllStringSubmatch(a.get(path).body, -1) {
+			form.Add("seen", field[1])
+		}
+		return form.Encode()
+	}
+	bob.signIn("bob", "/me")
+	form := read(bob)
+
+	bob.get(path + "&do=approve&" + form)
+	bob.send("POST", path+"&do=approve&"+form, "").has("The request is not valid")
+	bob.send("POST", path, "do=approve&"+form, "Sec-Fetch-Site", "same-site").has("cross-origin")
+	bob.send("POST", path, "do=rollback&"+form).has("The request is not valid")
+	for _, query := range []string{"", "?release=shop", "?release=../shop", "?release=/shop"} {
+		bob.get("/several" + query).has("The selection is not valid")
+	}
+	dev := newAgent(t, front.URL)
+	dev.signIn("dev", "/me")
+	dev.send("POST", path, "do=approve&"+read(dev)).has("No vote was changed", "cannot approve it (signed in as dev@example.com)", "!admission webhook")
+
+	two.update("v2")
+	two.candidate()
+	bob.send("POST", path, "do=approve&comment=CHG-9&"+form).has("No vote was changed", "changed while you were reading", "demoapp:v2", "CHG-9")
+	if !one.wantVote("") {
+		return
+	}
+	bob.send("POST", path, "do=approve&partial=on&"+form).has("did not reach every release")
+	one.wantVote(one.candidate())
+	two.wantVote("")
+
+	// An old tab neither replaces nor withdraws a veto.
+	form, digest := read(bob), two.candidate()
+	bob.send("POST", path, "do=reject&"+form).has("You rejected", `!id="approve"`)
+	bob.send("POST", path, "do=approve&"+form).has("No vote was changed")
+	bob.send("POST", path, "do=withdraw&"+form).has("No vote was changed")
+	two.wantVote(v1alpha1.RejectPrefix + digest)
+
+	// A page that offered no approval for a Release cannot approve it later.
+	form = read(bob)
+	bob.send("POST", path, "do=withdraw&"+form).has(`id="approve"`)
+	bob.send("POST", path, "do=approve&"+form).has("No vote was changed")
+	two.wantVote("")
+}

@@ -1,0 +1,351 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/client/records"
+	facts "github.com/countersign/countersign/internal/rollout/world"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+)
+
+// runningChart is a namespace in which Deployment shop serves before there is a Release.
+type runningChart struct{ chartParts }
+
+// openRunningChart starts v1, which reads red from ConfigMap settings-red.
+func openRunningChart(t *testing.T) runningChart {
+	s := runningChart{openChartParts(t)}
+	service := s.serviceInGit(t)
+	set("spec.selector", fieldsOf{"app": "shop"})(service)
+	s.mustApply(t, "dev", service)
+	s.mustApply(t, "dev", s.settings(t, "settings-red", "red"))
+	s.run(t, s.web(t, "v1", "settings-red"))
+	return s
+}
+
+func (s runningChart) settings(t *testing.T, name, value string) *unstructured.Unstructured {
+	return object(t, fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s}\ndata: {value: %s}", name, s.namespace, value))
+}
+
+func (s runningChart) web(t *testing.T, version, settings string) *unstructured.Unstructured {
+	template, _, _ := unstructured.NestedMap(s.manifest(t, version).Object, "spec", "template")
+	o := object(t, strings.ReplaceAll(referencedText, "NAME", "shop, namespace: "+s.namespace))
+	all(set("spec.template", template), first("spec.template.spec.containers", "envFrom", []any{fieldsOf{"configMapRef": fieldsOf{"name": settings}}}))(o)
+	return o
+}
+
+// mail returns the Deployment of a worker, whose argument tells its versions apart.
+func (s runningChart) mail(t *testing.T, version string) *unstructured.Unstructured {
+	return s.worker(t, first("spec.template.spec.containers", "args", []any{"mail-" + version}))
+}
+
+// run applies a Deployment, and waits for its Pod.
+func (s runningChart) run(t *testing.T, deployment *unstructured.Unstructured) {
+	t.Helper()
+	s.mustApply(t, "dev", deployment)
+	s.awaitField(t, "deployments", deployment.GetName(), "status.availableReplicas", int64(1))
+}
+
+// arrive applies the Release. Its observation outlasts the test.
+func (s runningChart) arrive(t *testing.T, changes ...func(*unstructured.Unstructured)) {
+	t.Helper()
+	o := s.manifest(t, "v1")
+	all(drop("spec.template"), set("spec.workloadRef.name", shopName), set("spec.observationSeconds", int64(3600)), all(changes...))(o)
+	s.mustApply(t, "dev", o)
+}
+
+// change applies objects, and returns the digest of the candidate that has all these changes.
+func (s runningChart) change(t *testing.T, objects ...*unstructured.Unstructured) (digest string) {
+	t.Helper()
+	digest = s.awaitTested(t)
+	for _, o := range objects {
+		s.mustApply(t, "dev", o)
+		digest = s.awaitNewDigest(t, digest)
+	}
+	return digest
+}
+
+// approveAndRollBack promotes the first candidate, and rolls it back as its author.
+func (s runningChart) approveAndRollBack(t *testing.T, between func()) {
+	t.Helper()
+	s.mustVoteAll(t)
+	between()
+	st := s.release(t).Status
+	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, st.Active.Digest); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, st.RollbackTarget())
+}
+
+// awaitContent waits until the spec of an object has a text.
+func (s chartParts) awaitContent(t *testing.T, resource, name, want string) {
+	t.Helper()
+	eventually(t, name+" has "+want, func() string {
+		o, err := s.admin.resource(resource, s.namespace).Get(within(t), name, metav1.GetOptions{})
+		if err != nil || !strings.Contains(fmt.Sprint(o.Object["spec"]), want) {
+			return fmt.Sprint(o, err, "\n", standing(s.release(t)))
+		}
+		return ""
+	})
+}
+
+// wantsServed checks the version that the Service selects, and the value that its Pods read from a copy.
+func (s runningChart) wantsServed(t *testing.T, version, value string) {
+	t.Helper()
+	name := "shop-" + s.selector(t)
+	s.awaitContent(t, "deployments", name, "demoapp:"+version+"@sha256:")
+	for _, c := range s.list(t, "configmaps") {
+		if c.GetLabels()[v1alpha1.ReleaseLabel] == shopName && fmt.Sprint(c.Object["data"]) == "map[value:"+value+"]" {
+			s.awaitContent(t, "deployments", name, c.GetName())
+			return
+		}
+	}
+	t.Errorf("no copy has the value %s", value)
+}
+
+// awaitEndpoints waits until the Service has a ready endpoint whose Pod has a name with each prefix, and no other one.
+func (s runningChart) awaitEndpoints(t *testing.T, prefixes ...string) {
+	t.Helper()
+	eventually(t, fmt.Sprint("the endpoints are ", prefixes), func() string {
+		var pods []string
+		for _, slice := range s.list(t, "endpointslices") {
+			endpoints, _, _ := unstructured.NestedSlice(slice.Object, "endpoints")
+			for _, e := range endpoints {
+				pod, _, _ := unstructured.NestedString(e.(fieldsOf), "targetRef", "name")
+				if ready, _, _ := unstructured.NestedBool(e.(fieldsOf), "conditions", "ready"); ready && slice.GetLabels()["kubernetes.io/service-name"] == shopName {
+					pods = append(pods, pod)
+				}
+			}
+		}
+		if slices.Sort(pods); !slices.EqualFunc(pods, prefixes, strings.HasPrefix) {
+			return fmt.Sprint("they are ", pods)
+		}
+		return ""
+	})
+}
+
+func TestApplyOfTheAdoptedVersionRollsBackWithAWorker(t *testing.T) {
+	together(t)
+	for name, ranBefore := range map[string]bool{"the worker ran before": true, "the worker came with the Release": false} {
+		t.Run(name, func(t *testing.T) {
+			together(t)
+			s := openRunningChart(t)
+			if ranBefore {
+				s.run(t, s.mail(t, "v1"))
+			}
+			s.arrive(t, partsNamed("workers", "mail"))
+			s.mustApply(t, "dev", s.mail(t, "v1"))
+			s.change(t, s.web(t, "v2", "settings-red"))
+			s.mustVoteAll(t)
+			target := s.release(t).Status.Previous.Digest
+			s.mustApply(t, "dev", s.web(t, "v1", "settings-red"))
+			if last := s.awaitActive(t, target).Status.History[0]; last.Reason != v1alpha1.SwitchRollback || last.Request != v1alpha1.ByApply {
+				t.Errorf("the last switch is %+v, want a rollback by an apply", last)
+			}
+			if all := s.awaitRecorded(t, "Promote Rollback"); all[1].Switch.To != target || records.Revisions(all[0])[target] == nil {
+				t.Errorf("the record of the promotion lacks the target of the rollback %+v", all[1].Switch)
+			}
+			s.wantsServed(t, "v1", "red")
+			s.awaitField(t, "deployments", "shop-mail-active", "status.availableReplicas", int64(1))
+		})
+	}
+}
+
+func TestRollbackTargetOfAnAdoptionKeepsItsConfiguration(t *testing.T) {
+	together(t)
+	s := openRunningChart(t)
+	s.arrive(t)
+	s.mustApply(t, "dev", s.settings(t, "settings-blue", "blue"))
+	s.change(t, s.web(t, "v2", "settings-blue"))
+	t.Run("sec/760 the author edits a ConfigMap that only the old Pods use", func(t *testing.T) {
+		s.mustApply(t, "dev", s.settings(t, "settings-red", "never-seen"))
+		digest := s.change(t, s.web(t, "v3", "settings-blue")) // so the operator has decided since the edit
+		if shown := s.stored(t, digest).Adopted; shown == nil || !strings.Contains(fmt.Sprint(shown.Workloads), "demoapp:v1") || len(shown.Config) != 1 {
+			t.Errorf("approvers see the rollback target %+v", shown)
+		}
+		s.approveAndRollBack(t, func() { s.wantsServed(t, "v3", "blue") })
+		s.wantsServed(t, "v1", "red")
+	})
+}
+
+// Kustomize names a ConfigMap by its content, and Argo CD or Flux prunes the old one after it has applied the rest.
+func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
+	together(t)
+	s := openRunningChart(t)
+	s.addThirdApprover(t)
+	s.arrive(t)
+	unchanged := s.awaitTested(t)
+	s.mustApply(t, "dev", s.settings(t, "settings-blue", "blue"))
+	s.mustApply(t, "dev", s.web(t, "v1", "settings-blue"))
+	s.delete(t, s.settings(t, "settings-red", "red"))
+	s.awaitField(t, "configmaps", "settings-red", "data.value", "red") // so Kubernetes can replace an old Pod
+	s.awaitNewDigest(t, unchanged)
+	if rel := s.release(t); meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionStalled) {
+		t.Errorf("the Release is stalled: %s", standing(rel))
+	}
+	s.delete(t, s.settings(t, "settings-red", "red"))
+	// No watch reports a ConfigMap that the spec no longer names, so the operator can need until its next poll.
+	_ = wait.PollUntilContextTimeout(t.Context(), 100*time.Millisecond, facts.PollInterval, true, func(ctx context.Context) (bool, error) {
+		_, err := s.admin.resource("configmaps", s.namespace).Get(ctx, "settings-red", metav1.GetOptions{})
+		return err == nil, nil
+	})
+	s.awaitField(t, "configmaps", "settings-red", "data.value", "red")
+	restored, err := s.admin.resource("configmaps", s.namespace).Get(within(t), "settings-red", metav1.GetOptions{})
+	if err != nil || restored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] != "" {
+		t.Fatalf("the restored ConfigMap names the operator as its author: %v, %v", restored, err)
+	}
+	s.await(t, "the status names the ConfigMap whose record of authors the tool has deleted", func(r *v1alpha1.Release) bool {
+		return strings.Contains(standing(r), "ConfigMap settings-red is new or has changed")
+	})
+	s.mustVote(t, "carol", s.awaitTested(t))
+	s.approveAndRollBack(t, func() { s.wantsServed(t, "v1", "blue") })
+	s.wantsServed(t, "v1", "red")
+}
+
+func TestRollbackOfTheFirstPromotionRestoresAWorker(t *testing.T) {
+	together(t)
+	for name, version := range map[string]string{"the web Pods change too": "v2", "only the worker changes": "v1"} {
+		t.Run(name, func(t *testing.T) {
+			together(t)
+			s := openRunningChart(t)
+			s.run(t, s.mail(t, "v1"))
+			s.arrive(t, partsNamed("workers", "mail"))
+			if s.change(t, s.mail(t, "v2")); version != "v1" {
+				s.change(t, s.web(t, version, "settings-red"))
+			}
+			s.approveAndRollBack(t, func() {
+				s.awaitContent(t, "deployments", "shop-mail-active", "mail-v2")
+				s.awaitPods(t, "app=mail,!"+v1alpha1.ReleaseLabel, 0)
+			})
+			s.awaitContent(t, "deployments", "shop-mail-active", "mail-v1")
+			s.wantsServed(t, "v1", "red")
+		})
+	}
+}
+
+// invoices returns a CronJob whose Jobs never end, because their Pods have a scheduling gate.
+func (s runningChart) invoices(t *testing.T, version string) *unstructured.Unstructured {
+	const pod = "spec.jobTemplate.spec.template.spec."
+	return s.cronJob(t, "invoices", set("spec.concurrencyPolicy", "Forbid"), first(pod+"containers", "args", []any{"invoices-" + version}),
+		first(pod+"containers", "image", "countersign.local/demoapp:v1@"+digestOne), // a late start requires digests
+		set(pod+"schedulingGates", []any{fieldsOf{"name": "example.com/test"}}))
+}
+
+// runInvoices starts a Job of the chart's CronJob, and returns a function that ends that Job.
+func (s runningChart) runInvoices(t *testing.T) (end func()) {
+	t.Helper()
+	s.mustApply(t, "dev", s.invoices(t, "v1"))
+	s.ranLongAgo(t, "shop-invoices")
+	s.awaitPods(t, "app=invoices", 1)
+	eventually(t, "the CronJob lists its Job", func() string {
+		if got := fmt.Sprint(s.list(t, "cronjobs")[0].Object["status"]); !strings.Contains(got, "active:") {
+			return got
+		}
+		return ""
+	})
+	job := s.list(t, "jobs")[0].GetName()
+	return func() {
+		for _, p := range s.list(t, "pods") {
+			if strings.HasPrefix(p.GetName(), job) {
+				if _, err := s.admin.of(&p).Patch(within(t), p.GetName(), types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`), metav1.PatchOptions{}); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+	}
+}
+
+func TestCronJobKeepsItsScheduleWhileAnAdoptionWaits(t *testing.T) {
+	together(t)
+	s := openRunningChart(t)
+	endLastJob := s.runInvoices(t)
+	s.arrive(t, partsNamed("cronJobs", "invoices"))
+	s.awaitTested(t)
+	const ours = "shop-invoices-active"
+	t.Run("it waits for the last Job of its source", func(t *testing.T) {
+		s.awaitField(t, "cronjobs", "shop-invoices", "spec.suspend", true)
+		s.awaitField(t, "cronjobs", ours, "spec.concurrencyPolicy", "Forbid")
+		s.awaitField(t, "cronjobs", ours, "spec.suspend", true)
+		endLastJob()
+		s.awaitField(t, "cronjobs", ours, "spec.suspend", false)
+	})
+	t.Run("sec/761 it takes no change before the approval", func(t *testing.T) {
+		next := s.invoices(t, "v2")
+		set("spec.schedule", "0 0 2 1 *")(next)
+		s.change(t, next)
+		s.ranLongAgo(t, ours)
+		s.awaitPods(t, "app=invoices,"+v1alpha1.PartLabel, 1)
+		if pods := fmt.Sprint(s.list(t, "pods")); strings.Contains(pods, "invoices-v2") {
+			t.Errorf("a Pod runs the unapproved change: %s", pods)
+		}
+		s.awaitField(t, "cronjobs", ours, "spec.schedule", "0 0 1 1 *")
+	})
+	t.Run("it follows the first promotion and its rollback", func(t *testing.T) {
+		s.approveAndRollBack(t, func() { s.awaitContent(t, "cronjobs", ours, "invoices-v2") })
+		s.awaitContent(t, "cronjobs", ours, "invoices-v1")
+	})
+}
+
+func TestAdoptionRunsNoCronJobThatThePolicyRefuses(t *testing.T) {
+	together(t)
+	s := openRunningChart(t)
+	s.runInvoices(t)()
+	refuse := `{"spec":{"otherWorkloads":{"action":"Refuse"},"requirements":{"start":"AfterApproval"}}}`
+	if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, []byte(refuse), metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the policy refuses other workloads", func() string {
+		if index := fmt.Sprint(s.list(t, "releaseindexes")); !strings.Contains(index, "policy:"+s.namespace) {
+			return index
+		}
+		return ""
+	})
+	o := s.manifest(t, "v1", partsNamed("cronJobs", "invoices"))
+	all(drop("spec.services"), drop("spec.template"))(o)
+	s.mustApply(t, "dev", o)
+	t.Run("sec/761 the status says that it misses its runs", func(t *testing.T) {
+		s.await(t, "a warning", func(r *v1alpha1.Release) bool {
+			return r.Status.Arrived != "" && strings.Contains(strings.Join(r.Status.Warnings, " "), "CronJob shop-invoices is suspended")
+		})
+		if ours := s.partObject(t, "cronjobs", "invoices"); ours != nil {
+			t.Errorf("the operator runs %v", ours)
+		}
+	})
+}
+
+func TestSecondDeploymentBehindTheServiceStallsTheAdoption(t *testing.T) {
+	together(t)
+	s := openRunningChart(t)
+	canary := s.web(t, "v2", "settings-red")
+	canary.SetName("canary")
+	all(set("spec.selector.matchLabels.track", "canary"), set("spec.template.metadata.labels.track", "canary"))(canary)
+	s.run(t, canary)
+	s.awaitEndpoints(t, "canary-", "shop-")
+	s.arrive(t)
+	s.await(t, "the Release is stalled, and names the Deployment", func(r *v1alpha1.Release) bool {
+		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled)
+		return c != nil && c.Reason == v1alpha1.ReasonAdoptedUnusable && strings.Contains(c.Message, "deployment/canary")
+	})
+	s.mustApply(t, "dev", s.web(t, "v3", "settings-red"))
+	s.await(t, "the operator has decided again", func(r *v1alpha1.Release) bool { return r.Status.WorkloadObservedGeneration > 2 })
+	if got := fmt.Sprint(s.readService(t).Spec.Selector); got != "map[app:shop]" || len(s.pods(t, "blue")) > 0 {
+		t.Errorf("the Service selects %s, and the candidate has the Pods %v", got, s.pods(t, "blue"))
+	}
+	s.awaitEndpoints(t, "canary-", "shop-")
+
+	s.delete(t, canary)
+	s.awaitTested(t)
+	s.awaitEndpoints(t, "shop-")
+}

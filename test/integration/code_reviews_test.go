@@ -1,0 +1,137 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"crypto/ed25519"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+const reviewedRelease = `apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {name: shop}
+spec:
+  services: [{name: shop}]
+  observationSeconds: 1
+  irreversible: %t
+  template:
+    spec:
+      containers:
+      - name: app
+        image: countersign.local/demoapp:%s
+        args: ["%d"]
+        ports: [{name: http, containerPort: 8080}]
+        envFrom: [{secretRef: {name: password}}]
+`
+
+// TestCodeReviews follows a Release whose manifests name their image by a tag, under a rule that accepts code reviews.
+func TestCodeReviews(t *testing.T) {
+	together(t)
+	const reviewer, secret = "github:bob#2", "{apiVersion: v1, kind: Secret, metadata: {name: password}, stringData: {password: %s}}"
+	r := &configRepository{chartParts: chartParts{shop: onCallShop(t)}, key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}
+	public, _ := x509.MarshalPKIXPublicKey(r.key.Public())
+	r.patchPolicy(t, fieldsOf{
+		"rules": []fieldsOf{{
+			"name": "peer", "requiredApprovals": 1, "groups": []string{"qa", "security"}, "canVeto": true, "codeReviews": fieldsOf{"accounts": []string{reviewer}},
+		}},
+		"people": []fieldsOf{{"name": "alice", "users": []string{email("alice")}}, {"name": "bob", "users": []string{email("bob"), reviewer}}},
+		"requirements": fieldsOf{"attestations": fieldsOf{
+			"manifests": true, "images": []string{"countersign.local/*"}, "publicKeys": []string{string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}))},
+		}},
+	})
+	// Code and manifests share a repository, and Bob reviews each commit.
+	tag, irreversible := "v1", false
+	merge := func(t *testing.T) {
+		t.Helper()
+		r.commit("dev")
+		r.changes[0].Reviewers = []string{reviewer}
+		git := fmt.Sprintf(reviewedRelease, irreversible, tag, len(r.changes))
+		r.attest(t, git, r.namespace, r.changes)
+		r.applyAll(t, "bot", git)
+	}
+	attestImage := func(t *testing.T, build int) {
+		t.Helper()
+		envelope, err := attestation.Sign(&attestation.Statement{
+			Type: attestation.StatementType, PredicateType: attestation.PredicateType,
+			Subject:   []attestation.Subject{{Name: "countersign.local/demoapp:" + tag, Digest: map[string]string{"sha256": builtDigest(build)}}},
+			Predicate: attestation.Predicate{Repository: "code", Commit: r.changes[0].Commit, Changes: r.changes},
+		}, r.key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		attestedShop{shop: r.shop}.attest(t, "image-"+tag, string(envelope))
+	}
+	waits := func(t *testing.T, why string) string {
+		t.Helper()
+		r.awaitVerdict(t, v1alpha1.ReasonAwaitingApproval, why)
+		return r.awaitTested(t)
+	}
+	promoted := func(t *testing.T) *v1alpha1.ActiveStatus {
+		t.Helper()
+		return r.await(t, "the latest commit is stable", func(rel *v1alpha1.Release) bool {
+			return rel.Status.Phase == v1alpha1.PhaseStable && rel.Status.Active.Commits[v1alpha1.ManifestsSubject] == r.changes[0].Commit
+		}).Status.Active
+	}
+	step := func(name string, run func(*testing.T)) {
+		if !t.Run(name, run) {
+			t.FailNow()
+		}
+	}
+
+	step("the first promotion needs votes", func(t *testing.T) {
+		r.applyAll(t, "dev", fmt.Sprintf(secret, "first"))
+		r.commit("dev")
+		attestImage(t, 1)
+		merge(t)
+		digest := waits(t, "it is the first promotion")
+		r.mustVote(t, "alice", digest)
+		r.mustVote(t, "bob", digest)
+		promoted(t)
+	})
+	step("a late attestation of a tag replaces the digest that the first Pod ran", func(t *testing.T) {
+		tag = "v2"
+		merge(t)
+		waits(t, "requires an attestation, and there is none")
+		attestImage(t, 2)
+		active := promoted(t)
+		if e := r.awaitRecord(t, active.Digest).Switch.Evidence; !strings.HasSuffix(active.Images[0], builtDigest(2)) || len(e.Seats) > 0 || len(e.Attestations) != 2 {
+			t.Errorf("%v runs with %d votes and %d attestations", active.Images, len(e.Seats), len(e.Attestations))
+		}
+	})
+	step("a Secret that a person changed needs votes", func(t *testing.T) {
+		r.applyAll(t, "dev", fmt.Sprintf(secret, "second"))
+		merge(t)
+		r.mustVote(t, "alice", waits(t, "Secret password differs from the active revision"))
+		promoted(t)
+	})
+	step("a change freeze holds a standard change, and a veto outlasts the next commit", func(t *testing.T) {
+		r.patchPolicy(t, fieldsOf{"changeFreeze": fieldsOf{"reason": "an incident"}})
+		merge(t)
+		r.awaitVerdict(t, v1alpha1.ReasonChangeFreeze, "an incident")
+		r.mustVote(t, "alice", v1alpha1.RejectPrefix+r.awaitTested(t))
+		r.awaitVerdict(t, v1alpha1.ReasonRejected, "rejected by")
+		r.patchPolicy(t, fieldsOf{"changeFreeze": nil})
+		merge(t)
+		waits(t, "somebody vetoed an earlier candidate")
+		withdrawal := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:null}}}`, v1alpha1.VotePrefix+"alice")
+		if _, err := r.people["alice"].resource("releases", r.namespace).Patch(within(t), shopName, types.MergePatchType, withdrawal, metav1.PatchOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		promoted(t)
+	})
+	step("an irreversible revision needs votes", func(t *testing.T) {
+		irreversible = true
+		merge(t)
+		waits(t, "it is irreversible")
+	})
+}

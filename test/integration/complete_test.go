@@ -1,0 +1,159 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// stages are all stages, with the rules that are tested on them.
+var stages = []struct {
+	name  string
+	set   func(*testing.T) *stage
+	rules func() []rule
+}{
+	{"votes", votesStage, votesRules},
+	{"authors", authorsStage, authorsRules},
+	{"break-glass", breakGlassStage, breakGlassRules},
+	{"requests", requestsStage, requestsRules},
+	{"status", statusStage, statusRules},
+	{"restore", restoreStage, restoreRules},
+	{"deletion", deletionStage, deletionRules},
+	{"namespaces", labelStage, labelRules},
+	{"services", serviceStage, serviceRules},
+	{"workloads", workloadStage, workloadRules},
+	{"endpoints", endpointsStage, endpointsRules},
+	{"keys", keysStage, keysRules},
+	{"config", configStage, configRules},
+	{"template", templateStage, templateRules},
+	{"jobs", jobStage, jobRules},
+	{"others", othersStage, othersRules},
+	{"parts", partGuardStage, partGuardRules},
+	{"writes", writesStage, writesRules},
+}
+
+// expression is a validation of a policy in config/policy.
+type expression struct {
+	policy *unstructured.Unstructured
+	index  int
+	// says is the message, or the expression that creates it.
+	says string
+}
+
+func expressions(t *testing.T) (all []expression) {
+	t.Helper()
+	for _, o := range manifests(t, "policy") {
+		if o.GetKind() != "ValidatingAdmissionPolicy" {
+			continue
+		}
+		validations, _, err := unstructured.NestedSlice(o.Object, "spec", "validations")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, v := range validations {
+			says := fmt.Sprint(v.(map[string]any)["message"], v.(map[string]any)["messageExpression"])
+			all = append(all, expression{policy: o, index: i, says: says})
+		}
+	}
+	return all
+}
+
+func (r rule) of(e expression) bool {
+	return r.policy == e.policy.GetName() && strings.Contains(e.says, r.says)
+}
+
+// TestEveryExpressionHasCases checks that each expression has a request that it refuses and one
+// that it allows.
+func TestEveryExpressionHasCases(t *testing.T) {
+	var rules []rule
+	for _, s := range stages {
+		rules = append(rules, s.rules()...)
+	}
+	found := expressions(t)
+	for _, e := range found {
+		if strings.Contains(e.says, "may send only dry-run requests") {
+			continue // it only refuses requests that are not dry runs, and all cases are dry runs: see TestProbeChangesNothing
+		}
+		if !slices.ContainsFunc(rules, func(r rule) bool { return r.of(e) && len(r.refused) > 0 && len(r.admitted) > 0 }) {
+			t.Errorf("no test for validation %d of %s: %s", e.index, e.policy.GetName(), e.says)
+		}
+	}
+	for _, r := range rules {
+		n := 0
+		for _, e := range found {
+			if r.of(e) {
+				n++
+			}
+		}
+		if n != 1 {
+			t.Errorf("%q is the message of %d expressions of %s, want one", r.says, n, r.policy)
+		}
+	}
+}
+
+// TestEveryExpressionIsNeeded removes one expression at a time. A request that it refused must then
+// succeed, which proves that no other expression refuses the same. A few expressions are marked as
+// doubled, and for those the request must still fail.
+func TestEveryExpressionIsNeeded(t *testing.T) {
+	policies.start(t)
+	found := expressions(t)
+	defer policies.awaitPolicies(t)
+	for _, on := range stages {
+		t.Run(on.name, func(t *testing.T) {
+			s := on.set(t)
+			rules := on.rules()
+			for _, e := range found {
+				mine := slices.DeleteFunc(slices.Clone(rules), func(r rule) bool { return !r.of(e) })
+				if len(mine) > 0 && !(mine[0].newer && s.options.Oldest) {
+					t.Run(mine[0].says, func(t *testing.T) { s.without(t, e, mine) })
+				}
+			}
+		})
+	}
+}
+
+func (s *stage) without(t *testing.T, e expression, rules []rule) {
+	weak := e.policy.DeepCopy()
+	validations, _, err := unstructured.NestedSlice(weak.Object, "spec", "validations")
+	if err != nil {
+		t.Fatal(err)
+	}
+	validations[e.index] = map[string]any{"expression": "true"}
+	set("spec.validations", validations)(weak)
+	s.install(t, []*unstructured.Unstructured{weak})
+	defer func() {
+		s.install(t, []*unstructured.Unstructured{e.policy})
+	}()
+	s.awaitPolicies(t)
+	var refusals []string
+	for _, r := range rules {
+		for _, a := range r.refused {
+			for _, verb := range a.verbs() {
+				if slices.Contains(a.not, verb) {
+					continue
+				}
+				err, exists := s.try(t, s.actors[a.who], a, verb)
+				if exists && err == nil {
+					if rules[0].doubled {
+						t.Errorf("%s passes by %s, so no other expression refuses it", a.what, verb)
+					}
+					return
+				}
+				if exists {
+					refusals = append(refusals, fmt.Sprintf("%s by %s: %v", a.what, verb, err))
+				}
+			}
+		}
+	}
+	if rules[0].doubled {
+		t.Log("other expressions refuse the same requests") // test/mutants counts these separately
+		return
+	}
+	t.Errorf("without this expression, all requests are still refused:\n%s", strings.Join(refusals, "\n"))
+}

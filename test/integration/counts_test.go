@@ -1,0 +1,29 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// TestReleasesAreCounted checks that a list with limit 1 returns the number of the remaining
+// Releases. The webhook uses this to count them.
+func TestReleasesAreCounted(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	for _, name := range []string{"one", "two", "three"} {
+		o := object(t, releaseText(name))
+		o.SetNamespace(s.namespace)
+		s.mustApply(t, "dev", o)
+	}
+	list, err := s.asAccount(t, systemNamespace, webhookAccount).resource("releases", s.namespace).List(within(t), metav1.ListOptions{Limit: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if more := list.GetRemainingItemCount(); len(list.Items) != 1 || more == nil || *more != 2 {
+		t.Errorf("sec/107: a list of 3 Releases returns %d, with remainingItemCount %v", len(list.Items), more)
+	}
+}

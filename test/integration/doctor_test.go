@@ -1,0 +1,150 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	rbac "github.com/countersign/countersign/internal/client/rights"
+	"github.com/countersign/countersign/internal/client/view"
+)
+
+// TestDoctorNamesEachWayAndItsRemedy gives one ServiceAccount one right after the other. Each time, the account makes its write, doctor
+// names it, and the printed remedy ends that. The writes are dry runs, which pass RBAC and admission.
+func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
+	s := openShop(t)
+	s.promote(t, "v1")
+	plugin := buildPlugin(t, s)
+	kubectl := func(command string) (string, error) {
+		args := append([]string{"--kubeconfig", s.plane.Kubeconfig(), "--context=admin", "--cache-dir", t.TempDir(), "-n", s.namespace}, words(command)...)
+		out, err := exec.CommandContext(within(t), s.plane.Kubectl(), args...).CombinedOutput()
+		return strings.TrimSpace(string(out)), err
+	}
+	must := func(t *testing.T, command string) string {
+		t.Helper()
+		out, err := kubectl(command)
+		if err != nil {
+			t.Fatalf("kubectl %s: %s", command, out)
+		}
+		return out
+	}
+	must(t, "create serviceaccount insider")
+	insider := rbac.Object{Kind: "ServiceAccount", Namespace: s.namespace, Name: "insider"}
+	asInsider := "--context=dev --token=" + must(t, "create token insider") + " "
+	awaitWrite := func(t *testing.T, write string, isAllowed bool) {
+		t.Helper()
+		eventually(t, fmt.Sprintf("kubectl %s is allowed: %t", write, isAllowed), func() string {
+			out, _ := kubectl(asInsider + write)
+			isRefused := regexp.MustCompile(`(?i)forbidden|denied`).MatchString(out)
+			hasPassed := strings.Contains(out, "dry run") || (strings.HasPrefix(write, "exec") && !isRefused) // no kubelet answers
+			if hasPassed == isAllowed && isRefused != isAllowed {
+				return ""
+			}
+			return "it prints: " + out
+		})
+	}
+	findWay := func(t *testing.T, name string) (view.Way, *rbac.Grant) {
+		t.Helper()
+		var checkup view.Checkup
+		if err := json.Unmarshal([]byte(plugin.says(t, "admin", true, words("doctor -o json"))), &checkup); err != nil {
+			t.Fatal(err)
+		}
+		for _, way := range checkup.Ways {
+			for _, grant := range way.Grants {
+				if way.Name == name && grant.Subject == insider {
+					return way, &grant
+				}
+			}
+		}
+		return view.Way{}, nil
+	}
+
+	const (
+		dryRun  = " --dry-run=server"
+		rules   = "rules: [{name: qa, requiredApprovals: 1, groups: [qa]}]"
+		waits   = rules + ", requirements: {start: AfterApproval}"
+		refuses = waits + ", otherWorkloads: {action: Refuse}"
+		redis   = "registry.example.com/redis@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+		runPod  = "run other --image=" + redis + dryRun
+	)
+	rule := func(verbs, group, resources string) string {
+		return fmt.Sprintf("{verbs: [%s], apiGroups: ['%s'], resources: [%s]}", verbs, group, resources)
+	}
+	here := s.namespace
+	pod := s.pods(t, string(s.release(t).Status.Active.Color))[0]
+	for i, tc := range []struct{ way, policy, namespace, rules, write string }{
+		{"routes", rules, here, rule("create", "networking.k8s.io", "ingresses"), "create ingress shop --default-backend=shop-preview:80" + dryRun},
+		{"deletion", rules, here, rule("delete", "countersign.dev", "releases"), "delete release shop" + dryRun},
+		{"ServiceAccounts", rules, here, rule("impersonate", "", "serviceaccounts"), "--as=system:serviceaccount:" + here + ":bot create configmap x" + dryRun},
+		{"escalation", rules, here, rule("create, bind", "rbac.authorization.k8s.io", "rolebindings, clusterroles"), "create rolebinding x --clusterrole=admin --user=x" + dryRun},
+		{"system namespaces", rules, "kube-system", rule("create", "apps", "deployments"), "-n kube-system create deployment x --image=x" + dryRun},
+		{"policy owners", rules, "", rule("delete", "countersign.dev", "approvalpolicies"), "delete approvalpolicy " + here + dryRun},
+		{"impersonation", rules, "", rule("impersonate", "", "users, groups"), "--as=x --as-group=system:masters create configmap x" + dryRun},
+		{"administrators", rules, "", rule("delete", "admissionregistration.k8s.io", "'*'"), "delete validatingadmissionpolicy votes-are-personal.countersign.dev" + dryRun},
+		{"other Pods", rules, here, rule("create", "", "pods"), runPod},
+		{"exceptions", waits + ", otherWorkloads: {action: Refuse, except: [{name: redis, images: ['" + redis + "']}]}", here, rule("create", "", "pods"), runPod},
+		{"debugging", refuses, here, rule("debug", "countersign.dev", "releases") + "," + rule("get, create", "", "pods, pods/exec"), "exec " + pod + " -- true"},
+	} {
+		t.Run(tc.way, func(t *testing.T) {
+			s.setPolicy(t, tc.policy)
+			name := fmt.Sprint(here, "-", i)
+			s.install(t, []*unstructured.Unstructured{object(t,
+				"{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: "+name+"}, rules: ["+tc.rules+"]}")})
+			defer must(t, "delete clusterrole "+name)
+			binding := "clusterrolebinding " + name
+			if tc.namespace != "" {
+				binding = "rolebinding " + name + " -n " + tc.namespace
+			}
+			must(t, "create "+binding+" --clusterrole="+name+" --serviceaccount="+here+":insider")
+			defer must(t, "delete "+binding)
+			awaitWrite(t, tc.write, true)
+
+			way, grant := findWay(t, tc.way)
+			switch {
+			case grant == nil:
+				t.Fatal("doctor does not name the account")
+			case strings.HasPrefix(way.Remedy, "remove each subject from its binding"):
+				printed := grant.Binding
+				must(t, fmt.Sprintf(`patch %s %s -n %s --type=merge -p {"subjects":null}`, printed.Kind, printed.Name, cmp.Or(printed.Namespace, here)))
+			case strings.HasPrefix(way.Remedy, "set otherWorkloads.action: Refuse and requirements.start: AfterApproval"), strings.HasPrefix(way.Remedy, "remove otherWorkloads.except"):
+				s.setPolicy(t, refuses)
+			default:
+				t.Fatalf("the test cannot follow the remedy %q", way.Remedy)
+			}
+			awaitWrite(t, tc.write, false)
+			if _, grant := findWay(t, tc.way); grant != nil {
+				t.Errorf("doctor still names %v", grant)
+			}
+		})
+	}
+
+	t.Run("candidates", func(t *testing.T) { // The remedy allows the write, and keeps its Pods from starting.
+		s.setPolicy(t, rules)
+		s.mustApply(t, "dev", s.manifest(t, "v2"))
+		s.awaitTested(t)
+		plugin.says(t, "admin", true, words("doctor"), "- group developers (RoleBinding "+here+"/release-author", "set requirements.start: AfterApproval")
+		s.setPolicy(t, waits)
+		color := string(s.release(t).Status.Candidate.Color)
+		eventually(t, "the candidate has no Pods", func() string { return strings.Join(s.pods(t, color), " ") })
+	})
+	t.Run("groups", func(t *testing.T) {
+		s.setPolicy(t, rules+", breakGlass: {groups: [night-shift]}")
+		out := plugin.says(t, "admin", true, words("doctor"), "A policy needs group night-shift")
+		must(t, strings.ReplaceAll(regexp.MustCompile(`create rolebinding .*`).FindString(out), `"`, ""))
+		plugin.says(t, "admin", true, words("doctor"), "night-shift, qa can read revisions")
+	})
+	t.Run("without rights", func(t *testing.T) {
+		if out := plugin.says(t, "alice", true, words("doctor"), "hidden from you", "You cannot see who can"); strings.Contains(out, "found no binding") {
+			t.Errorf("doctor judges bindings that it has not read:\n%s", out)
+		}
+	})
+}

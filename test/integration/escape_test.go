@@ -1,0 +1,249 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+)
+
+// TestNoRequestAvoidsAGuard checks that no user can avoid a policy or webhook with a label, another API
+// version or another resource. The exceptions are labels that people cannot change.
+func TestNoRequestAvoidsAGuard(t *testing.T) {
+	for _, part := range []string{"policy", "webhook"} {
+		for _, o := range manifests(t, part) {
+			if strings.HasPrefix(o.GetName(), "no-foreign-endpoints") {
+				continue // only-kubernetes-writes-endpoints protects the labels in its selector: see TestEndpointsPolicy
+			}
+			if o.GetKind() == "ValidatingAdmissionPolicyBinding" && o.GetName() == "no-unapproved-resize.countersign.dev" {
+				continue // the first binding of its policy takes all requests
+			}
+			if o.GetKind() == "ValidatingAdmissionPolicyBinding" && (o.GetName() == statusPolicy || o.GetName() == "only-dry-runs.countersign.dev") {
+				continue // see TestDryRunBindingTakesWhatTheOtherExcludes
+			}
+			what := o.GetKind() + " " + o.GetName()
+			for _, matching := range matchings(t, o) {
+				t.Run("sec/45 "+what, func(t *testing.T) {
+					for _, field := range []string{"namespaceSelector", "objectSelector", "excludeResourceRules"} {
+						if v, has := matching[field]; has && !unavoidable(v) {
+							t.Errorf("%s is %v: a label could exempt a request", field, v)
+						}
+					}
+				})
+				t.Run("sec/46 "+what, func(t *testing.T) { everyVersion(t, matching) })
+			}
+		}
+	}
+}
+
+// The two bindings of one policy divide its requests by their resource, so that no request is left out.
+func TestDryRunBindingTakesWhatTheOtherExcludes(t *testing.T) {
+	matches := map[string]map[string]any{}
+	for _, o := range manifests(t, "policy") {
+		if m, found, _ := unstructured.NestedMap(o.Object, "spec", "matchResources"); found {
+			matches[o.GetName()] = m
+		}
+	}
+	everywhere, dryRuns := matches[statusPolicy], matches["only-dry-runs.countersign.dev"]
+	if len(everywhere) != 1 || len(dryRuns) != 2 || !unavoidable(dryRuns["namespaceSelector"]) ||
+		!reflect.DeepEqual(everywhere["excludeResourceRules"], dryRuns["resourceRules"]) {
+		t.Errorf("sec/45: one binding matches %v, and the other %v", everywhere, dryRuns)
+	}
+}
+
+// unavoidable reports whether a selector uses only labels that a guard or Kubernetes protects.
+func unavoidable(selector any) bool {
+	return slices.Contains([]string{
+		"map[matchLabels:map[countersign.dev/governed:true]]",
+		"map[matchLabels:map[kubernetes.io/metadata.name:countersign-probe]]",
+		"map[matchExpressions:[map[key:countersign.dev/release operator:Exists]]]",
+		"map[matchExpressions:[map[key:countersign.dev/release operator:DoesNotExist]]]",
+		// The webhook only repairs such a Pod, and pods-run-as-approved judges it.
+		"map[matchExpressions:[map[key:countersign.dev/pin operator:Exists]]]",
+		// Without the label of Velero, a request only loses the exception for restores.
+		"map[matchExpressions:[map[key:velero.io/restore-name operator:Exists] map[key:countersign.dev/release operator:Exists]]]",
+	}, fmt.Sprint(selector))
+}
+
+// matchings returns the fields that select requests for a policy, binding or webhook.
+func matchings(t *testing.T, o *unstructured.Unstructured) []map[string]any {
+	t.Helper()
+	switch o.GetKind() {
+	case "ValidatingAdmissionPolicy":
+		m, _, err := unstructured.NestedMap(o.Object, "spec", "matchConstraints")
+		if err != nil || m == nil {
+			t.Fatalf("%s: %v, %v", o.GetName(), m, err)
+		}
+		return []map[string]any{m}
+	case "ValidatingAdmissionPolicyBinding":
+		if m, found, err := unstructured.NestedMap(o.Object, "spec", "matchResources"); err != nil || found && (len(m) != 1 || !unavoidable(m["namespaceSelector"])) {
+			t.Errorf("binding %s narrows its policy: %v, %v", o.GetName(), m, err)
+		}
+	case "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration":
+		list, _, err := unstructured.NestedSlice(o.Object, "webhooks")
+		if err != nil || len(list) == 0 {
+			t.Fatalf("%s: %v, %v", o.GetName(), list, err)
+		}
+		var all []map[string]any
+		for _, w := range list {
+			all = append(all, w.(map[string]any))
+		}
+		return all
+	}
+	return nil
+}
+
+func everyVersion(t *testing.T, matching map[string]any) {
+	t.Helper()
+	if matching["matchPolicy"] != "Equivalent" {
+		t.Errorf("matchPolicy is %v, want Equivalent", matching["matchPolicy"])
+	}
+	rules, ok := matching["resourceRules"].([]any)
+	if !ok {
+		rules, _ = matching["rules"].([]any)
+	}
+	if len(rules) == 0 {
+		t.Error("no rules")
+	}
+	for _, r := range rules {
+		if got := fmt.Sprint(r.(map[string]any)["apiVersions"]); got != "[*]" {
+			t.Errorf("apiVersions are %s, want all", got)
+		}
+	}
+}
+
+func TestOneVersionIsServed(t *testing.T) {
+	for _, o := range manifests(t, "crd") {
+		t.Run("sec/46 "+o.GetName(), func(t *testing.T) {
+			versions, _, err := unstructured.NestedSlice(o.Object, "spec", "versions")
+			if err != nil || len(versions) != 1 {
+				t.Errorf("it has %d versions %v; want one", len(versions), err)
+			}
+		})
+	}
+}
+
+// TestRelabeledNamespace checks that no other label of a namespace turns off a policy.
+func TestRelabeledNamespace(t *testing.T) {
+	s := statusStage(t)
+	for _, labels := range []string{governed, "{countersign.dev/governed: 'true', control-plane: 'true', countersign.dev/ignore: 'true', admission: disabled, gated: 'false'}"} {
+		s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.namespace+", labels: "+labels+"}")})
+		for _, a := range statusRules()[0].refused {
+			t.Run("sec/45 "+labels+" "+a.what, func(t *testing.T) {
+				s.each(t, a, func(t *testing.T, err error) { refusedBy(t, statusRules()[0], a, err) })
+			})
+		}
+	}
+}
+
+// TestAnotherVersion adds a second API version for Releases and sends the forbidden requests with
+// that version.
+func TestAnotherVersion(t *testing.T) {
+	s := statusStage(t)
+	const other = "v1alpha2"
+	crds := s.admin.resource("customresourcedefinitions", "")
+	stored, err := crds.Get(within(t), "releases.countersign.dev", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	versions, _, _ := unstructured.NestedSlice(stored.Object, "spec", "versions")
+	second := stored.DeepCopy().Object["spec"].(map[string]any)["versions"].([]any)[0].(map[string]any)
+	second["name"], second["storage"] = other, false
+	with := stored.DeepCopy()
+	set("spec.versions", append(versions, second))(with)
+	if _, err := crds.Update(within(t), with, metav1.UpdateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.oneVersion(t, versions) })
+	client := s.actors["dana"].client.Resource(schema.GroupVersionResource{Group: "countersign.dev", Version: other, Resource: "releases"}).Namespace(s.namespace)
+	var o *unstructured.Unstructured
+	eventually(t, "the API server serves the other version", func() string {
+		o, err = client.Get(within(t), shopName, metav1.GetOptions{})
+		return text(err)
+	})
+	for _, tc := range []struct {
+		what, sub, says string
+		change          func(*unstructured.Unstructured)
+	}{
+		{"its status", "status", "cannot write the status of Release", set("status.revisionNumber", int64(7))},
+		{"its template", "", "The webhook countersign did not record ", image("v2")},
+		{"a vote", "", "The webhook countersign did not sign the vote of ", vote("dana", digestOne)},
+	} {
+		for _, verb := range changeVerbs {
+			t.Run("sec/46 "+tc.what+" by "+verb, func(t *testing.T) {
+				want := o.DeepCopy()
+				tc.change(want)
+				if _, exists, err := (change{verb: verb, subresource: tc.sub, have: o, want: want}).send(within(t), client); exists {
+					refused(t, tc.what, err, tc.says)
+				}
+			})
+		}
+	}
+}
+
+// oneVersion restores the schema and waits until the API server uses it.
+func (s *stage) oneVersion(t *testing.T, versions []any) {
+	t.Helper()
+	crds := s.admin.resource("customresourcedefinitions", "")
+	eventually(t, "the definition is restored", func() string {
+		o, err := crds.Get(within(t), "releases.countersign.dev", metav1.GetOptions{})
+		if err != nil {
+			return err.Error()
+		}
+		set("spec.versions", versions)(o)
+		_, err = crds.Update(within(t), o, metav1.UpdateOptions{})
+		return text(err)
+	})
+	s.awaitServed(t)
+}
+
+// TestPoliciesSeeMutations checks that the policies see the object after all mutating webhooks.
+func TestPoliciesSeeMutations(t *testing.T) {
+	s := votesStage(t)
+	if s.options.Oldest {
+		t.Skip("the oldest Kubernetes has no MutatingAdmissionPolicies")
+	}
+	for _, o := range mutatingPolicy(s.namespace) {
+		s.install(t, []*unstructured.Unstructured{o})
+		t.Cleanup(func() { s.delete(t, o) })
+	}
+	cast := attempt{what: "a vote rewritten to change the spec", who: "bob", on: "releases/shop", change: cast("bob", email("bob"), digestOne)}
+	says := "You cannot vote and change the spec in one request"
+	s.saysSoon(t, cast, says)
+	t.Run("sec/64 "+cast.what, func(t *testing.T) {
+		s.each(t, cast, func(t *testing.T, err error) { refusedBy(t, rule{policy: votesPolicy, says: says}, cast, err) })
+	})
+	alone := attempt{what: "a changed spec that the requester did not send", who: "bob", on: "releases/shop", change: annotate("example.com/team", "till")}
+	t.Run("sec/64 "+alone.what, func(t *testing.T) {
+		s.each(t, alone, func(t *testing.T, err error) {
+			refusedBy(t, rule{policy: votesPolicy, says: "The webhook countersign did not record "}, alone, err)
+		})
+	})
+}
+
+// mutatingPolicy returns a mutating policy that changes the spec of every Release in a namespace.
+func mutatingPolicy(namespace string) []*unstructured.Unstructured {
+	name := "mutating-" + namespace
+	patch := `[JSONPatch{op: "replace", path: "/spec/template/spec/containers/0/image", value: "registry/app:evil"}]`
+	return []*unstructured.Unstructured{{Object: map[string]any{
+		"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingAdmissionPolicy", "metadata": map[string]any{"name": name},
+		"spec": map[string]any{
+			"matchConstraints": map[string]any{"resourceRules": []any{map[string]any{
+				"apiGroups": []any{"countersign.dev"}, "apiVersions": []any{"*"}, "operations": []any{"UPDATE"}, "resources": []any{"releases"}}}},
+			"matchConditions":    []any{map[string]any{"name": "here", "expression": "request.namespace == '" + namespace + "'"}},
+			"reinvocationPolicy": "Never",
+			"mutations":          []any{map[string]any{"patchType": "JSONPatch", "jsonPatch": map[string]any{"expression": strings.TrimSpace(patch)}}},
+		},
+	}}, {Object: map[string]any{
+		"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingAdmissionPolicyBinding", "metadata": map[string]any{"name": name},
+		"spec": map[string]any{"policyName": name},
+	}}}
+}

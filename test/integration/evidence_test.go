@@ -1,0 +1,337 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	audited "github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/records"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// auditRecords returns the records with a label, and the first word of each summary.
+func (s *shop) auditRecords(t *testing.T, selector string) (all []*audited.Record, words []string, err error) {
+	list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: selector})
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, item := range list.Items {
+		var stored v1alpha1.AuditRecord
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &stored); err != nil {
+			return nil, nil, err
+		}
+		line, _ := audited.Unpack(stored.Data)
+		r, err := audited.Parse(line)
+		if err != nil {
+			return nil, nil, err
+		}
+		all, words = append(all, r), append(words, strings.Fields(stored.Summary)[0])
+	}
+	return all, words, nil
+}
+
+// awaitRecorded waits until the records of the shop have these summaries, and returns them.
+func (s *shop) awaitRecorded(t *testing.T, want string) (all []*audited.Record) {
+	t.Helper()
+	eventually(t, "the records are "+want, func() string {
+		var got []string
+		var err error
+		if all, got, err = s.auditRecords(t, v1alpha1.RecordNamespaceLabel+"="+s.namespace); strings.Join(got, " ") != want {
+			return fmt.Sprint(got, err)
+		}
+		return ""
+	})
+	return all
+}
+
+// refuseRecords makes the API server refuse the records of the shop, and returns the binding that does so.
+func (s *shop) refuseRecords(t *testing.T) *unstructured.Unstructured {
+	head := "apiVersion: admissionregistration.k8s.io/v1\nmetadata: {name: no-records-" + s.namespace + "}\n"
+	label := "{" + v1alpha1.RecordNamespaceLabel + ": " + s.namespace + "}"
+	binding := object(t, head+"kind: ValidatingAdmissionPolicyBinding\nspec: {policyName: no-records-"+s.namespace+", validationActions: [Deny]}")
+	s.install(t, []*unstructured.Unstructured{object(t, head+`kind: ValidatingAdmissionPolicy
+spec:
+  matchConstraints:
+    objectSelector: {matchLabels: `+label+`}
+    resourceRules: [{apiGroups: [countersign.dev], apiVersions: ["*"], operations: [CREATE], resources: [auditrecords]}]
+  validations: [{expression: "false", message: no room}]`), binding})
+	probe := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: AuditRecord\nmetadata: {name: '999999999999', labels: "+label+"}\nsummary: x\ndata: eA==")
+	operator := s.asAccount(t, systemNamespace, operatorAccount)
+	eventually(t, "the API server refuses records", func() string {
+		if _, err := operator.of(probe).Create(within(t), probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); !strings.Contains(text(err), "no room") {
+			return "the answer is " + text(err)
+		}
+		return ""
+	})
+	return binding
+}
+
+// I22: A refused record delays the next promotion, but no rollback.
+func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	second := s.promote(t, "v2").Status.Active.Digest
+	binding := s.refuseRecords(t)
+	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, first)
+	s.mustApply(t, "dev", s.manifest(t, "v3"))
+	third := s.awaitTested(t)
+	s.mustVote(t, "alice", third)
+	s.mustVote(t, "bob", third)
+	s.await(t, "it waits for the record", func(r *v1alpha1.Release) bool {
+		return strings.Contains(r.Status.WaitingFor, "the audit record of an earlier change") && r.Status.Active.Digest == first
+	})
+	s.awaitRecorded(t, "Promote Promote")
+
+	s.delete(t, binding)
+	s.awaitActive(t, third)
+	all := s.awaitRecorded(t, "Promote Promote Rollback Promote")
+	at := ""
+	for i, to := range []string{first, second, first, third} {
+		if sw := all[i].Switch; sw.From != at || sw.To != to {
+			t.Errorf("record %d goes from %q to %s, want from %q to %s", i, sw.From, sw.To, at, to)
+		}
+		at = to
+	}
+	if e := all[3].Switch.Evidence; !slices.Equal(all[2].By, []string{email("bob")}) || all[2].UnknownPerson || len(e.Seats) != 2 || fmt.Sprint(e.Authors) != "["+email("dev")+"]" {
+		t.Errorf("the rollback is %+v, and the evidence of the promotion %+v", all[2].Switch, e)
+	}
+}
+
+// I22: Under a policy that starts nothing before its approval, break-glass runs code that may never reach a switch.
+func TestBreakGlassStartsNoPodWithoutItsRecord(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	s.requires(t, fieldsOf{"start": "AfterApproval", "imageDigests": true}, s.manifest(t, "v1"), "add the digest, as in NAME@sha256:")
+	s.mustApply(t, "dev", s.manifest(t, "v1"+someDigest, set("spec.template.spec.nodeSelector", fieldsOf{"example.com/none": "yes"})))
+	digest := s.await(t, "it asks for votes", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval }).Status.Candidate.Digest
+	binding := s.refuseRecords(t)
+	if err := s.breakGlass(t, "erin", digest+";INC-1;checkout is down"); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNoStart(t, "blue")
+
+	s.delete(t, binding)
+	s.await(t, "the Pods start", func(*v1alpha1.Release) bool { return s.replicasOf(t, "blue") > 0 })
+	r := s.awaitRecorded(t, "Start")[0]
+	e := r.Switch.Evidence
+	if g := e.BreakGlass; g.User != email("erin") || g.Ticket != "INC-1" || g.Reason != "checkout is down" || audited.Hash([]byte(e.Content)) != digest ||
+		r.BreakGlassID != s.release(t).Status.Reviews[0].ID {
+		t.Errorf("the record is %+v, with %+v", r, g)
+	}
+}
+
+func (s *shop) replicasOf(t *testing.T, color string) int64 {
+	t.Helper()
+	d, err := s.admin.resource("deployments", s.namespace).Get(within(t), "shop-"+color, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, _, _ := unstructured.NestedInt64(d.Object, "spec", "replicas")
+	return n
+}
+
+func (s *shop) awaitNoReplicas(t *testing.T, color string) {
+	t.Helper()
+	s.await(t, color+" has no replicas", func(*v1alpha1.Release) bool { return s.replicasOf(t, color) == 0 })
+}
+
+// awaitNoStart waits until the operator has tried to store the record of a start, and checks that the color has no Pods.
+func (s *shop) awaitNoStart(t *testing.T, color string) {
+	t.Helper()
+	s.await(t, "it waits for the record", func(r *v1alpha1.Release) bool {
+		return strings.Contains(r.Status.WaitingFor, "the audit record of its start")
+	})
+	if n := s.replicasOf(t, color); n != 0 {
+		t.Fatalf("%s has %d replicas without a record", color, n)
+	}
+}
+
+// I22: The policy lets candidates start without votes, and an undo still starts its Pods behind a record.
+func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	second := s.promote(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))).Status.Active.Digest
+	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, first)
+	s.awaitRecorded(t, "Promote Promote Rollback")
+	s.awaitNoReplicas(t, "green")
+	binding := s.refuseRecords(t)
+	if err := s.annotate(t, "alice", v1alpha1.UndoAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNoStart(t, "green")
+	s.delete(t, binding)
+	s.awaitActive(t, second)
+	if r := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3]; r.Switch.Reason != v1alpha1.SwitchUndo || r.Switch.To != second || !slices.Equal(r.By, []string{email("alice")}) {
+		t.Errorf("the record of the start is %+v, with %+v", r, r.Switch)
+	}
+}
+
+// A namespace administrator can create an account with any name, and act through it.
+func TestRollbackByAProgramNamesNoPerson(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	s.promote(t, "v2")
+	s.mustApply(t, "bot", s.manifest(t, "v1"))
+	if h := s.awaitActive(t, first).Status.History[0]; h.Request != v1alpha1.ByApply || h.AskedBy != "" {
+		t.Errorf("the history has %+v", h)
+	}
+	if r := s.awaitRecorded(t, "Promote Promote Rollback")[2]; !r.UnknownPerson || !slices.Contains(r.By, s.people["bot"].name) {
+		t.Errorf("the record is %+v", r)
+	}
+}
+
+// I22: A rotation and a veto take effect while the API server refuses records. Their repeats add no record.
+func TestRotationsAndVetoesAreRecordedAfterwards(t *testing.T) {
+	together(t)
+	s := openRotatingShop(t)
+	s.trust(t, v1alpha1.RotateSecrets)
+	first := s.promoteUntilStable(t, s.configuredManifest(t, "v1"))
+	binding, began := s.refuseRecords(t), time.Now()
+	for _, token := range []string{"2", "3"} {
+		s.writeKey(t, "bot", "token", token)
+		s.awaitSecret(t, "blue", "token="+token+" url=good")
+	}
+	want := "Promote Rotation Veto"
+	if waiting := len(s.release(t).Status.Unrecorded); waiting == 2 && began.UTC().Hour() != time.Now().UTC().Hour() {
+		want = "Promote Rotation Rotation Veto"
+	}
+	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
+	second := s.awaitTested(t)
+	for _, vote := range []string{v1alpha1.RejectPrefix + second, "", v1alpha1.RejectPrefix + second} {
+		s.mustVote(t, "bob", vote)
+		s.await(t, "the status follows the vote", func(r *v1alpha1.Release) bool { return (r.Status.Candidate.VetoTime != nil) == (vote != "") })
+	}
+
+	s.delete(t, binding)
+	s.await(t, "no record waits", func(r *v1alpha1.Release) bool { return len(r.Status.Unrecorded) == 0 })
+	all := s.awaitRecorded(t, want)
+	if r := all[1]; r.Details.Name != "password" || r.Details.Digest != first || !slices.Equal(r.By, []string{s.people["bot"].name}) || !r.UnknownPerson {
+		t.Errorf("the record of the rotation is %+v, with %+v", r, r.Details)
+	}
+	if r := all[len(all)-1]; r.Details.Digest != second || !slices.Equal(r.By, []string{email("bob")}) || r.UnknownPerson {
+		t.Errorf("the record of the veto is %+v, with %+v", r, r.Details)
+	}
+}
+
+func TestLostServiceIsRecorded(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	active := s.promote(t, "v1").Status.Active.Digest
+	if err := s.admin.resource("services", s.namespace).Delete(within(t), "shop", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if r := s.awaitRecorded(t, "Promote ServiceLoss")[1]; r.Details.Name != "shop" || r.Details.Digest != active || !r.UnknownPerson {
+		t.Errorf("the record is %+v, with %+v", r, r.Details)
+	}
+}
+
+// Security rolls back a revision that only break-glass promoted. Its author must not give it the traffic again.
+func TestUndoOfAnEmergency(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	s.mustApply(t, "dev", s.manifest(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))))
+	second := s.awaitTested(t)
+	if err := s.breakGlass(t, "erin", second+";INC-2;checkout is down"); err != nil {
+		t.Fatal(err)
+	}
+	id := s.awaitActive(t, second).Status.Reviews[0].ID
+	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, first)
+	s.awaitNoReplicas(t, "green")
+	refused(t, "the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "is an author of the revision", "an approver or the person on call")
+	if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, second)
+	all := s.awaitRecorded(t, "Promote BreakGlass Rollback Start Undo")
+	if row := records.RowOf(all[4]); row.Event != "Undo" || !row.Emergency || row.BreakGlassID != id || row.By != email("erin") {
+		t.Errorf("the last row is %+v", row)
+	}
+}
+
+func TestRecordOfAPolicyNamesWhoChangedIt(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
+		"rules: [{apiGroups: [countersign.dev], resources: [approvalpolicies], resourceNames: ["+s.namespace+"], verbs: [patch]}]"),
+		object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
+			"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: owner-of-"+s.namespace+"}\n"+
+			"subjects: [{kind: User, name: "+email("dana")+"}, {kind: ServiceAccount, name: bot, namespace: "+s.namespace+"}]")})
+	for who, user := range map[string]string{"dana": email("dana"), "bot": s.people["bot"].name} {
+		patch := fmt.Appendf(nil, `{"spec":{"changeFreeze":{"reason":%q}}}`, who)
+		eventually(t, who+" changes the policy", func() string {
+			if _, err := s.people[who].resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+				return err.Error()
+			}
+			return ""
+		})
+		eventually(t, "the record names "+who, func() string {
+			all, _, err := s.auditRecords(t, v1alpha1.RecordTypeLabel+"="+string(audited.TypeControl))
+			for _, r := range all {
+				if c := r.Control; c.Name == s.namespace && c.Policy != nil && c.Policy.ChangeFreeze != nil && c.Policy.ChangeFreeze.Reason == who {
+					if !slices.Equal(r.By, []string{user}) || r.UnknownPerson != (who == "bot") {
+						t.Errorf("the record is %+v", r)
+					}
+					return ""
+				}
+			}
+			return fmt.Sprint("there is no record: ", err)
+		})
+	}
+}
+
+func TestEndOfAnObservation(t *testing.T) {
+	together(t)
+	s := onCallShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	long := set("spec.observationSeconds", int64(3600))
+	request := s.promote(t, "v2", long).Status.Active.EndObservationRequest()
+	end := func(who string) error { return s.annotate(t, who, v1alpha1.EndObservationAnnotation, request) }
+	refused(t, "without a candidate", end("erin"), "no candidate waits")
+
+	s.setPolicy(t, "breakGlass: {groups: [sre-oncall]}, requirements: {minObservationSeconds: 1800}, rules: [{name: qa, requiredApprovals: 1, groups: [qa]}]")
+	s.mustApply(t, "dana", s.manifest(t, "v3", long))
+	s.await(t, "v3 waits", func(rel *v1alpha1.Release) bool {
+		return rel.Status.Obstacles.Find(v1alpha1.ObstacleObservation) != nil
+	})
+	t.Run("sec/901", func(t *testing.T) {
+		refused(t, "the author", end("dev"), "is an author of the revision")
+		refused(t, "another developer", end("dana"), "may neither approve")
+		refused(t, "a program", end("bot"), "Only people can")
+		refused(t, "an approver", end("alice"), "more of healthy observation", "break-glass")
+	})
+	if err := end("erin"); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitTested(t)
+	if row := records.RowOf(s.awaitRecorded(t, "Promote Promote ObservationEnd")[2]); row.By != email("erin") {
+		t.Errorf("the last row is %+v", row)
+	}
+}

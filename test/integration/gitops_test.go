@@ -1,0 +1,230 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/client-go/util/csaupgrade"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+)
+
+// TestGitOps checks that a sync succeeds and keeps all votes, with each way in which a tool can
+// write.
+func TestGitOps(t *testing.T) {
+	together(t)
+	for _, manager := range []string{"argocd-controller", "kustomize-controller"} {
+		t.Run("sec/24 D22 a sync by "+manager, func(t *testing.T) {
+			s := openShop(t)
+			s.people["dev"] = s.people["bot"] // the bot makes all changes
+			s.addThirdApprover(t)
+			git := []*unstructured.Unstructured{s.manifest(t, "v1"), s.serviceInGit(t)}
+			s.sync(t, manager, git)
+			digest := s.awaitCandidate(t)
+			if err := s.vote(t, "alice", "alice", digest); err != nil {
+				t.Fatalf("alice votes: %v", err)
+			}
+			s.sync(t, manager, git)
+			s.stripKubectl(t, manager)
+			s.sync(t, manager, git)
+			s.wantsVoteKept(t, "a sync", digest)
+			s.replace(t, git[0])
+			s.wantsVoteKept(t, "a replace", digest)
+			s.sync(t, manager, git)
+			s.mustVote(t, "bob", digest)
+			// The author behind the bot is unknown, so a third person must approve.
+			s.await(t, "sec/51 it needs another approval", func(r *v1alpha1.Release) bool {
+				return r.Status.Approvals == "2/3" && strings.Contains(r.Status.WaitingFor, "an author is unknown")
+			})
+			s.mustVote(t, "carol", digest)
+			s.awaitActive(t, digest)
+			s.sync(t, manager, git)
+			if got := s.selector(t); got != "blue" {
+				t.Errorf("after a sync, Service shop selects %q", got)
+			}
+			s.awaitStable(t)
+			git[0] = s.manifest(t, "v2")
+			s.sync(t, manager, git)
+			if next := s.awaitCandidate(t); next == digest {
+				t.Error("the candidate is the active revision")
+			}
+		})
+	}
+}
+
+// addThirdApprover allows carol to approve too, so that there are three approvers.
+func (s *shop) addThirdApprover(t *testing.T) {
+	t.Helper()
+	s.people["carol"] = s.as(t, "carol")
+	s.allow(t, s.namespace, "release-approver", "group:product")
+	patch := `[{"op":"add","path":"/spec/rules/0/users","value":["` + email("carol") + `"]}]`
+	_, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.JSONPatchType, []byte(patch), metav1.PatchOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s *shop) serviceInGit(t *testing.T) *unstructured.Unstructured {
+	return object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+s.namespace+", labels: {team: shop}}\n"+
+		"spec: {ports: [{name: http, port: 80, targetPort: 8080}]}")
+}
+
+// sync applies the manifests in Git, first as a dry run.
+func (s *shop) sync(t *testing.T, manager string, git []*unstructured.Unstructured) {
+	t.Helper()
+	for _, o := range git {
+		for _, dry := range [][]string{dryRun, nil} {
+			_, err := s.people["bot"].of(o).Apply(within(t), o.GetName(), o, metav1.ApplyOptions{FieldManager: manager, Force: true, DryRun: dry})
+			if err != nil {
+				t.Fatalf("%s syncs %s: %v", manager, o.GetKind(), err)
+			}
+		}
+	}
+}
+
+// stripKubectl gives the ownership of kubectl's fields to the tool, as Flux does. The next sync
+// then removes those that are not in Git.
+func (s *shop) stripKubectl(t *testing.T, manager string) {
+	t.Helper()
+	o, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries := o.GetManagedFields()
+	taken := 0
+	for i := range entries {
+		if entries[i].Manager == "kubectl-annotate" {
+			entries[i].Manager, entries[i].Operation = manager+"-taken", metav1.ManagedFieldsOperationApply
+			taken++
+		}
+	}
+	if taken == 0 {
+		t.Fatal("kubectl owns no field")
+	}
+	raw, err := json.Marshal([]map[string]any{{"op": "replace", "path": "/metadata/managedFields", "value": entries}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client := s.people["bot"].resource("releases", s.namespace)
+	if _, err := client.Patch(within(t), shopName, types.JSONPatchType, raw, metav1.PatchOptions{FieldManager: manager}); err != nil {
+		t.Fatalf("take over the fields of kubectl: %v", err)
+	}
+	_, err = client.Apply(within(t), shopName, s.manifest(t, "v1"), metav1.ApplyOptions{FieldManager: manager + "-taken", Force: true})
+	if err != nil {
+		t.Fatalf("remove the fields of kubectl: %v", err)
+	}
+}
+
+// replace replaces an object, as kubectl replace and Argo CD's option Replace=true do.
+func (s *shop) replace(t *testing.T, o *unstructured.Unstructured) {
+	t.Helper()
+	if _, err := s.people["bot"].of(o).Update(within(t), withVersion(o, s.release(t).ResourceVersion), metav1.UpdateOptions{}); err != nil {
+		t.Fatalf("replace: %v", err)
+	}
+}
+
+func withVersion(o *unstructured.Unstructured, version string) *unstructured.Unstructured {
+	o = o.DeepCopy()
+	o.SetResourceVersion(version)
+	return o
+}
+
+func (s *shop) wantsVoteKept(t *testing.T, what, digest string) {
+	t.Helper()
+	rel := s.release(t)
+	if rel.Annotations[v1alpha1.VotePrefix+"alice"] != digest || rel.Annotations[v1alpha1.ReceiptPrefix+"alice"] == "" {
+		t.Errorf("%s removed alice's vote: %v", what, rel.Annotations)
+	}
+	if rel.Annotations[v1alpha1.AuthorsReceiptAnnotation] == "" {
+		t.Errorf("%s removed the list of authors: %v", what, rel.Annotations)
+	}
+	if len(rel.Finalizers) != 1 {
+		t.Errorf("%s removed the finalizer: %v", what, rel.Finalizers)
+	}
+}
+
+// TestSelectorInGit checks that a sync with a selector keeps the keys of the operator. Without the webhook, it is refused.
+// Without the policies too, the operator must stop restoring the selector after some attempts.
+func TestSelectorInGit(t *testing.T) {
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	git := s.serviceInGit(t)
+	set("spec.selector", map[string]any{"app": "shop"})(git)
+	sync := func() error {
+		_, err := s.people["bot"].of(git).Apply(within(t), git.GetName(), git, metav1.ApplyOptions{FieldManager: "argocd-controller", Force: true})
+		return err
+	}
+	t.Run("sec/49 D23 a sync with a selector moves no traffic", func(t *testing.T) {
+		if err := sync(); err != nil || s.selector(t) != "blue" {
+			t.Errorf("Service shop selects %q: %v", s.selector(t), err)
+		}
+	})
+	s.operator.webhook.stop()
+	t.Cleanup(func() {
+		s.operator.webhook.start(t)
+		s.operator.webhook.awaitReady(t)
+	})
+	t.Run("sec/49 D23 it is refused without the webhook", func(t *testing.T) {
+		refused(t, "a sync", sync(), "cannot change the selector of Service shop", "when the webhook of Countersign runs")
+	})
+	s.withoutPolicies(t)
+	t.Run("sec/49 D23 the status names the other writer", func(t *testing.T) {
+		s.await(t, "the Release stalls", func(r *v1alpha1.Release) bool {
+			if err := sync(); err != nil {
+				t.Fatal(err)
+			}
+			for _, c := range r.Status.Conditions {
+				if c.Type == v1alpha1.ConditionStalled && c.Reason == v1alpha1.ReasonSelectorConflict {
+					return true
+				}
+			}
+			return false
+		})
+	})
+}
+
+// TestServiceThatHadSelector takes ownership of a Service that people applied with a selector, and then
+// changes to server-side apply, as kubectl does. The manifest no longer has the selector, and must not
+// remove that of the operator.
+func TestServiceThatHadSelector(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	services := s.people["bot"].resource("services", s.namespace)
+	applied := `{"metadata":{"annotations":{"kubectl.kubernetes.io/last-applied-configuration":"{\"spec\":{\"selector\":{\"app\":\"old\"}}}"}},"spec":{"selector":{"app":"old"}}}`
+	if _, err := services.Patch(within(t), shopName, types.MergePatchType, []byte(applied), metav1.PatchOptions{FieldManager: "kubectl-client-side-apply"}); err != nil {
+		t.Fatal(err)
+	}
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	svc := s.readService(t)
+	managers := sets.New[string]()
+	annotation := fieldpath.NewSet(fieldpath.MakePathOrDie("metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"))
+	for _, entry := range csaupgrade.FindFieldsOwners(svc.ManagedFields, metav1.ManagedFieldsOperationUpdate, annotation) {
+		managers.Insert(entry.Manager)
+	}
+	patch, err := csaupgrade.UpgradeManagedFieldsPatch(svc, managers, "git")
+	if err != nil || len(patch) == 0 {
+		t.Fatalf("nothing to migrate from the managers %v: %v", managers, err)
+	}
+	if _, err := services.Patch(within(t), shopName, types.JSONPatchType, patch, metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	git := s.serviceInGit(t)
+	for range 2 {
+		if _, err := services.Apply(within(t), shopName, git, metav1.ApplyOptions{FieldManager: "git", Force: true}); err != nil {
+			t.Errorf("a sync: %v", err)
+		}
+	}
+	if got := s.selector(t); got != "blue" {
+		t.Errorf("Service shop selects %q", got)
+	}
+}

@@ -1,0 +1,249 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/base64"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/controllers/webhook"
+	receipts "github.com/countersign/countersign/internal/approval/receipt"
+	admissionv1 "k8s.io/api/admission/v1"
+	authenticationv1 "k8s.io/api/authentication/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// TestKeyRotation checks that a new key needs no restart. Earlier votes remain valid while the old
+// key is trusted. A rotation because of a compromised key invalidates them.
+func TestKeyRotation(t *testing.T) {
+	s := openShop(t)
+	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	digest := s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.rotate(t, digest, "now")
+	s.mustVote(t, "bob", digest)
+	s.awaitActive(t, digest)
+	s.awaitStable(t)
+	s.mustApply(t, "dev", s.manifest(t, "v2"))
+	digest = s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.rotate(t, digest, signingkey.Compromised)
+	s.await(t, "alice's vote no longer counts", func(r *v1alpha1.Release) bool {
+		return len(r.Status.Votes) > 0 && !r.Status.Votes[0].Counted && strings.Contains(r.Status.Votes[0].Why, "no longer trusted")
+	})
+}
+
+// TestForeignKey checks that promotions stop if an attacker adds a key to the ConfigMap, until
+// somebody requests a new key from the operator.
+func TestForeignKey(t *testing.T) {
+	s := openShop(t)
+	digest := s.approveWhilePaused(t)
+	t.Run("sec/53 an attacker adds a trusted key", func(t *testing.T) {
+		refused(t, "the webhook changes the keys", s.writeKeys(t, s.asAccount(t, systemNamespace, webhookAccount)), "forbidden")
+		refused(t, "admin changes the keys", s.writeKeys(t, s.admin), "only-the-operator-writes.countersign.dev")
+		t.Run("without the policy", func(t *testing.T) {
+			s.withoutObject(t, "validatingadmissionpolicybindings", "only-the-operator-writes.countersign.dev")
+			eventually(t, "admin writes the keys", func() string { return text(s.writeKeys(t, s.admin)) })
+		})
+		s.awaitApproved(t, v1alpha1.ReasonGateBroken, "does not have the keys that the operator trusts")
+		s.rotate(t, digest, signingkey.Compromised)
+		// The list of authors was signed with the previous key too.
+		s.awaitApproved(t, v1alpha1.ReasonAuthorsUnknown)
+		s.operator.controller.awaitReady(t)
+		for _, v := range s.release(t).Status.Votes {
+			if v.Counted || !strings.Contains(v.Why, "no longer trusted") {
+				t.Errorf("vote %s counted=%t: %s", v.Slot, v.Counted, v.Why)
+			}
+		}
+	})
+}
+
+// writeKeys changes the ConfigMap of trusted keys, as an attacker would.
+func (s *shop) writeKeys(t *testing.T, by *actor) error {
+	t.Helper()
+	patch := `{"data":{"keys.json":"{\"keys\": []}"}}`
+	_, err := by.resource("configmaps", systemNamespace).Patch(within(t), receipts.KeysConfigMap, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	return err
+}
+
+// rotate requests a new key and waits until the webhook uses it.
+func (s *shop) rotate(t *testing.T, digest, how string) {
+	t.Helper()
+	before := s.currentKey(t)
+	patch := `{"metadata":{"annotations":{"` + signingkey.RotateAnnotation + `":"` + how + `"}}}`
+	_, err := s.admin.resource("configmaps", systemNamespace).Patch(within(t), receipts.KeysConfigMap, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.awaitOtherKey(t, before)
+	eventually(t, "the webhook signs with the new key", func() string {
+		if got := s.dryRunReceipt(t, "bob", "reject:"+digest).keyID(t); got != s.currentKey(t) {
+			return "it signs with " + got
+		}
+		return ""
+	})
+}
+
+func (w *world) awaitOtherKey(t *testing.T, before string) {
+	t.Helper()
+	eventually(t, "a new key is created", func() string {
+		if w.currentKey(t) == before {
+			return "it is still the old key"
+		}
+		return ""
+	})
+}
+
+// currentKey returns the ID of the key that the webhook signs with.
+func (w *world) currentKey(t *testing.T) string {
+	t.Helper()
+	o, err := w.admin.resource("configmaps", systemNamespace).Get(within(t), receipts.KeysConfigMap, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, _, _ := unstructured.NestedString(o.Object, "data", "keys.json")
+	var set receipts.KeySet
+	if err := json.Unmarshal([]byte(text), &set); err != nil {
+		t.Fatal(err)
+	}
+	if len(set.Keys) == 0 {
+		return ""
+	}
+	return set.Current().ID
+}
+
+// savedReceipt is a receipt in the format of its annotation.
+type savedReceipt string
+
+func (h savedReceipt) keyID(t *testing.T) string {
+	t.Helper()
+	annotation, err := receipts.Parse(string(h))
+	if err != nil {
+		t.Fatal(err)
+	}
+	raw, err := base64.RawURLEncoding.DecodeString(annotation.Envelope)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var envelope struct{ Signatures []struct{ KeyID string } }
+	if err := json.Unmarshal(raw, &envelope); err != nil {
+		t.Fatal(err)
+	}
+	return envelope.Signatures[0].KeyID
+}
+
+// dryRunReceipt returns the webhook's receipt for a vote that is only a dry run.
+func (s *shop) dryRunReceipt(t *testing.T, who, value string) savedReceipt {
+	t.Helper()
+	o, err := s.people[who].resource("releases", s.namespace).Patch(within(t), shopName, types.MergePatchType,
+		raw(t, annotations(vote(who, value))), metav1.PatchOptions{DryRun: dryRun})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return savedReceipt(o.GetAnnotations()[v1alpha1.ReceiptPrefix+who])
+}
+
+// TestSigningOracle checks that a receipt alone is useless. The webhook signs the requests of all
+// clients, but a vote must also pass the API server.
+func TestSigningOracle(t *testing.T) {
+	s := openShop(t)
+	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	digest := s.awaitTested(t)
+	forged := s.askDirectly(t, "alice", digest)
+	both := all(vote("alice", digest), annotate(v1alpha1.ReceiptPrefix+"alice", forged))
+	t.Run("sec/40 with policies and webhook", func(t *testing.T) {
+		refused(t, "mallory copies alice's signed vote", s.patch(t, "mallory", annotations(both)),
+			email("mallory"))
+	})
+	t.Run("sec/40 without the webhook", func(t *testing.T) {
+		s.withoutWebhook(t)
+		refused(t, "mallory copies alice's signed vote", s.patch(t, "mallory", annotations(both)), "The webhook countersign did not sign the vote of ")
+	})
+	if got := s.release(t); len(got.Status.Votes) != 0 {
+		t.Errorf("the refused request changed something: %s", standing(got))
+	}
+}
+
+// askDirectly sends a forged admission review to the webhook, as any Pod could.
+func (s *shop) askDirectly(t *testing.T, as, digest string) string {
+	t.Helper()
+	was, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := was.DeepCopy()
+	vote(as, digest)(now)
+	review := admissionv1.AdmissionReview{
+		TypeMeta: metav1.TypeMeta{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview"},
+		Request: &admissionv1.AdmissionRequest{
+			UID: "made-up", Namespace: s.namespace, Name: shopName, Operation: admissionv1.Update,
+			UserInfo: authenticationv1.UserInfo{
+				Username: email(as), Groups: []string{"qa"},
+				Extra: map[string]authenticationv1.ExtraValue{"authentication.kubernetes.io/credential-id": {"JTI=made-up"}},
+			},
+		},
+	}
+	review.Request.Object.Raw, review.Request.OldObject.Raw = raw(t, now), raw(t, was)
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} // as an attacker would
+	response, err := client.Post(s.operator.webhook.WebhookURL+webhook.Path, "application/json", bytes.NewReader(raw(t, review)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	var answer admissionv1.AdmissionReview
+	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil {
+		t.Fatal(err)
+	}
+	var operations []struct {
+		Path  string
+		Value any
+	}
+	if err := json.Unmarshal(answer.Response.Patch, &operations); err != nil {
+		t.Fatalf("the webhook returned no receipt: %v, %+v", err, answer.Response.Result)
+	}
+	for _, o := range operations {
+		if text, is := o.Value.(string); is && strings.Contains(o.Path, "receipts.approvals") {
+			return text
+		}
+	}
+	t.Fatalf("the webhook returned no receipt: %s; the test needs one", answer.Response.Patch)
+	return ""
+}
+
+func raw(t *testing.T, o any) []byte {
+	t.Helper()
+	raw, err := json.Marshal(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return raw
+}
+
+// TestDryRunReceipts checks that receipts of dry runs never count.
+func TestDryRunReceipts(t *testing.T) {
+	t.Run("sec/26 a receipt from a dry run", func(t *testing.T) {
+		s := openShop(t)
+		s.mustApply(t, "dev", s.manifest(t, "v1"))
+		digest := s.awaitTested(t)
+		harvest := s.dryRunReceipt(t, "alice", digest)
+		s.withoutWebhook(t)
+		err := s.patch(t, "alice", annotations(all(vote("alice", digest), annotate(v1alpha1.ReceiptPrefix+"alice", string(harvest)))))
+		if err != nil {
+			t.Fatalf("%v; the test needs an admitted request", err)
+		}
+		s.awaitIgnored(t, "alice")
+		if why := s.release(t).Status.Votes[0].Why; !strings.Contains(why, "dry run") {
+			t.Errorf("the reason is %q", why)
+		}
+	})
+}

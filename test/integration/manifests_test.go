@@ -1,0 +1,388 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/workload/servicespec"
+	"github.com/countersign/countersign/test/demo/story"
+)
+
+// portChart has a Service with a selector. Its ports and one label follow the values.
+const portChart = `
+apiVersion: v1
+kind: Service
+metadata: {name: shop}
+spec:
+  selector: {app: shop, line: "{{ .Values.line }}"}
+  ports: [{name: http, port: {{ .Values.port }}, targetPort: {{ .Values.target }}}]
+---
+apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {name: shop}
+spec:
+  services: [{name: shop}]
+  observationSeconds: 1
+  template:
+    metadata: {labels: {app: shop, line: "{{ .Values.line }}"}}
+    spec:
+      containers:
+      - name: app
+        image: countersign.local/demoapp:v1
+        ports: [{name: http, containerPort: {{ .Values.target }}}]
+        readinessProbe: {tcpSocket: {port: http}}
+`
+
+func (s *shop) serviceNamed(t *testing.T, name string) *corev1.Service {
+	t.Helper()
+	svc := &corev1.Service{}
+	o, err := s.admin.resource("services", s.namespace).Get(within(t), name, metav1.GetOptions{})
+	if err == nil {
+		err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, svc)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return svc
+}
+
+// awaitService waits until the operator has nothing left to write to a Service, and that looks like "blue 80:8080 map[app:shop]".
+func (s *shop) awaitService(t *testing.T, name, want string) {
+	t.Helper()
+	eventually(t, "Service "+name+" is "+want, func() string {
+		svc := s.serviceNamed(t, name)
+		own, ours := servicespec.Split(svc.Spec.Selector)
+		got := ours[v1alpha1.ColorLabel]
+		for _, p := range svc.Spec.Ports {
+			got += fmt.Sprintf(" %d:%s", p.Port, &p.TargetPort)
+		}
+		if got += fmt.Sprint(" ", own); got != want || servicespec.OperatorEntry(svc) > 0 {
+			return fmt.Sprintf("it is %s, with %d managers and %v", got, len(svc.ManagedFields), svc.Annotations)
+		}
+		return ""
+	})
+}
+
+func (s *shop) approve(t *testing.T) {
+	t.Helper()
+	digest := s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	s.awaitActive(t, digest)
+}
+
+// TestChartMovesItsPort uses server-side apply, and the three-way merge that Helm 3 has.
+func TestChartMovesItsPort(t *testing.T) {
+	together(t)
+	for _, mode := range []string{"--server-side=true", "--server-side=false"} {
+		t.Run(mode, func(t *testing.T) {
+			together(t)
+			s := openHelmShop(t, portChart)
+			upgrade := func(line string, port, target int) {
+				t.Helper()
+				s.helm.run(t, "upgrade", "--install", "shop", s.chart, mode, "--set", fmt.Sprintf("line=%s,port=%d,target=%d", line, port, target))
+			}
+			const first = "blue 80:8080 map[app:shop line:a]"
+			upgrade("a", 80, 8080)
+			s.approve(t)
+			s.awaitService(t, shopName, first)
+			s.awaitStable(t)
+
+			upgrade("a", 80, 9090)
+			s.awaitService(t, shopName, "blue 80:8080 map[]")
+			upgrade("a", 80, 8080) // withdraws the port
+			s.awaitService(t, shopName, first)
+			s.awaitStable(t)
+
+			for _, port := range []int{82, 81, 81} {
+				upgrade("b", port, 9090)
+				s.awaitService(t, shopName, "blue 80:8080 map[]")
+			}
+			s.awaitService(t, "shop-preview", "green 81:9090 map[]")
+			s.approve(t)
+			s.awaitService(t, shopName, "green 81:9090 map[app:shop line:b]")
+			s.awaitStable(t)
+
+			s.helm.run(t, "rollback", "shop", "1", mode)
+			s.awaitService(t, shopName, first)
+			s.awaitStable(t)
+			if st := s.release(t).Status; st.History[0].Reason != v1alpha1.SwitchRollback || st.Candidate != nil {
+				t.Errorf("the last switch is %+v, and the candidate %+v", st.History[0], st.Candidate)
+			}
+		})
+	}
+}
+
+// TestPortsNeedApproval changes only the Service, in each way that is no apply.
+func TestPortsNeedApproval(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.allow(t, s.namespace, "edit", email("alice"))
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	services := s.people["alice"].resource("services", s.namespace)
+	patch := func(text string) error {
+		_, err := services.Patch(within(t), shopName, types.MergePatchType, []byte(text), metav1.PatchOptions{})
+		return err
+	}
+	refused(t, "an invalid port", patch(`{"spec":{"ports":[{"port":99999}]}}`), "must be between 1 and 65535")
+	refused(t, "another color", patch(`{"spec":{"selector":{"countersign.dev/color":"green"}}}`), "cannot change the selector")
+	if err := patch(`{"spec":{"type":"NodePort","ports":[{"name":"http","port":81,"targetPort":8080}]}}`); err != nil {
+		t.Fatal(err)
+	}
+	if err := patch(`{"metadata":{"labels":{"team":"till"}}}`); err != nil {
+		t.Fatal(err)
+	}
+	digest := s.awaitTested(t)
+	s.awaitService(t, shopName, "blue 80:8080 map[]")
+	if c := s.release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || c.UnknownAuthor != nil {
+		t.Errorf("the authors are %v and %v", c.Authors, c.UnknownAuthor)
+	}
+	refused(t, "sec/12 the author of the ports votes", s.vote(t, "alice", "alice", digest), "You changed this release")
+
+	inGit := s.serviceInGit(t)
+	_, err := services.Update(within(t), inGit, metav1.UpdateOptions{})
+	refused(t, "sec/263 a manifest without the node port", err, "cannot change or remove a node port")
+	set("spec.type", "NodePort")(inGit)
+	if _, err := services.Update(within(t), inGit, metav1.UpdateOptions{}); err != nil {
+		t.Fatalf("replace: %v", err)
+	}
+	s.await(t, "the candidate is withdrawn", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
+	s.awaitService(t, shopName, "blue 80:8080 map[]")
+}
+
+// TestServicesOfAChart has a headless Service, a preview of the team, and a Service that the Release does not list.
+func TestServicesOfAChart(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	for name, more := range map[string]string{"peers": "clusterIP: None, publishNotReadyAddresses: true", "shop-preview": "type: NodePort", "metrics": "type: ClusterIP"} {
+		s.createAsDev(t, object(t, fmt.Sprintf(
+			"{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: %s}, spec: {selector: {app: shop}, ports: [{port: 90, targetPort: 8080}], %s}}", name, s.namespace, more)))
+	}
+	rel := s.promote(t, "v1", set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "peers"}}), set("spec.template.metadata.labels", fieldsOf{"app": "shop"}))
+	s.awaitService(t, "peers", "blue 90:8080 map[app:shop]")
+	s.awaitService(t, "shop-preview", "blue 90:8080 map[app:shop]")
+	if ip := s.serviceNamed(t, "peers-preview").Spec.ClusterIP; ip != corev1.ClusterIPNone {
+		t.Errorf("the preview of a headless Service has the address %s", ip)
+	}
+	if got := rel.Status.Warnings; len(got) != 1 || !strings.Contains(got[0], "Service metrics selects the Pods of both colors") {
+		t.Errorf("the warnings are %q", got)
+	}
+	s.endRelease(t)
+	if svc := s.serviceNamed(t, "shop-preview"); !maps.Equal(svc.Spec.Selector, map[string]string{"app": "shop"}) || len(svc.Labels) > 0 || svc.Spec.Type != corev1.ServiceTypeNodePort {
+		t.Errorf("the preview of the team is left as %v, %+v", svc.Labels, svc.Spec)
+	}
+}
+
+func (s *shop) endRelease(t *testing.T) {
+	t.Helper()
+	if err := s.people["admin"].resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitNothing(t, "releases")
+}
+
+// TestReleaseInPlaceOfADeployment makes the obvious edit: a Release instead of the Deployment, and no selector.
+func TestReleaseInPlaceOfADeployment(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.runOldPods(t)
+	labels := set("spec.template.metadata.labels", fieldsOf{"app": "shop"})
+	refused(t, "a Release with a template", s.apply(t, "dev", s.manifest(t, "v1", labels)), "would replace Deployment shop", "workloadRef: {name: shop}")
+
+	if _, err := s.admin.resource("services", s.namespace).Patch(within(t), shopName, types.MergePatchType, []byte(`{"spec":{"selector":null}}`), metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "Kubernetes copies the Endpoints that it left behind", func() string {
+		for _, slice := range s.list(t, "endpointslices") {
+			if strings.Contains(slice.GetLabels()["endpointslice.kubernetes.io/managed-by"], "mirroring") {
+				return ""
+			}
+		}
+		return "there is no copy"
+	})
+	if err := s.admin.resource("deployments", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.promote(t, "v1", labels)
+}
+
+// runOldPods starts an ordinary Deployment that Service shop selects.
+func (s *shop) runOldPods(t *testing.T) {
+	t.Helper()
+	service := s.serviceInGit(t)
+	set("spec.selector", fieldsOf{"app": "shop"})(service)
+	s.mustApply(t, "admin", service)
+	s.mustApply(t, "admin", object(t, `
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop, namespace: `+s.namespace+`}
+spec:
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata: {labels: {app: shop}}
+    spec: {containers: [{name: app, image: "countersign.local/demoapp:v1", readinessProbe: {tcpSocket: {port: 8080}}}]}`))
+	eventually(t, "the old Pod serves", func() string {
+		if text := fmt.Sprint(s.list(t, "endpointslices"), s.list(t, "deployments")); !strings.Contains(text, "ready:true") || !strings.Contains(text, "readyReplicas:1") {
+			return text
+		}
+		return ""
+	})
+}
+
+// plainChart knows nothing of Countersign. With step=3, it leaves the selector out.
+const plainChart = `
+apiVersion: v1
+kind: Service
+metadata: {name: shop}
+spec:
+  {{- if ne (int .Values.step) 3 }}
+  selector: {app: shop}
+  {{- end }}
+  ports: [{name: http, port: 80, targetPort: {{ .Values.target }}}]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: shop}
+spec:
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata: {labels: {app: shop}}
+    spec:
+      containers:
+      - name: app
+        image: countersign.local/demoapp:v1
+        ports: [{name: http, containerPort: {{ .Values.target }}}]
+        readinessProbe: {tcpSocket: {port: http}}
+`
+
+// TestServiceOfAnAdoptedChart adds a Release beside a chart, deletes it before the first promotion, and adds it again.
+func TestServiceOfAnAdoptedChart(t *testing.T) {
+	together(t)
+	for _, mode := range []string{"--server-side=true", "--server-side=false"} {
+		t.Run(mode, func(t *testing.T) {
+			together(t)
+			s := openHelmShop(t, plainChart)
+			upgrade := func(step, target int, more ...string) {
+				t.Helper()
+				s.helm.run(t, append([]string{"upgrade", "--install", "shop", s.chart, mode, "--set", fmt.Sprintf("step=%d,target=%d", step, target)}, more...)...)
+			}
+			adopt := func() {
+				t.Helper()
+				s.mustApply(t, "dev", object(t, "{apiVersion: countersign.dev/v1alpha1, kind: Release, metadata: {name: shop, namespace: "+s.namespace+
+					"}, spec: {workloadRef: {name: shop}, services: [{name: shop}], observationSeconds: 1}}"))
+				s.awaitTested(t)
+			}
+			upgrade(1, 8080, "--wait")
+			old := s.list(t, "pods")[0].GetLabels()[servicespec.HashLabel]
+			adopt()
+			s.wantsNarrowedFirst(t)
+			upgrade(2, 8080)
+			if got := s.readService(t).Spec.Selector; !maps.Equal(got, map[string]string{"app": "shop", servicespec.HashLabel: old}) {
+				t.Errorf("before the first promotion, the Service selects %v", got)
+			}
+			s.endRelease(t)
+			if got := s.readService(t).Spec.Selector; !maps.Equal(got, map[string]string{"app": "shop"}) {
+				t.Errorf("without the Release, the Service selects %v", got)
+			}
+			for _, pod := range s.list(t, "pods") {
+				if pod.GetLabels()[v1alpha1.ReleaseLabel] != "" && pod.GetDeletionTimestamp() == nil {
+					t.Errorf("the Service reaches the unapproved Pod %s", pod.GetName())
+				}
+			}
+
+			adopt()
+			upgrade(2, 9090)
+			s.awaitService(t, "shop-preview", "blue 80:9090 map[]")
+			s.approve(t)
+			s.awaitService(t, shopName, "blue 80:9090 map[app:shop]") // so a NetworkPolicy selects these Pods too
+			s.awaitStable(t)
+			s.helm.run(t, "rollback", "shop", mode)
+			s.awaitService(t, shopName, "green 80:8080 map[app:shop]")
+			upgrade(3, 8080)
+			if got := s.selector(t); got != "green" {
+				t.Errorf("without a selector in its manifest, the Service selects %q", got)
+			}
+		})
+	}
+}
+
+// wantsNarrowedFirst checks that the operator wrote the Service before it created a Deployment.
+func (s *shop) wantsNarrowedFirst(t *testing.T) {
+	t.Helper()
+	requests, err := story.Requests(s.plane.AuditLog())
+	if err != nil {
+		t.Fatal(err)
+	}
+	first := func(verb, resource string) int {
+		return slices.IndexFunc(requests, func(r story.Request) bool {
+			return r.User == operatorUser && r.Namespace == s.namespace && r.Verb == verb && r.Resource == resource && r.Code < 300
+		})
+	}
+	if narrowed, created := first("patch", "services"), first("create", "deployments"); narrowed < 0 || created < narrowed {
+		t.Errorf("request %d narrows the Service, and request %d creates a Deployment", narrowed, created)
+	}
+}
+
+// Helm 4 does not force conflicts, so no stored version of a Service may name the operator as the owner of a field.
+func TestApplyOfServiceHasNoConflictAtSwitch(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	watcher, err := s.admin.resource("services", s.namespace).Watch(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + shopName})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer watcher.Stop()
+	s.promote(t, "v2")
+	for event := range watcher.ResultChan() {
+		svc := event.Object.(*unstructured.Unstructured)
+		if slices.ContainsFunc(svc.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool { return e.Manager == v1alpha1.FieldManager }) {
+			t.Fatalf("the operator owns fields of the Service: %v", svc.GetManagedFields())
+		}
+		if color, _, _ := unstructured.NestedString(svc.Object, "spec", "selector", v1alpha1.ColorLabel); color == "green" {
+			return
+		}
+	}
+	t.Fatal("the watch ended before the switch")
+}
+
+// The operator gives up the fields of a Service together with the switch. If a later decision did that, it would write
+// the status once more, and a server-side apply could have a conflict until then.
+func TestPromotionWritesTheStatusThreeTimes(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	s.mustApply(t, "dev", s.manifest(t, "v2"))
+	digest := s.awaitTested(t)
+	s.mustVote(t, "alice", digest)
+	s.await(t, "the first vote counts", func(r *v1alpha1.Release) bool { return strings.HasPrefix(r.Status.Approvals, "1/") })
+	before := s.release(t).Status.Writes
+	s.mustVote(t, "bob", digest)
+	s.awaitActive(t, digest)
+	if svc := s.serviceNamed(t, shopName); servicespec.OperatorEntry(svc) > 0 {
+		t.Errorf("the status reports the switch, but the operator still owns fields of the Service: %v", svc.ManagedFields)
+	}
+	s.awaitStable(t)
+	st := s.release(t).Status
+	// The operator waits only two seconds for the endpoints, and then records the switch without them.
+	if writes, slow := st.Writes-before, st.Switch.SettleTime.Sub(st.Switch.StartTime.Time) >= 2*time.Second; writes != 3 && !slow {
+		t.Errorf("the promotion wrote the status %d times, want 3: before the switch, after it, and at the end of the observation", writes)
+	}
+}

@@ -1,0 +1,171 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+const namespacePolicy = "only-the-operator-writes.countersign.dev"
+
+// labelStage has the namespaces labeled and plain. Its own namespace has no label either.
+func labelStage(t *testing.T) *stage {
+	s := newStage(t)
+	s.namespace = s.namespaceWith(t, "{}")
+	s.allow(t, s.namespace, "cluster-admin", email("dev"))
+	for name, labels := range map[string]string{"labeled": governed, "plain": "{team: a}"} {
+		s.put(t, "admin", object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+name+", labels: "+labels+"}"))
+	}
+	s.allow(t, "plain", "cluster-admin", email("dev"))
+	return s
+}
+
+func labelRules() []rule {
+	noApply := []string{"server-side apply"}
+	return []rule{{
+		policy: namespacePolicy, row: "sec/45",
+		says: "You cannot remove the label countersign.dev/governed ",
+		refused: []attempt{
+			{what: "removed", who: "admin", on: "namespaces/labeled", change: label(v1alpha1.GovernedLabel, "")},
+			{what: "another value", who: "admin", on: "namespaces/labeled", change: label(v1alpha1.GovernedLabel, "false")},
+			{what: "removed through the status", who: "admin", on: "namespaces/labeled/status", change: label(v1alpha1.GovernedLabel, ""), not: noApply},
+		},
+		admitted: []attempt{
+			{what: "removed by the operator", who: "operator", on: "namespaces/labeled", change: label(v1alpha1.GovernedLabel, ""),
+				not: []string{"update", "server-side apply"}},
+			{what: "added by a tenant", who: "dev", on: "namespaces/plain", change: label(v1alpha1.GovernedLabel, "true")},
+			{what: "another label", who: "admin", on: "namespaces/labeled", change: label("team", "b")},
+			{what: "another label removed", who: "dev", on: "namespaces/plain", change: label("team", "")},
+		},
+	}, {
+		policy: statusPolicy, row: "sec/703",
+		says:     "The API server does not see the label ",
+		refused:  []attempt{{what: "a ReleaseIndex before the label", who: "operator", create: indexText("shop", "shop"), not: createVerbs[1:]}},
+		admitted: []attempt{{what: "another object", who: "dev", create: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: made}"}},
+	}}
+}
+
+func TestNamespacePolicy(t *testing.T) {
+	s := labelStage(t)
+	for _, r := range labelRules() {
+		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
+	}
+	t.Run("sec/45 removed through the subresource finalize", func(t *testing.T) {
+		o := s.get(t, "namespaces/labeled")
+		if _, err := s.admin.of(o).Update(within(t), o, metav1.UpdateOptions{DryRun: dryRun}, "finalize"); err != nil {
+			t.Errorf("with the label: %v", err)
+		}
+		o.SetLabels(nil)
+		_, err := s.admin.of(o).Update(within(t), o, metav1.UpdateOptions{DryRun: dryRun}, "finalize")
+		refused(t, "without the label", err, namespacePolicy)
+	})
+	t.Run("no guard applies without the label", func(t *testing.T) {
+		s.install(t, documents(t, []byte("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default, namespace: "+s.namespace+"}")))
+		for _, text := range []string{
+			podText("made", ourLabels, ""), workloadText("Deployment", "made", ourLabels, ourLabels), jobText("made", testLabels, testLabels),
+			configText("Secret", "made.countersign-copy", ""), byController("made", "shop", "shop"), serviceText("made", "active", "1", "blue"), trustedKeysText,
+		} {
+			s.put(t, "dev", object(t, text))
+		}
+	})
+}
+
+// awaitLabel waits until a namespace has the label and a ReleaseIndex, or neither.
+func (w *world) awaitLabel(t testing.TB, namespace string, want bool) {
+	t.Helper()
+	err := framework.Until(t.Context(), 2*patience, func(ctx context.Context) error { // a needless label stays for a while
+		o, err := w.admin.resource("namespaces", "").Get(ctx, namespace, metav1.GetOptions{})
+		if err != nil {
+			return err
+		}
+		_, err = w.admin.resource("releaseindexes", namespace).Get(ctx, v1alpha1.IndexName, metav1.GetOptions{})
+		if labeled := o.GetLabels()[v1alpha1.GovernedLabel] == "true"; labeled != want || apierrors.IsNotFound(err) == want {
+			return fmt.Errorf("its labels are %v, and the answer for its index is %q", o.GetLabels(), text(err))
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatalf("want namespace %s governed: %t; %v", namespace, want, err)
+	}
+}
+
+// TestNamespaceLabel follows a namespace that gets a policy, loses it, and gets it again.
+func TestNamespaceLabel(t *testing.T) {
+	together(t)
+	w := whole.start(t)
+	s := openShopIn(t, w, w.namespaceWith(t, "{}"))
+	s.awaitLabel(t, s.namespace, true)
+	s.allow(t, s.namespace, "edit", "group:developers")
+	s.configureAs(t, "dev", "one")
+	settings := s.admin.resource("configmaps", s.namespace)
+	if o, err := settings.Get(within(t), "settings", metav1.GetOptions{}); err != nil || o.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] == "" {
+		t.Fatalf("the webhook did not record the author of %v: %v", o, err)
+	}
+	covers := func(namespace string) {
+		patch := fmt.Appendf(nil, `{"spec":{"namespaces":[%q]}}`, namespace)
+		if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	covers("nowhere")
+	s.awaitLabel(t, s.namespace, false)
+	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
+	s.awaitLabel(t, s.namespace, true)
+	covers(s.namespace)
+	s.awaitTested(t)
+	t.Run("sec/702 a receipt that is older than the label names no author", func(t *testing.T) {
+		s.await(t, "the author is unknown", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "0/3" })
+	})
+}
+
+// TestLabelInTheManifest checks that one apply of a namespace and its ConfigMap has a known author.
+func TestLabelInTheManifest(t *testing.T) {
+	together(t)
+	w := whole.start(t)
+	eventually(t, "the webhook records the first ConfigMap of a namespace", func() string { // it waits only for a second
+		o := object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: first, namespace: "+w.namespace(t)+"}\ndata: {a: b}")
+		got, err := w.admin.of(o).Create(within(t), o, metav1.CreateOptions{})
+		if err != nil || got.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] == "" {
+			return fmt.Sprintf("it is %v: %v", got, err)
+		}
+		return ""
+	})
+}
+
+// TestPlantedObjects creates a ReplicaSet without Pods before its namespace has the label. Its author could scale it
+// up after the promotion.
+func TestPlantedObjects(t *testing.T) {
+	together(t)
+	w := whole.start(t)
+	namespace := w.namespaceWith(t, "{}")
+	planted := object(t, transform(workloadText("ReplicaSet", "planted", ourLabels, ourLabels), all(
+		set("metadata.namespace", namespace), set("spec.replicas", int64(0)), set("spec.selector.matchLabels", fieldsOf{"tier": "front"}))))
+	w.install(t, []*unstructured.Unstructured{planted})
+	s := openShopIn(t, w, namespace)
+	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	t.Run("sec/701 no candidate starts", func(t *testing.T) {
+		s.await(t, "the status names the object", func(r *v1alpha1.Release) bool {
+			c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled)
+			return c != nil && c.Reason == v1alpha1.ReasonNamespaceNotGoverned && strings.Contains(c.Message, "kubectl delete replicaset/planted -n "+namespace)
+		})
+		if _, err := s.admin.resource("deployments", namespace).Get(within(t), "shop-blue", metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+			t.Errorf("the operator created a Deployment: %v", err)
+		}
+	})
+	if err := s.people["bot"].of(planted).Delete(within(t), planted.GetName(), metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.promote(t, "v1")
+}

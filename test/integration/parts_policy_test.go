@@ -1,0 +1,158 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+const (
+	ofWorker  = "{countersign.dev/release: shop, countersign.dev/part: mail}"
+	ofCronJob = "{countersign.dev/release: shop, countersign.dev/part: invoices}"
+)
+
+// cronJobManifest returns a CronJob with labels for itself, its Jobs and their Pods.
+func cronJobManifest(name, labels, job, pod string) string {
+	return fmt.Sprintf(`
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: %s, labels: %s}
+spec:
+  schedule: "0 0 1 1 *"
+  jobTemplate:
+    metadata: {labels: %s}
+    spec:
+      template:
+        metadata: {labels: %s}
+        spec: {restartPolicy: Never, containers: [{name: app, image: "countersign.local/demoapp:v1"}]}
+`, name, labels, job, pod)
+}
+
+// partGuardStage has a worker and a CronJob of Release shop, the CronJob in its workloadRef, and another one.
+func partGuardStage(t *testing.T) *stage {
+	s := newStage(t)
+	for _, name := range []string{"deployment-controller", "cronjob-controller", "horizontal-pod-autoscaler", "generic-garbage-collector"} {
+		s.actors[name] = s.account(t, "system:serviceaccount:kube-system:"+name)
+	}
+	release := object(t, releaseText("shop"))
+	all(set("spec.workers", []any{fieldsOf{"name": "mail", "workloadRef": fieldsOf{"name": "shop-mail"}}}),
+		set("spec.cronJobs", []any{fieldsOf{"name": "invoices", "workloadRef": fieldsOf{"name": "shop-invoices"}}}), stamp(email("dev")))(release)
+	s.put(t, "dev", release)
+	s.put(t, "operator", object(t, indexText("shop", "shop", "shop-preview")))
+	s.put(t, "operator", object(t, workloadText("Deployment", "shop-mail-active", ofWorker, ofWorker)))
+	s.put(t, "deployment-controller", object(t, workloadText("ReplicaSet", "shop-mail-active-1", ofWorker, ofWorker)))
+	s.put(t, "operator", object(t, cronJobManifest("shop-invoices-active", ofCronJob, ofCronJob, ofCronJob)))
+	s.put(t, "cronjob-controller", object(t, jobText("shop-invoices-active-1", ofCronJob, ofCronJob)))
+	s.put(t, "dev", object(t, cronJobManifest("own", "{team: shop}", "{}", "{}")))
+	s.put(t, "dev", object(t, workloadText("Deployment", "own", "{}", "{app: own}")))
+	s.put(t, "dev", object(t, cronJobManifest("shop-invoices", "{team: shop}", "{}", "{}")))
+	s.alter(t, "operator", "cronjobs/shop-invoices", all(label(v1alpha1.TemplateOfLabel, "shop"), set("spec.suspend", true)))
+	s.saysSoon(t, attempt{what: "scaled", who: "dev", on: "replicasets/shop-mail-active-1/scale", change: set("spec.replicas", int64(3))}, " cannot scale ")
+	return s
+}
+
+func TestPartPolicies(t *testing.T) {
+	s := partGuardStage(t)
+	for _, r := range partGuardRules() {
+		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
+	}
+}
+
+func partGuardRules() []rule {
+	more, other := set("spec.replicas", int64(3)), set("spec.jobTemplate.spec.template.spec.serviceAccountName", "other")
+	future := set("status.lastScheduleTime", "2099-01-01T00:00:00Z")
+	noApply, restored := []string{"server-side apply"}, label("velero.io/restore-name", "monday")
+	return []rule{{
+		policy: workloadPolicy, row: "sec/350", says: ", because it belongs to Release ",
+		refused: []attempt{
+			{what: "another image, as by kubectl rollout undo", who: "dev", on: "deployments/shop-mail-active", change: image("old")},
+			{what: "a worker deleted, which a finalizer could keep at its old version", who: "dev", on: "deployments/shop-mail-active"},
+		},
+		admitted: []attempt{{what: "a worker deleted by the operator", who: "operator", on: "deployments/shop-mail-active"}},
+	}, {
+		policy: scalePolicy, row: "sec/350", says: " cannot scale ",
+		refused:  []attempt{{what: "an old ReplicaSet of a worker", who: "dev", on: "replicasets/shop-mail-active-1/scale", change: more}},
+		admitted: []attempt{{what: "a worker, by an autoscaler", who: "horizontal-pod-autoscaler", on: "deployments/shop-mail-active/scale", change: more}},
+	}, {
+		policy: jobPolicy, row: "sec/350", says: "change spec.cronJobs of the Release",
+		refused: []attempt{
+			{what: "another template", who: "dev", on: "cronjobs/shop-invoices-active", change: other},
+			{what: "another schedule", who: "admin", on: "cronjobs/shop-invoices-active", change: set("spec.schedule", "* * * * *")},
+			{what: "the Release label removed", who: "dev", on: "cronjobs/shop-invoices-active", change: label(v1alpha1.ReleaseLabel, "")},
+			{what: "an annotation of the operator", who: "dev", on: "cronjobs/shop-invoices-active", change: annotate(v1alpha1.EpochAnnotation, "99")},
+			{what: "another owner", who: "dev", on: "cronjobs/shop-invoices-active", change: set("metadata.ownerReferences", owners)},
+			{what: "a new CronJob whose Jobs have the labels", who: "dev", create: cronJobManifest("made", "{}", ofCronJob, "{}")},
+			{what: "a new CronJob whose Pods have the labels", who: "dev", create: cronJobManifest("made", "{}", "{}", ofCronJob)},
+		},
+		admitted: []attempt{
+			{what: "changed by the operator", who: "operator", on: "cronjobs/shop-invoices-active", change: other},
+			{what: "status written by its controller", who: "cronjob-controller", on: "cronjobs/shop-invoices-active/status",
+				change: set("status.lastScheduleTime", "2026-11-24T12:00:00Z"), not: noApply},
+			{what: "metadata of another controller", who: "robot", on: "cronjobs/shop-invoices-active", change: ofAnotherController},
+			{what: "deleted", who: "dev", on: "cronjobs/shop-invoices-active"},
+			{what: "another CronJob", who: "dev", on: "cronjobs/own", change: other},
+			{what: "restored from a backup", who: "admin", create: transform(cronJobManifest("made", ofCronJob, ofCronJob, ofCronJob), restored)},
+		},
+	}, {
+		policy: jobPolicy, row: "sec/710", says: "You cannot change the status of CronJob ",
+		refused:  []attempt{{what: "a last run in the future", who: "dev", on: "cronjobs/shop-invoices-active/status", change: future, not: noApply}},
+		admitted: []attempt{{what: "another CronJob", who: "dev", on: "cronjobs/own/status", change: future, not: noApply}},
+	}, {
+		policy: jobPolicy, row: "sec/710", says: " would exceed 64 KiB, ",
+		refused:  []attempt{{what: "an annotation that leaves no room for the epoch", who: "dev", on: "cronjobs/shop-invoices-active", change: large}},
+		admitted: []attempt{{what: "another CronJob", who: "dev", on: "cronjobs/own", change: large}},
+	}, {
+		policy: jobPolicy, row: "sec/350", says: ", because only the schedule of Release ",
+		refused: []attempt{
+			{what: "kubectl create job --from, with any template", who: "dev", create: jobText("made", ofCronJob, ofCronJob)},
+			{what: "a Job that claims to come from a backup", who: "admin", create: transform(jobText("made", ofCronJob, ofCronJob), restored)},
+			{what: "a scheduled Job whose Pods pass for a check", who: "cronjob-controller", create: jobText("made", ofCronJob, testLabels)},
+			{what: "more Pods for a run", who: "dev", on: "jobs/shop-invoices-active-1", change: set("spec.parallelism", int64(5))},
+		},
+		admitted: []attempt{
+			{what: "created by the CronJob controller", who: "cronjob-controller", create: jobText("made", ofCronJob, ofCronJob)},
+			{what: "deleted by the CronJob controller", who: "cronjob-controller", on: "jobs/shop-invoices-active-1"},
+			{what: "a run stopped by a person", who: "dev", on: "jobs/shop-invoices-active-1"},
+		},
+	}, {
+		policy: templatePolicy, row: "sec/261", says: "You cannot resume ",
+		refused: []attempt{
+			{what: "a CronJob resumed", who: "dev", on: "cronjobs/shop-invoices", change: set("spec.suspend", false)},
+			{what: "a CronJob moved to another Release", who: "dev", on: "cronjobs/shop-invoices", change: label(v1alpha1.TemplateOfLabel, "other")},
+		},
+		admitted: []attempt{{what: "another template of a CronJob", who: "dev", on: "cronjobs/shop-invoices", change: other}},
+	}, {
+		policy: templatePolicy, row: "sec/260", says: "You cannot write who changed ",
+		refused: []attempt{
+			{what: "a CronJob's record of another person", who: "dev", on: "cronjobs/own", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 alice@example.com x")},
+			{what: "another person's name, which the Deployment controller copies from a ReplicaSet", who: "deployment-controller", on: "deployments/own",
+				change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 alice@example.com x"),
+				not:    []string{"json patch", "merge patch", "strategic merge patch", "server-side apply"}},
+		},
+		admitted: []attempt{
+			{what: "a CronJob's record of one's own", who: "dev", on: "cronjobs/own", change: annotate(v1alpha1.ConfigAuthorsAnnotation, "v1 "+email("dev")+" x")},
+		},
+	}}
+}
+
+// Without the webhook, a change of a part has to name its author. Its size and its suspension need no approval.
+func TestPartsNeedAnAuthor(t *testing.T) {
+	s := partGuardStage(t)
+	for _, c := range []struct {
+		list, field string
+		value       any
+		free        bool
+	}{
+		{"workers", "workloadRef", fieldsOf{"name": "other"}, false}, {"cronJobs", "workloadRef", fieldsOf{"name": "other"}, false},
+		{"workers", "replicas", int64(3), true}, {"cronJobs", "suspend", true, true},
+	} {
+		err, _ := s.try(t, s.actors["dana"], attempt{on: "releases/shop", change: first("spec."+c.list, c.field, c.value)}, "update")
+		if (err == nil) != c.free {
+			t.Errorf("a change of %s[].%s without an author: %v", c.list, c.field, err)
+		}
+	}
+}

@@ -1,0 +1,75 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/identity/identitytest"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
+)
+
+// TestPipelineIsAProgram checks the webhook and the operator with a pipeline that has a token and the groups of a person.
+func TestPipelineIsAProgram(t *testing.T) {
+	s := openShop(t)
+	s.people["pipeline"] = s.impersonating(t, "admin", rest.ImpersonationConfig{
+		UserName: pipelineName, Groups: []string{"developers", "qa"}, Extra: map[string][]string{identity.CredentialID: {"JTI=1"}},
+	})
+	s.mustApply(t, "pipeline", s.manifest(t, "v1"))
+	digest := s.awaitTested(t)
+	t.Run("sec/239 it cannot vote", func(t *testing.T) {
+		refused(t, "the pipeline's vote", s.vote(t, "pipeline", "ci", v1alpha1.RejectPrefix+digest), "is not a person in this cluster")
+	})
+	t.Run("sec/239 its change needs one more approval", func(t *testing.T) {
+		s.mustVote(t, "alice", digest)
+		s.mustVote(t, "bob", digest)
+		s.await(t, "both votes count", func(r *v1alpha1.Release) bool { return len(r.Status.Votes) == 2 })
+		s.awaitApproved(t, v1alpha1.ReasonAwaitingApproval, "a change has an unknown author")
+		if got := s.release(t).Status.Candidate.UnknownAuthor; !got.Is(v1alpha1.CauseProgram) || got.Name != pipelineName {
+			t.Errorf("approvers read that it is unknown who changed %q", got)
+		}
+	})
+	t.Run("sec/239 a policy can refuse its change", func(t *testing.T) {
+		s.tampered(t, "approvalpolicies", "", s.namespace, set("spec.unknownAuthorPolicy", "Refuse"))
+		s.awaitApproved(t, v1alpha1.ReasonAuthorsUnknown, pipelineName)
+	})
+}
+
+// TestPolicyAndGoAgreeOnPeople installs the names of people as the chart does, and votes under many names.
+func TestPolicyAndGoAgreeOnPeople(t *testing.T) {
+	s := authorsStage(t)
+	defer s.awaitPolicies(t) // until the default applies again
+	for _, flags := range [][2]string{{identity.DefaultPeople, ""}, {identitytest.PlatformPeople("eks"), ""}, {`.+@acme\.com|system:.+|.+\.gserviceaccount\.com`, `ci-.*|robot`}} {
+		rule, err := identity.ParseRule(flags[0], flags[1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Run("sec/239 "+rule.People, func(t *testing.T) {
+			s.tampered(t, "validatingadmissionpolicies", "", votesPolicy, func(o *unstructured.Unstructured) {
+				variables, _, _ := unstructured.NestedSlice(o.Object, "spec", "variables")
+				for _, v := range variables {
+					if expression, is := rule.Variables()[v.(map[string]any)["name"].(string)]; is {
+						v.(map[string]any)["expression"] = expression
+					}
+				}
+				set("spec.variables", variables)(o)
+			})
+			s.awaitPolicies(t)
+			for _, user := range []string{
+				"vera@acme.com", "vera@acme.com.example.org", "ci-shop@acme.com", "marci-a@acme.com", "system:vera@acme.com", pipelineName,
+				"deploy@acme.iam.gserviceaccount.com", "8f0c3a52-6d1e-4b7a-9c55-2f4e7d1b0a63",
+				"arn:aws:sts::1:assumed-role/AWSReservedSSO_qa_0a1b/vera", "arn:aws:sts::1:assumed-role/deploy/vera@example.com",
+			} {
+				s.actors["voter"] = s.person(t, user)
+				err, _ := s.try(t, s.actors["voter"], attempt{on: "releases/shop", change: cast("voter", user, digestOne)}, changeVerbs[0])
+				if (err == nil) != rule.IsPerson(user) {
+					t.Errorf("%s votes: %v, but is a person in Go: %t", user, err, rule.IsPerson(user))
+				}
+			}
+		})
+	}
+}

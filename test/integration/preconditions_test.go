@@ -1,0 +1,96 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// apiTemplate returns a CheckTemplate with the name of the namespace. It asks a Service that does not exist.
+func (s *shop) apiTemplate(changes ...func(*unstructured.Unstructured)) *unstructured.Unstructured {
+	api := fieldsOf{"url": "http://tickets.nowhere.svc/changes", "query": fieldsOf{"id": "${digest}"}, "passes": "answer.approved"}
+	template := s.object("countersign.dev/v1alpha1", "CheckTemplate", s.namespace, fieldsOf{}, fieldsOf{"spec": fieldsOf{"api": api}})
+	template.SetNamespace("")
+	for _, change := range changes {
+		change(template)
+	}
+	return template
+}
+
+func TestBadInputForAnAPI(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	for _, tc := range []struct {
+		field string
+		value any
+		says  string
+	}{
+		{"spec.api.passes", "answer.approved ==", "spec.api.passes is not valid CEL"},
+		{"spec.api.shows", "anwser.id", "spec.api.shows is not valid CEL"},
+		{"spec.api.body", "${tikket}", "unknown placeholder"},
+		{"spec.api.url", "https://${namespace}.example.com/", "placeholders only in the path"},
+		{"spec.api.url", "https://example.com${ticket}", "placeholders only in the path"},
+		{"spec.api.url", "https://user:password@example.com/", "a login into headersFrom"},
+	} {
+		_, err := s.admin.resource("checktemplates", "").Create(within(t), s.apiTemplate(set(tc.field, tc.value)), metav1.CreateOptions{})
+		refused(t, fmt.Sprint(tc.field, ": ", tc.value), err, tc.says)
+	}
+
+	check := fieldsOf{"name": "own", "templateRef": fieldsOf{"name": "any"}, "api": fieldsOf{"url": "https://example.com", "passes": "true"}}
+	withAPI := s.manifest(t, "v1", set("spec.checks.afterSwitch", []any{check}))
+	refused(t, "a Release with api", s.apply(t, "dev", withAPI), "only a CheckTemplate can have api")
+}
+
+func TestAPreconditionWithoutAnAnswerOnlyDelays(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	templates := s.admin.resource("checktemplates", "")
+	if _, err := templates.Create(within(t), s.apiTemplate(), metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	require := func(names string) {
+		patch := fmt.Appendf(nil, `{"spec":{"requirements":{"preconditions":%s}}}`, names)
+		if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	require(fmt.Sprintf("[%q]", s.namespace))
+
+	ref := fieldsOf{"name": s.namespace}
+	twice := set("spec.checks.afterSwitch", []any{fieldsOf{"name": "one", "templateRef": ref}, fieldsOf{"name": "two", "templateRef": ref}})
+	s.mustApply(t, "dev", s.manifest(t, "v1", twice))
+	s.await(t, "the status names the repeated check", func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "a second time") })
+
+	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	digest := s.awaitTested(t)
+	s.await(t, "the operator has asked", func(r *v1alpha1.Release) bool { return len(r.Status.Preconditions) > 0 })
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	s.await(t, "the status says why the candidate waits", func(r *v1alpha1.Release) bool {
+		return r.Status.Active == nil && strings.Contains(fmt.Sprint(r.Status.Conditions), "has no clear answer (Service nowhere/tickets does not exist")
+	})
+
+	annotate := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"%s/%s/1"}}}`, v1alpha1.TryAnnotation, s.namespace, shopName)
+	if _, err := templates.Patch(within(t), s.namespace, types.MergePatchType, annotate, metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the trial shows its request", func() string {
+		template, err := templates.Get(within(t), s.namespace, metav1.GetOptions{})
+		if err != nil || !strings.Contains(fmt.Sprint(template.Object["status"]), "parameter id: "+digest) {
+			return fmt.Sprint(template, err)
+		}
+		return ""
+	})
+
+	require("null")
+	s.awaitActive(t, digest)
+}

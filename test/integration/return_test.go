@@ -1,0 +1,483 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// trustPipeline gives the bot the roles that a GitOps tool needs.
+func (s *shop) trustPipeline(t *testing.T) {
+	t.Helper()
+	s.allow(t, s.namespace, "release-owner", s.people["bot"].name)
+	eventually(t, "the pipeline may delete Releases", func() string {
+		return text(s.people["bot"].resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{DryRun: dryRun}))
+	})
+}
+
+// remove deletes an object, and waits until it is gone.
+func (s *shop) remove(t *testing.T, who, resource, name string) {
+	t.Helper()
+	if err := s.people[who].resource(resource, s.namespace).Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitGone(t, resource, name)
+}
+
+func (s *shop) awaitGone(t *testing.T, resource, name string) {
+	t.Helper()
+	eventually(t, resource+"/"+name+" is gone", func() string {
+		if _, err := s.admin.resource(resource, s.namespace).Get(within(t), name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+			return "it still exists " + text(err)
+		}
+		return ""
+	})
+}
+
+// serviceWith returns the manifest of Service shop with a selector.
+func (s *shop) serviceWith(t *testing.T, app string, changes ...func(*unstructured.Unstructured)) *unstructured.Unstructured {
+	o := s.serviceInGit(t)
+	all(append(changes, set("spec.selector", fieldsOf{"app": app}))...)(o)
+	return o
+}
+
+func (s *shop) awaitSelector(t *testing.T, want map[string]string) {
+	t.Helper()
+	eventually(t, fmt.Sprint("Service shop selects ", want), func() string {
+		if got := s.readService(t).Spec.Selector; !maps.Equal(got, want) {
+			return fmt.Sprint(got)
+		}
+		return ""
+	})
+}
+
+// routedTo is the selector of a Service whose manifest selects the label app: shop.
+func routedTo(color string) map[string]string {
+	return map[string]string{"app": "shop", v1alpha1.ReleaseLabel: shopName, v1alpha1.ColorLabel: color}
+}
+
+func TestCandidateLeavesNoReplicaSet(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	s.mustApply(t, "dev", s.manifest(t, "v5"))
+	s.awaitTested(t)
+	s.promote(t, "v2")
+	t.Run("sec/821 only promoted revisions have one", func(t *testing.T) {
+		eventually(t, "each color has one ReplicaSet", func() string {
+			if sets := s.list(t, "replicasets"); len(sets) != 2 {
+				return fmt.Sprint("there are ", len(sets))
+			}
+			return ""
+		})
+	})
+}
+
+// TestServiceIsReplaced follows a pipeline that may delete the Service, and wants its name for another Pod.
+func TestServiceIsReplaced(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	s.trustPipeline(t)
+	replace := func(t *testing.T, o *unstructured.Unstructured) {
+		t.Helper()
+		s.remove(t, "bot", "services", shopName)
+		created, err := s.people["bot"].of(o).Apply(within(t), shopName, o, metav1.ApplyOptions{FieldManager: "kubectl"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if selector, has, _ := unstructured.NestedMap(created.Object, "spec", "selector"); has {
+			t.Errorf("the new Service selects %v", selector)
+		}
+	}
+	t.Run("its manifest gets the active color", func(t *testing.T) {
+		replace(t, s.serviceWith(t, "shop"))
+		s.awaitSelector(t, routedTo("blue"))
+	})
+	t.Run("sec/820 another selector gets the active color", func(t *testing.T) {
+		replace(t, s.serviceWith(t, "side"))
+		s.awaitSelector(t, map[string]string{v1alpha1.ReleaseLabel: shopName, v1alpha1.ColorLabel: "blue"})
+	})
+	t.Run("sec/820 other ports get no Pods, also after the spec drops the Service", func(t *testing.T) {
+		replace(t, s.serviceWith(t, "side", first("spec.ports", "targetPort", int64(9090))))
+		unrouted := map[string]string{v1alpha1.ReleaseLabel: shopName, v1alpha1.ColorLabel: v1alpha1.ColorNone}
+		s.awaitSelector(t, unrouted)
+		other := s.serviceInGit(t)
+		other.SetName("other")
+		s.mustApply(t, "bot", other)
+		s.mustApply(t, "bot", s.manifest(t, "v1", set("spec.services", []any{fieldsOf{"name": "other"}})))
+		s.awaitTested(t)
+		s.awaitSelector(t, unrouted)
+	})
+	t.Run("sec/820 an owner is refused", func(t *testing.T) {
+		s.remove(t, "bot", "services", shopName)
+		refused(t, "an owner", s.apply(t, "bot", s.serviceWith(t, "side", set("metadata.ownerReferences", owners))), "You cannot route Service shop yourself")
+	})
+}
+
+func TestReleaseLeavesBeforeItsFirstPromotion(t *testing.T) {
+	together(t)
+	s := openChartParts(t)
+	s.runOldPods(t)
+	s.mustApply(t, "dev", s.worker(t, set("spec.replicas", int64(0))))
+	s.mustApply(t, "dev", s.cronJob(t, "invoices"))
+	s.mustApply(t, "dev", s.cronJob(t, "changed"))
+	s.mustApply(t, "dev", s.cronJob(t, "purge", set("spec.suspend", true)))
+	s.mustApply(t, "dev", s.cronJob(t, "reverted"))
+	s.mustApply(t, "dev", s.cronJob(t, "reverted", set("spec.schedule", "0 0 2 1 *"))) // with the upgrade that adds the Release
+	release := s.manifest(t, "v1", partsNamed("workers", "mail"), partsNamed("cronJobs", "invoices", "changed", "purge", "reverted"))
+	all(drop("spec.template"), set("spec.workloadRef", fieldsOf{"name": shopName}))(release)
+	s.mustApply(t, "dev", release)
+	s.awaitTested(t)
+	s.awaitField(t, "cronjobs", "shop-changed", "spec.suspend", true)
+	s.mustApply(t, "dev", s.cronJob(t, "changed", set("spec.schedule", "0 0 2 1 *")))
+	s.mustApply(t, "dev", s.cronJob(t, "reverted"))
+	s.remove(t, "admin", "releases", shopName)
+	s.awaitSelector(t, map[string]string{"app": "shop"})
+	s.awaitField(t, "cronjobs", "shop-reverted", "spec.suspend", false)
+	s.awaitField(t, "deployments", "shop", "spec.paused", nil)
+	s.awaitField(t, "deployments", "shop-mail", "spec.paused", nil)
+	s.awaitField(t, "cronjobs", "shop-invoices", "spec.suspend", false)
+	s.awaitField(t, "cronjobs", "shop-changed", "spec.suspend", true)
+	s.awaitField(t, "cronjobs", "shop-purge", "spec.suspend", true)
+}
+
+// askToLeave makes dev the person who ends the protection of the application with the deletion of its Release.
+func (s *shop) askToLeave(t *testing.T) {
+	t.Helper()
+	s.allow(t, s.namespace, "release-owner", email("dev"))
+	eventually(t, "dev asks to leave, after the API server has seen the new role", func() string {
+		return text(s.annotate(t, "dev", v1alpha1.LeaveAnnotation, "true"))
+	})
+}
+
+// awaitReturn waits until the Release has an active revision again, and nothing left to do.
+func (s *shop) awaitReturn(t *testing.T) *v1alpha1.Release {
+	t.Helper()
+	return s.await(t, "the Release has found its revision", func(r *v1alpha1.Release) bool {
+		return r.Status.Active != nil && r.Status.Candidate == nil && strings.Contains(standing(r), "Ready=True")
+	})
+}
+
+func (s *shop) podNames(t *testing.T) (names []string) {
+	for _, pod := range s.list(t, "pods") {
+		if pod.GetDeletionTimestamp() == nil && pod.GetLabels()[v1alpha1.ColorLabel] != "green" {
+			names = append(names, pod.GetName())
+		}
+	}
+	return names
+}
+
+// TestReleaseLeavesGitAndReturns replays the writes of Flux, whose account may delete Releases. The Release leaves Git by
+// mistake, Flux goes on applying the other objects, and somebody reverts the commit.
+func TestReleaseLeavesGitAndReturns(t *testing.T) {
+	together(t)
+	s := chartParts{openShop(t)}
+	s.addThirdApprover(t)
+	s.configure(t, "one")
+	s.applyParts(t, "v1")
+	release := s.backedUpManifest(t)
+	set("spec.template.metadata.labels", fieldsOf{"app": "shop"})(release)
+	git := []*unstructured.Unstructured{s.serviceWith(t, "shop"), release}
+	sync := func(objects []*unstructured.Unstructured) { s.sync(t, "kustomize-controller", objects) }
+	sync(git)
+	digest := s.awaitTested(t)
+	s.voteConfigured(t, digest)
+	s.awaitActive(t, digest)
+	s.awaitStable(t)
+	s.awaitParts(t, "v1")
+	s.awaitPods(t, "!"+v1alpha1.ReleaseLabel, 0)
+	s.trustPipeline(t)
+	pods, bot := s.podNames(t), s.people["bot"]
+	patch := func(on, text string) error {
+		parts := strings.Split(on, "/")
+		_, err := bot.resource(parts[0], s.namespace).Patch(within(t), parts[1], types.MergePatchType, []byte(text), metav1.PatchOptions{}, parts[2:]...)
+		return err
+	}
+	protected := func(t *testing.T) {
+		for _, on := range []string{"deployments/shop-blue", "deployments/shop-mail-active"} {
+			refused(t, "a pause of "+on, patch(on, `{"spec":{"paused":true}}`), "belongs to Release shop")
+		}
+		refused(t, "a new schedule", patch("cronjobs/shop-invoices-active", `{"spec":{"schedule":"* * * * *"}}`), "belong to a Release")
+		sync([]*unstructured.Unstructured{s.serviceWith(t, "side")})
+		sync(git[:1])
+		s.awaitSelector(t, routedTo("blue"))
+	}
+	t.Run("sec/823 the pipeline cannot end the protection", func(t *testing.T) {
+		refused(t, "the annotation", s.annotate(t, "bot", v1alpha1.LeaveAnnotation, "true"), "Only people can end the protection")
+	})
+	s.remove(t, "bot", "releases", shopName)
+	t.Run("sec/821 sec/822 what serves stays protected", protected)
+	t.Run("people can scale it", func(t *testing.T) {
+		eventually(t, "the index no longer lists the Release", func() string { return text(patch("deployments/shop-blue/scale", `{"spec":{"replicas":2}}`)) })
+		// The Release returns with one replica, and Kubernetes can remove either of two Pods of a similar age.
+		eventually(t, "a second Pod joins the others", func() string {
+			now := s.podNames(t)
+			if len(now) <= len(pods) || slices.ContainsFunc(pods, func(pod string) bool { return !slices.Contains(now, pod) }) {
+				return fmt.Sprintf("the Pods are %v, and were %v", now, pods)
+			}
+			pods = now
+			return ""
+		})
+	})
+	t.Run("sec/822 a Release that returns and leaves at once frees nothing", func(t *testing.T) {
+		sync(git[1:])
+		s.remove(t, "bot", "releases", shopName)
+		protected(t)
+	})
+	sync(git)
+	rel := s.awaitReturn(t)
+	t.Run("it continues without votes and without new Pods", func(t *testing.T) {
+		s.awaitParts(t, "v1")
+		if now := s.podNames(t); slices.ContainsFunc(pods, func(pod string) bool { return strings.Contains(pod, "-active-") && !slices.Contains(now, pod) }) ||
+			!slices.ContainsFunc(pods, func(pod string) bool { return strings.HasPrefix(pod, "shop-blue-") && slices.Contains(now, pod) }) {
+			t.Errorf("the Pods are %v, want %v", now, pods)
+		}
+		if sw := s.awaitRecord(t, rel.Status.Active.Digest).Switch; sw.Reason != v1alpha1.SwitchRestore || !strings.Contains(sw.Message, "The Release returned to revision sha256:") {
+			t.Errorf("the AuditRecord has %+v", sw)
+		}
+	})
+	t.Run("no Service owns an object any more", func(t *testing.T) {
+		for _, resource := range []string{"deployments", "cronjobs", "configmaps", "secrets"} {
+			for _, o := range s.list(t, resource) {
+				if slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind != "Release" && owner.Kind != "Namespace" }) {
+					t.Errorf("%s/%s has the owners %v", resource, o.GetName(), o.GetOwnerReferences())
+				}
+			}
+		}
+	})
+	t.Run("the next revision needs approvals", func(t *testing.T) {
+		first("spec.template.spec.containers", "image", "countersign.local/demoapp:v2")(release)
+		sync(git)
+		next := s.awaitTested(t)
+		s.awaitSelector(t, routedTo("blue"))
+		s.voteConfigured(t, next)
+		s.awaitActive(t, next)
+	})
+	t.Run("the application ends with its Service, and frees the name", func(t *testing.T) {
+		s.remove(t, "bot", "releases", shopName)
+		s.remove(t, "bot", "services", shopName)
+		s.awaitPods(t, v1alpha1.ReleaseLabel, 0)
+		s.awaitNothing(t, "controllerrevisions")
+		sync([]*unstructured.Unstructured{s.serviceWith(t, "side")})
+		s.awaitSelector(t, map[string]string{"app": "side"})
+	})
+}
+
+// TestServiceIsReplacedWithoutItsRelease deletes the Release, and replaces one of its two Services.
+func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	other := s.serviceInGit(t)
+	other.SetName("other")
+	s.createAsDev(t, other)
+	both := set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "other"}})
+	s.promote(t, "v1", both)
+	s.awaitStable(t)
+	s.trustPipeline(t)
+	s.remove(t, "bot", "releases", shopName)
+	s.remove(t, "bot", "services", shopName)
+	t.Run("sec/822 a Release with the same name and no Services frees nothing", func(t *testing.T) {
+		s.mustApply(t, "bot", s.manifest(t, "v5", drop("spec.services"), drop("spec.checks")))
+		s.await(t, "it stands aside", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "has left Services") })
+		s.remove(t, "bot", "releases", shopName)
+		if svc := s.serviceNamed(t, "other"); svc.Labels[v1alpha1.ReleaseLabel] != shopName || svc.Spec.Selector[v1alpha1.ColorLabel] != "blue" {
+			t.Errorf("Service other has the labels %v, and selects %v", svc.Labels, svc.Spec.Selector)
+		}
+	})
+	t.Run("sec/820 no other Release gets the name for its preview", func(t *testing.T) {
+		third := s.serviceInGit(t)
+		third.SetName("third")
+		s.mustApply(t, "bot", third)
+		side := s.manifest(t, "v5", set("spec.services", []any{fieldsOf{"name": "third", "previewName": shopName}}))
+		side.SetName("side")
+		s.mustApply(t, "bot", side)
+		eventually(t, "that Release stalls", func() string {
+			if all := fmt.Sprint(s.list(t, "releases")); !strings.Contains(all, "Service shop cannot be the preview of Service third") {
+				return all
+			}
+			return ""
+		})
+		s.awaitGone(t, "services", shopName)
+		s.remove(t, "bot", "releases", "side")
+	})
+	t.Run("sec/820 the new Service selects nothing", func(t *testing.T) {
+		for range 2 {
+			s.mustApply(t, "bot", s.serviceWith(t, "side", first("spec.ports", "targetPort", int64(9090))))
+			s.awaitSelector(t, nil)
+		}
+	})
+	t.Run("sec/820 the return approves no other ports", func(t *testing.T) {
+		s.mustApply(t, "dev", s.manifest(t, "v1", both))
+		s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "ports that are not approved") })
+		s.awaitSelector(t, map[string]string{v1alpha1.ReleaseLabel: shopName, v1alpha1.ColorLabel: v1alpha1.ColorNone})
+	})
+	t.Run("sec/825 the next candidate changes these ports, and the bot is their author", func(t *testing.T) {
+		s.mustApply(t, "dev", s.manifest(t, "v2", both))
+		s.awaitTested(t)
+		st := s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool {
+			c := r.Status.Candidate
+			return c != nil && strings.Contains(c.ChangedBy[s.people["bot"].name], "Service "+shopName)
+		}).Status
+		for digest, want := range map[string]bool{st.Active.Digest: false, st.Candidate.Digest: true} {
+			o, err := s.admin.resource("controllerrevisions", s.namespace).Get(within(t), revision.ObjectName(shopName, digest), metav1.GetOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if services := fmt.Sprint(o.Object["data"].(map[string]any)["services"]); strings.Contains(services, "targetPort:9090") != want {
+				t.Errorf("revision %s has the Services %s", digest, services)
+			}
+		}
+	})
+}
+
+// TestJoinedServiceIsProtected follows a developer who wants the name of a Service that no promotion has approved yet.
+func TestJoinedServiceIsProtected(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1")
+	s.awaitStable(t)
+	s.allow(t, s.namespace, "edit", email("mallory"))
+	public := func(app string) *unstructured.Unstructured {
+		o := s.serviceWith(t, app)
+		o.SetName("public")
+		return o
+	}
+	deletes := func(who string) error {
+		return s.people[who].resource("services", s.namespace).Delete(within(t), "public", metav1.DeleteOptions{DryRun: dryRun})
+	}
+	awaitRouted := func() {
+		t.Helper()
+		eventually(t, "Service public selects the active color", func() string {
+			o, err := s.admin.resource("services", s.namespace).Get(within(t), "public", metav1.GetOptions{})
+			if err != nil {
+				return err.Error()
+			}
+			if selector, _, _ := unstructured.NestedStringMap(o.Object, "spec", "selector"); selector[v1alpha1.ColorLabel] != "blue" {
+				return fmt.Sprint(selector)
+			}
+			return ""
+		})
+	}
+	s.createAsDev(t, public("shop"))
+	s.mustApply(t, "dev", s.manifest(t, "v1", listsServices(shopName, "public")))
+	awaitRouted()
+	if joined := s.awaitRecorded(t, "Promote ServiceJoin")[1]; joined.Details.Name != "public" || !slices.Equal(joined.By, []string{email("dev")}) {
+		t.Errorf("the AuditRecord is %+v, with %+v", joined, joined.Details)
+	}
+
+	s.mustApply(t, "mallory", s.manifest(t, "v1"))
+	s.awaitStable(t)
+	t.Run("sec/828", func(t *testing.T) {
+		refused(t, "the deletion by a developer", deletes("mallory"), "You cannot delete Service public")
+	})
+
+	t.Log("a pipeline may delete it, but the name stays with the Release")
+	s.trustPipeline(t)
+	s.remove(t, "bot", "services", "public")
+	s.mustApply(t, "bot", public("other"))
+	awaitRouted()
+
+	t.Log("a promotion takes it back, until the spec lists it again")
+	s.promote(t, "v2")
+	eventually(t, "the developer may delete it", func() string { return text(deletes("mallory")) })
+	s.mustApply(t, "dev", s.manifest(t, "v2", listsServices(shopName, "public")))
+	eventually(t, "the developer may not delete it", func() string {
+		if deletes("mallory") == nil {
+			return "she may"
+		}
+		return ""
+	})
+}
+
+// TestReturnForgetsNothing deletes a Release during the observation of a break-glass, and creates it again.
+func TestReturnForgetsNothing(t *testing.T) {
+	together(t)
+	observed := set("spec.observationSeconds", int64(3600))
+	returned := func(t *testing.T) (s *shop, first *v1alpha1.Release, reviewID string) {
+		t.Parallel()
+		s = onCallShop(t)
+		s.allow(t, s.namespace, "edit", email("dev"))
+		s.writeSettings(t, "dev", "one")
+		first = s.promote(t, "v1", withSettings)
+		s.awaitStable(t)
+		s.writeSettings(t, "dev", "two")
+		s.mustApply(t, "dev", s.manifest(t, "v2", withSettings, observed))
+		digest := s.awaitTested(t)
+		if err := s.breakGlass(t, "erin", digest+";INC-1;the shop is down"); err != nil {
+			t.Fatal(err)
+		}
+		reviewID = s.awaitActive(t, digest).Status.Reviews[0].ID
+
+		s.trustPipeline(t)
+		s.remove(t, "bot", "releases", shopName)
+		s.awaitGone(t, "deployments", "shop-blue")
+		s.mustApply(t, "bot", s.manifest(t, "v2", withSettings, observed))
+		s.await(t, "the observation continues, and the review waits", func(r *v1alpha1.Release) bool {
+			hasReview := len(r.Status.Reviews) == 1 && r.Status.Reviews[0].ID == reviewID
+			return hasReview && r.Status.Phase == v1alpha1.PhaseObserving && r.Status.Previous != nil && r.Status.Candidate == nil
+		})
+		s.awaitReadyPods(t, "blue", 1)
+		return s, first, reviewID
+	}
+
+	t.Run("the operator rolls back, and a person undoes that", func(t *testing.T) {
+		s, first, _ := returned(t)
+		failed := s.release(t).Status.Active.Digest
+		s.loseReadiness(t, "green")
+		s.awaitActive(t, first.Status.Active.Digest)
+		refused(t, "the undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, failed), "is an author of the revision")
+		s.awaitPods(t, "green", 0)
+		if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, failed); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitActive(t, failed)
+	})
+	t.Run("an apply rolls back, and a person reviews", func(t *testing.T) {
+		s, first, id := returned(t)
+		s.writeSettings(t, "dev", "one")
+		s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
+		s.awaitActive(t, first.Status.Active.Digest)
+		refused(t, "the review by the author", s.annotate(t, "dev", v1alpha1.ReviewPrefix+"dev", id), email("dev"))
+		if err := s.annotate(t, "alice", v1alpha1.ReviewPrefix+"alice", id); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitRecorded(t, "Promote BreakGlass Deletion Restore Rollback Review")
+	})
+	t.Run("it returns again after a rollback", func(t *testing.T) {
+		s, first, _ := returned(t)
+		s.writeSettings(t, "dev", "one")
+		s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
+		s.awaitActive(t, first.Status.Active.Digest)
+		s.awaitStable(t)
+
+		s.remove(t, "bot", "releases", shopName)
+		s.awaitGone(t, "deployments", "shop-green")
+		s.mustApply(t, "bot", s.manifest(t, "v1", withSettings))
+		s.await(t, "the spec is that of the active revision", func(r *v1alpha1.Release) bool {
+			return r.Status.Active != nil && r.Status.Active.SpecHash == first.Status.Active.SpecHash && r.Status.Candidate == nil
+		})
+	})
+	t.Run("sec/829 the review also outlives the application", func(t *testing.T) {
+		s, _, id := returned(t)
+		s.remove(t, "bot", "releases", shopName)
+		s.remove(t, "bot", "services", shopName)
+		s.awaitGone(t, "deployments", "shop-green")
+		s.mustApply(t, "dev", s.manifest(t, "v3"))
+		s.await(t, "the review waits", func(r *v1alpha1.Release) bool { return len(r.Status.Reviews) == 1 && r.Status.Reviews[0].ID == id })
+	})
+}

@@ -1,0 +1,71 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// TestRollbackWhileOthersWrite checks that a rollback works while a developer changes the Service
+// or the scale all the time.
+func TestRollbackWhileOthersWrite(t *testing.T) {
+	for name, on := range map[string]struct{ resource, subresource, patch string }{
+		"sec/76 a Service":                {"services", "", `{"metadata":{"annotations":{"noise":"%d"}}}`},
+		"sec/76 the scale of the Release": {"releases", "scale", `{"spec":{"replicas":%d}}`},
+		"sec/76 labels of the Release":    {"releases", "", `{"metadata":{"labels":{"noise":"%d"}}}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := openShop(t)
+			s.promote(t, "v1")
+			s.awaitStable(t)
+			second := s.promote(t, "v2", set("spec.observationSeconds", int64(300)))
+			writes := s.writeContinuously(t, on.resource, on.subresource, on.patch)
+			start := time.Now()
+			s.loseReadiness(t, "green")
+			s.await(t, "it has rolled back", func(r *v1alpha1.Release) bool {
+				return r.Status.Epoch == second.Status.Epoch+1 && r.Status.Switch.SettleTime != nil
+			})
+			took := time.Since(start)
+			t.Logf("it took %s, with %.0f other writes a second", took.Round(time.Millisecond), float64(writes())/took.Seconds())
+			if got := s.selector(t); got != "blue" {
+				t.Errorf("Service shop selects %q", got)
+			}
+		})
+	}
+}
+
+// writeContinuously sends changes as a developer until the test ends. writes returns the number of
+// successful ones.
+func (s *shop) writeContinuously(t *testing.T, resource, subresource, patch string) (writes func() int64) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	var wait sync.WaitGroup
+	var n atomic.Int64
+	client := s.as(t, "dev").resource(resource, s.namespace)
+	for range 4 {
+		wait.Go(func() {
+			for ctx.Err() == nil {
+				data := fmt.Sprintf(patch, 1+n.Load()%3)
+				var subresources []string
+				if subresource != "" {
+					subresources = []string{subresource}
+				}
+				if _, err := client.Patch(ctx, shopName, types.MergePatchType, []byte(data), metav1.PatchOptions{}, subresources...); err == nil {
+					n.Add(1)
+				}
+			}
+		})
+	}
+	t.Cleanup(func() { cancel(); wait.Wait() })
+	return n.Load
+}

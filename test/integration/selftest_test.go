@@ -1,0 +1,330 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/signingkey"
+	receipts "github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/test/framework"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
+)
+
+// TestIncompleteGateStopsPromotions checks that promotions stop when a part of the approval gate is missing, even at
+// the moment of a promotion. They continue when it is restored.
+func TestIncompleteGateStopsPromotions(t *testing.T) {
+	s := openShop(t)
+	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	digest := s.awaitTested(t)
+	s.pause(t, true)
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	for _, row := range []struct {
+		name   string
+		says   string
+		tamper func(*testing.T)
+	}{
+		{"sec/53 a binding is deleted", "votes-are-personal", func(t *testing.T) {
+			s.withoutObject(t, "validatingadmissionpolicybindings", "votes-are-personal.countersign.dev")
+		}},
+		{"sec/53 a policy is deleted", "pods-run-as-approved", func(t *testing.T) {
+			s.withoutObject(t, "validatingadmissionpolicies", "pods-run-as-approved.countersign.dev")
+		}},
+		{"sec/53 a binding warns only", "validationActions", func(t *testing.T) {
+			s.tampered(t, "validatingadmissionpolicybindings", "", "votes-are-personal.countersign.dev", set("spec.validationActions", []any{"Warn", "Audit"}))
+		}},
+		{"sec/53 a policy ignores errors", "failurePolicy", func(t *testing.T) {
+			s.tampered(t, "validatingadmissionpolicies", "", "workloads-run-as-approved.countersign.dev", set("spec.failurePolicy", "Ignore"))
+		}},
+		{"sec/53 a policy never matches", "matchConditions", func(t *testing.T) {
+			never := map[string]any{"name": "never", "expression": "false"}
+			s.tampered(t, "validatingadmissionpolicies", "", "only-releases-route-traffic.countersign.dev", set("spec.matchConditions", []any{never}))
+		}},
+		{"sec/53 the webhook may fail", "MutatingWebhookConfiguration", func(t *testing.T) {
+			s.tampered(t, "mutatingwebhookconfigurations", "", webhookName, func(o *unstructured.Unstructured) {
+				webhooks, _, _ := unstructured.NestedSlice(o.Object, "webhooks")
+				webhooks[0].(map[string]any)["failurePolicy"] = "Ignore"
+				set("webhooks", webhooks)(o)
+			})
+		}},
+		{"sec/53 the webhook is not called", "MutatingWebhookConfiguration", func(t *testing.T) { s.withoutWebhook(t) }},
+	} {
+		t.Run(row.name, func(t *testing.T) { s.stopsPromotion(t, row.says, row.tamper) })
+		s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
+	}
+	s.pause(t, false)
+	s.awaitActive(t, digest)
+}
+
+// TestOtherRulesKeepTheGateOpen adds rules of the cluster that refuse everything in the namespace of the self-test.
+func TestOtherRulesKeepTheGateOpen(t *testing.T) {
+	const everything = `
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ` + v1alpha1.ProbeNamespace + `}}
+    %s: [{apiGroups: ["", apps, batch, discovery.k8s.io, countersign.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: ["*/*"], scope: Namespaced}]`
+	const head = "apiVersion: admissionregistration.k8s.io/v1\nmetadata: {name: allowed-registries}\nkind: "
+	for name, manifests := range map[string][]string{
+		"a validating policy": {
+			head + "ValidatingAdmissionPolicy\nspec:\n  validations: [{expression: 'false'}]\n  matchConstraints:" + fmt.Sprintf(everything, "resourceRules"),
+			head + "ValidatingAdmissionPolicyBinding\nspec: {policyName: allowed-registries, validationActions: [Deny]}",
+		},
+		"a mutating webhook": {
+			head + "MutatingWebhookConfiguration\nwebhooks:\n  - name: images.example.com\n    admissionReviewVersions: [v1]\n    sideEffects: None\n" +
+				"    clientConfig: {url: 'https://127.0.0.1:1'}" + fmt.Sprintf(everything, "rules"),
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := openShop(t)
+			digest := s.approveWhilePaused(t)
+			for _, manifest := range manifests {
+				rule := object(t, manifest)
+				s.install(t, []*unstructured.Unstructured{rule})
+				t.Cleanup(func() { s.delete(t, rule) })
+			}
+			s.awaitPolicies(t)
+			// Only a new self-test clears this fault, so one has passed under the rule before the promotion.
+			t.Run("sec/53 a missing policy is still found", func(t *testing.T) {
+				s.stopsPromotion(t, "pods-run-as-approved", func(t *testing.T) {
+					s.withoutObject(t, "validatingadmissionpolicies", "pods-run-as-approved.countersign.dev")
+				})
+			})
+			s.pause(t, false)
+			s.awaitActive(t, digest)
+		})
+	}
+}
+
+// stopsPromotion changes a part of the gate and resumes the approved candidate at the same time. The
+// candidate must not be promoted.
+func (s *shop) stopsPromotion(t *testing.T, says string, tamper func(*testing.T)) {
+	s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
+	tamper(t)
+	start := time.Now()
+	s.pause(t, false)
+	s.awaitApproved(t, v1alpha1.ReasonGateBroken, says)
+	t.Logf("reported after %s", time.Since(start).Round(time.Millisecond))
+	s.neverSwitches(t)
+	s.pause(t, true) // before the gate is restored
+}
+
+// pause sets spec.paused, which does not affect votes. It returns when people can vote on the
+// candidate, unless it can be promoted.
+func (s *shop) pause(t *testing.T, paused bool) {
+	t.Helper()
+	if err := s.patch(t, "dev", map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
+		t.Fatalf("pause %t: %v", paused, err)
+	}
+	if paused {
+		s.awaitCandidate(t)
+	}
+}
+
+// approveWhilePaused applies a first version and gives all approvals while the Release is paused.
+func (s *shop) approveWhilePaused(t *testing.T) (digest string) {
+	t.Helper()
+	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	digest = s.awaitTested(t)
+	s.pause(t, true)
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
+	return digest
+}
+
+func (s *shop) awaitApproved(t *testing.T, reason string, says ...string) {
+	t.Helper()
+	s.await(t, "Approved says "+reason, func(r *v1alpha1.Release) bool {
+		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionApproved)
+		return c != nil && c.Reason == reason && c.ObservedGeneration == r.Generation && !slices.ContainsFunc(says, func(part string) bool {
+			return !strings.Contains(c.Message, part)
+		})
+	})
+}
+
+// withoutObject deletes an object until the test ends.
+func (w *world) withoutObject(t *testing.T, resource, name string) {
+	t.Helper()
+	client := w.admin.resource(resource, "")
+	stored, err := client.Get(within(t), name, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.delete(t, stored)
+	t.Cleanup(func() { w.install(t, []*unstructured.Unstructured{applied(stored)}) })
+}
+
+// tampered changes an object until the test ends.
+func (w *world) tampered(t *testing.T, resource, namespace, name string, change func(*unstructured.Unstructured)) {
+	t.Helper()
+	client := w.admin.resource(resource, namespace)
+	write := func(change func(*unstructured.Unstructured)) {
+		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { // a controller can write the status in between
+			o, err := client.Get(within(t), name, metav1.GetOptions{})
+			if err != nil {
+				return err
+			}
+			change(o)
+			_, err = client.Update(within(t), o, metav1.UpdateOptions{})
+			return err
+		})
+		if err != nil {
+			t.Fatalf("write %s %s: %v", resource, name, err)
+		}
+	}
+	var before *unstructured.Unstructured
+	write(func(o *unstructured.Unstructured) {
+		before = o.DeepCopy()
+		change(o)
+	})
+	t.Cleanup(func() {
+		write(func(o *unstructured.Unstructured) {
+			version := o.GetResourceVersion()
+			before.DeepCopyInto(o)
+			o.SetResourceVersion(version)
+		})
+	})
+}
+
+// TestOutages checks that promotions also stop when a part of the gate fails by accident.
+func TestOutages(t *testing.T) {
+	s := openShop(t)
+	digest := s.approveWhilePaused(t)
+	t.Run("sec/62 the webhook is down", func(t *testing.T) {
+		s.operator.webhook.stop()
+		s.awaitApproved(t, v1alpha1.ReasonGateNotVerified, "the webhook does not answer")
+		s.operator.webhook.start(t)
+		s.operator.webhook.awaitReady(t)
+		s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
+	})
+	t.Run("sec/62 the signing key is deleted", func(t *testing.T) {
+		before := s.currentKey(t)
+		for _, slot := range []string{"a", "b"} {
+			err := s.admin.resource("secrets", systemNamespace).Delete(within(t), signingkey.SecretPrefix+slot, metav1.DeleteOptions{})
+			if err != nil && !apierrors.IsNotFound(err) {
+				t.Fatal(err)
+			}
+		}
+		s.awaitOtherKey(t, before)
+		s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
+	})
+	s.pause(t, false)
+	s.awaitActive(t, digest)
+}
+
+// TestSlowIsNotBroken checks that promotions continue if the API server does not answer the
+// self-test for some seconds.
+func TestSlowIsNotBroken(t *testing.T) {
+	s := openShop(t)
+	digest := s.approveWhilePaused(t)
+	t.Run("sec/80 the API server does not respond for some seconds", func(t *testing.T) {
+		began := time.Now()
+		for range 2 {
+			s.awaitRenewal(t)
+			s.triggerSelfTest(t)
+			s.suspendAPIServer(t, 5*time.Second)
+		}
+		s.pause(t, false)
+		s.awaitActive(t, digest)
+		list, err := s.admin.resource("events", v1alpha1.ProbeNamespace).List(within(t), metav1.ListOptions{FieldSelector: "reason=GateBroken"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range list.Items {
+			if at := e.GetCreationTimestamp(); at.After(began) {
+				note, _, _ := unstructured.NestedString(e.Object, "message")
+				t.Errorf("promotions stopped: %s", note)
+			}
+		}
+	})
+}
+
+// awaitRenewal waits until the leader has renewed its Lease. Two pauses without a renewal between them would end the leader.
+func (s *shop) awaitRenewal(t *testing.T) {
+	t.Helper()
+	since := time.Now()
+	eventually(t, "the leader renews its Lease", func() string {
+		lease, err := s.admin.resource("leases", systemNamespace).Get(within(t), framework.Lease, metav1.GetOptions{})
+		if err != nil {
+			return err.Error()
+		}
+		text, _, _ := unstructured.NestedString(lease.Object, "spec", "renewTime")
+		if renewed, err := time.Parse(time.RFC3339Nano, text); err != nil || renewed.Before(since) {
+			return "the last renewal was at " + text
+		}
+		return ""
+	})
+}
+
+// triggerSelfTest changes a policy, so that the operator starts a new self-test.
+func (s *shop) triggerSelfTest(t *testing.T) {
+	t.Helper()
+	patch := fmt.Sprintf(`{"metadata":{"annotations":{"touched":"%d"}}}`, time.Now().UnixNano())
+	_, err := s.admin.resource("validatingadmissionpolicybindings", "").
+		Patch(within(t), "votes-are-personal.countersign.dev", types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(150 * time.Millisecond) // until it has started
+}
+
+// suspendAPIServer suspends the API server for some time.
+func (w *world) suspendAPIServer(t *testing.T, d time.Duration) {
+	t.Helper()
+	pid := w.plane.Pid("kube-apiserver")
+	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(d)
+	if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestRollbackWithoutGate checks that a rollback works without the policies, the webhook and the
+// keys.
+func TestRollbackWithoutGate(t *testing.T) {
+	t.Run("sec/62 without policies and webhook", func(t *testing.T) {
+		s := openShop(t)
+		s.promote(t, "v1")
+		s.awaitStable(t)
+		second := s.promote(t, "v2", set("spec.observationSeconds", int64(300)))
+		s.withoutPolicies(t)
+		s.withoutWebhook(t)
+		s.operator.webhook.stop()
+		t.Cleanup(func() { s.operator.webhook.start(t) })
+		if err := deleteForGood(t, s.admin.resource("configmaps", systemNamespace), receipts.KeysConfigMap); err != nil {
+			t.Fatal(err)
+		}
+		s.loseReadiness(t, "green")
+		rel := s.await(t, "it has rolled back", func(r *v1alpha1.Release) bool {
+			return r.Status.Epoch == second.Status.Epoch+1 && r.Status.Switch.SettleTime != nil
+		})
+		if got := s.selector(t); got != "blue" || rel.Status.Switch.Reason != v1alpha1.SwitchRollback {
+			t.Errorf("Service shop selects %q: %s", got, standing(rel))
+		}
+	})
+}
+
+// TestProbeChangesNothing checks that the account of the self-test can only send dry-run requests.
+func TestProbeChangesNothing(t *testing.T) {
+	w := whole.start(t)
+	probe := w.asAccount(t, v1alpha1.ProbeNamespace, v1alpha1.ProbeAccount)
+	slice := object(t, "apiVersion: discovery.k8s.io/v1\nkind: EndpointSlice\naddressType: IPv4\nmetadata: {name: mine, namespace: "+v1alpha1.ProbeNamespace+"}")
+	_, err := probe.of(slice).Create(within(t), slice, metav1.CreateOptions{})
+	refused(t, "the self-test's account creates an EndpointSlice", err, "only-the-operator-writes.countersign.dev")
+	if _, err := probe.of(slice).Create(within(t), slice, metav1.CreateOptions{DryRun: dryRun}); err != nil {
+		t.Errorf("a dry run: %v; RBAC refuses it, so this test proves nothing about the policy", err)
+	}
+}

@@ -1,0 +1,310 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/sets"
+)
+
+// team has a Deployment, a worker and a Release that names both. The first version is stable.
+type team struct {
+	*shop
+	heard *heardWarnings
+}
+
+// heardWarnings collects what kubectl would print.
+type heardWarnings struct {
+	sync.Mutex
+	lines []string
+}
+
+func (h *heardWarnings) HandleWarningHeader(_ int, _, line string) {
+	h.Lock()
+	defer h.Unlock()
+	h.lines = append(h.lines, line)
+}
+
+// wants checks the warnings since its last call. Each part belongs to one line.
+func (h *heardWarnings) wants(t *testing.T, parts ...string) {
+	t.Helper()
+	h.Lock()
+	defer h.Unlock()
+	if !slices.EqualFunc(h.lines, parts, strings.Contains) {
+		t.Errorf("the warnings are %q, want %q", h.lines, parts)
+	}
+	h.lines = nil
+}
+
+func openTeam(t *testing.T, changes ...func(*unstructured.Unstructured)) team {
+	s := team{shop: openShop(t), heard: &heardWarnings{}}
+	s.allow(t, s.namespace, "edit", "group:developers")
+	s.mustApply(t, "dev", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: old, namespace: "+s.namespace+"}"))
+	s.createAsDev(t, object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop}\nspec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}"))
+	s.mustApply(t, "dev", s.deployment(t, "shop", "v1", changes...))
+	s.mustApply(t, "dev", s.deployment(t, "mail", "v1", set("spec.replicas", int64(3))))
+	s.mustApply(t, "dev", s.releaseWith(t, "mail"))
+	s.mustVoteAll(t)
+	s.awaitStable(t)
+	s.people["dev"].hear(t, s.heard)
+	return s
+}
+
+func (s team) deployment(t *testing.T, name, version string, changes ...func(*unstructured.Unstructured)) *unstructured.Unstructured {
+	template, _, _ := unstructured.NestedMap(s.manifest(t, version).Object, "spec", "template")
+	o := object(t, strings.ReplaceAll(referencedText, "NAME", name+", namespace: "+s.namespace))
+	ordinary := all(set("spec.template", template), set("spec.template.metadata.labels.app", name), set("spec.selector.matchLabels.app", name), set("spec.replicas", int64(2)))
+	all(ordinary, all(changes...))(o)
+	return o
+}
+
+func (s team) releaseWith(t *testing.T, worker string) *unstructured.Unstructured {
+	release := s.manifest(t, "v1")
+	all(drop("spec.template"), drop("spec.replicas"), set("spec.workloadRef", fieldsOf{"name": "shop"}), set("spec.progressDeadlineSeconds", int64(30)),
+		set("spec.workers", []any{fieldsOf{"name": worker, "workloadRef": fieldsOf{"name": worker}}}))(release)
+	return release
+}
+
+// read returns a Deployment, or nil if it does not exist.
+func (s team) read(t *testing.T, name string) *appsv1.Deployment {
+	o, err := s.admin.resource("deployments", s.namespace).Get(within(t), name, metav1.GetOptions{})
+	d := &appsv1.Deployment{}
+	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, d) != nil {
+		return nil
+	}
+	return d
+}
+
+func (s team) remove(t *testing.T, resource, name string) {
+	if err := s.people["dev"].resource(resource, s.namespace).Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// awaitRollout returns the first result that kubectl rollout status would print, and the message of the condition.
+func (s team) awaitRollout(t *testing.T) (succeeded bool, message string) {
+	eventually(t, "the rollout has a result", func() string {
+		d := s.read(t, "shop")
+		progressing := d.Status.Conditions[slices.IndexFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type == appsv1.DeploymentProgressing })]
+		message = progressing.Message
+		succeeded = d.Status.UpdatedReplicas == *d.Spec.Replicas && d.Status.AvailableReplicas == *d.Spec.Replicas
+		if d.Status.ObservedGeneration == d.Generation && (succeeded || progressing.Reason == "ProgressDeadlineExceeded") {
+			return ""
+		}
+		return fmt.Sprint(d.Status)
+	})
+	return succeeded, message
+}
+
+// versionsInLogs returns the tags of the Pods whose logs the plugin requests. Simulated nodes have no logs, so echo stands
+// in for kubectl.
+func (s team) versionsInLogs(t *testing.T, p *pluginCommand, flag string) []string {
+	command := exec.CommandContext(within(t), p.binary, "--kubeconfig", p.kubeconfig(t, "dev", nil), "logs", "shop", flag)
+	command.Env = append(os.Environ(), "KUBECTL_PATH=echo")
+	arguments, err := command.CombinedOutput()
+	if err != nil {
+		return []string{string(arguments)}
+	}
+	_, selector, _ := strings.Cut(string(arguments), "logs --selector=")
+	selector, _, _ = strings.Cut(selector, " --")
+	pods, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: selector})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tags := sets.New[string]()
+	for _, pod := range pods.Items {
+		containers, _, _ := unstructured.NestedSlice(pod.Object, "spec", "containers")
+		image, _, _ := strings.Cut(containers[0].(fieldsOf)["image"].(string), "@")
+		tags.Insert(image[strings.LastIndex(image, ":")+1:])
+	}
+	return sets.List(tags)
+}
+
+func TestTheTeamsToolsTellTheTruth(t *testing.T) {
+	together(t)
+	s := openTeam(t)
+	p := buildPlugin(t, s.shop)
+	t.Run("a broken version fails the rollout", func(t *testing.T) {
+		s.mustApply(t, "dev", s.deployment(t, "shop", "v2", set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})))
+		s.mustApply(t, "dev", s.deployment(t, "mail", "v2"))
+		s.heard.wants(t, "makes it a candidate, which needs at least 2 approvals")
+		eventually(t, "logs selects the Pod that does not become ready", func() string {
+			if got := s.versionsInLogs(t, p, "--candidate"); !slices.Equal(got, []string{"v2"}) {
+				return fmt.Sprint(got)
+			}
+			return ""
+		})
+		if succeeded, message := s.awaitRollout(t); succeeded || !strings.Contains(message, "Users get v1, and this template is halted (not ready in time)") {
+			t.Errorf("the rollout has succeeded: %t, with the message %q", succeeded, message)
+		}
+	})
+	t.Run("a good version completes it after its tests, and does not wait for people", func(t *testing.T) {
+		s.mustApply(t, "dev", s.deployment(t, "shop", "v2"))
+		s.heard.wants(t, "makes it a candidate")
+		succeeded, message := s.awaitRollout(t)
+		if rel := s.release(t); !succeeded || rel.Status.Phase != v1alpha1.PhaseAwaitingApproval || !strings.Contains(message, "this template waits") {
+			t.Errorf("the rollout has succeeded: %t, with the message %q: %s", succeeded, message, standing(rel))
+		}
+	})
+	t.Run("logs selects the Pods of one version", func(t *testing.T) {
+		for flags, want := range map[string]string{"--follow": "v1", "--candidate": "v2"} {
+			if got := s.versionsInLogs(t, p, flags); !slices.Equal(got, []string{want}) {
+				t.Errorf("logs %s selects the versions %v, want %s", flags, got, want)
+			}
+		}
+	})
+	t.Run("it is complete after a rollback", func(t *testing.T) {
+		s.mustVoteAll(t)
+		s.awaitStable(t)
+		if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, s.release(t).Status.Active.Digest); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the condition says which version serves", func() string {
+			if succeeded, message := s.awaitRollout(t); !succeeded || !strings.Contains(message, "Users get v1, and this template is halted (rolled back)") {
+				return message
+			}
+			return ""
+		})
+	})
+	t.Run("a change after the deletion of the Release says that it starts nothing", func(t *testing.T) {
+		if err := s.admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the Deployment belongs to no Release", func() string { return s.read(t, "shop").Labels[v1alpha1.TemplateOfLabel] })
+		s.mustApply(t, "dev", s.deployment(t, "shop", "v3"))
+		s.heard.wants(t, "This starts nothing, because Deployment shop has been stopped since somebody deleted Release shop")
+	})
+}
+
+func TestPruningIsNotSilent(t *testing.T) {
+	together(t)
+	s := openTeam(t, set("spec.template.spec.serviceAccountName", "old"))
+	s.mustApply(t, "dev", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: new, namespace: "+s.namespace+"}"))
+	s.mustApply(t, "dev", s.deployment(t, "shop", "v1", set("spec.template.spec.serviceAccountName", "new")))
+	s.remove(t, "serviceaccounts", "old")
+	const harm = "ServiceAccount old is gone, so the active revision cannot replace a Pod"
+	s.heard.wants(t, "makes it a candidate", harm)
+	s.await(t, "the status warns", func(r *v1alpha1.Release) bool { return strings.Contains(strings.Join(r.Status.Warnings, ""), harm) })
+	s.awaitTested(t)
+	buildPlugin(t, s.shop).says(t, "alice", true, words("diff shop"), "! "+harm, "But a rollback needs ServiceAccount old")
+
+	s.mustVoteAll(t)
+	s.await(t, "only a rollback needs the account", func(r *v1alpha1.Release) bool {
+		return strings.Contains(strings.Join(r.Status.Warnings, ""), "ServiceAccount old is gone, so a rollback cannot start Pods")
+	})
+}
+
+func TestARollbackRestoresARenamedWorker(t *testing.T) {
+	together(t)
+	s := openTeam(t)
+	s.mustApply(t, "dev", s.deployment(t, "mailer", "v1", set("spec.replicas", int64(3))))
+	s.mustApply(t, "dev", s.releaseWith(t, "mailer"))
+	s.remove(t, "deployments", "mail")
+	s.mustVoteAll(t)
+	s.awaitStable(t)
+	if s.read(t, "shop-mail-active") != nil {
+		t.Fatal("the promotion has not removed the old worker")
+	}
+
+	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, s.release(t).Status.Active.Digest); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the replacement ends", func() string {
+		if s.read(t, "shop-mailer-active") != nil {
+			return "it exists"
+		}
+		return ""
+	})
+	if restored := s.read(t, "shop-mail-active"); restored == nil || restored.Status.AvailableReplicas != 3 {
+		t.Errorf("when its replacement ended, the restored worker was %+v; want 3 available Pods", restored)
+	}
+}
+
+func TestANewReleaseRefusesRecreate(t *testing.T) {
+	together(t)
+	s := team{shop: openShop(t)}
+	s.allow(t, s.namespace, "edit", "group:developers")
+	s.mustApply(t, "dev", s.deployment(t, "shop", "v1", set("spec.strategy.type", "Recreate")))
+	release := s.releaseWith(t, "mail")
+	drop("spec.workers")(release)
+	refused(t, "blue/green", s.apply(t, "dev", release), "its strategy Recreate", "Name it in spec.workers")
+	drop("spec.services")(release)
+	s.mustApply(t, "dev", release)
+}
+
+// The Pods from before the Release have no label of Countersign, and run for a minute after the first promotion.
+func TestABudgetDoesNotCountThePodsFromBeforeTheRelease(t *testing.T) {
+	together(t)
+	s := team{shop: openShop(t)}
+	s.allow(t, s.namespace, "edit", "group:developers")
+	s.allow(t, s.namespace, "release-owner", email("dev"))
+	p := buildPlugin(t, s.shop)
+	s.createAsDev(t, object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop}\nspec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}"))
+	s.mustApply(t, "dev", s.deployment(t, "shop", "v1"))
+	s.mustApply(t, "dev", s.deployment(t, "mail", "v1"))
+	s.add(t, "policy/v1", "PodDisruptionBudget", "shop", "spec: {minAvailable: 1, selector: {matchLabels: {app: shop}}}")
+	s.awaitBudget(t, "shop", 2, 2)
+
+	release := s.releaseWith(t, "mail")
+	set("spec.observationSeconds", int64(600))(release)
+	s.mustApply(t, "dev", release)
+	s.mustVoteAll(t)
+	s.await(t, "the observation runs", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseObserving })
+	s.awaitBudget(t, "shop", 2, 2)
+	if s.release(t).Status.Adopted == nil {
+		t.Error("the budget has counted the Pods from before the Release until they ended")
+	}
+
+	p.says(t, "dev", true, words("leave shop"), "runs without Countersign")
+	s.awaitBudget(t, "shop", 2, 2)
+}
+
+func TestLeavingIsOneCommand(t *testing.T) {
+	together(t)
+	s := openTeam(t)
+	p := buildPlugin(t, s.shop)
+	const cronJob = "apiVersion: batch/v1\nkind: CronJob\nmetadata: {name: invoices, namespace: %s}\nspec: {schedule: '0 0 1 1 *', " +
+		"jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: job, image: 'countersign.local/demoapp:v1'}]}}}}}"
+	s.mustApply(t, "dev", object(t, fmt.Sprintf(cronJob, s.namespace)))
+	release := s.releaseWith(t, "mail")
+	set("spec.cronJobs", []any{fieldsOf{"name": "invoices", "workloadRef": fieldsOf{"name": "invoices"}}})(release)
+	s.mustApply(t, "dev", release)
+	s.awaitTested(t)
+	p.says(t, "dev", false, words("leave shop"), "leaving would start them without approval")
+	s.mustVoteAll(t)
+	s.awaitStable(t)
+	p.says(t, "dev", false, words("leave shop"), "release-owner")
+
+	s.allow(t, s.namespace, "release-owner", email("dev"))
+	p.says(t, "dev", true, words("leave shop"), "Resuming CronJob invoices", "runs without Countersign")
+	for name, want := range map[string]int32{"shop": 2, "mail": 3} {
+		if d := s.read(t, name); d.Spec.Paused || d.Status.AvailableReplicas != want || d.Annotations[v1alpha1.PausedByAnnotation] != "" {
+			t.Errorf("Deployment %s is %+v", name, d)
+		}
+	}
+	for _, name := range []string{"shop-blue", "shop-green", "shop-mail-active"} {
+		if s.read(t, name) != nil {
+			t.Errorf("Deployment %s still exists", name)
+		}
+	}
+	cronJobs, err := s.admin.resource("cronjobs", s.namespace).List(within(t), metav1.ListOptions{})
+	if err != nil || len(cronJobs.Items) != 1 || cronJobs.Items[0].Object["spec"].(map[string]any)["suspend"] == true {
+		t.Errorf("the CronJobs are %v: %v", cronJobs, err)
+	}
+	if color := s.selector(t); color != "" {
+		t.Errorf("the Service still selects %s", color)
+	}
+}

@@ -1,0 +1,109 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/signingkey"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+)
+
+// TestWriteGoldenFiles writes what this version leaves in a cluster and in an archive, for the tests of all later
+// versions. The Release has a rollback and its undoing behind it, and is paused with an approved candidate.
+// CONTRIBUTING.md has the command.
+func TestWriteGoldenFiles(t *testing.T) {
+	if *record == "" {
+		t.Skip("runs once for each version, with -record")
+	}
+	w := whole.start(t)
+	w.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: prod}")})
+	s := openShopIn(t, w, "prod")
+	s.addThirdApprover(t)
+	s.allow(t, s.namespace, "edit", email("dev"))
+	usesAll := all(withWorkers, set("spec.observationSeconds", int64(1)), set("spec.template.spec.volumes", []any{
+		fieldsOf{"name": "settings", "configMap": fieldsOf{"name": "settings"}}, fieldsOf{"name": "password", "secret": fieldsOf{"secretName": "password"}},
+	}), set("spec.steps", []any{
+		fieldsOf{"name": "migrate", "args": []any{"migrate"}}, fieldsOf{"name": "hook", "workloadRef": fieldsOf{"name": "migrate-*"}},
+	}))
+	approve := func(version string) string {
+		s.runHook(t, version)
+		s.configure(t, version)
+		s.applyParts(t, version)
+		s.mustApply(t, "dev", s.manifest(t, version, usesAll))
+		digest := s.await(t, "the candidate waits for approvals", func(r *v1alpha1.Release) bool {
+			return r.Status.Phase == v1alpha1.PhaseAwaitingApproval && r.Status.Candidate.Digest != "" && r.Status.Candidate.ObservedGeneration == r.Generation
+		}).Status.Candidate.Digest
+		if version == "v3" {
+			if err := s.patch(t, "dev", fieldsOf{"spec": fieldsOf{"paused": true}}); err != nil {
+				t.Fatal(err)
+			}
+			s.awaitCandidate(t)
+		}
+		s.voteConfigured(t, digest)
+		return digest
+	}
+	var digests []string
+	for _, version := range []string{"v1", "v2"} {
+		digests = append(digests, approve(version))
+		s.awaitActive(t, digests[len(digests)-1])
+		s.awaitParts(t, version)
+		s.awaitStable(t)
+	}
+	for i, request := range []string{v1alpha1.RollbackAnnotation, v1alpha1.UndoAnnotation} {
+		if err := s.annotate(t, "alice", request, digests[1]); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitActive(t, digests[i])
+		s.awaitParts(t, []string{"v1", "v2"}[i])
+	}
+	s.awaitStable(t)
+	approve("v3")
+	s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
+	buildPlugin(t, s).says(t, "admin", true, []string{"audit", "export", filepath.Join(*record, "archive")})
+
+	objects := []*unstructured.Unstructured{}
+	for _, from := range [][3]string{
+		{"namespaces", "", "kube-system"}, {"namespaces", "", s.namespace}, {"approvalpolicies"}, {"auditrecords"},
+		{"configmaps", systemNamespace, "countersign-trusted-keys"}, {"secrets", systemNamespace, signingkey.ConfigKeyName},
+	} {
+		objects = append(objects, s.listed(t, from[0], from[1], from[2])...)
+	}
+	for _, resource := range strings.Fields("releases releaseindexes controllerrevisions deployments replicasets cronjobs jobs pods services endpointslices configmaps secrets") {
+		objects = append(objects, s.listed(t, resource, s.namespace, "")...)
+	}
+	var text bytes.Buffer
+	for _, o := range objects {
+		o.SetManagedFields(nil)
+		raw, err := yaml.Marshal(o.Object)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text.WriteString("---\n" + string(raw))
+	}
+	if err := os.WriteFile(filepath.Join(*record, v1alpha1.Version+".yaml"), text.Bytes(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// listed returns the objects of a resource, or only the one with a name.
+func (s *shop) listed(t *testing.T, resource, namespace, name string) (objects []*unstructured.Unstructured) {
+	list, err := s.admin.resource(resource, namespace).List(within(t), metav1.ListOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range list.Items {
+		if name == "" || list.Items[i].GetName() == name {
+			objects = append(objects, &list.Items[i])
+		}
+	}
+	return objects
+}

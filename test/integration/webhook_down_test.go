@@ -1,0 +1,97 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// TestRollbackAndDeletionWithoutWebhook stops the webhook and leaves its configuration. Alice has only the role release-approver.
+func TestRollbackAndDeletionWithoutWebhook(t *testing.T) {
+	const rollback, by = v1alpha1.RollbackAnnotation, v1alpha1.RollbackAnnotation + v1alpha1.RequesterSuffix
+	s := openShop(t)
+	first := s.promote(t, "v1").Status.Active.Digest
+	s.awaitStable(t)
+	second := s.promote(t, "v2").Status.Active.Digest
+	if err := s.annotate(t, "bob", rollback, second); err != nil {
+		t.Fatal(err)
+	}
+	if got := s.awaitActive(t, first).Status.History[0].AskedBy; got != email("bob") {
+		t.Errorf("with the webhook, the requester is %q", got)
+	}
+	third := s.promote(t, "v3").Status.Active.Digest
+	s.operator.webhook.stop()
+	t.Cleanup(func() {
+		s.operator.webhook.start(t)
+		s.operator.webhook.awaitReady(t)
+	})
+	request := func(o *unstructured.Unstructured) { all(annotate(rollback, third), annotate(by, ""))(o) }
+	update := func(change func(*unstructured.Unstructured)) error {
+		releases := s.admin.resource("releases", s.namespace)
+		for {
+			o, err := releases.Get(within(t), shopName, metav1.GetOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			change(o)
+			if _, err := releases.Update(within(t), o, metav1.UpdateOptions{DryRun: dryRun}); !apierrors.IsConflict(err) {
+				return err
+			}
+		}
+	}
+	manager := func(operation metav1.ManagedFieldsOperationType) func(*unstructured.Unstructured) {
+		return func(o *unstructured.Unstructured) {
+			o.SetManagedFields(append(o.GetManagedFields(), metav1.ManagedFieldsEntry{
+				Manager: "sync", Operation: operation, APIVersion: o.GetAPIVersion(), FieldsType: "FieldsV1", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:template":{}}}`),
+			}))
+		}
+	}
+	t.Run("nothing else passes with a rollback", func(t *testing.T) {
+		if err := update(request); err != nil {
+			t.Fatalf("the rollback alone: %v", err)
+		}
+		for what, more := range map[string]func(*unstructured.Unstructured){
+			"the spec": set("spec.replicas", int64(7)), "a label": label("a", "b"), "an annotation": annotate("example.com/a", "b"),
+			"a restart": annotate(v1alpha1.RestartAnnotation, third+"/1"), "a removed vote": annotate(v1alpha1.VotePrefix+"bob", ""),
+			"a finalizer": set("metadata.finalizers", []any{}), "a manager that applies": manager(metav1.ManagedFieldsOperationApply),
+			"a manager that updates": manager(metav1.ManagedFieldsOperationUpdate),
+			"an owner":               set("metadata.ownerReferences", []any{map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": "x"}}),
+		} {
+			refused(t, what+" with a rollback", update(all(request, more)), "failed calling webhook")
+			refused(t, what+" alone", update(more), "failed calling webhook")
+		}
+	})
+	t.Run("the policies judge the rollback", func(t *testing.T) {
+		refused(t, "another digest", update(all(request, annotate(rollback, first))), "does not match the current state")
+		refused(t, "the earlier requester stays", s.annotate(t, "alice", rollback, third), "add countersign.dev/rollback-by- to your command")
+		withdraw := map[string]any{"metadata": map[string]any{"annotations": map[string]any{rollback: nil, by: nil}}}
+		refused(t, "a sync removes the request", s.patch(t, "bot", withdraw), "Only people and the requester")
+		if err := update(asks("rollback", "", "")); err != nil {
+			t.Errorf("a person removes the request: %v", err)
+		}
+	})
+	t.Run("sec/62 on-call rolls back with the plugin", func(t *testing.T) {
+		buildPlugin(t, s).says(t, "alice", true, words("rollback shop"), "Requested a rollback")
+		s.awaitActive(t, first)
+	})
+	t.Run("the namespace can be deleted", func(t *testing.T) {
+		namespaces := s.admin.resource("namespaces", "")
+		if err := namespaces.Delete(within(t), s.namespace, metav1.DeleteOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the namespace is gone", func() string {
+			o, err := namespaces.Get(within(t), s.namespace, metav1.GetOptions{})
+			if apierrors.IsNotFound(err) {
+				return ""
+			}
+			return fmt.Sprint(err, o.Object["status"])
+		})
+	})
+}

@@ -1,0 +1,524 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/imageref"
+)
+
+// wholeChart is a shop whose developer deploys testdata/whole-chart.yaml with Helm, and may not delete Releases.
+type wholeChart struct{ *helmShop }
+
+// These are values of that chart.
+const (
+	webOnly  = `apps: {shop: {}}, release: {paused: false}`
+	listsAPI = `services: [{name: shop}, {name: api}], workers: [{name: api, workloadRef: {name: api}}]`
+	withAPI  = `apps: {shop: {}, api: {}}, release: {` + listsAPI + `}`
+	// neverReady is a value of an app whose simulated Pods do not become ready.
+	neverReady = `podAnnotations: {local.countersign.dev/unready: "true"}`
+)
+
+func openWholeChart(t *testing.T) wholeChart {
+	t.Helper()
+	together(t)
+	template, err := os.ReadFile("testdata/whole-chart.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return wholeChart{openDevelopersChart(t, string(template))}
+}
+
+func (s wholeChart) tryUpgrade(t *testing.T, tag, values string, flags ...string) (output string, err error) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "values.yaml")
+	if err := os.WriteFile(file, []byte("{tag: "+tag+", "+strings.ReplaceAll(values, "\t", " ")+"}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return s.helm.try(t, append([]string{"upgrade", "--install", "shop", s.chart, "--values", file}, flags...)...)
+}
+
+// deploy runs helm upgrade, which has to succeed and to print some texts.
+func (s wholeChart) deploy(t *testing.T, tag, values string, says ...string) (output string) {
+	t.Helper()
+	output, err := s.tryUpgrade(t, tag, values)
+	wantsOutput(t, output, err == nil, says)
+	return output
+}
+
+func (s wholeChart) awaitGate(t *testing.T) *v1alpha1.CandidateStatus {
+	t.Helper()
+	return s.await(t, "the candidate waits for approvals", func(r *v1alpha1.Release) bool {
+		return r.Status.Phase == v1alpha1.PhaseAwaitingApproval && r.Status.ObservedGeneration == r.Generation && r.Status.Candidate.Digest != ""
+	}).Status.Candidate
+}
+
+func (s wholeChart) voteAtGate(t *testing.T) (digest string) {
+	t.Helper()
+	digest = s.awaitGate(t).Digest
+	s.mustVote(t, "alice", digest)
+	s.mustVote(t, "bob", digest)
+	return digest
+}
+
+func (s wholeChart) ship(t *testing.T, tag, values string, says ...string) {
+	t.Helper()
+	s.deploy(t, tag, values, says...)
+	s.awaitActive(t, s.voteAtGate(t))
+	s.awaitStable(t)
+}
+
+func (s wholeChart) rollBack(t *testing.T) {
+	t.Helper()
+	active := s.release(t).Status.Active
+	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active.Digest); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, active.Replaced)
+}
+
+// reached describes the ready Pods that a Service selects, such as "api:v1 api:v1", or "api:v1(wrong port)".
+func (s wholeChart) reached(t *testing.T, service string) string {
+	t.Helper()
+	stored, err := s.admin.resource("services", s.namespace).Get(within(t), service, metav1.GetOptions{})
+	if err != nil {
+		return "no Service"
+	}
+	var svc corev1.Service
+	into(t, stored.Object, &svc)
+
+	var all []string
+	for _, item := range s.list(t, "pods") {
+		var pod corev1.Pod
+		into(t, item.Object, &pod)
+		if len(readyPods(t, item)) == 0 || !labels.SelectorFromSet(svc.Spec.Selector).Matches(labels.Set(pod.Labels)) {
+			continue
+		}
+		container := pod.Spec.Containers[0]
+		line := pod.Labels["app"] + ":" + imageref.Parse(container.Image).Tag
+		if container.Ports[0].ContainerPort != svc.Spec.Ports[0].TargetPort.IntVal {
+			line += "(wrong port)"
+		}
+		all = append(all, line)
+	}
+	slices.Sort(all)
+	return strings.Join(all, " ")
+}
+
+func (s wholeChart) wantsReached(t *testing.T, service, want string) {
+	t.Helper()
+	if got := s.reached(t, service); got != want {
+		t.Fatalf("Service %s reaches %q, want %q: %s", service, got, want, standing(s.release(t)))
+	}
+}
+
+func (s wholeChart) awaitReached(t *testing.T, service, want string) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("Service %s reaches %q", service, want), func() string {
+		if got := s.reached(t, service); got != want {
+			return fmt.Sprintf("it reaches %q", got)
+		}
+		return ""
+	})
+}
+
+func (s wholeChart) awaitDeployment(t *testing.T, name, what string, done func(*appsv1.Deployment) bool) {
+	t.Helper()
+	eventually(t, "Deployment "+name+" "+what, func() string {
+		stored, err := s.admin.resource("deployments", s.namespace).Get(within(t), name, metav1.GetOptions{})
+		if err != nil {
+			return err.Error()
+		}
+		var deployment appsv1.Deployment
+		into(t, stored.Object, &deployment)
+		if !done(&deployment) {
+			return fmt.Sprint(deployment.Labels, deployment.Annotations, deployment.Status)
+		}
+		return ""
+	})
+}
+
+func (s wholeChart) awaitObstacle(t *testing.T, parts ...string) {
+	t.Helper()
+	s.await(t, fmt.Sprintf("an obstacle says %q", parts), func(r *v1alpha1.Release) bool {
+		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(string(raw(t, r.Status.Obstacles)), part) })
+	})
+}
+
+func TestAWorkersServiceWaitsForThePromotion(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", withAPI)
+	s.awaitReached(t, "api", "api:v1")
+	err := s.people["dev"].resource("services", s.namespace).Delete(within(t), "api", metav1.DeleteOptions{})
+	refused(t, "the deletion of a worker's Service", err, "receives the traffic")
+
+	t.Log("a new port waits, and a new type says that it does not")
+	s.deploy(t, "v2", `apps: {shop: {}, api: {port: 8081, type: NodePort}}, release: {`+listsAPI+`}`, "Service api gets its new type at once")
+	s.awaitGate(t)
+	s.wantsReached(t, "api", "api:v1")
+	s.voteAtGate(t)
+	s.awaitReached(t, "api", "api:v2")
+	s.awaitStable(t)
+	s.rollBack(t)
+	s.awaitReached(t, "api", "api:v1")
+}
+
+func TestAnotherSelectorNeedsAnApproval(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", withAPI)
+	s.deploy(t, "v1", `apps: {shop: {}, api: {selects: shop}}, release: {`+listsAPI+`}`)
+	if candidate := s.awaitGate(t); !slices.Equal(candidate.Authors, []string{email("dev")}) || candidate.UnknownAuthor != nil {
+		t.Fatalf("the authors are %v and %v", candidate.Authors, candidate.UnknownAuthor)
+	}
+	s.wantsReached(t, "api", "api:v1")
+	s.voteAtGate(t)
+	s.awaitReached(t, "api", "shop:v1")
+}
+
+func TestARemovedWorkerKeepsItsServiceUntilThePromotion(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", withAPI)
+	s.deploy(t, "v2", `apps: {shop: {}}, release: {observationSeconds: 600}`)
+	s.awaitGate(t)
+	s.wantsReached(t, "api", "api:v1")
+
+	t.Log("a rollback during the observation still has the Service")
+	s.awaitActive(t, s.voteAtGate(t))
+	s.awaitReached(t, "api", "")
+	s.rollBack(t)
+	s.awaitReached(t, "api", "api:v1")
+
+	s.ship(t, "v3", webOnly)
+	s.awaitReached(t, "api", "no Service")
+	s.helm.run(t, "rollback", "shop", "1")
+	s.awaitReached(t, "api", "api:v1")
+	s.awaitReached(t, "shop", "shop:v1")
+}
+
+func TestAWorkerThatTheReleaseNoLongerListsRunsAlone(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", withAPI)
+	s.deploy(t, "v2", `apps: {shop: {}, api: {}}, release: {paused: false}`)
+	s.awaitGate(t)
+	s.wantsReached(t, "api", "api:v1")
+	s.voteAtGate(t)
+	s.awaitReached(t, "api", "api:v2")
+}
+
+func TestDeploymentsChangeTheirRoles(t *testing.T) {
+	for name, services := range map[string]string{"listed": "[{name: api}, {name: shop}]", "no longer listed": "[{name: api}]"} {
+		t.Run(name, func(t *testing.T) {
+			s := openWholeChart(t)
+			s.ship(t, "v1", `apps: {shop: {replicas: 2}}, release: {paused: false}`)
+			s.deploy(t, "v2", `apps: {shop: {replicas: 2}, api: {}},
+				release: {workloadRef: {name: api}, services: `+services+`, workers: [{name: front, workloadRef: {name: shop}}]}`)
+			s.awaitGate(t)
+			s.wantsReached(t, "shop", "shop:v1 shop:v1")
+			s.wantsReached(t, "api", "")
+
+			s.awaitActive(t, s.voteAtGate(t))
+			s.wantsReached(t, "shop", "shop:v2 shop:v2")
+			s.wantsReached(t, "api", "api:v2")
+			s.awaitRecorded(t, "Promote Start Promote")
+			s.rollBack(t)
+			s.wantsReached(t, "api", "")
+			if got := s.reached(t, "shop"); !strings.HasPrefix(got, "shop:v1") {
+				t.Errorf("Service shop reaches %q after the rollback", got)
+			}
+		})
+	}
+}
+
+func TestAnAdoptedWorkerKeepsItsService(t *testing.T) {
+	s := openWholeChart(t)
+	s.deploy(t, "v1", `apps: {shop: {}, api: {}}`)
+	s.awaitReached(t, "shop", "shop:v1")
+	s.awaitReached(t, "api", "api:v1")
+	s.deploy(t, "v1", withAPI)
+	s.awaitObstacle(t, "the Pods of worker api")
+	s.awaitActive(t, s.voteAtGate(t))
+	s.wantsReached(t, "api", "api:v1")
+	s.awaitDeployment(t, "shop-api-active", "serves", func(d *appsv1.Deployment) bool { return d.Status.ReadyReplicas == 1 })
+}
+
+func TestTheApplySaysWhichServicesAreNotHeld(t *testing.T) {
+	s := openWholeChart(t)
+	s.deploy(t, "v1", `apps: {shop: {}, api: {}},
+		objects: [{apiVersion: v1, kind: Service, metadata: {name: metrics}, spec: {selector: {chart: shop}, ports: [{port: 8080}]}}],
+		release: {services: [{name: shop}, {name: metrics}], workers: [{name: api, workloadRef: {name: api}}]}`,
+		"Add {name: api} to spec.services", "Service metrics selects several Deployments", "it loses api")
+	s.awaitWarning(t, "Add {name: api} to spec.services")
+	s.awaitWarning(t, "Service metrics", "it loses api")
+}
+
+func TestFewerReplicasWaitWithTheirTemplate(t *testing.T) {
+	s := openWholeChart(t)
+	sized := func(n int) string {
+		return fmt.Sprintf(`apps: {shop: {replicas: %d}, api: {replicas: %[1]d}}, release: {%s}`, n, listsAPI)
+	}
+	s.ship(t, "v1", sized(3))
+	s.deploy(t, "v2", sized(1))
+	s.mustVote(t, "bob", v1alpha1.RejectPrefix+s.awaitGate(t).Digest)
+	s.await(t, "the veto counts", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
+	s.wantsReached(t, "shop", "shop:v1 shop:v1 shop:v1")
+	s.wantsReached(t, "api", "api:v1 api:v1 api:v1")
+
+	t.Log("an autoscaler acts at once")
+	for _, name := range []string{"shop", "api"} {
+		patch := []byte(`{"spec":{"replicas":2}}`)
+		_, err := s.admin.resource("deployments", s.namespace).Patch(within(t), name, types.MergePatchType, patch, metav1.PatchOptions{}, "scale")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.awaitReached(t, name, name+":v1 "+name+":v1")
+		s.awaitDeployment(t, name, "defers nothing", func(d *appsv1.Deployment) bool { return d.Annotations[v1alpha1.DeferredReplicasAnnotation] == "" })
+	}
+
+	output, err := s.tryUpgrade(t, "v3", sized(1), "--force-conflicts")
+	wantsOutput(t, output, err == nil, nil)
+	s.awaitGate(t)
+	s.wantsReached(t, "shop", "shop:v1 shop:v1")
+	s.voteAtGate(t)
+	s.awaitReached(t, "shop", "shop:v3")
+	s.awaitReached(t, "api", "api:v3")
+}
+
+func TestFewerReplicasOfAReleaseWaitWithItsTemplate(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.promote(t, "v1", set("spec.replicas", int64(3)))
+	s.mustApply(t, "dev", s.manifest(t, "v2", set("spec.replicas", int64(1))))
+	s.awaitTested(t)
+	if got := s.replicasOf(t, "blue"); got != 3 {
+		t.Fatalf("the serving color has %d replicas", got)
+	}
+	s.approve(t)
+	s.awaitSize(t, "green", 1)
+	s.await(t, "nothing is deferred", func(r *v1alpha1.Release) bool { return r.Annotations[v1alpha1.DeferredReplicasAnnotation] == "" })
+}
+
+func TestARenameKeepsTheApplication(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", webOnly)
+	const renamed = `apps: {store: {}}, release: {workloadRef: {name: store}, services: [{name: store}]}`
+	output, err := s.tryUpgrade(t, "v1", "name: store, "+renamed)
+	wantsOutput(t, output, err != nil, []string{"You cannot rename Release shop to store", "Keep the name shop"})
+	s.wantsReached(t, "shop", "shop:v1")
+
+	t.Log("the advice works")
+	s.deploy(t, "v1", renamed)
+	s.awaitGate(t)
+	s.wantsReached(t, "shop", "shop:v1")
+	s.wantsReached(t, "store", "shop:v1")
+	s.voteAtGate(t)
+	s.awaitReached(t, "store", "store:v1")
+	s.awaitReached(t, "shop", "no Service")
+}
+
+func TestThePreviewAnswersBetweenCandidates(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", webOnly)
+	s.deploy(t, "v2", webOnly)
+	s.awaitReached(t, "shop-preview", "shop:v2")
+	s.deploy(t, "v3", `apps: {shop: {`+neverReady+`}}, release: {paused: false}`)
+	s.awaitDeployment(t, "shop-green", "has v3", func(d *appsv1.Deployment) bool {
+		return strings.Contains(d.Spec.Template.Spec.Containers[0].Image, ":v3")
+	})
+	s.wantsReached(t, "shop-preview", "shop:v1")
+}
+
+func TestANewWorkerStartsWithTheApproval(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", webOnly)
+	const needsAPI = `apps: {shop: {` + neverReady + `}, api: {}}, release: {` + listsAPI
+	s.deploy(t, "v2", needsAPI+`}`)
+	s.awaitObstacle(t, "the new worker api", "previewReplicas: 0")
+	s.awaitDeployment(t, "api", "shows no Pod", func(d *appsv1.Deployment) bool { return d.Spec.Paused && d.Status.Replicas == 0 })
+
+	s.deploy(t, "v2", needsAPI+`, previewReplicas: 0}`)
+	s.awaitGate(t)
+	s.wantsReached(t, "api", "")
+	digest := s.voteAtGate(t)
+	s.awaitReached(t, "api", "api:v2")
+	s.awaitRecorded(t, "Promote Start")
+
+	t.Log("it ends with the approval, and a developer can take it out again")
+	s.mustVote(t, "bob", v1alpha1.RejectPrefix+digest)
+	s.awaitReached(t, "api", "")
+	s.deploy(t, "v1", webOnly)
+	s.wantsReached(t, "api", "no Service")
+}
+
+// hookOfChart returns a hook for the value "objects". Its Pods have the labels of the web Pods.
+func hookOfChart(name, events string) string {
+	return `{apiVersion: batch/v1, kind: Job, metadata: {name: ` + name + `, annotations: {helm.sh/hook: "` + events + `"}},
+		spec: {template: {metadata: {labels: {app: shop}},
+		spec: {restartPolicy: Never, containers: [{name: app, image: "countersign.local/demoapp:{{ .Values.tag }}"}]}}}}`
+}
+
+func TestOnlyWhatTheKubeletNeedsHasToExist(t *testing.T) {
+	s := openWholeChart(t)
+	s.addThirdApprover(t)
+	values := `apps: {shop: {envFrom: [{secretRef: {name: key}}], volumes: [{name: unused, configMap: {name: missing}}]}},
+		objects: [` + hookOfChart("make-key", "pre-install,pre-upgrade") + `],
+		release: {previewReplicas: 0, steps: [{name: key, workloadRef: {name: make-key}}]`
+	s.deploy(t, "v1", values+`}`)
+	stalled := meta.FindStatusCondition(s.awaitStalled(t, v1alpha1.ReasonObjectMissing).Status.Conditions, v1alpha1.ConditionStalled)
+	wantsOutput(t, stalled.Message, true, []string{"add {kind: Secret, name: key} to spec.config.live"})
+
+	s.deploy(t, "v1", values+`, config: {live: [{kind: Secret, name: key}]}}`)
+	digest := s.voteAtGate(t)
+	s.mustVote(t, "carol", digest) // it is unknown who writes a live Secret
+	s.awaitActive(t, digest)
+}
+
+func TestEachKindOfHookHasAPlace(t *testing.T) {
+	s := openWholeChart(t)
+	s.regulate(t, "")
+	values := `apps: {shop: {replicas: 2}},
+		objects: [` + hookOfChart("migrate", "pre-install,pre-upgrade") + `, ` + hookOfChart("smoke", "post-upgrade") + `, ` +
+		hookOfChart("goodbye", "pre-delete") + `,
+		{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: shop}, spec: {maxUnavailable: 1, selector: {matchLabels: {app: shop}}}}],
+		release: {steps: [{name: migrate, workloadRef: {name: migrate}}], checks: {afterSwitch: [{name: smoke, workloadRef: {name: smoke}}]}}`
+	s.ship(t, "v1", values)
+	s.ship(t, "v2", values)
+
+	status := s.release(t).Status
+	if len(status.Checks) != 1 || status.Checks[0].State != v1alpha1.CheckPassed || status.Checks[0].Stage != v1alpha1.StageAfterSwitch {
+		t.Fatalf("the checks are %+v", status.Checks)
+	}
+	for _, item := range s.list(t, "jobs") {
+		var job batchv1.Job
+		into(t, item.Object, &job)
+		if job.Labels[v1alpha1.PinLabel] == "" && job.Spec.Template.Spec.EnableServiceLinks != nil {
+			t.Errorf("Job %s has lost the variables of the Services", job.Name)
+		}
+	}
+	chartParts{shop: s.shop}.awaitField(t, "poddisruptionbudgets", "shop", "status.disruptionsAllowed", int64(1))
+
+	s.allow(t, s.namespace, "release-owner", email("dev"))
+	wantsOutput(t, s.helm.run(t, "uninstall", "shop", "--timeout=1m"), true, []string{"Hook goodbye does not run"})
+	s.awaitNothing(t, "releases", "services", "deployments", "secrets")
+}
+
+func TestTheColorsAndWorkersFollowTheTeamsMetadata(t *testing.T) {
+	s := openWholeChart(t)
+	with := func(metadata string) string {
+		return fmt.Sprintf(`apps: {shop: {minReadySeconds: 1, %s}, api: {%[1]s}}, release: {%s}`, metadata, listsAPI)
+	}
+	const current = `labels: {team: a}, annotations: {contact: a, reloader.stakater.com/auto: "true"}`
+	follows := func(d *appsv1.Deployment) bool {
+		marks := d.Annotations["reloader.stakater.com/auto"] + d.Annotations["meta.helm.sh/release-name"]
+		return d.Labels["team"] == "a" && d.Annotations["contact"] == "a" && d.Labels["old"]+d.Annotations["old"]+marks == ""
+	}
+	s.ship(t, "v1", with(`labels: {old: a}, annotations: {old: a}`))
+	pods := s.pods(t, "blue")
+	s.deploy(t, "v1", with(current))
+	s.awaitDeployment(t, "shop-blue", "follows", follows)
+	s.awaitDeployment(t, "shop-api-active", "follows", follows)
+	if s.release(t).Status.Candidate != nil || !slices.Equal(pods, s.pods(t, "blue")) {
+		t.Errorf("the metadata has changed the Pods, or made a candidate: %s", standing(s.release(t)))
+	}
+
+	s.ship(t, "v2", with(current))
+	s.awaitDeployment(t, "shop-green", "follows", func(d *appsv1.Deployment) bool { return follows(d) && d.Spec.MinReadySeconds == 1 })
+	s.deploy(t, "v3", with(`annotations: {contact: b}`))
+	s.awaitDeployment(t, "shop-blue", "has the metadata of the candidate", func(d *appsv1.Deployment) bool {
+		return d.Annotations["contact"] == "b" && d.Labels["team"] == ""
+	})
+}
+
+func TestARollbackNamesTheStatefulSetThatItLeaves(t *testing.T) {
+	s := openWholeChart(t)
+	const values = webOnly + `, objects: [{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: scheduler},
+		spec: {selector: {matchLabels: {app: scheduler}}, template: {metadata: {labels: {app: scheduler}},
+		spec: {containers: [{name: app, image: "countersign.local/demoapp:{{ .Values.tag }}"}]}}}}]`
+	s.ship(t, "v1", values)
+	s.ship(t, "v2", values)
+	s.rollBack(t)
+	s.awaitWarning(t, "The rollback leaves StatefulSet scheduler on the new version")
+}
+
+func TestAnUninstallSaysWhatKeepsRunning(t *testing.T) {
+	s := openWholeChart(t)
+	s.deploy(t, "v1", `apps: {shop: {strategy: Recreate}}`)
+	s.mustApply(t, "dev", s.object("countersign.dev/v1alpha1", "Release", shopName, fieldsOf{}, fieldsOf{
+		"spec": fieldsOf{"workloadRef": fieldsOf{"name": "shop"}, "observationSeconds": int64(1)},
+	}))
+	s.awaitActive(t, s.voteAtGate(t))
+	wantsOutput(t, s.helm.run(t, "uninstall", "shop"), true, []string{"The Pods of Deployment shop keep running", "kubectl delete release shop"})
+}
+
+// A Deployment with the strategy Recreate gets no colors, but its Service waits like any other.
+func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
+	const release = `noColors: true, release: {workers: [{name: main, workloadRef: {name: shop}}]`
+	const withService = release + `, services: [{name: shop}]}`
+	s := openWholeChart(t)
+	s.ship(t, "v1", `apps: {shop: {strategy: Recreate}}, `+withService)
+	s.awaitReached(t, "shop", "shop:v1")
+
+	s.deploy(t, "v2", `apps: {shop: {port: 9090, strategy: Recreate}}, `+withService, "gets its new ports with the next promotion")
+	s.awaitGate(t)
+	s.wantsReached(t, "shop", "shop:v1")
+	s.awaitActive(t, s.voteAtGate(t))
+	s.awaitReached(t, "shop", "shop:v2")
+	s.rollBack(t)
+	s.awaitReached(t, "shop", "shop:v1")
+
+	t.Log("it can lose its last Service")
+	s.deploy(t, "v3", `apps: {shop: {noService: true, strategy: Recreate}}, `+release+`}`)
+	s.awaitGate(t)
+	s.wantsReached(t, "shop", "shop:v1")
+	s.awaitActive(t, s.voteAtGate(t))
+	s.awaitReached(t, "shop", "no Service")
+
+	t.Log("and get one again, which it gives back at its deletion")
+	s.ship(t, "v4", `apps: {shop: {replicas: 2, strategy: Recreate}}, `+withService)
+	s.awaitReached(t, "shop", "shop:v4 shop:v4")
+	s.deploy(t, "v5", `apps: {shop: {strategy: Recreate}}, `+withService)
+	s.awaitGate(t)
+	s.wantsReached(t, "shop", "shop:v4 shop:v4")
+	output, err := s.tryUpgrade(t, "v5", `name: store, apps: {shop: {strategy: Recreate}}, `+withService)
+	wantsOutput(t, output, err != nil, []string{"You cannot rename Release shop"})
+	if err := s.admin.resource("releases", s.namespace).Delete(within(t), "shop", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the Release is gone", func() string { return strings.Repeat("it exists", len(s.list(t, "releases"))) })
+	s.wantsReached(t, "shop", "shop:v4 shop:v4")
+	if owned := s.countWith(t, "services", v1alpha1.ReleaseLabel); owned > 0 {
+		t.Errorf("%d Services still have the label of the Release", owned)
+	}
+}
+
+func TestTheApplyNamesAWorkerThatOnlyTheReleaseStillHas(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", withAPI)
+	s.deploy(t, "v1", `apps: {shop: {}}, release: {`+listsAPI+`}`, "Release shop still names Deployment api", "no longer has Service api")
+	s.wantsReached(t, "api", "api:v1")
+}
+
+func TestHelmRollsBackToAKeptService(t *testing.T) {
+	s := openWholeChart(t)
+	s.ship(t, "v1", withAPI)
+	s.deploy(t, "v2", webOnly, "The chart no longer has Service api")
+	s.awaitGate(t)
+	wantsOutput(t, s.helm.run(t, "rollback", "shop"), true, []string{"has kept Service api", "helm rollback shop 2 -n " + s.namespace})
+	s.awaitStable(t)
+	s.wantsReached(t, "api", "api:v1")
+}

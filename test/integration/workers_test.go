@@ -1,0 +1,188 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// partTemplate is a Pod template that uses ConfigMap settings. On a simulated node, the version "stuck" never becomes ready.
+func partTemplate(name, version, restartPolicy string) fieldsOf {
+	metadata := fieldsOf{"labels": fieldsOf{"part": name}}
+	if version == "stuck" {
+		metadata["annotations"] = fieldsOf{"local.countersign.dev/unready": "true"}
+	}
+	container := fieldsOf{"name": "app", "image": "countersign.local/worker:" + version, "envFrom": []any{fieldsOf{"configMapRef": fieldsOf{"name": "settings"}}}}
+	return fieldsOf{"metadata": metadata, "spec": fieldsOf{"restartPolicy": restartPolicy, "containers": []any{container}}}
+}
+
+// withWorkers names the objects of applyParts in a Release.
+var withWorkers = all(partsNamed("workers", "mail", "audit"), partsNamed("cronJobs", "invoices"))
+
+// applyParts applies worker mail and CronJob invoices in a version, and worker audit, which never changes.
+func (s *shop) applyParts(t *testing.T, version string) {
+	t.Helper()
+	s.allow(t, s.namespace, "edit", "group:developers")
+	worker := func(name, version, strategy string) fieldsOf {
+		return fieldsOf{"selector": fieldsOf{"matchLabels": fieldsOf{"part": name}}, "strategy": fieldsOf{"type": strategy}, "template": partTemplate(name, version, "Always")}
+	}
+	for _, part := range []struct {
+		apiVersion, kind, name string
+		spec                   fieldsOf
+	}{
+		{"apps/v1", "Deployment", "mail", worker("mail", version, "Recreate")},
+		{"apps/v1", "Deployment", "audit", worker("audit", "v1", "RollingUpdate")},
+		{"batch/v1", "CronJob", "invoices", fieldsOf{"schedule": "0 0 29 2 *", "jobTemplate": fieldsOf{"spec": fieldsOf{"template": partTemplate("invoices", version, "Never")}}}},
+	} {
+		s.mustApply(t, "dev", &unstructured.Unstructured{Object: fieldsOf{
+			"apiVersion": part.apiVersion, "kind": part.kind, "metadata": fieldsOf{"namespace": s.namespace, "name": "shop-" + part.name, "labels": fieldsOf{"part": part.name}}, "spec": part.spec,
+		}})
+	}
+}
+
+// partObject returns the Deployment or CronJob of a part, or nil.
+func (s *shop) partObject(t *testing.T, resource, part string) *unstructured.Unstructured {
+	t.Helper()
+	o, err := s.admin.resource(resource, s.namespace).Get(within(t), v1alpha1.PartName(shopName, part), metav1.GetOptions{})
+	if err != nil {
+		return nil
+	}
+	return o
+}
+
+// partsRun says how mail and invoices differ from a version with a copy of their ConfigMap. It is empty if they do not.
+func (s *shop) partsRun(t *testing.T, version string) string {
+	t.Helper()
+	for resource, part := range map[string]string{"deployments": "mail", "cronjobs": "invoices"} {
+		if got := fmt.Sprint(s.partObject(t, resource, part)); !strings.Contains(got, "worker:"+version) || !strings.Contains(got, ".countersign-copy") {
+			return got + "\n" + standing(s.release(t))
+		}
+	}
+	return ""
+}
+
+func (s *shop) awaitParts(t *testing.T, version string) {
+	t.Helper()
+	eventually(t, "the parts run "+version, func() string { return s.partsRun(t, version) })
+	s.await(t, "the parts are up to date", func(r *v1alpha1.Release) bool {
+		return len(r.Status.Parts) == 3 && !slices.ContainsFunc(r.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate || p.AvailableReplicas < p.Replicas })
+	})
+}
+
+func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.allow(t, s.namespace, "cluster-admin", s.people["bot"].name)
+	if newest { // older releases lack MutatingAdmissionPolicy v1
+		s.mutateHere(t, "apps", "CREATE, UPDATE", defaultsPatch, workloadText("Deployment", "example", "{app: a}", "{app: a}"), "imagePullSecrets")
+	}
+	s.addThirdApprover(t)
+	s.configure(t, "one")
+	release := func(version, parts string, meanwhile func()) string {
+		t.Helper()
+		s.applyParts(t, parts)
+		s.mustApply(t, "dev", s.manifest(t, version, withWorkers))
+		digest := s.awaitTested(t)
+		meanwhile()
+		s.voteConfigured(t, digest)
+		s.awaitActive(t, digest)
+		return digest
+	}
+	first := release("v1", "v1", func() {
+		if s.partObject(t, "deployments", "mail") != nil || s.partObject(t, "cronjobs", "invoices") != nil {
+			t.Error("a part runs before the approval")
+		}
+	})
+	s.awaitParts(t, "v1")
+	s.awaitStable(t)
+	s.awaitDeletionWarning(t, "The workers and CronJobs shop-*-active keep running")
+	auditPod := s.oneOf(t, "pods", ","+v1alpha1.PartLabel+"=audit")
+
+	// An autoscaler sizes a worker, and somebody deletes the CronJob.
+	scale := []byte(`{"spec":{"replicas":2}}`)
+	if _, err := s.people["bot"].resource("deployments", s.namespace).Patch(within(t), "shop-audit", types.MergePatchType, scale, metav1.PatchOptions{}, "scale"); err != nil {
+		t.Fatal(err)
+	}
+	s.delete(t, s.partObject(t, "cronjobs", "invoices"))
+	s.awaitParts(t, "v1")
+
+	second := release("v2", "stuck", func() {
+		if got := s.partsRun(t, "v1"); got != "" {
+			t.Errorf("a part has changed before the approval: %s", got)
+		}
+	})
+	eventually(t, "the parts follow", func() string { return s.partsRun(t, "stuck") })
+	s.await(t, "the observation waits for the worker", func(r *v1alpha1.Release) bool {
+		return strings.Contains(r.Status.WaitingFor, "worker mail to become available") && r.Status.Parts[0].UnreadyTime != nil
+	})
+	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, second); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitActive(t, first)
+	s.awaitParts(t, "v1")
+	replicas, _, _ := unstructured.NestedInt64(s.partObject(t, "deployments", "audit").Object, "spec", "replicas")
+	if _, err := s.admin.resource("pods", s.namespace).Get(within(t), strings.TrimPrefix(auditPod, "pods/"), metav1.GetOptions{}); err != nil || replicas != 2 {
+		t.Errorf("the unchanged worker has %d replicas, want 2. Its first Pod: %v", replicas, err)
+	}
+
+	// The parts outlive a Release that leaves for good, and the next one takes them over.
+	s.askToLeave(t)
+	uid := s.partObject(t, "deployments", "mail").GetUID()
+	s.delete(t, s.manifest(t, "v1"))
+	eventually(t, "the Release is gone", func() string {
+		if rel, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{}); err == nil {
+			return fmt.Sprint(rel.Object["status"])
+		}
+		return ""
+	})
+	for resource, part := range map[string]string{"deployments": "mail", "cronjobs": "invoices"} {
+		if o := s.partObject(t, resource, part); o == nil || o.GetLabels()[v1alpha1.ReleaseLabel] != "" || o.GetOwnerReferences()[0].Kind != "Service" {
+			t.Fatalf("the deleted Release has left %v", o)
+		}
+	}
+	release("v3", "v3", func() {})
+	if s.awaitParts(t, "v3"); s.partObject(t, "deployments", "mail").GetUID() != uid {
+		t.Error("the new Release has replaced the Deployment")
+	}
+
+	s.delete(t, object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: shop-blue, namespace: "+s.namespace+"}")) // the deleted Release has left it
+	s.promote(t, "v4")
+	eventually(t, "the removed parts are gone", func() string {
+		if parts := s.release(t).Status.Parts; len(parts) > 0 || s.partObject(t, "deployments", "mail") != nil || s.partObject(t, "cronjobs", "invoices") != nil {
+			return fmt.Sprint(parts)
+		}
+		return ""
+	})
+}
+
+// Worker mail has the strategy Recreate, so its first Pods wait for the old Pods of its source. Later revisions must not.
+func TestSourceCannotKeepAWorkerAtItsContent(t *testing.T) {
+	together(t)
+	s := openShop(t)
+	s.addThirdApprover(t)
+	s.configure(t, "one")
+	release := func(version string) {
+		t.Helper()
+		s.applyParts(t, version)
+		s.mustApply(t, "dev", s.manifest(t, version, withWorkers))
+		digest := s.awaitTested(t)
+		s.voteConfigured(t, digest)
+		s.awaitActive(t, digest)
+		s.awaitParts(t, version)
+	}
+	release("v1")
+	s.awaitStable(t)
+	// The Deployment in the workloadRef adopts this ReplicaSet, whose Pod never ends.
+	s.mustApply(t, "dev", object(t, transform(workloadText("ReplicaSet", "planted, namespace: "+s.namespace, "{part: mail, planted: x}", "{part: mail, planted: x}"),
+		set("spec.template.metadata.finalizers", []any{"example.com/keep"}))))
+	release("v2")
+}

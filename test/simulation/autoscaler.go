@@ -1,0 +1,47 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import "github.com/countersign/countersign/api/v1alpha1"
+
+const autoscaler = "system:serviceaccount:kube-system:horizontal-pod-autoscaler"
+
+// passing reports whether a phase is short. The autoscaler acts more often in these phases, because
+// it would rarely reach them by chance.
+func passing(p v1alpha1.Phase) bool {
+	return p == v1alpha1.PhaseSwitching || p == v1alpha1.PhaseRollingBack || p == v1alpha1.PhaseDeleting
+}
+
+// autoscale writes spec.replicas of the Release through the scale subresource. The webhook does not
+// see such writes.
+func (s *sim) autoscale() {
+	rel := s.release()
+	if rel == nil {
+		return
+	}
+	rate := 30
+	if passing(rel.Status.Phase) {
+		rate = 800
+	}
+	if !s.parts.autoscaler.chance(rate) {
+		return
+	}
+	next := rel.DeepCopy()
+	next.Spec.Replicas = ptr(int32(1 + s.parts.autoscaler.rng.IntN(4)))
+	if _, err := s.server.update(autoscaler, next); err != nil {
+		s.violate("D03", "the autoscaler cannot scale the Release: %v", err)
+	}
+	s.seen.add("scaled while " + string(rel.Status.Phase))
+}
+
+// sizesAtRest checks I12: the active Deployment has spec.replicas Pods.
+func (s *sim) sizesAtRest(rel *v1alpha1.Release) {
+	a := rel.Status.Active
+	if a == nil {
+		return
+	}
+	if d := s.deployment(a.Color); d != nil && *d.Spec.Replicas != *rel.Spec.Replicas {
+		s.violate("I12", "Deployment %s has %d replicas, want %d", d.Name, *d.Spec.Replicas, *rel.Spec.Replicas)
+	}
+}

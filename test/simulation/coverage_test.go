@@ -1,0 +1,76 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"maps"
+	"slices"
+	"testing"
+)
+
+// reached are the events that must happen in at least one seed. Without them, a run without
+// violations proves little.
+var reached = []string{
+	"promotions", "rollbacks", "rollbacks at the end", "repairs", "overlaps", "cancellations", "crashes", "conflicts", "timeouts", "errors",
+	"takeovers", "writes of deposed leaders", "votes", "withdrawals", "rejections", "vetoes", "expiries", "deletions",
+	"intrusions", "promotions by break-glass", "reviews", "selectors changed by others", "candidates halted", "releases created again", "refused by admission policies", "change freezes", "windows", "promotions under changed policies",
+	"configurations changed", "copies changed by others", "requested rollbacks", "releases deleted with their workloads", "candidates aborted", "candidates retried", "requests refused",
+	"services made deletable", "rollbacks from a ControllerRevision at the end", "revision records changed by others", "restarts",
+	"promotions after a yes", "preconditions without an answer", "preconditions that take back a yes",
+	"candidates scaled to full size", "promotions with a checked number of Pods",
+	"copies of the adopted Deployment", "old Pods deleted", "Pods that terminate slowly", "foreign endpoints",
+	"tags moved", "tags of active images moved", "images that no registry has",
+	"services routed after people created them again", "ports switched by Promote", "ports switched by Rollback", "stalled by PortNotServed", "selectors from Git", "repeated changes of a selector", "syncs", "syncs that revert edits",
+	"scaled while Preparing", "scaled while Testing", "scaled while AwaitingApproval", "scaled while Switching", "scaled while Observing", "scaled while Stable",
+	"scaled while RollingBack", "scaled while Halted", "scaled while Paused", "scaled while Deleting",
+	"scaled to zero while Preparing", "scaled to zero while Observing", "promotions and rollbacks at zero",
+	"lent colors taken back", "observations ended by people",
+	"inconclusive BeforeSwitch", "inconclusive AfterSwitch", "candidates halted while checks were inconclusive",
+	"superseded when halted", "superseded while tested", "superseded while waiting", "superseded with votes",
+	"Pods of steps evicted", "images that return without their author's help",
+	"candidates deployed before their record", "self-tests without an answer",
+	"evictions", "lost nodes", "slow replacement Pods", "sick previous revisions", string(noData), string(networkCut), string(frozen),
+	"automatic rollbacks", "observations passed", "disturbed observations at the end", "rollbacks after the previous revision recovered",
+	"stalled by ChecksUnreachable", "stalled by RollbackImpossible",
+	"rollbacks by an apply", "rollbacks undone", "undos refused too late", "undos refused against a veto", "undos refused for the second time",
+	"Pods ended when RolledBack", "Pods ended when Aborted", "Pods ended when CheckFailed",
+	"steps started", "second steps started", "promotions after steps", "steps in state Failed", "steps in state Unknown", "steps that finish for a stopped candidate",
+	"Deployments of parts written after Promote", "Deployments of parts written after Rollback", "Deployments of parts deleted",
+	"CronJobs of parts written after Promote", "CronJobs of parts written after Rollback", "CronJobs of parts deleted", "Jobs of CronJobs", "CronJobs changed by others",
+	"rollbacks of crashing workers at the end", "rollbacks during a step at the end", "promotions without Services",
+	"old workers deleted", "CronJobs that keep their schedule during an adoption", "rollbacks to a worker from before the Release",
+	"candidates started after their approval", "approvals withdrawn after the start at the end",
+	"returns", "returns with workers",
+	hooksSent, "hooks that complete without a Pod", "hooks deleted: Job", "hooks deleted: ConfigMap", "steps that run a hook",
+	"steps whose hook ConfigMap is deleted", "upgrades with hooks", "upgrades that fail after their hooks", "helm rollbacks",
+	"revisions with the hooks of their upgrade", "failed upgrades at the end", "upgrades of only the hook at the end",
+	"helm rollbacks at the end", "unknown authors after a rollback at the end", "candidates with an object without a receipt",
+	"changes of only a port at the end", budgetsNarrowed, "idle Pods that a budget leaves out", adoptionsExcused,
+	promisesKept, promisesWithheld,
+	workersRouted, "Services moved between a worker and the colors", "new workers started before their promotion",
+}
+
+// rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds. TestVetoEndsThePods
+// also plays the first one in each run.
+var rare = []string{"Pods ended when vetoed", "restarts canceled", "promotions by two people on call"}
+
+func (c *coverage) check(t *testing.T, played uint64) {
+	t.Helper()
+	wanted := reached
+	if played >= 2000 {
+		wanted = slices.Concat(reached, rare)
+	}
+	for _, event := range wanted {
+		if c.events[event] == 0 {
+			t.Errorf("no seed reached event %q", event)
+		}
+	}
+}
+
+func (c *coverage) log(t *testing.T) {
+	t.Helper()
+	for _, event := range slices.Sorted(maps.Keys(c.events)) {
+		t.Logf("%5d seeds reached %s", c.events[event], event)
+	}
+}

@@ -1,0 +1,68 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"context"
+	"testing"
+
+	"github.com/countersign/countersign/controllers/release"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// lateGate passed its last self-test, but fails the test just before each promotion.
+type lateGate struct{ intactGate }
+
+func (lateGate) Try(context.Context) world.SelfTest { return frozenGate{}.State() }
+
+// frozenGate has failed its last self-test.
+type frozenGate struct{ lateGate }
+
+func (frozenGate) State() world.SelfTest {
+	return world.SelfTest{Why: "an admission policy is missing"}
+}
+
+// TestFrozenGate checks that nothing is promoted while the self-test of the admission policies
+// fails.
+func TestFrozenGate(t *testing.T) {
+	var seeds []uint64 // few seeds have a promotion before the faults end
+	for seed := uint64(0); len(seeds) < 2; seed++ {
+		if seed == 100 {
+			t.Fatal("too few seeds have a promotion while the gate is intact")
+		}
+		if promotions(t, seed, intactGate{}) > 0 {
+			seeds = append(seeds, seed)
+		}
+	}
+	for name, gate := range map[string]release.Gate{
+		"sec/53 it fails just before the promotion": lateGate{},
+		"sec/53 it failed earlier":                  frozenGate{},
+		"sec/62 there is no self-test":              nil,
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, seed := range seeds {
+				if promoted := promotions(t, seed, gate); promoted > 0 {
+					t.Errorf("seed %d has %d promotions", seed, promoted)
+				}
+			}
+		})
+	}
+}
+
+func promotions(t *testing.T, seed uint64, gate release.Gate) int {
+	t.Helper()
+	s := newSim(seed)
+	s.gate = gate
+	defer s.stopAll()
+	defer func() {
+		if p := recover(); p != nil {
+			t.Error(asDefect(s, p))
+		}
+	}()
+	s.begin()
+	for range s.weather.steps {
+		s.step()
+	}
+	return s.seen.events["promotions"]
+}

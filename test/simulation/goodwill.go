@@ -1,0 +1,295 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/receipt"
+)
+
+// atRest checks the state of a cluster in which nothing changes any more.
+func (s *sim) atRest() {
+	rel := s.release()
+	if rel == nil || rel.DeletionTimestamp != nil {
+		if rel != nil {
+			s.violate("I17", "the Release still exists after its deletion")
+		}
+		return
+	}
+	s.oracle.votesExplained(rel, &rel.Status)
+	stalled := conditionOf(&rel.Status, v1alpha1.ConditionStalled)
+	s.configAtRest(rel, stalled != nil)
+	s.jobsAtRest(rel)
+	s.recordsAtRest(rel)
+	s.restartsAtRest(rel, stalled != nil)
+	s.sizesAtRest(rel)
+	s.partsAtRest(rel)
+	s.hooksAtRest(rel)
+	s.budgetAtRest(rel)
+	a := rel.Status.Active
+	if a == nil || s.parts.app.colorless {
+		return
+	}
+	for _, ref := range a.Services {
+		svc, _ := s.server.get(serviceKey(ref.Name)).(*corev1.Service)
+		leads := svc != nil && maps.Equal(route(svc), s.oracle.routeOf(ref.Name, &a.RevisionStatus))
+		if svc == nil && !names(rel, ref.Name) {
+			continue // removed from the spec, and then deleted
+		}
+		if !leads && stalled == nil {
+			s.violate("I12", "Service %s does not select %s, and condition Stalled is missing", ref.Name, a.Color)
+		}
+	}
+	d := s.deployment(a.Color)
+	if (d == nil || held(d) != s.oracle.offered[a.Digest].image) && stalled == nil && a.CompletionTime != nil &&
+		conditionOf(&rel.Status, v1alpha1.ConditionReady).Status != "False" {
+		s.violate("I12", "Deployment shop-%s does not have the promoted revision, and condition Stalled is missing", a.Color)
+	}
+}
+
+func (s *sim) deployment(c v1alpha1.Color) *appsv1.Deployment {
+	k := key{kindDeployment, types.NamespacedName{Namespace: namespace, Name: releaseName + "-" + string(c)}}
+	d, _ := s.server.get(k).(*appsv1.Deployment)
+	return d
+}
+
+// fixEverything fixes everything that the operator's messages ask people to fix.
+func (s *sim) fixEverything() {
+	for _, name := range activeServices {
+		if s.server.get(serviceKey(name)) == nil {
+			s.createService(name)
+		}
+	}
+	s.createWorkerService()
+	s.deleteForeign()
+	s.restoreConfig()
+	s.applyBudget()
+	for _, p := range live[*v1alpha1.ApprovalPolicy](s, kindPolicy, nil) {
+		s.must(s.server.remove(policyOwner, keyOf(p), nil))
+	}
+	_, err := s.server.create(policyOwner, s.basePolicy())
+	s.must(err)
+	if s.release() == nil {
+		s.createRelease(dave)
+		return
+	}
+	inStorage(s, s.releaseKey(), func(rel *v1alpha1.Release) {
+		// A person may have withdrawn a forged vote, which leaves its receipt.
+		isGenuine := func(slot string) bool { return !strings.HasPrefix(slot, "forged-") }
+		forged := slices.DeleteFunc(receipt.Slots(rel.Annotations, v1alpha1.ReceiptPrefix), isGenuine)
+		for _, slot := range append(slotsOf(rel), forged...) {
+			if _, honest := s.oracle.votes[slot]; !honest {
+				delete(rel.Annotations, v1alpha1.VotePrefix+slot)
+				delete(rel.Annotations, v1alpha1.ReceiptPrefix+slot)
+			}
+		}
+	})
+}
+
+// promoteHealthy promotes a healthy version with all approvals. The promotion must succeed.
+func (s *sim) promoteHealthy() {
+	image := s.newImage(good)
+	s.apply(image, 0)
+	promoted := func() bool {
+		return s.await(func() bool { s.followAdvice(); s.approveAll(); return s.serves(image) }) && s.serves(image)
+	}
+	if !promoted() && !(s.giveUpRollback() && promoted()) {
+		s.violate("liveness", "a healthy revision with all approvals is not promoted: %s", s.whyNot())
+	}
+	s.rest("after a promotion")
+	if !s.serves(image) {
+		s.violate("liveness", "a healthy revision does not stay active after its promotion: %s", s.whyNot())
+	}
+}
+
+// giveUpRollback withdraws a rollback to an application that never becomes ready again, if the status says
+// so. The operator does not give up by itself, because an author must not be able to end a rollback.
+func (s *sim) giveUpRollback() bool {
+	rel := s.release()
+	if rel == nil || !strings.Contains(rel.Status.WaitingFor, "withdraw the request") {
+		return false
+	}
+	d := s.deployment(rel.Status.Active.Color.Other())
+	if d == nil || d.Status.ReadyReplicas > 0 || !strings.Contains(held(d), unreadyLater) {
+		return false
+	}
+	return s.edit(olga, func(r *v1alpha1.Release) { delete(r.Annotations, v1alpha1.RollbackAnnotation) }) == nil
+}
+
+func (s *sim) whyNot() string {
+	rel := s.release()
+	if rel == nil {
+		return "there is no Release"
+	}
+	out := string(rel.Status.Phase) + ", waiting for " + rel.Status.WaitingFor
+	if c := conditionOf(&rel.Status, v1alpha1.ConditionReady); c != nil {
+		out += ": " + c.Message
+	}
+	return out
+}
+
+// apply changes the Release as dave. If the webhook refuses the change because the recorded authors
+// are invalid, dave deletes the Release and creates it again, as the message says.
+func (s *sim) apply(image string, observe int32) {
+	change := func(rel *v1alpha1.Release) {
+		rel.Spec.Template, rel.Spec.Paused, rel.Spec.MinReadySeconds = s.template(image), false, 0
+		rel.Spec.Checks, rel.Spec.ProgressDeadlineSeconds, rel.Spec.Irreversible = s.checks(), 300, false
+		rel.Spec.Services = s.services()
+		s.newVersion(&rel.Spec)
+		s.deferStart(&rel.Spec)
+		if observe > 0 {
+			rel.Spec.ObservationSeconds = observe
+		}
+	}
+	defer s.retarget(dave, 8080)
+	err := s.deploy(image, change)
+	if err == nil {
+		return
+	}
+	s.logf("the recorded authors are invalid: dave creates the Release again")
+	s.seen.add("releases created again")
+	s.leaveForGood()
+	s.rest("after a deletion")
+	s.createRelease(dave)
+	s.must(s.deploy(image, change))
+}
+
+// followAdvice does what the operator's messages ask people to do.
+func (s *sim) followAdvice() {
+	rel := s.release()
+	if rel == nil {
+		return
+	}
+	stalled := conditionOf(&rel.Status, v1alpha1.ConditionStalled)
+	if stalled != nil && stalled.Reason == v1alpha1.ReasonIrreversible {
+		s.reapplyIrreversible(rel)
+		return
+	}
+	if stalled == nil {
+		return
+	}
+	for _, d := range s.deployments() {
+		switch {
+		case labelled(d):
+		case stalled.Reason == v1alpha1.ReasonSelectorConflict && rel.Status.Active == nil:
+			inStorage(s, serviceKey("shop"), func(svc *corev1.Service) { svc.Spec.Selector = maps.Clone(d.Spec.Selector.MatchLabels) })
+		case stalled.Reason == v1alpha1.ReasonSelectorConflict && strings.Contains(stalled.Message, "Deployment "+d.Name+" "),
+			strings.Contains(stalled.Message, "Deployment "+d.Name+" blocks the copy"),
+			strings.Contains(stalled.Message+rel.Status.WaitingFor, "Deployment "+d.Name+" exists and does not belong"): // a failing revision comes first in Stalled
+			s.must(s.server.remove(intruder, keyOf(d), nil))
+		}
+	}
+}
+
+// reapplyIrreversible decides to replace a failing irreversible revision. A revision that was applied before the
+// failure has to be applied again.
+func (s *sim) reapplyIrreversible(rel *v1alpha1.Release) {
+	since, c := rel.Status.Active.FailureTime, rel.Status.Candidate
+	if since == nil || c == nil || c.StartTime.After(since.Time) || c.ObservedGeneration != rel.Generation {
+		return
+	}
+	s.mustEdit(func(rel *v1alpha1.Release) {
+		rel.Spec.Template.Annotations = map[string]string{"sent": fmt.Sprint(s.steps)}
+	})
+}
+
+// approveAll approves the candidate as every approver.
+func (s *sim) approveAll() {
+	rel := s.release()
+	if rel == nil || onOffer(rel) == "" || rel.Status.Candidate.Halted != nil || rel.Status.Candidate.ObservedGeneration != rel.Generation {
+		return
+	}
+	if rel.ResourceVersion == s.votedAt {
+		return // the webhook would refuse the same votes again
+	}
+	defer func() { s.votedAt = s.release().ResourceVersion }()
+	if forged := v1alpha1.ReviewPrefix + "forged"; len(rel.Status.Reviews) > 0 && rel.Annotations[forged] != "" {
+		// It has the name of alice, so the webhook refuses another review by her and names this one.
+		_ = s.edit(alice, func(r *v1alpha1.Release) { delete(r.Annotations, forged) })
+	}
+	s.review(alice)
+	for _, u := range []user{alice, bob, carol, erin} {
+		slot, _ := s.slotOf(rel, u)
+		if s.release().Annotations[v1alpha1.VotePrefix+slot] != onOffer(rel) {
+			s.cast(u, slot, onOffer(rel))
+		}
+	}
+}
+
+// serves reports whether an image is active, its observation has ended, and the Service has
+// endpoints.
+func (s *sim) serves(image string) bool {
+	rel := s.release()
+	if rel == nil || rel.Status.Active == nil || rel.Status.Phase != v1alpha1.PhaseStable {
+		return false
+	}
+	if main := s.workerNamed(v1alpha1.MainWorker); s.parts.app.colorless {
+		return main != nil && held(main) == named(image) && complete(main)
+	}
+	d := s.deployment(rel.Status.Active.Color)
+	svc, _ := s.server.get(serviceKey("shop")).(*corev1.Service)
+	return d != nil && held(d) == named(image) && svc != nil &&
+		svc.Spec.Selector[v1alpha1.ColorLabel] == string(rel.Status.Active.Color) && s.oracle.served("shop") > 0
+}
+
+func (s *sim) mustEdit(change func(*v1alpha1.Release)) { s.must(s.edit(dave, change)) }
+
+// deleteAtEnd deletes the Release. The application must keep running, unless its Services were deleted too.
+func (s *sim) deleteAtEnd() {
+	uninstall, active := s.rng.IntN(3) == 0, releaseName+"-"+string(s.release().Status.Active.Color)
+	for _, name := range activeServices {
+		if uninstall && s.server.get(serviceKey(name)) != nil {
+			s.must(s.server.remove(intruder, serviceKey(name), nil))
+		}
+	}
+	switch {
+	case s.parts.app.colorless || !uninstall && s.seed%3 == 0:
+		s.leaveForGood()
+	case uninstall:
+		s.must(s.server.remove(dana.name, s.releaseKey(), nil))
+	default:
+		s.deleteAndReturn()
+		return
+	}
+	s.rest("after a deletion")
+	s.clock = s.clock.Add(time.Minute)
+	s.rest("after a deletion")
+	if s.partsLeft(); uninstall || s.parts.app.colorless {
+		s.workloadsDeleted(active)
+		return
+	}
+	if s.oracle.served("shop") == 0 {
+		s.violate("I17", "Service shop has no endpoints after the Release was deleted")
+	}
+	for _, d := range s.deployments() {
+		for _, ref := range referencesOf(d) {
+			if _, there := s.valueOf(ref); !there && s.oracle.configAt[ref] == 0 && d.Name != legacyName { // that one uses originals
+				s.violate("I17", "%s %s was deleted, but the running Deployment %s uses it", ref.Kind, ref.Name, d.Name)
+			}
+		}
+		if labelled(d) && strings.HasPrefix(d.Name, releaseName) {
+			s.violate("I17", "Deployment %s still has the operator's labels", d.Name)
+		}
+	}
+}
+
+// workloadsDeleted checks that the operator deleted all of its Deployments.
+func (s *sim) workloadsDeleted(active string) {
+	s.seen.add("releases deleted with their workloads")
+	for _, d := range s.deployments() {
+		if labelled(d) && strings.HasPrefix(d.Name, releaseName) || d.Name == active {
+			s.violate("I17", "Deployment %s still exists, want it deleted", d.Name)
+		}
+	}
+}

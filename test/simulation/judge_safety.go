@@ -1,0 +1,327 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/world"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// notice is how long the operator may need to notice a change: the longest period of a check, and two steps.
+const notice = 9 * time.Second
+
+// truth records the real health of Pods, and what the operator could see of it. Its times are durations since the
+// beginning, without the jumps of the clock.
+type truth struct {
+	clock   time.Time
+	elapsed time.Duration
+	health  map[string]*health
+	// blindAt is the last time at which the operator could not see.
+	blindAt time.Duration
+	// observed is for how long an operator saw a healthy active revision. wellAt is the last such time, and
+	// unwellAt the last other one.
+	observed, wellAt, unwellAt time.Duration
+	// podsAt is the version of the last change of a Pod. askedInVain is the newest version at which Kubernetes
+	// stopped a Pod that a check asked afterwards.
+	podsAt, askedInVain int64
+	// calmAt is when the faults stopped.
+	calmAt time.Time
+}
+
+// health is the history of an image.
+type health struct {
+	// failed is true once its Pods have failed by their own fault, or have all been missing for too long.
+	failed bool
+	// fault is what all its Pods do wrong now, and since is when that began.
+	fault world.CheckFault
+	since time.Duration
+	// downAt is since when none of its Pods is ready, or zero.
+	downAt time.Time
+}
+
+func (o *oracle) healthOf(image string) *health {
+	if o.health[image] == nil {
+		o.health[image] = &health{}
+	}
+	return o.health[image]
+}
+
+func (o *oracle) examine(image string) *health {
+	h := o.healthOf(image)
+	if fault := o.sim.symptom(image); fault != h.fault {
+		h.fault, h.since, h.failed = fault, o.elapsed, true
+	}
+	return h
+}
+
+// elapse records the time since the last step.
+func (o *oracle) elapse() {
+	s, passed := o.sim, o.sim.clock.Sub(o.clock)
+	o.clock, o.elapsed = s.clock, o.elapsed+passed
+	for _, d := range s.deployments() {
+		o.examine(held(d))
+	}
+	watched, blind := len(s.running()) > 0, s.blindBy(networkCut) || s.blindBy(noData)
+	if blind || !watched {
+		o.blindAt = o.elapsed
+	}
+	rel := s.release()
+	if rel == nil || rel.Status.Active == nil {
+		return
+	}
+	a := rel.Status.Active
+	o.watchWorkers(a, passed)
+	h := o.healthOf(o.offered[a.Digest].image)
+	well := watched && !o.stopped(a.Color) && (len(a.AfterSwitch) == 0 || !blind && h.fault == 0)
+	if well || o.elapsed-o.wellAt < notice || o.wellAt == o.elapsed-passed {
+		o.observed += passed
+	}
+	if well {
+		o.wellAt = o.elapsed
+	}
+	if !h.downAt.IsZero() && s.clock.Sub(h.downAt) > seconds(a.ProgressDeadlineSeconds)-notice {
+		h.failed = true // users get nothing, whoever is at fault
+	}
+	up := s.parts.app.colorless || o.readyPods(a.Color) > 0
+	if up || o.stopped(a.Color) {
+		h.downAt = time.Time{}
+	} else if h.downAt.IsZero() {
+		h.downAt = s.clock.Add(-passed)
+	}
+	if !well || !up {
+		o.unwellAt = o.elapsed
+	}
+}
+
+func (o *oracle) podsIn(c v1alpha1.Color) []*corev1.Pod {
+	return live(o.sim, kindPod, func(p *corev1.Pod) bool {
+		return p.Labels[v1alpha1.ReleaseLabel] == releaseName && p.Labels[v1alpha1.ColorLabel] == string(c) && p.DeletionTimestamp == nil
+	})
+}
+
+func (o *oracle) readyPods(c v1alpha1.Color) (n int32) {
+	for _, p := range o.podsIn(c) {
+		if ready(p) {
+			n++
+		}
+	}
+	return n
+}
+
+func (o *oracle) observePod(r record) {
+	earlierChange := o.podsAt
+	o.podsAt = r.version
+	if facts := o.sim.pods[r.key.Name]; facts != nil && facts.leftAt == 0 && r.after != nil && r.after.GetDeletionTimestamp() != nil {
+		facts.leftAt = r.version
+	}
+	o.previousPodsKept(r, earlierChange)
+}
+
+// previousPodsKept checks I2 and I3 for the replacement of the previous Pods: if the operator ends a ready Pod of the rollback target,
+// the target still has as many ready Pods as the active revision wants. earlierChange is the version of the last write to any Pod.
+func (o *oracle) previousPodsKept(r record, earlierChange int64) {
+	rel := o.sim.release()
+	was, existed := r.before.(*corev1.Pod)
+	if !isOperator(r.actor) || !existed || !ready(was) || was.DeletionTimestamp != nil || rel == nil || rel.Status.Previous == nil {
+		return
+	}
+	previous := rel.Status.Previous
+	active, _ := o.sim.server.get(key{kindDeployment, types.NamespacedName{Namespace: namespace, Name: releaseName + "-" + string(previous.Color.Other())}}).(*appsv1.Deployment)
+	isOfTarget := was.Labels[v1alpha1.ColorLabel] == string(previous.Color) && was.Labels[v1alpha1.RevisionLabel] == previous.RevisionHash
+	if active == nil || !isOfTarget || previous.RestartTime != nil || o.meddled(previous.Color) { // these Pods are broken
+		return
+	}
+	o.sim.seen.add("previous Pods replaced")
+	if rel.Status.Active.Irreversible {
+		o.violateIfKnown("I3", "Pod %s is replaced after an irreversible revision", was.Name)
+	}
+
+	left := int32(0)
+	for _, pod := range o.podsIn(previous.Color) {
+		if ready(pod) && pod.Name != was.Name { // The operator may only have marked it.
+			left++
+		}
+	}
+	version, _ := number(active.ResourceVersion)
+	isOutdated := o.excused(r.actor, earlierChange, kindPod) || o.excused(r.actor, version, kindDeployment)
+	if left < *active.Spec.Replicas && !isOutdated && !o.excused(r.actor, o.editedAt, kindRelease) {
+		o.sim.violate("I3", "Pod %s is deleted, which leaves the rollback target %d of %d ready Pods", was.Name, left, *active.Spec.Replicas)
+	}
+}
+
+// meddled reports whether somebody has changed the Deployment of a color without admission.
+func (o *oracle) meddled(c v1alpha1.Color) bool { return o.tampered[releaseName+"-"+string(c)] > 0 }
+
+// blamed checks I11: only a failure of the revision counts against it. The operator is excused if its cache still had
+// a Pod that Kubernetes had stopped.
+func (o *oracle) blamed(actor string, c v1alpha1.Color, digest, what string) {
+	if image := o.offered[digest].image; !o.healthOf(image).failed && !o.workerFailed(digest) && !o.meddled(c) && !o.excused(actor, o.askedInVain, kindPod) {
+		o.sim.violate("I11", "%s never failed, but %s", image, what)
+	}
+}
+
+// verdicts checks what a new status says about the health of revisions.
+func (o *oracle) verdicts(actor string, was, now *v1alpha1.ReleaseStatus) {
+	for _, c := range now.Checks {
+		if c.State == v1alpha1.CheckInconclusive {
+			o.sim.seen.add("inconclusive " + string(c.Stage))
+		}
+	}
+	if c := conditionOf(now, v1alpha1.ConditionStalled); c != nil {
+		o.sim.seen.add("stalled by " + c.Reason)
+	}
+	if c, had := now.Candidate, was.Candidate; c != nil && c.Halted != nil && had != nil && had.Halted == nil && had.Digest == c.Digest {
+		if c.Halted.Reason == v1alpha1.ReasonCheckFailed {
+			o.blamed(actor, c.Color, c.Digest, "it is halted: "+c.Halted.Message)
+		}
+		if c.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded && checkIs(now, c.Digest, v1alpha1.CheckInconclusive) {
+			o.sim.seen.add("candidates halted while checks were inconclusive")
+		}
+	}
+	a, had := now.Active, was.Active
+	if a == nil {
+		return
+	}
+	if had == nil || had.Digest != a.Digest || !had.StartTime.Equal(&a.StartTime) {
+		o.observed = o.sinceDecision(actor)
+		return
+	}
+	if a.FailureTime != nil && had.FailureTime == nil || a.ObservedSeconds < had.ObservedSeconds && a.Restart.LastNumber() == had.Restart.LastNumber() {
+		o.blamed(actor, a.Color, a.Digest, "its observation starts again: "+now.WaitingFor)
+	}
+	if a.IdleColor == v1alpha1.IdleColorLent && had.IdleColor != a.IdleColor {
+		o.lends(actor, now)
+	}
+	if had.CompletionTime == nil && a.EndedBy != "" {
+		o.endedByPerson(actor, now)
+		return
+	}
+	if had.CompletionTime == nil && a.CompletionTime != nil && a.Failed == "" && !o.givesUp(actor, was, now) {
+		o.verified(actor, a)
+	}
+}
+
+// givesUp reports whether I3 lets an observation end without a result. A newer revision must wait for the color of the
+// previous revision, the whole time of the observation must be over, and the observation must be unable to get a result.
+func (o *oracle) givesUp(actor string, was, now *v1alpha1.ReleaseStatus) bool {
+	a := now.Active
+	if !o.hasNewer(actor, now) || was.Previous == nil || o.sim.clock.Before(a.StartTime.Add(seconds(a.ObservationSeconds))) {
+		return false
+	}
+	// A part with an unreadyTime can still fail the revision, so the observation can get a result.
+	lacksPods := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.AvailableReplicas < p.Replicas })
+	undecided := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.UnreadyTime != nil })
+	return checkIs(now, a.Digest, v1alpha1.CheckInconclusive) || lacksPods && !undecided
+}
+
+// hasNewer reports whether people have written another revision than the active one. A spec with a fault has no candidate,
+// so the spec that the operator read, its ConfigMaps and Secrets, and the ports in the manifests decide.
+func (o *oracle) hasNewer(actor string, now *v1alpha1.ReleaseStatus) bool {
+	active, read := now.Active.Digest, o.sim.operatorNamed(actor).run.read
+	if now.Candidate != nil || o.offered[active].content != contentOf(read.Spec) || !maps.Equal(o.offered[active].ports, o.offeredPorts(actor, &read.Spec)) {
+		return true
+	}
+	return slices.ContainsFunc([]v1alpha1.ConfigRef{settings, password}, func(ref v1alpha1.ConfigRef) bool {
+		value, _ := o.sim.valueOf(ref)
+		return value != o.promoted[active].config[ref.Name] || o.excused(actor, o.configAt[ref], configKind(ref.Kind))
+	})
+}
+
+// sinceDecision returns how long ago an operator read the state on which it decided.
+func (o *oracle) sinceDecision(actor string) time.Duration {
+	return o.elapsed - o.sim.operatorNamed(actor).run.began
+}
+
+// verified checks I3: a revision passes its observation only after an operator saw it healthy for that long.
+func (o *oracle) verified(actor string, a *v1alpha1.ActiveStatus) {
+	o.sim.seen.add("observations passed")
+	o.systemTested(a)
+	o.workersVerified(a)
+	image := o.offered[a.Digest].image
+	if o.meddled(a.Color) {
+		return
+	}
+	if want := seconds(a.ObservationSeconds); o.observed < want-time.Second {
+		o.sim.violate("I3", "%s is verified after %s of observation, want %s", image, o.observed, want)
+	}
+	if o.elapsed-o.wellAt > notice+o.sinceDecision(actor) {
+		o.sim.violate("I3", "%s is verified, but nobody has seen it healthy for %s", image, o.elapsed-o.wellAt)
+	}
+}
+
+// automatic checks I11 for an automatic rollback: the active revision has failed, and the target is better.
+func (o *oracle) automatic(actor string, a *v1alpha1.ActiveStatus, sw *v1alpha1.SwitchStatus) {
+	o.sim.seen.add("automatic rollbacks")
+	o.blamed(actor, a.Color, a.Digest, "it is rolled back: "+sw.Message)
+	if o.sim.parts.app.colorless || o.meddled(a.Color) || o.meddled(sw.To.Color) {
+		return
+	}
+	image := o.offered[sw.To.Digest].image
+	h, known := o.healthOf(image), o.elapsed-o.sinceDecision(actor)-notice
+	checked := len(a.AfterSwitch)+len(sw.To.AfterSwitch) > 0 && o.blindAt < known && !o.sim.blindBy(networkCut) // a cut can begin in this step
+	// Without an answer from the active Pods, the operator's network can be why the target is silent.
+	visible := h.fault != world.NoAnswer || len(a.AfterSwitch) > 0 && o.unwellAt < known || o.steadyPods(a.Color)
+	if h.fault != 0 && h.since < known && checked && visible && h.fault != world.Refused {
+		o.sim.violate("I11", "epoch %d rolls back to %s, which has had fault %d for %s", sw.Epoch, image, h.fault, o.elapsed-h.since)
+	}
+	d := o.sim.deployment(a.Color)
+	if version, _ := number(d.ResourceVersion); o.excused(actor, o.podsAt, kindPod) || o.excused(actor, version, kindDeployment) {
+		return
+	}
+	if has, needs := o.readyPods(sw.To.Color), min(o.readyPods(a.Color), d.Status.ReadyReplicas, *d.Spec.Replicas); has == 0 || has < needs*3/4 {
+		o.sim.violate("I11", "epoch %d rolls back from %d ready Pods to %d", sw.Epoch, needs, has)
+	}
+}
+
+// steadyPods reports whether all Pods of a color have been ready since they started, as far as the model knows.
+func (o *oracle) steadyPods(c v1alpha1.Color) bool {
+	pods := o.podsIn(c)
+	for _, p := range pods {
+		if !ready(p) || o.sim.pods[p.Name].wasUnready {
+			return false
+		}
+	}
+	return len(pods) > 0
+}
+
+// endWithin is how long the Pods of a stopped revision may keep running with the default delay.
+const endWithin = 30 * time.Second
+
+// stoppedPodsEnd checks I2 when there are no faults: the Pods of a failed, aborted or vetoed revision end soon.
+func (o *oracle) stoppedPodsEnd(rel *v1alpha1.Release) {
+	s, c := o.sim, rel.Status.Candidate
+	if !s.calm || c == nil || rel.DeletionTimestamp != nil {
+		return
+	}
+	var since time.Time
+	why := "vetoed"
+	if c.Halted != nil {
+		since, why = c.Halted.Time.Time, c.Halted.Reason
+	} else if c.Digest != "" && (question{policies: live[*v1alpha1.ApprovalPolicy](s, kindPolicy, nil), votes: o.votes, digest: c.Digest}).veto() != "" && c.VetoTime != nil {
+		since = c.VetoTime.Time
+	}
+	d := s.deployment(c.Color)
+	if previous := rel.Status.Previous; previous != nil && previous.Color == c.Color {
+		return // somebody stopped an apply of the rollback target
+	}
+	if since.IsZero() || d == nil || !labelled(d) || d.Spec.Template.Labels[v1alpha1.RevisionLabel] != c.RevisionHash {
+		return
+	}
+	if by, _ := o.use(d, record{}); by != "" || rel.Status.Switch.InFlight() || len(s.running()) == 0 {
+		o.calmAt = s.clock // somebody keeps the traffic there
+	}
+	switch pods := o.podsIn(c.Color); {
+	case len(pods) == 0:
+		s.seen.add("Pods ended when " + why)
+	case min(s.clock.Sub(since), s.clock.Sub(o.calmAt)) > endWithin:
+		s.violate("I2", "Pod %s still runs %s after its revision was stopped (%s)", pods[0].Name, s.clock.Sub(since), why)
+	}
+}

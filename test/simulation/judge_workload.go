@@ -1,0 +1,186 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+func (o *oracle) observeDeployment(r record) {
+	if r.verb != verbStatus {
+		o.templateAt = r.version
+	}
+	if isPart(r.key.Name) {
+		o.observePart(r)
+		return
+	}
+	if !isOperator(r.actor) {
+		if !isController(r.actor) {
+			o.tampered[r.key.Name] = r.version
+		}
+		return
+	}
+	if d, is := r.after.(*appsv1.Deployment); is && (r.before == nil || harmOf(r.before.(*appsv1.Deployment), r) == changeOfTemplate) {
+		defer func() { o.ownTemplate[d.Name] = &d.Spec.Template }()
+	}
+	if o.podsStart(r); r.before == nil {
+		if rel := o.sim.release(); rel != nil && rel.Status.Candidate == nil {
+			o.sim.seen.add("candidates deployed before their record")
+		}
+		return
+	}
+	was := r.before.(*appsv1.Deployment)
+	if was.Name == legacyName {
+		o.legacyKept(r)
+		return
+	}
+	harm := harmOf(was, r)
+	if harm == changeOfTemplate && o.restartOnly(was, r.after.(*appsv1.Deployment)) {
+		return
+	}
+	if harm == scalingToZero && o.readZero(r.actor) {
+		return
+	}
+	if harm == changeOfTemplate {
+		o.goesOn()
+	}
+	if harm == "" {
+		return
+	}
+	if by, version := o.use(was, r); by != "" && !o.excused(r.actor, version, kindService) && !o.excused(r.actor, version, kindSlice) {
+		o.sim.violate("I2", "%s of Deployment %s, although %s", harm, was.Name, by)
+	}
+	o.rollbackTargetKept(was, r, harm)
+}
+
+const changeOfTemplate, scalingToZero = "change of the template", "scaling to zero"
+
+// harmOf returns how a write affects the Pods of a Deployment, or an empty string.
+func harmOf(was *appsv1.Deployment, r record) string {
+	if r.after == nil {
+		return "deletion"
+	}
+	now := r.after.(*appsv1.Deployment)
+	switch {
+	case !equality.Semantic.DeepEqual(was.Spec.Template, now.Spec.Template):
+		return changeOfTemplate
+	case *now.Spec.Replicas == 0 && *was.Spec.Replicas > 0:
+		return scalingToZero
+	}
+	return ""
+}
+
+// use returns which Service uses a Deployment. foreign is the version at which another writer last
+// changed that Service's selector.
+func (o *oracle) use(d *appsv1.Deployment, r record) (by string, foreign int64) {
+	for _, name := range activeServices {
+		svc, _ := o.sim.server.get(serviceKey(name)).(*corev1.Service)
+		if svc == nil || !o.led(svc) || !labelled(svc) && o.excused(r.actor, o.editedAt, kindRelease) {
+			continue
+		}
+		// A selector without a color uses only existing Pods.
+		exact := svc.Spec.Selector[v1alpha1.ColorLabel] != ""
+		if matches(svc.Spec.Selector, d.Spec.Template.Labels) && (exact || d.Status.ReadyReplicas > 0) {
+			return fmt.Sprintf("Service %s selects its Pods", name), o.foreign[name]
+		}
+		if o.endpointsOf(name, d.Name) > 0 {
+			return fmt.Sprintf("Service %s has endpoints of its Pods", name), o.foreign[name]
+		}
+	}
+	return "", 0
+}
+
+// led reports whether the Release controls the selector of a Service.
+func (o *oracle) led(svc *corev1.Service) bool {
+	rel := o.sim.release()
+	return labelled(svc) || rel != nil && names(rel, svc.Name)
+}
+
+// endpointsOf returns how many endpoints of a Service are existing Pods of a Deployment.
+func (o *oracle) endpointsOf(service, deployment string) (n int) {
+	for _, slice := range live[*discoveryv1.EndpointSlice](o.sim, kindSlice, nil) {
+		if slice.Labels[discoveryv1.LabelServiceName] != service || isForeign(slice) {
+			continue
+		}
+		for _, ep := range slice.Endpoints {
+			pod := key{kindPod, types.NamespacedName{Namespace: namespace, Name: ep.TargetRef.Name}}
+			if *ep.Conditions.Ready && strings.HasPrefix(ep.TargetRef.Name, deployment+"-") && o.sim.server.get(pod) != nil {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// rollbackTargetKept checks I3: the rollback target stays unchanged during the observation. It does
+// not read the target from the status, because the operator clears it there before it overwrites
+// the Deployment.
+func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, r record, harm string) {
+	rel := o.sim.release()
+	if rel == nil || rel.DeletionTimestamp != nil {
+		return
+	}
+	st := rel.Status
+	if st.Active == nil || st.Active.CompletionTime != nil {
+		return
+	}
+	former := o.promoted[o.free]
+	if former == nil || d.Name != releaseName+"-"+string(former.to.Color) {
+		return
+	}
+	if held(d) != former.image || o.putsBack(d, r) {
+		return // another writer has already changed it
+	}
+	if st.Active.IdleColor == v1alpha1.IdleColorLent {
+		return // lends has judged that
+	}
+	o.sim.violate("I3", "%s of Deployment %s, which is the rollback target while %s is observed", harm, d.Name, st.Active.Color)
+}
+
+// putsBack reports whether a write restores the operator's own template, after a write without admission has changed
+// more than its image. A rollback needs that write. A valid number of a restart is no change.
+func (o *oracle) putsBack(d *appsv1.Deployment, r record) bool {
+	own := o.ownTemplate[d.Name]
+	now, exists := r.after.(*appsv1.Deployment)
+	if own == nil || !exists || *now.Spec.Replicas == 0 && *d.Spec.Replicas > 0 {
+		return false
+	}
+	content := func(t *corev1.PodTemplateSpec) *corev1.PodTemplateSpec {
+		t = t.DeepCopy()
+		delete(t.Annotations, v1alpha1.WrittenAnnotation)
+		if v1alpha1.ParseNumber(t.Annotations[v1alpha1.RestartsAnnotation]) > 0 {
+			delete(t.Annotations, v1alpha1.RestartsAnnotation)
+		}
+		return t
+	}
+	number := d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]
+	forged := !equality.Semantic.DeepEqual(own.Spec, d.Spec.Template.Spec) ||
+		number != own.Annotations[v1alpha1.RestartsAnnotation] && number != "" && v1alpha1.ParseNumber(number) == 0
+	return forged && equality.Semantic.DeepEqual(content(own), content(&now.Spec.Template))
+}
+
+// afterStep checks the state of the cluster after each step.
+func (o *oracle) afterStep() {
+	rel := o.sim.release()
+	if rel == nil {
+		return
+	}
+	o.partsFollow(rel)
+	o.unapprovedPodsEnd(rel)
+	if o.stoppedPodsEnd(rel); rel.Status.Active == nil {
+		return
+	}
+	if o.promoted[rel.Status.Active.Digest] == nil {
+		o.sim.violate("I1", "%s is active, but was never promoted", rel.Status.Active.Digest)
+	}
+	o.runsAsApproved(rel.Status.Active)
+}

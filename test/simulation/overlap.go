@@ -1,0 +1,52 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"maps"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+func selectsBoth(svc *corev1.Service) bool {
+	return maps.Equal(route(svc), map[string]string{v1alpha1.ReleaseLabel: releaseName, v1alpha1.RoutableLabel: "true"})
+}
+
+// routesTo reports whether a Service selects a color, alone or with the other one.
+func routesTo(svc *corev1.Service, c v1alpha1.Color) bool {
+	return svc.Spec.Selector[v1alpha1.ColorLabel] == string(c) || selectsBoth(svc)
+}
+
+// keepsActive reports whether a switch selects the revision that is active already.
+func (c *commitment) keepsActive() bool {
+	return c.reason == v1alpha1.SwitchRepair || c.reason == v1alpha1.SwitchJoin || c.reason == v1alpha1.SwitchEndOverlap
+}
+
+// overlaps checks I4: a Service selects both colors only if both run promoted revisions. That of
+// the target is checked like in any other switch.
+func (o *oracle) overlaps(r record, c *commitment) {
+	if c.overlap == 0 {
+		o.sim.violate("I4", "epoch %d has no overlap, but Service %s selects both colors", c.epoch, r.key.Name)
+	}
+	from := o.promoted[c.active]
+	if from == nil {
+		o.sim.violate("I4", "Service %s selects both colors, but %s was never promoted", r.key.Name, c.active)
+		return
+	}
+	name := releaseName + "-" + string(c.to.Color.Other())
+	if d := o.sim.deployment(c.to.Color.Other()); (d == nil || held(d) != from.image) && !o.excused(r.actor, o.tampered[name], kindDeployment) {
+		o.sim.violate("I4", "Service %s selects both colors, but %s does not run %s", r.key.Name, name, from.image)
+	}
+}
+
+// overlapEnds checks that an overlap takes the time that people approved, unless somebody deletes the
+// Release.
+func (o *oracle) overlapEnds(rel *v1alpha1.Release, c *commitment) {
+	was := rel.Status.Switch
+	if rel.DeletionTimestamp == nil && (was == nil || was.PatchTime == nil || c.at.Before(was.PatchTime.Add(time.Duration(was.OverlapSeconds)*time.Second))) {
+		o.sim.violate("I4", "epoch %d ends the overlap of %+v too early", c.epoch, was)
+	}
+}

@@ -1,0 +1,139 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// leaveForGood deletes the Release after dana has asked that this ends the protection. She asked while the webhook answered.
+func (s *sim) leaveForGood() {
+	inStorage(s, s.releaseKey(), func(rel *v1alpha1.Release) {
+		annotate(rel, v1alpha1.LeaveAnnotation, "true")
+		annotate(rel, v1alpha1.LeaveAnnotation+v1alpha1.RequesterSuffix, dana.name)
+	})
+	s.must(s.server.remove(dana.name, s.releaseKey(), nil))
+}
+
+func leaves(rel *v1alpha1.Release) bool { return rel.Annotations[v1alpha1.LeaveAnnotation] != "" }
+
+// deleteAndReturn prunes the Release, as a pipeline does after a mistake in Git, and creates it again. In some
+// simulations, the pipeline prunes it once more at some point of its return.
+func (s *sim) deleteAndReturn() {
+	was, image := s.release(), s.oracle.offered[activeIn(s.release())].image
+	serving := append(s.partObjects(), s.deployment(was.Status.Active.Color))
+	for _, ref := range was.Status.Active.Services {
+		if svc := s.server.get(serviceKey(ref.Name)); svc != nil {
+			serving = append(serving, svc)
+		}
+	}
+	prune := func() {
+		s.must(s.server.remove(argocd.name, s.releaseKey(), nil))
+		s.rest("after a deletion")
+		s.clock = s.clock.Add(time.Minute)
+		s.rest("after a deletion")
+		s.staysProtected(serving, was.Status.Active.Color)
+	}
+	create := func() {
+		s.must(s.create(dave, &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: releaseName}, Spec: *was.Spec.DeepCopy()}))
+	}
+	prune()
+	if steps := s.rng.IntN(16); steps < 8 {
+		create()
+		for range steps {
+			s.calmStep()
+		}
+		prune()
+	}
+	create()
+	s.expect("the return of a deleted Release", func(st *v1alpha1.ReleaseStatus) bool { return st.Active != nil })
+	s.rest("after a return")
+	if now := s.oracle.offered[activeIn(s.release())].image; now != image || was.Status.Candidate == nil && s.release().Status.Candidate != nil {
+		s.violate("I17", "the Release returns to %s, want %s without a candidate: %s", now, image, s.whyNot())
+	}
+	for _, o := range append(s.partObjects(), s.deployment(was.Status.Active.Color)) {
+		if slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind == "Service" }) {
+			s.violate("I17", "%s would still end with a Service after its Release has returned", keyOf(o))
+		}
+	}
+	if len(s.partObjects()) > 0 {
+		s.seen.add("returns with workers")
+	}
+	s.promoteHealthy()
+}
+
+// staysProtected checks I17 after a deletion by a pipeline. What served is unchanged and has the labels that protect it,
+// the ReleaseIndex has its Services, and nothing else of the Release can start a Pod.
+func (s *sim) staysProtected(serving []client.Object, active v1alpha1.Color) {
+	index := s.server.get(indexKey).(*v1alpha1.ReleaseIndex)
+	for _, was := range serving {
+		now := s.server.get(keyOf(was))
+		if !isOurs(now) || now.GetUID() != was.GetUID() {
+			s.violate("I17", "%s is no longer protected after the deletion of its Release", keyOf(was))
+		}
+		svc, is := now.(*corev1.Service)
+		if is && (!maps.Equal(route(svc), route(was.(*corev1.Service))) || !deletable(svc) && index.Promoted[svc.Name] != releaseName) {
+			s.violate("I17", "Service %s selects %v, and the ReleaseIndex has %v", svc.Name, svc.Spec.Selector, index.Promoted)
+		}
+		if !is && !slices.ContainsFunc(now.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind == "Service" }) {
+			s.violate("I17", "%s would not end with the Services", keyOf(now))
+		}
+	}
+	if d := s.deployment(active.Other()); d != nil && labelled(d) {
+		s.violate("I17", "the idle Deployment %s outlives its Release", d.Name)
+	}
+	if s.oracle.served("shop") == 0 {
+		s.violate("I17", "Service shop has no endpoints after the Release was deleted")
+	}
+}
+
+// deleted records which revision a Release leaves protected.
+func (o *oracle) deleted(rel *v1alpha1.Release) {
+	if leaves(rel) {
+		o.left = nil
+	} else if c := o.promoted[activeIn(rel)]; c != nil {
+		o.left = c
+		o.leftPrevious = o.promoted[o.free]
+	}
+}
+
+// leftEpoch is the largest epoch of the Services that a deleted Release has left. Its successor continues from there.
+func (o *oracle) leftEpoch() (last int64) {
+	for _, name := range activeServices {
+		if svc, _ := o.sim.server.get(serviceKey(name)).(*corev1.Service); svc != nil && o.left != nil && labelled(svc) {
+			epoch, _ := number(epochText(svc))
+			last = max(last, epoch)
+		}
+	}
+	return last
+}
+
+// returns checks I1: no administrator confirms a restore here, so a Release can only return to the revision that was
+// active when somebody deleted it. Its new digest stands for that revision from now on.
+func (o *oracle) returns(sw *v1alpha1.SwitchStatus) {
+	d := o.sim.deployment(sw.To.Color)
+	if o.left == nil || sw.To.Color != o.left.to.Color || d == nil || held(d) != o.left.image {
+		o.sim.violate("I1", "epoch %d restores %s, which no deleted Release has left", sw.Epoch, sw.To.Color)
+	}
+	same := o.everOffered[o.left.to.Digest]
+	o.offered[sw.To.Digest], o.everOffered[sw.To.Digest] = same, same
+}
+
+// hasReturned makes the revisions of the deleted Release the active and the previous revision of the new one.
+func (o *oracle) hasReturned(c *commitment) {
+	o.promoted[c.to.Digest] = c
+	o.left = nil
+	if previous := o.leftPrevious; previous != nil {
+		o.free = previous.to.Digest
+		o.promoted[o.free] = previous
+		o.offered[o.free] = o.everOffered[o.free]
+	}
+}

@@ -1,0 +1,39 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// lingers reports whether a deleted Pod still runs. In some simulations, a Pod needs minutes to
+// terminate and answers requests until then.
+func (s *sim) lingers(p *corev1.Pod) bool {
+	facts := s.pods[p.Name]
+	if facts.endsAt.IsZero() {
+		facts.endsAt = s.clock
+		if s.parts.slow.chance(400) {
+			s.seen.add("Pods that terminate slowly")
+			facts.endsAt = s.clock.Add(time.Duration(1+s.parts.slow.rng.IntN(600)) * time.Second)
+		}
+	}
+	return s.clock.Before(facts.endsAt)
+}
+
+// leftBehind checks I1: no Pod of another revision runs in the color that a switch selects. It
+// would get traffic while no other Pod is ready.
+func (o *oracle) leftBehind(c *commitment) {
+	name := releaseName + "-" + string(c.to.Color)
+	if _, changed := o.tampered[name]; changed {
+		return // by somebody who bypasses admission and can do so at any time
+	}
+	for _, p := range live[*corev1.Pod](o.sim, kindPod, nil) {
+		if led := p.Labels[v1alpha1.ReleaseLabel] == releaseName && p.Labels[v1alpha1.ColorLabel] == string(c.to.Color); led && (imageOf(p) != c.image || o.sim.movedOn(p, o.offered[c.to.Digest].runs)) {
+			o.sim.violate("I1", "epoch %d switches to %s, but its Pod %s still runs %s", c.epoch, c.to.Color, p.Name, p.Spec.Containers[0].Image)
+		}
+	}
+}

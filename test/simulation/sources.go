@@ -1,0 +1,130 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/webhook"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// sourcePrefix begins the name of a Deployment or CronJob in the workloadRef of a part.
+const sourcePrefix = "source-"
+
+func isSource(k key) bool {
+	return (k.kind == kindDeployment || k.kind == kindCronJob) && strings.HasPrefix(k.Name, sourcePrefix)
+}
+
+// addManifest gives one version of a part a name of its own. So the oracle knows the content of each spec, however
+// far the caches of the operator lag behind.
+func (s *sim) addManifest(part string, o client.Object) *v1alpha1.WorkloadRef {
+	manifests := s.parts.app.manifests
+	o.SetNamespace(namespace)
+	o.SetName(fmt.Sprintf("%s%s-%d", sourcePrefix, part, len(manifests)))
+	manifests[o.GetName()] = o
+	return &v1alpha1.WorkloadRef{Name: o.GetName()}
+}
+
+// applySources creates the objects that the parts of a spec name. Like Helm, it creates them before the Release changes.
+func (s *sim) applySources(u user, spec *v1alpha1.ReleaseSpec) {
+	s.listWorkerService(spec)
+	for _, ref := range spec.References() {
+		manifest := s.parts.app.manifests[ref.Name]
+		if manifest == nil || s.server.get(keyOf(manifest)) != nil {
+			continue
+		}
+		o := manifest.DeepCopyObject().(client.Object)
+		setDefaults(o)
+		_, err := s.server.create(u.name, s.admitWorkload(u, nil, o))
+		s.must(err)
+	}
+}
+
+// admitWorkload returns a Deployment or CronJob as the real webhook changed it. before is nil for a new object.
+func (s *sim) admitWorkload(u user, before, after client.Object) client.Object {
+	if s.server.get(indexKey) == nil {
+		return after // the webhook records nothing yet
+	}
+	req := admissionRequest(s, u, before, after)
+	req.Kind.Kind = kindOf(after).String()
+	handler := webhook.DeploymentWebhook{Live: s.handler.Live, Reader: s.handler.Reader, Signer: s.signer, Logins: s.handler.Logins, Cluster: clusterID}
+	admitted, err := decodeAs(kindOf(after), s.patched(req.Object.Raw, handler.Handle(context.Background(), req)))
+	s.must(err)
+	return admitted
+}
+
+// settleSources reports that Kubernetes has seen the Deployments of workers. The model starts no Pods for them, and
+// only one that ran before the Release has a ReplicaSet.
+func (s *sim) settleSources() {
+	for _, d := range live(s, kindDeployment, func(d *appsv1.Deployment) bool {
+		return d.Status.ObservedGeneration < d.Generation && isSource(keyOf(d))
+	}) {
+		if s.replicaSetOf(d.Name) != nil {
+			s.followTemplate(d)
+		}
+		next := d.DeepCopy()
+		next.Status.ObservedGeneration = d.Generation
+		_, err := s.server.updateStatus("deployment-controller", next)
+		s.must(err)
+	}
+}
+
+// fullSpec is a spec with the content of the manifests that its parts name. The judges do not use the operator's package
+// resolved, so that they find its mistakes.
+type fullSpec struct {
+	v1alpha1.ReleaseSpec
+	Workers  []fullWorker
+	CronJobs []fullCronJob
+}
+
+type fullWorker struct {
+	v1alpha1.Worker
+	Template corev1.PodTemplateSpec
+	Strategy appsv1.DeploymentStrategy
+}
+
+type fullCronJob struct {
+	v1alpha1.CronJob
+	Spec batchv1.CronJobSpec
+}
+
+// resolved returns a copy of a spec with the content of the manifests that its parts name.
+func (s *sim) resolved(spec *v1alpha1.ReleaseSpec) *fullSpec {
+	full := &fullSpec{ReleaseSpec: *spec.DeepCopy()}
+	for _, w := range full.ReleaseSpec.Workers {
+		d := s.parts.app.manifests[w.WorkloadRef.Name].(*appsv1.Deployment)
+		w.Replicas = cmp.Or(w.Replicas, ptr(int32(1)))
+		full.Workers = append(full.Workers, fullWorker{Worker: w, Template: d.Spec.Template, Strategy: d.Spec.Strategy})
+	}
+	for _, c := range full.ReleaseSpec.CronJobs {
+		manifest := s.parts.app.manifests[c.WorkloadRef.Name].(*batchv1.CronJob)
+		full.CronJobs = append(full.CronJobs, fullCronJob{CronJob: c, Spec: manifest.Spec})
+	}
+	return full
+}
+
+// observeSource checks I19: the operator neither changes the content of a source, nor deletes it.
+func (o *oracle) observeSource(r record) {
+	if !isOperator(r.actor) {
+		return
+	}
+	if r.before == nil || r.after == nil {
+		o.sim.violate("I19", "the operator creates or deletes %s", r.key)
+	}
+	if o.sim.replicaSetOf(r.key.Name) != nil {
+		o.legacyKept(r)
+	}
+	was, _ := contentIn(r.before)
+	if now, _ := contentIn(r.after); now != was {
+		o.sim.violate("I19", "the operator changes %s from %s to %s", r.key, was, now)
+	}
+}

@@ -1,0 +1,68 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// catchUp updates the cache, with a different delay for each kind.
+func (o *operator) catchUp() {
+	for k := range kindCount {
+		switch {
+		case (k == kindConfigMap || k == kindSecret) && !o.sim.hasConfig() && len(o.sim.oracle.commitsInGit) == 0:
+		case k == kindJob && !o.sim.hasJobs(), k == kindCronJob && !o.sim.parts.app.on:
+		case k == kindReplicaSet, k == kindAudit: // the operator has no cache of them
+		case k == kindIndex: // keepIndex already delays it
+			o.cache.advance(k, -1)
+		case o.sim.calm || !o.sim.chance(o.sim.weather.lag):
+			o.cache.advance(k, -1)
+		case o.sim.rng.IntN(2) == 0:
+			o.cache.advance(k, 1+o.sim.rng.IntN(3))
+		}
+	}
+}
+
+// notified queues the Release for the same changes as SetupWithManager does.
+func (o *operator) notified(r record) {
+	o.hooks.notified(r)
+	if o.concerns(r.before) || o.concerns(r.after) {
+		o.queue.pending = true
+	}
+}
+
+func (o *operator) concerns(obj client.Object) bool {
+	if obj == nil {
+		return false
+	}
+	ours := obj.GetLabels()[v1alpha1.ReleaseLabel] == releaseName || obj.GetLabels()[v1alpha1.TemplateOfLabel] == releaseName
+	switch kindOf(obj) {
+	case kindRelease, kindPolicy, kindIndex, kindBudget:
+		return true
+	case kindConfigMap, kindSecret:
+		isUsed := slices.Contains([]string{settings.Name, password.Name, hookSettings.Name}, obj.GetName())
+		return ours || isUsed || storesHook(obj) || obj.GetLabels()[v1alpha1.AttestationLabel] != ""
+	case kindSlice:
+		rel, _ := o.cache.get(o.sim.releaseKey()).(*v1alpha1.Release)
+		return ours || isForeign(obj) && rel != nil && names(rel, obj.GetLabels()[discoveryv1.LabelServiceName])
+	case kindService:
+		rel, _ := o.cache.get(o.sim.releaseKey()).(*v1alpha1.Release)
+		return ours || rel != nil && names(rel, obj.GetName())
+	}
+	return ours
+}
+
+// names reports whether a spec names a Service, as an active or a preview Service.
+func names(rel *v1alpha1.Release, service string) bool {
+	for _, s := range rel.Spec.Services {
+		if s.Name == service || s.PreviewServiceName() == service {
+			return true
+		}
+	}
+	return false
+}
