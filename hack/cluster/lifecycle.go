@@ -62,10 +62,10 @@ func installCommand() *cobra.Command {
 		Use: "install PROGRAM...", Short: "Install the programs of a test that this machine lacks",
 		RunE: func(cmd *cobra.Command, programs []string) error {
 			if withNode && local.BestForm() == local.Real {
-				programs = local.WithNode(programs...)
+				programs = build.WithNode(programs...)
 			}
-			err := local.EnsurePrograms(cmd.Context(), os.Stderr, programs...)
-			if optional && errors.Is(err, local.ErrMissing) {
+			err := build.EnsurePrograms(cmd.Context(), os.Stderr, programs...)
+			if optional && errors.Is(err, build.ErrMissing) {
 				fmt.Fprintln(os.Stderr, "Some tests will not run, because", err)
 				return nil
 			}

@@ -2,10 +2,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package build builds the programs of a local cluster from pinned Go modules, or installs
-// Kubernetes from conda-forge. It caches them by version, so that only the first start takes long.
+// them from packages. It caches them by version, so that only the first start takes long.
+//
+// It imports no Kubernetes library, because `make demo` runs it while those are still compiling.
 package build
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -33,22 +37,27 @@ const (
 	Real                    // also containerd, runc and the CNI plugins
 )
 
+// CanRunContainers reports whether this process can use the set Real, which needs root on Linux.
+func CanRunContainers() bool { return runtime.GOOS == "linux" && os.Geteuid() == 0 }
+
 // Binaries are the programs of a cluster.
 type Binaries struct {
 	Dir string
 	// Kubernetes is the release of the programs.
 	Kubernetes Kubernetes
-	// otherDir has the programs of a release other than Newest, and otherNames lists them.
-	otherDir   string
-	otherNames []string
+	// elsewhere has the directory of each program that is not in Dir.
+	elsewhere map[string]string
 }
 
 // Path returns the path of a program.
 func (b Binaries) Path(name string) string {
-	if slices.Contains(b.otherNames, name) {
-		return filepath.Join(b.otherDir, name)
+	return filepath.Join(cmp.Or(b.elsewhere[name], b.Dir), name)
+}
+
+func (b Binaries) use(dir string, programs []string) {
+	for _, name := range programs {
+		b.elsewhere[name] = dir
 	}
-	return filepath.Join(b.Dir, name)
 }
 
 // target is one call of go install.
@@ -115,27 +124,31 @@ func Ensure(ctx context.Context, set Set, release Kubernetes, out io.Writer) (Bi
 	if err != nil {
 		return Binaries{}, err
 	}
-	b, wanted := Binaries{Dir: filepath.Join(dir, "bin"), Kubernetes: Newest}, set.targets()
+	b := Binaries{Dir: filepath.Join(dir, "bin"), Kubernetes: Newest, elsewhere: map[string]string{}}
 	switch release {
 	case "", Newest:
-	case Packaged:
+	case Packaged, Demo:
 		packaged := condaPackaged()
-		if b.otherDir = packaged.ensure(ctx, out); b.otherDir != "" {
-			b.Kubernetes, b.otherNames = Packaged, packaged.programs
-			wanted = slices.DeleteFunc(wanted, func(t target) bool { return t.module == "kube" })
+		installed := packaged.ensure(ctx, out)
+		if installed != "" {
+			b.Kubernetes = release
+			b.use(installed, packaged.programs)
 		}
 	case Oldest:
 		if set == Real {
 			return b, errors.New("the oldest Kubernetes has no kubelet here; use --form fake")
 		}
-		if b.otherDir, err = ensureOldest(ctx, sources, out); err != nil {
+		b.Kubernetes = Oldest
+		if err := b.useOldest(ctx, sources, out); err != nil {
 			return b, err
 		}
-		b.Kubernetes, b.otherNames = Oldest, controlPlaneNames
 	default:
-		return b, fmt.Errorf("%s is %q, want %s, %s or %s", KubernetesVariable, release, Newest, Packaged, Oldest)
+		return b, fmt.Errorf("%s is %q, want %s, %s, %s or %s", KubernetesVariable, release, Packaged, Demo, Newest, Oldest)
 	}
-	return b, ensure(ctx, sources, dir, wanted, out)
+	for _, p := range prebuiltFor(set, b.Kubernetes) {
+		b.usePrebuilt(ctx, p, out)
+	}
+	return b, ensure(ctx, sources, dir, b.remaining(set.targets()), out)
 }
 
 func (s Set) targets() (wanted []target) {
@@ -147,10 +160,12 @@ func (s Set) targets() (wanted []target) {
 	return wanted
 }
 
-// ensureOldest returns the directory with the control plane of the oldest supported release.
-func ensureOldest(ctx context.Context, sources string, out io.Writer) (string, error) {
-	if dir := condaOldest.ensure(ctx, out); dir != "" {
-		return dir, nil
+// useOldest selects the control plane of the oldest supported release. Only its package includes kubectl.
+func (b Binaries) useOldest(ctx context.Context, sources string, out io.Writer) error {
+	installed := condaOldest.ensure(ctx, out)
+	if installed != "" {
+		b.use(installed, condaOldest.programs)
+		return nil
 	}
 	const version = "k8s.io/component-base/version."
 	wanted := []target{{
@@ -161,15 +176,23 @@ func ensureOldest(ctx context.Context, sources string, out io.Writer) (string, e
 	}}
 	dir, err := versionDir(sources, OldestVersion, wanted, "oldest/*")
 	if err != nil {
-		return "", err
+		return err
 	}
-	return filepath.Join(dir, "bin"), ensure(ctx, sources, dir, wanted, out)
+	b.use(filepath.Join(dir, "bin"), controlPlaneNames)
+	return ensure(ctx, sources, dir, wanted, out)
 }
 
 func ensure(ctx context.Context, sources, dir string, wanted []target, out io.Writer) error {
 	b := Binaries{Dir: filepath.Join(dir, "bin")}
 	if !slices.ContainsFunc(wanted, b.lacks) {
 		return nil
+	}
+	// This can ask a question, so it comes before the long builds.
+	compilesRunc := slices.ContainsFunc(wanted, func(t target) bool { return t.name == "runc" && b.lacks(t) })
+	if compilesRunc {
+		if err := EnsurePrograms(ctx, out, "gcc", "pkg-config", "libseccomp"); err != nil {
+			return err
+		}
 	}
 	if err := os.MkdirAll(b.Dir, 0o755); err != nil {
 		return err
@@ -200,21 +223,26 @@ func (b Binaries) lacks(t target) bool {
 // build installs into a temporary directory and then renames the files, so that the cache never has
 // incomplete programs.
 func (b Binaries) build(ctx context.Context, sources string, t target, out io.Writer) error {
-	fmt.Fprintf(out, "building %s\n", t.name)
+	title := t.name
+	if t.module == "runtime" { // packages may have replaced some of its programs
+		title = strings.Join(t.makes, ", ")
+	}
+	fmt.Fprintln(out, "building", title)
 	start := time.Now()
 	aside, err := os.MkdirTemp(filepath.Dir(b.Dir), "building-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(aside)
-	args := append([]string{"install", "-trimpath", "-buildvcs=false"}, t.flags...)
+	args := append([]string{"install", "-mod=readonly", "-trimpath", "-buildvcs=false"}, t.flags...)
 	if len(t.flags) == 0 || t.flags[0] != "-ldflags" {
 		args = append(args, "-ldflags", "-s -w")
 	}
 	cmd := exec.CommandContext(ctx, "go", append(args, t.pkgs...)...)
 	cmd.Dir = filepath.Join(sources, t.module)
-	cmd.Env = append(os.Environ(), append(t.env, "GOBIN="+aside, "GOFLAGS=-mod=readonly", "GOWORK=off", "GOOS=", "GOARCH=")...)
-	stop := tick(ctx, out, t.name, start)
+	cmd.Env = append(os.Environ(), append(t.env, "GOBIN="+aside, "GOWORK=off", "GOOS=", "GOARCH=")...)
+	stop := Heartbeat(out, func() string { return "  still building " + strings.Fields(t.name)[0] })
+	prefetch(ctx, cmd, t.pkgs)
 	output, err := cmd.CombinedOutput()
 	stop()
 	if err != nil {
@@ -222,6 +250,14 @@ func (b Binaries) build(ctx context.Context, sources string, t target, out io.Wr
 	}
 	fmt.Fprintf(out, "built %s in %s\n", strings.Join(t.makes, ", "), time.Since(start).Round(time.Second))
 	return b.publish(aside, t)
+}
+
+// prefetch downloads the modules that a go command will need. That command would download only GOMAXPROCS of them at a time.
+func prefetch(ctx context.Context, install *exec.Cmd, pkgs []string) {
+	list := exec.CommandContext(ctx, "go", append([]string{"list", "-deps"}, pkgs...)...)
+	list.Dir = install.Dir
+	list.Env = append(install.Environ(), "GOMAXPROCS=16")
+	_ = list.Run() // the build reports the same error
 }
 
 func (b Binaries) publish(aside string, t target) error {
@@ -251,22 +287,4 @@ func (b Binaries) linkKubernetes() error {
 		}
 	}
 	return nil
-}
-
-// tick prints a message every 30 seconds while a build runs.
-func tick(ctx context.Context, out io.Writer, name string, start time.Time) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	go func() {
-		t := time.NewTicker(30 * time.Second)
-		defer t.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-t.C:
-				fmt.Fprintf(out, "  still building %s (%s)\n", strings.Fields(name)[0], time.Since(start).Round(time.Second))
-			}
-		}
-	}()
-	return cancel
 }

@@ -111,6 +111,58 @@ func TestInstallFromConda(t *testing.T) {
 	}
 }
 
+func TestPackagesReplaceSourceBuilds(t *testing.T) {
+	const containerd = "containerd containerd-shim-runc-v2 ctr"
+	const everything = "etcd kube " + containerd + " bridge loopback host-local runc"
+	for name, c := range map[string]struct {
+		release             Kubernetes
+		installer, compiled string
+	}{
+		"demo":                {Demo, "true", "kube " + containerd},
+		"packaged":            {Packaged, "true", "etcd kube " + containerd},
+		"newest":              {Newest, "true", everything},
+		"failed installation": {Demo, "false", everything},
+	} {
+		t.Run(name, func(t *testing.T) {
+			useInstaller(t, c.installer)
+			b := Binaries{Dir: t.TempDir(), elsewhere: map[string]string{}}
+			for _, p := range prebuiltFor(Real, c.release) {
+				b.usePrebuilt(t.Context(), p, io.Discard)
+			}
+			var programs, pkgs []string
+			for _, target := range b.remaining(Real.targets()) {
+				programs = append(programs, target.makes...)
+				pkgs = append(pkgs, target.pkgs...)
+			}
+			if strings.Join(programs, " ") != c.compiled || len(pkgs) != len(programs) {
+				t.Errorf("compiles %v from %v, want %s", programs, pkgs, c.compiled)
+			}
+		})
+	}
+}
+
+func TestCompiledProgramIsNotInstalled(t *testing.T) {
+	useInstaller(t, "true")
+	b := Binaries{Dir: t.TempDir(), elsewhere: map[string]string{}}
+	if err := os.WriteFile(b.Path("runc"), nil, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	b.usePrebuilt(t.Context(), prebuiltRunc, io.Discard)
+	if prebuiltRunc.isInstalled() {
+		t.Error("the installer ran, although the cache has a compiled runc")
+	}
+}
+
+// useInstaller gives the test an empty cache, and a shell script in place of micromamba.
+func useInstaller(t *testing.T, script string) {
+	path := t.TempDir()
+	t.Setenv("PATH", path)
+	t.Setenv("COUNTERSIGN_CACHE", t.TempDir())
+	if err := os.WriteFile(filepath.Join(path, "micromamba"), []byte("#!/bin/sh\n"+script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestLockWaits(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "lock")
 	unlock, err := Lock(t.Context(), file, io.Discard)

@@ -60,6 +60,15 @@ func Sources() (string, error) {
 	return "", errors.New("cannot find hack/cluster; run this command inside the repository")
 }
 
+// Root returns the root directory of the repository that [Sources] finds.
+func Root() (string, error) {
+	sources, err := Sources()
+	if err != nil {
+		return "", err
+	}
+	return filepath.Join(sources, "..", ".."), nil
+}
+
 // WriteBin writes a file into directory bin of the repository, which git ignores, and returns its
 // path. The directory gets the owner of the repository, who can then replace the file after a run
 // under sudo.

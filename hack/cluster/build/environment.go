@@ -17,14 +17,24 @@ import (
 	"time"
 )
 
+// These are the entries of an environmentDir. The marker exists once the installation has succeeded.
+const (
+	environmentPrefix = "env"
+	environmentMarker = "complete"
+)
+
+func environmentDir(packages ...string) (string, error) {
+	cache, err := CacheDir()
+	return filepath.Join(cache, fmt.Sprintf("conda-forge-%.6x", sha256.Sum256([]byte(strings.Join(packages, " "))))), err
+}
+
 // CondaEnvironment installs packages such as vault=2.0.1 from conda-forge into the cache, and returns the prefix of that
 // environment. Use it for programs that need libraries or other files beside them.
 func CondaEnvironment(ctx context.Context, out io.Writer, packages ...string) (string, error) {
-	cache, err := CacheDir()
+	dir, err := environmentDir(packages...)
 	if err != nil {
 		return "", err
 	}
-	dir := filepath.Join(cache, fmt.Sprintf("conda-forge-%.6x", sha256.Sum256([]byte(strings.Join(packages, " ")))))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
@@ -34,8 +44,8 @@ func CondaEnvironment(ctx context.Context, out io.Writer, packages ...string) (s
 	}
 	defer unlock()
 
-	prefix := filepath.Join(dir, "env")
-	marker := filepath.Join(dir, "complete")
+	prefix := filepath.Join(dir, environmentPrefix)
+	marker := filepath.Join(dir, environmentMarker)
 	if _, err := os.Stat(marker); err == nil {
 		return prefix, nil
 	}
@@ -47,6 +57,7 @@ func CondaEnvironment(ctx context.Context, out io.Writer, packages ...string) (s
 	if err := os.RemoveAll(prefix); err != nil {
 		return "", err
 	}
+	fmt.Fprintf(out, "installing %s from conda-forge\n", strings.Join(packages, ", "))
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	args := append([]string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}, packages...)

@@ -27,17 +27,28 @@ const (
 	// Packaged is a supported release from conda-forge, which installs in seconds. Ensure uses Newest
 	// if it cannot install it.
 	Packaged Kubernetes = "packaged"
+	// Demo is Packaged with etcd from conda-forge, which shortens the first `make demo`. Tests avoid it:
+	// that etcd is too old for the API server's watch cache and streaming lists, which are disabled.
+	Demo Kubernetes = "demo"
 	// Oldest is the control plane of the oldest supported minor release. It comes from conda-forge
-	// if possible, and is compiled otherwise. kubectl is the newest one.
+	// if possible, and is compiled otherwise.
 	Oldest Kubernetes = "oldest"
 )
 
-// KubernetesVariable is the environment variable that selects the release. Its default is Newest.
+// KubernetesVariable is the environment variable that selects the release. Its default is Packaged.
 const KubernetesVariable = "COUNTERSIGN_KUBERNETES"
 
 // SelectedKubernetes returns the release that KubernetesVariable selects.
 func SelectedKubernetes() Kubernetes {
-	return cmp.Or(Kubernetes(os.Getenv(KubernetesVariable)), Newest)
+	return cmp.Or(Kubernetes(os.Getenv(KubernetesVariable)), Packaged)
+}
+
+// DemoKubernetes is [SelectedKubernetes] for `make demo`.
+func DemoKubernetes() Kubernetes {
+	if selected := SelectedKubernetes(); selected != Packaged {
+		return selected
+	}
+	return Demo
 }
 
 var controlPlaneNames = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"}
@@ -49,10 +60,14 @@ type condaRelease struct {
 	programs []string
 }
 
-var condaOldest = condaRelease{"1.32.3", []string{"kubernetes-server"}, controlPlaneNames}
+func condaControlPlane(version string) condaRelease {
+	return condaRelease{version, []string{"kubernetes-server", "kubernetes-client"}, append([]string{"kubectl"}, controlPlaneNames...)}
+}
+
+var condaOldest = condaControlPlane("1.32.3")
 
 func condaPackaged() condaRelease {
-	r := condaRelease{"1.34.3", []string{"kubernetes-server", "kubernetes-client"}, append([]string{"kubectl"}, controlPlaneNames...)}
+	r := condaControlPlane("1.34.3")
 	if runtime.GOOS == "linux" {
 		r.packages, r.programs = append(r.packages, "kubernetes-node"), kubernetesNames
 	}

@@ -90,7 +90,7 @@ func (c *Cluster) Kubectl() string { return c.bin.Path("kubectl") }
 // Config returns the client configuration of a user. It works inside and outside the cluster's
 // network.
 func (c *Cluster) Config(user string) (*rest.Config, error) {
-	cfg, err := configFor(c.kube, user)
+	cfg, err := ConfigFor(c.kube, user)
 	if err != nil {
 		return nil, err
 	}

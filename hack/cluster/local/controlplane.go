@@ -37,8 +37,11 @@ type Options struct {
 	// annotation local.countersign.dev/unready.
 	FakeNodes int
 	// Oldest starts the control plane of the oldest supported release. Otherwise $COUNTERSIGN_KUBERNETES
-	// selects the release, which defaults to the newest one.
+	// selects the release, which defaults to the packaged one.
 	Oldest bool
+	// MutatingAdmissionPolicies enables that API on a release where it is still beta. See
+	// [ControlPlane.MutatingAdmissionPolicyVersion].
+	MutatingAdmissionPolicies bool
 	// APIServerArgs are additional arguments of the API server. They override the default ones.
 	APIServerArgs []string
 	// Progress gets a line for each step and for each program that has to be built. It may be nil.
@@ -207,12 +210,25 @@ func (c *ControlPlane) Dir() string { return c.dir }
 // Kubectl returns the path of kubectl.
 func (c *ControlPlane) Kubectl() string { return c.bin.Path("kubectl") }
 
+// MutatingAdmissionPolicyVersion returns the version of admissionregistration.k8s.io that serves
+// MutatingAdmissionPolicies: "v1", "v1beta1", or "" if they are unavailable.
+func (c *ControlPlane) MutatingAdmissionPolicyVersion() string {
+	switch {
+	case c.bin.Kubernetes == build.Newest:
+		return "v1"
+	case c.bin.Kubernetes != build.Oldest && c.opts.MutatingAdmissionPolicies:
+		return "v1beta1"
+	default:
+		return ""
+	}
+}
+
 // CA returns the certificate of the cluster's certificate authority in PEM.
 func (c *ControlPlane) CA() []byte { return c.ca.PEM() }
 
 // Config returns the client configuration of a person or of "admin", without a rate limit.
 func (c *ControlPlane) Config(user string) (*rest.Config, error) {
-	return configFor(c.Kubeconfig(), user)
+	return ConfigFor(c.Kubeconfig(), user)
 }
 
 // ServiceAccountConfig returns the client configuration of a ServiceAccount, with a new token.

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 )
 
@@ -94,6 +95,18 @@ func TestServiceAccountConfig(t *testing.T) {
 	}
 	if got := whoami(t, cfg).Username; got != "system:serviceaccount:default:robot" {
 		t.Errorf("username is %q", got)
+	}
+}
+
+func TestMutatingAdmissionPoliciesAreServed(t *testing.T) {
+	c := start(t, Options{MutatingAdmissionPolicies: true})
+	if c.bin.Kubernetes == build.Oldest {
+		t.Skip("the oldest release has only the alpha API")
+	}
+	admin := kubernetes.NewForConfigOrDie(configOf(t, c, identity.Admin))
+	path := "/apis/admissionregistration.k8s.io/" + c.MutatingAdmissionPolicyVersion() + "/mutatingadmissionpolicies"
+	if _, err := admin.RESTClient().Get().AbsPath(path).DoRaw(t.Context()); err != nil {
+		t.Errorf("GET %s: %v", path, err)
 	}
 }
 

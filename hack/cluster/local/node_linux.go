@@ -198,5 +198,5 @@ func (n *node) writeContainerdFiles() error {
 	if err := writeJSON(n.ownFile("cni/10-pods.conflist"), n.podNetwork()); err != nil {
 		return err
 	}
-	return os.WriteFile(n.ownFile("containerd.toml"), []byte(containerdConfig(n.bin.Dir, n.ownFile("cni"))), 0o600)
+	return os.WriteFile(n.ownFile("containerd.toml"), []byte(containerdConfig(n.bin, n.ownFile("cni"))), 0o600)
 }

@@ -6,11 +6,13 @@ package local
 import (
 	"fmt"
 	"path/filepath"
+
+	"github.com/countersign/countersign/hack/cluster/build"
 )
 
 // containerdConfig disables plugins that some machines do not support, or that a cluster does not
 // need.
-func containerdConfig(bin, cni string) string {
+func containerdConfig(bin build.Binaries, cni string) string {
 	return fmt.Sprintf(`version = 3
 root = %q
 state = %q
@@ -44,7 +46,7 @@ disabled_plugins = [
         BinaryName = %q
         SystemdCgroup = false
 `, filepath.Join(runDir, "work", "containerd"), filepath.Join(runDir, "containerd"), containerdSocket,
-		pauseImage, bin, cni, filepath.Join(bin, "runc"))
+		pauseImage, filepath.Dir(bin.Path("bridge")), cni, bin.Path("runc"))
 }
 
 // podNetwork returns the CNI configuration. All Pods of a node are on one bridge. Their default route goes to

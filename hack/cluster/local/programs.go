@@ -73,6 +73,14 @@ func (c *ControlPlane) startAPIServer(context.Context) error {
 		"--audit-log-maxsize=0", // one file, so that tests can count requests
 		"--profiling=false",
 	}
+	if c.bin.Kubernetes == build.Demo {
+		// The API server cannot request watch progress from this etcd. Lists would time out waiting for the watch
+		// cache, and watches that begin with the current state, such as kwok's, would fail.
+		args = append(args, "--watch-cache=false", "--feature-gates=WatchList=false")
+	}
+	if c.MutatingAdmissionPolicyVersion() == "v1beta1" {
+		args = append(args, "--feature-gates=MutatingAdmissionPolicy=true", "--runtime-config=admissionregistration.k8s.io/v1beta1=true")
+	}
 	return c.run("kube-apiserver", append(args, c.opts.APIServerArgs...)...)
 }
 

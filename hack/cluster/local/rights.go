@@ -98,8 +98,8 @@ func AddContext(kubeconfig, name, token string) error {
 	return identity.WriteKubeconfig(cfg, kubeconfig)
 }
 
-// configFor returns the client configuration of a context in a kubeconfig.
-func configFor(kubeconfig, context string) (*rest.Config, error) {
+// ConfigFor returns the client configuration of a context in a kubeconfig.
+func ConfigFor(kubeconfig, context string) (*rest.Config, error) {
 	cfg, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(
 		&clientcmd.ClientConfigLoadingRules{ExplicitPath: kubeconfig},
 		&clientcmd.ConfigOverrides{CurrentContext: context}).ClientConfig()

@@ -91,6 +91,11 @@ func buildImages(ctx context.Context, sources, dir string) error {
 	if err != nil {
 		return err
 	}
+	return BuildDemoImages(ctx, sources, filepath.Join(dir, "demoapp.tar"))
+}
+
+// BuildDemoImages writes an archive with every version of the demo application. sources is the directory hack/cluster.
+func BuildDemoImages(ctx context.Context, sources, archive string) error {
 	var demo []image.Image
 	for _, v := range demoVersions {
 		demo = append(demo, image.Image{Ref: DemoImage(v), Env: []string{"VERSION=" + v}})
@@ -98,7 +103,7 @@ func buildImages(ctx context.Context, sources, dir string) error {
 	// The output of helm create cannot set variables, so another port needs another image.
 	demo = append(demo, image.Image{Ref: DemoImage("v3-9090"), Env: []string{"VERSION=v3", "ADDRESS=:9090"}})
 	demo = append(demo, image.Image{Ref: DemoImage("v3-crash"), Env: []string{"VERSION=v3", "WORKER_CRASHES=true"}})
-	return BuildImage(ctx, sources, "./images/demoapp", filepath.Join(dir, "demoapp.tar"), demo...)
+	return BuildImage(ctx, sources, "./images/demoapp", archive, demo...)
 }
 
 // buildAddons writes the archives of the images in addons.yaml.

@@ -57,6 +57,7 @@ func (s *state) bringUp(ctx context.Context, report *os.File) (*ControlPlane, er
 		return StartControlPlane(ctx, opts)
 	}
 	opts.binaries = build.Real
+	opts.MutatingAdmissionPolicies = true
 	return s.bringUpReal(ctx, opts)
 }
 

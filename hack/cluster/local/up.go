@@ -13,7 +13,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"time"
 
@@ -24,7 +23,7 @@ import (
 type UpOptions struct {
 	Name       string           // defaults to DefaultName
 	Form       Form             // defaults to Real, and to Fake if the real node cannot start
-	Kubernetes build.Kubernetes // defaults to $COUNTERSIGN_KUBERNETES, and then to the newest
+	Kubernetes build.Kubernetes // defaults to $COUNTERSIGN_KUBERNETES, and then to the packaged release
 	Nodes      int              // defaults to 1; several real nodes also get DNS and NetworkPolicies
 	Progress   io.Writer        // may be nil
 }
@@ -108,7 +107,7 @@ func awaitReady(ctx context.Context, name string) error {
 
 // BestForm returns Real for root on Linux, and Fake otherwise.
 func BestForm() Form {
-	if runtime.GOOS == "linux" && os.Geteuid() == 0 {
+	if build.CanRunContainers() {
 		return Real
 	}
 	return Fake
@@ -163,7 +162,7 @@ func Build(ctx context.Context, form Form, release build.Kubernetes, progress io
 		if BestForm() != Real {
 			return build.Binaries{}, errors.New("containers need root on Linux")
 		}
-		if err := EnsurePrograms(ctx, progress, WithNode()...); err != nil {
+		if err := build.EnsurePrograms(ctx, progress, build.WithNode()...); err != nil {
 			return build.Binaries{}, err
 		}
 	}
@@ -178,11 +177,8 @@ func (s *state) start(ctx context.Context, progress io.Writer) error {
 		return err
 	}
 	program := s.file("cluster")
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", program, ".") // the flags of the images, to share their cache
-	cmd.Dir = sources
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build hack/cluster: %w\n%s", err, out)
+	if err := build.Program(ctx, sources, ".", program); err != nil {
+		return err
 	}
 	if s.Form == Real {
 		fmt.Fprintln(progress, "building the images")

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/hack/cluster/image"
-	"github.com/countersign/countersign/test/framework"
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/spf13/cobra"
 )
 
@@ -32,7 +32,7 @@ func main() {
 		Use: "image", Short: "Write the operator's image and its software bill of materials", Args: cobra.NoArgs,
 		SilenceUsage: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			root, err := framework.Root()
+			root, err := build.Root()
 			if err != nil {
 				return err
 			}
@@ -40,7 +40,7 @@ func main() {
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "dist", "directory for countersign-image.tar and countersign.cdx.json")
-	cmd.Flags().StringVar(&ref, "ref", framework.Image, "name and tag of the image; the tag is its version")
+	cmd.Flags().StringVar(&ref, "ref", "countersign.local/operator:v1", "name and tag of the image; the tag is its version")
 	if err := cmd.ExecuteContext(context.Background()); err != nil {
 		os.Exit(1)
 	}

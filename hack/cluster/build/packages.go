@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package local
+package build
 
 import (
 	"bufio"
@@ -17,8 +17,6 @@ import (
 	"strings"
 
 	"golang.org/x/term"
-
-	"github.com/countersign/countersign/hack/cluster/build"
 )
 
 // source says how to get a program that Go cannot build.
@@ -53,7 +51,7 @@ var packageOf = map[string]source{
 
 // WithNode adds the programs that a real node needs.
 func WithNode(programs ...string) []string {
-	return append([]string{"ip", "iptables", "nft", "conntrack", "gcc", "pkg-config", "libseccomp"}, programs...)
+	return append([]string{"ip", "iptables", "nft", "conntrack"}, programs...)
 }
 
 // ErrMissing means that a person has to install some programs.
@@ -63,7 +61,7 @@ var ErrMissing = errors.New("this machine lacks")
 // can run here, and asks first if a terminal can answer. If programs remain missing, it returns ErrMissing. A program from conda-forge
 // goes into bin/NAME of the repository, and onto the PATH of this process.
 func EnsurePrograms(ctx context.Context, progress io.Writer, programs ...string) error {
-	dir, err := build.Sources()
+	dir, err := Sources()
 	if err != nil {
 		return err
 	}
@@ -88,6 +86,7 @@ func ensurePrograms(ctx context.Context, progress io.Writer, bin string, program
 		line := strings.Join(possible, " && ")
 		fmt.Fprintf(progress, "This machine lacks %s. The next step runs:\n  %s\n", strings.Join(missing, ", "), line)
 		if !term.IsTerminal(int(os.Stdin.Fd())) || agrees(ctx, progress) {
+			fmt.Fprintln(progress, "installing", strings.Join(missing, ", "))
 			cmd := exec.CommandContext(ctx, "/bin/sh", "-c", line)
 			cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
 			if out, err := cmd.CombinedOutput(); err != nil {
