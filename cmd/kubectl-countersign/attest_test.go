@@ -33,6 +33,9 @@ var attestedDigest = strings.Repeat("3", 64)
 
 // pipeline enters a checkout with one commit of Alice, and with the files attest.key and attest.pub.
 func pipeline(t *testing.T, key crypto.Signer) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("git is not installed")
+	}
 	t.Chdir(t.TempDir())
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	private, _ := x509.MarshalPKCS8PrivateKey(key)

@@ -20,7 +20,6 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
-	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -36,6 +35,7 @@ const (
 // tester is the part of a test that a model needs, so that property tests can use models too.
 type tester interface {
 	Helper()
+	Name() string
 	Errorf(string, ...any)
 	Fatalf(string, ...any)
 }
@@ -130,6 +130,8 @@ type model struct {
 	did      []string
 	reported []string
 	promoted map[string]bool
+	// decisions counts the calls of examine.
+	decisions uint32
 	// offered has the image of each part that the spec had for a digest.
 	offered map[string]map[world.PartID]string
 }
@@ -175,6 +177,8 @@ type service struct {
 	version            int
 	endpoints          world.Endpoints
 	others             int
+	// manifestSelector is the selector that its authors wrote.
+	manifestSelector map[string]string
 	// record has the ports of its manifest, as the webhook writes them. changes says who wrote them.
 	record  string
 	changes []configcopy.Change
@@ -364,10 +368,6 @@ func (w *model) observe() world.World {
 	w.place()
 	w.follow()
 	rel, spec := w.resolveSpec()
-	specHash, err := digest.SpecHash(rel.Spec)
-	if err != nil {
-		w.t.Fatalf("revision: %v", err)
-	}
 	s := world.World{
 		Now:     w.now,
 		Release: *rel,
@@ -385,7 +385,7 @@ func (w *model) observe() world.World {
 			Cluster:        "c1",
 			CheckResults:   slices.Clone(w.results),
 		},
-		Newest: world.Newest{Spec: spec, SpecHash: specHash, SpecProblems: slices.Clone(w.problems)},
+		Newest: world.Newest{Spec: spec, SpecHash: hashSpec(rel.Spec), SpecProblems: slices.Clone(w.problems)},
 		Permission: world.Permission{
 			Policies:           slices.Clone(w.policies),
 			Authors:            w.authors,
@@ -446,7 +446,7 @@ func (w *model) observe() world.World {
 // history returns who changed the ports. Unless a test says otherwise, dev has created the Service.
 func (svc *service) history() []configcopy.Change {
 	if len(svc.changes) == 0 {
-		return []configcopy.Change{{Hash: servicespec.Hash(svc.ports), Authors: []string{"dev"}}}
+		return []configcopy.Change{{Hash: hashPorts(svc.ports), Authors: []string{"dev"}}}
 	}
 	return svc.changes
 }
@@ -477,10 +477,7 @@ func (w *model) asRead(m *color, name string) world.Deployment {
 	if !m.exists && !m.leaving {
 		return out
 	}
-	hash, err := digest.TemplateHash(m.template)
-	if err != nil {
-		w.t.Fatalf("template hash: %v", err)
-	}
+	hash := hashTemplate(m.template)
 	out.Exists, out.Foreign, out.ResourceVersion, out.Generation = m.exists, m.foreign, fmt.Sprint(m.version), m.generation()
 	out.RevisionHash, out.Template, out.TemplateHash = m.revision, *m.template.DeepCopy(), hash
 	out.Restarts = v1alpha1.ParseNumber(m.template.Annotations[v1alpha1.RestartsAnnotation])

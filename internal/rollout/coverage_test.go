@@ -11,6 +11,7 @@ import (
 	"go/token"
 	"os"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,6 +31,7 @@ type covered struct {
 var coverage = covered{reasons: map[string]bool{}, notices: map[string]bool{}}
 
 func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // The live heap is small, so the default would collect all the time.
 	code := m.Run()
 	coverage.report(&code)
 	os.Exit(code)

@@ -6,10 +6,13 @@ package rollout_test
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
+	"os"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -22,18 +25,33 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// examine checks the invariants on every decision of every scenario.
+// exhaustive disables sampling. The scheduled workflow sets the variable.
+var exhaustive = sync.OnceValue(func() bool { return os.Getenv("COUNTERSIGN_EXHAUSTIVE") == "1" })
+
+// samplingInterval is prime, so that the samples do not always hit the same step of a loop.
+const samplingInterval = 17
+
+// examine checks the invariants of a decision. The checks that call Decide again are expensive, so they run on a sample.
 func (w *model) examine(s world.World, d effect.Decision) {
 	w.t.Helper()
-	if again := rollout.Decide(s); !reflect.DeepEqual(again, d) {
-		w.t.Errorf("decided again, it is another decision: %+v, before %+v", again, d)
+	w.decisions++
+	if exhaustive() || w.isSampled() {
+		if again := rollout.Decide(s); !reflect.DeepEqual(again, d) {
+			w.t.Errorf("decided again, it is another decision: %+v, before %+v", again, d)
+		}
+		w.ignoresDerived(s, d)
+		w.keepsArguments(s)
 	}
-	w.ignoresDerived(s, d)
-	w.keepsArguments(s)
-	if problem := schema().problem(d.Status); problem != "" {
+	if problem := schemaProblem(d.Status); problem != "" { // Not sampled: the scenarios with oversized input rely on it.
 		w.t.Errorf("the status is not valid: %s", problem)
 	}
 	lint(w.t, d)
+}
+
+// isSampled selects the same decisions in every run. Most scenarios share their setup, so the test name shifts the sample.
+func (w *model) isSampled() bool {
+	offset := crc32.ChecksumIEEE([]byte(w.t.Name()))
+	return (offset+w.decisions)%samplingInterval == 0
 }
 
 // ignoresDerived fills the derived fields with garbage, which must not affect the decision.
@@ -238,7 +256,7 @@ func lint(t tester, d effect.Decision) {
 		texts["vote "+v.Slot] = v.Why
 	}
 	for where, text := range texts {
-		if text == "" || len(text) > 1024 || !utf8.ValidString(text) || strings.ContainsAny(text, "\n\t") || strings.HasSuffix(text, ".") || ticking.MatchString(text) {
+		if text == "" || len(text) > 1024 || !utf8.ValidString(text) || strings.ContainsAny(text, "\n\t") || strings.HasSuffix(text, ".") || isTicking(text) {
 			t.Errorf("%s is not a stable sentence: %q", where, text)
 		}
 	}

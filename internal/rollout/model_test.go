@@ -204,7 +204,10 @@ func (w *model) carry(a effect.Action) bool {
 				}
 			}
 		}()
-		return w.write(a.Services, a.Epoch, func(had map[string]string) map[string]string {
+		return w.write(a.Services, a.Epoch, func(name string, had map[string]string) map[string]string {
+			if worker := a.Workers[name]; worker != "" {
+				return map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.PartLabel: worker}
+			}
 			if a.Overlap && had[v1alpha1.ColorLabel] == string(a.To.Other()) {
 				return bothColors
 			}
@@ -372,7 +375,7 @@ func (w *model) pointPreview(a effect.RoutePreview) bool {
 
 // write is one write for each Service, each refused when the Service changed or
 // its epoch does not grow, as the admission policy has it.
-func (w *model) write(writes []world.Seen, epoch int64, selector func(had map[string]string) map[string]string) bool {
+func (w *model) write(writes []world.Seen, epoch int64, selector func(name string, had map[string]string) map[string]string) bool {
 	for _, write := range writes {
 		svc := w.services[write.Service]
 		if svc == nil || !w.fresh(svc.version, write.ResourceVersion) || w.writes == 0 {
@@ -385,7 +388,7 @@ func (w *model) write(writes []world.Seen, epoch int64, selector func(had map[st
 		w.touch(&svc.version, func() {
 			svc.epoch = epoch
 			if selector != nil {
-				svc.selector, svc.owner = selector(svc.selector), "shop"
+				svc.selector, svc.owner = selector(write.Service, svc.selector), "shop"
 			}
 		})
 	}
@@ -433,6 +436,8 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
 		out.ResourceVersion, out.Selector, out.Epoch = fmt.Sprint(svc.version), svc.selector, svc.epoch
 		out.Deletable = svc.deletable
+		out.Worker = svc.selector[v1alpha1.PartLabel]
+		out.Manifest.Selector = svc.manifestSelector
 		out.Color, out.Unrouted = routesTo(svc.selector)
 		out.SelectsBothColors = maps.Equal(svc.selector, bothColors)
 		if original := w.rel.Status.Adopted.Selector(ref.Name); original != nil && maps.Equal(original, svc.selector) {

@@ -8,27 +8,39 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// The linter limits what the packages below controllers/rules import. This test finds what an import does not show:
-// clocks, output, goroutines and state.
+// impureTrees are the directories of internal/ that may do I/O. All others must be pure, including any new one.
+var impureTrees = []string{"client", "server", "telemetry"}
+
+// depguard limits what the pure packages import. This test finds what an import does not show: clocks, output, goroutines
+// and global state.
 func TestRulesArePure(t *testing.T) {
 	files := 0
-	err := filepath.WalkDir("..", func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "stagetest") {
+	err := fs.WalkDir(os.DirFS(".."), ".", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
 			return err
 		}
-		f, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
-		if files++; err == nil {
-			for _, problem := range impurities(f) {
-				t.Errorf("%s: %s", path, problem)
-			}
+		if slices.Contains(impureTrees, path) || path == "rollout/internal/stagetest" {
+			return fs.SkipDir
 		}
-		return err
+		if filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
+			return nil
+		}
+		f, err := parser.ParseFile(token.NewFileSet(), filepath.Join("..", path), nil, 0)
+		if err != nil {
+			return err
+		}
+		files++
+		for _, problem := range impurities(f) {
+			t.Errorf("internal/%s: %s", path, problem)
+		}
+		return nil
 	})
 	if err != nil || files < 50 {
 		t.Errorf("it read %d files: %v", files, err)

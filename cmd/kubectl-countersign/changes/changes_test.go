@@ -25,6 +25,9 @@ type repository struct {
 }
 
 func newRepository(t *testing.T) *repository {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("git is not installed")
+	}
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	r := &repository{T: t, dir: t.TempDir(), ids: map[string]string{}}
 	r.git("", "init", "-q", "-b", "main")

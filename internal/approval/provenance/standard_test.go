@@ -120,7 +120,7 @@ func TestWhatIsAStandardChange(t *testing.T) {
 	}
 }
 
-// Package gitea in hack/test checks the same property with real merges, squashes and reverts.
+// The suite test/e2e/pipelines checks the same property with real merges, squashes and reverts.
 func TestNoHistoryWithAnUnreviewedChangeIsStandard(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		// Both repositories have a line of commits. The active and the attested one can be anywhere on it, and the list can be cut.
