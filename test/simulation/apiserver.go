@@ -52,6 +52,8 @@ type apiServer struct {
 	shelves [kindCount]shelf
 	version int64
 	history []record
+	// lists caches the sorted objects of each kind until its next write.
+	lists [kindCount][]client.Object
 	// mutate calls the webhooks that also see the writes of the operator.
 	mutate func(actor string, before, after client.Object) client.Object
 	// admit is a model of admission policies. It may refuse a write.
@@ -70,6 +72,14 @@ func newAPIServer(now func() time.Time, step func() int) *apiServer {
 
 // get returns the stored object, or nil. Callers must not change it.
 func (s *apiServer) get(k key) client.Object { return s.shelves[k.kind][k.NamespacedName] }
+
+// list returns the objects of a kind, sorted by name. Callers must not change the slice or the objects.
+func (s *apiServer) list(k kind) []client.Object {
+	if s.lists[k] == nil {
+		s.lists[k] = s.shelves[k].sorted(nil)
+	}
+	return s.lists[k]
+}
 
 func notFound(k key) error { return apierrors.NewNotFound(k.kind.resource(), k.Name) }
 
@@ -304,6 +314,7 @@ func (s *apiServer) drop(actor string, k key) error {
 
 func (s *apiServer) remember(r record) {
 	r.version, r.at, r.step = s.version, s.now(), s.step()
+	s.lists[r.key.kind] = nil
 	s.history = append(s.history, r)
 	if s.observe != nil {
 		s.observe(r)

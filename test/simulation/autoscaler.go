@@ -34,14 +34,3 @@ func (s *sim) autoscale() {
 	}
 	s.seen.add("scaled while " + string(rel.Status.Phase))
 }
-
-// sizesAtRest checks I12: the active Deployment has spec.replicas Pods.
-func (s *sim) sizesAtRest(rel *v1alpha1.Release) {
-	a := rel.Status.Active
-	if a == nil {
-		return
-	}
-	if d := s.deployment(a.Color); d != nil && *d.Spec.Replicas != *rel.Spec.Replicas {
-		s.violate("I12", "Deployment %s has %d replicas, want %d", d.Name, *d.Spec.Replicas, *rel.Spec.Replicas)
-	}
-}

@@ -106,6 +106,12 @@ func (s *sim) wait(d time.Duration) {
 	s.await(func() bool { return !s.clock.Before(until) })
 }
 
+// The cluster counts as idle after this many consecutive wake-ups without a write.
+const (
+	fullIdleWakeups  = 200
+	shortIdleWakeups = 20
+)
+
 // checksSettle is how long checks need at most to reach their result after a change.
 const checksSettle = 25 * time.Second
 
@@ -113,7 +119,7 @@ const checksSettle = 25 * time.Second
 // false if writes never stop.
 func (s *sim) await(done func() bool) bool {
 	began, changed := s.steps, s.clock
-	for quiet := 0; quiet < 200; quiet++ { // the operator polls some objects forever
+	for quiet := 0; quiet < s.idleWakeups; quiet++ { // the operator polls some objects forever
 		before := s.server.version
 		s.calmStep()
 		if done() {
@@ -225,6 +231,9 @@ func (s *sim) nextEvent() (next time.Time) {
 
 // stillQuiet runs the operator again, now and much later. It must not write anything.
 func (s *sim) stillQuiet() {
+	if !s.exhaustive {
+		s.idleWakeups = shortIdleWakeups // The clock jumps below cover the long timers.
+	}
 	s.rest("at the end of the simulation")
 	for _, later := range []time.Duration{0, time.Hour, 48 * time.Hour} {
 		s.clock = s.clock.Add(later)

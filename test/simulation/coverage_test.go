@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// reached are the events that must happen in at least one seed. Without them, a run without
+// reached are the events that must happen in at least one seed of a long run. Without them, a run without
 // violations proves little.
 var reached = []string{
 	"promotions", "rollbacks", "rollbacks at the end", "repairs", "overlaps", "cancellations", "crashes", "conflicts", "timeouts", "errors",
@@ -55,17 +55,39 @@ var reached = []string{
 // also plays the first one in each run.
 var rare = []string{"Pods ended when vetoed", "restarts canceled", "promotions by two people on call"}
 
-func (c *coverage) check(t *testing.T, played uint64) {
+// common are events that so many seeds reach that any set of the default size has them.
+var common = []string{
+	"promotions", "rollbacks", "automatic rollbacks", "requested rollbacks", "repairs", "candidates halted", "observations passed",
+	"votes", "withdrawals", "rejections", "crashes", "conflicts", "timeouts", "takeovers", "evictions", "steps started", hooksSent,
+}
+
+// check fails if the seeds have reached too few events for their number. Any product change can alter the events of a seed,
+// so the default set has to reach only the common events, and 90% of all events.
+func (c *coverage) check(t *testing.T, seeds int) {
 	t.Helper()
-	wanted := reached
-	if played >= 2000 {
-		wanted = slices.Concat(reached, rare)
+	var required []string
+	switch {
+	case seeds >= 2000:
+		required = slices.Concat(reached, rare)
+	case seeds >= 200:
+		required = reached
+	case seeds >= defaultSeeds:
+		required = common
+	default:
+		return
 	}
-	for _, event := range wanted {
-		if c.events[event] == 0 {
-			t.Errorf("no seed reached event %q", event)
-		}
+	for _, event := range c.missing(required) {
+		t.Errorf("no seed reached event %q", event)
 	}
+	missing := c.missing(reached)
+	t.Logf("%d of %d events were not reached: %q", len(missing), len(reached), missing)
+	if len(missing) > len(reached)/10 {
+		t.Error("the seeds reached less than 90% of the events")
+	}
+}
+
+func (c *coverage) missing(events []string) []string {
+	return slices.DeleteFunc(slices.Clone(events), func(event string) bool { return c.events[event] > 0 })
 }
 
 func (c *coverage) log(t *testing.T) {

@@ -17,6 +17,8 @@ var epochs, numbers = regexp.MustCompile(`(epoch|switch) "?\d+`), regexp.MustCom
 // crashes. The operator crashes after each write, or after each third one. The result must be the same as without
 // crashes, and each step must run exactly once.
 func TestCrashAfterEachWrite(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	for name, kind := range map[string]struct{ colorless, deferred bool }{
 		"with Services":             {},
 		"approval before the start": {deferred: true},

@@ -39,16 +39,21 @@
 // healthy revision with all approvals must be promoted, and an unhealthy one must be rolled back. A person must be
 // able to undo that. Before people fix anything, the approvers vote, and a switch that the plugin promises them must happen.
 //
-//	go -C hack test ./sim -run TestSeeds -count=1 -v -args -seeds=2000
-//	go -C hack test ./sim -run TestReplay -count=1 -v -args -seed=17
+// By default, TestSeeds runs a fixed set of seeds, each as a subtest, and shortens the idle time at the end of each one.
+// With -short, the set is smaller. The flag -seeds or COUNTERSIGN_EXHAUSTIVE=1 restores the full idle time.
 //
-// The first command ends with a line like this:
+//	go -C test test ./simulation
+//	go -C test test ./simulation -run 'TestSeeds/seed=17$'
+//	go -C test test ./simulation -run TestSeeds -count=1 -timeout=3h -v -args -seeds=2000 -first=1
+//	go -C test test ./simulation -run TestReplay -count=1 -v -args -seed=17
+//
+// TestSeeds prints its totals in a line like this:
 //
 //	seeds=2000 ticks=900000 steps_started=5000 steps_twice=0 hooks=4000 budgets=3000 adoptions=60 violations=0
 //
 // A tick is a step of the simulation, and the next two numbers count the steps of Releases. Then follow the hook Jobs that
 // Helm sent, the writes of the operator to budgets, and the promotions that an adoption allowed. For a failed seed, the
-// command prints the violated invariant and the last writes. The second command repeats one seed and
+// test prints the violated invariant and the last writes. TestReplay repeats one seed and
 // prints all writes. A seed gives other events after a change of the model, so it cannot keep a bug
 // from returning. If a seed finds a bug, add a test to the package that had the bug.
 //

@@ -36,6 +36,10 @@ func (s *sim) syncSlice(svc *corev1.Service) {
 	if len(svc.Spec.Selector) == 0 {
 		return
 	}
+	endpoints := s.endpointsFor(svc) // It also records which Pods get traffic, so it runs at every tick.
+	if s.sliceCheckedAt[svc.Name] == s.server.version {
+		return
+	}
 	labels := maps.Clone(svc.Labels)
 	if labels == nil {
 		labels = map[string]string{}
@@ -43,7 +47,7 @@ func (s *sim) syncSlice(svc *corev1.Service) {
 	labels[discoveryv1.LabelServiceName], labels[discoveryv1.LabelManagedBy] = svc.Name, caches.SliceManager
 	want := &discoveryv1.EndpointSlice{
 		ObjectMeta: metav1.ObjectMeta{Namespace: svc.Namespace, Name: svc.Name + "-slice", Labels: labels},
-		Endpoints:  s.endpointsFor(svc),
+		Endpoints:  endpoints,
 	}
 	have, _ := s.server.get(keyOf(want)).(*discoveryv1.EndpointSlice)
 	if have == nil {
@@ -52,6 +56,7 @@ func (s *sim) syncSlice(svc *corev1.Service) {
 		return
 	}
 	if maps.Equal(have.Labels, labels) && reflect.DeepEqual(have.Endpoints, want.Endpoints) {
+		s.sliceCheckedAt[svc.Name] = s.server.version
 		return
 	}
 	next := have.DeepCopy()

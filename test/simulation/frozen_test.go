@@ -26,6 +26,8 @@ func (frozenGate) State() world.SelfTest {
 // TestFrozenGate checks that nothing is promoted while the self-test of the admission policies
 // fails.
 func TestFrozenGate(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	var seeds []uint64 // few seeds have a promotion before the faults end
 	for seed := uint64(0); len(seeds) < 2; seed++ {
 		if seed == 100 {

@@ -39,6 +39,7 @@ type oracle struct {
 	// contents has each revision that the operator ever stored, by digest.
 	contents map[string]*shown
 	hookLog
+	replicaLog
 	authorLog
 	// offered are the revisions that people could vote on, by digest.
 	offered map[string]offer
@@ -191,6 +192,7 @@ func newOracle(s *sim) *oracle {
 	o.writes = map[key][]write{}
 	o.contents = map[string]*shown{}
 	o.mustWait = map[types.UID]bool{}
+	o.replicaLog = newReplicaLog()
 	o.open("")
 	return o
 }
@@ -236,6 +238,7 @@ func (o *oracle) observe(r record) {
 		o.observeSource(r)
 		return
 	}
+	o.trackReplicas(r)
 	switch r.key.kind {
 	case kindRelease:
 		o.observeRelease(r)

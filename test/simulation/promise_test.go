@@ -13,6 +13,7 @@ import (
 
 // The mutant knows nothing of the self-test, as the plugin of version 0.2.0.
 func TestAnEmptyPromiseViolatesI24(t *testing.T) {
+	t.Parallel()
 	mutant := func(w *view.World) *view.You {
 		w.Release.Status.Obstacles = w.Release.Status.Obstacles.OtherThan(v1alpha1.ReasonGateBroken)
 		return view.YouOf(w)

@@ -27,6 +27,8 @@ var (
 // TestCodeReviews lets Dana and Dave commit and review, under the faults of each seed. A thief applies other commits, and
 // edits by hand. The judges allow a promotion without votes only if each commit has the review of another person.
 func TestCodeReviews(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	standard := 0
 	for seed := uint64(1); seed <= 12; seed++ {
 		if seed%3 != 0 { // the others have a Secret that nobody attests

@@ -13,6 +13,8 @@ import (
 // invariant may be violated, and the simulation must settle at the end. With such faults a promotion
 // succeeds in one seed of ten, so it continues until it has seen one.
 func TestRoughLives(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	const few, many = 4, 60
 	for name, rough := range map[string]func(*weather){
 		"D10 outdated caches and paused leaders": func(w *weather) { w.lag, w.pause, w.takeover = 800, 60, 20 },
@@ -20,6 +22,7 @@ func TestRoughLives(t *testing.T) {
 		"D12 D19 a crash in every tenth request": func(w *weather) { w.crash, w.timeout = 100, 30 },
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			switched, seed := 0, uint64(0)
 			for ; seed < few || switched == 0 && seed < many; seed++ {
 				switched += through(t, seed, rough)
@@ -36,6 +39,7 @@ func TestRoughLives(t *testing.T) {
 func through(t *testing.T, seed uint64, rough func(*weather)) int {
 	t.Helper()
 	s := newSim(seed)
+	s.exhaustive = isExhaustive()
 	rough(&s.weather)
 	defer s.stopAll()
 	defer func() {

@@ -28,6 +28,10 @@ type sim struct {
 	clock   time.Time
 	steps   int
 	weather weather
+	// exhaustive keeps the full idle time at the end of the simulation.
+	exhaustive bool
+	// idleWakeups is how long await watches a cluster without writes.
+	idleWakeups int
 	// calm is true in the final phase, without faults and attacks.
 	calm bool
 	// storming is true while the faults are back in the final phase.
@@ -71,6 +75,10 @@ type sim struct {
 	indexedAt int64
 	// hashes has the hash of the template of each version of a Deployment.
 	hashes map[*appsv1.Deployment]string
+	// sentStatus has the last status that the Deployment controller has sent for each version of a Deployment.
+	sentStatus map[*appsv1.Deployment]appsv1.DeploymentStatus
+	// sliceCheckedAt is the server version at which each Service's EndpointSlice was last found up to date.
+	sliceCheckedAt map[string]int64
 	// templates are the images of earlier specs.
 	templates []string
 
@@ -104,6 +112,9 @@ func newSim(seed uint64) *sim {
 		clock: time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC),
 		pods:  map[string]*podFacts{}, sickAt: map[string]time.Time{}, seen: newCoverage(), gate: intactGate{},
 		podAt: map[string]*podFacts{}, ailments: map[string]ailment{}, hashes: map[*appsv1.Deployment]string{},
+		idleWakeups:    fullIdleWakeups,
+		sentStatus:     map[*appsv1.Deployment]appsv1.DeploymentStatus{},
+		sliceCheckedAt: map[string]int64{},
 	}
 	s.jobs, s.restarts, s.previews = newJobs(seed), newRestarts(seed), newPreviews(seed)
 	s.records, s.parts = newRecords(seed), newParts(seed)
@@ -158,8 +169,9 @@ type result struct {
 }
 
 // play runs one seed until its end or its first violation.
-func play(seed uint64) (r result) {
+func play(seed uint64, exhaustive bool) (r result) {
 	s := newSim(seed)
+	s.exhaustive = exhaustive
 	r = result{seed: seed, seen: s.seen, trace: s.trace}
 	defer func() {
 		r.steps, r.starts, r.repeats = s.steps, s.oracle.starts, s.oracle.repeats

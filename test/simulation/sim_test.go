@@ -4,119 +4,144 @@
 package simulation
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/go-logr/logr"
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
 var (
-	seeds  = flag.Uint64("seeds", 600, "number of seeds that TestSeeds runs, beginning with -first")
-	enough = flag.Uint64("enough", 0, "stop TestSeeds after this number of seeds, or later when it has reached each required event")
-	first  = flag.Uint64("first", 1, "first seed of TestSeeds")
-	stop   = flag.Bool("stop", false, "stop TestSeeds at the first violation")
-	seed   = flag.Uint64("seed", 0, "seed that TestReplay runs and prints in full")
+	seeds = flag.Uint64("seeds", 0, "run this many seeds with the full idle time, instead of the fixed set")
+	first = flag.Uint64("first", 1, "first seed of TestSeeds")
+	stop  = flag.Bool("stop", false, "skip the remaining seeds after the first violation")
+	seed  = flag.Uint64("seed", 0, "seed that TestReplay runs and prints in full")
 )
 
-func TestMain(m *testing.M) {
-	ctrl.SetLogger(logr.Discard())
-	debug.SetGCPercent(800) // the heap is small, so the default collects all the time
-	flag.Parse()
-	os.Exit(m.Run())
+// The fixed set has this many consecutive seeds, followed by regressionSeeds.
+const (
+	defaultSeeds = 60
+	shortSeeds   = 8
+)
+
+// regressionSeeds have failed in a long run.
+var regressionSeeds = []uint64{
+	465, // One write changes the template and lowers spec.replicas (I12).
 }
 
 // traceLines is the number of lines that are printed for a failed seed.
 const traceLines = 40
 
-// playAll runs seeds on all CPUs and calls each with the results, one at a time. It stops early if
-// each returns false.
-func playAll(from, n uint64, each func(result) (more bool)) {
-	var next atomic.Uint64
-	var done atomic.Bool
-	var wg sync.WaitGroup
-	var mu sync.Mutex
-	for range runtime.GOMAXPROCS(0) {
-		wg.Go(func() {
-			for {
-				i := next.Add(1) - 1
-				if i >= n || done.Load() {
-					return
-				}
-				r := play(from + i)
-				mu.Lock()
-				if !each(r) {
-					done.Store(true)
-				}
-				mu.Unlock()
-			}
-		})
-	}
-	wg.Wait()
+func TestMain(m *testing.M) {
+	ctrl.SetLogger(logr.Discard())
+	debug.SetGCPercent(800) // the heap is small, so the default collects all the time
+	os.Exit(m.Run())
 }
 
-func report(t *testing.T, r result) {
+// isExhaustive reports whether the simulations watch an idle cluster for the full time.
+func isExhaustive() bool {
+	return *seeds > 0 || os.Getenv("COUNTERSIGN_EXHAUSTIVE") == "1"
+}
+
+func skipIfShort(t *testing.T) {
 	t.Helper()
-	if r.defect != nil {
-		t.Errorf("%v\nthe last writes:\n%sreplay: go -C hack test ./sim -run TestReplay -count=1 -v -args -seed=%d",
-			r.defect, r.trace(traceLines), r.seed)
+	if testing.Short() {
+		t.Skip("skipped with -short, because it runs many simulations")
 	}
+}
+
+func selectedSeeds() []uint64 {
+	count := uint64(defaultSeeds)
+	if testing.Short() {
+		count = shortSeeds
+	}
+	var selected []uint64
+	for i := range cmp.Or(*seeds, count) {
+		selected = append(selected, *first+i)
+	}
+	if *seeds == 0 {
+		selected = append(selected, regressionSeeds...)
+	}
+	slices.Sort(selected)
+	return slices.Compact(selected)
+}
+
+func replayCommand(seed uint64) string {
+	command := fmt.Sprintf("go -C test test ./simulation -run TestReplay -count=1 -v -args -seed=%d", seed)
+	if isExhaustive() {
+		return "COUNTERSIGN_EXHAUSTIVE=1 " + command
+	}
+	return command
 }
 
 func TestSeeds(t *testing.T) {
-	if testing.Short() {
-		*seeds = min(*seeds, 20)
-	}
-	var played, steps, violations uint64
-	var starts, repeats, hooks, budgets, adoptions, workerServices int
-	seen, began := newCoverage(), time.Now()
-	playAll(*first, *seeds, func(r result) bool {
-		played++
-		steps += uint64(r.steps)
-		starts, repeats = starts+r.starts, repeats+r.repeats
-		hooks += r.seen.events[hooksSent]
-		budgets += r.seen.events[budgetsNarrowed]
-		adoptions += r.seen.events[adoptionsExcused]
-		workerServices += r.seen.events[workersRouted]
-		seen.merge(r.seen)
-		if r.defect != nil {
-			violations++
-			if violations <= 5 {
-				report(t, r)
-			} else {
-				t.Errorf("%.200v", r.defect)
-			}
+	total := &totals{events: map[string]int{}, seen: newCoverage()}
+	t.Cleanup(func() { // It runs after all parallel subtests.
+		total.seen.log(t)
+		fmt.Println(total)
+		if total.violations == 0 {
+			total.seen.check(t, total.seeds)
 		}
-		if played%100 == 0 {
-			t.Logf("%d of %d seeds, %d ticks, %d violations, %s", played, *seeds, steps, violations, time.Since(began).Round(time.Second))
-		}
-		if *enough > 0 && played >= *enough && !slices.ContainsFunc(reached, func(event string) bool { return seen.events[event] == 0 }) {
-			return false
-		}
-		return !*stop || violations == 0
 	})
-	seen.log(t)
-	fmt.Printf("seeds=%d ticks=%d steps_started=%d steps_twice=%d hooks=%d budgets=%d adoptions=%d worker_services=%d violations=%d\n",
-		played, steps, starts, repeats, hooks, budgets, adoptions, workerServices, violations)
-	if violations == 0 && (played >= 200 || *enough > 0) {
-		seen.check(t, played)
+	hasFailed := t.Failed
+	for _, seed := range selectedSeeds() {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			t.Parallel()
+			if *stop && hasFailed() {
+				t.Skip("another seed has failed")
+			}
+			r := play(seed, isExhaustive())
+			total.add(r)
+			if r.defect != nil {
+				t.Errorf("%v\nthe last writes:\n%sreplay: %s", r.defect, r.trace(traceLines), replayCommand(seed))
+			}
+		})
 	}
+}
+
+// totals sums up the results of seeds.
+type totals struct {
+	mu sync.Mutex
+
+	seeds, ticks, starts, repeats, violations int
+	// events counts how often each event occurred, and seen in how many seeds.
+	events map[string]int
+	seen   *coverage
+}
+
+func (t *totals) add(r result) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.seeds++
+	t.ticks += r.steps
+	t.starts += r.starts
+	t.repeats += r.repeats
+	if r.defect != nil {
+		t.violations++
+	}
+	for event, n := range r.seen.events {
+		t.events[event] += n
+	}
+	t.seen.merge(r.seen)
+}
+
+func (t *totals) String() string {
+	return fmt.Sprintf("seeds=%d ticks=%d steps_started=%d steps_twice=%d hooks=%d budgets=%d adoptions=%d worker_services=%d violations=%d",
+		t.seeds, t.ticks, t.starts, t.repeats,
+		t.events[hooksSent], t.events[budgetsNarrowed], t.events[adoptionsExcused], t.events[workersRouted], t.violations)
 }
 
 func TestReplay(t *testing.T) {
 	if *seed == 0 {
-		t.Log("choose a seed with -args -seed=N")
-		return
+		t.Skip("choose a seed with -args -seed=N")
 	}
-	r := play(*seed)
+	r := play(*seed, isExhaustive())
 	t.Log("\n" + r.trace(0))
 	if r.defect != nil {
 		t.Error(r.defect)
@@ -125,8 +150,12 @@ func TestReplay(t *testing.T) {
 
 // TestSameSeedSameTrace checks that a seed can be repeated.
 func TestSameSeedSameTrace(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	for n := uint64(1); n <= 3; n++ {
-		if a, b := play(n), play(n); a.trace(0) != b.trace(0) {
+		original := play(n, isExhaustive())
+		replayed := play(n, isExhaustive())
+		if original.trace(0) != replayed.trace(0) {
 			t.Errorf("two runs of seed %d have different traces", n)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 // By chance, only one seed in 500 has a veto that lasts beyond the faults.
 func TestVetoEndsThePods(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(20) {
 		if vetoRunningCandidate(t, seed+1) {
 			return

@@ -58,7 +58,7 @@ type podFacts struct {
 // live returns the objects of a kind. Callers must not change them.
 func live[T client.Object](s *sim, k kind, keep func(T) bool) []T {
 	var out []T
-	for _, o := range s.server.shelves[k].sorted(nil) {
+	for _, o := range s.server.list(k) {
 		if k == kindPod && isPin(o) { // it runs nothing, and pullImages looks after it
 			continue
 		}
@@ -226,6 +226,10 @@ func (s *sim) deploymentStatus(d *appsv1.Deployment) {
 	if reflect.DeepEqual(have.Status, st) {
 		return
 	}
+	if last, wasSent := s.sentStatus[have]; wasSent && reflect.DeepEqual(last, st) {
+		return // The webhook has already turned this write into a no-op.
+	}
+	s.sentStatus[have] = st
 	next := have.DeepCopy()
 	next.Status = st
 	_, err := s.server.updateStatus("deployment-controller", next)
