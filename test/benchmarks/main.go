@@ -1,33 +1,37 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command bench measures Countersign. Command client measures one application on a real cluster,
+// Command benchmarks measures Countersign. Its subcommand client measures one application on a real cluster,
 // as its users feel it. The other two use simulated nodes: speed measures many Releases at once, and
 // flood measures whether one tenant can delay the rollback of another.
 package main
 
 import (
-	"context"
 	"fmt"
+	"io"
 	"os"
-	"os/signal"
-	"syscall"
+
+	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/test/benchmarks/flood"
 	"github.com/countersign/countersign/test/benchmarks/speed"
 	"github.com/countersign/countersign/test/benchmarks/users"
-	"github.com/spf13/cobra"
+	"github.com/countersign/countersign/test/framework"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	root := &cobra.Command{
-		Use: "bench", Short: "Measure the speed of Countersign, also during attacks", SilenceUsage: true, SilenceErrors: true,
-	}
-	root.AddCommand(users.Command(), speed.Command(), flood.Command())
-	if err := root.ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
-		os.Exit(1)
-	}
+	framework.Run("bench", func(t framework.T) {
+		t = stderrLog{t}
+		root := &cobra.Command{
+			Use: "benchmarks", Short: "Measure the speed of Countersign, also during attacks", SilenceUsage: true, SilenceErrors: true,
+		}
+		root.AddCommand(users.Command(t), speed.Command(t), flood.Command(t))
+		framework.Must(t, root.Execute())
+	})
 }
+
+// stderrLog writes progress to standard error, so that standard output has only the results.
+type stderrLog struct{ framework.T }
+
+func (stderrLog) Output() io.Writer               { return os.Stderr }
+func (stderrLog) Logf(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }

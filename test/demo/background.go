@@ -4,9 +4,7 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -16,54 +14,66 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/hack/cluster/local"
-	"github.com/spf13/cobra"
+	"github.com/countersign/countersign/test/framework"
 )
 
-// inBackground starts a command of this program that continues after this process ends. The command
-// prints something when it is ready, and then closes its output.
-func inBackground(ctx context.Context, c *local.Cluster, command string) error {
+// These commands run in the background for as long as their cluster does.
+const (
+	operatorCommand = "operate"
+	webCommand      = "pages"
+)
+
+// startInBackground starts a command of this binary that outlives this process. It waits until the command is ready, and
+// prints its message.
+func startInBackground(t framework.T, cluster *framework.Cluster, command string) {
 	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	log, err := os.Create(filepath.Join(filepath.Dir(c.Kubeconfig()), "logs", command+".log"))
-	if err != nil {
-		return err
-	}
+	framework.Must(t, err)
+	log, err := os.Create(filepath.Join(stateDir(cluster), "logs", command+".log"))
+	framework.Must(t, err)
 	defer log.Close()
-	cmd := exec.Command(self, command, c.Name())
-	cmd.Stderr, cmd.SysProcAttr = log, &syscall.SysProcAttr{Setsid: true}
-	out, err := cmd.StdoutPipe()
-	if err := cmp.Or(err, cmd.Start()); err != nil {
-		return err
+
+	cmd := exec.Command(self, command)
+	cmd.Env = append(os.Environ(), local.NameVariable+"="+cluster.Local.Name())
+	cmd.Stderr = log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	message, err := cmd.StdoutPipe()
+	framework.Must(t, err)
+	framework.Must(t, cmd.Start())
+	detach := context.AfterFunc(framework.Context(), func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
+	defer detach()
+
+	length, err := io.Copy(t.Output(), message)
+	framework.Must(t, err)
+	if length == 0 {
+		reason, err := os.ReadFile(log.Name())
+		framework.Must(t, err)
+		t.Fatalf("command %s did not start:\n%s", command, reason)
 	}
-	defer context.AfterFunc(ctx, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })()
-	if n, _ := io.Copy(os.Stdout, out); n == 0 {
-		why, _ := os.ReadFile(log.Name())
-		return fmt.Errorf("command %s did not start:\n%s", command, why)
-	}
-	return nil
 }
 
-// attend opens the cluster for a command in the background. The context ends when the cluster stops,
-// or when the same command starts again, as after a second `make cluster`.
-func attend(cmd *cobra.Command, cluster string) (context.Context, *local.Cluster, error) {
-	c, err := local.Open(cmd.Context(), cluster)
-	if err != nil {
-		return nil, nil, err
-	}
-	file, pid := filepath.Join(filepath.Dir(c.Kubeconfig()), cmd.Name()+".pid"), strconv.Itoa(os.Getpid())
-	if err := os.WriteFile(file, []byte(pid), 0o600); err != nil {
-		return nil, nil, err
-	}
-	ctx, cancel := context.WithCancel(cmd.Context())
-	go func() {
-		defer cancel()
-		for range time.Tick(time.Second) {
-			if newest, _ := os.ReadFile(file); string(newest) != pid || !c.Alive() {
-				return
-			}
+// serveInBackground is the counterpart of [startInBackground]. It calls start, and reports its message. It returns when the
+// cluster stops, or when the same command starts again, as after a second `make cluster`.
+func serveInBackground(t framework.T, command string, start func(*framework.Cluster) (message string)) {
+	// The parent takes any output as success, so everything except the message goes to the log.
+	toParent := os.Stdout
+	os.Stdout = os.Stderr
+
+	cluster := framework.OpenCluster(t, local.MeantName())
+	pidFile := filepath.Join(stateDir(cluster), command+".pid")
+	pid := strconv.Itoa(os.Getpid())
+	framework.Must(t, os.WriteFile(pidFile, []byte(pid), 0o600))
+
+	message := start(cluster)
+	_, err := toParent.WriteString(message)
+	framework.Must(t, err)
+	framework.Must(t, toParent.Close())
+
+	for range time.Tick(time.Second) {
+		newest, _ := os.ReadFile(pidFile) // the file is deleted with the cluster
+		if string(newest) != pid || !cluster.Local.Alive() || framework.Context().Err() != nil {
+			return
 		}
-	}()
-	return ctx, c, nil
+	}
 }
+
+func stateDir(cluster *framework.Cluster) string { return filepath.Dir(cluster.Kubeconfig()) }

@@ -4,55 +4,50 @@
 package main
 
 import (
-	"bytes"
-	"context"
+	"cmp"
+	"io"
 	"os"
 	"os/exec"
-	"sync"
+	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 
-	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/test/framework"
 )
 
-// TestDemo runs `make demo`, with the operator in Pods and a client that counts failed requests.
+func TestMain(m *testing.M) { framework.Main(m) }
+
+// TestDemo runs `make demo` with the operator in Pods, and with a client that counts failed requests.
 func TestDemo(t *testing.T) {
-	inShop(t)
-	if err := runDemo(t.Context(), cluster); err != nil {
-		t.Fatal(err)
+	framework.RequireRoot(t)
+	output := runScript(t, local.Real)
+	if !strings.Contains(output, "demo: ok sent=") {
+		t.Error("want a result line that counts the requests")
 	}
 }
 
-// TestDemoOnSimulatedNode runs `make demo` as people without root see it. It starts a cluster of its own.
+// TestDemoOnSimulatedNode runs `make demo` as users without root see it.
 func TestDemoOnSimulatedNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a control plane")
-	}
-	t.Parallel()
-	cmd := exec.CommandContext(t.Context(), "../../hack/run", "test/e2e", "demo", "--name", "test-simulated")
-	cmd.Env = append(os.Environ(), local.FormVariable+"="+string(local.Fake))
-	out, err := cmd.CombinedOutput()
-	if err != nil || !bytes.Contains(out, []byte("demo: ok node=simulated")) || bytes.Contains(out, []byte("failed=")) {
-		t.Fatalf("want a result without a count of failed requests, got %v:\n%s", err, out)
+	framework.SkipIfShort(t)
+	output := runScript(t, local.Fake)
+	if !strings.Contains(output, "demo: ok node=simulated") || strings.Contains(output, "failed=") {
+		t.Error("want a result line without a count of failed requests")
 	}
 }
 
-var shop sync.Mutex
-
-// inShop is like inParallel, for the demos. They all use namespace shop, so they take turns.
-func inShop(t *testing.T) {
+func runScript(t *testing.T, form local.Form) string {
 	t.Helper()
-	inParallel(t)
-	shop.Lock()
-	t.Cleanup(func() {
-		defer shop.Unlock()
-		d, err := newDemo(context.WithoutCancel(t.Context()), cluster)
-		if err != nil {
-			t.Fatal(err)
-		}
-		d.Do(identity.Admin, "delete", "namespace", "shop", "--wait", "--timeout=120s")
-		if err := d.Err(); err != nil {
-			t.Error(err)
-		}
-	})
+	name := cmp.Or(os.Getenv(local.NameVariable), "test") + "-demo-" + string(form)
+	cmd := exec.CommandContext(framework.Context(), filepath.Join(framework.Root(t), "hack", "demo.sh"), "--name", name)
+	cmd.Env = append(os.Environ(), local.FormVariable+"="+string(form))
+	var output strings.Builder
+	cmd.Stdout = io.MultiWriter(&output, t.Output())
+	cmd.Stderr = cmd.Stdout
+	// Interrupt the whole process group, as Ctrl+C does, so that the demo deletes its cluster.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
+	framework.Must(t, cmd.Run())
+	return output.String()
 }

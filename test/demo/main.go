@@ -1,41 +1,72 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command e2e installs Countersign on a local cluster, and runs the demos and the soak test.
-//
-// The tests of this package run the same steps on one shared cluster. Start them with `make
-// test ONLY=e2e`.
+// Command demo is the narrated `make demo`. It also has the commands that `make cluster` and the quickstart use.
 package main
 
 import (
-	"context"
+	"flag"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
+	"time"
 
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/local"
-	"github.com/spf13/cobra"
+	"github.com/countersign/countersign/test/framework"
 )
 
+const usage = `Usage:
+  hack/run demo [--keep] [--name NAME]   show three releases and a rollback on a new cluster
+  hack/run demo install                  install Countersign on the cluster of "hack/run cluster up"
+  hack/run demo break                    make the active Pods of the sample Release unhealthy
+
+Flags:
+`
+
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	root := &cobra.Command{
-		Use: "e2e", Short: "Install Countersign on a local cluster, and run demos and the soak test",
-		SilenceUsage: true, SilenceErrors: true,
+	name := flag.String("name", "demo", "name of the demo's cluster; an existing cluster of this name is deleted first")
+	keep := flag.Bool("keep", false, "leave the demo's cluster running at the end")
+	flag.Usage = func() {
+		fmt.Fprint(os.Stderr, usage)
+		flag.PrintDefaults()
 	}
-	root.AddCommand(
-		installCommand(), breakCommand(), operateCommand(), pagesCommand(),
-		storyCommand("demo", "Show three releases and a rollback on a separate cluster", local.Form(os.Getenv(local.FormVariable)), runDemo),
-		demoCommand("demo-helm", "Add a Release to an unedited chart, and use Helm 3 and Helm 4, on a separate cluster", runHelmDemo),
-		demoCommand("demo-app", "Release a chart with a worker, a CronJob and a migration under the strict policy, on a separate cluster", runAppDemo),
-		demoCommand("demo-loadbalancer", "Switch traffic behind a load balancer that uses new Pods late, on a separate cluster", runBalancerDemo),
-		demoInstallCommand(), demoRestoreCommand(), demoAuditCommand(), demoChangeCommand(),
-		soakCommand(), outageCommand(), neighborsCommand(),
-	)
-	if err := root.ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "e2e:", err)
-		os.Exit(1)
+	flag.Parse()
+
+	commands := map[string]func(framework.T){
+		"":              func(t framework.T) { runDemo(t, *name, *keep) },
+		"install":       runInstall,
+		"break":         runBreak,
+		operatorCommand: runOperator,
+		webCommand:      runWebUI,
+	}
+	run, isKnown := commands[flag.Arg(0)]
+	hasExtraArguments := flag.NArg() > 0 && len(os.Args) > 2
+	if !isKnown || hasExtraArguments {
+		flag.Usage()
+		os.Exit(2)
+	}
+	framework.Run("demo", run)
+}
+
+// runDemo continues the numbered steps of hack/demo.sh.
+func runDemo(t framework.T, name string, keep bool) {
+	start := time.Now()
+	t.Logf("[3/5] Starting the cluster")
+	options := local.UpOptions{Name: name, Form: local.Form(os.Getenv(local.FormVariable)), Kubernetes: build.DemoKubernetes()}
+	cluster := framework.StartLocal(t, options, keep)
+	t.Logf("The cluster is ready after %.1f s", time.Since(start).Seconds())
+
+	t.Logf("[4/5] Installing Countersign")
+	install(t, cluster)
+	t.Logf("Countersign is ready after %.1f s", time.Since(start).Seconds())
+
+	t.Logf("[5/5] Running the demo (about a minute)")
+	if !keep {
+		t.Logf("To keep the cluster and open the web UI in your browser, add FLAGS=--keep to the command.")
+	}
+	newDemo(t, cluster).run(t)
+	if keep {
+		t.Logf("To delete the cluster: hack/run cluster --name %s down", name)
+		startWebUI(t, cluster)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -18,6 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // restoreOrder is the order in which Velero restores the kinds that a Release has.

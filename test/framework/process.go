@@ -6,24 +6,20 @@ package framework
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	webhookmanifest "github.com/countersign/countersign/config/webhook"
-	"github.com/countersign/countersign/hack/cluster/build"
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/cluster/local"
-	"github.com/countersign/countersign/hack/cluster/process"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
+
+	webhookmanifest "github.com/countersign/countersign/config/webhook"
+	"github.com/countersign/countersign/hack/cluster/process"
 )
 
 // Process is the operator or the webhook as a process of this machine. It has the account and the
@@ -40,108 +36,70 @@ type Process struct {
 	running *process.Process
 }
 
-// Build builds the operator of this checkout into dir, and returns its path.
-func Build(ctx context.Context, dir string) (string, error) {
-	root, err := Root()
-	if err != nil {
-		return "", err
-	}
-	binary := filepath.Join(dir, "countersign")
-	return binary, build.Program(ctx, root, ".", binary)
-}
+// PrepareProcesses sets c.Operator and c.Webhook without starting them, and points the webhook configuration at c.Webhook.
+// Only callers that supervise the processes themselves need it; all others call [Cluster.Install]. The processes stop when
+// t ends, and t fails if the race detector has reported a data race in one of them.
+func (c *Cluster) PrepareProcesses(t T, args ...string) {
+	t.Helper()
+	webhookPort := FreePort(t)
+	c.Operator = c.newProcess(t, "operator", webhookPort, args)
+	c.Webhook = c.newProcess(t, "webhook", webhookPort, args)
 
-// Prepare returns the two processes, before their start, and makes the API server call the webhook.
-// The roles of config/rbac have to exist.
-func Prepare(ctx context.Context, plane *local.ControlPlane, binary string) (operator, webhook *Process, err error) {
-	return prepare(ctx, plane, plane.Dir(), binary, "install")
-}
-
-// TakeOver deletes an operator that Deploy installed, because it would act on the same Releases. It
-// returns one process in the cluster's network that is operator and webhook, so that a test can kill both.
-func TakeOver(ctx context.Context, c *local.Cluster, binary string) (*Process, error) {
-	err := Kubectl(ctx, c, "delete", "deployment", Account, Webhook, "-n", Namespace, "--ignore-not-found", "--wait", "--cascade=foreground")
-	if err != nil {
-		return nil, err
-	}
-	// With the field manager of Deploy, the next Deploy removes the URL of this process again.
-	p, _, err := prepare(ctx, c, filepath.Dir(binary), binary, "kubectl")
-	if err != nil {
-		return nil, err
-	}
-	p.Spec.Start, p.Args = c.Start, append(p.Args, "--webhook=true", "--leader-elect=false")
-	return p, nil
-}
-
-func prepare(ctx context.Context, c Cluster, dir, binary, fieldManager string) (operator, webhook *Process, err error) {
-	port, err := process.FreePort()
-	if err != nil {
-		return nil, nil, err
-	}
-	if operator, err = newProcess(ctx, c, dir, binary, "operator", port); err != nil {
-		return nil, nil, err
-	}
-	if webhook, err = newProcess(ctx, c, dir, binary, "webhook", port); err != nil {
-		return nil, nil, err
-	}
-	return operator, webhook, applyWebhook(ctx, c, webhook.WebhookURL, fieldManager)
-}
-
-func newProcess(ctx context.Context, c Cluster, dir, binary, name string, webhookPort int) (*Process, error) {
-	as, err := readShipped(name + ".yaml")
-	if err != nil {
-		return nil, err
-	}
-	kubeconfig := filepath.Join(dir, name+".kubeconfig")
-	admin, configErr := c.Config(identity.Admin)
-	health, healthErr := process.FreePort()
-	metrics, metricsErr := process.FreePort()
-	if err := errors.Join(configErr, healthErr, metricsErr, WriteKubeconfig(ctx, c, Namespace, as.account, kubeconfig)); err != nil {
-		return nil, err
-	}
-	p := &Process{
-		Spec:   process.Spec{Name: name, Path: binary, Env: as.env, Log: filepath.Join(dir, "logs", name+".log")},
-		Memory: as.memory, WebhookURL: fmt.Sprint("https://127.0.0.1:", webhookPort),
-		Metrics: fmt.Sprint("127.0.0.1:", metrics), health: fmt.Sprint("127.0.0.1:", health),
-		client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: admin.Dial}},
-	}
-	p.Args = append(as.args, "--kubeconfig="+kubeconfig, "--health-probe-bind-address="+p.health, "--metrics-bind-address="+p.Metrics,
-		"--webhook-url="+p.WebhookURL, "--webhook-bind-host=127.0.0.1", fmt.Sprint("--webhook-port=", webhookPort))
-	return p, nil
-}
-
-// WriteKubeconfig writes a kubeconfig with a new token of a ServiceAccount.
-func WriteKubeconfig(ctx context.Context, c Cluster, namespace, account, file string) error {
-	admin, err := c.Config(identity.Admin)
-	if err != nil {
-		return err
-	}
-	token, err := local.ServiceAccountToken(ctx, admin, namespace, account)
-	if err != nil {
-		return err
-	}
-	kubeconfig := identity.NewKubeconfig(admin.Host, admin.CAData)
-	identity.AddToken(kubeconfig, account, token)
-	return identity.WriteKubeconfig(kubeconfig, file)
-}
-
-// applyWebhook applies config/webhook with a URL instead of its Service.
-func applyWebhook(ctx context.Context, c Cluster, url, fieldManager string) error {
 	var configuration admissionregistrationv1.MutatingWebhookConfiguration
-	if err := yaml.UnmarshalStrict(webhookmanifest.Configuration, &configuration); err != nil {
-		return fmt.Errorf("read config/webhook: %w", err)
+	Must(t, yaml.UnmarshalStrict(webhookmanifest.Configuration, &configuration))
+	useURL(&configuration, c.Webhook.WebhookURL)
+	c.Apply(t, Admin, &configuration)
+}
+
+func (c *Cluster) newProcess(t T, name string, webhookPort int, args []string) *Process {
+	t.Helper()
+	container, err := readShipped(name + ".yaml")
+	Must(t, err)
+	p := &Process{
+		Spec:       process.Spec{Name: name, Path: OperatorBinary(t), Env: container.env, Log: filepath.Join(t.TempDir(), name+".log")},
+		Memory:     container.memory,
+		WebhookURL: fmt.Sprint("https://127.0.0.1:", webhookPort),
+		Metrics:    fmt.Sprint("127.0.0.1:", FreePort(t)),
+		health:     fmt.Sprint("127.0.0.1:", FreePort(t)),
+		client:     &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: c.Config(t, Admin).Dial}},
 	}
-	useURL(&configuration, url)
-	manifest, err := yaml.Marshal(&configuration)
-	if err != nil {
-		return err
+	if c.Local != nil {
+		p.Spec.Start = c.Local.Start
 	}
-	client, err := clientset(c)
-	if err != nil {
-		return err
+	p.Args = slices.Concat(container.args, []string{
+		"--kubeconfig=" + c.ServiceAccountKubeconfig(t, SystemNamespace, container.account),
+		"--health-probe-bind-address=" + p.health,
+		"--metrics-bind-address=" + p.Metrics,
+		"--webhook-url=" + p.WebhookURL,
+		"--webhook-bind-host=127.0.0.1",
+		fmt.Sprint("--webhook-port=", webhookPort),
+	}, args)
+	t.Cleanup(func() {
+		p.Stop(ShutdownGracePeriod)
+		p.reportRaces(t)
+	})
+	return p
+}
+
+// ShutdownGracePeriod is long enough for the operator to release its Lease.
+const ShutdownGracePeriod = 10 * time.Second
+
+// raceReport matches a report of the race detector: https://go.dev/doc/articles/race_detector#Report_Format
+var raceReport = regexp.MustCompile(`(?s)WARNING: DATA RACE.*?(==================|$)`)
+
+func (p *Process) reportRaces(t T) {
+	log, _ := os.ReadFile(p.Log) // a process that never started has no log
+	for _, report := range raceReport.FindAll(log, 10) {
+		t.Errorf("in the %s: %s", p.Name, report)
 	}
-	_, err = client.AdmissionregistrationV1().MutatingWebhookConfigurations().Patch(ctx, configuration.Name, types.ApplyPatchType, manifest,
-		metav1.PatchOptions{FieldManager: fieldManager, Force: new(true)})
-	return err
+}
+
+// FreePort returns an unused TCP port on loopback.
+func FreePort(t T) int {
+	t.Helper()
+	port, err := process.FreePort()
+	Must(t, err)
+	return port
 }
 
 // Start starts the process, also after it has ended. The additional arguments are only for this start.
@@ -156,7 +114,7 @@ func (p *Process) Start(more ...string) error {
 // AwaitReady waits until the readiness probe succeeds.
 func (p *Process) AwaitReady(ctx context.Context) error {
 	var ended error
-	err := Until(ctx, patience, func(ctx context.Context) error {
+	err := Poll(ctx, Timeout, func(ctx context.Context) error {
 		select {
 		case <-p.Done():
 			ended = p.running.Err()

@@ -12,12 +12,13 @@ import (
 	"os/exec"
 	"path/filepath"
 
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
 	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/hack/cluster/process"
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
 // The credentials and the bucket of an S3 server.
@@ -60,9 +61,9 @@ func StartS3(ctx context.Context, dir string, c *local.Cluster) (*S3, error) {
 		spec.Env = []string{"MINIO_ROOT_USER=" + s3User, "MINIO_ROOT_PASSWORD=" + s3Password, "MINIO_BROWSER=off", "MINIO_UPDATE=off"}
 	} else {
 		spec.Name, spec.Path, spec.Args = "gofakes3", filepath.Join(dir, "s3"), []string{address, data}
-		root, err := Root()
+		root, err := build.Root()
 		if err == nil {
-			err = build.Program(ctx, filepath.Join(root, "hack"), "./test/harness/s3", spec.Path)
+			err = build.Program(ctx, filepath.Join(root, "test"), "./framework/s3", spec.Path)
 		}
 		if err != nil {
 			return nil, err
@@ -79,7 +80,7 @@ func StartS3(ctx context.Context, dir string, c *local.Cluster) (*S3, error) {
 	if s.running, err = process.Start(spec); err != nil {
 		return nil, err
 	}
-	err = Until(ctx, patience, func(ctx context.Context) error {
+	err = Poll(ctx, Timeout, func(ctx context.Context) error {
 		if exists, err := client.BucketExists(ctx, s3Bucket); exists || err != nil {
 			return err
 		}

@@ -14,6 +14,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/countersign/countersign/hack/cluster/build"
 )
 
 // shipped is the configuration of a container in config/manager.
@@ -25,7 +27,7 @@ type shipped struct {
 
 // readShipped reads the first Deployment in a file of config/manager.
 func readShipped(file string) (shipped, error) {
-	root, err := Root()
+	root, err := build.Root()
 	if err != nil {
 		return shipped{}, err
 	}
@@ -47,7 +49,7 @@ func readShipped(file string) (shipped, error) {
 func asKubelet(spec *corev1.PodSpec, pod string) (shipped, error) {
 	c := &spec.Containers[0]
 	out := shipped{account: spec.ServiceAccountName, memory: c.Resources.Limits.Memory().Value()}
-	fields := map[string]string{"metadata.namespace": Namespace, "metadata.name": pod, "metadata.uid": pod}
+	fields := map[string]string{"metadata.namespace": SystemNamespace, "metadata.name": pod, "metadata.uid": pod}
 	var words []string
 	for _, e := range c.Env {
 		value, known := e.Value, e.ValueFrom == nil

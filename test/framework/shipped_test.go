@@ -16,7 +16,7 @@ func TestPartsRunAsShipped(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.Contains(as.args, part.flag) || !slices.Contains(as.args, "--namespace="+Namespace) {
+		if !slices.Contains(as.args, part.flag) || !slices.Contains(as.args, "--namespace="+SystemNamespace) {
 			t.Errorf("%s: the arguments are %q", part.file, as.args)
 		}
 		if strings.Contains(strings.Join(as.args, " "), "$(") {

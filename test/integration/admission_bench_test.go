@@ -10,12 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // unguarded is an API group with Releases that neither a webhook nor a policy checks.
@@ -25,9 +26,10 @@ const unguarded = "unguarded.example.com"
 // Release. The same API server also stores Releases in an unguarded group, and requests go to both
 // in turn. All are dry runs, because writes to etcd would hide the difference.
 func BenchmarkAdmission(b *testing.B) {
+	sharedPlane(b).assignTo(b)
 	s := openShop(b)
-	s.mustApply(b, "dev", s.manifest(b, "v1"))
-	digest := s.awaitCandidate(b)
+	s.Apply(b, "dev", s.manifest(b, "v1"))
+	digest := s.AwaitDigest(b)
 	s.copyUnguarded(b)
 	b.Run("template", func(b *testing.B) {
 		s.compare(b, "dev", func(i int) map[string]any {
@@ -45,8 +47,9 @@ func BenchmarkAdmission(b *testing.B) {
 
 // compare sends a patch to the guarded and to the unguarded object in turn.
 func (s *shop) compare(b *testing.B, who string, patch func(int) map[string]any) {
-	guarded := s.people[who].resource("releases", s.namespace)
-	plain := s.people[who].client.Resource(schema.GroupVersionResource{Group: unguarded, Version: "v1alpha1", Resource: "releases"}).Namespace(s.namespace)
+	guarded := s.people[who].resource("releases", s.Namespace)
+	plain := s.people[who].client.Resource(schema.GroupVersionResource{Group: unguarded, Version: "v1alpha1",
+		Resource: "releases"}).Namespace(s.Namespace)
 	var with, without, added []time.Duration
 	for i := 0; b.Loop(); i++ {
 		raw, err := json.Marshal(patch(i))
@@ -72,7 +75,7 @@ func (s *shop) compare(b *testing.B, who string, patch func(int) map[string]any)
 func timePatch(b *testing.B, client dynamic.ResourceInterface, patch []byte) time.Duration {
 	b.Helper()
 	start := time.Now()
-	_, err := client.Patch(within(b), shopName, types.MergePatchType, patch, metav1.PatchOptions{DryRun: dryRun})
+	_, err := client.Patch(framework.Context(), shopName, types.MergePatchType, patch, metav1.PatchOptions{DryRun: dryRun})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -96,7 +99,7 @@ func (s *shop) copyUnguarded(b *testing.B) {
 		}
 		o.SetName("releases." + unguarded)
 		all(set("spec.group", unguarded), drop("spec.names.shortNames"), drop("spec.names.categories"))(o)
-		s.install(b, []*unstructured.Unstructured{o})
+		s.install(b, o)
 		b.Cleanup(func() { s.delete(b, o) })
 	}
 	s.install(b, documents(b, []byte(strings.ReplaceAll(`
@@ -104,18 +107,19 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: unguarded}
 rules: [{apiGroups: [GROUP], resources: [releases], verbs: [get, patch]}]
-`, "GROUP", unguarded))))
-	s.allow(b, s.namespace, "unguarded", "group:developers", "group:qa")
-	o, err := s.admin.resource("releases", s.namespace).Get(within(b), shopName, metav1.GetOptions{})
+`, "GROUP", unguarded)))...)
+	s.allow(b, s.Namespace, "unguarded", "group:developers", "group:qa")
+	o, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
 	if err != nil {
 		b.Fatal(err)
 	}
 	o = applied(o)
 	o.SetAPIVersion(unguarded + "/v1alpha1")
 	o.SetFinalizers(nil)
-	client := s.admin.client.Resource(schema.GroupVersionResource{Group: unguarded, Version: "v1alpha1", Resource: "releases"}).Namespace(s.namespace)
-	eventually(b, "the unguarded Release is there", func() string {
-		_, err := client.Apply(within(b), shopName, o, metav1.ApplyOptions{FieldManager: fixtureManager, Force: true})
-		return text(err)
+	client := s.admin.client.Resource(schema.GroupVersionResource{Group: unguarded, Version: "v1alpha1",
+		Resource: "releases"}).Namespace(s.Namespace)
+	framework.Eventually(b, "the unguarded Release is there", func() error {
+		_, err := client.Apply(framework.Context(), shopName, o, metav1.ApplyOptions{FieldManager: fixtureManager, Force: true})
+		return err
 	})
 }

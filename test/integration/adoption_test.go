@@ -4,21 +4,20 @@
 package integration
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/client/records"
-	facts "github.com/countersign/countersign/internal/rollout/world"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/client/records"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // runningChart is a namespace in which Deployment shop serves before there is a Release.
@@ -29,19 +28,20 @@ func openRunningChart(t *testing.T) runningChart {
 	s := runningChart{openChartParts(t)}
 	service := s.serviceInGit(t)
 	set("spec.selector", fieldsOf{"app": "shop"})(service)
-	s.mustApply(t, "dev", service)
-	s.mustApply(t, "dev", s.settings(t, "settings-red", "red"))
+	s.Apply(t, "dev", service)
+	s.Apply(t, "dev", s.settings(t, "settings-red", "red"))
 	s.run(t, s.web(t, "v1", "settings-red"))
 	return s
 }
 
 func (s runningChart) settings(t *testing.T, name, value string) *unstructured.Unstructured {
-	return object(t, fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s}\ndata: {value: %s}", name, s.namespace, value))
+	return object(t, fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s}\ndata: {value: %s}", name, s.Namespace,
+		value))
 }
 
 func (s runningChart) web(t *testing.T, version, settings string) *unstructured.Unstructured {
 	template, _, _ := unstructured.NestedMap(s.manifest(t, version).Object, "spec", "template")
-	o := object(t, strings.ReplaceAll(referencedText, "NAME", "shop, namespace: "+s.namespace))
+	o := object(t, strings.ReplaceAll(referencedText, "NAME", "shop, namespace: "+s.Namespace))
 	all(set("spec.template", template), first("spec.template.spec.containers", "envFrom", []any{fieldsOf{"configMapRef": fieldsOf{"name": settings}}}))(o)
 	return o
 }
@@ -54,7 +54,7 @@ func (s runningChart) mail(t *testing.T, version string) *unstructured.Unstructu
 // run applies a Deployment, and waits for its Pod.
 func (s runningChart) run(t *testing.T, deployment *unstructured.Unstructured) {
 	t.Helper()
-	s.mustApply(t, "dev", deployment)
+	s.Apply(t, "dev", deployment)
 	s.awaitField(t, "deployments", deployment.GetName(), "status.availableReplicas", int64(1))
 }
 
@@ -63,15 +63,15 @@ func (s runningChart) arrive(t *testing.T, changes ...func(*unstructured.Unstruc
 	t.Helper()
 	o := s.manifest(t, "v1")
 	all(drop("spec.template"), set("spec.workloadRef.name", shopName), set("spec.observationSeconds", int64(3600)), all(changes...))(o)
-	s.mustApply(t, "dev", o)
+	s.Apply(t, "dev", o)
 }
 
 // change applies objects, and returns the digest of the candidate that has all these changes.
 func (s runningChart) change(t *testing.T, objects ...*unstructured.Unstructured) (digest string) {
 	t.Helper()
-	digest = s.awaitTested(t)
+	digest = s.AwaitTested(t)
 	for _, o := range objects {
-		s.mustApply(t, "dev", o)
+		s.Apply(t, "dev", o)
 		digest = s.awaitNewDigest(t, digest)
 	}
 	return digest
@@ -80,24 +80,22 @@ func (s runningChart) change(t *testing.T, objects ...*unstructured.Unstructured
 // approveAndRollBack promotes the first candidate, and rolls it back as its author.
 func (s runningChart) approveAndRollBack(t *testing.T, between func()) {
 	t.Helper()
-	s.mustVoteAll(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
 	between()
-	st := s.release(t).Status
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, st.Active.Digest); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, st.RollbackTarget())
+	st := s.Release(t).Status
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, st.Active.Digest)
+	s.AwaitActive(t, st.RollbackTarget())
 }
 
 // awaitContent waits until the spec of an object has a text.
 func (s chartParts) awaitContent(t *testing.T, resource, name, want string) {
 	t.Helper()
-	eventually(t, name+" has "+want, func() string {
-		o, err := s.admin.resource(resource, s.namespace).Get(within(t), name, metav1.GetOptions{})
+	framework.Eventually(t, name+" has "+want, func() error {
+		o, err := s.admin.resource(resource, s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 		if err != nil || !strings.Contains(fmt.Sprint(o.Object["spec"]), want) {
-			return fmt.Sprint(o, err, "\n", standing(s.release(t)))
+			return fmt.Errorf("got %v (error: %q)\n%v", o, text(err), framework.Describe(s.Release(t)))
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -118,7 +116,7 @@ func (s runningChart) wantsServed(t *testing.T, version, value string) {
 // awaitEndpoints waits until the Service has a ready endpoint whose Pod has a name with each prefix, and no other one.
 func (s runningChart) awaitEndpoints(t *testing.T, prefixes ...string) {
 	t.Helper()
-	eventually(t, fmt.Sprint("the endpoints are ", prefixes), func() string {
+	framework.Eventually(t, fmt.Sprint("the endpoints are ", prefixes), func() error {
 		var pods []string
 		for _, slice := range s.list(t, "endpointslices") {
 			endpoints, _, _ := unstructured.NestedSlice(slice.Object, "endpoints")
@@ -130,28 +128,28 @@ func (s runningChart) awaitEndpoints(t *testing.T, prefixes ...string) {
 			}
 		}
 		if slices.Sort(pods); !slices.EqualFunc(pods, prefixes, strings.HasPrefix) {
-			return fmt.Sprint("they are ", pods)
+			return fmt.Errorf("they are %v", pods)
 		}
-		return ""
+		return nil
 	})
 }
 
 func TestApplyOfTheAdoptedVersionRollsBackWithAWorker(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	for name, ranBefore := range map[string]bool{"the worker ran before": true, "the worker came with the Release": false} {
 		t.Run(name, func(t *testing.T) {
-			together(t)
+			t.Parallel()
 			s := openRunningChart(t)
 			if ranBefore {
 				s.run(t, s.mail(t, "v1"))
 			}
 			s.arrive(t, partsNamed("workers", "mail"))
-			s.mustApply(t, "dev", s.mail(t, "v1"))
+			s.Apply(t, "dev", s.mail(t, "v1"))
 			s.change(t, s.web(t, "v2", "settings-red"))
-			s.mustVoteAll(t)
-			target := s.release(t).Status.Previous.Digest
-			s.mustApply(t, "dev", s.web(t, "v1", "settings-red"))
-			if last := s.awaitActive(t, target).Status.History[0]; last.Reason != v1alpha1.SwitchRollback || last.Request != v1alpha1.ByApply {
+			s.PromoteCandidate(t, s.AwaitTested(t))
+			target := s.Release(t).Status.Previous.Digest
+			s.Apply(t, "dev", s.web(t, "v1", "settings-red"))
+			if last := s.AwaitActive(t, target).Status.History[0]; last.Reason != v1alpha1.SwitchRollback || last.Request != v1alpha1.ByApply {
 				t.Errorf("the last switch is %+v, want a rollback by an apply", last)
 			}
 			if all := s.awaitRecorded(t, "Promote Rollback"); all[1].Switch.To != target || records.Revisions(all[0])[target] == nil {
@@ -164,13 +162,13 @@ func TestApplyOfTheAdoptedVersionRollsBackWithAWorker(t *testing.T) {
 }
 
 func TestRollbackTargetOfAnAdoptionKeepsItsConfiguration(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
 	s.arrive(t)
-	s.mustApply(t, "dev", s.settings(t, "settings-blue", "blue"))
+	s.Apply(t, "dev", s.settings(t, "settings-blue", "blue"))
 	s.change(t, s.web(t, "v2", "settings-blue"))
 	t.Run("sec/760 the author edits a ConfigMap that only the old Pods use", func(t *testing.T) {
-		s.mustApply(t, "dev", s.settings(t, "settings-red", "never-seen"))
+		s.Apply(t, "dev", s.settings(t, "settings-red", "never-seen"))
 		digest := s.change(t, s.web(t, "v3", "settings-blue")) // so the operator has decided since the edit
 		if shown := s.stored(t, digest).Adopted; shown == nil || !strings.Contains(fmt.Sprint(shown.Workloads), "demoapp:v1") || len(shown.Config) != 1 {
 			t.Errorf("approvers see the rollback target %+v", shown)
@@ -182,43 +180,39 @@ func TestRollbackTargetOfAnAdoptionKeepsItsConfiguration(t *testing.T) {
 
 // Kustomize names a ConfigMap by its content, and Argo CD or Flux prunes the old one after it has applied the rest.
 func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
 	s.addThirdApprover(t)
 	s.arrive(t)
-	unchanged := s.awaitTested(t)
-	s.mustApply(t, "dev", s.settings(t, "settings-blue", "blue"))
-	s.mustApply(t, "dev", s.web(t, "v1", "settings-blue"))
+	unchanged := s.AwaitTested(t)
+	s.Apply(t, "dev", s.settings(t, "settings-blue", "blue"))
+	s.Apply(t, "dev", s.web(t, "v1", "settings-blue"))
 	s.delete(t, s.settings(t, "settings-red", "red"))
 	s.awaitField(t, "configmaps", "settings-red", "data.value", "red") // so Kubernetes can replace an old Pod
 	s.awaitNewDigest(t, unchanged)
-	if rel := s.release(t); meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionStalled) {
-		t.Errorf("the Release is stalled: %s", standing(rel))
+	if rel := s.Release(t); meta.IsStatusConditionTrue(rel.Status.Conditions, v1alpha1.ConditionStalled) {
+		t.Errorf("the Release is stalled: %s", framework.Describe(rel))
 	}
 	s.delete(t, s.settings(t, "settings-red", "red"))
 	// No watch reports a ConfigMap that the spec no longer names, so the operator can need until its next poll.
-	_ = wait.PollUntilContextTimeout(t.Context(), 100*time.Millisecond, facts.PollInterval, true, func(ctx context.Context) (bool, error) {
-		_, err := s.admin.resource("configmaps", s.namespace).Get(ctx, "settings-red", metav1.GetOptions{})
-		return err == nil, nil
-	})
 	s.awaitField(t, "configmaps", "settings-red", "data.value", "red")
-	restored, err := s.admin.resource("configmaps", s.namespace).Get(within(t), "settings-red", metav1.GetOptions{})
+	restored, err := s.admin.resource("configmaps", s.Namespace).Get(framework.Context(), "settings-red", metav1.GetOptions{})
 	if err != nil || restored.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] != "" {
 		t.Fatalf("the restored ConfigMap names the operator as its author: %v, %v", restored, err)
 	}
-	s.await(t, "the status names the ConfigMap whose record of authors the tool has deleted", func(r *v1alpha1.Release) bool {
-		return strings.Contains(standing(r), "ConfigMap settings-red is new or has changed")
+	s.Await(t, "the status names the ConfigMap whose record of authors the tool has deleted", func(r *v1alpha1.Release) bool {
+		return strings.Contains(framework.Describe(r), "ConfigMap settings-red is new or has changed")
 	})
-	s.mustVote(t, "carol", s.awaitTested(t))
+	s.Approve(t, "carol", s.AwaitTested(t))
 	s.approveAndRollBack(t, func() { s.wantsServed(t, "v1", "blue") })
 	s.wantsServed(t, "v1", "red")
 }
 
 func TestRollbackOfTheFirstPromotionRestoresAWorker(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	for name, version := range map[string]string{"the web Pods change too": "v2", "only the worker changes": "v1"} {
 		t.Run(name, func(t *testing.T) {
-			together(t)
+			t.Parallel()
 			s := openRunningChart(t)
 			s.run(t, s.mail(t, "v1"))
 			s.arrive(t, partsNamed("workers", "mail"))
@@ -246,20 +240,20 @@ func (s runningChart) invoices(t *testing.T, version string) *unstructured.Unstr
 // runInvoices starts a Job of the chart's CronJob, and returns a function that ends that Job.
 func (s runningChart) runInvoices(t *testing.T) (end func()) {
 	t.Helper()
-	s.mustApply(t, "dev", s.invoices(t, "v1"))
+	s.Apply(t, "dev", s.invoices(t, "v1"))
 	s.ranLongAgo(t, "shop-invoices")
 	s.awaitPods(t, "app=invoices", 1)
-	eventually(t, "the CronJob lists its Job", func() string {
+	framework.Eventually(t, "the CronJob lists its Job", func() error {
 		if got := fmt.Sprint(s.list(t, "cronjobs")[0].Object["status"]); !strings.Contains(got, "active:") {
-			return got
+			return errors.New(got)
 		}
-		return ""
+		return nil
 	})
 	job := s.list(t, "jobs")[0].GetName()
 	return func() {
 		for _, p := range s.list(t, "pods") {
 			if strings.HasPrefix(p.GetName(), job) {
-				if _, err := s.admin.of(&p).Patch(within(t), p.GetName(), types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`), metav1.PatchOptions{}); err != nil {
+				if _, err := s.admin.of(&p).Patch(framework.Context(), p.GetName(), types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`), metav1.PatchOptions{}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -268,11 +262,11 @@ func (s runningChart) runInvoices(t *testing.T) (end func()) {
 }
 
 func TestCronJobKeepsItsScheduleWhileAnAdoptionWaits(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
 	endLastJob := s.runInvoices(t)
 	s.arrive(t, partsNamed("cronJobs", "invoices"))
-	s.awaitTested(t)
+	s.AwaitTested(t)
 	const ours = "shop-invoices-active"
 	t.Run("it waits for the last Job of its source", func(t *testing.T) {
 		s.awaitField(t, "cronjobs", "shop-invoices", "spec.suspend", true)
@@ -299,24 +293,24 @@ func TestCronJobKeepsItsScheduleWhileAnAdoptionWaits(t *testing.T) {
 }
 
 func TestAdoptionRunsNoCronJobThatThePolicyRefuses(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
 	s.runInvoices(t)()
 	refuse := `{"spec":{"otherWorkloads":{"action":"Refuse"},"requirements":{"start":"AfterApproval"}}}`
-	if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, []byte(refuse), metav1.PatchOptions{}); err != nil {
+	if _, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, []byte(refuse), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the policy refuses other workloads", func() string {
-		if index := fmt.Sprint(s.list(t, "releaseindexes")); !strings.Contains(index, "policy:"+s.namespace) {
-			return index
+	framework.Eventually(t, "the policy refuses other workloads", func() error {
+		if index := fmt.Sprint(s.list(t, "releaseindexes")); !strings.Contains(index, "policy:"+s.Namespace) {
+			return errors.New(index)
 		}
-		return ""
+		return nil
 	})
 	o := s.manifest(t, "v1", partsNamed("cronJobs", "invoices"))
 	all(drop("spec.services"), drop("spec.template"))(o)
-	s.mustApply(t, "dev", o)
+	s.Apply(t, "dev", o)
 	t.Run("sec/761 the status says that it misses its runs", func(t *testing.T) {
-		s.await(t, "a warning", func(r *v1alpha1.Release) bool {
+		s.Await(t, "a warning", func(r *v1alpha1.Release) bool {
 			return r.Status.Arrived != "" && strings.Contains(strings.Join(r.Status.Warnings, " "), "CronJob shop-invoices is suspended")
 		})
 		if ours := s.partObject(t, "cronjobs", "invoices"); ours != nil {
@@ -326,7 +320,7 @@ func TestAdoptionRunsNoCronJobThatThePolicyRefuses(t *testing.T) {
 }
 
 func TestSecondDeploymentBehindTheServiceStallsTheAdoption(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
 	canary := s.web(t, "v2", "settings-red")
 	canary.SetName("canary")
@@ -334,18 +328,18 @@ func TestSecondDeploymentBehindTheServiceStallsTheAdoption(t *testing.T) {
 	s.run(t, canary)
 	s.awaitEndpoints(t, "canary-", "shop-")
 	s.arrive(t)
-	s.await(t, "the Release is stalled, and names the Deployment", func(r *v1alpha1.Release) bool {
+	s.Await(t, "the Release is stalled, and names the Deployment", func(r *v1alpha1.Release) bool {
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled)
 		return c != nil && c.Reason == v1alpha1.ReasonAdoptedUnusable && strings.Contains(c.Message, "deployment/canary")
 	})
-	s.mustApply(t, "dev", s.web(t, "v3", "settings-red"))
-	s.await(t, "the operator has decided again", func(r *v1alpha1.Release) bool { return r.Status.WorkloadObservedGeneration > 2 })
+	s.Apply(t, "dev", s.web(t, "v3", "settings-red"))
+	s.Await(t, "the operator has decided again", func(r *v1alpha1.Release) bool { return r.Status.WorkloadObservedGeneration > 2 })
 	if got := fmt.Sprint(s.readService(t).Spec.Selector); got != "map[app:shop]" || len(s.pods(t, "blue")) > 0 {
 		t.Errorf("the Service selects %s, and the candidate has the Pods %v", got, s.pods(t, "blue"))
 	}
 	s.awaitEndpoints(t, "canary-", "shop-")
 
 	s.delete(t, canary)
-	s.awaitTested(t)
+	s.AwaitTested(t)
 	s.awaitEndpoints(t, "shop-")
 }

@@ -12,11 +12,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/approval/attestation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // attestedShop requires attestations of the shop's images. Three people can approve for qa and security.
@@ -29,22 +31,17 @@ func openAttestedShop(t *testing.T, requirements string) attestedShop {
 	s := attestedShop{shop: onCallShop(t)}
 	public, private, _ := ed25519.GenerateKey(nil)
 	der, _ := x509.MarshalPKIXPublicKey(public)
-	s.key, s.people["carol"] = private, s.as(t, "carol")
-	s.allow(t, s.namespace, "release-approver", "group:product")
-	s.install(t, []*unstructured.Unstructured{object(t, fmt.Sprintf(`
-apiVersion: countersign.dev/v1alpha1
-kind: ApprovalPolicy
-metadata: {name: %[1]s}
-spec:
-  namespaces: [%[1]s]
-  breakGlass: {groups: [sre-oncall]}
-  rules: [{name: team, requiredApprovals: 1, groups: [qa, security, product, developers]}]
-  people:
-  - {name: alice, users: [alice@example.com, "github:Alice"]}
-  - {name: bob, users: [bob@example.com, "github:bob"]}
-  - {name: carol, users: [carol@example.com]}
-  requirements: {%[3]s attestations: {publicKeys: [%[2]q], images: ["countersign.local/*"]}}
-`, s.namespace, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}), requirements))})
+	s.key = private
+	s.allow(t, s.Namespace, "release-approver", "group:product")
+	s.setPolicy(t, fmt.Sprintf(`
+  breakGlass: {groups: [sre-oncall]},
+  rules: [{name: team, requiredApprovals: 1, groups: [qa, security, product, developers]}],
+  people: [
+    {name: alice, users: [alice@example.com, "github:Alice"]},
+    {name: bob, users: [bob@example.com, "github:bob"]},
+    {name: carol, users: [carol@example.com]}],
+  requirements: {%s attestations: {publicKeys: [%q], images: ["countersign.local/*"]}}`,
+		requirements, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})))
 	return s
 }
 
@@ -53,9 +50,7 @@ func builtDigest(build int) string { return fmt.Sprintf("%064x", build) }
 // deploy applies a build, and returns the digest of its candidate.
 func (s attestedShop) deploy(t *testing.T, build int, changes ...func(*unstructured.Unstructured)) string {
 	t.Helper()
-	s.mustApply(t, "dev", s.manifest(t, "v1@sha256:"+builtDigest(build), changes...))
-	s.awaitCandidate(t)
-	return s.await(t, "it asks for votes", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval }).Status.Candidate.Digest
+	return s.Deploy(t, "v1@sha256:"+builtDigest(build), withEdits(changes...))
 }
 
 // envelope attests a build with one commit for each author, oldest first.
@@ -77,20 +72,18 @@ func (s attestedShop) envelope(t *testing.T, build int, authors ...string) strin
 
 func (s attestedShop) attest(t *testing.T, name, envelope string) {
 	t.Helper()
-	s.mustApply(t, "bot", object(t, fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s, labels: {%s: \"true\"}}\ndata: {a: %q}",
-		name, s.namespace, v1alpha1.AttestationLabel, envelope)))
+	s.Apply(t, "bot", object(t, fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s, labels: {%s: \"true\"}}\ndata: {a: %q}",
+		name, s.Namespace, v1alpha1.AttestationLabel, envelope)))
 }
 
 func (s attestedShop) unattest(t *testing.T, name string) {
 	t.Helper()
-	if err := s.people["bot"].resource("configmaps", s.namespace).Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, s.people["bot"].resource("configmaps", s.Namespace).Delete(framework.Context(), name, metav1.DeleteOptions{}))
 }
 
 // TestAuthorsOfCodeCannotApprove follows an application from its first attestation on.
 func TestAuthorsOfCodeCannotApprove(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openAttestedShop(t, "")
 	const alice, bob, dana = "github:alice", "github:bob", "github:dana"
 
@@ -98,85 +91,84 @@ func TestAuthorsOfCodeCannotApprove(t *testing.T) {
 	first := s.deploy(t, 1)
 	s.awaitApproved(t, v1alpha1.ReasonAttestationMissing, "countersign.local/demoapp", "kubectl countersign attest")
 	for _, who := range []string{"alice", "bob"} {
-		s.mustVote(t, who, first)
+		s.Approve(t, who, first)
 	}
 	stranger := s
 	_, stranger.key, _ = ed25519.GenerateKey(nil)
 	s.attest(t, "damaged", "{")
 	s.attest(t, "foreign", stranger.envelope(t, 1, dana))
 	s.awaitApproved(t, v1alpha1.ReasonAttestationMissing, "ConfigMap damaged, because the attestation is damaged", "ConfigMap foreign, because no key")
-	if waits := s.release(t).Status.WaitingFor; !strings.Contains(waits, "a valid attestation of image countersign.local/demoapp") {
+	if waits := s.Release(t).Status.WaitingFor; !strings.Contains(waits, "a valid attestation of image countersign.local/demoapp") {
 		t.Errorf("it waits for %q", waits)
 	}
 
 	// A late attestation ends the vote of its author. The first one costs an approver.
 	s.attest(t, "one", s.envelope(t, 1, dana, alice))
 	s.awaitApproved(t, v1alpha1.ReasonAwaitingApproval, "does not list the commit of the active revision")
-	if st := s.release(t).Status; st.Approvals != "1/2" || st.Votes[0].Counted || !strings.Contains(st.Votes[0].Why, `commit 222222222222 "Change 2"`) {
+	if st := s.Release(t).Status; st.Approvals != "1/2" || st.Votes[0].Counted || !strings.Contains(st.Votes[0].Why, `commit 222222222222 "Change 2"`) {
 		t.Errorf("the approvals are %s: %+v", st.Approvals, st.Votes)
 	}
-	refused(t, "a person whom people lacks", s.vote(t, "dana", "dana", first), "could be the commit author github:dana")
-	s.mustVote(t, "carol", first)
-	s.awaitActive(t, first)
-	s.awaitStable(t)
+	framework.ExpectDenied(t, "a person whom people lacks", s.TryApprove(t, "dana", first), "could be the commit author github:dana")
+	s.Approve(t, "carol", first)
+	s.AwaitActive(t, first)
+	s.AwaitStable(t)
 
 	// The list is cut at the active commit, and its authors outlive the attestation and the candidate.
 	s.attest(t, "two", s.envelope(t, 2, dana, alice, bob))
 	second := s.deploy(t, 2)
 	s.awaitApproved(t, v1alpha1.ReasonAwaitingApproval)
-	refused(t, "the author", s.vote(t, "bob", "bob", second), `commit 333333333333 "Change 3"`)
+	framework.ExpectDenied(t, "the author", s.TryApprove(t, "bob", second), `commit 333333333333 "Change 3"`)
 	s.unattest(t, "two")
 	s.awaitApproved(t, v1alpha1.ReasonAttestationMissing)
-	refused(t, "the author, without the attestation", s.vote(t, "bob", "bob", second), "Change 3")
+	framework.ExpectDenied(t, "the author, without the attestation", s.TryApprove(t, "bob", second), "Change 3")
 	s.attest(t, "three", s.envelope(t, 3, dana, alice, dana))
 	third := s.deploy(t, 3)
-	refused(t, "the author of the replaced candidate", s.vote(t, "bob", "bob", third), "Change 3")
-	s.mustVote(t, "alice", third)
-	s.awaitActive(t, third)
-	s.awaitStable(t)
+	framework.ExpectDenied(t, "the author of the replaced candidate", s.TryApprove(t, "bob", third), "Change 3")
+	s.Approve(t, "alice", third)
+	s.AwaitActive(t, third)
+	s.AwaitStable(t)
 
 	// An unchanged image, a rollback and its undoing need no attestation.
 	s.unattest(t, "one")
 	s.unattest(t, "three")
 	fourth := s.deploy(t, 3, set("spec.template.metadata.annotations", fieldsOf{"note": "new"}))
-	s.mustVote(t, "bob", fourth)
-	active := s.awaitActive(t, fourth).Status.Active
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active.RollbackRequest()); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, third)
-	if err := s.patch(t, "carol", fieldsOf{"metadata": fieldsOf{"annotations": fieldsOf{v1alpha1.RollbackAnnotation: nil, v1alpha1.UndoAnnotation: fourth}}}); err != nil {
-		t.Fatal(err)
-	}
-	if commits := s.awaitActive(t, fourth).Status.Active.Commits; commits["countersign.local/demoapp@sha256:"+builtDigest(3)] != strings.Repeat("3", 40) {
+	s.Approve(t, "bob", fourth)
+	active := s.AwaitActive(t, fourth).Status.Active
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, active.RollbackRequest())
+	s.AwaitActive(t, third)
+	framework.Must(t, s.TryPatch(t, "carol", fieldsOf{"metadata": fieldsOf{"annotations": fieldsOf{v1alpha1.RollbackAnnotation: nil,
+		v1alpha1.UndoAnnotation: fourth}}}))
+	if commits := s.AwaitActive(t, fourth).Status.Active.Commits; commits["countersign.local/demoapp@sha256:"+builtDigest(3)] != strings.Repeat("3", 40) {
 		t.Errorf("the commits are %v", commits)
 	}
 }
 
 // TestOnlyBreakGlassStartsWithoutAnAttestation checks a policy under which nothing runs before its approval.
 func TestOnlyBreakGlassStartsWithoutAnAttestation(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openAttestedShop(t, "start: AfterApproval,")
 	s.attest(t, "one", s.envelope(t, 1, "github:alice"))
 	digest := s.deploy(t, 1)
 	s.awaitApproved(t, v1alpha1.ReasonAwaitingApproval)
 	s.unattest(t, "one")
 	s.awaitApproved(t, v1alpha1.ReasonAttestationMissing)
-	s.mustVote(t, "bob", digest)
-	s.mustVote(t, "carol", digest)
-	rel := s.await(t, "it has seen both votes", func(r *v1alpha1.Release) bool { return len(r.Status.Votes) == 2 })
+	s.Approve(t, "bob", digest)
+	s.Approve(t, "carol", digest)
+	rel := s.Await(t, "it has seen both votes", func(r *v1alpha1.Release) bool { return len(r.Status.Votes) == 2 })
 	if size := rel.Status.Candidate.Size; size != v1alpha1.NoSize || len(s.list(t, "pods")) > 0 {
 		t.Errorf("the candidate has started: its size is %s", size)
 	}
 	if err := s.breakGlass(t, "erin", digest+";INC-1;the pipeline is down"); err != nil {
 		t.Fatal(err)
 	}
-	if reason := s.awaitActive(t, digest).Status.Switch.Reason; reason != v1alpha1.SwitchBreakGlass {
+	if reason := s.AwaitActive(t, digest).Status.Switch.Reason; reason != v1alpha1.SwitchBreakGlass {
 		t.Errorf("the reason is %s", reason)
 	}
-	refused(t, "a review by the author of the code", s.annotate(t, "alice", v1alpha1.ReviewPrefix+"alice", s.release(t).Status.Reviews[0].ID), "github:alice")
+	framework.ExpectDenied(t, "a review by the author of the code",
+		s.TryAnnotate(t, "alice", v1alpha1.ReviewPrefix+"alice", s.Release(t).Status.Reviews[0].ID), "github:alice")
 
-	_, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType,
+	_, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType,
 		[]byte(`{"spec":{"requirements":{"attestations":{"publicKeys":["ssh-rsa AAAA"],"images":["shop:v1"],"ticketPattern":"("}}}}`), metav1.PatchOptions{})
-	refused(t, "a policy with mistakes", err, "publicKeys has an invalid key", "without scheme, tag and digest", "ticketPattern is not valid")
+	framework.ExpectDenied(t, "a policy with mistakes", err, "publicKeys has an invalid key", "without scheme, tag and digest",
+		"ticketPattern is not valid")
 }

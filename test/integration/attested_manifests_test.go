@@ -15,12 +15,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/approval/attestation"
-	rendered "github.com/countersign/countersign/internal/workload/manifests"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	rendered "github.com/countersign/countersign/internal/workload/manifests"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // configRepository is a namespace that a GitOps account syncs, and whose pipeline attests the manifests.
@@ -57,15 +59,15 @@ func (r *configRepository) attest(t *testing.T, git, namespace string, changes [
 func (r *configRepository) applyAll(t *testing.T, who, git string) {
 	t.Helper()
 	for _, o := range documents(t, []byte(git)) {
-		o.SetNamespace(r.namespace)
-		r.mustApply(t, who, o)
+		o.SetNamespace(r.Namespace)
+		r.Apply(t, who, o)
 	}
 }
 
 func (r *configRepository) patchPolicy(t *testing.T, spec fieldsOf) {
 	t.Helper()
 	raw, _ := json.Marshal(fieldsOf{"spec": spec})
-	if _, err := r.admin.resource("approvalpolicies", "").Patch(within(t), r.namespace, types.MergePatchType, raw, metav1.PatchOptions{}); err != nil {
+	if _, err := r.admin.resource("approvalpolicies", "").Patch(framework.Context(), r.Namespace, types.MergePatchType, raw, metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -73,7 +75,7 @@ func (r *configRepository) patchPolicy(t *testing.T, spec fieldsOf) {
 // awaitVerdict waits until the condition Approved has a reason and a text.
 func (r *configRepository) awaitVerdict(t *testing.T, reason, says string) *v1alpha1.Release {
 	t.Helper()
-	return r.await(t, reason+": "+says, func(rel *v1alpha1.Release) bool {
+	return r.Await(t, reason+": "+says, func(rel *v1alpha1.Release) bool {
 		c := meta.FindStatusCondition(rel.Status.Conditions, v1alpha1.ConditionApproved)
 		return c != nil && c.Reason == reason && strings.Contains(c.Message, says)
 	})
@@ -82,7 +84,7 @@ func (r *configRepository) awaitVerdict(t *testing.T, reason, says string) *v1al
 // awaitSeats waits until a candidate whose attestation is of the latest commit needs a number of approvals.
 func (r *configRepository) awaitSeats(t *testing.T, approvals string) *v1alpha1.CandidateStatus {
 	t.Helper()
-	return r.await(t, "the approvals are "+approvals, func(rel *v1alpha1.Release) bool {
+	return r.Await(t, "the approvals are "+approvals, func(rel *v1alpha1.Release) bool {
 		c := rel.Status.Candidate
 		return c != nil && c.TestTime != nil && rel.Status.Approvals == approvals && c.UnknownAuthor == nil &&
 			slices.ContainsFunc(c.Provenance, func(p v1alpha1.Provenance) bool { return p.Problem == "" && p.Commit == r.changes[0].Commit })
@@ -91,7 +93,7 @@ func (r *configRepository) awaitSeats(t *testing.T, approvals string) *v1alpha1.
 
 // TestAttestedManifests follows a chart that a GitOps account applies, under a policy that refuses unknown authors.
 func TestAttestedManifests(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	r := &configRepository{chartParts: openChartParts(t), key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}
 	r.addThirdApprover(t)
 	public, _ := x509.MarshalPKIXPublicKey(r.key.Public())
@@ -120,14 +122,14 @@ func TestAttestedManifests(t *testing.T) {
 	step("the first attestation matches whatever defaults were added, and costs one more approval", func(t *testing.T) {
 		r.commit("dev")
 		r.applyAll(t, "dev", fmt.Sprintf(secret, "first"))
-		r.attest(t, v1, r.namespace, r.changes)
+		r.attest(t, v1, r.Namespace, r.changes)
 		r.applyAll(t, "bot", v1)
 		digest := r.awaitSeats(t, "0/3").Digest
 		for _, who := range []string{"alice", "bob", "carol"} {
-			r.mustVote(t, who, digest)
+			r.Approve(t, who, digest)
 		}
-		r.awaitActive(t, digest)
-		r.awaitStable(t)
+		r.AwaitActive(t, digest)
+		r.AwaitStable(t)
 	})
 	step("an attestation for another namespace counts for nothing", func(t *testing.T) {
 		r.commit("carol")
@@ -136,35 +138,33 @@ func TestAttestedManifests(t *testing.T) {
 		r.awaitVerdict(t, v1alpha1.ReasonAuthorsUnknown, "requires an attestation, and there is none")
 	})
 	step("the usual number of people approve the tool's change, and the author of the commit cannot", func(t *testing.T) {
-		r.attest(t, v2, r.namespace, r.changes)
+		r.attest(t, v2, r.Namespace, r.changes)
 		digest := r.awaitSeats(t, "0/2").Digest
-		refused(t, "the vote of the commit's author", r.vote(t, "carol", "carol", digest), r.changes[0].Title)
-		r.mustVote(t, "alice", digest)
-		r.mustVote(t, "bob", digest)
-		r.awaitActive(t, digest)
+		framework.ExpectDenied(t, "the vote of the commit's author", r.TryApprove(t, "carol", digest), r.changes[0].Title)
+		r.PromoteCandidate(t, digest)
 		e := r.awaitRecord(t, digest).Switch.Evidence
 		if !slices.Contains(e.Authors, email("carol")) || e.UnknownAuthor != "" ||
 			!slices.ContainsFunc(e.Provenance, func(p v1alpha1.Provenance) bool { return reflect.DeepEqual(p.Changes, r.changes[:1]) }) {
 			t.Errorf("the record has the authors %v, the unknown author %q, and %+v", e.Authors, e.UnknownAuthor, e.Provenance)
 		}
-		r.awaitStable(t)
+		r.AwaitStable(t)
 	})
 	step("the attestation of an old commit does not say who chose it", func(t *testing.T) {
 		old := strings.Replace(v1, `tax: "19"`, `tax: "0"`, 1) // the previous revision itself would be a rollback
-		r.attest(t, old, r.namespace, r.changes[1:])
+		r.attest(t, old, r.Namespace, r.changes[1:])
 		r.applyAll(t, "bot", old)
 		r.awaitVerdict(t, v1alpha1.ReasonAuthorsUnknown, "revert with a new commit")
 	})
 	step("an override does not match, and the message names it", func(t *testing.T) {
 		r.commit("dev")
-		r.attest(t, v3, r.namespace, r.changes)
+		r.attest(t, v3, r.Namespace, r.changes)
 		r.applyAll(t, "bot", strings.Replace(v3, "failureThreshold: 30", "failureThreshold: 31", 1))
 		r.awaitVerdict(t, v1alpha1.ReasonAuthorsUnknown, "in Deployment shop, spec.template.spec.containers[app].startupProbe.failureThreshold is 31, but 30")
 	})
 	step("a person who applies the attested manifests by hand is an author", func(t *testing.T) {
-		r.allow(t, r.namespace, "release-author", email("alice"))
+		r.allow(t, r.Namespace, "release-author", email("alice"))
 		r.applyAll(t, "alice", v3)
-		refused(t, "her vote", r.vote(t, "alice", "alice", r.awaitSeats(t, "0/2").Digest), "cannot approve")
+		framework.ExpectDenied(t, "her vote", r.TryApprove(t, "alice", r.awaitSeats(t, "0/2").Digest), "cannot approve")
 	})
 	step("the attestation does not explain a Secret that the tool changed", func(t *testing.T) {
 		r.applyAll(t, "bot", fmt.Sprintf(secret, "second"))

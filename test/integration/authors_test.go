@@ -7,24 +7,27 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 var teamOfThree = []string{"dev", "dana", "mallory"}
 
-// setPolicy replaces the policy of the namespace. spec has its fields without the namespaces, as YAML in one line.
+// setPolicy replaces the policy of the namespace. spec has its fields without the namespaces, as YAML in flow style.
 func (s *shop) setPolicy(t *testing.T, spec string) {
 	t.Helper()
-	s.install(t, []*unstructured.Unstructured{object(t, fmt.Sprintf(
-		"apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: %[1]s}\nspec: {namespaces: [%[1]s], %s}", s.namespace, spec))})
+	encoded, err := yaml.YAMLToJSONStrict(fmt.Appendf(nil, "{namespaces: [%s], %s}", s.Namespace, spec))
+	framework.Must(t, err)
+	s.repolicy(t, fmt.Sprintf(`[{"op":"replace","path":"/spec","value":%s}]`, encoded))
 }
 
 // letDevelopersApprove makes the three developers the only approvers. All three can also deploy.
@@ -32,11 +35,11 @@ func (s *shop) letDevelopersApprove(t *testing.T, required int) {
 	t.Helper()
 	s.setPolicy(t, fmt.Sprintf("rules: [{name: team, requiredApprovals: %d, users: [%s, %s, %s]}]",
 		required, email("dev"), email("dana"), email("mallory")))
-	s.allow(t, s.namespace, "edit", "group:developers")
-	s.allow(t, s.namespace, "release-approver", "group:developers")
-	eventually(t, "the developers have their rights", func() string {
-		_, err := s.people["mallory"].resource("secrets", s.namespace).List(within(t), metav1.ListOptions{})
-		return text(err)
+	s.allow(t, s.Namespace, "edit", "group:developers")
+	s.allow(t, s.Namespace, "release-approver", "group:developers")
+	framework.Eventually(t, "the developers have their rights", func() error {
+		_, err := s.people["mallory"].resource("secrets", s.Namespace).List(framework.Context(), metav1.ListOptions{})
+		return err
 	})
 }
 
@@ -48,7 +51,7 @@ func (s *shop) awaitAuthors(t *testing.T, names ...string) string {
 		want = append(want, email(name))
 	}
 	slices.Sort(want)
-	return s.await(t, fmt.Sprint("the authors are ", want), func(r *v1alpha1.Release) bool {
+	return s.Await(t, fmt.Sprint("the authors are ", want), func(r *v1alpha1.Release) bool {
 		c := r.Status.Candidate
 		isTested := c != nil && c.TestTime != nil && c.ObservedGeneration == r.Generation && r.Status.Phase == v1alpha1.PhaseAwaitingApproval
 		return isTested && slices.Equal(c.Authors, want) && c.UnknownAuthor == nil
@@ -89,7 +92,7 @@ spec: {workloadRef: {name: shop}, services: [{name: shop}], observationSeconds: 
 
 // TestTeamOfThree plays six releases, and each changes other objects. Both colleagues of the deploying person approve each of them.
 func TestTeamOfThree(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	releases := []struct {
 		by, tag            string
 		limit, port, delay int
@@ -106,18 +109,15 @@ func TestTeamOfThree(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(s.chart, "templates", "shop.yaml"), []byte(manifests), 0o644); err != nil {
 				t.Fatal(err)
 			}
-			s.helm.flags = []string{"--namespace", s.namespace, "--kube-context", who}
+			s.helm.flags = []string{"--namespace", s.Namespace, "--kube-context", who}
 			s.helm.run(t, "upgrade", "--install", "shop", s.chart)
 		},
 		"kustomize": func(t *testing.T, s *helmShop, who, manifests string) {
 			dir := t.TempDir()
 			err := errors.Join(os.WriteFile(filepath.Join(dir, "shop.yaml"), []byte(manifests), 0o644),
 				os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte("resources: [shop.yaml]"), 0o644))
-			out, applyErr := exec.CommandContext(t.Context(), s.plane.Kubectl(),
-				"--kubeconfig", s.plane.Kubeconfig(), "--context", who, "-n", s.namespace, "apply", "-k", dir).CombinedOutput()
-			if err := errors.Join(err, applyErr); err != nil {
-				t.Fatalf("%v\n%s", err, out)
-			}
+			framework.Must(t, err)
+			s.Kubectl(t, who, "-n", s.Namespace, "apply", "-k", dir)
 		},
 	}
 	for name, deploy := range tools {
@@ -128,14 +128,14 @@ func TestTeamOfThree(t *testing.T) {
 			for _, r := range releases {
 				deploy(t, s, r.by, fmt.Sprintf(teamApplication, r.limit, r.port, r.tag, r.delay))
 				digest := s.awaitAuthors(t, r.by)
-				refused(t, "the approval of "+r.by, s.vote(t, r.by, r.by, digest), "You changed this release")
+				framework.ExpectDenied(t, "the approval of "+r.by, s.TryApprove(t, r.by, digest), "You changed this release")
 				for _, colleague := range teamOfThree {
 					if colleague != r.by {
-						s.mustVote(t, colleague, digest)
+						s.Approve(t, colleague, digest)
 					}
 				}
-				s.awaitActive(t, digest)
-				s.awaitStable(t)
+				s.AwaitActive(t, digest)
+				s.AwaitStable(t)
 				if authors := s.awaitRecord(t, digest).Switch.Evidence.Authors; !slices.Equal(authors, []string{email(r.by)}) {
 					t.Errorf("the AuditRecord names the authors %v, want only %s", authors, r.by)
 				}
@@ -151,32 +151,32 @@ func withSettings(o *unstructured.Unstructured) {
 
 func (s *shop) writeSettings(t *testing.T, who, value string) {
 	t.Helper()
-	s.mustApply(t, who, object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: "+s.namespace+"}\ndata: {value: "+value+"}"))
+	s.Apply(t, who, object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: "+s.Namespace+"}\ndata: {value: "+value+"}"))
 }
 
 // TestNobodyIsStuckWithoutBeingTold lets all three people of a team change one candidate.
 func TestNobodyIsStuckWithoutBeingTold(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	plugin := buildPlugin(t, s)
+	plugin := newPlugin(t, s)
 	s.letDevelopersApprove(t, 1)
 	s.writeSettings(t, "dev", "one")
-	s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
-	s.mustVote(t, "dana", s.awaitAuthors(t, "dev"))
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v1", withSettings))
+	s.Approve(t, "dana", s.awaitAuthors(t, "dev"))
+	s.AwaitStable(t)
 
 	s.writeSettings(t, "dana", "two")
 	s.writeSettings(t, "mallory", "three")
 	s.awaitAuthors(t, "dana", "mallory")
-	s.mustApply(t, "dana", s.manifest(t, "v3", withSettings))
+	s.Apply(t, "dana", s.manifest(t, "v3", withSettings))
 	s.awaitAuthors(t, "dana", "mallory")
 	for _, command := range []string{"status -o wide", "explain"} {
 		plugin.says(t, "dev", true, append(words(command), shopName), "Cannot approve", email("dana"), email("mallory"), "made a change in ConfigMap settings")
 	}
 
-	s.mustApply(t, "dev", s.manifest(t, "v2", withSettings))
+	s.Apply(t, "dev", s.manifest(t, "v2", withSettings))
 	s.awaitAuthors(t, "dev", "dana", "mallory")
-	told := standing(s.release(t))
+	told := framework.Describe(s.Release(t))
 	for _, part := range []string{v1alpha1.ReasonUnsatisfiable, "apply the active revision again", email("dev") + " (made a change in Release shop)"} {
 		if !strings.Contains(told, part) {
 			t.Errorf("the Release does not say %q: %s", part, told)
@@ -185,79 +185,81 @@ func TestNobodyIsStuckWithoutBeingTold(t *testing.T) {
 
 	t.Log("the way out works")
 	s.writeSettings(t, "dev", "one")
-	s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
-	s.awaitStable(t)
-	s.mustApply(t, "dev", s.manifest(t, "v2", withSettings))
+	s.Apply(t, "dev", s.manifest(t, "v1", withSettings))
+	s.AwaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v2", withSettings))
 	s.awaitAuthors(t, "dev")
 }
 
 // mallory writes one line of a file, and takes it back. dana's next upgrade has that line again, as Helm's stored values would.
 func TestAWithdrawnLineReturnsWithItsAuthor(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	s.letDevelopersApprove(t, 1)
 	file := func(limit, days int) string { return fmt.Sprintf(`"limit: %d\ndays: %d\n"`, limit, days) }
 	s.writeSettings(t, "dev", file(1, 1))
-	s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
-	s.mustVote(t, "dana", s.awaitAuthors(t, "dev"))
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v1", withSettings))
+	s.Approve(t, "dana", s.awaitAuthors(t, "dev"))
+	s.AwaitStable(t)
 
 	s.writeSettings(t, "mallory", file(9, 1))
-	s.await(t, "there is a candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil })
+	s.Await(t, "there is a candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil })
 	s.writeSettings(t, "mallory", file(1, 1))
-	s.await(t, "there is no candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
+	s.Await(t, "there is no candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
 
 	s.writeSettings(t, "dana", file(2, 2))
 	s.awaitAuthors(t, "dana")
 	s.writeSettings(t, "dana", file(9, 2))
 	digest := s.awaitAuthors(t, "dana", "mallory")
 	t.Run("sec/900", func(t *testing.T) {
-		refused(t, "the approval of her own line", s.vote(t, "mallory", "mallory", digest), "a withdrawn version")
+		framework.ExpectDenied(t, "the approval of her own line", s.TryApprove(t, "mallory", digest), "a withdrawn version")
 	})
 }
 
 func TestWhoeverCreatesAnObjectAgainIsItsAuthor(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := promotedChart(t)
 	for _, o := range []*unstructured.Unstructured{s.settings(t, "settings-red", "blue"), s.web(t, "v2", "settings-red")} {
 		s.delete(t, o)
-		s.mustApply(t, "dana", o)
+		s.Apply(t, "dana", o)
 	}
-	s.await(t, "the candidate is v2", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil && r.Status.Candidate.Version == "v2" })
+	s.Await(t, "the candidate is v2", func(r *v1alpha1.Release) bool {
+		return r.Status.Candidate != nil && r.Status.Candidate.Version == "v2"
+	})
 	s.awaitAuthors(t, "dana")
 }
 
 // TestAuthorsReturnWithTheirChange rolls back the version of dana. Another version is promoted before her change returns.
 func TestAuthorsReturnWithTheirChange(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	s.letDevelopersApprove(t, 1)
 	ship := func(by, approver string, manifest *unstructured.Unstructured, authors ...string) string {
 		t.Helper()
-		s.mustApply(t, by, manifest)
+		s.Apply(t, by, manifest)
 		digest := s.awaitAuthors(t, authors...)
-		s.mustVote(t, approver, digest)
-		s.awaitActive(t, digest)
-		s.awaitStable(t)
+		s.Approve(t, approver, digest)
+		s.AwaitActive(t, digest)
+		s.AwaitStable(t)
 		return digest
 	}
 	first := ship("dev", "dana", s.manifest(t, "v1"), "dev")
 	ship("dana", "dev", s.manifest(t, "v2"), "dana")
-	s.mustApply(t, "dev", s.manifest(t, "v1")) // this is a rollback
-	s.awaitActive(t, first)
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v1")) // this is a rollback
+	s.AwaitActive(t, first)
+	s.AwaitStable(t)
 	ship("dev", "dana", s.manifest(t, "v3"), "dev")
 
-	s.mustApply(t, "dev", s.manifest(t, "v2", set("spec.minReadySeconds", int64(1))))
+	s.Apply(t, "dev", s.manifest(t, "v2", set("spec.minReadySeconds", int64(1))))
 	digest := s.awaitAuthors(t, "dev", "dana")
 	t.Run("sec/827", func(t *testing.T) {
-		refused(t, "the approval of her own change", s.vote(t, "dana", "dana", digest), "revision 2, which was rolled back")
+		framework.ExpectDenied(t, "the approval of her own change", s.TryApprove(t, "dana", digest), "revision 2, which was rolled back")
 	})
 }
 
 // TestPortsHaveAuthors lets an approver choose a target port before any Release lists the Service.
 func TestPortsHaveAuthors(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	s.letDevelopersApprove(t, 1)
 	service := func(name string, port int64) *unstructured.Unstructured {
@@ -266,19 +268,19 @@ func TestPortsHaveAuthors(t *testing.T) {
 		return o
 	}
 	s.deleteService(t)
-	s.mustApply(t, "dev", service(shopName, 80))
-	s.mustApply(t, "dana", service(shopName, 9090))
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	s.Apply(t, "dev", service(shopName, 80))
+	s.Apply(t, "dana", service(shopName, 9090))
+	s.Apply(t, "dev", s.manifest(t, "v1"))
 	digest := s.awaitAuthors(t, "dev", "dana")
 	t.Run("sec/826", func(t *testing.T) {
-		refused(t, "the approval of her own port", s.vote(t, "dana", "dana", digest), "Your change is in Service shop")
+		framework.ExpectDenied(t, "the approval of her own port", s.TryApprove(t, "dana", digest), "Your change is in Service shop")
 	})
-	s.mustVote(t, "mallory", digest)
-	s.awaitStable(t)
+	s.Approve(t, "mallory", digest)
+	s.AwaitStable(t)
 
 	t.Log("a Service that joins the active revision has its authors too")
-	s.mustApply(t, "mallory", service("public", 80))
-	s.mustApply(t, "dev", s.manifest(t, "v1", listsServices(shopName, "public")))
+	s.Apply(t, "mallory", service("public", 80))
+	s.Apply(t, "dev", s.manifest(t, "v1", listsServices(shopName, "public")))
 	s.awaitAuthors(t, "dev", "mallory")
 }
 
@@ -292,13 +294,13 @@ func listsServices(names ...string) func(*unstructured.Unstructured) {
 
 // TestRestoreKeepsTheAuthors backs up a candidate whose ConfigMap dana has changed.
 func TestRestoreKeepsTheAuthors(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	before := openShop(t)
 	before.letDevelopersApprove(t, 1)
 	before.writeSettings(t, "dev", "one")
-	before.mustApply(t, "dev", before.manifest(t, "v1", withSettings))
-	before.mustVote(t, "dana", before.awaitAuthors(t, "dev"))
-	before.awaitStable(t)
+	before.Apply(t, "dev", before.manifest(t, "v1", withSettings))
+	before.Approve(t, "dana", before.awaitAuthors(t, "dev"))
+	before.AwaitStable(t)
 	before.writeSettings(t, "dana", "two")
 	before.awaitAuthors(t, "dana")
 
@@ -308,17 +310,17 @@ func TestRestoreKeepsTheAuthors(t *testing.T) {
 	s.awaitAuthors(t, "dana")
 
 	t.Log("a program that no policy trusts cannot name an author")
-	forged, err := before.admin.resource("configmaps", before.namespace).Get(within(t), "settings", metav1.GetOptions{})
+	forged, err := before.admin.resource("configmaps", before.Namespace).Get(framework.Context(), "settings", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.remove(t, "argo", "configmaps", "settings")
 	forged.Object["metadata"] = fieldsOf{"name": "settings", "annotations": forged.Object["metadata"].(map[string]any)["annotations"]}
 	forged.SetLabels(map[string]string{v1alpha1.RestoredLabel: "r"})
-	if _, err := s.people["argo"].resource("configmaps", s.namespace).Create(within(t), forged, metav1.CreateOptions{}); err != nil {
+	if _, err := s.people["argo"].resource("configmaps", s.Namespace).Create(framework.Context(), forged, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	s.await(t, "the program is an author", func(r *v1alpha1.Release) bool {
+	s.Await(t, "the program is an author", func(r *v1alpha1.Release) bool {
 		return r.Status.Candidate != nil && slices.Contains(r.Status.Candidate.Authors, s.people["argo"].name)
 	})
 }

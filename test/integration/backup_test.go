@@ -10,18 +10,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/test/framework"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // backUp returns a backup of the namespace.
 func (s *shop) backUp(t *testing.T) framework.Backup {
 	t.Helper()
-	backup, err := framework.BackUp(within(t), s.admin.config, s.namespace)
+	backup, err := framework.BackUp(framework.Context(), s.admin.config, s.Namespace)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,17 +44,17 @@ func backUpTwice(t *testing.T) (stable, waiting framework.Backup) {
 	s.addThirdApprover(t)
 	s.configure(t, "one")
 	s.applyParts(t, "v1")
-	s.mustApply(t, "dev", s.backedUpManifest(t))
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", s.backedUpManifest(t))
+	digest := s.AwaitTested(t)
 	s.voteConfigured(t, digest)
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
+	s.AwaitActive(t, digest)
+	s.AwaitStable(t)
 	stable = s.backUp(t)
-	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
+	s.Apply(t, "dev", s.configuredManifest(t, "v2"))
 	for _, name := range []string{"shop-mail", "shop-audit"} { // v2 has no workers, so Helm would delete them
-		s.delete(t, object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: "+name+", namespace: "+s.namespace+"}"))
+		s.delete(t, object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: "+name+", namespace: "+s.Namespace+"}"))
 	}
-	s.mustVote(t, "alice", s.awaitTested(t))
+	s.Approve(t, "alice", s.AwaitTested(t))
 	return stable, s.backUp(t)
 }
 
@@ -61,25 +62,25 @@ func backUpTwice(t *testing.T) (stable, waiting framework.Backup) {
 func emptyShop(t *testing.T) *shop {
 	t.Helper()
 	s := openShop(t)
-	s.delete(t, object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+s.namespace+"}"))
+	s.delete(t, object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+s.Namespace+"}"))
 	for _, name := range []string{"velero", "argo"} {
-		s.install(t, []*unstructured.Unstructured{
-			object(t, fmt.Sprintf("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: %s, namespace: %s}", name, s.namespace)),
+		s.install(t,
+			object(t, fmt.Sprintf("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: %s, namespace: %s}", name, s.Namespace)),
 			object(t, fmt.Sprintf("apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: %[1]s-%[2]s}\n"+
 				"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}\n"+
-				"subjects: [{kind: ServiceAccount, name: %[1]s, namespace: %[2]s}]", name, s.namespace)),
-		})
-		s.people[name] = s.asAccount(t, s.namespace, name)
+				"subjects: [{kind: ServiceAccount, name: %[1]s, namespace: %[2]s}]", name, s.Namespace)),
+		)
+		s.addUser(t, name, s.asAccount(t, s.Namespace, name))
 	}
 	trust := fmt.Sprintf(`{"spec":{"trustedPrograms":[{"user":%q,"may":["RestoreBackups"]}]}}`, s.people["velero"].name)
-	if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, []byte(trust), metav1.PatchOptions{}); err != nil {
+	if _, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, []byte(trust), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "only velero can restore", func() string {
+	framework.Eventually(t, "only velero can restore", func() error {
 		if argo, velero := s.restorePod(t, "argo"), s.restorePod(t, "velero"); argo == nil || velero != nil {
-			return fmt.Sprintf("argo gets %v, and velero gets %v", argo, velero)
+			return fmt.Errorf("argo gets %w, and velero gets %w", argo, velero)
 		}
-		return ""
+		return nil
 	})
 	return s
 }
@@ -89,13 +90,13 @@ func (s *shop) restorePod(t *testing.T, who string) error {
 	t.Helper()
 	pod := object(t, "apiVersion: v1\nkind: Pod\nspec: {serviceAccountName: bot, containers: [{name: app, image: unapproved}]}\n"+
 		"metadata: {name: planted, labels: {countersign.dev/release: shop, countersign.dev/color: blue, velero.io/restore-name: r}}")
-	_, err := s.people[who].resource("pods", s.namespace).Create(within(t), pod, metav1.CreateOptions{DryRun: dryRun})
+	_, err := s.people[who].resource("pods", s.Namespace).Create(framework.Context(), pod, metav1.CreateOptions{DryRun: dryRun})
 	return err
 }
 
 func (s *shop) restore(t *testing.T, backup framework.Backup, withStatus bool) {
 	t.Helper()
-	if err := backup.Restore(within(t), s.people["velero"].config, s.namespace, withStatus); err != nil {
+	if err := backup.Restore(framework.Context(), s.people["velero"].config, s.Namespace, withStatus); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -103,13 +104,13 @@ func (s *shop) restore(t *testing.T, backup framework.Backup, withStatus bool) {
 // awaitRestored waits until v1 serves without a confirmation, and returns the digest to confirm.
 func (s *shop) awaitRestored(t *testing.T) string {
 	t.Helper()
-	rel := s.await(t, "the restored Pods serve", func(r *v1alpha1.Release) bool {
-		return r.Status.Restore != nil && strings.Contains(standing(r), "Available=True RestorePending")
+	rel := s.Await(t, "the restored Pods serve", func(r *v1alpha1.Release) bool {
+		return r.Status.Restore != nil && strings.Contains(framework.Describe(r), "Available=True RestorePending")
 	})
 	found := rel.Status.Restore
 	if !strings.Contains(found.Image, "demoapp:v1") || s.selector(t) != "blue" || rel.Status.Active != nil || rel.Status.Candidate != nil ||
-		!strings.Contains(standing(rel), "kubectl countersign restore shop") {
-		t.Fatalf("the Service selects %s, and the operator found %+v: %s", s.selector(t), found, standing(rel))
+		!strings.Contains(framework.Describe(rel), "kubectl countersign restore shop") {
+		t.Fatalf("the Service selects %s, and the operator found %+v: %s", s.selector(t), found, framework.Describe(rel))
 	}
 	return found.Digest
 }
@@ -118,18 +119,16 @@ func (s *shop) awaitRestored(t *testing.T) string {
 func (s *shop) confirm(t *testing.T, who string) *v1alpha1.Release {
 	t.Helper()
 	template := func() any {
-		d, err := s.admin.resource("deployments", s.namespace).Get(within(t), "shop-blue", metav1.GetOptions{})
+		d, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), "shop-blue", metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return d.Object["spec"].(map[string]any)["template"]
 	}
 	digest, before := s.awaitRestored(t), template()
-	if err := s.annotate(t, who, v1alpha1.RestoreAnnotation, digest); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, digest)
-	rel := s.await(t, "the votes of the backup are gone", func(r *v1alpha1.Release) bool { return len(r.Status.Votes) == 0 })
+	s.Annotate(t, who, v1alpha1.RestoreAnnotation, digest)
+	s.AwaitActive(t, digest)
+	rel := s.Await(t, "the votes of the backup are gone", func(r *v1alpha1.Release) bool { return len(r.Status.Votes) == 0 })
 	if last := rel.Status.History[0]; last.Reason != v1alpha1.SwitchRestore || !strings.Contains(last.AskedBy, who) || len(rel.Status.Active.Approvers) > 0 {
 		t.Errorf("the history has %+v, and the approvers are %v", last, rel.Status.Active.Approvers)
 	}
@@ -146,35 +145,29 @@ func (s *shop) confirm(t *testing.T, who string) *v1alpha1.Release {
 func (s *shop) releaseAndRollBack(t *testing.T, restored *v1alpha1.Release) {
 	t.Helper()
 	s.awaitParts(t, "v1")
-	digest := s.awaitTested(t)
-	if rel := s.release(t); rel.Status.Approvals != "0/2" {
-		t.Fatalf("the candidate does not need the usual approvals: %s", standing(rel))
+	digest := s.AwaitTested(t)
+	if rel := s.Release(t); rel.Status.Approvals != "0/2" {
+		t.Fatalf("the candidate does not need the usual approvals: %s", framework.Describe(rel))
 	}
-	refused(t, "the author's approval", s.vote(t, "dev", "dev", digest), "You changed this release")
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digest); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, restored.Status.Active.Digest)
+	framework.ExpectDenied(t, "the author's approval", s.TryApprove(t, "dev", digest), "You changed this release")
+	s.PromoteCandidate(t, digest)
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, digest)
+	s.AwaitActive(t, restored.Status.Active.Digest)
 	s.awaitParts(t, "v1")
 }
 
 // TestRestore replays the restores of Velero into other namespaces, in which all names of copies, hashes of Secrets and receipts differ.
 func TestRestore(t *testing.T) {
+	exclusivePool.join(t)
 	stable, waiting := backUpTwice(t)
 	after, withStatus := emptyShop(t), emptyShop(t)
 	t.Run("before Countersign is installed", func(t *testing.T) {
-		whole.operator.controller.stop()
-		t.Cleanup(func() { whole.operator.controller.start(t); whole.operator.controller.awaitReady(t) })
-		whole.withoutPolicies(t)
-		whole.withoutWebhook(t)
+		after.withoutProcesses(t, after.Operator)
+		after.withoutPolicies(t)
+		after.withoutWebhook(t)
 		after.restore(t, waiting, false)
 		withStatus.restore(t, stable, true)
-		if err := after.annotate(t, "dev", v1alpha1.RestoreAnnotation, "sha256:guessed"); err != nil {
-			t.Fatal(err)
-		}
+		after.Annotate(t, "dev", v1alpha1.RestoreAnnotation, "sha256:guessed")
 	})
 	t.Run("Countersign is installed afterwards", func(t *testing.T) {
 		t.Parallel()
@@ -184,10 +177,10 @@ func TestRestore(t *testing.T) {
 	t.Run("the backup has the status, and the spec is the active revision", func(t *testing.T) {
 		t.Parallel()
 		restored := withStatus.confirm(t, "velero")
-		withStatus.await(t, "the Release is complete and ready", func(r *v1alpha1.Release) bool {
-			return r.Status.Phase == v1alpha1.PhaseStable && strings.Contains(standing(r), "Ready=True") && len(r.Status.History) == 2
+		withStatus.Await(t, "the Release is complete and ready", func(r *v1alpha1.Release) bool {
+			return r.Status.Phase == v1alpha1.PhaseStable && strings.Contains(framework.Describe(r), "Ready=True") && len(r.Status.History) == 2
 		})
-		withStatus.mustApply(t, "dev", withStatus.configuredManifest(t, "v2"))
+		withStatus.Apply(t, "dev", withStatus.configuredManifest(t, "v2"))
 		withStatus.releaseAndRollBack(t, restored)
 	})
 	t.Run("Countersign is installed first", func(t *testing.T) {
@@ -199,49 +192,52 @@ func TestRestore(t *testing.T) {
 func restoreWithCountersign(t *testing.T, backup framework.Backup) {
 	s := emptyShop(t)
 	t.Run("sec/370 tenants and other programs cannot restore", func(t *testing.T) {
-		s.allow(t, s.namespace, "cluster-admin", email("mallory"))
-		refused(t, "a Pod of the namespace's administrator", s.restorePod(t, "mallory"), "You cannot create a Pod with the labels")
-		refused(t, "a Pod of a GitOps controller", s.restorePod(t, "argo"), "spec.trustedPrograms")
-		refused(t, "a Release of a GitOps controller", s.apply(t, "argo", s.manifest(t, "v1", set("metadata.labels", fieldsOf{v1alpha1.RestoredLabel: "r"}))), "spec.trustedPrograms")
+		s.allow(t, s.Namespace, "cluster-admin", email("mallory"))
+		framework.ExpectDenied(t, "a Pod of the namespace's administrator", s.restorePod(t, "mallory"), "You cannot create a Pod with the labels")
+		framework.ExpectDenied(t, "a Pod of a GitOps controller", s.restorePod(t, "argo"), "spec.trustedPrograms")
+		framework.ExpectDenied(t, "a Release of a GitOps controller",
+			s.TryApply(t, "argo", s.manifest(t, "v1", set("metadata.labels", fieldsOf{v1alpha1.RestoredLabel: "r"}))), "spec.trustedPrograms")
 	})
 	s.restore(t, backup, false)
 	digest := s.awaitRestored(t)
 	t.Run("sec/371 tenants, other programs and manifests cannot confirm", func(t *testing.T) {
-		refused(t, "the namespace's administrator", s.annotate(t, "mallory", v1alpha1.RestoreAnnotation, digest), "Only cluster administrators")
-		refused(t, "a GitOps controller", s.annotate(t, "argo", v1alpha1.RestoreAnnotation, digest), "Only cluster administrators")
-		refused(t, "another digest", s.annotate(t, "admin", v1alpha1.RestoreAnnotation, digestOne), "not the restored revision")
+		framework.ExpectDenied(t, "the namespace's administrator", s.TryAnnotate(t, "mallory", v1alpha1.RestoreAnnotation, digest),
+			"Only cluster administrators")
+		framework.ExpectDenied(t, "a GitOps controller", s.TryAnnotate(t, "argo", v1alpha1.RestoreAnnotation, digest),
+			"Only cluster administrators")
+		framework.ExpectDenied(t, "another digest", s.TryAnnotate(t, "admin", v1alpha1.RestoreAnnotation, digestOne), "not the restored revision")
 		manifest := s.configuredManifest(t, "v2")
 		set("metadata.annotations", fieldsOf{"example.com/team": "shop", v1alpha1.RestoreAnnotation: digest})(manifest)
-		refused(t, "a manifest that an administrator applies", s.apply(t, "admin", manifest), "A manifest cannot confirm")
+		framework.ExpectDenied(t, "a manifest that an administrator applies", s.TryApply(t, "admin", manifest), "A manifest cannot confirm")
 	})
 	restored := s.confirm(t, "admin")
 	t.Run("sec/370 nobody can restore a Release with an active revision", func(t *testing.T) {
-		refused(t, "a Pod", s.restorePod(t, "velero"), "has an active revision")
+		framework.ExpectDenied(t, "a Pod", s.restorePod(t, "velero"), "has an active revision")
 		set := object(t, "apiVersion: apps/v1\nkind: ReplicaSet\nmetadata: {name: planted, labels: {countersign.dev/release: other, velero.io/restore-name: r}}\n"+
 			"spec: {selector: {matchLabels: {app: shop}}, template: {metadata: {labels: {app: shop, countersign.dev/release: shop}}, spec: {containers: [{name: app, image: a}]}}}")
-		_, err := s.people["velero"].resource("replicasets", s.namespace).Create(within(t), set, metav1.CreateOptions{DryRun: dryRun})
-		refused(t, "a ReplicaSet in the name of another Release", err, "whose Pods belong to Release shop")
-		refused(t, "a confirmation", s.annotate(t, "admin", v1alpha1.RestoreAnnotation, digestOne), "waits for no restore")
+		_, err := s.people["velero"].resource("replicasets", s.Namespace).Create(framework.Context(), set, metav1.CreateOptions{DryRun: dryRun})
+		framework.ExpectDenied(t, "a ReplicaSet in the name of another Release", err, "whose Pods belong to Release shop")
+		framework.ExpectDenied(t, "a confirmation", s.TryAnnotate(t, "admin", v1alpha1.RestoreAnnotation, digestOne), "waits for no restore")
 	})
 	s.releaseAndRollBack(t, restored)
 	s.applyParts(t, "v1")
-	s.mustApply(t, "dev", s.backedUpManifest(t))
-	s.await(t, "the operator recognizes the spec of the restored revision", func(r *v1alpha1.Release) bool {
-		return r.Status.Candidate == nil && strings.Contains(standing(r), "Released=True")
+	s.Apply(t, "dev", s.backedUpManifest(t))
+	s.Await(t, "the operator recognizes the spec of the restored revision", func(r *v1alpha1.Release) bool {
+		return r.Status.Candidate == nil && strings.Contains(framework.Describe(r), "Released=True")
 	})
 }
 
 // TestRestoreOfWorkers restores a revision with workers. The sources in the backup have a change that nobody has approved.
 func TestRestoreOfWorkers(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	old := openShop(t)
 	old.addThirdApprover(t)
 	old.configure(t, "one")
 	old.applyParts(t, "v1")
-	old.mustApply(t, "dev", old.backedUpManifest(t))
-	digest := old.awaitTested(t)
+	old.Apply(t, "dev", old.backedUpManifest(t))
+	digest := old.AwaitTested(t)
 	old.voteConfigured(t, digest)
-	old.awaitActive(t, digest)
+	old.AwaitActive(t, digest)
 	old.awaitParts(t, "v1")
 	old.applyParts(t, "v2")
 	old.awaitNewDigest(t, digest)
@@ -257,7 +253,7 @@ func TestRestoreOfWorkers(t *testing.T) {
 		"the backup lacks the stored revision, so the defaults are in use": {without, 600},
 	} {
 		t.Run(name, func(t *testing.T) {
-			together(t)
+			t.Parallel()
 			s := emptyShop(t)
 			s.addThirdApprover(t)
 			s.restore(t, c.backup, false)
@@ -274,14 +270,12 @@ func TestRestoreOfWorkers(t *testing.T) {
 			s.delete(t, s.partObject(t, "cronjobs", "invoices"))
 			s.awaitParts(t, "v1")
 
-			digest := s.awaitTested(t)
+			digest := s.AwaitTested(t)
 			s.voteConfigured(t, digest)
-			s.awaitActive(t, digest)
+			s.AwaitActive(t, digest)
 			s.awaitParts(t, "v2")
-			if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digest); err != nil {
-				t.Fatal(err)
-			}
-			s.awaitActive(t, restored.Digest)
+			s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, digest)
+			s.AwaitActive(t, restored.Digest)
 			s.awaitParts(t, "v1")
 		})
 	}
@@ -289,20 +283,20 @@ func TestRestoreOfWorkers(t *testing.T) {
 
 // TestRestoreWithWorkloadRef restores a chart whose Deployment has the unapproved v2, and whose Service has a selector.
 func TestRestoreWithWorkloadRef(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	old := openShop(t)
 	old.addThirdApprover(t)
 	old.runOldPods(t)
 	release := old.manifest(t, "v1", set("spec.workloadRef", fieldsOf{"name": shopName}))
 	unstructured.RemoveNestedField(release.Object, "spec", "template")
-	old.allow(t, old.namespace, "edit", "group:developers")
-	old.mustApply(t, "dev", release)
-	digest := old.awaitTested(t)
+	old.allow(t, old.Namespace, "edit", "group:developers")
+	old.Apply(t, "dev", release)
+	digest := old.AwaitTested(t)
 	old.voteConfigured(t, digest)
-	old.awaitActive(t, digest)
-	old.await(t, "the old Pods are gone", func(r *v1alpha1.Release) bool { return r.Status.Adopted == nil })
+	old.AwaitActive(t, digest)
+	old.Await(t, "the old Pods are gone", func(r *v1alpha1.Release) bool { return r.Status.Adopted == nil })
 	patch := `[{"op":"add","path":"/spec/template/spec/containers/0/image","value":"countersign.local/demoapp:v2"}]`
-	if _, err := old.people["dev"].resource("deployments", old.namespace).Patch(within(t), shopName, types.JSONPatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
+	if _, err := old.people["dev"].resource("deployments", old.Namespace).Patch(framework.Context(), shopName, types.JSONPatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	old.awaitNewDigest(t, digest)
@@ -311,8 +305,8 @@ func TestRestoreWithWorkloadRef(t *testing.T) {
 	s.addThirdApprover(t)
 	s.restore(t, old.backUp(t), false)
 	restored := s.confirm(t, "admin")
-	digest = s.awaitTested(t)
-	source, err := s.admin.resource("deployments", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	digest = s.AwaitTested(t)
+	source, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -327,15 +321,13 @@ func TestRestoreWithWorkloadRef(t *testing.T) {
 	if service := fmt.Sprint(s.list(t, "services")[0].Object["spec"]); !strings.Contains(service, "selector:map[app:shop countersign.dev/color:blue") {
 		t.Errorf("the Service lacks the selector of the chart, or ours: %s", service)
 	}
-	candidate := s.await(t, "the candidate exists", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil }).Status.Candidate
+	candidate := s.Await(t, "the candidate exists", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil }).Status.Candidate
 	if candidate.UnknownAuthor != nil || fmt.Sprint(candidate.Authors) != "[dev@example.com]" {
 		t.Fatalf("a trusted restore keeps the authors of the waiting template, but they are %v and %v", candidate.Authors, candidate.UnknownAuthor)
 	}
-	s.mustVoteAll(t)
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digest); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, restored.Status.Active.Digest)
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, digest)
+	s.AwaitActive(t, restored.Status.Active.Digest)
 }
 
 // restoreStage has a Release that waits for the confirmation of a restore, and one with an active revision.
@@ -372,6 +364,7 @@ func restoreRules() []rule {
 }
 
 func TestRestorePolicy(t *testing.T) {
+	policyPool.join(t)
 	s := restoreStage(t)
 	for _, r := range restoreRules() {
 		s.run(t, r)

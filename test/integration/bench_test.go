@@ -9,30 +9,33 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/watch"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // BenchmarkVoteToSwitch measures the time from the last required vote until the Service has a new
 // selector.
 func BenchmarkVoteToSwitch(b *testing.B) {
+	sharedPlane(b).assignTo(b)
 	s := openShop(b)
 	var times []time.Duration
 	for b.Loop() {
 		b.StopTimer()
-		s.mustApply(b, "dev", s.manifest(b, fmt.Sprintf("v%d", len(times)+1)))
-		digest := s.awaitTested(b)
-		s.mustVote(b, "alice", digest)
-		s.await(b, "the first vote counts", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
+		s.Apply(b, "dev", s.manifest(b, fmt.Sprintf("v%d", len(times)+1)))
+		digest := s.AwaitTested(b)
+		s.Approve(b, "alice", digest)
+		s.Await(b, "the first vote counts", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
 		changes := s.watchService(b)
 		before := s.selector(b)
 		b.StartTimer()
 		times = append(times, s.timeSwitch(b, digest, before, changes))
 		b.StopTimer()
 		changes.Stop()
-		s.awaitStable(b)
+		s.AwaitStable(b)
 		b.StartTimer()
 	}
 	slices.Sort(times)
@@ -42,7 +45,8 @@ func BenchmarkVoteToSwitch(b *testing.B) {
 
 func (s *shop) watchService(b *testing.B) watch.Interface {
 	b.Helper()
-	changes, err := s.admin.resource("services", s.namespace).Watch(within(b), metav1.ListOptions{FieldSelector: "metadata.name=" + shopName})
+	changes, err := s.admin.resource("services", s.Namespace).Watch(framework.Context(),
+		metav1.ListOptions{FieldSelector: "metadata.name=" + shopName})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -52,8 +56,8 @@ func (s *shop) watchService(b *testing.B) watch.Interface {
 func (s *shop) timeSwitch(b *testing.B, digest, before string, changes watch.Interface) time.Duration {
 	b.Helper()
 	start := time.Now()
-	s.mustVote(b, "bob", digest)
-	timeout := time.After(patience)
+	s.Approve(b, "bob", digest)
+	timeout := time.After(framework.Timeout)
 	for {
 		select {
 		case e := <-changes.ResultChan():
@@ -65,7 +69,7 @@ func (s *shop) timeSwitch(b *testing.B, digest, before string, changes watch.Int
 				return time.Since(start)
 			}
 		case <-timeout:
-			b.Fatalf("no switch: %s", standing(s.release(b)))
+			b.Fatalf("no switch: %s", framework.Describe(s.Release(b)))
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 const breakGlassPolicy = "requests-name-their-sender.countersign.dev"
@@ -78,6 +80,7 @@ func waiting(id, digest string) map[string]any {
 }
 
 func TestBreakGlassPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := breakGlassStage(t)
 	for _, r := range breakGlassRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
@@ -128,7 +131,7 @@ func breakGlassUserRules() []rule {
 			{what: "a review by a ServiceAccount", who: "robot", on: "releases/shop", change: func(o *unstructured.Unstructured) {
 				reviewOf("robot", "system:serviceaccount:"+o.GetNamespace()+":robot", useOne)(o)
 			}},
-			{what: "a review by the operator", who: "operator", on: "releases/shop", change: reviewOf("x", operatorUser, useOne)},
+			{what: "a review by the operator", who: "operator", on: "releases/shop", change: reviewOf("x", framework.OperatorUser, useOne)},
 		},
 		admitted: []attempt{sees},
 	}, {

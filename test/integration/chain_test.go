@@ -18,6 +18,12 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/audit"
 	receipts "github.com/countersign/countersign/internal/approval/receipt"
@@ -26,38 +32,20 @@ import (
 	rolloutworld "github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/bucket"
 	"github.com/countersign/countersign/test/framework"
-	"github.com/go-logr/logr"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/client-go/rest"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 )
 
 // chainStage is a control plane without an operator and without records. Its client has the rights of the operator.
 type chainStage struct {
-	*world
+	*controlPlane
 	config *rest.Config
 	client client.Client
 }
 
 func newChainStage(t *testing.T) *chainStage {
 	t.Helper()
-	ctrllog.SetLogger(logr.Discard())
-	s := &chainStage{world: policies.start(t)}
-	s.config = s.asAccount(t, systemNamespace, operatorAccount).config
-	s.config.QPS = -1
-	scheme := runtime.NewScheme()
-	err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme))
-	if err == nil {
-		s.client, err = client.New(s.config, client.Options{Scheme: scheme})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := &chainStage{controlPlane: planeOf(t)}
+	s.config = s.asAccount(t, framework.SystemNamespace, framework.OperatorName).config
+	s.client = s.cluster.AddUser(t, "operator", s.config)
 	s.deleteAfter(t, 0)
 	t.Cleanup(func() { s.deleteAfter(t, 0) })
 	return s
@@ -121,10 +109,11 @@ func linkedRecords(t *testing.T, lines [][]byte) (all []*auditrecord.Record) {
 // awaitRecord returns the record of a switch to a digest in the namespace of a shop.
 func (s *shop) awaitRecord(t *testing.T, digest string) (found *auditrecord.Record) {
 	t.Helper()
-	eventually(t, "the switch has a record", func() string {
-		list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.RecordNamespaceLabel + "=" + s.namespace})
+	framework.Eventually(t, "the switch has a record", func() error {
+		list, err := s.admin.resource("auditrecords", "").List(framework.Context(),
+			metav1.ListOptions{LabelSelector: v1alpha1.RecordNamespaceLabel + "=" + s.Namespace})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		for _, item := range list.Items {
 			var stored v1alpha1.AuditRecord
@@ -132,14 +121,14 @@ func (s *shop) awaitRecord(t *testing.T, digest string) (found *auditrecord.Reco
 			line, unpacked := auditrecord.Unpack(stored.Data)
 			r, parsed := auditrecord.Parse(line)
 			if err := errors.Join(err, unpacked, parsed); err != nil {
-				return err.Error()
+				return err
 			}
 			if r.Type == auditrecord.TypeSwitch && r.Switch.To == digest {
 				found = r
-				return ""
+				return nil
 			}
 		}
-		return fmt.Sprintf("none of %d records has the digest", len(list.Items))
+		return fmt.Errorf("none of %d records has the digest", len(list.Items))
 	})
 	return found
 }
@@ -151,7 +140,7 @@ func someRecord(id any) *auditrecord.Record {
 func appendRecords(t *testing.T, chain *audit.Chain, records ...*auditrecord.Record) {
 	t.Helper()
 	for _, r := range records {
-		if err := framework.Until(t.Context(), patience, func(ctx context.Context) error { return chain.Append(ctx, r) }); err != nil {
+		if err := framework.Poll(t.Context(), framework.Timeout, func(ctx context.Context) error { return chain.Append(ctx, r) }); err != nil {
 			t.Error(err)
 		}
 	}
@@ -189,6 +178,7 @@ func (l *lostAnswer) Create(ctx context.Context, o client.Object, options ...cli
 }
 
 func TestChainHasEachRecordOnce(t *testing.T) {
+	policyPool.join(t)
 	s := newChainStage(t)
 	old, current := s.leader(), s.leader()
 	old.Client = &lostAnswer{Client: s.client}
@@ -216,6 +206,7 @@ func reviewWithKey(key string) *auditrecord.Record {
 }
 
 func TestChainAnnouncesAKeyOnceBeforeItsUse(t *testing.T) {
+	policyPool.join(t)
 	s := newChainStage(t)
 	for _, key := range []string{"a", "a", "b"} {
 		appendRecords(t, s.leader(), reviewWithKey(key))
@@ -260,21 +251,20 @@ func (s *chainStage) keep(t *testing.T, now func() time.Time) (stop func()) {
 }
 
 func TestKeeperRecordsPoliciesAndTheInventory(t *testing.T) {
+	policyPool.join(t)
 	s := newChainStage(t)
-	namespace := s.namespace(t)
+	namespace := s.newNamespace(t)
 	set := func(name string, approvals int) {
 		if approvals == 0 {
-			if err := s.admin.resource("approvalpolicies", "").Delete(within(t), namespace+name, metav1.DeleteOptions{}); err != nil {
-				t.Fatal(err)
-			}
+			framework.Must(t, s.admin.resource("approvalpolicies", "").Delete(framework.Context(), namespace+name, metav1.DeleteOptions{}))
 			return
 		}
-		s.install(t, []*unstructured.Unstructured{object(t, fmt.Sprintf("apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: %s}\n"+
-			"spec: {namespaces: [%s], rules: [{name: qa, requiredApprovals: %d, groups: [qa]}]}", namespace+name, namespace, approvals))})
+		s.install(t, object(t, fmt.Sprintf("apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: %s}\n"+
+			"spec: {namespaces: [%s], rules: [{name: qa, requiredApprovals: %d, groups: [qa]}]}", namespace+name, namespace, approvals)))
 	}
 	await := func(inventories int, want map[string][]int) {
 		t.Helper()
-		eventually(t, "the records", func() string {
+		framework.Eventually(t, "the records", func() error {
 			got, listed := map[string][]int{}, 0
 			all := s.stored(t)
 			for _, c := range controlsOf(all, auditrecord.ControlPolicy) {
@@ -292,15 +282,15 @@ func TestKeeperRecordsPoliciesAndTheInventory(t *testing.T) {
 				}
 			}
 			if listed == inventories && reflect.DeepEqual(got, want) {
-				return ""
+				return nil
 			}
-			return fmt.Sprintf("%d inventories and %v, want %d and %v", listed, got, inventories, want)
+			return fmt.Errorf("%d inventories and %v, want %d and %v", listed, got, inventories, want)
 		})
 	}
-	s.install(t, []*unstructured.Unstructured{
+	s.install(t,
 		object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default, namespace: "+namespace+"}"),
 		object(t, "apiVersion: v1\nkind: Pod\nmetadata: {name: cache, namespace: "+namespace+"}\nspec: {containers: [{name: app, image: 'cache:1'}]}"),
-	})
+	)
 	for _, name := range []string{"-changed", "-deleted", "-same"} {
 		set(name, 2)
 	}
@@ -327,12 +317,13 @@ const smallBound = 30 << 10
 
 func storeRecords(t *testing.T, keeper *audit.Keeper) {
 	t.Helper()
-	if err := framework.Until(t.Context(), patience, keeper.UploadAndPrune); err != nil {
+	if err := framework.Poll(t.Context(), framework.Timeout, keeper.UploadAndPrune); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestChainSaysWhatItDrops(t *testing.T) {
+	policyPool.join(t)
 	s := newChainStage(t)
 	chain := s.leader()
 	chain.Limit = smallBound
@@ -391,18 +382,25 @@ func (s *chainStage) exportsFromBoth(t *testing.T, b *bucket.Bucket, want int64)
 	}
 }
 
-func TestChainGoesToABucket(t *testing.T) {
-	s := newChainStage(t)
+// startS3 starts an S3 server, and exports its credentials for this process and the operator. Parallel tests cannot use
+// t.Setenv, but all servers have the same credentials.
+func startS3(t *testing.T) *framework.S3 {
+	t.Helper()
 	server, err := framework.StartS3(t.Context(), t.TempDir(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, err)
 	t.Cleanup(server.Stop)
 	t.Log("the server is", server.Name)
 	for _, variable := range server.Env {
 		name, value, _ := strings.Cut(variable, "=")
-		t.Setenv(name, value)
+		framework.Must(t, os.Setenv(name, value))
 	}
+	return server
+}
+
+func TestChainGoesToABucket(t *testing.T) {
+	policyPool.join(t)
+	s := newChainStage(t)
+	server := startS3(t)
 	works, err := bucket.Open(server.URL + "/prefix")
 	missing, missingErr := bucket.Open(server.URL + "-missing")
 	if err := errors.Join(err, missingErr); err != nil {
@@ -451,47 +449,34 @@ func TestChainGoesToABucket(t *testing.T) {
 
 // TestOperatorUploadsItsRecords checks the flag and the credentials of the real operator.
 func TestOperatorUploadsItsRecords(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
-	server, err := framework.StartS3(t.Context(), t.TempDir(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(server.Stop)
-	for _, variable := range server.Env {
-		name, value, _ := strings.Cut(variable, "=")
-		t.Setenv(name, value) // the operator inherits it
-	}
-	again := func(more ...string) {
-		s.operator.controller.stop()
-		s.operator.controller.start(t, more...)
-		s.operator.controller.awaitReady(t)
-	}
-	again("--audit-bucket=" + server.URL)
-	t.Cleanup(func() { again() })
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
+	server := startS3(t)
+	s.withOperatorFlags(t, "--audit-bucket="+server.URL)
 	b, err := bucket.Open(server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the bucket has the keys, an inventory, the policy and the switch", func() string {
+	framework.Eventually(t, "the bucket has the keys, an inventory, the policy and the switch", func() error {
 		folders, err := b.Chains(t.Context())
 		if len(folders) != 1 {
-			return fmt.Sprint("the folders are ", folders, err)
+			return fmt.Errorf("the folders are %v (error: %q)", folders, text(err))
 		}
 		found := map[string]bool{}
 		for _, r := range uploadedRecords(t, b, folders[0]) {
 			switch {
-			case r.Inventory != nil, r.Switch != nil && r.Release.Namespace == s.namespace:
+			case r.Inventory != nil, r.Switch != nil && r.Release.Namespace == s.Namespace:
 				found[string(r.Type)] = true
 			case r.Control == nil:
-			case r.Control.Kind == auditrecord.ControlKeys, r.Control.Policy != nil && slices.Contains(r.Control.Policy.Namespaces, s.namespace):
+			case r.Control.Kind == auditrecord.ControlKeys, r.Control.Policy != nil && slices.Contains(r.Control.Policy.Namespaces, s.Namespace):
 				found[string(r.Control.Kind)] = true
 			}
 		}
 		if len(found) < 4 {
-			return fmt.Sprint("it has ", found)
+			return fmt.Errorf("it has %v", found)
 		}
-		return ""
+		return nil
 	})
 }

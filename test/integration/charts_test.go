@@ -4,8 +4,8 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -16,14 +16,15 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/workload/mirror"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // promotedChart is a running chart after its first promotion and the observation.
 func promotedChart(t *testing.T, changes ...func(*unstructured.Unstructured)) runningChart {
 	s := openRunningChart(t)
 	s.rewrite(t, changes...)
-	s.mustVoteAll(t)
-	s.awaitStable(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.AwaitStable(t)
 	return s
 }
 
@@ -35,18 +36,18 @@ func (s runningChart) rewrite(t *testing.T, changes ...func(*unstructured.Unstru
 // kubectl runs kubectl as the developer until its output has a text.
 func (s runningChart) kubectl(t *testing.T, command, says string) {
 	t.Helper()
-	args := append(strings.Fields(command), "--kubeconfig", s.plane.Kubeconfig(), "--context=dev", "--namespace", s.namespace, "--cache-dir", t.TempDir())
-	eventually(t, "kubectl "+command+" says "+says, func() string {
-		if out, err := exec.CommandContext(within(t), s.plane.Kubectl(), args...).CombinedOutput(); !strings.Contains(string(out), says) {
-			return text(err) + ": " + string(out)
+	args := append(strings.Fields(command), "--namespace", s.Namespace, "--cache-dir", t.TempDir())
+	framework.Eventually(t, "kubectl "+command+" says "+says, func() error {
+		if out, err := s.TryKubectl(t, "dev", args...); !strings.Contains(out, says) {
+			return errors.New(text(err) + ": " + out)
 		}
-		return ""
+		return nil
 	})
 }
 
 func (s runningChart) awaitStatus(t *testing.T, says string) {
 	t.Helper()
-	s.await(t, "the status says: "+says, func(r *v1alpha1.Release) bool {
+	s.Await(t, "the status says: "+says, func(r *v1alpha1.Release) bool {
 		return strings.Contains(fmt.Sprint(r.Status.Warnings, r.Status.Conditions), says)
 	})
 }
@@ -54,25 +55,25 @@ func (s runningChart) awaitStatus(t *testing.T, says string) {
 func (s runningChart) addService(t *testing.T, name string) {
 	service := s.serviceInGit(t)
 	all(set("metadata.name", name), set("spec.selector", fieldsOf{"app": "shop"}))(service)
-	s.mustApply(t, "dev", service)
+	s.Apply(t, "dev", service)
 	s.rewrite(t, set("spec.services", []any{fieldsOf{"name": shopName}, fieldsOf{"name": name}}))
 }
 
 func TestANewServiceJoinsTheActiveColor(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := promotedChart(t)
-	s.mustApply(t, "dev", s.web(t, "v2", "settings-red"))
-	waiting, active := s.awaitTested(t), s.selector(t)
+	s.Apply(t, "dev", s.web(t, "v2", "settings-red"))
+	waiting, active := s.AwaitTested(t), s.selector(t)
 	name := strings.Repeat("a", 63) // its preview needs a shorter name
 	s.addService(t, name)
 	s.kubectl(t, "get service "+name+" -o jsonpath={.spec.selector}", `color":"`+active)
 	s.awaitNewDigest(t, waiting)
-	s.mustVoteAll(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.kubectl(t, "get service "+name+" -o jsonpath={.spec.selector}", `color":"`+string(v1alpha1.Color(active).Other()))
 }
 
 func TestANewServiceThatSelectsAnotherWorkloadStallsTheRelease(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := promotedChart(t)
 	spot := s.web(t, "v1", "settings-red")
 	all(set("metadata.name", "spot"), set("spec.selector.matchLabels.tier", "spot"), set("spec.template.metadata.labels.tier", "spot"))(spot)
@@ -85,67 +86,69 @@ func TestANewServiceThatSelectsAnotherWorkloadStallsTheRelease(t *testing.T) {
 }
 
 func TestANewWorkerStopsUntilItsApproval(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := promotedChart(t)
 	s.run(t, s.mail(t, "v2"))
 	s.rewrite(t, partsNamed("workers", "mail"))
 	s.awaitPods(t, "app=mail", 0)
-	s.kubectl(t, "rollout status deployment/shop-mail --timeout="+patience.String(), "successfully rolled out") // Helm and Flux do not wait for people
-	s.mustVoteAll(t)
+	s.kubectl(t, "rollout status deployment/shop-mail --timeout="+framework.Timeout.String(),
+		"successfully rolled out") // Helm and Flux do not wait for people
+	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.awaitPods(t, "app=mail", 1)
-	s.kubectl(t, "rollout status deployment/shop-mail --timeout="+patience.String(), "successfully rolled out")
+	s.kubectl(t, "rollout status deployment/shop-mail --timeout="+framework.Timeout.String(), "successfully rolled out")
 
 	s.kubectl(t, "rollout restart deployment/shop-mail-active", "restarts the approved Pods")
 	s.kubectl(t, "get deployment shop-mail-active -o jsonpath={.spec.template.metadata.annotations}", v1alpha1.RestartsAnnotation)
 }
 
 func TestTheDeploymentOfAWorkloadRefShowsTheApplication(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
 	rolledOut := func() {
-		s.kubectl(t, "rollout status deployment/shop --timeout="+patience.String(), "successfully rolled out")
+		s.kubectl(t, "rollout status deployment/shop --timeout="+framework.Timeout.String(), "successfully rolled out")
 	}
 	s.rewrite(t)
 	s.change(t, s.web(t, "v2", "settings-red"))
 	rolledOut() // during the adoption
-	s.mustVoteAll(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.awaitPods(t, "app=shop,!"+v1alpha1.ColorLabel, 0)
-	s.mustApply(t, "dev", s.web(t, "v3", "settings-red"))
-	s.mustVote(t, "bob", v1alpha1.RejectPrefix+s.awaitTested(t))
+	s.Apply(t, "dev", s.web(t, "v3", "settings-red"))
+	s.Reject(t, "bob", s.AwaitTested(t))
 	s.kubectl(t, "scale deployment/shop --replicas=2", "scaled")
 	s.awaitField(t, "deployments", shopName, "status.readyReplicas", int64(2))
 	rolledOut() // after a veto
 
 	s.delete(t, s.manifest(t, "v1"))
 	s.awaitField(t, "deployments", shopName, "status.readyReplicas", nil)
-	if d, err := s.admin.resource("deployments", s.namespace).Get(within(t), shopName, metav1.GetOptions{}); err != nil || d.GetAnnotations()[mirror.Annotation] != "" {
+	if d, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{}); err != nil || d.GetAnnotations()[mirror.Annotation] != "" {
 		t.Errorf("without its Release, the Deployment is %v, %v", d, err)
 	}
 }
 
 func TestPeopleSuspendAndRunACronJob(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
 	args := func(version string) func(*unstructured.Unstructured) {
 		return all(set("spec.schedule", "0 0 29 2 *"), first("spec.jobTemplate.spec.template.spec.containers", "args", []any{"report-" + version}))
 	}
-	s.mustApply(t, "dev", s.cronJob(t, "report", args("v1")))
+	s.Apply(t, "dev", s.cronJob(t, "report", args("v1")))
 	s.rewrite(t, partsNamed("cronJobs", "report"))
-	s.mustVoteAll(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.awaitField(t, "cronjobs", "shop-report-active", "spec.suspend", false)
 
-	s.kubectl(t, `patch cronjob shop-report -p {"spec":{"suspend":true}}`, "kubectl annotate cronjob shop-report -n "+s.namespace+" "+v1alpha1.ScheduledAnnotation+"-")
+	s.kubectl(t, `patch cronjob shop-report -p {"spec":{"suspend":true}}`,
+		"kubectl annotate cronjob shop-report -n "+s.Namespace+" "+v1alpha1.ScheduledAnnotation+"-")
 	s.kubectl(t, "annotate cronjob shop-report "+v1alpha1.ScheduledAnnotation+"-", "annotated")
 	s.awaitField(t, "cronjobs", "shop-report-active", "spec.suspend", true)
 	s.kubectl(t, `patch cronjob shop-report -p {"spec":{"suspend":false}}`, "patched")
 	s.awaitField(t, "cronjobs", "shop-report-active", "spec.suspend", false)
 
-	s.mustApply(t, "dev", s.cronJob(t, "report", args("v2")))
+	s.Apply(t, "dev", s.cronJob(t, "report", args("v2")))
 	for _, from := range []string{"shop-report", "shop-report-active"} {
 		s.kubectl(t, "create job by-hand --dry-run=server --from=cronjob/"+from, "kubectl countersign run shop")
 	}
-	buildPlugin(t, s.shop).says(t, "dev", true, []string{"run", shopName}, "Requested Job shop-report-active-")
-	s.await(t, "the status has the request", func(r *v1alpha1.Release) bool { return r.Status.Parts[0].RunRequest > 0 })
+	newPlugin(t, s.shop).says(t, "dev", true, []string{"run", shopName}, "Requested Job shop-report-active-")
+	s.Await(t, "the status has the request", func(r *v1alpha1.Release) bool { return r.Status.Parts[0].RunRequest > 0 })
 	pinsTags := func(job unstructured.Unstructured) bool { return job.GetLabels()[v1alpha1.PinLabel] != "" } // of the candidate v2
 	if jobs := slices.DeleteFunc(s.list(t, "jobs"), pinsTags); len(jobs) != 1 || !strings.Contains(fmt.Sprint(jobs[0]), "report-v1") {
 		t.Errorf("the Jobs are %v, want one with the approved template", jobs)
@@ -153,23 +156,23 @@ func TestPeopleSuspendAndRunACronJob(t *testing.T) {
 }
 
 func TestAStepAsACommandFollowsTheImageAndBlocksNoRollback(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	step := func(name string) func(*unstructured.Unstructured) {
 		return set("spec.steps", []any{fieldsOf{"name": name, "args": []any{name}}})
 	}
 	s := promotedChart(t, step("expand"))
-	first := s.release(t).Status.Active.Digest
+	first := s.Release(t).Status.Active.Digest
 	s.rewrite(t, step("contract"))
-	s.mustApply(t, "dev", s.web(t, "v2", "settings-red"))
-	s.mustVoteAll(t)
-	s.awaitContent(t, "jobs", s.release(t).Status.Steps[0].Job.Name, "demoapp:v2@sha256:")
-	s.mustApply(t, "dev", s.web(t, "v1", "settings-red")) // the Release is not in the chart, and keeps its step
-	s.awaitActive(t, first)
-	s.await(t, "the Release is stable", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseStable })
+	s.Apply(t, "dev", s.web(t, "v2", "settings-red"))
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.awaitContent(t, "jobs", s.Release(t).Status.Steps[0].Job.Name, "demoapp:v2@sha256:")
+	s.Apply(t, "dev", s.web(t, "v1", "settings-red")) // the Release is not in the chart, and keeps its step
+	s.AwaitActive(t, first)
+	s.Await(t, "the Release is stable", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseStable })
 }
 
 func TestInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
-	together(t)
+	exclusivePool.join(t)
 	const says = "Init container migrate runs before people approve"
 	s, heard := openRunningChart(t), &warnings{}
 	migrates := func(version string) *unstructured.Unstructured {
@@ -178,41 +181,41 @@ func TestInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
 		return o
 	}
 	s.run(t, migrates("v1"))
-	s.people["dev"].hear(t, heard)
+	s.captureWarnings(t, "dev", heard)
 	s.rewrite(t)
 	s.awaitStatus(t, says)
 	s.awaitField(t, "deployments", shopName, "spec.paused", true)
-	s.mustApply(t, "dev", migrates("v2")) // It does not introduce the init container, so it gets no second warning.
+	s.Apply(t, "dev", migrates("v2")) // It does not introduce the init container, so it gets no second warning.
 	if strings.Count(strings.Join(heard.all(), ""), says) != 1 {
 		t.Errorf("the Release and the change of its Deployment got the warnings %q", heard.all())
 	}
 }
 
 func TestAnAutoscalerOfAReleaseWithoutReplicasGetsAWarning(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
-	s.mustApply(t, "dev", object(t, `{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: shop, namespace: `+s.namespace+`},
+	s.Apply(t, "dev", object(t, `{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: shop, namespace: `+s.Namespace+`},
  spec: {maxReplicas: 4, scaleTargetRef: {apiVersion: countersign.dev/v1alpha1, kind: Release, name: shop}}}`))
 	s.rewrite(t, drop("spec.replicas"))
 	s.awaitStatus(t, "kubectl scale release shop")
 	s.kubectl(t, "scale release shop --replicas=1", "scaled")
-	s.await(t, "the warning is gone", func(r *v1alpha1.Release) bool { return len(r.Status.Warnings) == 0 })
+	s.Await(t, "the warning is gone", func(r *v1alpha1.Release) bool { return len(r.Status.Warnings) == 0 })
 }
 
 func TestAReleaseWithTheLongestNameIsPromoted(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s, name := openRunningChart(t), strings.Repeat("payments-", 6)+"prod-eu01"
-	s.mustApply(t, "dev", s.mail(t, "v1"))
+	s.Apply(t, "dev", s.mail(t, "v1"))
 	s.rewrite(t, set("metadata.name", name), partsNamed("workers", "mail"), set("spec.steps", []any{fieldsOf{"name": "migrate", "args": []any{"migrate"}}}))
 	s.kubectl(t, "get release "+name, "AwaitingApproval")
-	o, err := s.admin.resource("releases", s.namespace).Get(within(t), name, metav1.GetOptions{})
+	o, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	digest, _, _ := unstructured.NestedString(o.Object, "status", "candidate", "digest")
 	for _, who := range []string{"alice", "bob"} {
 		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.VotePrefix+who, digest)
-		if _, err := s.people[who].of(o).Patch(within(t), name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+		if _, err := s.people[who].of(o).Patch(framework.Context(), name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -13,10 +13,12 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 const templateText = `
@@ -27,7 +29,7 @@ spec: {prometheus: {address: "http://prometheus.monitoring.svc:9090", query: up,
 `
 
 func TestCheckTemplateSchema(t *testing.T) {
-	w := policies.start(t)
+	plane := policyPool.join(t)
 	query := func(more fieldsOf) func(*unstructured.Unstructured) { return set("spec.prometheus", metric(more)) }
 	header := func(name string) fieldsOf {
 		return fieldsOf{"httpHeaders": []any{fieldsOf{"name": name, "value": "a"}}}
@@ -42,7 +44,7 @@ func TestCheckTemplateSchema(t *testing.T) {
 		return set("spec", fieldsOf{"api": fields})
 	}
 	const outside = "an address outside the cluster needs a verified certificate"
-	refusals := tryCases(t, w, object(t, templateText), []schemaCase{
+	refusals := tryCases(t, plane, object(t, templateText), []schemaCase{
 		{"no test", set("spec", fieldsOf{}), "a CheckTemplate needs exactly one of"},
 		{"two tests", set("spec.tcp", fieldsOf{"port": "http"}), "a CheckTemplate needs exactly one of"},
 		{"a timeout beyond the period", set("spec.timeoutSeconds", int64(6)), "timeoutSeconds must not be longer than periodSeconds"},
@@ -83,27 +85,25 @@ func TestCheckTemplateSchema(t *testing.T) {
 // TestCheckTemplate checks that people approve the query of a CheckTemplate, and that the active
 // revision keeps it.
 func TestCheckTemplate(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	template := object(t, templateText)
-	template.SetName(s.namespace)
-	s.mustApply(t, "dev", s.manifest(t, "v1", set("spec.checks", fieldsOf{
-		"afterSwitch": []any{fieldsOf{"name": "errors", "templateRef": fieldsOf{"name": s.namespace}}},
+	template.SetName(s.Namespace)
+	s.Apply(t, "dev", s.manifest(t, "v1", set("spec.checks", fieldsOf{
+		"afterSwitch": []any{fieldsOf{"name": "errors", "templateRef": fieldsOf{"name": s.Namespace}}},
 	})))
-	s.await(t, "the status says what is missing", func(r *v1alpha1.Release) bool {
-		return strings.Contains(r.Status.WaitingFor, "CheckTemplate "+s.namespace+" does not exist")
+	s.Await(t, "the status says what is missing", func(r *v1alpha1.Release) bool {
+		return strings.Contains(r.Status.WaitingFor, "CheckTemplate "+s.Namespace+" does not exist")
 	})
-	s.install(t, []*unstructured.Unstructured{template})
-	first := s.awaitTested(t)
-	s.mustVote(t, "alice", first)
-	if _, err := s.admin.of(template).Patch(within(t), s.namespace, types.MergePatchType, []byte(`{"spec":{"prometheus":{"query":"vector(1)"}}}`), metav1.PatchOptions{}); err != nil {
+	s.install(t, template)
+	first := s.AwaitTested(t)
+	s.Approve(t, "alice", first)
+	if _, err := s.admin.of(template).Patch(framework.Context(), s.Namespace, types.MergePatchType, []byte(`{"spec":{"prometheus":{"query":"vector(1)"}}}`), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	second := s.awaitNewDigest(t, first)
-	refused(t, "a vote for the earlier query", s.vote(t, "bob", "bob", first), "which is not the current candidate")
-	s.mustVote(t, "alice", second)
-	s.mustVote(t, "bob", second)
-	active := s.awaitActive(t, second).Status.Active
+	framework.ExpectDenied(t, "a vote for the earlier query", s.TryApprove(t, "bob", first), "which is not the current candidate")
+	active := s.PromoteCandidate(t, second).Status.Active
 	if c := active.AfterSwitch; len(c) != 1 || c[0].Prometheus == nil || c[0].Prometheus.Query != "vector(1)" {
 		t.Errorf("the active revision has the checks %+v", c)
 	}
@@ -112,13 +112,13 @@ func TestCheckTemplate(t *testing.T) {
 // TestPrometheusWithLogin queries a server outside the cluster, with a login and a tenant header. It answers like a
 // Prometheus that scrapes only some Pods, and for which "or vector(0)" always has a result.
 func TestPrometheusWithLogin(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	var scraped, failing atomic.Bool
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		result := `{"value":[1,"0"]}`
 		switch own := strings.HasSuffix(r.FormValue("query"), "or vector(0)"); {
-		case r.Header.Get("Authorization") != "Bearer hidden" || r.Header.Get("X-Scope-OrgID") != s.namespace:
+		case r.Header.Get("Authorization") != "Bearer hidden" || r.Header.Get("X-Scope-OrgID") != s.Namespace:
 			w.WriteHeader(http.StatusUnauthorized)
 		case !own && !scraped.Load():
 			result = ""
@@ -128,37 +128,38 @@ func TestPrometheusWithLogin(t *testing.T) {
 		_, _ = io.WriteString(w, `{"status":"success","data":{"resultType":"vector","result":[`+result+`]}}`)
 	}))
 	t.Cleanup(server.Close)
-	login := object(t, "apiVersion: v1\nkind: Secret\nmetadata: {namespace: countersign-system, name: "+s.namespace+"}")
+	login := object(t, "apiVersion: v1\nkind: Secret\nmetadata: {namespace: countersign-system, name: "+s.Namespace+"}")
 	set("stringData", fieldsOf{"token": "hidden", "ca.crt": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))})(login)
 	template := object(t, templateText)
-	template.SetName(s.namespace)
+	template.SetName(s.Namespace)
 	set("spec.prometheus", fieldsOf{
 		"address": server.URL, "query": `sum(rate(errors_total{pod=~"${pods}"}[1m])) or vector(0)`, "max": "0.1",
-		"httpHeaders": []any{fieldsOf{"name": "X-Scope-OrgID", "value": "${namespace}"}}, "secretRef": fieldsOf{"name": s.namespace},
-		"tls": fieldsOf{"serverName": "example.com", "ca": fieldsOf{"kind": "Secret", "name": s.namespace}},
+		"httpHeaders": []any{fieldsOf{"name": "X-Scope-OrgID", "value": "${namespace}"}}, "secretRef": fieldsOf{"name": s.Namespace},
+		"tls": fieldsOf{"serverName": "example.com", "ca": fieldsOf{"kind": "Secret", "name": s.Namespace}},
 	})(template)
-	s.install(t, []*unstructured.Unstructured{login, template})
-	check := fieldsOf{"name": "e2e", "templateRef": fieldsOf{"name": s.namespace}, "periodSeconds": int64(2), "timeoutSeconds": int64(2), "failureThreshold": int64(1)}
+	s.install(t, login, template)
+	check := fieldsOf{"name": "e2e", "templateRef": fieldsOf{"name": s.Namespace}, "periodSeconds": int64(2), "timeoutSeconds": int64(2),
+		"failureThreshold": int64(1)}
 	unscraped := func(r *v1alpha1.Release) bool {
 		c := checkOf(r)
 		return c != nil && c.State == v1alpha1.CheckInconclusive && strings.Contains(c.Message, "no data about the tested Pods")
 	}
 
-	s.mustApply(t, "dev", s.manifest(t, "v1", checks("beforeSwitch", check)))
-	s.await(t, "the query does not pass without data", unscraped)
+	s.Apply(t, "dev", s.manifest(t, "v1", checks("beforeSwitch", check)))
+	s.Await(t, "the query does not pass without data", unscraped)
 	scraped.Store(true)
-	first := s.awaitTested(t)
-	s.mustVote(t, "alice", first)
-	s.mustVote(t, "bob", first)
-	s.awaitActive(t, first)
+	first := s.AwaitTested(t)
+	s.PromoteCandidate(t, first)
 
 	scraped.Store(false)
 	failing.Store(true)
-	s.promote(t, "v2", checks("afterSwitch", check))
-	rel := s.await(t, "the query does not fail without data", func(r *v1alpha1.Release) bool { return unscraped(r) && checkOf(r).Stage == v1alpha1.StageAfterSwitch })
+	s.Promote(t, "v2", withEdits(checks("afterSwitch", check)))
+	rel := s.Await(t, "the query does not fail without data", func(r *v1alpha1.Release) bool {
+		return unscraped(r) && checkOf(r).Stage == v1alpha1.StageAfterSwitch
+	})
 	if a := rel.Status.Active; a.Digest == first || a.ObservedSeconds > 0 || a.ObservedTime != nil {
 		t.Errorf("without data, the active revision is %+v", a)
 	}
 	scraped.Store(true)
-	s.awaitActive(t, first)
+	s.AwaitActive(t, first)
 }

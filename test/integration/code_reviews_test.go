@@ -11,10 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/approval/attestation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/test/framework"
 )
 
 const reviewedRelease = `apiVersion: countersign.dev/v1alpha1
@@ -31,12 +33,13 @@ spec:
         image: countersign.local/demoapp:%s
         args: ["%d"]
         ports: [{name: http, containerPort: 8080}]
+        readinessProbe: {tcpSocket: {port: http}}
         envFrom: [{secretRef: {name: password}}]
 `
 
 // TestCodeReviews follows a Release whose manifests name their image by a tag, under a rule that accepts code reviews.
 func TestCodeReviews(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	const reviewer, secret = "github:bob#2", "{apiVersion: v1, kind: Secret, metadata: {name: password}, stringData: {password: %s}}"
 	r := &configRepository{chartParts: chartParts{shop: onCallShop(t)}, key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}
 	public, _ := x509.MarshalPKIXPublicKey(r.key.Public())
@@ -56,7 +59,7 @@ func TestCodeReviews(t *testing.T) {
 		r.commit("dev")
 		r.changes[0].Reviewers = []string{reviewer}
 		git := fmt.Sprintf(reviewedRelease, irreversible, tag, len(r.changes))
-		r.attest(t, git, r.namespace, r.changes)
+		r.attest(t, git, r.Namespace, r.changes)
 		r.applyAll(t, "bot", git)
 	}
 	attestImage := func(t *testing.T, build int) {
@@ -74,11 +77,11 @@ func TestCodeReviews(t *testing.T) {
 	waits := func(t *testing.T, why string) string {
 		t.Helper()
 		r.awaitVerdict(t, v1alpha1.ReasonAwaitingApproval, why)
-		return r.awaitTested(t)
+		return r.AwaitTested(t)
 	}
 	promoted := func(t *testing.T) *v1alpha1.ActiveStatus {
 		t.Helper()
-		return r.await(t, "the latest commit is stable", func(rel *v1alpha1.Release) bool {
+		return r.Await(t, "the latest commit is stable", func(rel *v1alpha1.Release) bool {
 			return rel.Status.Phase == v1alpha1.PhaseStable && rel.Status.Active.Commits[v1alpha1.ManifestsSubject] == r.changes[0].Commit
 		}).Status.Active
 	}
@@ -94,8 +97,8 @@ func TestCodeReviews(t *testing.T) {
 		attestImage(t, 1)
 		merge(t)
 		digest := waits(t, "it is the first promotion")
-		r.mustVote(t, "alice", digest)
-		r.mustVote(t, "bob", digest)
+		r.Approve(t, "alice", digest)
+		r.Approve(t, "bob", digest)
 		promoted(t)
 	})
 	step("a late attestation of a tag replaces the digest that the first Pod ran", func(t *testing.T) {
@@ -111,20 +114,20 @@ func TestCodeReviews(t *testing.T) {
 	step("a Secret that a person changed needs votes", func(t *testing.T) {
 		r.applyAll(t, "dev", fmt.Sprintf(secret, "second"))
 		merge(t)
-		r.mustVote(t, "alice", waits(t, "Secret password differs from the active revision"))
+		r.Approve(t, "alice", waits(t, "Secret password differs from the active revision"))
 		promoted(t)
 	})
 	step("a change freeze holds a standard change, and a veto outlasts the next commit", func(t *testing.T) {
 		r.patchPolicy(t, fieldsOf{"changeFreeze": fieldsOf{"reason": "an incident"}})
 		merge(t)
 		r.awaitVerdict(t, v1alpha1.ReasonChangeFreeze, "an incident")
-		r.mustVote(t, "alice", v1alpha1.RejectPrefix+r.awaitTested(t))
+		r.Reject(t, "alice", r.AwaitTested(t))
 		r.awaitVerdict(t, v1alpha1.ReasonRejected, "rejected by")
 		r.patchPolicy(t, fieldsOf{"changeFreeze": nil})
 		merge(t)
 		waits(t, "somebody vetoed an earlier candidate")
 		withdrawal := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:null}}}`, v1alpha1.VotePrefix+"alice")
-		if _, err := r.people["alice"].resource("releases", r.namespace).Patch(within(t), shopName, types.MergePatchType, withdrawal, metav1.PatchOptions{}); err != nil {
+		if _, err := r.people["alice"].resource("releases", r.Namespace).Patch(framework.Context(), shopName, types.MergePatchType, withdrawal, metav1.PatchOptions{}); err != nil {
 			t.Fatal(err)
 		}
 		promoted(t)

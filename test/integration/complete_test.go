@@ -101,16 +101,16 @@ func TestEveryExpressionHasCases(t *testing.T) {
 // succeed, which proves that no other expression refuses the same. A few expressions are marked as
 // doubled, and for those the request must still fail.
 func TestEveryExpressionIsNeeded(t *testing.T) {
-	policies.start(t)
+	plane := policyPool.join(t)
 	found := expressions(t)
-	defer policies.awaitPolicies(t)
+	defer plane.awaitPolicies(t)
 	for _, on := range stages {
 		t.Run(on.name, func(t *testing.T) {
 			s := on.set(t)
 			rules := on.rules()
 			for _, e := range found {
 				mine := slices.DeleteFunc(slices.Clone(rules), func(r rule) bool { return !r.of(e) })
-				if len(mine) > 0 && !(mine[0].newer && s.options.Oldest) {
+				if len(mine) > 0 && !(mine[0].newer && oldest) {
 					t.Run(mine[0].says, func(t *testing.T) { s.without(t, e, mine) })
 				}
 			}
@@ -126,9 +126,9 @@ func (s *stage) without(t *testing.T, e expression, rules []rule) {
 	}
 	validations[e.index] = map[string]any{"expression": "true"}
 	set("spec.validations", validations)(weak)
-	s.install(t, []*unstructured.Unstructured{weak})
+	s.install(t, weak)
 	defer func() {
-		s.install(t, []*unstructured.Unstructured{e.policy})
+		s.install(t, e.policy)
 	}()
 	s.awaitPolicies(t)
 	var refusals []string

@@ -56,6 +56,7 @@ func configStage(t *testing.T) *stage {
 }
 
 func TestConfigPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := configStage(t)
 	for _, r := range configRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })

@@ -4,14 +4,17 @@
 package integration
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // configured adds a ConfigMap and a Secret to the template.
@@ -48,8 +51,8 @@ func (s *shop) configureAs(t testing.TB, who, value string) {
 		"apiVersion: v1\nkind: Secret\nmetadata: {name: password}\nstringData: {value: secret-" + value + "}",
 	} {
 		o := object(t, text)
-		o.SetNamespace(s.namespace)
-		if _, err := s.people[who].of(o).Apply(within(t), o.GetName(), o, metav1.ApplyOptions{FieldManager: "kubectl", Force: true}); err != nil {
+		o.SetNamespace(s.Namespace)
+		if _, err := s.people[who].of(o).Apply(framework.Context(), o.GetName(), o, metav1.ApplyOptions{FieldManager: "kubectl", Force: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -58,7 +61,7 @@ func (s *shop) configureAs(t testing.TB, who, value string) {
 // environment returns the copies that the Pods of a color use.
 func (s *shop) environment(t testing.TB, color string) (config, secret *unstructured.Unstructured) {
 	t.Helper()
-	d, err := s.admin.resource("deployments", s.namespace).Get(within(t), "shop-"+color, metav1.GetOptions{})
+	d, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), "shop-"+color, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +75,7 @@ func (s *shop) environment(t testing.TB, color string) (config, secret *unstruct
 			if !is {
 				continue
 			}
-			o, err := s.admin.resource(resource, s.namespace).Get(within(t), r["name"].(string), metav1.GetOptions{})
+			o, err := s.admin.resource(resource, s.Namespace).Get(framework.Context(), r["name"].(string), metav1.GetOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -100,14 +103,14 @@ func (s *shop) wantsEnvironment(t testing.TB, color, value string) {
 func (s *shop) voteConfigured(t testing.TB, digest string) {
 	t.Helper()
 	for _, who := range []string{"alice", "bob", "carol"} {
-		s.mustVote(t, who, digest)
+		s.Approve(t, who, digest)
 	}
 }
 
 // awaitNewDigest waits until people can vote on a candidate with another digest.
 func (s *shop) awaitNewDigest(t testing.TB, digest string) string {
 	t.Helper()
-	rel := s.await(t, "there is a new candidate", func(r *v1alpha1.Release) bool {
+	rel := s.Await(t, "there is a new candidate", func(r *v1alpha1.Release) bool {
 		c := r.Status.Candidate
 		return c != nil && c.Digest != "" && c.Digest != digest && c.TestTime != nil && r.Status.Phase == v1alpha1.PhaseAwaitingApproval
 	})
@@ -116,25 +119,25 @@ func (s *shop) awaitNewDigest(t testing.TB, digest string) string {
 
 // TestConfig follows the configuration of an application through several releases.
 func TestConfig(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	s.addThirdApprover(t)
-	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
-	rel := s.await(t, "the status says what is missing", func(r *v1alpha1.Release) bool {
+	s.Apply(t, "dev", s.configuredManifest(t, "v1"))
+	rel := s.Await(t, "the status says what is missing", func(r *v1alpha1.Release) bool {
 		return strings.Contains(r.Status.WaitingFor, "ConfigMap settings does not exist")
 	})
-	if text := standing(rel); !strings.Contains(text, "kubectl create configmap settings -n "+s.namespace) {
+	if text := framework.Describe(rel); !strings.Contains(text, "kubectl create configmap settings -n "+s.Namespace) {
 		t.Errorf("the message does not say what to do: %s", text)
 	}
 	s.configure(t, "one")
-	digest := s.awaitTested(t)
+	digest := s.AwaitTested(t)
 	s.wantsEnvironment(t, "blue", "one")
 	t.Run("sec/11 it needs another approval", func(t *testing.T) { s.twoAreNotEnough(t, digest) })
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
+	s.AwaitActive(t, digest)
+	s.AwaitStable(t)
 	t.Run("sec/11 the copies cannot be changed", s.copiesStay)
-	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
-	second := s.awaitTested(t)
+	s.Apply(t, "dev", s.configuredManifest(t, "v2"))
+	second := s.AwaitTested(t)
 	t.Run("sec/11 changed between the votes and the switch", func(t *testing.T) { s.editedAfterVotes(t, second) })
 	t.Run("old copies are deleted", s.unusedCopiesAreDeleted)
 	t.Run("neither logs nor status contain Secrets", s.nothingLeaks)
@@ -143,19 +146,17 @@ func TestConfig(t *testing.T) {
 // TestConfigAuthors checks that the author of a ConfigMap or Secret is known in a governed
 // namespace, so two approvals are enough. The author cannot approve.
 func TestConfigAuthors(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", "group:developers", "group:qa")
+	s.allow(t, s.Namespace, "edit", "group:developers", "group:qa")
 	s.configureAs(t, "dev", "one")
-	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.configuredManifest(t, "v1"))
+	digest := s.AwaitTested(t)
+	s.PromoteCandidate(t, digest)
+	s.AwaitStable(t)
 	s.configureAs(t, "alice", "two")
 	other := s.awaitNewDigest(t, digest)
-	if err := s.vote(t, "alice", "alice", other); err == nil || !strings.Contains(err.Error(), "You changed this release") {
+	if err := s.TryApprove(t, "alice", other); err == nil || !strings.Contains(err.Error(), "You changed this release") {
 		t.Errorf("alice approves her own change of a ConfigMap: %v", err)
 	}
 }
@@ -163,11 +164,11 @@ func TestConfigAuthors(t *testing.T) {
 // twoAreNotEnough checks that two approvals are not enough, because the author of the ConfigMap is
 // unknown.
 func (s *shop) twoAreNotEnough(t *testing.T, digest string) {
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	rel := s.await(t, "both votes count", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "2/3" })
+	s.Approve(t, "alice", digest)
+	s.Approve(t, "bob", digest)
+	rel := s.Await(t, "both votes count", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "2/3" })
 	if rel.Status.Active != nil {
-		t.Errorf("it was promoted: %s", standing(rel))
+		t.Errorf("it was promoted: %s", framework.Describe(rel))
 	}
 	s.voteConfigured(t, digest)
 }
@@ -186,7 +187,7 @@ func (s *shop) copiesStay(t *testing.T) {
 		for _, verb := range changeVerbs {
 			for what, want := range map[string]*unstructured.Unstructured{"edited": edited, "made mutable": thawed} {
 				for _, who := range []string{"bot", "admin"} {
-					_, exists, err := change{verb: verb, have: o, want: want}.send(within(t), s.people[who].of(o))
+					_, exists, err := change{verb: verb, have: o, want: want}.send(framework.Context(), s.people[who].of(o))
 					if exists && err == nil {
 						t.Errorf("%s by %s: %s %s was %s", verb, who, o.GetKind(), o.GetName(), what)
 					}
@@ -194,7 +195,8 @@ func (s *shop) copiesStay(t *testing.T) {
 			}
 		}
 		for _, verb := range deleteVerbs {
-			refused(t, verb, deleteBy(within(t), s.people["bot"].of(o), verb, o.GetName(), metav1.DeleteOptions{}), "a copy that the Pods of Release shop use")
+			framework.ExpectDenied(t, verb, deleteBy(framework.Context(), s.people["bot"].of(o), verb, o.GetName(), metav1.DeleteOptions{}),
+				"a copy that the Pods of Release shop use")
 		}
 	}
 }
@@ -202,23 +204,23 @@ func (s *shop) copiesStay(t *testing.T) {
 // editedAfterVotes changes the configuration after the first vote. The new candidate needs new
 // votes, and the active revision keeps its approved configuration.
 func (s *shop) editedAfterVotes(t *testing.T, digest string) {
-	s.mustVote(t, "alice", digest)
+	s.Approve(t, "alice", digest)
 	s.configure(t, "two")
 	// The API server may accept the vote before the operator has seen the change.
-	if err := s.vote(t, "bob", "bob", digest); err != nil && !apierrors.IsForbidden(err) {
+	if err := s.TryApprove(t, "bob", digest); err != nil && !apierrors.IsForbidden(err) {
 		t.Fatal(err)
 	}
 	other := s.awaitNewDigest(t, digest)
 	s.wantsEnvironment(t, "blue", "one")
 	s.wantsEnvironment(t, "green", "two")
-	if rel := s.release(t); s.selector(t) != "blue" || rel.Status.Epoch != 1 {
-		t.Fatalf("Service shop selects %q: %s", s.selector(t), standing(rel))
+	if rel := s.Release(t); s.selector(t) != "blue" || rel.Status.Epoch != 1 {
+		t.Fatalf("Service shop selects %q: %s", s.selector(t), framework.Describe(rel))
 	}
 	s.voteConfigured(t, other)
-	s.awaitActive(t, other)
+	s.AwaitActive(t, other)
 	s.wantsEnvironment(t, "blue", "one")
 	s.wantsEnvironment(t, "green", "two")
-	s.awaitStable(t)
+	s.AwaitStable(t)
 }
 
 // unusedCopiesAreDeleted checks that the operator deletes unused copies. The copies of the previous revision must
@@ -227,11 +229,12 @@ func (s *shop) unusedCopiesAreDeleted(t *testing.T) {
 	for _, value := range []string{"three", "four"} {
 		s.configure(t, value)
 	}
-	eventually(t, "copies exist for the active, the previous and the candidate revision", func() string {
+	framework.Eventually(t, "copies exist for the active, the previous and the candidate revision", func() error {
 		var have []string
-		list, err := s.admin.resource("configmaps", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.ReleaseLabel + "=shop"})
+		list, err := s.admin.resource("configmaps", s.Namespace).List(framework.Context(),
+			metav1.ListOptions{LabelSelector: v1alpha1.ReleaseLabel + "=shop"})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		for _, o := range list.Items {
 			value, _, _ := unstructured.NestedString(o.Object, "data", "value")
@@ -239,14 +242,14 @@ func (s *shop) unusedCopiesAreDeleted(t *testing.T) {
 		}
 		slices.Sort(have)
 		if got := strings.Join(have, " "); got != "four one two" {
-			return "there are copies of " + got
+			return errors.New("there are copies of " + got)
 		}
-		return ""
+		return nil
 	})
 }
 
 func (s *shop) nothingLeaks(t *testing.T) {
-	o, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	o, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // connect opens a connection to a Pod and returns the error. There is always one, because there is
@@ -20,8 +22,9 @@ func (s *stage) connect(t *testing.T, who *actor, pod, subresource string) error
 	if err != nil {
 		t.Fatal(err)
 	}
-	url := fmt.Sprintf("%s/api/v1/namespaces/%s/pods/%s/%s?command=sh&container=app&stdout=true&ports=8080", who.config.Host, s.namespace, pod, subresource)
-	request, err := http.NewRequestWithContext(within(t), http.MethodPost, url, nil)
+	url := fmt.Sprintf("%s/api/v1/namespaces/%s/pods/%s/%s?command=sh&container=app&stdout=true&ports=8080", who.config.Host, s.Namespace,
+		pod, subresource)
+	request, err := http.NewRequestWithContext(framework.Context(), http.MethodPost, url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

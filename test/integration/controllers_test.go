@@ -8,18 +8,21 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // meshPatch adds what Istio adds to a Pod: a sidecar, a label, and a volume with all labels and annotations.
+// The values are maps, because the API server of Kubernetes 1.34 fails on typed objects in a list.
 const meshPatch = `[
-JSONPatch{op: "add", path: "/spec/initContainers", value: [Object.spec.initContainers{name: "proxy", image: "registry/proxy:v1", restartPolicy: "Always"}]},
+JSONPatch{op: "add", path: "/spec/initContainers", value: [{"name": "proxy", "image": "registry/proxy:v1", "restartPolicy": "Always"}]},
 JSONPatch{op: "add", path: "/metadata/labels/security.istio.io~1tlsMode", value: "istio"},
-JSONPatch{op: "add", path: "/spec/volumes/-", value: Object.spec.volumes{name: "podinfo", downwardAPI: Object.spec.volumes.downwardAPI{items: [
-  Object.spec.volumes.downwardAPI.items{path: "labels", fieldRef: Object.spec.volumes.downwardAPI.items.fieldRef{fieldPath: "metadata.labels"}},
-  Object.spec.volumes.downwardAPI.items{path: "annotations", fieldRef: Object.spec.volumes.downwardAPI.items.fieldRef{fieldPath: "metadata.annotations"}}]}}}]`
+JSONPatch{op: "add", path: "/spec/volumes/-", value: {"name": dyn("podinfo"), "downwardAPI": dyn({"items": [
+  {"path": dyn("labels"), "fieldRef": dyn({"fieldPath": "metadata.labels"})},
+  {"path": dyn("annotations"), "fieldRef": dyn({"fieldPath": "metadata.annotations"})}]})}}]`
 
 // defaultsPatch adds what GKE Autopilot or Kyverno add to a Deployment.
 const defaultsPatch = `[
@@ -30,9 +33,9 @@ JSONPatch{op: "add", path: "/spec/template/metadata/labels/cost", value: "a"}, J
 func (s *shop) mutateHere(t *testing.T, group, operations, patch, example, want string) {
 	t.Helper()
 	o := object(t, example)
-	o.SetNamespace(s.namespace)
+	o.SetNamespace(s.Namespace)
 	objects := documents(t, fmt.Appendf(nil, `
-apiVersion: admissionregistration.k8s.io/v1
+apiVersion: %[6]s
 kind: MutatingAdmissionPolicy
 metadata: {name: %[1]s-%[2]s}
 spec:
@@ -42,30 +45,31 @@ spec:
     resourceRules: [{apiGroups: [%[3]q], apiVersions: [v1], operations: [%[4]s], resources: [%[2]s]}]
   mutations: [{patchType: JSONPatch, jsonPatch: {expression: %[5]q}}]
 ---
-apiVersion: admissionregistration.k8s.io/v1
+apiVersion: %[6]s
 kind: MutatingAdmissionPolicyBinding
 metadata: {name: %[1]s-%[2]s}
 spec: {policyName: %[1]s-%[2]s}
-`, s.namespace, resourceOf(o), group, operations, patch))
-	s.install(t, objects)
+`, s.Namespace, resourceOf(o), group, operations, patch, s.mutatingPolicyAPI()))
+	s.install(t, objects...)
 	t.Cleanup(func() {
 		for _, o := range objects {
 			s.delete(t, o)
 		}
 	})
-	eventually(t, "the API server changes "+resourceOf(o), func() string {
-		got, err := s.admin.of(o).Create(within(t), o, metav1.CreateOptions{DryRun: dryRun})
+	framework.Eventually(t, "the API server changes "+resourceOf(o), func() error {
+		got, err := s.admin.of(o).Create(framework.Context(), o, metav1.CreateOptions{DryRun: dryRun})
 		if err != nil || !strings.Contains(fmt.Sprint(got), want) {
-			return fmt.Sprint(got, err)
+			return fmt.Errorf("got %v (error: %q)", got, text(err))
 		}
-		return ""
+		return nil
 	})
 }
 
 // oneOf returns the name of an object of the Release that matches more labels.
 func (s *shop) oneOf(t *testing.T, resource, labels string) string {
 	t.Helper()
-	list, err := s.admin.resource(resource, s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.ReleaseLabel + "=shop" + labels})
+	list, err := s.admin.resource(resource, s.Namespace).List(framework.Context(),
+		metav1.ListOptions{LabelSelector: v1alpha1.ReleaseLabel + "=shop" + labels})
 	if err != nil || len(list.Items) == 0 {
 		t.Fatalf("the Release has no %s: %v", resource, err)
 	}
@@ -78,14 +82,15 @@ func TestOtherControllers(t *testing.T) {
 	if oldest {
 		t.Skip("it needs MutatingAdmissionPolicies")
 	}
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "cluster-admin", "system:serviceaccount:"+s.namespace+":bot")
+	s.allow(t, s.Namespace, "cluster-admin", "system:serviceaccount:"+s.Namespace+":bot")
 	s.mutateHere(t, "", "CREATE", meshPatch, podText("example", "{app: a}", ""), "podinfo")
 	s.mutateHere(t, "apps", "CREATE, UPDATE", defaultsPatch, workloadText("Deployment", "example", "{app: a}", "{app: a}"), "imagePullSecrets")
 	writes := func(on, patch string) error {
 		parts := strings.Split(on, "/")
-		_, err := s.people["bot"].resource(parts[0], s.namespace).Patch(within(t), parts[1], types.MergePatchType, []byte(patch), metav1.PatchOptions{}, parts[2:]...)
+		_, err := s.people["bot"].resource(parts[0], s.Namespace).Patch(framework.Context(), parts[1], types.MergePatchType, []byte(patch),
+			metav1.PatchOptions{}, parts[2:]...)
 		return err
 	}
 	annotations := func(text string) string { return `{"metadata":{"annotations":{` + text + `}}}` }
@@ -93,8 +98,8 @@ func TestOtherControllers(t *testing.T) {
 		t.Fatal(err)
 	}
 	mode := set("spec.template.metadata.annotations", fieldsOf{"example.com/mode": "safe"})
-	first := s.promote(t, "v1", mode, tested(nil)).Status.Active
-	s.awaitStable(t)
+	first := s.Promote(t, "v1", withEdits(mode, tested(nil))).Status.Active
+	s.AwaitStable(t)
 	pod := s.oneOf(t, "pods", ","+v1alpha1.ColorLabel)
 	for _, w := range [][3]string{
 		{"Calico adds an address", pod + "/status", annotations(`"cni.projectcalico.org/podIP":"10.244.0.9/32","cni.projectcalico.org/containerID":"a"`)},
@@ -116,45 +121,45 @@ func TestOtherControllers(t *testing.T) {
 		}
 	}
 	t.Run("sec/103 the keys of the template stay", func(t *testing.T) {
-		refused(t, "an annotation", writes(pod, annotations(`"example.com/mode":"unsafe"`)), "through the downward API")
-		refused(t, "a label", writes(pod, `{"metadata":{"labels":{"app":null}}}`), "through the downward API")
+		framework.ExpectDenied(t, "an annotation", writes(pod, annotations(`"example.com/mode":"unsafe"`)), "through the downward API")
+		framework.ExpectDenied(t, "a label", writes(pod, `{"metadata":{"labels":{"app":null}}}`), "through the downward API")
 	})
-	event := object(t, "apiVersion: events.k8s.io/v1\nkind: Event\nmetadata: {name: shop.1, namespace: "+s.namespace+"}\n"+
+	event := object(t, "apiVersion: events.k8s.io/v1\nkind: Event\nmetadata: {name: shop.1, namespace: "+s.Namespace+"}\n"+
 		"eventTime: '2026-01-01T00:00:00.000000Z'\ntype: Normal\nreason: ResourceActionRan\naction: Run\nreportingController: argocd-server\nreportingInstance: a")
-	event.Object["regarding"] = fieldsOf{"apiVersion": v1alpha1.GroupVersion.String(), "kind": "Release", "name": shopName, "namespace": s.namespace}
-	if _, err := s.people["bot"].of(event).Create(within(t), event, metav1.CreateOptions{}); err != nil {
+	event.Object["regarding"] = fieldsOf{"apiVersion": v1alpha1.GroupVersion.String(), "kind": "Release", "name": shopName,
+		"namespace": s.Namespace}
+	if _, err := s.people["bot"].of(event).Create(framework.Context(), event, metav1.CreateOptions{}); err != nil {
 		t.Errorf("Argo CD writes an event: %v", err)
 	}
-	if err := s.annotate(t, "alice", v1alpha1.RestartAnnotation, first.Digest+"/1"); err != nil {
-		t.Fatal(err)
-	}
-	s.await(t, "the Pods have restarted", func(r *v1alpha1.Release) bool {
+	s.Annotate(t, "alice", v1alpha1.RestartAnnotation, first.Digest+"/1")
+	s.Await(t, "the Pods have restarted", func(r *v1alpha1.Release) bool {
 		return r.Status.Active.Restart != nil && !r.Status.Active.Restart.InProgress()
 	})
-	second := s.promote(t, "v2", mode).Status.Active
-	if err := s.annotate(t, "alice", v1alpha1.RollbackAnnotation, second.Digest); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, first.Digest)
+	second := s.Promote(t, "v2", withEdits(mode)).Status.Active
+	s.Annotate(t, "alice", v1alpha1.RollbackAnnotation, second.Digest)
+	s.AwaitActive(t, first.Digest)
 }
 
 // The K of this key is the Kelvin sign. Kubernetes accepts it, because it validates the key of an annotation in lower case.
 func TestPodsReadOnlyApprovedValues(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s.allow(t, s.Namespace, "edit", email("dev"))
 	const key = "example.com/\u212Aey"
 	reads := func(path string) fieldsOf { return fieldsOf{"fieldPath": path} }
 	env := []any{fieldsOf{"name": "MODE", "valueFrom": fieldsOf{"fieldRef": reads("metadata.annotations['" + key + "']")}}}
-	s.promote(t, "v1", set("spec.template.spec.initContainers", []any{fieldsOf{"name": "init", "image": "countersign.local/demoapp:v1", "env": env}}),
-		set("spec.template.spec.volumes", []any{fieldsOf{"name": "self", "downwardAPI": fieldsOf{"items": []any{fieldsOf{"path": "labels", "fieldRef": reads("metadata.labels")}}}}}))
+	s.Promote(t, "v1", withEdits(set("spec.template.spec.initContainers",
+		[]any{fieldsOf{"name": "init", "image": "countersign.local/demoapp:v1", "env": env}}),
+		set("spec.template.spec.volumes", []any{fieldsOf{"name": "self",
+			"downwardAPI": fieldsOf{"items": []any{fieldsOf{"path": "labels", "fieldRef": reads("metadata.labels")}}}}})))
 	pod := strings.TrimPrefix(s.oneOf(t, "pods", ","+v1alpha1.ColorLabel), "pods/")
 	adds := func(field, key string) error {
-		_, err := s.people["dev"].resource("pods", s.namespace).Patch(within(t), pod, types.MergePatchType, fmt.Appendf(nil, `{"metadata":{%q:{%q:"x"}}}`, field, key), metav1.PatchOptions{})
+		_, err := s.people["dev"].resource("pods", s.Namespace).Patch(framework.Context(), pod, types.MergePatchType,
+			fmt.Appendf(nil, `{"metadata":{%q:{%q:"x"}}}`, field, key), metav1.PatchOptions{})
 		return err
 	}
-	refused(t, "sec/103 the annotation that the template reads", adds("annotations", key), "through the downward API")
-	refused(t, "sec/103 a new label", adds("labels", "debug"), "mounts all of them")
+	framework.ExpectDenied(t, "sec/103 the annotation that the template reads", adds("annotations", key), "through the downward API")
+	framework.ExpectDenied(t, "sec/103 a new label", adds("labels", "debug"), "mounts all of them")
 	if err := adds("annotations", "example.com/Key"); err != nil {
 		t.Errorf("an annotation that the template does not read: %v", err)
 	}

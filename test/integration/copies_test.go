@@ -8,28 +8,30 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // asStage returns the shop as a stage, to send requests with each verb.
 func (s *shop) asStage() *stage {
-	return &stage{world: s.world, namespace: s.namespace, actors: s.people}
+	return &stage{controlPlane: s.controlPlane, Namespace: s.Namespace, actors: s.people}
 }
 
 // wantsRefusal returns a check for attempts that must be refused.
 func wantsRefusal(what string) func(*testing.T, error) {
-	return func(t *testing.T, err error) { refused(t, what, err, "") }
+	return func(t *testing.T, err error) { framework.ExpectDenied(t, what, err, "") }
 }
 
 // TestSavedVotes checks that a new Release cannot contain the votes of a deleted one.
 func TestSavedVotes(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	s.mustVote(t, "alice", s.awaitCandidate(t))
-	saved := s.release(t).Annotations
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	s.Approve(t, "alice", s.AwaitDigest(t))
+	saved := s.Release(t).Annotations
 	again := transform(releaseText("again"), func(o *unstructured.Unstructured) { o.SetAnnotations(saved) })
 	t.Run("sec/06 saved", func(t *testing.T) {
 		s.asStage().each(t, attempt{what: "created with the old votes", who: "dev", create: again}, wantsRefusal("a Release with saved votes"))
@@ -46,10 +48,10 @@ func TestSavedVotes(t *testing.T) {
 // TestPolicyIsNotChosen checks that authors of Releases cannot write policies, and that neither the
 // Release nor its namespace can select a weaker one.
 func TestPolicyIsNotChosen(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	dev := s.people["dev"].resource("approvalpolicies", "")
-	have, err := s.admin.resource("approvalpolicies", "").Get(within(t), s.namespace, metav1.GetOptions{})
+	have, err := s.admin.resource("approvalpolicies", "").Get(framework.Context(), s.Namespace, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,27 +59,28 @@ func TestPolicyIsNotChosen(t *testing.T) {
 	set("spec.validFor", "720h")(weak)
 	const forbidden = "approvalpolicies.countersign.dev"
 	for _, verb := range changeVerbs {
-		if _, ok, err := (change{verb: verb, have: have, want: weak}).send(within(t), dev); ok {
-			t.Run("sec/08 D20 an approver weakens a policy by "+verb, func(t *testing.T) { refused(t, verb, err, forbidden, "forbidden") })
+		if _, ok, err := (change{verb: verb, have: have, want: weak}).send(framework.Context(), dev); ok {
+			t.Run("sec/08 D20 an approver weakens a policy by "+verb,
+				func(t *testing.T) { framework.ExpectDenied(t, verb, err, forbidden, "forbidden") })
 		}
 	}
-	own := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: own-"+s.namespace+"}\nspec: {namespaces: ["+s.namespace+"], rules: [{name: any, requiredApprovals: 1, groups: [developers]}]}")
+	own := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: own-"+s.Namespace+"}\nspec: {namespaces: ["+s.Namespace+"], rules: [{name: any, requiredApprovals: 1, groups: [developers]}]}")
 	for _, verb := range createVerbs[:3] {
 		t.Run("sec/08 D20 an approver creates a policy by "+verb, func(t *testing.T) {
-			refused(t, verb, createBy(within(t), dev, verb, own), forbidden, "forbidden")
+			framework.ExpectDenied(t, verb, createBy(framework.Context(), dev, verb, own), forbidden, "forbidden")
 		})
 	}
 	for _, verb := range deleteVerbs {
 		t.Run("sec/08 D20 an approver deletes a policy by "+verb, func(t *testing.T) {
-			refused(t, verb, deleteBy(within(t), dev, verb, s.namespace, metav1.DeleteOptions{}), forbidden, "forbidden")
+			framework.ExpectDenied(t, verb, deleteBy(framework.Context(), dev, verb, s.Namespace, metav1.DeleteOptions{}), forbidden, "forbidden")
 		})
 	}
 	t.Run("sec/08 a Release selects a policy", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v1", label("countersign.dev/policy", "own")))
-		digest := s.awaitTested(t)
-		refused(t, "the author", s.vote(t, "dev", "dev", digest), "")
-		s.mustVote(t, "alice", digest)
-		s.await(t, "the policy's approvals are still required", func(r *v1alpha1.Release) bool {
+		s.Apply(t, "dev", s.manifest(t, "v1", label("countersign.dev/policy", "own")))
+		digest := s.AwaitTested(t)
+		framework.ExpectDenied(t, "the author", s.TryApprove(t, "dev", digest), "")
+		s.Approve(t, "alice", digest)
+		s.Await(t, "the policy's approvals are still required", func(r *v1alpha1.Release) bool {
 			return strings.Contains(r.Status.WaitingFor, "security")
 		})
 		s.neverMoves(t, "none")
@@ -86,27 +89,27 @@ func TestPolicyIsNotChosen(t *testing.T) {
 
 // TestDryRunReceiptsAreMarked checks that receipts of dry runs are marked as such, with each verb.
 func TestDryRunReceiptsAreMarked(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	digest := s.awaitTested(t)
-	s.allow(t, s.namespace, "release-author", email("alice")) // an approver may only use patch
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	digest := s.AwaitTested(t)
+	s.allow(t, s.Namespace, "release-author", email("alice")) // an approver may only use patch
 	have := s.asStage().get(t, "releases/"+shopName)
 	want := have.DeepCopy()
 	vote("alice", digest)(want)
 	for _, verb := range changeVerbs {
 		t.Run("sec/26 by "+verb, func(t *testing.T) {
-			_, ok, err := change{verb: verb, have: have, want: want}.send(within(t), s.people["dev"].resource("releases", s.namespace))
+			_, ok, err := change{verb: verb, have: have, want: want}.send(framework.Context(), s.people["dev"].resource("releases", s.Namespace))
 			if !ok {
 				return // Releases do not support this verb
 			}
-			refused(t, "a vote by the author", err, "")
-			eventually(t, "alice can write it by "+verb, func() string {
-				got, _, err := change{verb: verb, have: have, want: want}.send(within(t), s.people["alice"].resource("releases", s.namespace))
+			framework.ExpectDenied(t, "a vote by the author", err, "")
+			framework.Eventually(t, "alice can write it by "+verb, func() error {
+				got, _, err := change{verb: verb, have: have, want: want}.send(framework.Context(), s.people["alice"].resource("releases", s.Namespace))
 				if err == nil {
 					ofDryRun(t, got)
 				}
-				return text(err)
+				return err
 			})
 		})
 	}
@@ -142,12 +145,13 @@ func opened(t *testing.T, envelope string) string {
 
 // TestCopiedReceipts checks that a receipt does not count on another Release.
 func TestCopiedReceipts(t *testing.T) {
+	exclusivePool.join(t)
 	from, to := openShop(t), openShop(t)
-	from.mustApply(t, "dev", from.manifest(t, "v1"))
-	to.mustApply(t, "dev", to.manifest(t, "v1"))
-	digest, other := from.awaitCandidate(t), to.awaitTested(t)
-	from.mustVote(t, "alice", digest)
-	copied := from.release(t).Annotations[v1alpha1.ReceiptPrefix+"alice"]
+	from.Apply(t, "dev", from.manifest(t, "v1"))
+	to.Apply(t, "dev", to.manifest(t, "v1"))
+	digest, other := from.AwaitDigest(t), to.AwaitTested(t)
+	from.Approve(t, "alice", digest)
+	copied := from.Release(t).Annotations[v1alpha1.ReceiptPrefix+"alice"]
 	as := func(value string) func(*unstructured.Unstructured) {
 		return all(vote("alice", value), annotate(v1alpha1.ReceiptPrefix+"alice", copied))
 	}
@@ -163,11 +167,11 @@ func TestCopiedReceipts(t *testing.T) {
 	t.Run("sec/28 D26 without policies and webhook", func(t *testing.T) {
 		to.withoutPolicies(t)
 		to.withoutWebhook(t)
-		if err := to.patch(t, "mallory", annotations(as(other))); err != nil {
+		if err := to.TryPatch(t, "mallory", annotations(as(other))); err != nil {
 			t.Fatalf("%v: the test needs an admitted request", err)
 		}
 		to.awaitIgnored(t, "alice")
-		if why := to.release(t).Status.Votes[0].Why; !strings.Contains(why, "it was written in namespace "+from.namespace) {
+		if why := to.Release(t).Status.Votes[0].Why; !strings.Contains(why, "it was written in namespace "+from.Namespace) {
 			t.Errorf("the reason is %q", why)
 		}
 		to.neverMoves(t, "none")

@@ -7,19 +7,22 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestReleasesAreCounted checks that a list with limit 1 returns the number of the remaining
 // Releases. The webhook uses this to count them.
 func TestReleasesAreCounted(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	for _, name := range []string{"one", "two", "three"} {
 		o := object(t, releaseText(name))
-		o.SetNamespace(s.namespace)
-		s.mustApply(t, "dev", o)
+		o.SetNamespace(s.Namespace)
+		s.Apply(t, "dev", o)
 	}
-	list, err := s.asAccount(t, systemNamespace, webhookAccount).resource("releases", s.namespace).List(within(t), metav1.ListOptions{Limit: 1})
+	list, err := s.asAccount(t, framework.SystemNamespace, framework.WebhookName).resource("releases", s.Namespace).List(framework.Context(),
+		metav1.ListOptions{Limit: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

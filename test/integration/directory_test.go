@@ -13,15 +13,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/approval"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/test/framework"
 )
 
-// peopleJobWorld creates the repository of the policies. No test can reach GitHub, so gh answers from files.
-const peopleJobWorld = `
+// peopleJobSetup creates the repository of the policies. No test can reach GitHub, so gh answers from files.
+const peopleJobSetup = `
 git init -q --bare -b main origin.git && git clone -q origin.git checkout
 mkdir checkout/policies && touch checkout/policies/README pulls
 git -C checkout add . && git -C checkout -c user.name=a -c user.email=a@example.com commit -qm Begin
@@ -99,11 +101,11 @@ func (j peopleJob) run(developers int) error {
 // sample policy for code reviews then counts the people in each of these policies.
 func TestAJobListsFourHundredPeople(t *testing.T) {
 	if _, err := exec.LookPath("jq"); err != nil {
-		t.Skip("NOT RUN, because the job needs jq")
+		t.Skip("the workflow needs jq on the PATH")
 	}
-	w := whole.start(t)
+	plane := sharedPool.join(t)
 	j := peopleJob{t, t.TempDir()}
-	if _, err := j.shell(peopleJobWorld); err != nil {
+	if _, err := j.shell(peopleJobSetup); err != nil {
 		t.Fatal(err)
 	}
 	for _, developers := range []int{399, 400} {
@@ -130,7 +132,7 @@ func TestAJobListsFourHundredPeople(t *testing.T) {
 	}
 	var all []v1alpha1.ApprovalPolicy
 	for _, o := range append(documents(t, []byte(written)), documents(t, rules)...) {
-		accepted, err := w.admin.of(o).Create(within(t), o, metav1.CreateOptions{DryRun: dryRun, FieldValidation: "Strict"})
+		accepted, err := plane.admin.of(o).Create(framework.Context(), o, metav1.CreateOptions{DryRun: dryRun, FieldValidation: "Strict"})
 		if err != nil {
 			t.Fatalf("policy %s: %v", o.GetName(), err)
 		}

@@ -1,19 +1,22 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package integration tests the schemas, the admission policies and the operator on a real
-// kube-apiserver with etcd. It contains only tests.
+// Package integration tests the CRDs, the admission policies and the operator on a real kube-apiserver. It needs no root.
 //
-//	go -C hack test ./test/apiserver/
-//	go -C hack test ./test/apiserver/ -run '^$' -bench VoteToSwitch
+//	make test-integration
+//	go -C test test ./integration -run TestBreakGlass
+//	go -C test test ./integration -run '^$' -bench VoteToSwitch
 //
-// The first run builds Kubernetes, which takes about 13 minutes on two cores. The tests share two
-// control planes, which start when a test first needs them. Control plane policies has only the
-// schemas, roles and policies. It has no webhook, so every refusal comes from the API server
-// itself. Control plane whole also has the operator and the webhook as processes, the controllers
-// of Kubernetes and simulated nodes.
+// A test begins by joining one of three pools, whose control planes start on first use:
 //
-// make test runs the tests that hack/test.sh names. make test-all runs all tests in two processes, with
-// -args -operator=yes and -operator=no. A test of control plane whole that stays in its namespace
-// begins with together(t), and runs in parallel with others.
+//   - policyPool has only the CRDs, the roles and the admission policies, so every denial comes from the API server itself.
+//   - sharedPool also has the operator and the webhook as processes, the controllers of Kubernetes, and simulated nodes.
+//     Several tests use it at the same time, each in its own namespace.
+//   - exclusivePool has the same, for one test at a time. That test can stop the operator or delete a policy.
+//
+// The pools limit the parallelism, so leave -parallel unset. The duration that go test reports includes the wait for a
+// pool. Each test logs its duration without that wait.
+//
+// $COUNTERSIGN_KUBERNETES selects the release: oldest, packaged or newest. If $COUNTERSIGN_RACE is set, the operator and
+// the webhook run with the race detector.
 package integration

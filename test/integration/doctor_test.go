@@ -6,28 +6,29 @@ package integration
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	rbac "github.com/countersign/countersign/internal/client/rights"
 	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestDoctorNamesEachWayAndItsRemedy gives one ServiceAccount one right after the other. Each time, the account makes its write, doctor
 // names it, and the printed remedy ends that. The writes are dry runs, which pass RBAC and admission.
 func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
+	sharedPool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
-	plugin := buildPlugin(t, s)
+	s.Promote(t, "v1")
+	plugin := newPlugin(t, s)
+	cacheDir := t.TempDir()
 	kubectl := func(command string) (string, error) {
-		args := append([]string{"--kubeconfig", s.plane.Kubeconfig(), "--context=admin", "--cache-dir", t.TempDir(), "-n", s.namespace}, words(command)...)
-		out, err := exec.CommandContext(within(t), s.plane.Kubectl(), args...).CombinedOutput()
-		return strings.TrimSpace(string(out)), err
+		args := append([]string{"--cache-dir", cacheDir, "-n", s.Namespace}, words(command)...)
+		out, err := s.TryKubectl(t, framework.Admin, args...)
+		return strings.TrimSpace(out), err
 	}
 	must := func(t *testing.T, command string) string {
 		t.Helper()
@@ -38,18 +39,18 @@ func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
 		return out
 	}
 	must(t, "create serviceaccount insider")
-	insider := rbac.Object{Kind: "ServiceAccount", Namespace: s.namespace, Name: "insider"}
+	insider := rbac.Object{Kind: "ServiceAccount", Namespace: s.Namespace, Name: "insider"}
 	asInsider := "--context=dev --token=" + must(t, "create token insider") + " "
 	awaitWrite := func(t *testing.T, write string, isAllowed bool) {
 		t.Helper()
-		eventually(t, fmt.Sprintf("kubectl %s is allowed: %t", write, isAllowed), func() string {
+		framework.Eventually(t, fmt.Sprintf("kubectl %s is allowed: %t", write, isAllowed), func() error {
 			out, _ := kubectl(asInsider + write)
 			isRefused := regexp.MustCompile(`(?i)forbidden|denied`).MatchString(out)
 			hasPassed := strings.Contains(out, "dry run") || (strings.HasPrefix(write, "exec") && !isRefused) // no kubelet answers
 			if hasPassed == isAllowed && isRefused != isAllowed {
-				return ""
+				return nil
 			}
-			return "it prints: " + out
+			return errors.New("it prints: " + out)
 		})
 	}
 	findWay := func(t *testing.T, name string) (view.Way, *rbac.Grant) {
@@ -79,8 +80,8 @@ func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
 	rule := func(verbs, group, resources string) string {
 		return fmt.Sprintf("{verbs: [%s], apiGroups: ['%s'], resources: [%s]}", verbs, group, resources)
 	}
-	here := s.namespace
-	pod := s.pods(t, string(s.release(t).Status.Active.Color))[0]
+	here := s.Namespace
+	pod := s.pods(t, string(s.Release(t).Status.Active.Color))[0]
 	for i, tc := range []struct{ way, policy, namespace, rules, write string }{
 		{"routes", rules, here, rule("create", "networking.k8s.io", "ingresses"), "create ingress shop --default-backend=shop-preview:80" + dryRun},
 		{"deletion", rules, here, rule("delete", "countersign.dev", "releases"), "delete release shop" + dryRun},
@@ -97,8 +98,8 @@ func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
 		t.Run(tc.way, func(t *testing.T) {
 			s.setPolicy(t, tc.policy)
 			name := fmt.Sprint(here, "-", i)
-			s.install(t, []*unstructured.Unstructured{object(t,
-				"{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: "+name+"}, rules: ["+tc.rules+"]}")})
+			s.install(t, object(t,
+				"{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: "+name+"}, rules: ["+tc.rules+"]}"))
 			defer must(t, "delete clusterrole "+name)
 			binding := "clusterrolebinding " + name
 			if tc.namespace != "" {
@@ -129,12 +130,12 @@ func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
 
 	t.Run("candidates", func(t *testing.T) { // The remedy allows the write, and keeps its Pods from starting.
 		s.setPolicy(t, rules)
-		s.mustApply(t, "dev", s.manifest(t, "v2"))
-		s.awaitTested(t)
+		s.Apply(t, "dev", s.manifest(t, "v2"))
+		s.AwaitTested(t)
 		plugin.says(t, "admin", true, words("doctor"), "- group developers (RoleBinding "+here+"/release-author", "set requirements.start: AfterApproval")
 		s.setPolicy(t, waits)
-		color := string(s.release(t).Status.Candidate.Color)
-		eventually(t, "the candidate has no Pods", func() string { return strings.Join(s.pods(t, color), " ") })
+		color := string(s.Release(t).Status.Candidate.Color)
+		s.awaitPods(t, color, 0)
 	})
 	t.Run("groups", func(t *testing.T) {
 		s.setPolicy(t, rules+", breakGlass: {groups: [night-shift]}")

@@ -8,13 +8,15 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // drainedReplicas is the size of the active color. The budgets in these tests allow one Pod less.
@@ -22,14 +24,15 @@ const drainedReplicas = 3
 
 // TestDrainWithOneBudget has the PodDisruptionBudget of a usual chart, which selects both colors.
 func TestDrainWithOneBudget(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	for _, limit := range []string{"maxUnavailable: 1", fmt.Sprint("minAvailable: ", drainedReplicas-1)} {
 		t.Run(limit, func(t *testing.T) {
+			t.Parallel()
 			s := openShop(t)
-			manifest := object(t, "apiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: shop, namespace: "+s.namespace+"}\n"+
+			manifest := object(t, "apiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: shop, namespace: "+s.Namespace+"}\n"+
 				"spec: {"+limit+", selector: {matchLabels: {app: shop}}}")
 			apply := func(t *testing.T) { // as Helm 4 does, which does not force conflicts
-				if _, err := s.admin.of(manifest).Apply(within(t), "shop", manifest, metav1.ApplyOptions{FieldManager: "helm"}); err != nil {
+				if _, err := s.admin.of(manifest).Apply(framework.Context(), "shop", manifest, metav1.ApplyOptions{FieldManager: "helm"}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -46,7 +49,7 @@ func TestDrainWithOneBudget(t *testing.T) {
 
 // TestDrainWithABudgetForEachColor has the PodDisruptionBudgets that the docs of version 0.1.0 advised.
 func TestDrainWithABudgetForEachColor(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	for _, color := range []string{"blue", "green"} {
 		s.addBudget(t, "team-"+color, fmt.Sprintf("{%s: shop, %s: %s}", v1alpha1.ReleaseLabel, v1alpha1.ColorLabel, color))
@@ -66,16 +69,14 @@ func (s *shop) drainsDuringRelease(t *testing.T, withUnreadyIdle func(t *testing
 	sized := all(set("spec.replicas", int64(drainedReplicas)), set("spec.abortScaleDownDelaySeconds", int64(0)))
 	everything := func() []string { return slices.Concat(s.pods(t, "blue"), s.pods(t, "green")) }
 	abort := func(t *testing.T) {
-		if err := s.annotate(t, "dev", v1alpha1.AbortAnnotation, s.release(t).Status.Candidate.Name()); err != nil {
-			t.Fatal(err)
-		}
+		s.Annotate(t, "dev", v1alpha1.AbortAnnotation, s.Release(t).Status.Candidate.Name())
 		s.awaitPods(t, "green", 0)
 	}
-	s.promote(t, "v1", sized)
-	s.awaitStable(t)
+	s.Promote(t, "v1", withEdits(sized))
+	s.AwaitStable(t)
 	t.Run("a candidate waits for approval", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v2", sized))
-		s.awaitTested(t)
+		s.Apply(t, "dev", s.manifest(t, "v2", sized))
+		s.AwaitTested(t)
 		s.drain(t, "blue", everything())
 	})
 	t.Run("the Pods of a waiting candidate lose their readiness", func(t *testing.T) {
@@ -84,35 +85,36 @@ func (s *shop) drainsDuringRelease(t *testing.T, withUnreadyIdle func(t *testing
 		withUnreadyIdle(t, "blue", drainedReplicas, func() { abort(t) })
 	})
 	t.Run("a candidate never becomes ready", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v3", sized, set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})))
+		s.Apply(t, "dev", s.manifest(t, "v3", sized, set("spec.template.metadata.annotations",
+			fieldsOf{"local.countersign.dev/unready": "true"})))
 		s.awaitPods(t, "green", drainedReplicas)
 		withUnreadyIdle(t, "blue", drainedReplicas, func() { abort(t) })
 	})
 	t.Run("a candidate waits with previewReplicas", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v4", sized, set("spec.previewReplicas", int64(1))))
-		s.awaitTested(t)
+		s.Apply(t, "dev", s.manifest(t, "v4", sized, set("spec.previewReplicas", int64(1))))
+		s.AwaitTested(t)
 		s.awaitPods(t, "green", 1)
 		s.drain(t, "blue", everything())
 	})
 	t.Run("the previous revision still runs", func(t *testing.T) {
-		s.mustVoteAll(t)
-		s.awaitStable(t)
+		s.PromoteCandidate(t, s.AwaitTested(t))
+		s.AwaitStable(t)
 		s.drain(t, "green", everything())
 	})
 	t.Run("the Pods of the previous revision lose their readiness", func(t *testing.T) {
 		s.awaitReadyPods(t, "blue", drainedReplicas)
 		s.loseReadiness(t, "blue")
 		withUnreadyIdle(t, "green", drainedReplicas, func() {
-			s.promote(t, "v5", sized, set("spec.scaleDownDelaySeconds", int64(0)))
+			s.Promote(t, "v5", withEdits(sized, set("spec.scaleDownDelaySeconds", int64(0))))
 			s.awaitPods(t, "green", 0)
-			s.promote(t, "v6", sized, set("spec.scaleDownDelaySeconds", int64(0)))
+			s.Promote(t, "v6", withEdits(sized, set("spec.scaleDownDelaySeconds", int64(0))))
 			s.awaitPods(t, "blue", 0)
 		})
 	})
 	t.Run("D27 the active color is protected after the previous one is scaled down", func(t *testing.T) {
 		s.drain(t, "green", everything())
 	})
-	if warnings := s.release(t).Status.Warnings; len(warnings) > 0 {
+	if warnings := s.Release(t).Status.Warnings; len(warnings) > 0 {
 		t.Errorf("the Release has the warnings %q", warnings)
 	}
 }
@@ -125,15 +127,15 @@ func (s *shop) addBudget(t *testing.T, name, labels string) {
 // awaitBudget waits until Kubernetes has counted the Pods of a budget.
 func (s *shop) awaitBudget(t *testing.T, name string, expected, healthy int64) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("budget %s has %d healthy Pods of %d", name, healthy, expected), func() string {
-		b, err := s.admin.resource("poddisruptionbudgets", s.namespace).Get(within(t), name, metav1.GetOptions{})
+	framework.Eventually(t, fmt.Sprintf("budget %s has %d healthy Pods of %d", name, healthy, expected), func() error {
+		b, err := s.admin.resource("poddisruptionbudgets", s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		if status, _, _ := unstructured.NestedMap(b.Object, "status"); status["expectedPods"] != expected || status["currentHealthy"] != healthy {
-			return fmt.Sprint(status)
+			return fmt.Errorf("got %v", status)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -143,7 +145,7 @@ func (s *shop) drain(t *testing.T, active string, pods []string) {
 	t.Helper()
 	before := s.awaitReadyPods(t, active, drainedReplicas)
 	// New Pods become ready within moments, so only a watch shows the lowest number.
-	changes, err := s.admin.resource("pods", s.namespace).Watch(t.Context(), metav1.ListOptions{
+	changes, err := s.admin.resource("pods", s.Namespace).Watch(t.Context(), metav1.ListOptions{
 		LabelSelector: v1alpha1.ColorLabel + "=" + active, ResourceVersion: before.GetResourceVersion(), TimeoutSeconds: new(int64(600)),
 	})
 	if err != nil {
@@ -151,12 +153,12 @@ func (s *shop) drain(t *testing.T, active string, pods []string) {
 	}
 	defer changes.Stop()
 	for left := slices.Clone(pods); len(left) > 0; {
-		eventually(t, "the drain evicts another Pod", func() (refusal string) {
+		framework.Eventually(t, "the drain evicts another Pod", func() (refusal error) {
 			count := len(left)
 			left = slices.DeleteFunc(left, func(pod string) bool {
 				err := s.evict(t, pod)
 				if apierrors.IsTooManyRequests(err) || apierrors.IsConflict(err) {
-					refusal = pod + ": " + err.Error()
+					refusal = fmt.Errorf("%s: %w", pod, err)
 					return false
 				}
 				if err != nil {
@@ -165,7 +167,7 @@ func (s *shop) drain(t *testing.T, active string, pods []string) {
 				return true
 			})
 			if len(left) < count {
-				return ""
+				return nil
 			}
 			return refusal
 		})
@@ -189,15 +191,15 @@ func (s *shop) drain(t *testing.T, active string, pods []string) {
 // awaitReadyPods waits until a color has this many ready Pods, and returns all its Pods.
 func (s *shop) awaitReadyPods(t *testing.T, color string, want int) (list *unstructured.UnstructuredList) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%s has %d ready Pods", color, want), func() string {
+	framework.Eventually(t, fmt.Sprintf("%s has %d ready Pods", color, want), func() error {
 		var err error
-		if list, err = s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.ColorLabel + "=" + color}); err != nil {
-			return err.Error()
+		if list, err = s.admin.resource("pods", s.Namespace).List(framework.Context(), metav1.ListOptions{LabelSelector: v1alpha1.ColorLabel + "=" + color}); err != nil {
+			return err
 		}
 		if ready := readyPods(t, list.Items...); len(ready) != want {
-			return fmt.Sprint(ready)
+			return fmt.Errorf("got %v", ready)
 		}
-		return ""
+		return nil
 	})
 	return list
 }
@@ -220,7 +222,7 @@ func readyPods(t *testing.T, pods ...unstructured.Unstructured) (names []string)
 
 func (s *shop) evict(t *testing.T, pod string) error {
 	t.Helper()
-	eviction := object(t, "apiVersion: policy/v1\nkind: Eviction\nmetadata: {name: "+pod+", namespace: "+s.namespace+"}")
-	_, err := s.admin.resource("pods", s.namespace).Create(within(t), eviction, metav1.CreateOptions{}, "eviction")
+	eviction := object(t, "apiVersion: policy/v1\nkind: Eviction\nmetadata: {name: "+pod+", namespace: "+s.Namespace+"}")
+	_, err := s.admin.resource("pods", s.Namespace).Create(framework.Context(), eviction, metav1.CreateOptions{}, "eviction")
 	return err
 }

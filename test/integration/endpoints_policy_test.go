@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 func sliceText(name, service string) string {
@@ -205,6 +207,7 @@ func endpointsRules() []rule {
 }
 
 func TestEndpointsPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := endpointsStage(t)
 	for _, r := range endpointsRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
@@ -213,22 +216,24 @@ func TestEndpointsPolicy(t *testing.T) {
 
 // People can follow the operator's advice for a terminating EndpointSlice, and can change nothing else.
 func TestTerminatingSlicePolicy(t *testing.T) {
+	policyPool.join(t)
 	s := endpointsStage(t)
 	for name, text := range map[string]string{"plain": sliceText("plain", "shop"), "labeled": byController("labeled", "shop", "shop")} {
 		s.put(t, "endpointslice-controller", object(t, transform(text, set("metadata.finalizers", []any{"example.com/keep"}))))
-		slices := s.actors["dev"].resource("endpointslices", s.namespace)
+		slices := s.actors["dev"].resource("endpointslices", s.Namespace)
 		patch := func(text string) error {
-			_, err := slices.Patch(within(t), name, types.MergePatchType, []byte(text), metav1.PatchOptions{})
+			_, err := slices.Patch(framework.Context(), name, types.MergePatchType, []byte(text), metav1.PatchOptions{})
 			return err
 		}
 		const both = `{"metadata":{"finalizers":null},"endpoints":[{"addresses":["192.0.2.1"]}]}`
-		refused(t, "a change before the deletion", patch(both), "You cannot ")
-		err := s.actors["endpointslice-controller"].resource("endpointslices", s.namespace).Delete(within(t), name, metav1.DeleteOptions{})
-		refused(t, "other addresses", patch(`{"endpoints":[{"addresses":["192.0.2.1"]}]}`), "You cannot ")
+		framework.ExpectDenied(t, "a change before the deletion", patch(both), "You cannot ")
+		err := s.actors["endpointslice-controller"].resource("endpointslices", s.Namespace).Delete(framework.Context(), name,
+			metav1.DeleteOptions{})
+		framework.ExpectDenied(t, "other addresses", patch(`{"endpoints":[{"addresses":["192.0.2.1"]}]}`), "You cannot ")
 		if err := errors.Join(err, patch(both)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := slices.Get(within(t), name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+		if _, err := slices.Get(framework.Context(), name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
 			t.Errorf("EndpointSlice %s still exists: %v", name, err)
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestNoRequestAvoidsAGuard checks that no user can avoid a policy or webhook with a label, another API
@@ -133,9 +135,10 @@ func TestOneVersionIsServed(t *testing.T) {
 
 // TestRelabeledNamespace checks that no other label of a namespace turns off a policy.
 func TestRelabeledNamespace(t *testing.T) {
+	policyPool.join(t)
 	s := statusStage(t)
 	for _, labels := range []string{governed, "{countersign.dev/governed: 'true', control-plane: 'true', countersign.dev/ignore: 'true', admission: disabled, gated: 'false'}"} {
-		s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.namespace+", labels: "+labels+"}")})
+		s.install(t, object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.Namespace+", labels: "+labels+"}"))
 		for _, a := range statusRules()[0].refused {
 			t.Run("sec/45 "+labels+" "+a.what, func(t *testing.T) {
 				s.each(t, a, func(t *testing.T, err error) { refusedBy(t, statusRules()[0], a, err) })
@@ -147,10 +150,11 @@ func TestRelabeledNamespace(t *testing.T) {
 // TestAnotherVersion adds a second API version for Releases and sends the forbidden requests with
 // that version.
 func TestAnotherVersion(t *testing.T) {
+	policyPool.join(t)
 	s := statusStage(t)
 	const other = "v1alpha2"
 	crds := s.admin.resource("customresourcedefinitions", "")
-	stored, err := crds.Get(within(t), "releases.countersign.dev", metav1.GetOptions{})
+	stored, err := crds.Get(framework.Context(), "releases.countersign.dev", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,15 +163,16 @@ func TestAnotherVersion(t *testing.T) {
 	second["name"], second["storage"] = other, false
 	with := stored.DeepCopy()
 	set("spec.versions", append(versions, second))(with)
-	if _, err := crds.Update(within(t), with, metav1.UpdateOptions{}); err != nil {
+	if _, err := crds.Update(framework.Context(), with, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.oneVersion(t, versions) })
-	client := s.actors["dana"].client.Resource(schema.GroupVersionResource{Group: "countersign.dev", Version: other, Resource: "releases"}).Namespace(s.namespace)
+	client := s.actors["dana"].client.Resource(schema.GroupVersionResource{Group: "countersign.dev", Version: other,
+		Resource: "releases"}).Namespace(s.Namespace)
 	var o *unstructured.Unstructured
-	eventually(t, "the API server serves the other version", func() string {
-		o, err = client.Get(within(t), shopName, metav1.GetOptions{})
-		return text(err)
+	framework.Eventually(t, "the API server serves the other version", func() error {
+		o, err = client.Get(framework.Context(), shopName, metav1.GetOptions{})
+		return err
 	})
 	for _, tc := range []struct {
 		what, sub, says string
@@ -181,8 +186,8 @@ func TestAnotherVersion(t *testing.T) {
 			t.Run("sec/46 "+tc.what+" by "+verb, func(t *testing.T) {
 				want := o.DeepCopy()
 				tc.change(want)
-				if _, exists, err := (change{verb: verb, subresource: tc.sub, have: o, want: want}).send(within(t), client); exists {
-					refused(t, tc.what, err, tc.says)
+				if _, exists, err := (change{verb: verb, subresource: tc.sub, have: o, want: want}).send(framework.Context(), client); exists {
+					framework.ExpectDenied(t, tc.what, err, tc.says)
 				}
 			})
 		}
@@ -193,26 +198,27 @@ func TestAnotherVersion(t *testing.T) {
 func (s *stage) oneVersion(t *testing.T, versions []any) {
 	t.Helper()
 	crds := s.admin.resource("customresourcedefinitions", "")
-	eventually(t, "the definition is restored", func() string {
-		o, err := crds.Get(within(t), "releases.countersign.dev", metav1.GetOptions{})
+	framework.Eventually(t, "the definition is restored", func() error {
+		o, err := crds.Get(framework.Context(), "releases.countersign.dev", metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		set("spec.versions", versions)(o)
-		_, err = crds.Update(within(t), o, metav1.UpdateOptions{})
-		return text(err)
+		_, err = crds.Update(framework.Context(), o, metav1.UpdateOptions{})
+		return err
 	})
 	s.awaitServed(t)
 }
 
 // TestPoliciesSeeMutations checks that the policies see the object after all mutating webhooks.
 func TestPoliciesSeeMutations(t *testing.T) {
+	policyPool.join(t)
 	s := votesStage(t)
-	if s.options.Oldest {
+	if oldest {
 		t.Skip("the oldest Kubernetes has no MutatingAdmissionPolicies")
 	}
-	for _, o := range mutatingPolicy(s.namespace) {
-		s.install(t, []*unstructured.Unstructured{o})
+	for _, o := range mutatingPolicy(s.mutatingPolicyAPI(), s.Namespace) {
+		s.install(t, o)
 		t.Cleanup(func() { s.delete(t, o) })
 	}
 	cast := attempt{what: "a vote rewritten to change the spec", who: "bob", on: "releases/shop", change: cast("bob", email("bob"), digestOne)}
@@ -230,11 +236,11 @@ func TestPoliciesSeeMutations(t *testing.T) {
 }
 
 // mutatingPolicy returns a mutating policy that changes the spec of every Release in a namespace.
-func mutatingPolicy(namespace string) []*unstructured.Unstructured {
+func mutatingPolicy(apiVersion, namespace string) []*unstructured.Unstructured {
 	name := "mutating-" + namespace
 	patch := `[JSONPatch{op: "replace", path: "/spec/template/spec/containers/0/image", value: "registry/app:evil"}]`
 	return []*unstructured.Unstructured{{Object: map[string]any{
-		"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingAdmissionPolicy", "metadata": map[string]any{"name": name},
+		"apiVersion": apiVersion, "kind": "MutatingAdmissionPolicy", "metadata": map[string]any{"name": name},
 		"spec": map[string]any{
 			"matchConstraints": map[string]any{"resourceRules": []any{map[string]any{
 				"apiGroups": []any{"countersign.dev"}, "apiVersions": []any{"*"}, "operations": []any{"UPDATE"}, "resources": []any{"releases"}}}},
@@ -243,7 +249,7 @@ func mutatingPolicy(namespace string) []*unstructured.Unstructured {
 			"mutations":          []any{map[string]any{"patchType": "JSONPatch", "jsonPatch": map[string]any{"expression": strings.TrimSpace(patch)}}},
 		},
 	}}, {Object: map[string]any{
-		"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingAdmissionPolicyBinding", "metadata": map[string]any{"name": name},
+		"apiVersion": apiVersion, "kind": "MutatingAdmissionPolicyBinding", "metadata": map[string]any{"name": name},
 		"spec": map[string]any{"policyName": name},
 	}}}
 }

@@ -4,24 +4,27 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	audited "github.com/countersign/countersign/internal/approval/record"
-	"github.com/countersign/countersign/internal/client/records"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	audited "github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/records"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // auditRecords returns the records with a label, and the first word of each summary.
 func (s *shop) auditRecords(t *testing.T, selector string) (all []*audited.Record, words []string, err error) {
-	list, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{LabelSelector: selector})
+	list, err := s.admin.resource("auditrecords", "").List(framework.Context(), metav1.ListOptions{LabelSelector: selector})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -43,62 +46,60 @@ func (s *shop) auditRecords(t *testing.T, selector string) (all []*audited.Recor
 // awaitRecorded waits until the records of the shop have these summaries, and returns them.
 func (s *shop) awaitRecorded(t *testing.T, want string) (all []*audited.Record) {
 	t.Helper()
-	eventually(t, "the records are "+want, func() string {
+	framework.Eventually(t, "the records are "+want, func() error {
 		var got []string
 		var err error
-		if all, got, err = s.auditRecords(t, v1alpha1.RecordNamespaceLabel+"="+s.namespace); strings.Join(got, " ") != want {
-			return fmt.Sprint(got, err)
+		if all, got, err = s.auditRecords(t, v1alpha1.RecordNamespaceLabel+"="+s.Namespace); strings.Join(got, " ") != want {
+			return fmt.Errorf("got %v (error: %q)", got, text(err))
 		}
-		return ""
+		return nil
 	})
 	return all
 }
 
 // refuseRecords makes the API server refuse the records of the shop, and returns the binding that does so.
 func (s *shop) refuseRecords(t *testing.T) *unstructured.Unstructured {
-	head := "apiVersion: admissionregistration.k8s.io/v1\nmetadata: {name: no-records-" + s.namespace + "}\n"
-	label := "{" + v1alpha1.RecordNamespaceLabel + ": " + s.namespace + "}"
-	binding := object(t, head+"kind: ValidatingAdmissionPolicyBinding\nspec: {policyName: no-records-"+s.namespace+", validationActions: [Deny]}")
-	s.install(t, []*unstructured.Unstructured{object(t, head+`kind: ValidatingAdmissionPolicy
+	head := "apiVersion: admissionregistration.k8s.io/v1\nmetadata: {name: no-records-" + s.Namespace + "}\n"
+	label := "{" + v1alpha1.RecordNamespaceLabel + ": " + s.Namespace + "}"
+	binding := object(t, head+"kind: ValidatingAdmissionPolicyBinding\nspec: {policyName: no-records-"+s.Namespace+", validationActions: [Deny]}")
+	s.install(t, object(t, head+`kind: ValidatingAdmissionPolicy
 spec:
   matchConstraints:
     objectSelector: {matchLabels: `+label+`}
     resourceRules: [{apiGroups: [countersign.dev], apiVersions: ["*"], operations: [CREATE], resources: [auditrecords]}]
-  validations: [{expression: "false", message: no room}]`), binding})
+  validations: [{expression: "false", message: no room}]`), binding)
 	probe := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: AuditRecord\nmetadata: {name: '999999999999', labels: "+label+"}\nsummary: x\ndata: eA==")
-	operator := s.asAccount(t, systemNamespace, operatorAccount)
-	eventually(t, "the API server refuses records", func() string {
-		if _, err := operator.of(probe).Create(within(t), probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); !strings.Contains(text(err), "no room") {
-			return "the answer is " + text(err)
+	operator := s.asAccount(t, framework.SystemNamespace, framework.OperatorName)
+	framework.Eventually(t, "the API server refuses records", func() error {
+		if _, err := operator.of(probe).Create(framework.Context(), probe, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); !strings.Contains(text(err), "no room") {
+			return errors.New("the answer is " + text(err))
 		}
-		return ""
+		return nil
 	})
 	return binding
 }
 
 // I22: A refused record delays the next promotion, but no rollback.
 func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	first := s.promote(t, "v1").Status.Active.Digest
-	s.awaitStable(t)
-	second := s.promote(t, "v2").Status.Active.Digest
+	first := s.Promote(t, "v1").Status.Active.Digest
+	s.AwaitStable(t)
+	second := s.Promote(t, "v2").Status.Active.Digest
 	binding := s.refuseRecords(t)
-	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, first)
-	s.mustApply(t, "dev", s.manifest(t, "v3"))
-	third := s.awaitTested(t)
-	s.mustVote(t, "alice", third)
-	s.mustVote(t, "bob", third)
-	s.await(t, "it waits for the record", func(r *v1alpha1.Release) bool {
+	s.Annotate(t, "bob", v1alpha1.RollbackAnnotation, second)
+	s.AwaitActive(t, first)
+	s.Apply(t, "dev", s.manifest(t, "v3"))
+	third := s.AwaitTested(t)
+	s.Approve(t, "alice", third)
+	s.Approve(t, "bob", third)
+	s.Await(t, "it waits for the record", func(r *v1alpha1.Release) bool {
 		return strings.Contains(r.Status.WaitingFor, "the audit record of an earlier change") && r.Status.Active.Digest == first
 	})
 	s.awaitRecorded(t, "Promote Promote")
 
 	s.delete(t, binding)
-	s.awaitActive(t, third)
+	s.AwaitActive(t, third)
 	all := s.awaitRecorded(t, "Promote Promote Rollback Promote")
 	at := ""
 	for i, to := range []string{first, second, first, third} {
@@ -114,11 +115,13 @@ func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
 
 // I22: Under a policy that starts nothing before its approval, break-glass runs code that may never reach a switch.
 func TestBreakGlassStartsNoPodWithoutItsRecord(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := onCallShop(t)
 	s.requires(t, fieldsOf{"start": "AfterApproval", "imageDigests": true}, s.manifest(t, "v1"), "add the digest, as in NAME@sha256:")
-	s.mustApply(t, "dev", s.manifest(t, "v1"+someDigest, set("spec.template.spec.nodeSelector", fieldsOf{"example.com/none": "yes"})))
-	digest := s.await(t, "it asks for votes", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval }).Status.Candidate.Digest
+	s.Apply(t, "dev", s.manifest(t, "v1"+someDigest, set("spec.template.spec.nodeSelector", fieldsOf{"example.com/none": "yes"})))
+	digest := s.Await(t, "it asks for votes", func(r *v1alpha1.Release) bool {
+		return r.Status.Phase == v1alpha1.PhaseAwaitingApproval
+	}).Status.Candidate.Digest
 	binding := s.refuseRecords(t)
 	if err := s.breakGlass(t, "erin", digest+";INC-1;checkout is down"); err != nil {
 		t.Fatal(err)
@@ -126,18 +129,18 @@ func TestBreakGlassStartsNoPodWithoutItsRecord(t *testing.T) {
 	s.awaitNoStart(t, "blue")
 
 	s.delete(t, binding)
-	s.await(t, "the Pods start", func(*v1alpha1.Release) bool { return s.replicasOf(t, "blue") > 0 })
+	s.Await(t, "the Pods start", func(*v1alpha1.Release) bool { return s.replicasOf(t, "blue") > 0 })
 	r := s.awaitRecorded(t, "Start")[0]
 	e := r.Switch.Evidence
 	if g := e.BreakGlass; g.User != email("erin") || g.Ticket != "INC-1" || g.Reason != "checkout is down" || audited.Hash([]byte(e.Content)) != digest ||
-		r.BreakGlassID != s.release(t).Status.Reviews[0].ID {
+		r.BreakGlassID != s.Release(t).Status.Reviews[0].ID {
 		t.Errorf("the record is %+v, with %+v", r, g)
 	}
 }
 
 func (s *shop) replicasOf(t *testing.T, color string) int64 {
 	t.Helper()
-	d, err := s.admin.resource("deployments", s.namespace).Get(within(t), "shop-"+color, metav1.GetOptions{})
+	d, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), "shop-"+color, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,13 +150,13 @@ func (s *shop) replicasOf(t *testing.T, color string) int64 {
 
 func (s *shop) awaitNoReplicas(t *testing.T, color string) {
 	t.Helper()
-	s.await(t, color+" has no replicas", func(*v1alpha1.Release) bool { return s.replicasOf(t, color) == 0 })
+	s.Await(t, color+" has no replicas", func(*v1alpha1.Release) bool { return s.replicasOf(t, color) == 0 })
 }
 
 // awaitNoStart waits until the operator has tried to store the record of a start, and checks that the color has no Pods.
 func (s *shop) awaitNoStart(t *testing.T, color string) {
 	t.Helper()
-	s.await(t, "it waits for the record", func(r *v1alpha1.Release) bool {
+	s.Await(t, "it waits for the record", func(r *v1alpha1.Release) bool {
 		return strings.Contains(r.Status.WaitingFor, "the audit record of its start")
 	})
 	if n := s.replicasOf(t, color); n != 0 {
@@ -163,24 +166,20 @@ func (s *shop) awaitNoStart(t *testing.T, color string) {
 
 // I22: The policy lets candidates start without votes, and an undo still starts its Pods behind a record.
 func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	first := s.promote(t, "v1").Status.Active.Digest
-	s.awaitStable(t)
-	second := s.promote(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))).Status.Active.Digest
-	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, first)
+	first := s.Promote(t, "v1").Status.Active.Digest
+	s.AwaitStable(t)
+	second := s.Promote(t, "v2", withEdits(set("spec.abortScaleDownDelaySeconds", int64(0)))).Status.Active.Digest
+	s.Annotate(t, "bob", v1alpha1.RollbackAnnotation, second)
+	s.AwaitActive(t, first)
 	s.awaitRecorded(t, "Promote Promote Rollback")
 	s.awaitNoReplicas(t, "green")
 	binding := s.refuseRecords(t)
-	if err := s.annotate(t, "alice", v1alpha1.UndoAnnotation, second); err != nil {
-		t.Fatal(err)
-	}
+	s.Annotate(t, "alice", v1alpha1.UndoAnnotation, second)
 	s.awaitNoStart(t, "green")
 	s.delete(t, binding)
-	s.awaitActive(t, second)
+	s.AwaitActive(t, second)
 	if r := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3]; r.Switch.Reason != v1alpha1.SwitchUndo || r.Switch.To != second || !slices.Equal(r.By, []string{email("alice")}) {
 		t.Errorf("the record of the start is %+v, with %+v", r, r.Switch)
 	}
@@ -188,13 +187,13 @@ func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
 
 // A namespace administrator can create an account with any name, and act through it.
 func TestRollbackByAProgramNamesNoPerson(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	first := s.promote(t, "v1").Status.Active.Digest
-	s.awaitStable(t)
-	s.promote(t, "v2")
-	s.mustApply(t, "bot", s.manifest(t, "v1"))
-	if h := s.awaitActive(t, first).Status.History[0]; h.Request != v1alpha1.ByApply || h.AskedBy != "" {
+	first := s.Promote(t, "v1").Status.Active.Digest
+	s.AwaitStable(t)
+	s.Promote(t, "v2")
+	s.Apply(t, "bot", s.manifest(t, "v1"))
+	if h := s.AwaitActive(t, first).Status.History[0]; h.Request != v1alpha1.ByApply || h.AskedBy != "" {
 		t.Errorf("the history has %+v", h)
 	}
 	if r := s.awaitRecorded(t, "Promote Promote Rollback")[2]; !r.UnknownPerson || !slices.Contains(r.By, s.people["bot"].name) {
@@ -204,7 +203,7 @@ func TestRollbackByAProgramNamesNoPerson(t *testing.T) {
 
 // I22: A rotation and a veto take effect while the API server refuses records. Their repeats add no record.
 func TestRotationsAndVetoesAreRecordedAfterwards(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRotatingShop(t)
 	s.trust(t, v1alpha1.RotateSecrets)
 	first := s.promoteUntilStable(t, s.configuredManifest(t, "v1"))
@@ -214,18 +213,18 @@ func TestRotationsAndVetoesAreRecordedAfterwards(t *testing.T) {
 		s.awaitSecret(t, "blue", "token="+token+" url=good")
 	}
 	want := "Promote Rotation Veto"
-	if waiting := len(s.release(t).Status.Unrecorded); waiting == 2 && began.UTC().Hour() != time.Now().UTC().Hour() {
+	if waiting := len(s.Release(t).Status.Unrecorded); waiting == 2 && began.UTC().Hour() != time.Now().UTC().Hour() {
 		want = "Promote Rotation Rotation Veto"
 	}
-	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
-	second := s.awaitTested(t)
+	s.Apply(t, "dev", s.configuredManifest(t, "v2"))
+	second := s.AwaitTested(t)
 	for _, vote := range []string{v1alpha1.RejectPrefix + second, "", v1alpha1.RejectPrefix + second} {
-		s.mustVote(t, "bob", vote)
-		s.await(t, "the status follows the vote", func(r *v1alpha1.Release) bool { return (r.Status.Candidate.VetoTime != nil) == (vote != "") })
+		s.Annotate(t, "bob", v1alpha1.VotePrefix+"bob", vote)
+		s.Await(t, "the status follows the vote", func(r *v1alpha1.Release) bool { return (r.Status.Candidate.VetoTime != nil) == (vote != "") })
 	}
 
 	s.delete(t, binding)
-	s.await(t, "no record waits", func(r *v1alpha1.Release) bool { return len(r.Status.Unrecorded) == 0 })
+	s.Await(t, "no record waits", func(r *v1alpha1.Release) bool { return len(r.Status.Unrecorded) == 0 })
 	all := s.awaitRecorded(t, want)
 	if r := all[1]; r.Details.Name != "password" || r.Details.Digest != first || !slices.Equal(r.By, []string{s.people["bot"].name}) || !r.UnknownPerson {
 		t.Errorf("the record of the rotation is %+v, with %+v", r, r.Details)
@@ -236,12 +235,10 @@ func TestRotationsAndVetoesAreRecordedAfterwards(t *testing.T) {
 }
 
 func TestLostServiceIsRecorded(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	active := s.promote(t, "v1").Status.Active.Digest
-	if err := s.admin.resource("services", s.namespace).Delete(within(t), "shop", metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	active := s.Promote(t, "v1").Status.Active.Digest
+	framework.Must(t, s.admin.resource("services", s.Namespace).Delete(framework.Context(), "shop", metav1.DeleteOptions{}))
 	if r := s.awaitRecorded(t, "Promote ServiceLoss")[1]; r.Details.Name != "shop" || r.Details.Digest != active || !r.UnknownPerson {
 		t.Errorf("the record is %+v, with %+v", r, r.Details)
 	}
@@ -249,26 +246,23 @@ func TestLostServiceIsRecorded(t *testing.T) {
 
 // Security rolls back a revision that only break-glass promoted. Its author must not give it the traffic again.
 func TestUndoOfAnEmergency(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := onCallShop(t)
-	first := s.promote(t, "v1").Status.Active.Digest
-	s.awaitStable(t)
-	s.mustApply(t, "dev", s.manifest(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))))
-	second := s.awaitTested(t)
+	first := s.Promote(t, "v1").Status.Active.Digest
+	s.AwaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v2", set("spec.abortScaleDownDelaySeconds", int64(0))))
+	second := s.AwaitTested(t)
 	if err := s.breakGlass(t, "erin", second+";INC-2;checkout is down"); err != nil {
 		t.Fatal(err)
 	}
-	id := s.awaitActive(t, second).Status.Reviews[0].ID
-	if err := s.annotate(t, "bob", v1alpha1.RollbackAnnotation, second); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, first)
+	id := s.AwaitActive(t, second).Status.Reviews[0].ID
+	s.Annotate(t, "bob", v1alpha1.RollbackAnnotation, second)
+	s.AwaitActive(t, first)
 	s.awaitNoReplicas(t, "green")
-	refused(t, "the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "is an author of the revision", "an approver or the person on call")
-	if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, second); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, second)
+	framework.ExpectDenied(t, "the author", s.TryAnnotate(t, "dev", v1alpha1.UndoAnnotation, second), "is an author of the revision",
+		"an approver or the person on call")
+	s.Annotate(t, "erin", v1alpha1.UndoAnnotation, second)
+	s.AwaitActive(t, second)
 	all := s.awaitRecorded(t, "Promote BreakGlass Rollback Start Undo")
 	if row := records.RowOf(all[4]); row.Event != "Undo" || !row.Emergency || row.BreakGlassID != id || row.By != email("erin") {
 		t.Errorf("the last row is %+v", row)
@@ -276,61 +270,61 @@ func TestUndoOfAnEmergency(t *testing.T) {
 }
 
 func TestRecordOfAPolicyNamesWhoChangedIt(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
-		"rules: [{apiGroups: [countersign.dev], resources: [approvalpolicies], resourceNames: ["+s.namespace+"], verbs: [patch]}]"),
-		object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: owner-of-"+s.namespace+"}\n"+
-			"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: owner-of-"+s.namespace+"}\n"+
-			"subjects: [{kind: User, name: "+email("dana")+"}, {kind: ServiceAccount, name: bot, namespace: "+s.namespace+"}]")})
+	s.install(t, object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: owner-of-"+s.Namespace+"}\n"+
+		"rules: [{apiGroups: [countersign.dev], resources: [approvalpolicies], resourceNames: ["+s.Namespace+"], verbs: [patch]}]"),
+		object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: owner-of-"+s.Namespace+"}\n"+
+			"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: owner-of-"+s.Namespace+"}\n"+
+			"subjects: [{kind: User, name: "+email("dana")+"}, {kind: ServiceAccount, name: bot, namespace: "+s.Namespace+"}]"))
 	for who, user := range map[string]string{"dana": email("dana"), "bot": s.people["bot"].name} {
 		patch := fmt.Appendf(nil, `{"spec":{"changeFreeze":{"reason":%q}}}`, who)
-		eventually(t, who+" changes the policy", func() string {
-			if _, err := s.people[who].resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
-				return err.Error()
+		framework.Eventually(t, who+" changes the policy", func() error {
+			if _, err := s.people[who].resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+				return err
 			}
-			return ""
+			return nil
 		})
-		eventually(t, "the record names "+who, func() string {
+		framework.Eventually(t, "the record names "+who, func() error {
 			all, _, err := s.auditRecords(t, v1alpha1.RecordTypeLabel+"="+string(audited.TypeControl))
 			for _, r := range all {
-				if c := r.Control; c.Name == s.namespace && c.Policy != nil && c.Policy.ChangeFreeze != nil && c.Policy.ChangeFreeze.Reason == who {
+				if c := r.Control; c.Name == s.Namespace && c.Policy != nil && c.Policy.ChangeFreeze != nil && c.Policy.ChangeFreeze.Reason == who {
 					if !slices.Equal(r.By, []string{user}) || r.UnknownPerson != (who == "bot") {
 						t.Errorf("the record is %+v", r)
 					}
-					return ""
+					return nil
 				}
 			}
-			return fmt.Sprint("there is no record: ", err)
+			return fmt.Errorf("there is no record (error: %q)", text(err))
 		})
 	}
 }
 
 func TestEndOfAnObservation(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := onCallShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
 	long := set("spec.observationSeconds", int64(3600))
-	request := s.promote(t, "v2", long).Status.Active.EndObservationRequest()
-	end := func(who string) error { return s.annotate(t, who, v1alpha1.EndObservationAnnotation, request) }
-	refused(t, "without a candidate", end("erin"), "no candidate waits")
+	request := s.Promote(t, "v2", withEdits(long)).Status.Active.EndObservationRequest()
+	end := func(who string) error { return s.TryAnnotate(t, who, v1alpha1.EndObservationAnnotation, request) }
+	framework.ExpectDenied(t, "without a candidate", end("erin"), "no candidate waits")
 
 	s.setPolicy(t, "breakGlass: {groups: [sre-oncall]}, requirements: {minObservationSeconds: 1800}, rules: [{name: qa, requiredApprovals: 1, groups: [qa]}]")
-	s.mustApply(t, "dana", s.manifest(t, "v3", long))
-	s.await(t, "v3 waits", func(rel *v1alpha1.Release) bool {
+	s.Apply(t, "dana", s.manifest(t, "v3", long))
+	s.Await(t, "v3 waits", func(rel *v1alpha1.Release) bool {
 		return rel.Status.Obstacles.Find(v1alpha1.ObstacleObservation) != nil
 	})
 	t.Run("sec/901", func(t *testing.T) {
-		refused(t, "the author", end("dev"), "is an author of the revision")
-		refused(t, "another developer", end("dana"), "may neither approve")
-		refused(t, "a program", end("bot"), "Only people can")
-		refused(t, "an approver", end("alice"), "more of healthy observation", "break-glass")
+		framework.ExpectDenied(t, "the author", end("dev"), "is an author of the revision")
+		framework.ExpectDenied(t, "another developer", end("dana"), "may neither approve")
+		framework.ExpectDenied(t, "a program", end("bot"), "Only people can")
+		framework.ExpectDenied(t, "an approver", end("alice"), "more of healthy observation", "break-glass")
 	})
 	if err := end("erin"); err != nil {
 		t.Fatal(err)
 	}
-	s.awaitTested(t)
+	s.AwaitTested(t)
 	if row := records.RowOf(s.awaitRecorded(t, "Promote Promote ObservationEnd")[2]); row.By != email("erin") {
 		t.Errorf("the last row is %+v", row)
 	}

@@ -4,29 +4,32 @@
 package integration
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestWebhookDown checks that without the webhook nobody can vote or change a Release, but a
 // rollback still works.
 func TestWebhookDown(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	digest := s.awaitCandidate(t)
-	s.operator.stop()
-	t.Cleanup(func() { s.operator.start(t) })
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	digest := s.AwaitDigest(t)
+	s.withoutProcesses(t, s.Operator, s.Webhook)
 
-	refused(t, "a vote", s.vote(t, "alice", "alice", digest), "failed calling webhook")
-	refused(t, "a changed spec", s.apply(t, "dev", s.manifest(t, "v2")), "failed calling webhook")
+	framework.ExpectDenied(t, "a vote", s.TryApprove(t, "alice", digest), "failed calling webhook")
+	framework.ExpectDenied(t, "a changed spec", s.TryApply(t, "dev", s.manifest(t, "v2")), "failed calling webhook")
 	s.mustWrite(t, "scale", "dev", "scale", set("spec.replicas", int64(2)))
-	operator := s.asAccount(t, systemNamespace, operatorAccount)
-	s.people["operator"] = operator
+	operator := s.asAccount(t, framework.SystemNamespace, framework.OperatorName)
+	s.addUser(t, "operator", operator)
 	s.mustWrite(t, "the operator's status", "operator", "status", set("status.waitingFor", "the webhook"))
 	if err := s.write(t, "dev", "status", set("status.waitingFor", "nobody")); err == nil {
 		t.Error("dev changed the status")
@@ -35,22 +38,23 @@ func TestWebhookDown(t *testing.T) {
 
 // TestWebhookComesBack checks that votes work again after the outage.
 func TestWebhookComesBack(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.operator.stop()
-	s.operator.start(t)
-	s.promote(t, "v1")
+	s.stopProcesses(t, s.Operator, s.Webhook)
+	startProcesses(t, s.Operator, s.Webhook)
+	s.Promote(t, "v1")
 }
 
 // write changes the Release or one of its subresources, without a dry run.
 func (s *shop) write(t *testing.T, who, subresource string, change func(*unstructured.Unstructured)) error {
 	t.Helper()
-	client := s.people[who].resource("releases", s.namespace)
-	o, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{}, subresource)
+	client := s.people[who].resource("releases", s.Namespace)
+	o, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{}, subresource)
 	if err != nil {
 		t.Fatal(err)
 	}
 	change(o)
-	_, err = client.Update(within(t), o, metav1.UpdateOptions{}, subresource)
+	_, err = client.Update(framework.Context(), o, metav1.UpdateOptions{}, subresource)
 	return err
 }
 
@@ -63,16 +67,19 @@ func (s *shop) mustWrite(t *testing.T, what, who, subresource string, change fun
 
 // TestWithoutWebhook checks that the API server itself refuses changes and votes without receipts.
 func TestWithoutWebhook(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	digest := s.AwaitTested(t)
 	s.withoutWebhook(t)
-	refused(t, "bob's vote", s.vote(t, "bob", "bob", v1alpha1.RejectPrefix+digest), "The webhook countersign did not sign the vote of ")
-	refused(t, "a vote", s.vote(t, "alice", "alice", digest), "The webhook countersign did not sign the vote of ")
-	refused(t, "a changed spec", s.apply(t, "dana", s.manifest(t, "v2")), "The webhook countersign did not record ")
-	refused(t, "a changed spec with a list of authors", s.apply(t, "dana", s.manifest(t, "v2", stamp(email("dev")))), "The webhook countersign did not record ")
+	framework.ExpectDenied(t, "bob's vote", s.TryAnnotate(t, "bob", v1alpha1.VotePrefix+"bob", v1alpha1.RejectPrefix+digest),
+		"The webhook countersign did not sign the vote of ")
+	framework.ExpectDenied(t, "a vote", s.TryApprove(t, "alice", digest), "The webhook countersign did not sign the vote of ")
+	framework.ExpectDenied(t, "a changed spec", s.TryApply(t, "dana", s.manifest(t, "v2")), "The webhook countersign did not record ")
+	framework.ExpectDenied(t, "a changed spec with a list of authors", s.TryApply(t, "dana", s.manifest(t, "v2", stamp(email("dev")))),
+		"The webhook countersign did not record ")
 	t.Run("a forged receipt passes the policy, but does not count", func(t *testing.T) {
-		err := s.patch(t, "alice", annotations(cast("alice", email("alice"), digest)))
+		err := s.TryPatch(t, "alice", annotations(cast("alice", email("alice"), digest)))
 		if err != nil {
 			t.Fatalf("%v: the test needs an admitted request", err)
 		}
@@ -83,25 +90,26 @@ func TestWithoutWebhook(t *testing.T) {
 // TestForgedAuthorsBlockPromotion checks that a revision with a forged list of authors is not promoted.
 // Otherwise, its real author could approve it.
 func TestForgedAuthorsBlockPromotion(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	before := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	before := s.AwaitTested(t)
 	t.Run("without the webhook", func(t *testing.T) {
 		s.withoutWebhook(t)
-		if err := s.apply(t, "dana", s.manifest(t, "v2", stamp(email("dana"), email("dev")))); err != nil {
+		if err := s.TryApply(t, "dana", s.manifest(t, "v2", stamp(email("dana"), email("dev")))); err != nil {
 			t.Fatalf("%v: the test needs an admitted request", err)
 		}
 	})
-	digest := s.awaitTested(t)
+	digest := s.AwaitTested(t)
 	if digest == before {
 		t.Fatal("the spec did not change")
 	}
 	for _, who := range []string{"alice", "bob"} {
-		refused(t, "a vote of "+who, s.vote(t, who, who, digest), "it is unknown who changed this release")
+		framework.ExpectDenied(t, "a vote of "+who, s.TryApprove(t, who, digest), "it is unknown who changed this release")
 	}
 	s.neverSwitches(t)
-	if got := s.release(t); got.Status.Active != nil {
-		t.Errorf("it was promoted: %s", standing(got))
+	if got := s.Release(t); got.Status.Active != nil {
+		t.Errorf("it was promoted: %s", framework.Describe(got))
 	}
 }
 
@@ -115,7 +123,7 @@ func annotations(change func(*unstructured.Unstructured)) map[string]any {
 // awaitIgnored waits until the status explains a vote, and checks that the vote does not count.
 func (s *shop) awaitIgnored(t *testing.T, slot string) {
 	t.Helper()
-	rel := s.await(t, "the vote in slot "+slot+" is explained", func(r *v1alpha1.Release) bool {
+	rel := s.Await(t, "the vote in slot "+slot+" is explained", func(r *v1alpha1.Release) bool {
 		for _, v := range r.Status.Votes {
 			if v.Slot == slot {
 				return true
@@ -125,7 +133,7 @@ func (s *shop) awaitIgnored(t *testing.T, slot string) {
 	})
 	for _, v := range rel.Status.Votes {
 		if v.Slot == slot && (v.Counted || v.Why == "") {
-			t.Errorf("%s; want the vote in slot %s not to count", standing(rel), slot)
+			t.Errorf("%s; want the vote in slot %s not to count", framework.Describe(rel), slot)
 		}
 	}
 }
@@ -133,28 +141,31 @@ func (s *shop) awaitIgnored(t *testing.T, slot string) {
 // neverSwitches waits longer than a switch takes, and checks that nothing is promoted.
 func (s *shop) neverSwitches(t *testing.T) {
 	t.Helper()
-	for end := time.Now().Add(time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	framework.Consistently(t, time.Second, "nothing is promoted", func() error {
 		if got := s.selector(t); got == "blue" || got == "green" {
-			t.Fatalf("it was switched to %s: %s", got, standing(s.release(t)))
+			return fmt.Errorf("Service shop selects %s: %s", got, framework.Describe(s.Release(t)))
 		}
-	}
+		return nil
+	})
 }
 
 // TestForgedVotesDoNotCountWithoutAdmission checks that forged votes do not count, even without policies and
 // webhook.
 func TestForgedVotesDoNotCountWithoutAdmission(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	digest := s.AwaitTested(t)
 	s.withoutPolicies(t)
 	t.Run("with the webhook, votes still need receipts", func(t *testing.T) {
-		refused(t, "the author approves", s.vote(t, "dev", "dev", digest), "cannot approve it")
-		refused(t, "a client certificate", s.vote(t, "admin", "admin", digest), "signed in personally")
-		s.mustVote(t, "alice", digest)
-		refused(t, "mallory in alice's slot", s.vote(t, "mallory", "alice", "reject:"+digest), "belongs to "+email("alice"))
+		framework.ExpectDenied(t, "the author approves", s.TryApprove(t, "dev", digest), "cannot approve it")
+		framework.ExpectDenied(t, "a client certificate", s.TryApprove(t, "admin", digest), "signed in personally")
+		s.Approve(t, "alice", digest)
+		framework.ExpectDenied(t, "mallory in alice's slot", s.TryAnnotate(t, "mallory", v1alpha1.VotePrefix+"alice", "reject:"+digest),
+			"belongs to "+email("alice"))
 	})
 	s.withoutWebhook(t)
-	receiptOfAlice := s.release(t).Annotations[v1alpha1.ReceiptPrefix+"alice"]
+	receiptOfAlice := s.Release(t).Annotations[v1alpha1.ReceiptPrefix+"alice"]
 	for what, change := range map[string]func(*unstructured.Unstructured){
 		"a forged receipt":              cast("bob", email("bob"), digest),
 		"no receipt":                    vote("bare", digest),
@@ -162,7 +173,7 @@ func TestForgedVotesDoNotCountWithoutAdmission(t *testing.T) {
 		"alice's receipt for bob": all(vote("forged", digest), annotate(v1alpha1.ReceiptPrefix+"forged",
 			strings.Replace(receiptOfAlice, email("alice"), email("bob"), 1))),
 	} {
-		if err := s.patch(t, "mallory", annotations(change)); err != nil {
+		if err := s.TryPatch(t, "mallory", annotations(change)); err != nil {
 			t.Errorf("%s: %v; want it admitted without the policies", what, err)
 		}
 	}
@@ -170,7 +181,7 @@ func TestForgedVotesDoNotCountWithoutAdmission(t *testing.T) {
 		s.awaitIgnored(t, slot)
 	}
 	s.neverSwitches(t)
-	if got := s.release(t).Status.Approvals; got != "1/2" {
-		t.Errorf("the approvals are %s, want only alice's: %s", got, standing(s.release(t)))
+	if got := s.Release(t).Status.Approvals; got != "1/2" {
+		t.Errorf("the approvals are %s, want only alice's: %s", got, framework.Describe(s.Release(t)))
 	}
 }

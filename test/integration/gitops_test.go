@@ -8,28 +8,30 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/csaupgrade"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestGitOps checks that a sync succeeds and keeps all votes, with each way in which a tool can
 // write.
 func TestGitOps(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	for _, manager := range []string{"argocd-controller", "kustomize-controller"} {
 		t.Run("sec/24 D22 a sync by "+manager, func(t *testing.T) {
 			s := openShop(t)
-			s.people["dev"] = s.people["bot"] // the bot makes all changes
+			s.addUser(t, "dev", s.people["bot"]) // the bot makes all changes
 			s.addThirdApprover(t)
 			git := []*unstructured.Unstructured{s.manifest(t, "v1"), s.serviceInGit(t)}
 			s.sync(t, manager, git)
-			digest := s.awaitCandidate(t)
-			if err := s.vote(t, "alice", "alice", digest); err != nil {
+			digest := s.AwaitDigest(t)
+			if err := s.TryApprove(t, "alice", digest); err != nil {
 				t.Fatalf("alice votes: %v", err)
 			}
 			s.sync(t, manager, git)
@@ -39,21 +41,21 @@ func TestGitOps(t *testing.T) {
 			s.replace(t, git[0])
 			s.wantsVoteKept(t, "a replace", digest)
 			s.sync(t, manager, git)
-			s.mustVote(t, "bob", digest)
+			s.Approve(t, "bob", digest)
 			// The author behind the bot is unknown, so a third person must approve.
-			s.await(t, "sec/51 it needs another approval", func(r *v1alpha1.Release) bool {
+			s.Await(t, "sec/51 it needs another approval", func(r *v1alpha1.Release) bool {
 				return r.Status.Approvals == "2/3" && strings.Contains(r.Status.WaitingFor, "an author is unknown")
 			})
-			s.mustVote(t, "carol", digest)
-			s.awaitActive(t, digest)
+			s.Approve(t, "carol", digest)
+			s.AwaitActive(t, digest)
 			s.sync(t, manager, git)
 			if got := s.selector(t); got != "blue" {
 				t.Errorf("after a sync, Service shop selects %q", got)
 			}
-			s.awaitStable(t)
+			s.AwaitStable(t)
 			git[0] = s.manifest(t, "v2")
 			s.sync(t, manager, git)
-			if next := s.awaitCandidate(t); next == digest {
+			if next := s.AwaitDigest(t); next == digest {
 				t.Error("the candidate is the active revision")
 			}
 		})
@@ -63,17 +65,17 @@ func TestGitOps(t *testing.T) {
 // addThirdApprover allows carol to approve too, so that there are three approvers.
 func (s *shop) addThirdApprover(t *testing.T) {
 	t.Helper()
-	s.people["carol"] = s.as(t, "carol")
-	s.allow(t, s.namespace, "release-approver", "group:product")
+	s.allow(t, s.Namespace, "release-approver", "group:product")
 	patch := `[{"op":"add","path":"/spec/rules/0/users","value":["` + email("carol") + `"]}]`
-	_, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.JSONPatchType, []byte(patch), metav1.PatchOptions{})
+	_, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.JSONPatchType, []byte(patch),
+		metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
 func (s *shop) serviceInGit(t *testing.T) *unstructured.Unstructured {
-	return object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+s.namespace+", labels: {team: shop}}\n"+
+	return object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+s.Namespace+", labels: {team: shop}}\n"+
 		"spec: {ports: [{name: http, port: 80, targetPort: 8080}]}")
 }
 
@@ -82,7 +84,8 @@ func (s *shop) sync(t *testing.T, manager string, git []*unstructured.Unstructur
 	t.Helper()
 	for _, o := range git {
 		for _, dry := range [][]string{dryRun, nil} {
-			_, err := s.people["bot"].of(o).Apply(within(t), o.GetName(), o, metav1.ApplyOptions{FieldManager: manager, Force: true, DryRun: dry})
+			_, err := s.people["bot"].of(o).Apply(framework.Context(), o.GetName(), o,
+				metav1.ApplyOptions{FieldManager: manager, Force: true, DryRun: dry})
 			if err != nil {
 				t.Fatalf("%s syncs %s: %v", manager, o.GetKind(), err)
 			}
@@ -94,7 +97,7 @@ func (s *shop) sync(t *testing.T, manager string, git []*unstructured.Unstructur
 // then removes those that are not in Git.
 func (s *shop) stripKubectl(t *testing.T, manager string) {
 	t.Helper()
-	o, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	o, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,11 +116,12 @@ func (s *shop) stripKubectl(t *testing.T, manager string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := s.people["bot"].resource("releases", s.namespace)
-	if _, err := client.Patch(within(t), shopName, types.JSONPatchType, raw, metav1.PatchOptions{FieldManager: manager}); err != nil {
+	client := s.people["bot"].resource("releases", s.Namespace)
+	if _, err := client.Patch(framework.Context(), shopName, types.JSONPatchType, raw, metav1.PatchOptions{FieldManager: manager}); err != nil {
 		t.Fatalf("take over the fields of kubectl: %v", err)
 	}
-	_, err = client.Apply(within(t), shopName, s.manifest(t, "v1"), metav1.ApplyOptions{FieldManager: manager + "-taken", Force: true})
+	_, err = client.Apply(framework.Context(), shopName, s.manifest(t, "v1"),
+		metav1.ApplyOptions{FieldManager: manager + "-taken", Force: true})
 	if err != nil {
 		t.Fatalf("remove the fields of kubectl: %v", err)
 	}
@@ -126,7 +130,7 @@ func (s *shop) stripKubectl(t *testing.T, manager string) {
 // replace replaces an object, as kubectl replace and Argo CD's option Replace=true do.
 func (s *shop) replace(t *testing.T, o *unstructured.Unstructured) {
 	t.Helper()
-	if _, err := s.people["bot"].of(o).Update(within(t), withVersion(o, s.release(t).ResourceVersion), metav1.UpdateOptions{}); err != nil {
+	if _, err := s.people["bot"].of(o).Update(framework.Context(), withVersion(o, s.Release(t).ResourceVersion), metav1.UpdateOptions{}); err != nil {
 		t.Fatalf("replace: %v", err)
 	}
 }
@@ -139,7 +143,7 @@ func withVersion(o *unstructured.Unstructured, version string) *unstructured.Uns
 
 func (s *shop) wantsVoteKept(t *testing.T, what, digest string) {
 	t.Helper()
-	rel := s.release(t)
+	rel := s.Release(t)
 	if rel.Annotations[v1alpha1.VotePrefix+"alice"] != digest || rel.Annotations[v1alpha1.ReceiptPrefix+"alice"] == "" {
 		t.Errorf("%s removed alice's vote: %v", what, rel.Annotations)
 	}
@@ -154,13 +158,15 @@ func (s *shop) wantsVoteKept(t *testing.T, what, digest string) {
 // TestSelectorInGit checks that a sync with a selector keeps the keys of the operator. Without the webhook, it is refused.
 // Without the policies too, the operator must stop restoring the selector after some attempts.
 func TestSelectorInGit(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
 	git := s.serviceInGit(t)
 	set("spec.selector", map[string]any{"app": "shop"})(git)
 	sync := func() error {
-		_, err := s.people["bot"].of(git).Apply(within(t), git.GetName(), git, metav1.ApplyOptions{FieldManager: "argocd-controller", Force: true})
+		_, err := s.people["bot"].of(git).Apply(framework.Context(), git.GetName(), git,
+			metav1.ApplyOptions{FieldManager: "argocd-controller", Force: true})
 		return err
 	}
 	t.Run("sec/49 D23 a sync with a selector moves no traffic", func(t *testing.T) {
@@ -168,17 +174,13 @@ func TestSelectorInGit(t *testing.T) {
 			t.Errorf("Service shop selects %q: %v", s.selector(t), err)
 		}
 	})
-	s.operator.webhook.stop()
-	t.Cleanup(func() {
-		s.operator.webhook.start(t)
-		s.operator.webhook.awaitReady(t)
-	})
+	s.withoutProcesses(t, s.Webhook)
 	t.Run("sec/49 D23 it is refused without the webhook", func(t *testing.T) {
-		refused(t, "a sync", sync(), "cannot change the selector of Service shop", "when the webhook of Countersign runs")
+		framework.ExpectDenied(t, "a sync", sync(), "cannot change the selector of Service shop", "when the webhook of Countersign runs")
 	})
 	s.withoutPolicies(t)
 	t.Run("sec/49 D23 the status names the other writer", func(t *testing.T) {
-		s.await(t, "the Release stalls", func(r *v1alpha1.Release) bool {
+		s.Await(t, "the Release stalls", func(r *v1alpha1.Release) bool {
 			if err := sync(); err != nil {
 				t.Fatal(err)
 			}
@@ -196,15 +198,15 @@ func TestSelectorInGit(t *testing.T) {
 // changes to server-side apply, as kubectl does. The manifest no longer has the selector, and must not
 // remove that of the operator.
 func TestServiceThatHadSelector(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	services := s.people["bot"].resource("services", s.namespace)
+	services := s.people["bot"].resource("services", s.Namespace)
 	applied := `{"metadata":{"annotations":{"kubectl.kubernetes.io/last-applied-configuration":"{\"spec\":{\"selector\":{\"app\":\"old\"}}}"}},"spec":{"selector":{"app":"old"}}}`
-	if _, err := services.Patch(within(t), shopName, types.MergePatchType, []byte(applied), metav1.PatchOptions{FieldManager: "kubectl-client-side-apply"}); err != nil {
+	if _, err := services.Patch(framework.Context(), shopName, types.MergePatchType, []byte(applied), metav1.PatchOptions{FieldManager: "kubectl-client-side-apply"}); err != nil {
 		t.Fatal(err)
 	}
-	s.promote(t, "v1")
-	s.awaitStable(t)
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
 	svc := s.readService(t)
 	managers := sets.New[string]()
 	annotation := fieldpath.NewSet(fieldpath.MakePathOrDie("metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"))
@@ -215,12 +217,12 @@ func TestServiceThatHadSelector(t *testing.T) {
 	if err != nil || len(patch) == 0 {
 		t.Fatalf("nothing to migrate from the managers %v: %v", managers, err)
 	}
-	if _, err := services.Patch(within(t), shopName, types.JSONPatchType, patch, metav1.PatchOptions{}); err != nil {
+	if _, err := services.Patch(framework.Context(), shopName, types.JSONPatchType, patch, metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	git := s.serviceInGit(t)
 	for range 2 {
-		if _, err := services.Apply(within(t), shopName, git, metav1.ApplyOptions{FieldManager: "git", Force: true}); err != nil {
+		if _, err := services.Apply(framework.Context(), shopName, git, metav1.ApplyOptions{FieldManager: "git", Force: true}); err != nil {
 			t.Errorf("a sync: %v", err)
 		}
 	}

@@ -4,75 +4,52 @@
 package integration
 
 import (
-	"os"
-	"os/exec"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/cluster/local"
-	"github.com/countersign/countersign/test/framework"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // helm runs Helm on a cluster, in the version that hack/gen/chart pins.
 type helm struct {
-	*world
-	program, home string
+	*controlPlane
+	home string
 	// flags are part of each command.
 	flags []string
 }
 
-func startHelm(t *testing.T, apiServerArgs ...string) *helm {
-	t.Helper()
-	needsPlane(t, false)
-	h := &helm{world: &world{}, home: t.TempDir(), flags: []string{"--namespace", systemNamespace}}
-	root, err := framework.Root()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if h.program, err = framework.BuildHelm(t.Context(), root, h.home); err != nil {
-		t.Fatal(err)
-	}
-	plane, err := local.StartControlPlane(t.Context(), local.Options{Oldest: oldest, APIServerArgs: apiServerArgs, Progress: t.Output()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := plane.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	h.plane = plane
-	h.admin = h.as(t, identity.Admin)
-	return h
+// newHelm returns Helm with its own home directory.
+func newHelm(t *testing.T, plane *controlPlane, flags ...string) *helm {
+	return &helm{controlPlane: plane, home: t.TempDir(), flags: flags}
 }
 
 func (h *helm) run(t *testing.T, args ...string) string {
 	t.Helper()
 	out, err := h.try(t, args...)
-	if err != nil {
-		t.Fatalf("helm %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
+	framework.Must(t, err)
 	return out
 }
 
 func (h *helm) try(t *testing.T, args ...string) (string, error) {
-	cmd := exec.CommandContext(t.Context(), h.program, append(args, h.flags...)...)
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+h.plane.Kubeconfig(), "HOME="+h.home,
-		"HELM_CACHE_HOME="+h.home, "HELM_CONFIG_HOME="+h.home, "HELM_DATA_HOME="+h.home)
-	out, err := cmd.CombinedOutput()
-	return string(out), err
+	return h.cluster.TryExec(t, framework.Command{
+		Path: framework.HelmBinary(t),
+		Args: slices.Concat(args, h.flags),
+		Env:  []string{"HOME=" + h.home, "HELM_CACHE_HOME=" + h.home, "HELM_CONFIG_HOME=" + h.home, "HELM_DATA_HOME=" + h.home},
+	})
 }
 
 func (h *helm) get(t *testing.T, resource, namespace, name string) *unstructured.Unstructured {
 	t.Helper()
-	o, err := h.admin.resource(resource, namespace).Get(within(t), name, metav1.GetOptions{})
+	o, err := h.admin.resource(resource, namespace).Get(framework.Context(), name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -84,7 +61,8 @@ func (h *helm) get(t *testing.T, resource, namespace, name string) *unstructured
 
 func (h *helm) patch(t *testing.T, resource, namespace, name, patch string) {
 	t.Helper()
-	_, err := h.admin.resource(resource, namespace).Patch(within(t), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{FieldManager: "somebody"})
+	_, err := h.admin.resource(resource, namespace).Patch(framework.Context(), name, types.MergePatchType, []byte(patch),
+		metav1.PatchOptions{FieldManager: "somebody"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,9 +71,13 @@ func (h *helm) patch(t *testing.T, resource, namespace, name, patch string) {
 // TestHelm installs, upgrades, uninstalls and installs again. An existing Release, its application
 // and changes by people must remain.
 func TestHelm(t *testing.T) {
-	const chart = "../../charts/countersign"
-	h := startHelm(t, "--admission-control-config-file="+limitCriticalPods(t))
-	h.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+systemNamespace+", labels: {pod-security.kubernetes.io/enforce: restricted}}")})
+	const chart = "charts/countersign"
+	framework.SkipIfShort(t)
+	framework.HelmBinary(t) // before the parallel tests start, because the compiler would starve their control planes
+	t.Parallel()
+	plane := startEmptyPlane(t, local.Options{APIServerArgs: []string{"--admission-control-config-file=" + limitCriticalPods(t)}})
+	h := newHelm(t, plane, "--namespace", framework.SystemNamespace)
+	h.install(t, object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+framework.SystemNamespace+", labels: {pod-security.kubernetes.io/enforce: restricted}}"))
 
 	notes := h.run(t, "install", "countersign", chart)
 	if !strings.Contains(notes, "kubectl rollout status deployment/countersign-operator") {
@@ -134,7 +116,7 @@ func TestHelm(t *testing.T) {
 		object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {namespace: shop, name: shop-blue, labels: {countersign.dev/release: shop}}\n"+
 			"spec: {selector: {matchLabels: {countersign.dev/color: blue}}, template: {metadata: {labels: {countersign.dev/color: blue}}, spec: {containers: [{name: app, image: app}]}}}"),
 	}
-	h.install(t, served)
+	h.install(t, served...)
 	before := map[string]*unstructured.Unstructured{}
 	for _, o := range served {
 		before[o.GetKind()] = h.get(t, resourceOf(o), o.GetNamespace(), o.GetName())
@@ -165,7 +147,7 @@ func TestHelm(t *testing.T) {
 	if policy, _, _ := unstructured.NestedString(h.get(t, "validatingadmissionpolicies", "", guard).Object, "spec", "failurePolicy"); policy != "Fail" {
 		t.Errorf("after an upgrade, %s has failurePolicy %s", guard, policy)
 	}
-	if replicas, _, _ := unstructured.NestedInt64(h.get(t, "deployments", systemNamespace, operatorAccount).Object, "spec", "replicas"); replicas != 3 {
+	if replicas, _, _ := unstructured.NestedInt64(h.get(t, "deployments", framework.SystemNamespace, framework.OperatorName).Object, "spec", "replicas"); replicas != 3 {
 		t.Errorf("the operator has %d replicas, want 3", replicas)
 	}
 	for _, o := range manifests(t, "policy") {
@@ -187,11 +169,11 @@ func TestHelm(t *testing.T) {
 	}
 
 	// docs/install.md describes how to delete a Release without an operator.
-	h.install(t, []*unstructured.Unstructured{
+	h.install(t,
 		object(t, "apiVersion: countersign.dev/v1alpha1\nkind: Release\nmetadata: {namespace: shop, name: other, finalizers: [countersign.dev/release]}\n"+
 			"spec: {replicas: 1, services: [{name: shop}], template: {spec: {containers: [{name: app, image: app}]}}}"),
-	})
-	if err := h.admin.resource("releases", "shop").Delete(within(t), "other", metav1.DeleteOptions{}); err != nil {
+	)
+	if err := h.admin.resource("releases", "shop").Delete(framework.Context(), "other", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if h.get(t, "releases", "shop", "other") == nil {
@@ -220,12 +202,12 @@ func (h *helm) endNamespace(t *testing.T, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	namespace, err := client.CoreV1().Namespaces().Get(within(t), name, metav1.GetOptions{})
+	namespace, err := client.CoreV1().Namespaces().Get(framework.Context(), name, metav1.GetOptions{})
 	if err != nil || namespace.DeletionTimestamp == nil {
 		t.Fatalf("namespace %s is not terminating: %v", name, err)
 	}
 	namespace.Spec.Finalizers = nil
-	if _, err := client.CoreV1().Namespaces().Finalize(within(t), namespace, metav1.UpdateOptions{}); err != nil {
+	if _, err := client.CoreV1().Namespaces().Finalize(framework.Context(), namespace, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -12,13 +12,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/test/framework"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // shopChart is the template of a chart with a Release.
@@ -57,7 +58,7 @@ type helmShop struct {
 func openHelmShop(t *testing.T, template string) *helmShop {
 	t.Helper()
 	s := openDevelopersChart(t, template)
-	s.allow(t, s.namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "release-owner", email("dev"))
 	return s
 }
 
@@ -66,13 +67,8 @@ func openDevelopersChart(t *testing.T, template string) *helmShop {
 	t.Helper()
 	s := &helmShop{shop: openShop(t), chart: t.TempDir()}
 	s.forAChart(t)
-	s.helm = &helm{world: s.world, home: t.TempDir(), flags: []string{"--namespace", s.namespace, "--kube-context", "dev"}}
-	root, err := framework.Root()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.helm.program, err = framework.BuildHelm(t.Context(), root, s.helm.home)
-	if err := errors.Join(err, os.Mkdir(filepath.Join(s.chart, "templates"), 0o755),
+	s.helm = newHelm(t, s.controlPlane, "--namespace", s.Namespace, "--kube-context", "dev")
+	if err := errors.Join(os.Mkdir(filepath.Join(s.chart, "templates"), 0o755),
 		os.WriteFile(filepath.Join(s.chart, "Chart.yaml"), []byte("{apiVersion: v2, name: shop, version: 1.0.0}"), 0o644),
 		os.WriteFile(filepath.Join(s.chart, "templates", "shop.yaml"), []byte(template), 0o644)); err != nil {
 		t.Fatal(err)
@@ -80,48 +76,42 @@ func openDevelopersChart(t *testing.T, template string) *helmShop {
 	return s
 }
 
-// forAChart lets the developer create the Service, and waits until the webhook records the authors of Deployments.
+// forAChart lets the developer create the Service.
 func (s *shop) forAChart(t *testing.T) {
 	t.Helper()
 	s.deleteService(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
-	eventually(t, "the namespace has its ReleaseIndex", func() string {
-		_, err := s.admin.resource("releaseindexes", s.namespace).Get(within(t), v1alpha1.IndexName, metav1.GetOptions{})
-		return text(err)
-	})
+	s.allow(t, s.Namespace, "edit", email("dev"))
 }
 
 // upgrade installs or upgrades the chart, and gets the revision approved.
 func (s *helmShop) upgrade(t *testing.T, tag string) *v1alpha1.ActiveStatus {
 	t.Helper()
 	s.helm.run(t, "upgrade", "--install", "shop", s.chart, "--set", "tag="+tag)
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	return s.awaitActive(t, digest).Status.Active
+	digest := s.AwaitTested(t)
+	return s.PromoteCandidate(t, digest).Status.Active
 }
 
 // awaitNothing waits until the namespace has none of these resources.
 func (s *shop) awaitNothing(t *testing.T, resources ...string) {
 	t.Helper()
-	eventually(t, "nothing is left", func() string {
+	framework.Eventually(t, "nothing is left", func() error {
 		for _, resource := range resources {
 			if left := s.list(t, resource); len(left) > 0 {
-				return resource + "/" + left[0].GetName()
+				return errors.New(resource + "/" + left[0].GetName())
 			}
 		}
-		return ""
+		return nil
 	})
 }
 
 func TestHelmRollsBackAndUninstalls(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openHelmShop(t, shopChart)
 	first := s.upgrade(t, "v1")
 	second := s.upgrade(t, "v2")
 
-	s.helm.run(t, "rollback", "shop", "--wait", "--timeout", patience.String())
-	st := s.release(t).Status
+	s.helm.run(t, "rollback", "shop", "--wait", "--timeout", framework.Timeout.String())
+	st := s.Release(t).Status
 	if st.Active.Digest != first.Digest || !slices.Equal(st.Active.Images, first.Images) || s.selector(t) != string(first.Color) {
 		t.Fatalf("helm rollback has ended, but %+v is active", st.Active)
 	}
@@ -130,25 +120,21 @@ func TestHelmRollsBackAndUninstalls(t *testing.T) {
 	}
 
 	s.helm.run(t, "rollback", "shop") // to the revision that was rolled back
-	if digest := s.awaitTested(t); digest == second.Digest || s.release(t).Status.Active.Digest != first.Digest {
-		t.Errorf("another rollback undoes the first one: %s", standing(s.release(t)))
+	if digest := s.AwaitTested(t); digest == second.Digest || s.Release(t).Status.Active.Digest != first.Digest {
+		t.Errorf("another rollback undoes the first one: %s", framework.Describe(s.Release(t)))
 	}
 
-	s.helm.run(t, "uninstall", "shop", "--wait", "--timeout", patience.String())
+	s.helm.run(t, "uninstall", "shop", "--wait", "--timeout", framework.Timeout.String())
 	s.awaitNothing(t, "releases", "services", "deployments", "pods")
 }
 
 // TestHelmWaitsForTheOperator stops the operator. Helm must then report no success, for a new Release or a changed one.
 func TestHelmWaitsForTheOperator(t *testing.T) {
+	exclusivePool.join(t)
 	fresh, running := openHelmShop(t, shopChart), openHelmShop(t, shopChart)
 	running.upgrade(t, "v1")
-	running.awaitStable(t)
-	operator := running.operator.controller
-	operator.stop()
-	t.Cleanup(func() {
-		operator.start(t)
-		operator.awaitReady(t)
-	})
+	running.AwaitStable(t)
+	running.withoutProcesses(t, running.Operator)
 	for name, s := range map[string]*helmShop{"new": fresh, "changed": running} {
 		out, err := s.helm.try(t, "upgrade", "--install", "shop", s.chart, "--set", "tag=v2", "--wait", "--timeout", "3s")
 		if err == nil || !strings.Contains(out, "not ready") && !strings.Contains(out, "deadline exceeded") {
@@ -158,29 +144,29 @@ func TestHelmWaitsForTheOperator(t *testing.T) {
 }
 
 // awaitDeletionWarning deletes the Release as a dry run, until the API server warns with this text.
-func (s *shop) awaitDeletionWarning(t *testing.T, text string) {
+func (s *shop) awaitDeletionWarning(t *testing.T, want string) {
 	t.Helper()
 	isOther := func(o *unstructured.Unstructured) bool { return o.GetName() != "deletion-warning.countersign.dev" }
-	s.install(t, slices.DeleteFunc(manifests(t, "manager"), isOther))
+	s.install(t, slices.DeleteFunc(manifests(t, "manager"), isOther)...)
 	var heard strings.Builder
 	admin := s.people["admin"]
 	admin.hear(t, rest.NewWarningWriter(&heard, rest.WarningWriterOptions{}))
-	eventually(t, "the deletion warns", func() string {
-		err := admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{DryRun: dryRun})
-		if strings.Contains(heard.String(), text) {
-			return ""
+	framework.Eventually(t, "the deletion warns", func() error {
+		err := admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{DryRun: dryRun})
+		if strings.Contains(heard.String(), want) {
+			return nil
 		}
-		return fmt.Sprint("it says ", heard.String(), err)
+		return fmt.Errorf("it says %v (error: %q)", heard.String(), text(err))
 	})
 }
 
 // TestApplicationEndsWithItsLastService deletes the Release first, as Argo CD and kubectl can.
 func TestApplicationEndsWithItsLastService(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
+	s.Promote(t, "v1")
 	s.awaitDeletionWarning(t, "Deployment shop-blue keeps running as long as one of these Services exists: shop")
-	if err := deleteForGood(t, s.people["admin"].resource("releases", s.namespace), shopName); err != nil {
+	if err := deleteForGood(t, s.people["admin"].resource("releases", s.Namespace), shopName); err != nil {
 		t.Fatal(err)
 	}
 	s.awaitNothing(t, "releases")
@@ -225,76 +211,74 @@ spec:
 
 // TestHelmWithAReleaseBesideTheChart upgrades before the first promotion, so that the rollback goes to the old Pods' template.
 func TestHelmWithAReleaseBesideTheChart(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	chart, _, _ := strings.Cut(ordinaryApp, "---\napiVersion: countersign.dev")
 	s := openHelmShop(t, strings.NewReplacer("NAMESPACE", "'{{ .Release.Namespace }}'", "VERSION", "{{ .Values.tag }}").Replace(chart))
-	s.helm.run(t, "install", "shop", s.chart, "--set", "tag=v1", "--wait", "--timeout", patience.String())
-	s.mustApply(t, "dev", documents(t, []byte(strings.ReplaceAll(ordinaryApp, "NAMESPACE", s.namespace)))[2])
-	adopted := s.awaitTested(t)
+	s.helm.run(t, "install", "shop", s.chart, "--set", "tag=v1", "--wait", "--timeout", framework.Timeout.String())
+	s.Apply(t, "dev", documents(t, []byte(strings.ReplaceAll(ordinaryApp, "NAMESPACE", s.Namespace)))[2])
+	adopted := s.AwaitTested(t)
 	s.helm.run(t, "upgrade", "shop", s.chart, "--set", "tag=v2")
-	s.await(t, "the upgrade is the candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Digest != adopted })
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	target := s.awaitActive(t, digest).Status.Previous.Digest
+	s.Await(t, "the upgrade is the candidate", func(r *v1alpha1.Release) bool {
+		return r.Status.Candidate != nil && r.Status.Candidate.Digest != adopted
+	})
+	digest := s.AwaitTested(t)
+	target := s.PromoteCandidate(t, digest).Status.Previous.Digest
 	s.helm.run(t, "rollback", "shop")
-	s.awaitActive(t, target)
-	s.awaitStable(t)
+	s.AwaitActive(t, target)
+	s.AwaitStable(t)
 
 	s.helm.run(t, "uninstall", "shop")
 	s.awaitNothing(t, "pods")
 	s.helm.run(t, "install", "shop", s.chart, "--set", "tag=v1")
-	s.await(t, "the active revision serves again", func(r *v1alpha1.Release) bool {
+	s.Await(t, "the active revision serves again", func(r *v1alpha1.Release) bool {
 		return r.Status.Phase == v1alpha1.PhaseStable && meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionAvailable) && r.Status.Active.Digest == target
 	})
 }
 
 // TestReturnToAPlainDeployment takes the steps of docs/adoption.md.
 func TestReturnToAPlainDeployment(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	s.forAChart(t)
-	for _, o := range documents(t, []byte(strings.NewReplacer("NAMESPACE", s.namespace, "VERSION", "v1").Replace(ordinaryApp))) {
-		s.mustApply(t, "dev", o)
+	for _, o := range documents(t, []byte(strings.NewReplacer("NAMESPACE", s.Namespace, "VERSION", "v1").Replace(ordinaryApp))) {
+		s.Apply(t, "dev", o)
 	}
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
+	digest := s.AwaitTested(t)
+	s.PromoteCandidate(t, digest)
+	s.AwaitStable(t)
 	s.askToLeave(t)
-	if err := deleteForGood(t, s.people["dev"].resource("releases", s.namespace), shopName); err != nil {
+	if err := deleteForGood(t, s.people["dev"].resource("releases", s.Namespace), shopName); err != nil {
 		t.Fatal(err)
 	}
 	s.awaitNothing(t, "releases")
 	if got := s.awaitRecorded(t, "Promote Deletion")[1]; !slices.Equal(got.By, []string{email("dev")}) || !got.Deletion.Unprotected || got.Deletion.Digest != digest {
 		t.Errorf("the AuditRecord names %v, and has %+v", got.By, got.Deletion)
 	}
-	eventually(t, "the ReleaseIndex has forgotten the application", func() string {
+	framework.Eventually(t, "the ReleaseIndex has forgotten the application", func() error {
 		if index := s.list(t, "releaseindexes")[0].Object; index["left"] != nil || index["promoted"] != nil {
-			return fmt.Sprint(index)
+			return fmt.Errorf("got %v", index)
 		}
-		return ""
+		return nil
 	})
 	for _, step := range [][2]string{
 		{"deployments", `{"spec":{"paused":false}}`},
 		{"services", `{"spec":{"selector":{"countersign.dev/release":null,"countersign.dev/color":null}}}`},
 	} {
-		if _, err := s.people["dev"].resource(step[0], s.namespace).Patch(within(t), shopName, types.StrategicMergePatchType, []byte(step[1]), metav1.PatchOptions{}); err != nil {
+		if _, err := s.people["dev"].resource(step[0], s.Namespace).Patch(framework.Context(), shopName, types.StrategicMergePatchType, []byte(step[1]), metav1.PatchOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := deleteForGood(t, s.people["dev"].resource("deployments", s.namespace), "shop-blue"); err != nil {
+	if err := deleteForGood(t, s.people["dev"].resource("deployments", s.Namespace), "shop-blue"); err != nil {
 		t.Fatal(err)
 	}
 	if got := fmt.Sprint(s.readService(t).Spec.Selector); got != "map[app:shop]" {
 		t.Errorf("the selector is %s", got)
 	}
-	eventually(t, "only the Pods of the Deployment run", func() string {
+	framework.Eventually(t, "only the Pods of the Deployment run", func() error {
 		pods := s.list(t, "pods")
 		if len(pods) != 2 || slices.ContainsFunc(pods, func(p unstructured.Unstructured) bool { return p.GetLabels()[v1alpha1.ColorLabel] != "" }) {
-			return fmt.Sprint(len(pods), " Pods")
+			return fmt.Errorf("got %v Pods", len(pods))
 		}
-		return ""
+		return nil
 	})
 }

@@ -4,6 +4,7 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // preUpgrade are the annotations of a hook that Helm deletes when it has succeeded.
@@ -30,7 +32,7 @@ func (s *shop) object(apiVersion, kind, name string, metadata, fields fieldsOf) 
 	o = o.DeepCopy()
 	o.SetAPIVersion(apiVersion)
 	o.SetKind(kind)
-	o.SetNamespace(s.namespace)
+	o.SetNamespace(s.Namespace)
 	o.SetName(name)
 	return o
 }
@@ -46,21 +48,21 @@ func (s *shop) runHook(t *testing.T, version string) (ran bool) {
 	t.Helper()
 	schema := s.object("v1", "ConfigMap", "schema", fieldsOf{"annotations": preUpgrade}, fieldsOf{"data": fieldsOf{"SCHEMA": version}})
 	job := s.hookJob(fmt.Sprint("migrate-", time.Now().UnixMilli()), "countersign.local/migrations:"+version, preUpgrade)
-	s.mustApply(t, "dev", schema)
-	s.mustApply(t, "dev", job)
-	eventually(t, "the hook completes", func() string {
-		now, err := s.admin.resource("jobs", s.namespace).Get(within(t), job.GetName(), metav1.GetOptions{})
+	s.Apply(t, "dev", schema)
+	s.Apply(t, "dev", job)
+	framework.Eventually(t, "the hook completes", func() error {
+		now, err := s.admin.resource("jobs", s.Namespace).Get(framework.Context(), job.GetName(), metav1.GetOptions{})
 		// An init container of the chart may wait for the success.
 		if err != nil || !strings.Contains(fmt.Sprint(now.Object["status"]), "succeeded:1") {
-			return fmt.Sprint(now, err)
+			return fmt.Errorf("got %v (error: %q)", now, text(err))
 		}
-		return ""
+		return nil
 	})
 	ran = s.countWith(t, "pods", "job-name="+job.GetName()) > 0
 	// A simulated Pod ends faster than any real one.
-	eventually(t, "the operator has stored the hook", func() string {
-		_, err := s.admin.resource("secrets", s.namespace).Get(within(t), job.GetName()+".countersign-hook", metav1.GetOptions{})
-		return strings.TrimPrefix(fmt.Sprint(err), "<nil>")
+	framework.Eventually(t, "the operator has stored the hook", func() error {
+		_, err := s.admin.resource("secrets", s.Namespace).Get(framework.Context(), job.GetName()+".countersign-hook", metav1.GetOptions{})
+		return err
 	})
 	s.delete(t, job)
 	s.delete(t, schema)
@@ -70,11 +72,11 @@ func (s *shop) runHook(t *testing.T, version string) (ran bool) {
 // stepRan fails unless the Job of the step has the image and the ConfigMap of a version of the hook.
 func (s *shop) stepRan(t *testing.T, rel *v1alpha1.Release, version string) {
 	t.Helper()
-	job, err := s.admin.resource("jobs", s.namespace).Get(within(t), rel.Status.Steps[0].Job.Name, metav1.GetOptions{})
+	job, err := s.admin.resource("jobs", s.Namespace).Get(framework.Context(), rel.Status.Steps[0].Job.Name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	schema, err := s.admin.resource("configmaps", s.namespace).Get(within(t), rel.Status.Active.Config[0].Copy, metav1.GetOptions{})
+	schema, err := s.admin.resource("configmaps", s.Namespace).Get(framework.Context(), rel.Status.Active.Config[0].Copy, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,19 +93,19 @@ func hasWarning(text string) func(*v1alpha1.Release) bool {
 }
 
 func TestAHookIsAStep(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s.allow(t, s.Namespace, "edit", email("dev"))
 	upgrade := func(version string) *v1alpha1.Release {
 		t.Helper()
-		s.mustApply(t, "dev", s.manifest(t, version, withHookStep))
-		digest := s.awaitTested(t)
-		if unknown := s.release(t).Status.Candidate.UnknownAuthor; unknown != nil {
+		s.Apply(t, "dev", s.manifest(t, version, withHookStep))
+		digest := s.AwaitTested(t)
+		if unknown := s.Release(t).Status.Candidate.UnknownAuthor; unknown != nil {
 			t.Errorf("it is unknown who changed %s", unknown)
 		}
-		s.mustVoteAll(t)
-		rel := s.awaitActive(t, digest)
-		s.awaitStable(t)
+		s.PromoteCandidate(t, s.AwaitTested(t))
+		rel := s.AwaitActive(t, digest)
+		s.AwaitStable(t)
 		return rel
 	}
 
@@ -111,8 +113,8 @@ func TestAHookIsAStep(t *testing.T) {
 	if !s.runHook(t, "v1") {
 		t.Error("a hook that no step names has not run")
 	}
-	s.mustApply(t, "dev", s.manifest(t, "v1", withHookStep))
-	s.await(t, "the status reports that run", hasWarning("has already run as a hook, without an approval"))
+	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
+	s.Await(t, "the status reports that run", hasWarning("has already run as a hook, without an approval"))
 	first := upgrade("v1")
 	s.stepRan(t, first, "v1")
 
@@ -127,28 +129,29 @@ func TestAHookIsAStep(t *testing.T) {
 	}
 
 	// A rollback with Helm sends no hook.
-	s.mustApply(t, "dev", s.manifest(t, "v1", withHookStep))
-	if back := s.awaitActive(t, first.Status.Active.Digest); strings.Contains(fmt.Sprint(back.Status.History), "unknown") {
+	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
+	if back := s.AwaitActive(t, first.Status.Active.Digest); strings.Contains(fmt.Sprint(back.Status.History), "unknown") {
 		t.Errorf("the rollback has an unknown author: %+v", back.Status.History)
 	}
-	s.await(t, "the hook of v2 makes no candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
+	s.Await(t, "the hook of v2 makes no candidate", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
 
 	// An upgrade that changes only the hook is a candidate too.
 	s.runHook(t, "v3")
-	if candidate := s.release(t).Status.Candidate; candidate != nil {
+	if candidate := s.Release(t).Status.Candidate; candidate != nil {
 		t.Errorf("the hook has not waited for the rest of its upgrade: %+v", candidate)
 	}
 	s.stepRan(t, upgrade("v1"), "v3")
 }
 
-// TestAHookWaitsInAFullNamespace does not run together with other tests, because its Releases keep the operator busy.
+// TestAHookWaitsInAFullNamespace runs alone, because its Releases use all CPU. Stopping its own control plane is much
+// faster than deleting them.
 func TestAHookWaitsInAFullNamespace(t *testing.T) {
+	startOperatorPlane(t).assignTo(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
-	releases := s.admin.resource("releases", s.namespace)
+	s.allow(t, s.Namespace, "edit", email("dev"))
 
 	// Release shop is the last by name. The others have no Service, so they start no Pods.
-	s.mustApply(t, "dev", s.manifest(t, "v1", withHookStep))
+	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
 	for number := 1; number < webhook.MaxReleases; number++ {
 		name := fmt.Sprint("app", number)
 		other := s.manifest(t, "v1",
@@ -158,12 +161,7 @@ func TestAHookWaitsInAFullNamespace(t *testing.T) {
 				fieldsOf{"name": "seed", "workloadRef": fieldsOf{"name": "db-seed-" + name + "-*"}},
 			}))
 		other.SetName(name)
-		s.mustApply(t, "dev", other)
-		t.Cleanup(func() { // One request for all of them would time out on a busy machine.
-			if err := releases.Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
-				t.Error(err)
-			}
-		})
+		s.Apply(t, "dev", other)
 	}
 
 	if s.runHook(t, "v1") {
@@ -171,7 +169,7 @@ func TestAHookWaitsInAFullNamespace(t *testing.T) {
 	}
 	for name, wantHeld := range map[string]bool{"db-migrate-app999": true, "db-seed-app999-7": true, "db-seed-app1000-7": false} {
 		job := s.hookJob(name, "countersign.local/migrations:v1", preUpgrade)
-		created, err := s.people["dev"].of(job).Create(within(t), job, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		created, err := s.people["dev"].of(job).Create(framework.Context(), job, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		if err != nil {
 			t.Fatalf("dev creates hook %s: %v", name, err)
 		}
@@ -182,38 +180,40 @@ func TestAHookWaitsInAFullNamespace(t *testing.T) {
 }
 
 func TestJobsThatCannotBeSteps(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s.allow(t, s.Namespace, "edit", email("dev"))
 	const image = "countersign.local/migrations:v1"
 
-	s.mustApply(t, "dev", s.hookJob("seed", image, fieldsOf{}))
+	s.Apply(t, "dev", s.hookJob("seed", image, fieldsOf{}))
 	namesSeed := set("spec.steps", []any{fieldsOf{"name": "seed", "workloadRef": fieldsOf{"name": "seed"}}})
-	refused(t, "a step with an ordinary Job", s.apply(t, "dev", s.manifest(t, "v1", namesSeed)), "Job seed is no hook", "helm.sh/hook")
+	framework.ExpectDenied(t, "a step with an ordinary Job", s.TryApply(t, "dev", s.manifest(t, "v1", namesSeed)), "Job seed is no hook",
+		"helm.sh/hook")
 
-	s.mustApply(t, "dev", s.manifest(t, "v1", withHookStep))
-	s.await(t, "the status says that the step does not run", hasWarning("no hook Job migrate-* has arrived"))
+	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
+	s.Await(t, "the status says that the step does not run", hasWarning("no hook Job migrate-* has arrived"))
 	for says, annotations := range map[string]fieldsOf{
 		"is no hook,":              {},
 		"is no hook for upgrades":  {"helm.sh/hook": "post-install"},
 		"only after the promotion": {"argocd.argoproj.io/hook": "PostSync"},
 	} {
-		refused(t, fmt.Sprint("a Job with ", annotations), s.apply(t, "dev", s.hookJob("migrate-1", image, annotations)), says)
+		framework.ExpectDenied(t, fmt.Sprint("a Job with ", annotations), s.TryApply(t, "dev", s.hookJob("migrate-1", image, annotations)), says)
 	}
 
-	s.mustApply(t, "dev", s.object("v1", "ServiceAccount", "migrator", fieldsOf{"annotations": preUpgrade}, fieldsOf{}))
+	s.Apply(t, "dev", s.object("v1", "ServiceAccount", "migrator", fieldsOf{"annotations": preUpgrade}, fieldsOf{}))
 	job := s.hookJob("migrate-1", image, preUpgrade)
 	set("spec.template.spec.serviceAccountName", "migrator")(job)
-	refused(t, "a Job whose ServiceAccount ends", s.apply(t, "dev", job), "ServiceAccount migrator", "before-hook-creation")
+	framework.ExpectDenied(t, "a Job whose ServiceAccount ends", s.TryApply(t, "dev", job), "ServiceAccount migrator", "before-hook-creation")
 
 	// A hook for another event is none of the step's business.
-	s.mustApply(t, "dev", s.hookJob("migrate-back", image, fieldsOf{"helm.sh/hook": "pre-rollback"}))
+	s.Apply(t, "dev", s.hookJob("migrate-back", image, fieldsOf{"helm.sh/hook": "pre-rollback"}))
 
-	s.mustApply(t, "dev", s.hookJob("migrate-2", image, fieldsOf{"helm.sh/hook": "post-upgrade"}))
-	s.await(t, "the status says when the step runs", hasWarning("as a step it runs before the switch"))
+	s.Apply(t, "dev", s.hookJob("migrate-2", image, fieldsOf{"helm.sh/hook": "post-upgrade"}))
+	s.Await(t, "the status says when the step runs", hasWarning("as a step it runs before the switch"))
 
 	forged := fieldsOf{v1alpha1.ConfigAuthorsAnnotation: "v1 " + email("alice") + " envelope"}
-	refused(t, "a receipt in the name of another user", s.apply(t, "dev", s.hookJob("seed", image, forged)), "You cannot write who changed Job")
+	framework.ExpectDenied(t, "a receipt in the name of another user", s.TryApply(t, "dev", s.hookJob("seed", image, forged)),
+		"You cannot write who changed Job")
 }
 
 func (s *shop) workload(kind, name, image, instance string) *unstructured.Unstructured {
@@ -229,7 +229,7 @@ func (s *shop) workload(kind, name, image, instance string) *unstructured.Unstru
 
 func (s *shop) countWith(t *testing.T, resource, selector string) int {
 	t.Helper()
-	list, err := s.admin.resource(resource, s.namespace).List(within(t), metav1.ListOptions{LabelSelector: selector})
+	list, err := s.admin.resource(resource, s.Namespace).List(framework.Context(), metav1.ListOptions{LabelSelector: selector})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,39 +238,39 @@ func (s *shop) countWith(t *testing.T, resource, selector string) int {
 
 func (s *shop) awaitPodOf(t *testing.T, app string) {
 	t.Helper()
-	eventually(t, app+" has a Pod", func() string {
+	framework.Eventually(t, app+" has a Pod", func() error {
 		if s.countWith(t, "pods", "app="+app) == 0 {
-			return "it has none"
+			return errors.New("it has none")
 		}
-		return ""
+		return nil
 	})
 }
 
 func TestANewWorkloadWaitsForItsRelease(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
-	s.promote(t, "v1")
+	s.allow(t, s.Namespace, "edit", email("dev"))
+	s.Promote(t, "v1")
 
 	// The last Deployment belongs to no chart, so Kubernetes has tried to start all three when it has a Pod.
-	s.mustApply(t, "dev", s.workload("Deployment", "shop-billing", "countersign.local/worker:v1", "shop"))
-	s.mustApply(t, "dev", s.workload("Deployment", "cache", "countersign.local/cache:v1", "shop"))
-	s.mustApply(t, "dev", s.workload("Deployment", "plain", "countersign.local/cache:v1", ""))
+	s.Apply(t, "dev", s.workload("Deployment", "shop-billing", "countersign.local/worker:v1", "shop"))
+	s.Apply(t, "dev", s.workload("Deployment", "cache", "countersign.local/cache:v1", "shop"))
+	s.Apply(t, "dev", s.workload("Deployment", "plain", "countersign.local/cache:v1", ""))
 	s.awaitPodOf(t, "plain")
-	s.mustApply(t, "dev", s.manifest(t, "v1", partsNamed("workers", "billing")))
+	s.Apply(t, "dev", s.manifest(t, "v1", partsNamed("workers", "billing")))
 
 	s.awaitPodOf(t, "cache")
-	s.awaitTested(t)
-	rel := s.release(t)
+	s.AwaitTested(t)
+	rel := s.Release(t)
 	if s.countWith(t, "replicasets", "app=shop-billing") > 0 || len(rel.Status.Candidate.Images) != 2 {
 		t.Errorf("the worker has started before its approval, or its tag is not among %q", rel.Status.Candidate.Images)
 	}
 }
 
 func TestApproversSeeAStatefulSetChange(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s.allow(t, s.Namespace, "edit", email("dev"))
 	hasState := func(state v1alpha1.OtherWorkloadState) func(*v1alpha1.Release) bool {
 		return func(r *v1alpha1.Release) bool {
 			isOfOpenShop := func(other v1alpha1.OtherWorkloadStatus) bool { return other.Kind == "RoleBinding" }
@@ -278,19 +278,19 @@ func TestApproversSeeAStatefulSetChange(t *testing.T) {
 			return len(others) == 1 && others[0].Name == "records" && others[0].State == state
 		}
 	}
-	s.mustApply(t, "dev", s.workload("StatefulSet", "records", "countersign.local/records:v1", ""))
-	s.mustApply(t, "dev", s.workload("StatefulSet", "foreign", "countersign.local/records:v1", "another-chart"))
-	s.promote(t, "v1")
-	s.await(t, "the promotion remembers the StatefulSet", hasState(v1alpha1.WorkloadUnchanged))
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.workload("StatefulSet", "records", "countersign.local/records:v1", ""))
+	s.Apply(t, "dev", s.workload("StatefulSet", "foreign", "countersign.local/records:v1", "another-chart"))
+	s.Promote(t, "v1")
+	s.Await(t, "the promotion remembers the StatefulSet", hasState(v1alpha1.WorkloadUnchanged))
+	s.AwaitStable(t)
 
-	s.mustApply(t, "dev", s.workload("StatefulSet", "records", "countersign.local/records:v2", ""))
-	s.mustApply(t, "dev", s.manifest(t, "v2"))
-	s.await(t, "the status says that it has changed", hasState(v1alpha1.WorkloadChanged))
+	s.Apply(t, "dev", s.workload("StatefulSet", "records", "countersign.local/records:v2", ""))
+	s.Apply(t, "dev", s.manifest(t, "v2"))
+	s.Await(t, "the status says that it has changed", hasState(v1alpha1.WorkloadChanged))
 }
 
 func TestAStepNamesItsContainer(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	withSidecar := func(o *unstructured.Unstructured) {
 		containers, _, _ := unstructured.NestedSlice(o.Object, "spec", "template", "spec", "containers")
@@ -299,14 +299,14 @@ func TestAStepNamesItsContainer(t *testing.T) {
 	withStep := set("spec.steps", []any{fieldsOf{"name": "migrate", "args": []any{"migrate"}}})
 	ambiguous := s.manifest(t, "v1", withStep)
 	withSidecar(ambiguous)
-	refused(t, "a step without a container", s.apply(t, "dev", ambiguous), "write one of: metrics, app")
+	framework.ExpectDenied(t, "a step without a container", s.TryApply(t, "dev", ambiguous), "write one of: metrics, app")
 
 	set("spec.template.metadata.annotations", fieldsOf{"kubectl.kubernetes.io/default-container": "app"})(ambiguous)
-	s.mustApply(t, "dev", ambiguous)
-	digest := s.awaitTested(t)
-	s.mustVoteAll(t)
-	rel := s.awaitActive(t, digest)
-	job, err := s.admin.resource("jobs", s.namespace).Get(within(t), rel.Status.Steps[0].Job.Name, metav1.GetOptions{})
+	s.Apply(t, "dev", ambiguous)
+	digest := s.AwaitTested(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	rel := s.AwaitActive(t, digest)
+	job, err := s.admin.resource("jobs", s.Namespace).Get(framework.Context(), rel.Status.Steps[0].Job.Name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -319,7 +319,7 @@ func TestAStepNamesItsContainer(t *testing.T) {
 func (s *shop) regulate(t *testing.T, more string) {
 	t.Helper()
 	patch := `{"spec":{` + more + `"unknownAuthorPolicy":"Refuse","requirements":{"start":"AfterApproval"},"otherWorkloads":{"action":"Refuse"}}}`
-	if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
+	if _, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	s.awaitRefusal(t, s.object("v1", "Pod", "probe", fieldsOf{}, fieldsOf{"spec": fieldsOf{"containers": []any{fieldsOf{"name": "a", "image": "a"}}}}))
@@ -327,25 +327,25 @@ func (s *shop) regulate(t *testing.T, more string) {
 
 func (s *shop) tryPod(t *testing.T, pod *unstructured.Unstructured) error {
 	t.Helper()
-	_, err := s.admin.resource("pods", s.namespace).Create(within(t), pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+	_, err := s.admin.resource("pods", s.Namespace).Create(framework.Context(), pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 	return err
 }
 
 func (s *shop) awaitRefusal(t *testing.T, pod *unstructured.Unstructured) {
 	t.Helper()
-	eventually(t, "the policy refuses a Pod", func() string {
+	framework.Eventually(t, "the policy refuses a Pod", func() error {
 		if err := s.tryPod(t, pod); err == nil || !strings.Contains(err.Error(), "belongs to no Release") {
-			return fmt.Sprint("the answer is ", err)
+			return fmt.Errorf("got the error %q", text(err))
 		}
-		return ""
+		return nil
 	})
 }
 
 func TestAFirstInstallationWithAHookAndTagsUnderARefusal(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
-	if newest { // older releases lack MutatingAdmissionPolicy v1
+	s.allow(t, s.Namespace, "edit", email("dev"))
+	if !oldest { // it has no MutatingAdmissionPolicies
 		const inject = `has(object.metadata.labels) && 'countersign.dev/pin' in object.metadata.labels || object.metadata.?name.orValue('') == 'made' ?
 			[JSONPatch{op: "add", path: "/spec/initContainers", value: [{"name": "injected", "image": "mesh"}]}] : []`
 		s.mutateHere(t, "", "CREATE", inject, otherPod("a", "", "", ""), "injected")
@@ -354,66 +354,68 @@ func TestAFirstInstallationWithAHookAndTagsUnderARefusal(t *testing.T) {
 
 	// The tool would wait for this hook until it gives up.
 	onlyOnce := s.hookJob("seed", "countersign.local/migrations:v1", fieldsOf{"helm.sh/hook": "pre-install"})
-	refused(t, "a hook that neither the policy nor a step runs", s.apply(t, "dev", onlyOnce), "refuses its Pods", "Add pre-upgrade")
+	framework.ExpectDenied(t, "a hook that neither the policy nor a step runs", s.TryApply(t, "dev", onlyOnce), "refuses its Pods",
+		"Add pre-upgrade")
 
 	if s.runHook(t, "v1") {
 		t.Error("the hook has run")
 	}
-	s.mustApply(t, "dev", s.manifest(t, "v1", withHookStep))
-	rel := s.await(t, "people can vote", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval })
+	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
+	rel := s.Await(t, "people can vote", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval })
 	digest := rel.Status.Candidate.Digest
 	if pods := s.countWith(t, "pods", "!"+v1alpha1.PinLabel); pods > 0 {
 		t.Errorf("%d Pods have started before the approval", pods)
 	}
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.stepRan(t, s.awaitActive(t, digest), "v1")
+	s.Approve(t, "alice", digest)
+	s.Approve(t, "bob", digest)
+	s.stepRan(t, s.AwaitActive(t, digest), "v1")
 }
 
 func TestAdoptionUnderARefusal(t *testing.T) {
-	together(t)
-	w := whole.start(t)
-	old := &shop{world: w, namespace: w.namespaceWith(t, "{}")}
+	plane := sharedPool.join(t)
+	old := &shop{App: plane.cluster.App(t, plane.newNamespaceWith(t, "{}"), shopName), controlPlane: plane}
 	for _, name := range []string{"shop", "cache"} { // they are older than the policy
 		deployment := old.workload("Deployment", name, "countersign.local/demoapp:v1", "")
 		set("spec.template.spec.containers", []any{fieldsOf{
 			"name": "app", "image": "countersign.local/demoapp:v1", "env": []any{fieldsOf{"name": "MODE", "value": "one"}},
 			"ports": []any{fieldsOf{"containerPort": int64(8080)}}, "readinessProbe": fieldsOf{"tcpSocket": fieldsOf{"port": int64(8080)}},
 		}})(deployment)
-		w.install(t, []*unstructured.Unstructured{deployment})
+		plane.install(t, deployment)
 	}
 	idle := old.workload("Deployment", "idle", "countersign.local/demoapp:v1", "")
 	set("spec.replicas", int64(0))(idle)
-	w.install(t, []*unstructured.Unstructured{idle})
+	plane.install(t, idle)
 	label := []byte(`{"metadata":{"labels":{"countersign.dev/governed":"true"}}}`)
-	if _, err := w.admin.resource("namespaces", "").Patch(within(t), old.namespace, types.MergePatchType, label, metav1.PatchOptions{}); err != nil {
+	if _, err := plane.admin.resource("namespaces", "").Patch(framework.Context(), old.Namespace, types.MergePatchType, label, metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	s := openShopIn(t, w, old.namespace)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s := openShopIn(t, plane, old.Namespace)
+	s.allow(t, s.Namespace, "edit", email("dev"))
 	s.awaitPodOf(t, "shop")
 	var running *unstructured.Unstructured
-	eventually(t, "the Pods run", func() string {
-		list, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{FieldSelector: "status.phase=Running"})
+	framework.Eventually(t, "the Pods run", func() error {
+		list, err := s.admin.resource("pods", s.Namespace).List(framework.Context(), metav1.ListOptions{FieldSelector: "status.phase=Running"})
 		if err != nil || len(list.Items) < 2 {
-			return fmt.Sprint(list, err)
+			return fmt.Errorf("got %v (error: %q)", list, text(err))
 		}
 		running = s.object("v1", "Pod", "copy", fieldsOf{}, fieldsOf{"spec": list.Items[0].Object["spec"]})
-		return ""
+		return nil
 	})
 
 	s.regulate(t, "")
-	s.mustApply(t, "dev", s.object("countersign.dev/v1alpha1", "Release", shopName, fieldsOf{}, fieldsOf{"spec": fieldsOf{
+	s.Apply(t, "dev", s.object("countersign.dev/v1alpha1", "Release", shopName, fieldsOf{}, fieldsOf{"spec": fieldsOf{
 		"workloadRef": fieldsOf{"name": "shop"}, "services": []any{fieldsOf{"name": "shop"}},
 		"workers": []any{fieldsOf{"name": "idle", "workloadRef": fieldsOf{"name": "idle"}}}, // no Pod runs its template
 	}}))
-	s.await(t, "the status names the way out", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "spec.adoptions") })
+	s.Await(t, "the status names the way out", func(r *v1alpha1.Release) bool {
+		return strings.Contains(framework.Describe(r), "spec.adoptions")
+	})
 
 	until := func(d time.Duration) string {
-		return fmt.Sprintf(`"adoptions":[{"namespace":%q,"until":%q}],`, s.namespace, time.Now().Add(d).UTC().Format(time.RFC3339))
+		return fmt.Sprintf(`"adoptions":[{"namespace":%q,"until":%q}],`, s.Namespace, time.Now().Add(d).UTC().Format(time.RFC3339))
 	}
 	s.regulate(t, until(time.Hour))
-	eventually(t, "a Pod that ran can start again", func() string { return text(s.tryPod(t, running)) })
+	framework.Eventually(t, "a Pod that ran can start again", func() error { return s.tryPod(t, running) })
 	for what, change := range map[string]fieldsOf{
 		"another value": {"env": []any{fieldsOf{"name": "MODE", "value": "two"}}},
 		"arguments":     {"args": []any{"sh"}},
@@ -421,14 +423,14 @@ func TestAdoptionUnderARefusal(t *testing.T) {
 	} {
 		changed := running.DeepCopy()
 		maps.Copy(changed.Object["spec"].(fieldsOf)["containers"].([]any)[0].(fieldsOf), change)
-		refused(t, "a Pod with "+what, s.tryPod(t, changed), "belongs to no Release")
+		framework.ExpectDenied(t, "a Pod with "+what, s.tryPod(t, changed), "belongs to no Release")
 	}
-	s.await(t, "the unknown author costs one more approval", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "0/3" })
+	s.Await(t, "the unknown author costs one more approval", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "0/3" })
 
 	// The adoption ends by itself.
 	s.regulate(t, until(3*time.Second))
 	s.awaitRefusal(t, running)
-	s.await(t, "the policy refuses the unknown author again", func(r *v1alpha1.Release) bool {
-		return r.Status.Candidate.AdoptionDeadline == nil && strings.Contains(standing(r), "refuses unknown authors")
+	s.Await(t, "the policy refuses the unknown author again", func(r *v1alpha1.Release) bool {
+		return r.Status.Candidate.AdoptionDeadline == nil && strings.Contains(framework.Describe(r), "refuses unknown authors")
 	})
 }

@@ -39,6 +39,7 @@ func jobStage(t *testing.T) *stage {
 }
 
 func TestJobPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := jobStage(t)
 	for _, r := range jobRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })

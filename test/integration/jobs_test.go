@@ -4,14 +4,17 @@
 package integration
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // tested adds a check with a Job. more has additional fields.
@@ -28,7 +31,7 @@ var nowhere = fieldsOf{"spec": fieldsOf{
 // TestJobChecks tests checks with Jobs. Kubernetes' own controller runs them, and the simulated
 // kubelet lets all Pods of Jobs succeed.
 func TestJobChecks(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	t.Run("it runs once and passes", s.passesOnce)
 	t.Run("the NetworkPolicies allow it", s.networkAllowsChecks)
@@ -39,68 +42,64 @@ func TestJobChecks(t *testing.T) {
 }
 
 func (s *shop) passesOnce(t *testing.T) {
-	s.mustApply(t, "dev", s.manifest(t, "v1", tested(nil)))
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v1", tested(nil)))
+	digest := s.AwaitTested(t)
 	jobs := s.jobs(t)
 	if len(jobs) != 1 {
 		t.Fatalf("there are %d Jobs", len(jobs))
 	}
 	env := environmentOf(t, &jobs[0])
-	if env[v1alpha1.EnvDigest] != digest || env[v1alpha1.EnvAddresses] != s.addresses(t, "blue") || env[v1alpha1.EnvPreviews] != "shop-preview."+s.namespace+".svc" {
+	if env[v1alpha1.EnvDigest] != digest || env[v1alpha1.EnvAddresses] != s.addresses(t, "blue") || env[v1alpha1.EnvPreviews] != "shop-preview."+s.Namespace+".svc" {
 		t.Errorf("its environment is %v; want the addresses %s", env, s.addresses(t, "blue"))
 	}
 	c := s.check(t)
 	if c.State != v1alpha1.CheckPassed || c.Job == nil || c.Job.Run != 1 || c.Job.UID != string(jobs[0].GetUID()) {
 		t.Errorf("the status has %+v, %+v", c, c.Job)
 	}
-	if rel := s.release(t); rel.Status.Active != nil {
-		t.Errorf("it was promoted: %s", standing(rel))
+	if rel := s.Release(t); rel.Status.Active != nil {
+		t.Errorf("it was promoted: %s", framework.Describe(rel))
 	}
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
+	s.PromoteCandidate(t, digest)
+	s.AwaitStable(t)
 }
 
 func (s *shop) cannotStart(t *testing.T) {
-	s.mustApply(t, "dev", s.manifest(t, "v2", tested(fieldsOf{"template": nowhere})))
-	rel := s.await(t, "the check says that its Pod cannot be scheduled", func(r *v1alpha1.Release) bool {
+	s.Apply(t, "dev", s.manifest(t, "v2", tested(fieldsOf{"template": nowhere})))
+	rel := s.Await(t, "the check says that its Pod cannot be scheduled", func(r *v1alpha1.Release) bool {
 		c := checkOf(r)
 		return c != nil && c.State == v1alpha1.CheckInconclusive && strings.Contains(c.Message, "cannot be scheduled")
 	})
 	if rel.Status.Candidate.TestTime != nil || s.selector(t) != "blue" {
-		t.Errorf("the candidate counts as tested: %s", standing(rel))
+		t.Errorf("the candidate counts as tested: %s", framework.Describe(rel))
 	}
 }
 
 func (s *shop) jobIsRetried(t *testing.T) {
-	s.mustApply(t, "dev", s.manifest(t, "v3", tested(fieldsOf{"template": nowhere})))
-	digest := s.awaitCandidate(t)
-	s.await(t, "the Job runs", func(r *v1alpha1.Release) bool {
+	s.Apply(t, "dev", s.manifest(t, "v3", tested(fieldsOf{"template": nowhere})))
+	digest := s.AwaitDigest(t)
+	s.Await(t, "the Job runs", func(r *v1alpha1.Release) bool {
 		c := checkOf(r)
 		return c != nil && c.Digest == digest && c.Job != nil && c.Job.UID != ""
 	})
 	first := s.check(t).Job
 	t.Run("sec/22 only the operator deletes it", func(t *testing.T) {
-		refused(t, "the bot", s.people["bot"].resource("jobs", s.namespace).Delete(within(t), first.Name, metav1.DeleteOptions{}), "'"+jobPolicy+"'", "mark the checks and steps of a Release")
+		framework.ExpectDenied(t, "the bot", s.people["bot"].resource("jobs", s.Namespace).Delete(framework.Context(), first.Name,
+			metav1.DeleteOptions{}), "'"+jobPolicy+"'", "mark the checks and steps of a Release")
 	})
 	background := metav1.DeletePropagationBackground
 	collector := s.impersonating(t, "admin", rest.ImpersonationConfig{
 		UserName: "system:serviceaccount:kube-system:generic-garbage-collector", Groups: []string{"system:masters"},
 	})
-	if err := collector.resource("jobs", s.namespace).Delete(within(t), first.Name, metav1.DeleteOptions{PropagationPolicy: &background}); err != nil {
-		t.Fatal(err)
-	}
-	s.await(t, "it runs again", func(r *v1alpha1.Release) bool { c := checkOf(r); return c.Job.Run == 2 && c.Job.UID != "" })
-	if err := s.annotate(t, "dev", v1alpha1.AbortAnnotation, digest); err != nil {
-		t.Fatal(err)
-	}
-	s.await(t, "it is aborted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
+	framework.Must(t, collector.resource("jobs", s.Namespace).Delete(framework.Context(), first.Name, metav1.DeleteOptions{PropagationPolicy: &background}))
+	s.Await(t, "it runs again", func(r *v1alpha1.Release) bool {
+		c := checkOf(r)
+		return c != nil && c.Job != nil && c.Job.Run == 2 && c.Job.UID != ""
+	})
+	s.Annotate(t, "dev", v1alpha1.AbortAnnotation, digest)
+	s.Await(t, "it is aborted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
 	s.awaitJobs(t, func(jobs []unstructured.Unstructured) bool { return !hasJob(jobs, s.check(t).Job.Name) })
-	if err := s.annotate(t, "dev", v1alpha1.RetryAnnotation, digest); err != nil {
-		t.Fatal(err)
-	}
-	s.await(t, "another Job runs", func(r *v1alpha1.Release) bool {
+	s.Annotate(t, "dev", v1alpha1.RetryAnnotation, digest)
+	s.Await(t, "another Job runs", func(r *v1alpha1.Release) bool {
 		c := checkOf(r)
 		return c != nil && c.Digest != digest && c.Job != nil && c.Job.UID != "" && c.Job.Run == 1
 	})
@@ -111,20 +110,18 @@ func (s *shop) badTemplates(t *testing.T) {
 		`job.template is not a valid Pod template (unknown field "spec.container")`: {"spec": fieldsOf{"container": "x"}},
 		"job.template.metadata.labels has countersign.dev/color":                    {"metadata": fieldsOf{"labels": fieldsOf{"countersign.dev/color": "blue"}}, "spec": fieldsOf{"containers": []any{fieldsOf{"name": "a", "image": "b"}}}},
 	} {
-		refused(t, says, s.apply(t, "dev", s.manifest(t, "v3", tested(fieldsOf{"template": template}))), says)
+		framework.ExpectDenied(t, says, s.TryApply(t, "dev", s.manifest(t, "v3", tested(fieldsOf{"template": template}))), says)
 	}
 }
 
 func (s *shop) jobsAreDeleted(t *testing.T) {
-	if err := s.admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
 	s.awaitJobs(t, func(jobs []unstructured.Unstructured) bool { return len(jobs) == 0 })
 }
 
 func (s *shop) jobs(t testing.TB) []unstructured.Unstructured {
 	t.Helper()
-	list, err := s.admin.resource("jobs", s.namespace).List(within(t), metav1.ListOptions{})
+	list, err := s.admin.resource("jobs", s.Namespace).List(framework.Context(), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,16 +130,16 @@ func (s *shop) jobs(t testing.TB) []unstructured.Unstructured {
 
 func (s *shop) awaitJobs(t testing.TB, done func([]unstructured.Unstructured) bool) {
 	t.Helper()
-	eventually(t, "the Jobs are deleted", func() string {
+	framework.Eventually(t, "the Jobs are deleted", func() error {
 		jobs := s.jobs(t)
 		if done(jobs) {
-			return ""
+			return nil
 		}
 		var names []string
 		for i := range jobs {
 			names = append(names, jobs[i].GetName())
 		}
-		return "there are " + strings.Join(names, ", ")
+		return errors.New("there are " + strings.Join(names, ", "))
 	})
 }
 
@@ -161,10 +158,10 @@ func checkOf(rel *v1alpha1.Release) *v1alpha1.CheckStatus {
 
 func (s *shop) check(t testing.TB) v1alpha1.CheckStatus {
 	t.Helper()
-	rel := s.release(t)
+	rel := s.Release(t)
 	c := checkOf(rel)
 	if c == nil {
-		t.Fatalf("there is no check e2e: %s", standing(rel))
+		t.Fatalf("there is no check e2e: %s", framework.Describe(rel))
 	}
 	return *c
 }
@@ -186,7 +183,8 @@ func environmentOf(t testing.TB, job *unstructured.Unstructured) map[string]stri
 // addresses returns the addresses of a color's Pods, in the order of their names.
 func (s *shop) addresses(t testing.TB, color string) string {
 	t.Helper()
-	list, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.ColorLabel + "=" + color})
+	list, err := s.admin.resource("pods", s.Namespace).List(framework.Context(),
+		metav1.ListOptions{LabelSelector: v1alpha1.ColorLabel + "=" + color})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,11 @@
 
 package integration
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/countersign/countersign/test/framework"
+)
 
 const keysPolicy = "only-the-operator-writes.countersign.dev"
 
@@ -25,8 +29,8 @@ data: {signing.key: eA==}
 // keysStage has the ConfigMap of trusted keys and a private key.
 func keysStage(t *testing.T) *stage {
 	s := newStage(t)
-	s.namespace = systemNamespace
-	s.allow(t, s.namespace, "cluster-admin", s.actors["robot"].name, email("dev"))
+	s.Namespace = framework.SystemNamespace
+	s.allow(t, s.Namespace, "cluster-admin", s.actors["robot"].name, email("dev"))
 	s.put(t, "operator", object(t, trustedKeysText))
 	a := object(t, signingKeyText)
 	a.SetName("countersign-signing-key-a")
@@ -60,6 +64,7 @@ func keysRules() []rule {
 }
 
 func TestKeysPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := keysStage(t)
 	for _, r := range keysRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })

@@ -8,37 +8,41 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/signingkey"
-	"github.com/countersign/countersign/controllers/webhook"
-	receipts "github.com/countersign/countersign/internal/approval/receipt"
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/controllers/webhook"
+	receipts "github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestKeyRotation checks that a new key needs no restart. Earlier votes remain valid while the old
 // key is trusted. A rotation because of a compromised key invalidates them.
 func TestKeyRotation(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	digest := s.AwaitTested(t)
+	s.Approve(t, "alice", digest)
 	s.rotate(t, digest, "now")
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
-	s.mustApply(t, "dev", s.manifest(t, "v2"))
-	digest = s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
+	s.Approve(t, "bob", digest)
+	s.AwaitActive(t, digest)
+	s.AwaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v2"))
+	digest = s.AwaitTested(t)
+	s.Approve(t, "alice", digest)
 	s.rotate(t, digest, signingkey.Compromised)
-	s.await(t, "alice's vote no longer counts", func(r *v1alpha1.Release) bool {
+	s.Await(t, "alice's vote no longer counts", func(r *v1alpha1.Release) bool {
 		return len(r.Status.Votes) > 0 && !r.Status.Votes[0].Counted && strings.Contains(r.Status.Votes[0].Why, "no longer trusted")
 	})
 }
@@ -46,21 +50,23 @@ func TestKeyRotation(t *testing.T) {
 // TestForeignKey checks that promotions stop if an attacker adds a key to the ConfigMap, until
 // somebody requests a new key from the operator.
 func TestForeignKey(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
 	digest := s.approveWhilePaused(t)
 	t.Run("sec/53 an attacker adds a trusted key", func(t *testing.T) {
-		refused(t, "the webhook changes the keys", s.writeKeys(t, s.asAccount(t, systemNamespace, webhookAccount)), "forbidden")
-		refused(t, "admin changes the keys", s.writeKeys(t, s.admin), "only-the-operator-writes.countersign.dev")
+		framework.ExpectDenied(t, "the webhook changes the keys",
+			s.writeKeys(t, s.asAccount(t, framework.SystemNamespace, framework.WebhookName)), "forbidden")
+		framework.ExpectDenied(t, "admin changes the keys", s.writeKeys(t, s.admin), "only-the-operator-writes.countersign.dev")
 		t.Run("without the policy", func(t *testing.T) {
 			s.withoutObject(t, "validatingadmissionpolicybindings", "only-the-operator-writes.countersign.dev")
-			eventually(t, "admin writes the keys", func() string { return text(s.writeKeys(t, s.admin)) })
+			framework.Eventually(t, "admin writes the keys", func() error { return s.writeKeys(t, s.admin) })
 		})
 		s.awaitApproved(t, v1alpha1.ReasonGateBroken, "does not have the keys that the operator trusts")
 		s.rotate(t, digest, signingkey.Compromised)
 		// The list of authors was signed with the previous key too.
 		s.awaitApproved(t, v1alpha1.ReasonAuthorsUnknown)
-		s.operator.controller.awaitReady(t)
-		for _, v := range s.release(t).Status.Votes {
+		framework.Must(t, s.Operator.AwaitReady(framework.Context()))
+		for _, v := range s.Release(t).Status.Votes {
 			if v.Counted || !strings.Contains(v.Why, "no longer trusted") {
 				t.Errorf("vote %s counted=%t: %s", v.Slot, v.Counted, v.Why)
 			}
@@ -72,7 +78,8 @@ func TestForeignKey(t *testing.T) {
 func (s *shop) writeKeys(t *testing.T, by *actor) error {
 	t.Helper()
 	patch := `{"data":{"keys.json":"{\"keys\": []}"}}`
-	_, err := by.resource("configmaps", systemNamespace).Patch(within(t), receipts.KeysConfigMap, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	_, err := by.resource("configmaps", framework.SystemNamespace).Patch(framework.Context(), receipts.KeysConfigMap, types.MergePatchType,
+		[]byte(patch), metav1.PatchOptions{})
 	return err
 }
 
@@ -81,33 +88,35 @@ func (s *shop) rotate(t *testing.T, digest, how string) {
 	t.Helper()
 	before := s.currentKey(t)
 	patch := `{"metadata":{"annotations":{"` + signingkey.RotateAnnotation + `":"` + how + `"}}}`
-	_, err := s.admin.resource("configmaps", systemNamespace).Patch(within(t), receipts.KeysConfigMap, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	_, err := s.admin.resource("configmaps", framework.SystemNamespace).Patch(framework.Context(), receipts.KeysConfigMap,
+		types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.awaitOtherKey(t, before)
-	eventually(t, "the webhook signs with the new key", func() string {
+	framework.Eventually(t, "the webhook signs with the new key", func() error {
 		if got := s.dryRunReceipt(t, "bob", "reject:"+digest).keyID(t); got != s.currentKey(t) {
-			return "it signs with " + got
+			return errors.New("it signs with " + got)
 		}
-		return ""
+		return nil
 	})
 }
 
-func (w *world) awaitOtherKey(t *testing.T, before string) {
+func (plane *controlPlane) awaitOtherKey(t *testing.T, before string) {
 	t.Helper()
-	eventually(t, "a new key is created", func() string {
-		if w.currentKey(t) == before {
-			return "it is still the old key"
+	framework.Eventually(t, "a new key is created", func() error {
+		if plane.currentKey(t) == before {
+			return errors.New("it is still the old key")
 		}
-		return ""
+		return nil
 	})
 }
 
 // currentKey returns the ID of the key that the webhook signs with.
-func (w *world) currentKey(t *testing.T) string {
+func (plane *controlPlane) currentKey(t *testing.T) string {
 	t.Helper()
-	o, err := w.admin.resource("configmaps", systemNamespace).Get(within(t), receipts.KeysConfigMap, metav1.GetOptions{})
+	o, err := plane.admin.resource("configmaps", framework.SystemNamespace).Get(framework.Context(), receipts.KeysConfigMap,
+		metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +154,7 @@ func (h savedReceipt) keyID(t *testing.T) string {
 // dryRunReceipt returns the webhook's receipt for a vote that is only a dry run.
 func (s *shop) dryRunReceipt(t *testing.T, who, value string) savedReceipt {
 	t.Helper()
-	o, err := s.people[who].resource("releases", s.namespace).Patch(within(t), shopName, types.MergePatchType,
+	o, err := s.people[who].resource("releases", s.Namespace).Patch(framework.Context(), shopName, types.MergePatchType,
 		raw(t, annotations(vote(who, value))), metav1.PatchOptions{DryRun: dryRun})
 	if err != nil {
 		t.Fatal(err)
@@ -156,28 +165,30 @@ func (s *shop) dryRunReceipt(t *testing.T, who, value string) savedReceipt {
 // TestSigningOracle checks that a receipt alone is useless. The webhook signs the requests of all
 // clients, but a vote must also pass the API server.
 func TestSigningOracle(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	digest := s.AwaitTested(t)
 	forged := s.askDirectly(t, "alice", digest)
 	both := all(vote("alice", digest), annotate(v1alpha1.ReceiptPrefix+"alice", forged))
 	t.Run("sec/40 with policies and webhook", func(t *testing.T) {
-		refused(t, "mallory copies alice's signed vote", s.patch(t, "mallory", annotations(both)),
+		framework.ExpectDenied(t, "mallory copies alice's signed vote", s.TryPatch(t, "mallory", annotations(both)),
 			email("mallory"))
 	})
 	t.Run("sec/40 without the webhook", func(t *testing.T) {
 		s.withoutWebhook(t)
-		refused(t, "mallory copies alice's signed vote", s.patch(t, "mallory", annotations(both)), "The webhook countersign did not sign the vote of ")
+		framework.ExpectDenied(t, "mallory copies alice's signed vote", s.TryPatch(t, "mallory", annotations(both)),
+			"The webhook countersign did not sign the vote of ")
 	})
-	if got := s.release(t); len(got.Status.Votes) != 0 {
-		t.Errorf("the refused request changed something: %s", standing(got))
+	if got := s.Release(t); len(got.Status.Votes) != 0 {
+		t.Errorf("the refused request changed something: %s", framework.Describe(got))
 	}
 }
 
 // askDirectly sends a forged admission review to the webhook, as any Pod could.
 func (s *shop) askDirectly(t *testing.T, as, digest string) string {
 	t.Helper()
-	was, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	was, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +197,7 @@ func (s *shop) askDirectly(t *testing.T, as, digest string) string {
 	review := admissionv1.AdmissionReview{
 		TypeMeta: metav1.TypeMeta{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview"},
 		Request: &admissionv1.AdmissionRequest{
-			UID: "made-up", Namespace: s.namespace, Name: shopName, Operation: admissionv1.Update,
+			UID: "made-up", Namespace: s.Namespace, Name: shopName, Operation: admissionv1.Update,
 			UserInfo: authenticationv1.UserInfo{
 				Username: email(as), Groups: []string{"qa"},
 				Extra: map[string]authenticationv1.ExtraValue{"authentication.kubernetes.io/credential-id": {"JTI=made-up"}},
@@ -195,7 +206,7 @@ func (s *shop) askDirectly(t *testing.T, as, digest string) string {
 	}
 	review.Request.Object.Raw, review.Request.OldObject.Raw = raw(t, now), raw(t, was)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} // as an attacker would
-	response, err := client.Post(s.operator.webhook.WebhookURL+webhook.Path, "application/json", bytes.NewReader(raw(t, review)))
+	response, err := client.Post(s.Webhook.WebhookURL+webhook.Path, "application/json", bytes.NewReader(raw(t, review)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,18 +242,19 @@ func raw(t *testing.T, o any) []byte {
 
 // TestDryRunReceipts checks that receipts of dry runs never count.
 func TestDryRunReceipts(t *testing.T) {
+	exclusivePool.join(t)
 	t.Run("sec/26 a receipt from a dry run", func(t *testing.T) {
 		s := openShop(t)
-		s.mustApply(t, "dev", s.manifest(t, "v1"))
-		digest := s.awaitTested(t)
+		s.Apply(t, "dev", s.manifest(t, "v1"))
+		digest := s.AwaitTested(t)
 		harvest := s.dryRunReceipt(t, "alice", digest)
 		s.withoutWebhook(t)
-		err := s.patch(t, "alice", annotations(all(vote("alice", digest), annotate(v1alpha1.ReceiptPrefix+"alice", string(harvest)))))
+		err := s.TryPatch(t, "alice", annotations(all(vote("alice", digest), annotate(v1alpha1.ReceiptPrefix+"alice", string(harvest)))))
 		if err != nil {
 			t.Fatalf("%v; the test needs an admitted request", err)
 		}
 		s.awaitIgnored(t, "alice")
-		if why := s.release(t).Status.Votes[0].Why; !strings.Contains(why, "dry run") {
+		if why := s.Release(t).Status.Votes[0].Why; !strings.Contains(why, "dry run") {
 			t.Errorf("the reason is %q", why)
 		}
 	})

@@ -4,6 +4,7 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,7 +20,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/workload/servicespec"
-	"github.com/countersign/countersign/test/demo/story"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // portChart has a Service with a selector. Its ports and one label follow the values.
@@ -50,7 +51,7 @@ spec:
 func (s *shop) serviceNamed(t *testing.T, name string) *corev1.Service {
 	t.Helper()
 	svc := &corev1.Service{}
-	o, err := s.admin.resource("services", s.namespace).Get(within(t), name, metav1.GetOptions{})
+	o, err := s.admin.resource("services", s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 	if err == nil {
 		err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, svc)
 	}
@@ -63,7 +64,7 @@ func (s *shop) serviceNamed(t *testing.T, name string) *corev1.Service {
 // awaitService waits until the operator has nothing left to write to a Service, and that looks like "blue 80:8080 map[app:shop]".
 func (s *shop) awaitService(t *testing.T, name, want string) {
 	t.Helper()
-	eventually(t, "Service "+name+" is "+want, func() string {
+	framework.Eventually(t, "Service "+name+" is "+want, func() error {
 		svc := s.serviceNamed(t, name)
 		own, ours := servicespec.Split(svc.Spec.Selector)
 		got := ours[v1alpha1.ColorLabel]
@@ -71,26 +72,18 @@ func (s *shop) awaitService(t *testing.T, name, want string) {
 			got += fmt.Sprintf(" %d:%s", p.Port, &p.TargetPort)
 		}
 		if got += fmt.Sprint(" ", own); got != want || servicespec.OperatorEntry(svc) > 0 {
-			return fmt.Sprintf("it is %s, with %d managers and %v", got, len(svc.ManagedFields), svc.Annotations)
+			return fmt.Errorf("it is %s, with %d managers and %v", got, len(svc.ManagedFields), svc.Annotations)
 		}
-		return ""
+		return nil
 	})
-}
-
-func (s *shop) approve(t *testing.T) {
-	t.Helper()
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
 }
 
 // TestChartMovesItsPort uses server-side apply, and the three-way merge that Helm 3 has.
 func TestChartMovesItsPort(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	for _, mode := range []string{"--server-side=true", "--server-side=false"} {
 		t.Run(mode, func(t *testing.T) {
-			together(t)
+			t.Parallel()
 			s := openHelmShop(t, portChart)
 			upgrade := func(line string, port, target int) {
 				t.Helper()
@@ -98,29 +91,29 @@ func TestChartMovesItsPort(t *testing.T) {
 			}
 			const first = "blue 80:8080 map[app:shop line:a]"
 			upgrade("a", 80, 8080)
-			s.approve(t)
+			s.PromoteCandidate(t, s.AwaitTested(t))
 			s.awaitService(t, shopName, first)
-			s.awaitStable(t)
+			s.AwaitStable(t)
 
 			upgrade("a", 80, 9090)
 			s.awaitService(t, shopName, "blue 80:8080 map[]")
 			upgrade("a", 80, 8080) // withdraws the port
 			s.awaitService(t, shopName, first)
-			s.awaitStable(t)
+			s.AwaitStable(t)
 
 			for _, port := range []int{82, 81, 81} {
 				upgrade("b", port, 9090)
 				s.awaitService(t, shopName, "blue 80:8080 map[]")
 			}
 			s.awaitService(t, "shop-preview", "green 81:9090 map[]")
-			s.approve(t)
+			s.PromoteCandidate(t, s.AwaitTested(t))
 			s.awaitService(t, shopName, "green 81:9090 map[app:shop line:b]")
-			s.awaitStable(t)
+			s.AwaitStable(t)
 
 			s.helm.run(t, "rollback", "shop", "1", mode)
 			s.awaitService(t, shopName, first)
-			s.awaitStable(t)
-			if st := s.release(t).Status; st.History[0].Reason != v1alpha1.SwitchRollback || st.Candidate != nil {
+			s.AwaitStable(t)
+			if st := s.Release(t).Status; st.History[0].Reason != v1alpha1.SwitchRollback || st.Candidate != nil {
 				t.Errorf("the last switch is %+v, and the candidate %+v", st.History[0], st.Candidate)
 			}
 		})
@@ -129,51 +122,52 @@ func TestChartMovesItsPort(t *testing.T) {
 
 // TestPortsNeedApproval changes only the Service, in each way that is no apply.
 func TestPortsNeedApproval(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("alice"))
-	s.promote(t, "v1")
-	s.awaitStable(t)
-	services := s.people["alice"].resource("services", s.namespace)
+	s.allow(t, s.Namespace, "edit", email("alice"))
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
+	services := s.people["alice"].resource("services", s.Namespace)
 	patch := func(text string) error {
-		_, err := services.Patch(within(t), shopName, types.MergePatchType, []byte(text), metav1.PatchOptions{})
+		_, err := services.Patch(framework.Context(), shopName, types.MergePatchType, []byte(text), metav1.PatchOptions{})
 		return err
 	}
-	refused(t, "an invalid port", patch(`{"spec":{"ports":[{"port":99999}]}}`), "must be between 1 and 65535")
-	refused(t, "another color", patch(`{"spec":{"selector":{"countersign.dev/color":"green"}}}`), "cannot change the selector")
+	framework.ExpectDenied(t, "an invalid port", patch(`{"spec":{"ports":[{"port":99999}]}}`), "must be between 1 and 65535")
+	framework.ExpectDenied(t, "another color", patch(`{"spec":{"selector":{"countersign.dev/color":"green"}}}`), "cannot change the selector")
 	if err := patch(`{"spec":{"type":"NodePort","ports":[{"name":"http","port":81,"targetPort":8080}]}}`); err != nil {
 		t.Fatal(err)
 	}
 	if err := patch(`{"metadata":{"labels":{"team":"till"}}}`); err != nil {
 		t.Fatal(err)
 	}
-	digest := s.awaitTested(t)
+	digest := s.AwaitTested(t)
 	s.awaitService(t, shopName, "blue 80:8080 map[]")
-	if c := s.release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || c.UnknownAuthor != nil {
+	if c := s.Release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || c.UnknownAuthor != nil {
 		t.Errorf("the authors are %v and %v", c.Authors, c.UnknownAuthor)
 	}
-	refused(t, "sec/12 the author of the ports votes", s.vote(t, "alice", "alice", digest), "You changed this release")
+	framework.ExpectDenied(t, "sec/12 the author of the ports votes", s.TryApprove(t, "alice", digest), "You changed this release")
 
 	inGit := s.serviceInGit(t)
-	_, err := services.Update(within(t), inGit, metav1.UpdateOptions{})
-	refused(t, "sec/263 a manifest without the node port", err, "cannot change or remove a node port")
+	_, err := services.Update(framework.Context(), inGit, metav1.UpdateOptions{})
+	framework.ExpectDenied(t, "sec/263 a manifest without the node port", err, "cannot change or remove a node port")
 	set("spec.type", "NodePort")(inGit)
-	if _, err := services.Update(within(t), inGit, metav1.UpdateOptions{}); err != nil {
+	if _, err := services.Update(framework.Context(), inGit, metav1.UpdateOptions{}); err != nil {
 		t.Fatalf("replace: %v", err)
 	}
-	s.await(t, "the candidate is withdrawn", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
+	s.Await(t, "the candidate is withdrawn", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
 	s.awaitService(t, shopName, "blue 80:8080 map[]")
 }
 
 // TestServicesOfAChart has a headless Service, a preview of the team, and a Service that the Release does not list.
 func TestServicesOfAChart(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	for name, more := range map[string]string{"peers": "clusterIP: None, publishNotReadyAddresses: true", "shop-preview": "type: NodePort", "metrics": "type: ClusterIP"} {
 		s.createAsDev(t, object(t, fmt.Sprintf(
-			"{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: %s}, spec: {selector: {app: shop}, ports: [{port: 90, targetPort: 8080}], %s}}", name, s.namespace, more)))
+			"{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: %s}, spec: {selector: {app: shop}, ports: [{port: 90, targetPort: 8080}], %s}}", name, s.Namespace, more)))
 	}
-	rel := s.promote(t, "v1", set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "peers"}}), set("spec.template.metadata.labels", fieldsOf{"app": "shop"}))
+	rel := s.Promote(t, "v1", withEdits(set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "peers"}}),
+		set("spec.template.metadata.labels", fieldsOf{"app": "shop"})))
 	s.awaitService(t, "peers", "blue 90:8080 map[app:shop]")
 	s.awaitService(t, "shop-preview", "blue 90:8080 map[app:shop]")
 	if ip := s.serviceNamed(t, "peers-preview").Spec.ClusterIP; ip != corev1.ClusterIPNone {
@@ -190,35 +184,32 @@ func TestServicesOfAChart(t *testing.T) {
 
 func (s *shop) endRelease(t *testing.T) {
 	t.Helper()
-	if err := s.people["admin"].resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, s.people["admin"].resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
 	s.awaitNothing(t, "releases")
 }
 
 // TestReleaseInPlaceOfADeployment makes the obvious edit: a Release instead of the Deployment, and no selector.
 func TestReleaseInPlaceOfADeployment(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	s.runOldPods(t)
 	labels := set("spec.template.metadata.labels", fieldsOf{"app": "shop"})
-	refused(t, "a Release with a template", s.apply(t, "dev", s.manifest(t, "v1", labels)), "would replace Deployment shop", "workloadRef: {name: shop}")
+	framework.ExpectDenied(t, "a Release with a template", s.TryApply(t, "dev", s.manifest(t, "v1", labels)), "would replace Deployment shop",
+		"workloadRef: {name: shop}")
 
-	if _, err := s.admin.resource("services", s.namespace).Patch(within(t), shopName, types.MergePatchType, []byte(`{"spec":{"selector":null}}`), metav1.PatchOptions{}); err != nil {
+	if _, err := s.admin.resource("services", s.Namespace).Patch(framework.Context(), shopName, types.MergePatchType, []byte(`{"spec":{"selector":null}}`), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "Kubernetes copies the Endpoints that it left behind", func() string {
+	framework.Eventually(t, "Kubernetes copies the Endpoints that it left behind", func() error {
 		for _, slice := range s.list(t, "endpointslices") {
 			if strings.Contains(slice.GetLabels()["endpointslice.kubernetes.io/managed-by"], "mirroring") {
-				return ""
+				return nil
 			}
 		}
-		return "there is no copy"
+		return errors.New("there is no copy")
 	})
-	if err := s.admin.resource("deployments", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	s.promote(t, "v1", labels)
+	framework.Must(t, s.admin.resource("deployments", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
+	s.Promote(t, "v1", withEdits(labels))
 }
 
 // runOldPods starts an ordinary Deployment that Service shop selects.
@@ -226,21 +217,21 @@ func (s *shop) runOldPods(t *testing.T) {
 	t.Helper()
 	service := s.serviceInGit(t)
 	set("spec.selector", fieldsOf{"app": "shop"})(service)
-	s.mustApply(t, "admin", service)
-	s.mustApply(t, "admin", object(t, `
+	s.Apply(t, "admin", service)
+	s.Apply(t, "admin", object(t, `
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: shop, namespace: `+s.namespace+`}
+metadata: {name: shop, namespace: `+s.Namespace+`}
 spec:
   selector: {matchLabels: {app: shop}}
   template:
     metadata: {labels: {app: shop}}
     spec: {containers: [{name: app, image: "countersign.local/demoapp:v1", readinessProbe: {tcpSocket: {port: 8080}}}]}`))
-	eventually(t, "the old Pod serves", func() string {
+	framework.Eventually(t, "the old Pod serves", func() error {
 		if text := fmt.Sprint(s.list(t, "endpointslices"), s.list(t, "deployments")); !strings.Contains(text, "ready:true") || !strings.Contains(text, "readyReplicas:1") {
-			return text
+			return errors.New(text)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -272,10 +263,10 @@ spec:
 
 // TestServiceOfAnAdoptedChart adds a Release beside a chart, deletes it before the first promotion, and adds it again.
 func TestServiceOfAnAdoptedChart(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	for _, mode := range []string{"--server-side=true", "--server-side=false"} {
 		t.Run(mode, func(t *testing.T) {
-			together(t)
+			t.Parallel()
 			s := openHelmShop(t, plainChart)
 			upgrade := func(step, target int, more ...string) {
 				t.Helper()
@@ -283,9 +274,9 @@ func TestServiceOfAnAdoptedChart(t *testing.T) {
 			}
 			adopt := func() {
 				t.Helper()
-				s.mustApply(t, "dev", object(t, "{apiVersion: countersign.dev/v1alpha1, kind: Release, metadata: {name: shop, namespace: "+s.namespace+
+				s.Apply(t, "dev", object(t, "{apiVersion: countersign.dev/v1alpha1, kind: Release, metadata: {name: shop, namespace: "+s.Namespace+
 					"}, spec: {workloadRef: {name: shop}, services: [{name: shop}], observationSeconds: 1}}"))
-				s.awaitTested(t)
+				s.AwaitTested(t)
 			}
 			upgrade(1, 8080, "--wait")
 			old := s.list(t, "pods")[0].GetLabels()[servicespec.HashLabel]
@@ -308,9 +299,9 @@ func TestServiceOfAnAdoptedChart(t *testing.T) {
 			adopt()
 			upgrade(2, 9090)
 			s.awaitService(t, "shop-preview", "blue 80:9090 map[]")
-			s.approve(t)
+			s.PromoteCandidate(t, s.AwaitTested(t))
 			s.awaitService(t, shopName, "blue 80:9090 map[app:shop]") // so a NetworkPolicy selects these Pods too
-			s.awaitStable(t)
+			s.AwaitStable(t)
 			s.helm.run(t, "rollback", "shop", mode)
 			s.awaitService(t, shopName, "green 80:8080 map[app:shop]")
 			upgrade(3, 8080)
@@ -324,13 +315,13 @@ func TestServiceOfAnAdoptedChart(t *testing.T) {
 // wantsNarrowedFirst checks that the operator wrote the Service before it created a Deployment.
 func (s *shop) wantsNarrowedFirst(t *testing.T) {
 	t.Helper()
-	requests, err := story.Requests(s.plane.AuditLog())
+	requests, err := framework.Requests(s.Plane.AuditLog())
 	if err != nil {
 		t.Fatal(err)
 	}
 	first := func(verb, resource string) int {
-		return slices.IndexFunc(requests, func(r story.Request) bool {
-			return r.User == operatorUser && r.Namespace == s.namespace && r.Verb == verb && r.Resource == resource && r.Code < 300
+		return slices.IndexFunc(requests, func(r framework.Request) bool {
+			return r.User == framework.OperatorUser && r.Namespace == s.Namespace && r.Verb == verb && r.Resource == resource && r.Code < 300
 		})
 	}
 	if narrowed, created := first("patch", "services"), first("create", "deployments"); narrowed < 0 || created < narrowed {
@@ -340,16 +331,17 @@ func (s *shop) wantsNarrowedFirst(t *testing.T) {
 
 // Helm 4 does not force conflicts, so no stored version of a Service may name the operator as the owner of a field.
 func TestApplyOfServiceHasNoConflictAtSwitch(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
-	watcher, err := s.admin.resource("services", s.namespace).Watch(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + shopName})
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
+	watcher, err := s.admin.resource("services", s.Namespace).Watch(t.Context(),
+		metav1.ListOptions{FieldSelector: "metadata.name=" + shopName})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer watcher.Stop()
-	s.promote(t, "v2")
+	s.Promote(t, "v2")
 	for event := range watcher.ResultChan() {
 		svc := event.Object.(*unstructured.Unstructured)
 		if slices.ContainsFunc(svc.GetManagedFields(), func(e metav1.ManagedFieldsEntry) bool { return e.Manager == v1alpha1.FieldManager }) {
@@ -365,22 +357,22 @@ func TestApplyOfServiceHasNoConflictAtSwitch(t *testing.T) {
 // The operator gives up the fields of a Service together with the switch. If a later decision did that, it would write
 // the status once more, and a server-side apply could have a conflict until then.
 func TestPromotionWritesTheStatusThreeTimes(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
-	s.mustApply(t, "dev", s.manifest(t, "v2"))
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
-	s.await(t, "the first vote counts", func(r *v1alpha1.Release) bool { return strings.HasPrefix(r.Status.Approvals, "1/") })
-	before := s.release(t).Status.Writes
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v2"))
+	digest := s.AwaitTested(t)
+	s.Approve(t, "alice", digest)
+	s.Await(t, "the first vote counts", func(r *v1alpha1.Release) bool { return strings.HasPrefix(r.Status.Approvals, "1/") })
+	before := s.Release(t).Status.Writes
+	s.Approve(t, "bob", digest)
+	s.AwaitActive(t, digest)
 	if svc := s.serviceNamed(t, shopName); servicespec.OperatorEntry(svc) > 0 {
 		t.Errorf("the status reports the switch, but the operator still owns fields of the Service: %v", svc.ManagedFields)
 	}
-	s.awaitStable(t)
-	st := s.release(t).Status
+	s.AwaitStable(t)
+	st := s.Release(t).Status
 	// The operator waits only two seconds for the endpoints, and then records the switch without them.
 	if writes, slow := st.Writes-before, st.Switch.SettleTime.Sub(st.Switch.StartTime.Time) >= 2*time.Second; writes != 3 && !slow {
 		t.Errorf("the promotion wrote the status %d times, want 3: before the switch, after it, and at the end of the observation", writes)

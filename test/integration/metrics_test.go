@@ -16,42 +16,46 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestMetrics checks that metrics are served over TLS with the webhook's certificate, and only to
 // clients with the RBAC right to read them.
 func TestMetrics(t *testing.T) {
+	sharedPool.join(t)
 	s := openShop(t)
-	s.operator.controller.awaitReady(t)
-	s.operator.webhook.awaitReady(t)
 	admin, err := kubernetes.NewForConfig(s.admin.config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	secret, err := admin.CoreV1().Secrets(systemNamespace).Get(within(t), "countersign-webhook-certificate", metav1.GetOptions{})
+	secret, err := admin.CoreV1().Secrets(framework.SystemNamespace).Get(framework.Context(), "countersign-webhook-certificate",
+		metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = admin.CoreV1().ServiceAccounts(s.namespace).Create(within(t), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "scraper"}}, metav1.CreateOptions{})
+	_, err = admin.CoreV1().ServiceAccounts(s.Namespace).Create(framework.Context(),
+		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "scraper"}}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	binding := &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: s.namespace + "-scraper"},
+		ObjectMeta: metav1.ObjectMeta{Name: s.Namespace + "-scraper"},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "countersign-metrics"},
-		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: s.namespace, Name: "scraper"}},
+		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: s.Namespace, Name: "scraper"}},
 	}
-	if _, err := admin.RbacV1().ClusterRoleBindings().Create(within(t), binding, metav1.CreateOptions{}); err != nil {
+	if _, err := admin.RbacV1().ClusterRoleBindings().Create(framework.Context(), binding, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(secret.Data["ca.crt"]) {
 		t.Fatal("the Secret has no CA certificate")
 	}
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: "countersign-webhook." + systemNamespace + ".svc"}}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots,
+		ServerName: "countersign-webhook." + framework.SystemNamespace + ".svc"}}
 	defer transport.CloseIdleConnections()
-	get := func(of *part, token string) (int, string, error) {
-		request, err := http.NewRequestWithContext(within(t), http.MethodGet, "https://"+of.Metrics+"/metrics", nil)
+	get := func(of *framework.Process, token string) (int, string, error) {
+		request, err := http.NewRequestWithContext(framework.Context(), http.MethodGet, "https://"+of.Metrics+"/metrics", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,11 +70,11 @@ func TestMetrics(t *testing.T) {
 		body, err := io.ReadAll(response.Body)
 		return response.StatusCode, string(body), err
 	}
-	token := s.asAccount(t, s.namespace, "scraper").config.BearerToken
+	token := s.asAccount(t, s.Namespace, "scraper").config.BearerToken
 	for _, of := range []struct {
-		*part
+		*framework.Process
 		metric string
-	}{{s.operator.controller, "countersign_gate_intact"}, {s.operator.webhook, "countersign_admission_decisions_total"}} {
+	}{{s.Operator, "countersign_gate_intact"}, {s.Webhook, "countersign_admission_decisions_total"}} {
 		for _, row := range []struct {
 			who, token string
 			want       int
@@ -80,7 +84,7 @@ func TestMetrics(t *testing.T) {
 			{"an account without the role", s.people["bot"].config.BearerToken, http.StatusForbidden},
 		} {
 			t.Run(of.Name+" asked by "+row.who, func(t *testing.T) {
-				status, body, err := get(of.part, row.token)
+				status, body, err := get(of.Process, row.token)
 				if err != nil || status != row.want {
 					t.Errorf("status %d %v, want %d", status, err, row.want)
 				}
@@ -90,12 +94,12 @@ func TestMetrics(t *testing.T) {
 			})
 		}
 		t.Run(of.Name+" asked by an account with the role", func(t *testing.T) {
-			eventually(t, "it can read the metrics", func() string {
-				status, body, err := get(of.part, token)
+			framework.Eventually(t, "it can read the metrics", func() error {
+				status, body, err := get(of.Process, token)
 				if err != nil || status != http.StatusOK || !strings.Contains(body, of.metric) {
-					return fmt.Sprint(status, " ", err)
+					return fmt.Errorf("got %v (error: %q)", status, text(err))
 				}
-				return ""
+				return nil
 			})
 		})
 	}

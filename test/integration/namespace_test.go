@@ -4,18 +4,17 @@
 package integration
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/test/framework"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 const namespacePolicy = "only-the-operator-writes.countersign.dev"
@@ -23,8 +22,8 @@ const namespacePolicy = "only-the-operator-writes.countersign.dev"
 // labelStage has the namespaces labeled and plain. Its own namespace has no label either.
 func labelStage(t *testing.T) *stage {
 	s := newStage(t)
-	s.namespace = s.namespaceWith(t, "{}")
-	s.allow(t, s.namespace, "cluster-admin", email("dev"))
+	s.Namespace = s.newNamespaceWith(t, "{}")
+	s.allow(t, s.Namespace, "cluster-admin", email("dev"))
 	for name, labels := range map[string]string{"labeled": governed, "plain": "{team: a}"} {
 		s.put(t, "admin", object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+name+", labels: "+labels+"}"))
 	}
@@ -58,21 +57,22 @@ func labelRules() []rule {
 }
 
 func TestNamespacePolicy(t *testing.T) {
+	policyPool.join(t)
 	s := labelStage(t)
 	for _, r := range labelRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
 	}
 	t.Run("sec/45 removed through the subresource finalize", func(t *testing.T) {
 		o := s.get(t, "namespaces/labeled")
-		if _, err := s.admin.of(o).Update(within(t), o, metav1.UpdateOptions{DryRun: dryRun}, "finalize"); err != nil {
+		if _, err := s.admin.of(o).Update(framework.Context(), o, metav1.UpdateOptions{DryRun: dryRun}, "finalize"); err != nil {
 			t.Errorf("with the label: %v", err)
 		}
 		o.SetLabels(nil)
-		_, err := s.admin.of(o).Update(within(t), o, metav1.UpdateOptions{DryRun: dryRun}, "finalize")
-		refused(t, "without the label", err, namespacePolicy)
+		_, err := s.admin.of(o).Update(framework.Context(), o, metav1.UpdateOptions{DryRun: dryRun}, "finalize")
+		framework.ExpectDenied(t, "without the label", err, namespacePolicy)
 	})
 	t.Run("no guard applies without the label", func(t *testing.T) {
-		s.install(t, documents(t, []byte("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default, namespace: "+s.namespace+"}")))
+		s.install(t, documents(t, []byte("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default, namespace: "+s.Namespace+"}"))...)
 		for _, text := range []string{
 			podText("made", ourLabels, ""), workloadText("Deployment", "made", ourLabels, ourLabels), jobText("made", testLabels, testLabels),
 			configText("Secret", "made.countersign-copy", ""), byController("made", "shop", "shop"), serviceText("made", "active", "1", "blue"), trustedKeysText,
@@ -83,89 +83,84 @@ func TestNamespacePolicy(t *testing.T) {
 }
 
 // awaitLabel waits until a namespace has the label and a ReleaseIndex, or neither.
-func (w *world) awaitLabel(t testing.TB, namespace string, want bool) {
+func (plane *controlPlane) awaitLabel(t testing.TB, namespace string, want bool) {
 	t.Helper()
-	err := framework.Until(t.Context(), 2*patience, func(ctx context.Context) error { // a needless label stays for a while
-		o, err := w.admin.resource("namespaces", "").Get(ctx, namespace, metav1.GetOptions{})
+	ctx := framework.Context()
+	framework.Eventually(t, fmt.Sprintf("namespace %s is governed: %t", namespace, want), func() error {
+		o, err := plane.admin.resource("namespaces", "").Get(ctx, namespace, metav1.GetOptions{})
 		if err != nil {
 			return err
 		}
-		_, err = w.admin.resource("releaseindexes", namespace).Get(ctx, v1alpha1.IndexName, metav1.GetOptions{})
+		_, err = plane.admin.resource("releaseindexes", namespace).Get(ctx, v1alpha1.IndexName, metav1.GetOptions{})
 		if labeled := o.GetLabels()[v1alpha1.GovernedLabel] == "true"; labeled != want || apierrors.IsNotFound(err) == want {
 			return fmt.Errorf("its labels are %v, and the answer for its index is %q", o.GetLabels(), text(err))
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatalf("want namespace %s governed: %t; %v", namespace, want, err)
-	}
 }
 
 // TestNamespaceLabel follows a namespace that gets a policy, loses it, and gets it again.
 func TestNamespaceLabel(t *testing.T) {
-	together(t)
-	w := whole.start(t)
-	s := openShopIn(t, w, w.namespaceWith(t, "{}"))
-	s.awaitLabel(t, s.namespace, true)
-	s.allow(t, s.namespace, "edit", "group:developers")
+	plane := sharedPool.join(t)
+	s := openShopIn(t, plane, plane.newNamespaceWith(t, "{}"))
+	s.awaitLabel(t, s.Namespace, true)
+	s.allow(t, s.Namespace, "edit", "group:developers")
 	s.configureAs(t, "dev", "one")
-	settings := s.admin.resource("configmaps", s.namespace)
-	if o, err := settings.Get(within(t), "settings", metav1.GetOptions{}); err != nil || o.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] == "" {
+	settings := s.admin.resource("configmaps", s.Namespace)
+	if o, err := settings.Get(framework.Context(), "settings", metav1.GetOptions{}); err != nil || o.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] == "" {
 		t.Fatalf("the webhook did not record the author of %v: %v", o, err)
 	}
 	covers := func(namespace string) {
 		patch := fmt.Appendf(nil, `{"spec":{"namespaces":[%q]}}`, namespace)
-		if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+		if _, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	covers("nowhere")
-	s.awaitLabel(t, s.namespace, false)
-	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
-	s.awaitLabel(t, s.namespace, true)
-	covers(s.namespace)
-	s.awaitTested(t)
+	s.awaitLabel(t, s.Namespace, false)
+	s.Apply(t, "dev", s.configuredManifest(t, "v1"))
+	s.awaitLabel(t, s.Namespace, true)
+	covers(s.Namespace)
+	s.AwaitTested(t)
 	t.Run("sec/702 a receipt that is older than the label names no author", func(t *testing.T) {
-		s.await(t, "the author is unknown", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "0/3" })
+		s.Await(t, "the author is unknown", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "0/3" })
 	})
 }
 
 // TestLabelInTheManifest checks that one apply of a namespace and its ConfigMap has a known author.
 func TestLabelInTheManifest(t *testing.T) {
-	together(t)
-	w := whole.start(t)
-	eventually(t, "the webhook records the first ConfigMap of a namespace", func() string { // it waits only for a second
-		o := object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: first, namespace: "+w.namespace(t)+"}\ndata: {a: b}")
-		got, err := w.admin.of(o).Create(within(t), o, metav1.CreateOptions{})
+	plane := sharedPool.join(t)
+	framework.Eventually(t, "the webhook records the first ConfigMap of a namespace", func() error { // it waits only for a second
+		o := object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: first, namespace: "+plane.newNamespace(t)+"}\ndata: {a: b}")
+		got, err := plane.admin.of(o).Create(framework.Context(), o, metav1.CreateOptions{})
 		if err != nil || got.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] == "" {
-			return fmt.Sprintf("it is %v: %v", got, err)
+			return fmt.Errorf("it is %v (error: %q)", got, text(err))
 		}
-		return ""
+		return nil
 	})
 }
 
 // TestPlantedObjects creates a ReplicaSet without Pods before its namespace has the label. Its author could scale it
 // up after the promotion.
 func TestPlantedObjects(t *testing.T) {
-	together(t)
-	w := whole.start(t)
-	namespace := w.namespaceWith(t, "{}")
+	plane := sharedPool.join(t)
+	namespace := plane.newNamespaceWith(t, "{}")
 	planted := object(t, transform(workloadText("ReplicaSet", "planted", ourLabels, ourLabels), all(
 		set("metadata.namespace", namespace), set("spec.replicas", int64(0)), set("spec.selector.matchLabels", fieldsOf{"tier": "front"}))))
-	w.install(t, []*unstructured.Unstructured{planted})
-	s := openShopIn(t, w, namespace)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	plane.install(t, planted)
+	s := openShopIn(t, plane, namespace)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
 	t.Run("sec/701 no candidate starts", func(t *testing.T) {
-		s.await(t, "the status names the object", func(r *v1alpha1.Release) bool {
+		s.Await(t, "the status names the object", func(r *v1alpha1.Release) bool {
 			c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled)
 			return c != nil && c.Reason == v1alpha1.ReasonNamespaceNotGoverned && strings.Contains(c.Message, "kubectl delete replicaset/planted -n "+namespace)
 		})
-		if _, err := s.admin.resource("deployments", namespace).Get(within(t), "shop-blue", metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+		if _, err := s.admin.resource("deployments", namespace).Get(framework.Context(), "shop-blue", metav1.GetOptions{}); !apierrors.IsNotFound(err) {
 			t.Errorf("the operator created a Deployment: %v", err)
 		}
 	})
-	if err := s.people["bot"].of(planted).Delete(within(t), planted.GetName(), metav1.DeleteOptions{}); err != nil {
+	if err := s.people["bot"].of(planted).Delete(framework.Context(), planted.GetName(), metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	s.promote(t, "v1")
+	s.Promote(t, "v1")
 }

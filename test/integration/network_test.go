@@ -9,12 +9,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // networkAllowsChecks applies the NetworkPolicies for checks. The cluster enforces none, so the test compares their
@@ -27,8 +29,8 @@ func (s *shop) networkAllowsChecks(t *testing.T) {
 	var rules []networkingv1.NetworkPolicySpec
 	for document := range strings.SplitSeq(string(text), "\n---\n") {
 		o := object(t, document)
-		o.SetNamespace(s.namespace)
-		s.mustApply(t, "admin", o)
+		o.SetNamespace(s.Namespace)
+		s.Apply(t, "admin", o)
 		var policy networkingv1.NetworkPolicy
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &policy); err != nil {
 			t.Fatal(err)
@@ -41,12 +43,13 @@ func (s *shop) networkAllowsChecks(t *testing.T) {
 	}
 	among := func(peers []networkingv1.NetworkPolicyPeer, namespace string, pod map[string]string) bool {
 		return slices.ContainsFunc(peers, func(p networkingv1.NetworkPolicyPeer) bool {
-			there := p.NamespaceSelector == nil && namespace == s.namespace || selects(p.NamespaceSelector, map[string]string{"kubernetes.io/metadata.name": namespace})
+			there := p.NamespaceSelector == nil && namespace == s.Namespace || selects(p.NamespaceSelector,
+				map[string]string{"kubernetes.io/metadata.name": namespace})
 			return there && selects(p.PodSelector, pod)
 		})
 	}
 	podWith := func(label string) map[string]string {
-		list, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: label})
+		list, err := s.admin.resource("pods", s.Namespace).List(framework.Context(), metav1.ListOptions{LabelSelector: label})
 		if err != nil || len(list.Items) == 0 {
 			t.Fatalf("no Pod has the label %s: %v", label, err)
 		}
@@ -61,9 +64,10 @@ func (s *shop) networkAllowsChecks(t *testing.T) {
 	}
 	for what, holds := range map[string]bool{
 		"the operator reaches the application": selects(&in.PodSelector, app) && among(in.Ingress[0].From, "countersign-system", operator),
-		"a Job reaches the application":        among(in.Ingress[0].From, s.namespace, job) && selects(&out.PodSelector, job) && among(out.Egress[0].To, s.namespace, app),
-		"other namespaces stay out":            !among(in.Ingress[0].From, "other", operator) && !among(in.Ingress[0].From, "other", job),
-		"the application gets no new rights":   !among(in.Ingress[0].From, s.namespace, app) && !selects(&out.PodSelector, app),
+		"a Job reaches the application": among(in.Ingress[0].From, s.Namespace, job) && selects(&out.PodSelector,
+			job) && among(out.Egress[0].To, s.Namespace, app),
+		"other namespaces stay out":          !among(in.Ingress[0].From, "other", operator) && !among(in.Ingress[0].From, "other", job),
+		"the application gets no new rights": !among(in.Ingress[0].From, s.Namespace, app) && !selects(&out.PodSelector, app),
 	} {
 		if !holds {
 			t.Errorf("it is false that %s", what)

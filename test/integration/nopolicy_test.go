@@ -4,26 +4,29 @@
 package integration
 
 import (
+	"errors"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // withoutApprovalPolicies deletes the ApprovalPolicies of earlier tests.
-func (w *world) withoutApprovalPolicies(t *testing.T) {
+func (plane *controlPlane) withoutApprovalPolicies(t *testing.T) {
 	t.Helper()
-	client := w.admin.resource("approvalpolicies", "")
-	list, err := client.List(within(t), metav1.ListOptions{})
+	plane.requireExclusive(t)
+	client := plane.admin.resource("approvalpolicies", "")
+	list, err := client.List(framework.Context(), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range list.Items {
 		o := applied(&list.Items[i])
-		w.delete(t, o)
-		t.Cleanup(func() { w.install(t, []*unstructured.Unstructured{o}) })
+		plane.delete(t, o)
+		t.Cleanup(func() { plane.install(t, o) })
 	}
 }
 
@@ -40,7 +43,7 @@ func bareStage(t *testing.T) *stage {
 	s.alter(t, "operator", "releases/shop/status", all(candidate(digestOne), set("status.conditions", []any{approvedIs("NoPolicy")}),
 		set("status.reviews", []any{waiting(useOne, digestTwo)})))
 	s.withoutApprovalPolicies(t)
-	if err := deleteForGood(t, s.actors["dev"].resource("releases", s.namespace), "leaving"); err != nil {
+	if err := deleteForGood(t, s.actors["dev"].resource("releases", s.Namespace), "leaving"); err != nil {
 		t.Fatalf("dev cannot delete a Release: %v", err)
 	}
 	return s
@@ -80,6 +83,7 @@ func bareRules() []rule {
 // TestNoPolicyAtAll checks that people can create and delete Releases without any ApprovalPolicy,
 // but nothing can be promoted.
 func TestNoPolicyAtAll(t *testing.T) {
+	policyPool.join(t)
 	s := bareStage(t)
 	rules := bareRules()
 	s.saysSoon(t, rules[0].refused[0], rules[0].says)
@@ -91,28 +95,30 @@ func TestNoPolicyAtAll(t *testing.T) {
 // TestShopWithoutPolicies checks the same with the operator, from the first apply to the deletion
 // of the Release.
 func TestShopWithoutPolicies(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
 	s.withoutApprovalPolicies(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	s.Apply(t, "dev", s.manifest(t, "v1"))
 	uncovered := func(r *v1alpha1.Release) bool {
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionApproved)
 		return c != nil && c.Reason == v1alpha1.ReasonNoPolicy && c.ObservedGeneration == r.Generation &&
 			r.Status.Candidate != nil && r.Status.Candidate.Digest != "" && r.Status.Candidate.ObservedGeneration == r.Generation
 	}
-	s.await(t, "the status says that no policy covers it", uncovered)
-	s.mustApply(t, "dana", s.manifest(t, "v2"))
-	rel := s.await(t, "the status says the same for a new spec", uncovered)
+	s.Await(t, "the status says that no policy covers it", uncovered)
+	s.Apply(t, "dana", s.manifest(t, "v2"))
+	rel := s.Await(t, "the status says the same for a new spec", uncovered)
 	t.Run("sec/62 voting is refused", func(t *testing.T) {
-		refused(t, "a vote", s.vote(t, "alice", "alice", rel.Status.Candidate.Digest), "no ApprovalPolicy with rules covers namespace "+s.namespace)
+		framework.ExpectDenied(t, "a vote", s.TryApprove(t, "alice", rel.Status.Candidate.Digest),
+			"no ApprovalPolicy with rules covers namespace "+s.Namespace)
 		s.neverMoves(t, "none")
 	})
-	if err := deleteForGood(t, s.admin.resource("releases", s.namespace), shopName); err != nil {
+	if err := deleteForGood(t, s.admin.resource("releases", s.Namespace), shopName); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the Release is deleted", func() string {
-		if _, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{}); err == nil {
-			return "it still exists"
+	framework.Eventually(t, "the Release is deleted", func() error {
+		if _, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{}); err == nil {
+			return errors.New("it still exists")
 		}
-		return ""
+		return nil
 	})
 }

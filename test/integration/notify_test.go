@@ -5,6 +5,7 @@ package integration
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -16,6 +17,8 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // listener receives notifications and traces.
@@ -81,6 +84,7 @@ func listen(t *testing.T, key string) *listener {
 // TestNotificationsAndTracesAreSent checks that the operator sends notifications and traces to the endpoints in its
 // flags.
 func TestNotificationsAndTracesAreSent(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
 	const key = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz"
 	file := filepath.Join(t.TempDir(), "key")
@@ -88,18 +92,13 @@ func TestNotificationsAndTracesAreSent(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := listen(t, key)
-	again := func(more ...string) {
-		s.operator.controller.stop()
-		s.operator.controller.start(t, more...)
-		s.operator.controller.awaitReady(t)
-	}
-	again("--notify-url="+l.URL+"/events", "--notify-key-file="+file, "--notify-reasons=TrafficSwitched", "--traces-endpoint="+l.URL+"/v1/traces")
-	t.Cleanup(func() { again() })
-	rel := s.promote(t, "v1")
-	s.awaitStable(t)
-	want := s.namespace + "/" + shopName + " TrafficSwitched " + rel.Status.Active.Digest
+	s.withOperatorFlags(t, "--notify-url="+l.URL+"/events", "--notify-key-file="+file, "--notify-reasons=TrafficSwitched",
+		"--traces-endpoint="+l.URL+"/v1/traces")
+	rel := s.Promote(t, "v1")
+	s.AwaitStable(t)
+	want := s.Namespace + "/" + shopName + " TrafficSwitched " + rel.Status.Active.Digest
 	awaitReceived(t, "the notification "+want, l.reasons, want)
-	s.operator.controller.stop() // sends everything that waits
+	s.stopProcesses(t, s.Operator) // sends everything that waits
 	awaitReceived(t, "the trace of a switch", l.spans, "Switching")
 	if n := len(l.reasons); n > 0 {
 		t.Errorf("%d more were sent, such as %q", n, <-l.reasons)
@@ -109,16 +108,16 @@ func TestNotificationsAndTracesAreSent(t *testing.T) {
 func awaitReceived(t *testing.T, what string, received <-chan string, want string) {
 	t.Helper()
 	var others []string
-	eventually(t, what, func() string {
+	framework.Eventually(t, what, func() error {
 		for {
 			select {
 			case h := <-received:
 				if h == want {
-					return ""
+					return nil
 				}
 				others = append(others, h)
 			default:
-				return "only these arrived: " + fmt.Sprint(others)
+				return errors.New("only these arrived: " + fmt.Sprint(others))
 			}
 		}
 	})

@@ -5,7 +5,6 @@ package integration
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"os"
@@ -13,13 +12,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/dynamic"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // configDirectory is the path of config/ in this repository.
@@ -40,7 +40,7 @@ var resources = versioned(map[string][]string{
 	"apiextensions.k8s.io/v1":         {"customresourcedefinitions"},
 	"policy/v1":                       {"poddisruptionbudgets"},
 	"rbac.authorization.k8s.io/v1":    {"roles", "rolebindings", "clusterroles", "clusterrolebindings"},
-	"admissionregistration.k8s.io/v1": {"validatingadmissionpolicies", "validatingadmissionpolicybindings", "mutatingadmissionpolicies", "mutatingadmissionpolicybindings", "mutatingwebhookconfigurations"},
+	"admissionregistration.k8s.io/v1": {"validatingadmissionpolicies", "validatingadmissionpolicybindings", "mutatingwebhookconfigurations"},
 })
 
 func versioned(names map[string][]string) map[string]schema.GroupVersionResource {
@@ -59,8 +59,12 @@ var clusterWide = []string{"approvalpolicies", "auditrecords", "checktemplates",
 
 // resource returns the actor's client for a resource. namespace is empty for cluster-scoped ones.
 func (a *actor) resource(name, namespace string) dynamic.ResourceInterface {
-	r := a.client.Resource(resources[name])
-	if namespace == "" || slices.Contains(clusterWide, name) {
+	return a.versionedResource(resources[name], namespace)
+}
+
+func (a *actor) versionedResource(resource schema.GroupVersionResource, namespace string) dynamic.ResourceInterface {
+	r := a.client.Resource(resource)
+	if namespace == "" || slices.Contains(clusterWide, resource.Resource) {
 		return r
 	}
 	return r.Namespace(namespace)
@@ -68,7 +72,7 @@ func (a *actor) resource(name, namespace string) dynamic.ResourceInterface {
 
 // of returns the actor's client for objects of the same kind.
 func (a *actor) of(o *unstructured.Unstructured) dynamic.ResourceInterface {
-	return a.resource(resourceOf(o), o.GetNamespace())
+	return a.versionedResource(o.GroupVersionKind().GroupVersion().WithResource(resourceOf(o)), o.GetNamespace())
 }
 
 func resourceOf(o *unstructured.Unstructured) string {
@@ -86,7 +90,7 @@ func resourceOf(o *unstructured.Unstructured) string {
 }
 
 // object parses a manifest with one object.
-func object(t testing.TB, text string) *unstructured.Unstructured {
+func object(t framework.T, text string) *unstructured.Unstructured {
 	t.Helper()
 	o := &unstructured.Unstructured{}
 	if err := yaml.UnmarshalStrict([]byte(text), &o.Object); err != nil {
@@ -94,12 +98,8 @@ func object(t testing.TB, text string) *unstructured.Unstructured {
 	}
 	// Use the same number types as the API server.
 	raw, err := o.MarshalJSON()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := o.UnmarshalJSON(raw); err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, err)
+	framework.Must(t, o.UnmarshalJSON(raw))
 	return o
 }
 
@@ -112,9 +112,7 @@ func manifests(t testing.TB, directory string) []*unstructured.Unstructured {
 		Resources []string `json:"resources"`
 	}
 	raw, err := os.ReadFile(filepath.Join(directory, "kustomization.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, err)
 	if err := yaml.Unmarshal(raw, &listed); err != nil {
 		t.Fatal(err)
 	}
@@ -147,26 +145,6 @@ func documents(t testing.TB, raw []byte) (all []*unstructured.Unstructured) {
 		}
 	}
 }
-
-// eventually waits until missing returns an empty string. A failure contains its last result.
-func eventually(t testing.TB, what string, missing func() string) {
-	t.Helper()
-	start := time.Now()
-	for {
-		last := missing()
-		if last == "" {
-			return
-		}
-		if time.Since(start) > patience {
-			t.Fatalf("timed out waiting until %s: %s", what, last)
-		}
-		time.Sleep(min(20*time.Millisecond+time.Since(start)/10, 250*time.Millisecond)) // polls take CPU from what the test waits for
-	}
-}
-
-// within returns a context for requests. It also works in cleanup functions, after the test's own
-// context has ended.
-func within(t testing.TB) context.Context { return context.WithoutCancel(t.Context()) }
 
 func text(err error) string {
 	if err == nil {

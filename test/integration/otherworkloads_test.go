@@ -4,17 +4,20 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/test/framework"
 )
 
 const (
@@ -112,12 +115,12 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: test-tenant}
 rules: [{apiGroups: [""], resources: [pods, pods/exec, pods/attach, pods/ephemeralcontainers], verbs: ["*"]}]
-`)))
+`))...)
 	for _, who := range []string{"tenant", "debugger"} {
 		s.actors[who] = s.impersonating(t, "admin", rest.ImpersonationConfig{UserName: who})
 	}
-	s.allow(t, s.namespace, "test-tenant", "debugger", "tenant")
-	s.allow(t, s.namespace, "test-debugger", "debugger")
+	s.allow(t, s.Namespace, "test-tenant", "debugger", "tenant")
+	s.allow(t, s.Namespace, "test-debugger", "debugger")
 	s.put(t, "admin", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default}"))
 	s.put(t, "dev", object(t, podText("old", "{app: old}", "")))
 	s.put(t, "dev", object(t, otherWorkload("Deployment", "own", "{app: own}", "registry/app:v1")))
@@ -194,24 +197,25 @@ func othersRules() []rule {
 }
 
 func TestOtherWorkloadsPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := othersStage(t)
 	for _, r := range othersRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
 	}
 	t.Run("sec/340 a Pod that only claims the label of a Release", func(t *testing.T) {
 		err, _ := s.try(t, s.actors["dev"], attempt{create: otherPod("registry/evil", "", "", "labels: {countersign.dev/release: shop},")}, createVerbs[0])
-		refused(t, "the Pod", err, podPolicy)
+		framework.ExpectDenied(t, "the Pod", err, podPolicy)
 	})
 	for _, sub := range []string{"exec", "attach"} {
 		t.Run("sec/16 "+sub+" needs the verb debug", func(t *testing.T) {
-			refused(t, sub, s.connect(t, s.actors["tenant"], "old", sub), othersPolicy, "the verb debug")
-			refused(t, sub+" without a node", s.connect(t, s.actors["debugger"], "old", sub), "does not have a host assigned")
+			framework.ExpectDenied(t, sub, s.connect(t, s.actors["tenant"], "old", sub), othersPolicy, "the verb debug")
+			framework.ExpectDenied(t, sub+" without a node", s.connect(t, s.actors["debugger"], "old", sub), "does not have a host assigned")
 		})
 	}
 	t.Run("without a refusal, everything starts", func(t *testing.T) {
 		s.put(t, "operator", object(t, indexText("shop")))
 		s.saysSoon(t, attempt{who: "dev", create: otherPod("registry/evil", "", "", "")}, "")
-		refused(t, "exec without a node", s.connect(t, s.actors["tenant"], "old", "exec"), "does not have a host assigned")
+		framework.ExpectDenied(t, "exec without a node", s.connect(t, s.actors["tenant"], "old", "exec"), "does not have a host assigned")
 	})
 }
 
@@ -234,22 +238,22 @@ func TestReportsAgreeWithTheRefusal(t *testing.T) {
 
 // TestOtherWorkloadsAreReportedAndThenRefused begins in a namespace without a Release.
 func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s.allow(t, s.Namespace, "edit", email("dev"))
 	// warns applies a manifest until the warnings have this text.
 	warns := func(manifest, want string, dry ...string) {
 		t.Helper()
 		o := object(t, manifest)
-		o.SetNamespace(s.namespace)
-		eventually(t, o.GetKind()+" "+o.GetName()+" gets the warning: "+want, func() string {
+		o.SetNamespace(s.Namespace)
+		framework.Eventually(t, o.GetKind()+" "+o.GetName()+" gets the warning: "+want, func() error {
 			heard, dev := &warnings{}, s.people["dev"]
 			dev.hear(t, heard)
-			_, err := dev.of(o).Apply(within(t), o.GetName(), o, metav1.ApplyOptions{FieldManager: "kubectl", Force: true, DryRun: dry})
+			_, err := dev.of(o).Apply(framework.Context(), o.GetName(), o, metav1.ApplyOptions{FieldManager: "kubectl", Force: true, DryRun: dry})
 			if got := strings.Join(heard.all(), "\n"); err != nil || !strings.Contains(got, want) || want != "" && strings.Count(got, "no Release") > strings.Count(want, "no Release") {
-				return fmt.Sprint(got, err)
+				return fmt.Errorf("got %v (error: %q)", got, text(err))
 			}
-			return ""
+			return nil
 		})
 	}
 	redis := otherWorkload("Deployment", "redis", "{app: redis}", "registry/redis:7")
@@ -259,19 +263,20 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	}
 	warns(transform(otherWorkload("Job", "hook", "{app: hook}", "registry/app:v1"), set("metadata.annotations", fieldsOf{"helm.sh/hook": "pre-upgrade"})), "no Release, so it runs without approval. A hook does not wait for the promotion", dryRun...)
 	queue := func(version string) *unstructured.Unstructured {
-		return object(t, transform(otherWorkload("StatefulSet", "queue", "{app: queue}", "registry/queue:"+version), all(set("metadata.namespace", s.namespace), set("spec.replicas", int64(0)))))
+		return object(t, transform(otherWorkload("StatefulSet", "queue", "{app: queue}", "registry/queue:"+version),
+			all(set("metadata.namespace", s.Namespace), set("spec.replicas", int64(0)))))
 	}
-	s.mustApply(t, "dev", queue("v1"))
+	s.Apply(t, "dev", queue("v1"))
 	warns(otherPod("registry/app:v1", "", "", ""), "Pod made belongs to no Release, so it runs without approval", dryRun...)
 	warns(redis, "")
-	plugin := buildPlugin(t, s)
+	plugin := newPlugin(t, s)
 	doctor := func(want string) {
 		t.Helper()
-		eventually(t, "doctor says: "+want, func() string {
+		framework.Eventually(t, "doctor says: "+want, func() error {
 			if out, _ := plugin.run(t, "admin", "doctor"); !strings.Contains(out, want) {
-				return out
+				return errors.New(out)
 			}
-			return ""
+			return nil
 		})
 	}
 	doctor("has Pods that no Release runs: deployment/redis. They can change without approval")
@@ -279,44 +284,46 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 
 	s.repolicy(t, `[{"op":"add","path":"/spec/requirements","value":{"start":"AfterApproval","podSecurity":"baseline"}},
 		{"op":"add","path":"/spec/otherWorkloads","value":{"action":"Refuse","except":[{"name":"db","images":["`+dbImage+`"]}]}}]`)
-	eventually(t, "a Pod is refused", func() string {
+	framework.Eventually(t, "a Pod is refused", func() error {
 		pod := object(t, otherPod("registry/evil", "", "", ""))
-		if _, err := s.admin.resource("pods", s.namespace).Create(within(t), pod, metav1.CreateOptions{DryRun: dryRun}); !strings.Contains(text(err), "of ApprovalPolicy "+s.namespace) {
-			return fmt.Sprint("got ", err)
+		if _, err := s.admin.resource("pods", s.Namespace).Create(framework.Context(), pod, metav1.CreateOptions{DryRun: dryRun}); !strings.Contains(text(err), "of ApprovalPolicy "+s.Namespace) {
+			return fmt.Errorf("got the error %q", text(err))
 		}
-		return ""
+		return nil
 	})
 	warns(otherWorkload("Deployment", "evil", "{app: evil}", "registry/evil"), "Deployment evil belongs to no Release yet, so it cannot run")
-	refused(t, "a change that would end the Pods of a StatefulSet", s.apply(t, "dev", queue("v2")), "You cannot change the Pods of StatefulSet queue")
-	s.mustApply(t, "dev", queue("v1"))
+	framework.ExpectDenied(t, "a change that would end the Pods of a StatefulSet", s.TryApply(t, "dev", queue("v2")),
+		"You cannot change the Pods of StatefulSet queue")
+	s.Apply(t, "dev", queue("v1"))
 	db := otherWorkload("StatefulSet", "db", "{app: db}", dbImage)
-	warns(transform(db, first("spec.template.spec.containers", "args", []any{"sh"})), `no Release, so it cannot run (ApprovalPolicy `+s.namespace+`). Exception db lacks "sh" in commands`, dryRun...)
+	warns(transform(db, first("spec.template.spec.containers", "args", []any{"sh"})),
+		`no Release, so it cannot run (ApprovalPolicy `+s.Namespace+`). Exception db lacks "sh" in commands`, dryRun...)
 	warns(transform(db, set("spec.template.spec.hostPID", true)), "StatefulSet db has an exception, but starts no Pod, because it does not meet the Pod Security level", dryRun...)
-	_, err := s.admin.resource("pods", s.namespace).Create(within(t), object(t, otherPod(dbImage, "", "hostPID: true,", "")), metav1.CreateOptions{DryRun: dryRun})
-	refused(t, "sec/711 an exception with the processes of its node", err, "requires the Pod Security level baseline")
+	_, err := s.admin.resource("pods", s.Namespace).Create(framework.Context(), object(t, otherPod(dbImage, "", "hostPID: true,", "")),
+		metav1.CreateOptions{DryRun: dryRun})
+	framework.ExpectDenied(t, "sec/711 an exception with the processes of its node", err, "requires the Pod Security level baseline")
 	warns(strings.Replace(db, "StatefulSet", "Deployment", 1), "")
 
 	pinned := func(digit string) string { return "countersign.local/demoapp@sha256:" + strings.Repeat(digit, 64) }
 	warns(otherWorkload("Deployment", "shop", "{app: shop}", pinned("1")), "Deployment shop belongs to no Release yet")
-	s.mustApply(t, "dev", object(t, "{apiVersion: countersign.dev/v1alpha1, kind: Release, metadata: {name: shop, namespace: "+s.namespace+
+	s.Apply(t, "dev", object(t, "{apiVersion: countersign.dev/v1alpha1, kind: Release, metadata: {name: shop, namespace: "+s.Namespace+
 		"}, spec: {workloadRef: {name: shop}, services: [{name: shop}], previewReplicas: 0}}"))
-	s.awaitCandidate(t)
+	s.AwaitDigest(t)
 	heard := &warnings{}
-	s.people["dev"].hear(t, heard)
+	s.captureWarnings(t, "dev", heard)
 	probed := first("spec.template.spec.containers", "readinessProbe", fieldsOf{"tcpSocket": fieldsOf{"port": int64(8080)}})
-	s.mustApply(t, "dev", object(t, transform(otherWorkload("Deployment", "shop", "{app: shop}", pinned("2")), all(probed, set("metadata.namespace", s.namespace)))))
+	s.Apply(t, "dev", object(t, transform(otherWorkload("Deployment", "shop", "{app: shop}", pinned("2")),
+		all(probed, set("metadata.namespace", s.Namespace)))))
 	if got := strings.Join(heard.all(), "\n"); strings.Contains(got, "no Release") {
 		t.Errorf("a Deployment that a Release names gets the warnings %q", got)
 	}
-	s.await(t, "the new template is the candidate", func(r *v1alpha1.Release) bool {
+	s.Await(t, "the new template is the candidate", func(r *v1alpha1.Release) bool {
 		return r.Status.Candidate != nil && r.Status.Candidate.Digest != "" && r.Status.RevisionNumber > 1
 	})
-	digest := s.awaitCandidate(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
+	digest := s.AwaitDigest(t)
+	s.PromoteCandidate(t, digest)
 
-	eventually(t, "only the older Pod, the exception and the Release run", func() string {
+	framework.Eventually(t, "only the older Pod, the exception and the Release run", func() error {
 		apps := map[string]bool{}
 		for _, pod := range s.list(t, "pods") {
 			if app := pod.GetLabels()["app"]; app != "redis" || pod.GetName() == running && pod.GetDeletionTimestamp() == nil {
@@ -324,9 +331,9 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 			}
 		}
 		if got := fmt.Sprint(apps); got != "map[db:true redis:true shop:true]" {
-			return got
+			return errors.New(got)
 		}
-		return ""
+		return nil
 	})
-	doctor("no Release runs: deployment/redis. They keep running, but ApprovalPolicy " + s.namespace + " refuses their replacements")
+	doctor("no Release runs: deployment/redis. They keep running, but ApprovalPolicy " + s.Namespace + " refuses their replacements")
 }

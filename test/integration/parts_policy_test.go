@@ -56,6 +56,7 @@ func partGuardStage(t *testing.T) *stage {
 }
 
 func TestPartPolicies(t *testing.T) {
+	policyPool.join(t)
 	s := partGuardStage(t)
 	for _, r := range partGuardRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
@@ -141,6 +142,7 @@ func partGuardRules() []rule {
 
 // Without the webhook, a change of a part has to name its author. Its size and its suspension need no approval.
 func TestPartsNeedAnAuthor(t *testing.T) {
+	policyPool.join(t)
 	s := partGuardStage(t)
 	for _, c := range []struct {
 		list, field string

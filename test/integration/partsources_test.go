@@ -10,11 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // chartParts is a namespace in which a chart has a worker and two CronJobs.
@@ -22,27 +24,20 @@ type chartParts struct{ *shop }
 
 func openChartParts(t *testing.T) chartParts {
 	s := chartParts{openShop(t)}
-	s.allow(t, s.namespace, "edit", "group:developers", email("alice"))
-	eventually(t, "the namespace is governed", func() string {
-		_, err := s.admin.resource("releaseindexes", s.namespace).Get(within(t), v1alpha1.IndexName, metav1.GetOptions{})
-		if err != nil {
-			return err.Error()
-		}
-		return ""
-	})
+	s.allow(t, s.Namespace, "edit", "group:developers", email("alice"))
 	return s
 }
 
 func (s chartParts) worker(t *testing.T, changes ...func(*unstructured.Unstructured)) *unstructured.Unstructured {
 	o := object(t, workloadText("Deployment", "shop-mail", "{team: shop}", "{app: mail}"))
-	o.SetNamespace(s.namespace)
+	o.SetNamespace(s.Namespace)
 	all(append(changes, first("spec.template.spec.containers", "image", "countersign.local/demoapp:v1"))...)(o)
 	return o
 }
 
 func (s chartParts) cronJob(t *testing.T, name string, changes ...func(*unstructured.Unstructured)) *unstructured.Unstructured {
 	o := object(t, cronJobManifest("shop-"+name, "{team: shop}", "{team: shop}", "{app: "+name+"}"))
-	o.SetNamespace(s.namespace)
+	o.SetNamespace(s.Namespace)
 	all(changes...)(o)
 	return o
 }
@@ -59,27 +54,27 @@ func partsNamed(list string, parts ...string) func(*unstructured.Unstructured) {
 // awaitField waits until a field of an object has a value.
 func (s chartParts) awaitField(t *testing.T, resource, name, path string, want any) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%s of %s is %v", path, name, want), func() string {
-		o, err := s.admin.resource(resource, s.namespace).Get(within(t), name, metav1.GetOptions{})
+	framework.Eventually(t, fmt.Sprintf("%s of %s is %v", path, name, want), func() error {
+		o, err := s.admin.resource(resource, s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		if got, _, _ := unstructured.NestedFieldNoCopy(o.Object, fields(path)...); got != want {
-			return fmt.Sprintf("it is %v", got)
+			return fmt.Errorf("it is %v", got)
 		}
-		return ""
+		return nil
 	})
 }
 
 // awaitPods waits until a number of Pods has the labels.
 func (s chartParts) awaitPods(t *testing.T, selector string, want int) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%d Pods have %s", want, selector), func() string {
-		pods, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: selector})
+	framework.Eventually(t, fmt.Sprintf("%d Pods have %s", want, selector), func() error {
+		pods, err := s.admin.resource("pods", s.Namespace).List(framework.Context(), metav1.ListOptions{LabelSelector: selector})
 		if err != nil || len(pods.Items) != want {
-			return fmt.Sprintf("%v, %v", pods, err)
+			return fmt.Errorf("%v (error: %q)", pods, text(err))
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -88,29 +83,29 @@ func (s chartParts) ranLongAgo(t *testing.T, name string) {
 	t.Helper()
 	patch := fmt.Appendf(nil, `{"status": {"lastScheduleTime": %q}}`, time.Now().AddDate(-2, 0, 0).UTC().Format(time.RFC3339))
 	controller := s.impersonating(t, "admin", rest.ImpersonationConfig{UserName: "system:serviceaccount:kube-system:cronjob-controller", Groups: []string{"system:masters"}})
-	if _, err := controller.resource("cronjobs", s.namespace).Patch(within(t), name, types.MergePatchType, patch, metav1.PatchOptions{}, "status"); err != nil {
+	if _, err := controller.resource("cronjobs", s.Namespace).Patch(framework.Context(), name, types.MergePatchType, patch, metav1.PatchOptions{}, "status"); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // TestWorkloadRefsOfParts follows the objects of a chart from their adoption to the deletion of their Release.
 func TestWorkloadRefsOfParts(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openChartParts(t)
 	const oldPods, heldBy = "app=mail,!" + v1alpha1.ReleaseLabel, "metadata.labels.countersign~dev/template-of"
 	running, recreate := set("spec.suspend", false), set("spec.strategy.type", "Recreate")
-	s.mustApply(t, "dev", s.worker(t, recreate))
-	s.mustApply(t, "dev", s.cronJob(t, "invoices", running))
-	s.mustApply(t, "dev", s.cronJob(t, "purge", set("spec.suspend", true)))
+	s.Apply(t, "dev", s.worker(t, recreate))
+	s.Apply(t, "dev", s.cronJob(t, "invoices", running))
+	s.Apply(t, "dev", s.cronJob(t, "purge", set("spec.suspend", true)))
 	s.awaitPods(t, oldPods, 1)
-	s.mustApply(t, "dev", s.manifest(t, "v1", partsNamed("workers", "mail"), partsNamed("cronJobs", "invoices", "purge", "late")))
+	s.Apply(t, "dev", s.manifest(t, "v1", partsNamed("workers", "mail"), partsNamed("cronJobs", "invoices", "purge", "late")))
 
 	t.Run("a missing object waits, and starts nothing when it arrives", func(t *testing.T) {
-		s.await(t, "the Release names it", func(r *v1alpha1.Release) bool {
+		s.Await(t, "the Release names it", func(r *v1alpha1.Release) bool {
 			return strings.Contains(r.Status.WaitingFor, "CronJob shop-late in spec.cronJobs[name=late].workloadRef does not exist")
 		})
 		late := s.cronJob(t, "late")
-		created, err := s.people["dev"].of(late).Create(within(t), late, metav1.CreateOptions{})
+		created, err := s.people["dev"].of(late).Create(framework.Context(), late, metav1.CreateOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +113,7 @@ func TestWorkloadRefsOfParts(t *testing.T) {
 			t.Error("the new CronJob is not suspended")
 		}
 	})
-	digest := s.awaitTested(t)
+	digest := s.AwaitTested(t)
 	t.Run("before the approval, the old Pods keep working, and a CronJob that has never run does not start", func(t *testing.T) {
 		s.awaitField(t, "deployments", "shop-mail", "spec.paused", true)
 		s.awaitField(t, "cronjobs", "shop-invoices", "spec.suspend", true)
@@ -129,18 +124,16 @@ func TestWorkloadRefsOfParts(t *testing.T) {
 	})
 	t.Run("a manifest with suspend: false has no conflict, and changes nothing", func(t *testing.T) {
 		o := s.cronJob(t, "invoices", running)
-		before, err := s.admin.of(o).Get(within(t), o.GetName(), metav1.GetOptions{})
+		before, err := s.admin.of(o).Get(framework.Context(), o.GetName(), metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		after, err := s.people["dev"].of(o).Apply(within(t), o.GetName(), o, metav1.ApplyOptions{FieldManager: "kubectl"})
+		after, err := s.people["dev"].of(o).Apply(framework.Context(), o.GetName(), o, metav1.ApplyOptions{FieldManager: "kubectl"})
 		if err != nil || after.GetGeneration() != before.GetGeneration() || after.GetAnnotations()[v1alpha1.ScheduledAnnotation] == "" {
 			t.Errorf("%v: %v became %v", err, before, after)
 		}
 	})
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
+	s.PromoteCandidate(t, digest)
 	t.Run("the parts take over, and a CronJob that its manifest suspends stays so", func(t *testing.T) {
 		s.awaitField(t, "deployments", "shop-mail-active", "status.availableReplicas", int64(1))
 		s.awaitPods(t, oldPods, 0)
@@ -150,68 +143,66 @@ func TestWorkloadRefsOfParts(t *testing.T) {
 		s.awaitPods(t, "app=invoices,"+v1alpha1.PartLabel, 1)
 		s.awaitPods(t, "app=invoices,!"+v1alpha1.PartLabel, 0)
 	})
-	s.awaitStable(t)
+	s.AwaitStable(t)
 	t.Run("the manifests size and suspend without an approval", func(t *testing.T) {
-		s.mustApply(t, "dev", s.worker(t, recreate, set("spec.replicas", int64(2))))
-		s.mustApply(t, "dev", s.cronJob(t, "invoices", set("spec.suspend", true)))
-		s.mustApply(t, "dev", s.cronJob(t, "purge"))
+		s.Apply(t, "dev", s.worker(t, recreate, set("spec.replicas", int64(2))))
+		s.Apply(t, "dev", s.cronJob(t, "invoices", set("spec.suspend", true)))
+		s.Apply(t, "dev", s.cronJob(t, "purge"))
 		s.awaitField(t, "deployments", "shop-mail-active", "spec.replicas", int64(2))
 		s.awaitField(t, "cronjobs", "shop-invoices-active", "spec.suspend", true)
 		s.awaitField(t, "cronjobs", "shop-purge-active", "spec.suspend", false)
-		if rel := s.release(t); rel.Status.Candidate != nil {
-			t.Errorf("there is a candidate: %s", standing(rel))
+		if rel := s.Release(t); rel.Status.Candidate != nil {
+			t.Errorf("there is a candidate: %s", framework.Describe(rel))
 		}
 	})
 	t.Run("sec/260 a change of only minReadySeconds or a schedule has its author", func(t *testing.T) {
-		s.mustApply(t, "alice", s.worker(t, recreate, set("spec.minReadySeconds", int64(1))))
-		s.mustApply(t, "dana", s.cronJob(t, "purge", set("spec.schedule", "0 0 2 1 *")))
-		c := s.await(t, "both are authors", func(r *v1alpha1.Release) bool {
+		s.Apply(t, "alice", s.worker(t, recreate, set("spec.minReadySeconds", int64(1))))
+		s.Apply(t, "dana", s.cronJob(t, "purge", set("spec.schedule", "0 0 2 1 *")))
+		c := s.Await(t, "both are authors", func(r *v1alpha1.Release) bool {
 			c := r.Status.Candidate
 			return c != nil && c.Digest != "" && slices.Contains(c.Authors, email("alice")) && slices.Contains(c.Authors, email("dana"))
 		}).Status.Candidate
 		if c.UnknownAuthor != nil {
 			t.Errorf("the author of %s is unknown", c.UnknownAuthor)
 		}
-		refused(t, "the vote of alice", s.vote(t, "alice", "alice", c.Digest), "cannot approve")
+		framework.ExpectDenied(t, "the vote of alice", s.TryApprove(t, "alice", c.Digest), "cannot approve")
 		s.awaitField(t, "cronjobs", "shop-purge-active", "spec.schedule", "0 0 1 1 *")
 		s.awaitPods(t, oldPods, 0)
 	})
 	t.Run("deleting the Release does not start the unapproved CronJob", func(t *testing.T) {
-		if err := s.admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
 		s.awaitField(t, "cronjobs", "shop-purge", heldBy, nil)
 		s.awaitField(t, "cronjobs", "shop-purge", "spec.suspend", true)
 	})
 }
 
 func TestMistakesInPartsAreRefused(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openChartParts(t)
 	other := s.manifest(t, "v1", drop("spec.services"), drop("spec.template"), partsNamed("cronJobs", "taken"), set("spec.paused", true))
 	other.SetName("other")
-	s.mustApply(t, "dev", other)
+	s.Apply(t, "dev", other)
 	for says, change := range map[string]func(*unstructured.Unstructured){
 		`both name Deployment shop-mail`:      all(drop("spec.template"), set("spec.workloadRef.name", "shop-mail"), partsNamed("workers", "mail")),
 		`because it belongs to Release other`: partsNamed("cronJobs", "taken"),
 	} {
 		o := s.manifest(t, "v1")
 		change(o)
-		refused(t, says, s.apply(t, "dev", o), says)
+		framework.ExpectDenied(t, says, s.TryApply(t, "dev", o), says)
 	}
 }
 
 // The webhook of Releases does not read the sources of parts, so the operator reports their mistakes.
 func TestMistakesInSourcesStallTheRelease(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openChartParts(t)
-	s.mustApply(t, "dev", s.worker(t, set("spec.template.metadata.annotations.a", strings.Repeat("x", 70<<10))))
-	s.mustApply(t, "dev", s.cronJob(t, "invoices", set("spec.jobTemplate.metadata.annotations.countersign~dev/check", "e2e")))
-	s.mustApply(t, "dev", s.manifest(t, "v1", partsNamed("workers", "mail"), partsNamed("cronJobs", "invoices")))
+	s.Apply(t, "dev", s.worker(t, set("spec.template.metadata.annotations.a", strings.Repeat("x", 70<<10))))
+	s.Apply(t, "dev", s.cronJob(t, "invoices", set("spec.jobTemplate.metadata.annotations.countersign~dev/check", "e2e")))
+	s.Apply(t, "dev", s.manifest(t, "v1", partsNamed("workers", "mail"), partsNamed("cronJobs", "invoices")))
 	stalls := func(says string) {
-		s.await(t, says, func(r *v1alpha1.Release) bool { return strings.Contains(fmt.Sprint(r.Status.Conditions), says) })
+		s.Await(t, says, func(r *v1alpha1.Release) bool { return strings.Contains(fmt.Sprint(r.Status.Conditions), says) })
 	}
 	stalls("Deployment shop-mail: spec has 70 KiB")
-	s.mustApply(t, "dev", s.worker(t))
+	s.Apply(t, "dev", s.worker(t))
 	stalls("CronJob shop-invoices: spec.jobTemplate.metadata.annotations has countersign.dev/check")
 }

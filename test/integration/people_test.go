@@ -6,41 +6,46 @@ package integration
 import (
 	"testing"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/identity/identitytest"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/rest"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestPipelineIsAProgram checks the webhook and the operator with a pipeline that has a token and the groups of a person.
 func TestPipelineIsAProgram(t *testing.T) {
+	sharedPool.join(t)
 	s := openShop(t)
-	s.people["pipeline"] = s.impersonating(t, "admin", rest.ImpersonationConfig{
+	s.addUser(t, "pipeline", s.impersonating(t, "admin", rest.ImpersonationConfig{
 		UserName: pipelineName, Groups: []string{"developers", "qa"}, Extra: map[string][]string{identity.CredentialID: {"JTI=1"}},
-	})
-	s.mustApply(t, "pipeline", s.manifest(t, "v1"))
-	digest := s.awaitTested(t)
+	}))
+	s.Apply(t, "pipeline", s.manifest(t, "v1"))
+	digest := s.AwaitTested(t)
 	t.Run("sec/239 it cannot vote", func(t *testing.T) {
-		refused(t, "the pipeline's vote", s.vote(t, "pipeline", "ci", v1alpha1.RejectPrefix+digest), "is not a person in this cluster")
+		framework.ExpectDenied(t, "the pipeline's vote", s.TryAnnotate(t, "pipeline", v1alpha1.VotePrefix+"ci", v1alpha1.RejectPrefix+digest),
+			"is not a person in this cluster")
 	})
 	t.Run("sec/239 its change needs one more approval", func(t *testing.T) {
-		s.mustVote(t, "alice", digest)
-		s.mustVote(t, "bob", digest)
-		s.await(t, "both votes count", func(r *v1alpha1.Release) bool { return len(r.Status.Votes) == 2 })
+		s.Approve(t, "alice", digest)
+		s.Approve(t, "bob", digest)
+		s.Await(t, "both votes count", func(r *v1alpha1.Release) bool { return len(r.Status.Votes) == 2 })
 		s.awaitApproved(t, v1alpha1.ReasonAwaitingApproval, "a change has an unknown author")
-		if got := s.release(t).Status.Candidate.UnknownAuthor; !got.Is(v1alpha1.CauseProgram) || got.Name != pipelineName {
+		if got := s.Release(t).Status.Candidate.UnknownAuthor; !got.Is(v1alpha1.CauseProgram) || got.Name != pipelineName {
 			t.Errorf("approvers read that it is unknown who changed %q", got)
 		}
 	})
 	t.Run("sec/239 a policy can refuse its change", func(t *testing.T) {
-		s.tampered(t, "approvalpolicies", "", s.namespace, set("spec.unknownAuthorPolicy", "Refuse"))
+		s.tampered(t, "approvalpolicies", "", s.Namespace, set("spec.unknownAuthorPolicy", "Refuse"))
 		s.awaitApproved(t, v1alpha1.ReasonAuthorsUnknown, pipelineName)
 	})
 }
 
 // TestPolicyAndGoAgreeOnPeople installs the names of people as the chart does, and votes under many names.
 func TestPolicyAndGoAgreeOnPeople(t *testing.T) {
+	policyPool.join(t)
 	s := authorsStage(t)
 	defer s.awaitPolicies(t) // until the default applies again
 	for _, flags := range [][2]string{{identity.DefaultPeople, ""}, {identitytest.PlatformPeople("eks"), ""}, {`.+@acme\.com|system:.+|.+\.gserviceaccount\.com`, `ci-.*|robot`}} {

@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/identity/identitytest"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // login is what a platform tells the API server about a user.
@@ -29,10 +30,12 @@ type login struct {
 // TestPlatformLogins votes as the users of each platform, whose extra information the test sends as
 // an impersonator. It installs the admission policies as the chart does for the platform.
 func TestPlatformLogins(t *testing.T) {
+	policyPool.join(t)
 	token := map[string][]string{identity.CredentialID: {"JTI=1"}}
 	certificate := map[string][]string{identity.CredentialID: {"X509SHA256=1"}}
 	impersonated := login{how: "kubectl --as"}
 	s := authorsStage(t)
+	defer s.awaitPolicies(t) // until the default applies again
 	for platform, users := range map[string][]login{
 		"": {
 			{"OpenID Connect", token, true}, {"OpenID Connect without jti", map[string][]string{"countersign.dev/login": {"vera"}}, true},
@@ -90,6 +93,7 @@ func TestPlatformLogins(t *testing.T) {
 // TestPlatformSelectors changes the webhook as managed clusters do, and expects that releases
 // continue.
 func TestPlatformSelectors(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
 	exclude := func(key string, operator metav1.LabelSelectorOperator, values ...any) map[string]any {
 		requirement := map[string]any{"key": key, "operator": string(operator)}
@@ -116,12 +120,10 @@ func TestPlatformSelectors(t *testing.T) {
 				}
 				set("webhooks", webhooks)(o)
 			})
-			s.mustApply(t, "dev", s.manifest(t, "for-"+platform))
-			digest := s.awaitCandidate(t)
-			s.mustVote(t, "alice", digest)
-			s.mustVote(t, "bob", digest)
-			s.awaitActive(t, digest)
-			s.await(t, "the observation ends", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseStable })
+			s.Apply(t, "dev", s.manifest(t, "for-"+platform))
+			digest := s.AwaitDigest(t)
+			s.PromoteCandidate(t, digest)
+			s.Await(t, "the observation ends", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseStable })
 			t.Logf("platform=%q webhook=changed releases=continue", platform)
 		})
 	}
@@ -160,18 +162,18 @@ plugins:
 // test also writes the status of the quota.
 func (h *helm) admitsPods(t *testing.T) {
 	status := []byte(`{"status":{"hard":{"pods":"100"},"used":{"pods":"0"}}}`)
-	if _, err := h.admin.resource("resourcequotas", systemNamespace).Patch(within(t), "countersign-critical-pods", types.MergePatchType, status, metav1.PatchOptions{}, "status"); err != nil {
+	if _, err := h.admin.resource("resourcequotas", framework.SystemNamespace).Patch(framework.Context(), "countersign-critical-pods", types.MergePatchType, status, metav1.PatchOptions{}, "status"); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{operatorAccount, webhookAccount} {
-		spec, _, _ := unstructured.NestedMap(h.get(t, "deployments", systemNamespace, name).Object, "spec", "template", "spec")
+	for _, name := range []string{framework.OperatorName, framework.WebhookName} {
+		spec, _, _ := unstructured.NestedMap(h.get(t, "deployments", framework.SystemNamespace, name).Object, "spec", "template", "spec")
 		pod := &unstructured.Unstructured{Object: fieldsOf{"apiVersion": "v1", "kind": "Pod", "metadata": fieldsOf{"name": name}, "spec": spec}}
 		create := func(namespace string) error {
-			_, err := h.admin.resource("pods", namespace).Create(within(t), pod, metav1.CreateOptions{DryRun: dryRun})
+			_, err := h.admin.resource("pods", namespace).Create(framework.Context(), pod, metav1.CreateOptions{DryRun: dryRun})
 			return err
 		}
-		eventually(t, "the API server admits a Pod of "+name, func() string { return text(create(systemNamespace)) })
-		h.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {namespace: default, name: "+name+"}")})
-		refused(t, "the same Pod in a namespace without the quota", create("default"), "insufficient quota to match these scopes")
+		framework.Eventually(t, "the API server admits a Pod of "+name, func() error { return create(framework.SystemNamespace) })
+		h.install(t, object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {namespace: default, name: "+name+"}"))
+		framework.ExpectDenied(t, "the same Pod in a namespace without the quota", create("default"), "insufficient quota to match these scopes")
 	}
 }

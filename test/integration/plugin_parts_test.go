@@ -7,8 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // partsForPlugin is a Release without Services, and the Deployment and the CronJob that it names.
@@ -39,24 +40,22 @@ spec:
 
 // TestPluginShowsParts checks that the plugin shows the parts of a revision, with only role release-approver.
 func TestPluginShowsParts(t *testing.T) {
-	together(t)
-	p := buildPlugin(t, openShop(t))
-	p.allow(t, p.namespace, "edit", email("dev"))
+	sharedPool.join(t)
+	p := newPlugin(t, openShop(t))
+	p.allow(t, p.Namespace, "edit", email("dev"))
 	apply := func(text string) {
 		for document := range strings.SplitSeq(text, "---\n") {
 			o := object(t, document)
-			o.SetNamespace(p.namespace)
-			p.mustApply(t, "dev", o)
+			o.SetNamespace(p.Namespace)
+			p.Apply(t, "dev", o)
 		}
 	}
 	apply(strings.NewReplacer("VERSION", "v1", "SCHEDULE", "0 0 1 1 *", "STEPS", "[]").Replace(partsForPlugin))
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"), "It is not tested")
-	first := p.awaitTested(t)
+	first := p.AwaitTested(t)
 	p.says(t, "alice", true, words("diff shop"), "Worker main\n       1 + ", "CronJob invoices\n       1 + ", "Nothing yet. It starts only after the approval", "Verified: these")
-	p.mustVote(t, "alice", first)
-	p.mustVote(t, "bob", first)
-	p.awaitActive(t, first)
-	p.awaitStable(t)
+	p.PromoteCandidate(t, first)
+	p.AwaitStable(t)
 	p.says(t, "alice", true, words("status shop"), "shop-main-active", "shop-invoices-active", "scheduled")
 
 	const migrate = `[{name: migrate, job: {template: {spec: {containers: [{name: app, image: "countersign.local/demoapp:v2"}]}}}}]`
@@ -75,16 +74,17 @@ func reading(configMap string, o *unstructured.Unstructured) *unstructured.Unstr
 
 // The operator keeps the digest while a newer spec has a problem. The author can restore the earlier spec after people have read the diff.
 func TestDiffShowsTheStepsOfItsDigest(t *testing.T) {
-	together(t)
-	p := buildPlugin(t, openShop(t))
+	sharedPool.join(t)
+	p := newPlugin(t, openShop(t))
 	step := func(name string) func(*unstructured.Unstructured) {
 		pod := fieldsOf{"spec": fieldsOf{"containers": []any{fieldsOf{"name": "step", "image": "registry/" + name + ":v1"}}}}
 		return set("spec.steps", []any{fieldsOf{"name": name, "job": fieldsOf{"template": pod}}})
 	}
-	p.mustApply(t, "dev", p.manifest(t, "v1", step("dangerous")))
-	digest := p.awaitTested(t)
-	p.mustApply(t, "dev", reading("missing", p.manifest(t, "v1", step("harmless"), set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "metrics"}}))))
-	p.await(t, "the operator has seen the spec", func(r *v1alpha1.Release) bool { return r.Status.ObservedGeneration == r.Generation })
+	p.Apply(t, "dev", p.manifest(t, "v1", step("dangerous")))
+	digest := p.AwaitTested(t)
+	p.Apply(t, "dev", reading("missing", p.manifest(t, "v1", step("harmless"),
+		set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "metrics"}}))))
+	p.Await(t, "the operator has seen the spec", func(r *v1alpha1.Release) bool { return r.Status.ObservedGeneration == r.Generation })
 	out := p.says(t, "alice", true, words("diff shop"), digest, "Somebody has changed the spec, so nobody can approve", "Runs the new step dangerous", "registry/dangerous:v1")
 	if status := p.says(t, "alice", true, words("status shop -o wide")); strings.Contains(out, "harmless") || strings.Contains(status, "Step harmless") {
 		t.Errorf("the plugin shows a step of the newer spec:\n%s", out)
@@ -95,24 +95,24 @@ func TestDiffShowsTheStepsOfItsDigest(t *testing.T) {
 
 // The first approval makes the old Pods the rollback target, also with a ConfigMap that only they use.
 func TestDiffShowsWhatRanBeforeAnAdoption(t *testing.T) {
-	together(t)
-	p := buildPlugin(t, openShop(t))
-	p.allow(t, p.namespace, "edit", email("dev"))
+	sharedPool.join(t)
+	p := newPlugin(t, openShop(t))
+	p.allow(t, p.Namespace, "edit", email("dev"))
 	deployment := func(like *unstructured.Unstructured) {
 		template, _, _ := unstructured.NestedMap(like.Object, "spec", "template")
-		o := object(t, strings.ReplaceAll(referencedText, "NAME", "shop, namespace: "+p.namespace))
+		o := object(t, strings.ReplaceAll(referencedText, "NAME", "shop, namespace: "+p.Namespace))
 		set("spec.template", template)(o)
-		p.mustApply(t, "dev", o)
+		p.Apply(t, "dev", o)
 	}
-	p.install(t, []*unstructured.Unstructured{
-		object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: legacy, namespace: "+p.namespace+"}\ndata: {VERSION: never-seen}"),
-		object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+p.namespace+"}\nspec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}"),
-	})
+	p.install(t,
+		object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: legacy, namespace: "+p.Namespace+"}\ndata: {VERSION: never-seen}"),
+		object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: "+p.Namespace+"}\nspec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}"),
+	)
 	deployment(reading("legacy", p.manifest(t, "v1")))
 	release := p.manifest(t, "v1")
 	all(drop("spec.template"), drop("spec.replicas"), set("spec.workloadRef", fieldsOf{"name": "shop"}))(release)
-	p.mustApply(t, "dev", release)
-	first := p.awaitTested(t)
+	p.Apply(t, "dev", release)
+	first := p.AwaitTested(t)
 	deployment(p.manifest(t, "v2"))
 	p.awaitNewDigest(t, first)
 	p.says(t, "alice", true, words("diff shop"), "(in container app): v1 → v2", "Rollback target: ConfigMap legacy\n  + data.VERSION: never-seen", "Verified: these")

@@ -12,15 +12,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/build"
-	"github.com/countersign/countersign/internal/revision"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // record is the directory for new golden files of the plugin. The files are about a namespace with
@@ -33,14 +34,9 @@ type pluginCommand struct {
 	binary, directory string
 }
 
-func buildPlugin(t *testing.T, s *shop) *pluginCommand {
+func newPlugin(t *testing.T, s *shop) *pluginCommand {
 	t.Helper()
-	p := &pluginCommand{shop: s, directory: t.TempDir()}
-	p.binary = filepath.Join(p.directory, "kubectl-countersign")
-	if err := build.Program(within(t), filepath.Dir(configDirectory), "./cmd/kubectl-countersign", p.binary); err != nil {
-		t.Fatal(err)
-	}
-	return p
+	return &pluginCommand{shop: s, binary: framework.PluginBinary(t), directory: t.TempDir()}
 }
 
 // kubeconfig writes a kubeconfig for a user.
@@ -56,7 +52,7 @@ func (p *pluginCommand) kubeconfig(t *testing.T, who string, change func(*rest.C
 		Token: config.BearerToken, TokenFile: config.BearerTokenFile,
 		ClientCertificateData: config.CertData, ClientKeyData: config.KeyData, ClientCertificate: config.CertFile, ClientKey: config.KeyFile,
 	}
-	out.Contexts[who] = &api.Context{Cluster: "local", AuthInfo: who, Namespace: p.namespace}
+	out.Contexts[who] = &api.Context{Cluster: "local", AuthInfo: who, Namespace: p.Namespace}
 	out.CurrentContext = who
 	file := filepath.Join(p.directory, who+".kubeconfig")
 	if err := clientcmd.WriteToFile(*out, file); err != nil {
@@ -73,7 +69,7 @@ func (p *pluginCommand) run(t *testing.T, who string, args ...string) (string, b
 
 func (p *pluginCommand) runWith(t *testing.T, kubeconfig string, args ...string) (string, bool) {
 	t.Helper()
-	command := exec.CommandContext(within(t), p.binary, append([]string{"--kubeconfig", kubeconfig}, args...)...)
+	command := exec.CommandContext(framework.Context(), p.binary, append([]string{"--kubeconfig", kubeconfig}, args...)...)
 	var out bytes.Buffer
 	command.Stdout, command.Stderr = &out, &out
 	err := command.Run()
@@ -100,19 +96,21 @@ func words(s string) []string { return strings.Fields(s) }
 
 // TestPlugin uses only the plugin, through the whole life of a Release.
 func TestPlugin(t *testing.T) {
-	w := whole.start(t)
+	framework.SkipIfShort(t)
+	framework.PluginBinary(t) // before the parallel tests start, because the compiler would starve their control planes
+	plane := exclusivePool.join(t)
 	namespace := "shop"
 	if *record == "" {
-		namespace = w.namespace(t)
+		namespace = plane.newNamespace(t)
 	} else {
-		w.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}")})
+		plane.install(t, object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}"))
 	}
-	s := openShopIn(t, w, namespace)
+	s := openShopIn(t, plane, namespace)
 	for _, who := range []string{"dev", "dana", "alice", "bob"} {
-		w.allow(t, namespace, "view", email(who))
+		plane.allow(t, namespace, "view", email(who))
 	}
-	w.install(t, []*unstructured.Unstructured{policyReaders(t)})
-	p := buildPlugin(t, s)
+	s.Create(t, policyReaders(t))
+	p := newPlugin(t, s)
 	t.Run("without rights", p.withoutRights)
 	first := p.firstRevision(t)
 	second := p.waiting(t)
@@ -144,21 +142,21 @@ func (p *pluginCommand) withoutRights(t *testing.T) {
 	if ok || !strings.Contains(out, "Log in again") {
 		t.Errorf("with an expired login it says\n%s", out)
 	}
-	p.people["nobody"] = p.asAccount(t, p.namespace, "default")
-	p.says(t, "nobody", false, words("status shop"), "you are not allowed to get releases in namespace "+p.namespace, "release-viewer")
+	p.addUser(t, "nobody", p.asAccount(t, p.Namespace, "default"))
+	p.says(t, "nobody", false, words("status shop"), "you are not allowed to get releases in namespace "+p.Namespace, "release-viewer")
 	p.says(t, "alice", false, words("status shop"), "Release shop not found")
 }
 
 func (p *pluginCommand) firstRevision(t *testing.T) string {
-	p.mustApply(t, "dev", p.manifest(t, "v1", set("spec.observationSeconds", int64(1))))
-	digest := p.awaitTested(t)
+	p.Apply(t, "dev", p.manifest(t, "v1", set("spec.observationSeconds", int64(1))))
+	digest := p.AwaitTested(t)
 	p.says(t, "alice", true, words("status shop"), "AwaitingApproval", "kubectl countersign approve shop")
 	p.says(t, "dev", false, words("approve shop --digest "+digest), "You changed this release, so you cannot approve it")
 	p.says(t, "alice", false, words("approve shop"), digest, "--digest DIGEST")
 	p.says(t, "alice", true, words("approve shop --digest "+digest+" -m tested"), email("alice")+" approved candidate ")
 	p.says(t, "bob", true, words("approve shop --digest "+digest), email("bob")+" approved candidate ")
-	p.awaitActive(t, digest)
-	p.awaitStable(t)
+	p.AwaitActive(t, digest)
+	p.AwaitStable(t)
 	p.says(t, "bob", true, words("status shop"), "Stable", "(active)")
 	p.says(t, "bob", true, words("history shop"), "Promote", email("alice"))
 	return digest
@@ -166,11 +164,11 @@ func (p *pluginCommand) firstRevision(t *testing.T) string {
 
 // waiting applies the second version and gives one of two approvals.
 func (p *pluginCommand) waiting(t *testing.T) string {
-	p.mustApply(t, "dev", p.manifest(t, "v2", set("spec.observationSeconds", int64(300)), set("spec.minReadySeconds", int64(1))))
-	digest := p.awaitTested(t)
+	p.Apply(t, "dev", p.manifest(t, "v2", set("spec.observationSeconds", int64(300)), set("spec.minReadySeconds", int64(1))))
+	digest := p.AwaitTested(t)
 	p.says(t, "alice", true, words("diff shop"), "image demoapp (in container app): v1 → v2", "observationSeconds (in the Release): 1 → 300", "Verified: these")
 	p.says(t, "alice", true, append(words("approve shop --digest "+digest), "-m", "CHG-481, tested on stage"), "approved")
-	p.await(t, "alice's vote is explained", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
+	p.Await(t, "alice's vote is explained", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "1/2" })
 	p.says(t, "bob", true, words("explain shop"), "security", "1 more", "members of security", "CHG-481", "You can approve this candidate")
 	p.says(t, "dev", true, words("explain shop"), "you cannot approve it", "You can reject this candidate")
 	p.scene(t, "waiting")
@@ -178,24 +176,24 @@ func (p *pluginCommand) waiting(t *testing.T) string {
 	p.says(t, "alice", true, append(words("comment shop"), "-m", "still fine"), "Added the comment to your vote")
 	p.says(t, "alice", true, words("withdraw shop"), "is withdrawn")
 	p.says(t, "alice", false, words("withdraw shop"), "has no vote")
-	p.await(t, "alice's vote is gone", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "0/2" })
+	p.Await(t, "alice's vote is gone", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "0/2" })
 	p.says(t, "alice", true, append(words("approve shop --digest "+digest), "-m", "CHG-481, tested on stage"), "approved")
 	return digest
 }
 
 func (p *pluginCommand) vetoed(t *testing.T, digest string) {
 	p.says(t, "bob", true, append(words("reject shop --digest "+digest), "-m", "the image has a known hole"), email("bob")+" rejected")
-	p.await(t, "it is vetoed", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
+	p.Await(t, "it is vetoed", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
 	p.says(t, "dev", true, words("status shop"), "Halted", email("bob")+" rejected")
 	p.scene(t, "vetoed")
 	p.says(t, "bob", true, words("withdraw shop"), "is withdrawn")
-	p.await(t, "the rejection is removed", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval })
+	p.Await(t, "the rejection is removed", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseAwaitingApproval })
 }
 
 // gateNotVerified checks the output while a policy is missing and everybody has approved.
 func (p *pluginCommand) gateNotVerified(t *testing.T, digest string) {
 	p.says(t, "dev", true, words("pause shop"), "spec.paused of Release "+shopName+" is now true")
-	p.awaitCandidate(t)
+	p.AwaitDigest(t)
 	p.says(t, "bob", true, append(words("approve shop --digest "+digest), "-m", "the base image is fixed, ours is not affected"), "approved")
 	p.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	p.says(t, "admin", true, words("doctor shop"), "passed the self-test", "of their size limit of 100 MiB")
@@ -208,13 +206,13 @@ func (p *pluginCommand) gateNotVerified(t *testing.T, digest string) {
 		p.says(t, "alice", false, words("doctor shop"), "ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing")
 		p.scene(t, "gate-broken")
 	})
-	p.awaitActive(t, digest)
+	p.AwaitActive(t, digest)
 }
 
 func (p *pluginCommand) rolledBack(t *testing.T, first, second string) {
 	p.says(t, "dev", true, words("status shop"), "Observing", "kubectl countersign rollback shop")
 	p.says(t, "dev", true, words("rollback shop"), "from v2 to v1")
-	p.await(t, "it is rolled back", func(r *v1alpha1.Release) bool {
+	p.Await(t, "it is rolled back", func(r *v1alpha1.Release) bool {
 		return r.Status.Active.Digest == first && r.Status.Switch.SettleTime != nil && r.Status.Phase == v1alpha1.PhaseHalted
 	})
 	p.says(t, "dev", true, words("status shop"), ": Rolled back", email("dev")+" requested a rollback")
@@ -231,15 +229,16 @@ func (p *pluginCommand) scene(t *testing.T, name string) {
 	}
 	var text bytes.Buffer
 	objects := []struct{ resource, namespace, name string }{
-		{"approvalpolicies", "", p.namespace}, {"releases", p.namespace, shopName},
-		{"deployments", p.namespace, shopName + "-blue"}, {"deployments", p.namespace, shopName + "-green"},
-		{"services", p.namespace, shopName}, {"services", p.namespace, shopName + "-preview"},
+		{"approvalpolicies", "", p.Namespace}, {"releases", p.Namespace, shopName},
+		{"deployments", p.Namespace, shopName + "-blue"}, {"deployments", p.Namespace, shopName + "-green"},
+		{"services", p.Namespace, shopName}, {"services", p.Namespace, shopName + "-preview"},
 	}
-	for _, digest := range p.await(t, "it exists", func(*v1alpha1.Release) bool { return true }).Status.Digests() {
-		objects = append(objects, struct{ resource, namespace, name string }{"controllerrevisions", p.namespace, revision.ObjectName(shopName, digest)})
+	for _, digest := range p.Await(t, "it exists", func(*v1alpha1.Release) bool { return true }).Status.Digests() {
+		objects = append(objects, struct{ resource, namespace, name string }{"controllerrevisions", p.Namespace,
+			revision.ObjectName(shopName, digest)})
 	}
 	for _, from := range objects {
-		o, err := p.admin.resource(from.resource, from.namespace).Get(within(t), from.name, metav1.GetOptions{})
+		o, err := p.admin.resource(from.resource, from.namespace).Get(framework.Context(), from.name, metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

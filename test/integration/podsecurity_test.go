@@ -8,10 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/internal/revision/speccheck"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/internal/revision/speccheck"
 )
 
 // restrictedPod has an exception in refusalsText, and meets the level restricted.
@@ -78,6 +79,7 @@ func securityPatches() []string {
 
 // TestPolicyAgreesWithThePodSecurityStandards compares no-unapproved-pods with the code of Kubernetes.
 func TestPolicyAgreesWithThePodSecurityStandards(t *testing.T) {
+	policyPool.join(t)
 	s := othersStage(t)
 	for _, level := range []string{"restricted", "baseline"} {
 		s.put(t, "operator", object(t, indexText("shop")+"podSecurity: "+level+"\nrefusals:"+refusalsText))

@@ -8,23 +8,22 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestPreviewReplicas checks a candidate that has one of three Pods before its approval. It is
 // checked with one Pod, scaled up, and checked again before the switch.
 func TestPreviewReplicas(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1", set("spec.replicas", int64(3)), set("spec.previewReplicas", int64(1)), tested(nil)))
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v1", set("spec.replicas", int64(3)), set("spec.previewReplicas", int64(1)), tested(nil)))
+	digest := s.AwaitTested(t)
 	s.awaitSize(t, "blue", 1)
 	first := s.check(t)
-	if c := s.release(t).Status.Candidate; c.Size != v1alpha1.PreviewSize || c.TestedReplicas != 1 {
+	if c := s.Release(t).Status.Candidate; c.Size != v1alpha1.PreviewSize || c.TestedReplicas != 1 {
 		t.Errorf("the status has %+v", c)
 	}
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
+	s.PromoteCandidate(t, digest)
 	s.awaitSize(t, "blue", 3)
 	jobs := s.jobs(t)
 	if len(jobs) != 1 {
@@ -34,14 +33,12 @@ func TestPreviewReplicas(t *testing.T) {
 	if jobs[0].GetName() == first.Job.Name || env[v1alpha1.EnvDigest] != digest || strings.Count(env[v1alpha1.EnvAddresses], ",") != 2 {
 		t.Errorf("Job %s, after Job %s, tested %v", jobs[0].GetName(), first.Job.Name, env)
 	}
-	s.awaitStable(t)
+	s.AwaitStable(t)
 	t.Run("another number of Pods does not need a new candidate", func(t *testing.T) {
-		if err := s.patch(t, "dana", map[string]any{"spec": map[string]any{"previewReplicas": 2}}); err != nil {
-			t.Fatal(err)
-		}
-		s.awaitStable(t)
-		if rel := s.release(t); rel.Status.Active.Digest != digest || rel.Status.Candidate != nil || strings.Contains(rel.Annotations[v1alpha1.AuthorsAnnotation], "dana") {
-			t.Errorf("%s; %v", standing(rel), rel.Annotations)
+		framework.Must(t, s.TryPatch(t, "dana", map[string]any{"spec": map[string]any{"previewReplicas": 2}}))
+		s.AwaitStable(t)
+		if rel := s.Release(t); rel.Status.Active.Digest != digest || rel.Status.Candidate != nil || strings.Contains(rel.Annotations[v1alpha1.AuthorsAnnotation], "dana") {
+			t.Errorf("%s; %v", framework.Describe(rel), rel.Annotations)
 		}
 	})
 }

@@ -6,6 +6,7 @@ package integration
 import (
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -13,11 +14,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // trust makes the policy trust the account bot with these actions only.
@@ -25,7 +28,8 @@ func (s *shop) trust(t *testing.T, may ...v1alpha1.ProgramAction) {
 	t.Helper()
 	patch, err := json.Marshal(fieldsOf{"spec": fieldsOf{"trustedPrograms": []v1alpha1.TrustedProgram{{User: s.people["bot"].name, May: may}}}})
 	if err == nil {
-		_, err = s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, patch, metav1.PatchOptions{})
+		_, err = s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, patch,
+			metav1.PatchOptions{})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -36,18 +40,19 @@ func (s *shop) trust(t *testing.T, may ...v1alpha1.ProgramAction) {
 func openRotatingShop(t *testing.T) *shop {
 	t.Helper()
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", "group:developers")
-	eventually(t, "the webhook records authors", func() string {
-		settings := object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: "+s.namespace+"}")
+	s.allow(t, s.Namespace, "edit", "group:developers")
+	framework.Eventually(t, "the webhook records authors", func() error {
+		settings := object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: "+s.Namespace+"}")
 		configMaps := s.people["dev"].of(settings)
-		o, err := configMaps.Create(within(t), settings, metav1.CreateOptions{})
+		o, err := configMaps.Create(framework.Context(), settings, metav1.CreateOptions{})
 		if err == nil && o.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation] != "" {
-			return ""
+			return nil
 		}
-		return fmt.Sprint("ConfigMap settings has no record: ", err, configMaps.Delete(within(t), "settings", metav1.DeleteOptions{}))
+		return fmt.Errorf("ConfigMap settings has no record (error: %q) (error: %q)", text(err),
+			text(configMaps.Delete(framework.Context(), "settings", metav1.DeleteOptions{})))
 	})
-	s.mustApply(t, "bot", object(t, "apiVersion: v1\nkind: Secret\nstringData: {token: '1', url: good}\n"+
-		"metadata: {name: password, namespace: "+s.namespace+", annotations: {cert-manager.io/certificate-name: password}}"))
+	s.Apply(t, "bot", object(t, "apiVersion: v1\nkind: Secret\nstringData: {token: '1', url: good}\n"+
+		"metadata: {name: password, namespace: "+s.Namespace+", annotations: {cert-manager.io/certificate-name: password}}"))
 	return s
 }
 
@@ -55,7 +60,7 @@ func openRotatingShop(t *testing.T) *shop {
 func (s *shop) writeKey(t *testing.T, who, key, value string) {
 	t.Helper()
 	patch := fmt.Appendf(nil, `{"stringData":{%q:%q}}`, key, value)
-	if _, err := s.people[who].resource("secrets", s.namespace).Patch(within(t), "password", types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+	if _, err := s.people[who].resource("secrets", s.Namespace).Patch(framework.Context(), "password", types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -63,7 +68,7 @@ func (s *shop) writeKey(t *testing.T, who, key, value string) {
 // awaitSecret waits until the Pods of a color have exactly this data, such as "token=1 url=good".
 func (s *shop) awaitSecret(t *testing.T, color, want string) {
 	t.Helper()
-	eventually(t, color+" has "+want, func() string {
+	framework.Eventually(t, color+" has "+want, func() error {
 		_, secret := s.environment(t, color)
 		data, _, _ := unstructured.NestedStringMap(secret.Object, "data")
 		var pairs []string
@@ -72,43 +77,41 @@ func (s *shop) awaitSecret(t *testing.T, color, want string) {
 			pairs = append(pairs, key+"="+string(value))
 		}
 		if got := strings.Join(pairs, " "); got != want {
-			return "it has " + got
+			return errors.New("it has " + got)
 		}
-		return ""
+		return nil
 	})
 }
 
 func (s *shop) awaitRisk(t *testing.T, says string) *v1alpha1.Release {
 	t.Helper()
-	return s.await(t, "a warning says "+says, func(r *v1alpha1.Release) bool {
+	return s.Await(t, "a warning says "+says, func(r *v1alpha1.Release) bool {
 		return strings.Contains(strings.Join(r.Status.Warnings, "\n"), says)
 	})
 }
 
 func (s *shop) promoteUntilStable(t *testing.T, release *unstructured.Unstructured) string {
 	t.Helper()
-	s.mustApply(t, "dev", release)
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
+	s.Apply(t, "dev", release)
+	digest := s.AwaitTested(t)
+	s.PromoteCandidate(t, digest)
+	s.AwaitStable(t)
 	return digest
 }
 
 // The platform team notices the program when its first renewal waits for approval.
 func TestTrustAppliesToAWaitingCandidate(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRotatingShop(t)
 	s.addThirdApprover(t)
-	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
-	s.voteConfigured(t, s.awaitTested(t))
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.configuredManifest(t, "v1"))
+	s.voteConfigured(t, s.AwaitTested(t))
+	s.AwaitStable(t)
 	s.writeKey(t, "bot", "token", "2")
-	s.awaitTested(t)
+	s.AwaitTested(t)
 
 	s.trust(t, v1alpha1.RotateSecrets)
-	s.await(t, "the Secret of the candidate rotates", func(r *v1alpha1.Release) bool {
+	s.Await(t, "the Secret of the candidate rotates", func(r *v1alpha1.Release) bool {
 		rotates := func(c v1alpha1.ConfigCopy) bool { return c.Name == "password" && c.Rotates }
 		return r.Status.Candidate != nil && slices.ContainsFunc(r.Status.Candidate.Config, rotates)
 	})
@@ -116,35 +119,35 @@ func TestTrustAppliesToAWaitingCandidate(t *testing.T) {
 
 // TestRotatingSecret follows a Secret that a trusted program rotates through votes, a rollback and its undoing.
 func TestRotatingSecret(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRotatingShop(t)
-	p := buildPlugin(t, s)
+	p := newPlugin(t, s)
 	s.trust(t, v1alpha1.RotateSecrets)
 	first := s.promoteUntilStable(t, s.configuredManifest(t, "v1"))
 
-	s.mustApply(t, "dev", s.configuredManifest(t, "v2"))
-	second := s.awaitTested(t)
+	s.Apply(t, "dev", s.configuredManifest(t, "v2"))
+	second := s.AwaitTested(t)
 	p.says(t, "alice", true, words("diff shop"), "Secret password rotates", "controls its values")
-	s.mustVote(t, "alice", second)
+	s.Approve(t, "alice", second)
 	s.writeKey(t, "bot", "token", "2")
 	s.awaitSecret(t, "blue", "token=2 url=good")
-	s.mustVote(t, "bob", second) // the first vote still counts, and no third one is needed
-	s.awaitActive(t, second)
-	s.awaitStable(t)
+	s.Approve(t, "bob", second) // the first vote still counts, and no third one is needed
+	s.AwaitActive(t, second)
+	s.AwaitStable(t)
 
 	s.writeKey(t, "bot", "token", "3")
 	s.awaitSecret(t, "green", "token=3 url=good")
-	if st := s.release(t).Status; st.Candidate != nil || st.Previous == nil || st.Previous.Digest != first || len(st.OutdatedSecrets) > 0 {
+	if st := s.Release(t).Status; st.Candidate != nil || st.Previous == nil || st.Previous.Digest != first || len(st.OutdatedSecrets) > 0 {
 		t.Fatalf("after a rotation, the candidate is %+v and the rollback target is %+v", st.Candidate, st.Previous)
 	}
 	p.says(t, "dev", true, words("rollback shop"))
-	s.awaitActive(t, first)
+	s.AwaitActive(t, first)
 	s.awaitSecret(t, "blue", "token=3 url=good")
 	s.writeKey(t, "bot", "token", "4")
 	s.awaitSecret(t, "blue", "token=4 url=good")
 	p.says(t, "bob", true, words("reinstate shop"))
-	s.awaitActive(t, second)
-	s.awaitStable(t)
+	s.AwaitActive(t, second)
+	s.AwaitStable(t)
 
 	t.Run("sec/291 a rotation carries no change of a person along", func(t *testing.T) {
 		s.writeKey(t, "dev", "url", "new")
@@ -156,12 +159,14 @@ func TestRotatingSecret(t *testing.T) {
 		}
 		third := s.awaitNewDigest(t, second)
 		p.says(t, "alice", true, words("diff shop"), "Secret password\n", "+ extra: (new value)", "~ url: (old value) -> (new value)")
-		if st := s.release(t).Status; !slices.Contains(st.Candidate.Authors, email("dev")) || st.Approvals != "0/3" {
+		if st := s.Release(t).Status; !slices.Contains(st.Candidate.Authors, email("dev")) || st.Approvals != "0/3" {
 			t.Errorf("the authors are %v, with %s approvals; want dev, and one more approval for the program's new key", st.Candidate.Authors, st.Approvals)
 		}
 		s.addThirdApprover(t)
 		s.voteConfigured(t, third)
-		s.await(t, "nothing is outdated", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil && len(r.Status.OutdatedSecrets) == 0 })
+		s.Await(t, "nothing is outdated", func(r *v1alpha1.Release) bool {
+			return r.Status.Candidate == nil && len(r.Status.OutdatedSecrets) == 0
+		})
 		s.writeKey(t, "bot", "token", "6")
 		s.awaitSecret(t, "blue", "extra=1 token=6 url=new")
 		s.awaitSecret(t, "green", "token=6 url=good") // the rollback target has a copy of its own
@@ -170,27 +175,27 @@ func TestRotatingSecret(t *testing.T) {
 
 // TestOnlyApprovedSecretsRotate checks that neither a program's marks nor the policy's trust is enough alone.
 func TestOnlyApprovedSecretsRotate(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRotatingShop(t)
 	s.addThirdApprover(t)
-	s.mustApply(t, "dev", s.configuredManifest(t, "v1"))
-	first := s.awaitTested(t)
+	s.Apply(t, "dev", s.configuredManifest(t, "v1"))
+	first := s.AwaitTested(t)
 	s.awaitRisk(t, "spec.trustedPrograms")
 	s.voteConfigured(t, first)
-	s.awaitActive(t, first)
-	s.awaitStable(t)
+	s.AwaitActive(t, first)
+	s.AwaitStable(t)
 	t.Run("sec/292 a trusted program writes a Secret with fixed values", func(t *testing.T) {
 		s.trust(t, v1alpha1.RotateSecrets)
 		if rel := s.awaitRisk(t, "next revision"); rel.Status.Candidate != nil {
-			t.Errorf("the policy alone makes a candidate: %s", standing(rel))
+			t.Errorf("the policy alone makes a candidate: %s", framework.Describe(rel))
 		}
 		s.writeKey(t, "bot", "token", "2")
 		second := s.awaitNewDigest(t, first)
 		s.awaitRisk(t, "outdated values of Secret password (token)")
 		s.awaitSecret(t, "blue", "token=1 url=good")
-		s.mustVote(t, "alice", second)
-		s.mustVote(t, "bob", second)
-		s.await(t, "it needs one more approver", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "2/3" })
+		s.Approve(t, "alice", second)
+		s.Approve(t, "bob", second)
+		s.Await(t, "it needs one more approver", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "2/3" })
 		s.writeKey(t, "bot", "token", "3")
 		s.awaitSecret(t, "green", "token=3 url=good")
 	})
@@ -198,13 +203,13 @@ func TestOnlyApprovedSecretsRotate(t *testing.T) {
 
 // TestRotationWithoutWebhook checks that a write without a record waits for approvals, also after the next rotation.
 func TestRotationWithoutWebhook(t *testing.T) {
+	exclusivePool.join(t)
 	s := openRotatingShop(t)
 	s.trust(t, v1alpha1.RotateSecrets)
 	s.promoteUntilStable(t, s.configuredManifest(t, "v1"))
-	s.operator.webhook.stop()
+	s.stopProcesses(t, s.Webhook)
 	func() {
-		defer s.operator.webhook.awaitReady(t)
-		defer s.operator.webhook.start(t)
+		defer startProcesses(t, s.Webhook)
 		s.writeKey(t, "dev", "url", "evil")
 		s.writeKey(t, "bot", "token", "2")
 		s.awaitRisk(t, "outdated values of Secret password (token, url)")
@@ -213,7 +218,9 @@ func TestRotationWithoutWebhook(t *testing.T) {
 	s.writeKey(t, "bot", "token", "3")
 	s.awaitSecret(t, "blue", "token=3 url=good")
 	s.writeKey(t, "dev", "url", "good")
-	s.await(t, "the candidate is gone", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil && len(r.Status.OutdatedSecrets) == 0 })
+	s.Await(t, "the candidate is gone", func(r *v1alpha1.Release) bool {
+		return r.Status.Candidate == nil && len(r.Status.OutdatedSecrets) == 0
+	})
 }
 
 // These are the patches of Reloader's two strategies.
@@ -224,7 +231,8 @@ const (
 
 func (s *shop) patchDeployment(t *testing.T, who, name, patch string) error {
 	t.Helper()
-	_, err := s.people[who].resource("deployments", s.namespace).Patch(within(t), name, types.StrategicMergePatchType, []byte(patch), metav1.PatchOptions{})
+	_, err := s.people[who].resource("deployments", s.Namespace).Patch(framework.Context(), name, types.StrategicMergePatchType,
+		[]byte(patch), metav1.PatchOptions{})
 	return err
 }
 
@@ -245,12 +253,12 @@ func (s *shop) restartsBy(t *testing.T, who, name, patch string, colors ...strin
 		t.Fatal(err)
 	}
 	for _, color := range colors {
-		eventually(t, "only restarted Pods remain in "+color, func() string {
+		framework.Eventually(t, "only restarted Pods remain in "+color, func() error {
 			now := s.pods(t, color)
 			if len(now) != len(pods[color]) || slices.ContainsFunc(now, func(pod string) bool { return slices.Contains(pods[color], pod) }) {
-				return "the Pods are " + strings.Join(now, ", ")
+				return errors.New("the Pods are " + strings.Join(now, ", "))
 			}
-			return ""
+			return nil
 		})
 		if now := approved(color); !reflect.DeepEqual(templates[color], now) {
 			t.Errorf("the template of %s was %v and is %v", color, templates[color], now)
@@ -260,7 +268,7 @@ func (s *shop) restartsBy(t *testing.T, who, name, patch string, colors ...strin
 
 func (s *shop) awaitRestart(t *testing.T, number int64, who string) *v1alpha1.Release {
 	t.Helper()
-	return s.await(t, fmt.Sprintf("restart %d by %s is complete", number, who), func(r *v1alpha1.Release) bool {
+	return s.Await(t, fmt.Sprintf("restart %d by %s is complete", number, who), func(r *v1alpha1.Release) bool {
 		restart := r.Status.Active.Restart
 		return restart.LastNumber() == number && restart.AskedBy == who && restart.CompletionTime != nil
 	})
@@ -268,10 +276,10 @@ func (s *shop) awaitRestart(t *testing.T, number int64, who string) *v1alpha1.Re
 
 // TestReloaderAndVPA sends the patches of both programs, before and after the policy names them.
 func TestReloaderAndVPA(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	bot := s.people["bot"].name
-	s.allow(t, s.namespace, "cluster-admin", bot, "group:developers")
+	s.allow(t, s.Namespace, "cluster-admin", bot, "group:developers")
 	first := s.manifest(t, "v1")
 	containers, _, _ := unstructured.NestedSlice(first.Object, "spec", "template", "spec", "containers")
 	containers[0].(map[string]any)["resources"] = fieldsOf{"requests": fieldsOf{"cpu": "1m"}}
@@ -280,67 +288,70 @@ func TestReloaderAndVPA(t *testing.T) {
 	pod := s.pods(t, "blue")[0]
 	// A real kubelet reports the resources of a container. Without them, the API server refuses each resize.
 	kubelet := s.impersonating(t, "admin", rest.ImpersonationConfig{UserName: "kubelet", Groups: []string{"system:nodes", "system:masters"}})
-	if _, err := kubelet.resource("pods", s.namespace).Patch(within(t), pod, types.JSONPatchType,
+	if _, err := kubelet.resource("pods", s.Namespace).Patch(framework.Context(), pod, types.JSONPatchType,
 		[]byte(`[{"op":"add","path":"/status/containerStatuses/0/resources","value":{}}]`), metav1.PatchOptions{}, "status"); err != nil {
 		t.Fatal(err)
 	}
 	resize := func(who string) error {
-		_, err := s.people[who].resource("pods", s.namespace).Patch(within(t), pod, types.StrategicMergePatchType,
+		_, err := s.people[who].resource("pods", s.Namespace).Patch(framework.Context(), pod, types.StrategicMergePatchType,
 			[]byte(`{"spec":{"containers":[{"name":"app","resources":{"requests":{"cpu":"10m"}}}]}}`), metav1.PatchOptions{DryRun: dryRun}, "resize")
 		return err
 	}
-	refused(t, "a restart by a program with every right", s.patchDeployment(t, "bot", "shop-blue", reloadByVariable), "belongs to Release shop")
-	refused(t, "a resize by a program with every right", resize("bot"), "cannot resize")
+	framework.ExpectDenied(t, "a restart by a program with every right", s.patchDeployment(t, "bot", "shop-blue", reloadByVariable),
+		"belongs to Release shop")
+	framework.ExpectDenied(t, "a resize by a program with every right", resize("bot"), "cannot resize")
 	s.trust(t, v1alpha1.RestartPods, v1alpha1.ResizePods)
-	eventually(t, "the VPA can resize", func() string {
+	framework.Eventually(t, "the VPA can resize", func() error {
 		if err := resize("bot"); err != nil {
-			return err.Error()
+			return err
 		}
-		return ""
+		return nil
 	})
-	refused(t, "a resize by a person", resize("dev"), "cannot resize")
-	refused(t, "a restart by a person", s.patchDeployment(t, "dev", "shop-blue", reloadByVariable), "belongs to Release shop")
+	framework.ExpectDenied(t, "a resize by a person", resize("dev"), "cannot resize")
+	framework.ExpectDenied(t, "a restart by a person", s.patchDeployment(t, "dev", "shop-blue", reloadByVariable), "belongs to Release shop")
 	t.Run("sec/293 a restart changes nothing else", func(t *testing.T) {
-		refused(t, "a restart with another image", s.patchDeployment(t, "bot", "shop-blue", strings.Replace(reloadByVariable, `"env"`, `"image":"evil","env"`, 1)), "belongs to Release shop")
+		framework.ExpectDenied(t, "a restart with another image",
+			s.patchDeployment(t, "bot", "shop-blue", strings.Replace(reloadByVariable, `"env"`, `"image":"evil","env"`,
+				1)), "belongs to Release shop")
 		forged := fmt.Sprintf(`{"metadata":{"annotations":{%q:"%s 1796000000000000 x"}}}`, v1alpha1.RestartRequestAnnotation, bot)
-		refused(t, "a request in the program's name", s.patchDeployment(t, "dev", "shop-blue", forged), "another user")
+		framework.ExpectDenied(t, "a request in the program's name", s.patchDeployment(t, "dev", "shop-blue", forged), "another user")
 		s.restartsBy(t, "bot", "shop-blue", reloadByVariable, "blue")
 		s.awaitRestart(t, 1, bot)
 	})
 
-	s.mustApply(t, "dev", s.manifest(t, "v2"))
-	second := s.awaitTested(t)
-	s.mustVote(t, "alice", second)
+	s.Apply(t, "dev", s.manifest(t, "v2"))
+	second := s.AwaitTested(t)
+	s.Approve(t, "alice", second)
 	s.restartsBy(t, "bot", "shop-green", reloadByAnnotation, "green")
-	s.mustVote(t, "bob", second)
-	s.awaitActive(t, second)
-	s.awaitStable(t)
+	s.Approve(t, "bob", second)
+	s.AwaitActive(t, second)
+	s.AwaitStable(t)
 	s.restartsBy(t, "bot", "shop-blue", reloadByAnnotation, "blue")
-	if st := s.release(t).Status; st.Previous == nil || st.Active.Restart != nil {
+	if st := s.Release(t).Status; st.Previous == nil || st.Active.Restart != nil {
 		t.Errorf("the rollback target is %+v, and the active Pods have the restart %+v", st.Previous, st.Active.Restart)
 	}
 }
 
 // TestRestartOfAReferencedDeployment checks that a restart of the Deployment in spec.workloadRef makes no candidate.
 func TestRestartOfAReferencedDeployment(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", "group:developers")
+	s.allow(t, s.Namespace, "edit", "group:developers")
 	s.addThirdApprover(t) // the Deployment may be older than the record of authors
 	s.trust(t, v1alpha1.RestartPods)
 	release := s.manifest(t, "v1")
 	template, _, _ := unstructured.NestedMap(release.Object, "spec", "template")
-	deployment := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: shop, namespace: "+s.namespace+"}\nspec: {selector: {matchLabels: {app: shop}}}")
+	deployment := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: shop, namespace: "+s.Namespace+"}\nspec: {selector: {matchLabels: {app: shop}}}")
 	set("spec.template", template)(deployment)
 	all(drop("spec.template"), set("spec.workloadRef", fieldsOf{"name": "shop"}))(release)
-	s.mustApply(t, "dev", deployment)
-	s.mustApply(t, "dev", release)
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", deployment)
+	s.Apply(t, "dev", release)
+	digest := s.AwaitTested(t)
 	s.pause(t, true) // so that a third vote is not too late
 	s.voteConfigured(t, digest)
 	s.pause(t, false)
-	color := string(s.awaitActive(t, digest).Status.Active.Color)
-	s.awaitStable(t)
+	color := string(s.AwaitActive(t, digest).Status.Active.Color)
+	s.AwaitStable(t)
 	for i, r := range []struct{ who, user, patch string }{
 		{"bot", s.people["bot"].name, reloadByVariable},
 		{"bot", s.people["bot"].name, reloadByAnnotation},
@@ -348,17 +359,17 @@ func TestRestartOfAReferencedDeployment(t *testing.T) {
 	} {
 		s.restartsBy(t, r.who, "shop", r.patch, color)
 		if rel := s.awaitRestart(t, int64(i+1), r.user); rel.Status.Candidate != nil {
-			t.Fatalf("a restart makes a candidate: %s", standing(rel))
+			t.Fatalf("a restart makes a candidate: %s", framework.Describe(rel))
 		}
 	}
 	s.trust(t, v1alpha1.RotateSecrets)
-	eventually(t, "the patch of another program makes a candidate", func() string {
+	framework.Eventually(t, "the patch of another program makes a candidate", func() error {
 		if err := s.patchDeployment(t, "bot", "shop", reloadByVariable); err != nil {
-			return err.Error()
+			return err
 		}
-		if rel := s.release(t); rel.Status.Candidate == nil {
-			return standing(rel)
+		if rel := s.Release(t); rel.Status.Candidate == nil {
+			return errors.New(framework.Describe(rel))
 		}
-		return ""
+		return nil
 	})
 }

@@ -3,7 +3,9 @@
 
 package integration
 
-import "k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+import (
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
 
 // recordRules are rules about the list of authors.
 func recordRules() []rule {

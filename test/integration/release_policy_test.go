@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 const (
@@ -72,6 +74,7 @@ func authorsRules() []rule {
 }
 
 func TestAuthorsPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := authorsStage(t)
 	for _, r := range authorsRules() {
 		s.run(t, r)
@@ -87,7 +90,7 @@ func statusStage(t *testing.T) *stage {
 	s.put(t, "operator", object(t, indexText("shop", "shop", "shop-preview")))
 	s.actors["namespace-controller"] = s.account(t, "system:serviceaccount:kube-system:namespace-controller")
 	stored := object(t, auditRecordText("existing"))
-	if _, err := s.actors["operator"].of(stored).Create(within(t), stored, metav1.CreateOptions{}); err != nil {
+	if _, err := s.actors["operator"].of(stored).Create(framework.Context(), stored, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -143,6 +146,7 @@ func statusRules() []rule {
 }
 
 func TestStatusPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := statusStage(t)
 	for _, r := range statusRules() {
 		s.run(t, r)
@@ -171,10 +175,10 @@ const finalizer = "countersign.dev/release"
 // ApprovalPolicy lasting. The author, the bot and the approver can change but not delete them.
 func deletionStage(t *testing.T) *stage {
 	s := newStage(t)
-	bot := "system:serviceaccount:" + s.namespace + ":syncer"
+	bot := "system:serviceaccount:" + s.Namespace + ":syncer"
 	s.actors["author"] = s.impersonating(t, "admin", withToken(email("author")))
 	s.actors["bot"] = s.impersonating(t, "admin", withToken(bot))
-	s.allow(t, s.namespace, "release-author", email("author"), bot)
+	s.allow(t, s.Namespace, "release-author", email("author"), bot)
 	s.install(t, documents(t, []byte(`
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -187,14 +191,14 @@ metadata: {name: policy-editor}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: policy-editor}
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: `+email("author")+`}]
 ---
-`+policyNamed("lasting"))))
+`+policyNamed("lasting")))...)
 	for _, name := range []string{"shop", "leaving"} {
 		o := object(t, releaseText(name))
 		stamp(email("dev"))(o)
 		o.SetFinalizers([]string{finalizer})
 		s.put(t, "dev", o)
 	}
-	if err := deleteForGood(t, s.actors["dev"].resource("releases", s.namespace), "leaving"); err != nil {
+	if err := deleteForGood(t, s.actors["dev"].resource("releases", s.Namespace), "leaving"); err != nil {
 		t.Fatalf("dev cannot delete a Release: %v", err)
 	}
 	return s
@@ -267,6 +271,7 @@ func deletionRules() []rule {
 }
 
 func TestDeletionPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := deletionStage(t)
 	for _, r := range deletionRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })

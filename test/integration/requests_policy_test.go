@@ -83,6 +83,7 @@ func requestsStage(t *testing.T) *stage {
 }
 
 func TestRequestsPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := requestsStage(t)
 	for _, r := range requestsRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })

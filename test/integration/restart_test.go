@@ -4,57 +4,59 @@
 package integration
 
 import (
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestRestart checks that the active Pods restart on request, and for no other reason.
 func TestRestart(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	digest := s.promote(t, "v1").Status.Active.Digest
-	s.awaitStable(t)
+	digest := s.Promote(t, "v1").Status.Active.Digest
+	s.AwaitStable(t)
 	before, template := s.pods(t, "blue"), s.templateOf(t, "blue")
-	refused(t, "a restart with a word as its number", s.annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/now"), "kubectl countersign restart shop -n "+s.namespace)
-	refused(t, "an annotation in spec.template",
-		s.apply(t, "dev", s.manifest(t, "v1", restarts(v1alpha1.RestartsAnnotation, "1"))), "remove it")
-	if err := s.annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/1796000000"); err != nil {
-		t.Fatal(err)
-	}
-	rel := s.await(t, "the Pods have restarted", func(r *v1alpha1.Release) bool {
+	framework.ExpectDenied(t, "a restart with a word as its number", s.TryAnnotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/now"),
+		"kubectl countersign restart shop -n "+s.Namespace)
+	framework.ExpectDenied(t, "an annotation in spec.template",
+		s.TryApply(t, "dev", s.manifest(t, "v1", restarts(v1alpha1.RestartsAnnotation, "1"))), "remove it")
+	s.Annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/1796000000")
+	rel := s.Await(t, "the Pods have restarted", func(r *v1alpha1.Release) bool {
 		return r.Status.Active.Restart != nil && r.Status.Active.Restart.CompletionTime != nil
 	})
 	if by := rel.Status.Active.Restart.AskedBy; by != email("dev") {
 		t.Errorf("the restart was requested by %q, want %s", by, email("dev"))
 	}
 	if rel.Status.Phase != v1alpha1.PhaseStable || rel.Status.Active.Digest != digest || rel.Status.Candidate != nil || rel.Status.Epoch != 1 {
-		t.Errorf("%s, epoch %d; want the same revision, and no switch", standing(rel), rel.Status.Epoch)
+		t.Errorf("%s, epoch %d; want the same revision, and no switch", framework.Describe(rel), rel.Status.Epoch)
 	}
-	eventually(t, "only restarted Pods remain", func() string {
+	framework.Eventually(t, "only restarted Pods remain", func() error {
 		after := s.pods(t, "blue")
 		if len(after) != len(before) || slices.ContainsFunc(after, func(name string) bool { return slices.Contains(before, name) }) {
-			return "the Pods are " + strings.Join(after, ", ")
+			return errors.New("the Pods are " + strings.Join(after, ", "))
 		}
-		return ""
+		return nil
 	})
 	after := s.templateOf(t, "blue")
 	unstructured.RemoveNestedField(after, "metadata", "annotations", v1alpha1.RestartsAnnotation)
 	if !reflect.DeepEqual(template, after) {
 		t.Errorf("the template was %v and is %v", template, after)
 	}
-	refused(t, "a smaller number", s.annotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/5"), "larger than the last one")
+	framework.ExpectDenied(t, "a smaller number", s.TryAnnotate(t, "dev", v1alpha1.RestartAnnotation, digest+"/5"), "larger than the last one")
 }
 
 // templateOf returns the Pod template of a color's Deployment.
 func (s *shop) templateOf(t *testing.T, color string) map[string]any {
 	t.Helper()
-	d, err := s.admin.resource("deployments", s.namespace).Get(within(t), shopName+"-"+color, metav1.GetOptions{})
+	d, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), shopName+"-"+color, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

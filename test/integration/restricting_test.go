@@ -8,17 +8,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // changePolicy applies a merge patch to the spec of the shop's policy.
 func (s *shop) changePolicy(t *testing.T, spec string) {
 	t.Helper()
-	if _, err := s.admin.resource("approvalpolicies", "").Patch(within(t), s.namespace, types.MergePatchType, []byte(`{"spec": `+spec+`}`), metav1.PatchOptions{}); err != nil {
+	if _, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, []byte(`{"spec": `+spec+`}`), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -26,54 +28,55 @@ func (s *shop) changePolicy(t *testing.T, spec string) {
 // awaitValid waits until the condition Valid of the shop's policy is about its current spec.
 func (s *shop) awaitValid(t *testing.T, status, message string) {
 	t.Helper()
-	eventually(t, "the condition Valid is "+status, func() string {
-		p, err := s.admin.resource("approvalpolicies", "").Get(within(t), s.namespace, metav1.GetOptions{})
+	framework.Eventually(t, "the condition Valid is "+status, func() error {
+		p, err := s.admin.resource("approvalpolicies", "").Get(framework.Context(), s.Namespace, metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		// Helm and Flux would wait for a status.observedGeneration, and for conditions such as Ready.
 		fields, _, _ := unstructured.NestedMap(p.Object, "status")
 		conditions, _ := fields["conditions"].([]any)
 		if len(fields) != 1 || len(conditions) != 1 {
-			return fmt.Sprint("the status is ", fields)
+			return fmt.Errorf("the status is %v", fields)
 		}
 		c := conditions[0].(map[string]any)
 		if c["type"] != v1alpha1.ConditionValid || c["status"] != status || c["observedGeneration"] != p.GetGeneration() || !strings.Contains(c["message"].(string), message) {
-			return fmt.Sprint("the condition is ", c)
+			return fmt.Errorf("the condition is %v", c)
 		}
-		return ""
+		return nil
 	})
 }
 
 func TestPolicyWithOnlyRequirements(t *testing.T) {
+	sharedPool.join(t)
 	s := openShop(t)
 	s.changePolicy(t, `{"rules": null, "requirements": {"minObservationSeconds": 1}}`)
 	s.awaitValid(t, "True", "")
-	s.mustApply(t, "dev", s.manifest(t, "v1", set("spec.observationSeconds", int64(1))))
-	s.await(t, "the tested candidate waits for a policy with rules", func(r *v1alpha1.Release) bool {
+	s.Apply(t, "dev", s.manifest(t, "v1", set("spec.observationSeconds", int64(1))))
+	s.Await(t, "the tested candidate waits for a policy with rules", func(r *v1alpha1.Release) bool {
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionApproved)
 		return c != nil && c.Reason == v1alpha1.ReasonNoPolicy && r.Status.Candidate != nil && r.Status.Candidate.TestTime != nil
 	})
 	s.neverMoves(t, "none")
 
-	digest := s.release(t).Status.Candidate.Digest
+	digest := s.Release(t).Status.Candidate.Digest
 	s.changePolicy(t, `{"rules": [{"name": "qa", "requiredApprovals": 2, "users": ["`+email("alice")+`"]}]}`)
 	s.awaitValid(t, "False", "nobody else can approve")
-	eventually(t, "alice can vote", func() string { return strings.TrimSuffix(fmt.Sprint(s.vote(t, "alice", "alice", digest)), "<nil>") })
+	framework.Eventually(t, "alice can vote", func() error { return s.TryApprove(t, "alice", digest) })
 	s.changePolicy(t, `{"rules": [{"name": "qa", "requiredApprovals": 1, "users": ["`+email("alice")+`"]}]}`)
 	s.awaitValid(t, "True", "")
-	s.awaitActive(t, digest)
+	s.AwaitActive(t, digest)
 	if kept := s.awaitRecord(t, digest).Switch.Evidence.PolicyContents; len(kept) != 1 || kept[0].Rules[0].RequiredApprovals != 1 || kept[0].MinObservationSeconds != 1 {
 		t.Errorf("the record has the policies %+v, want the one at the switch", kept)
 	}
 
-	records, err := s.admin.resource("auditrecords", "").List(within(t), metav1.ListOptions{})
+	records, err := s.admin.resource("auditrecords", "").List(framework.Context(), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	states := map[string]bool{}
 	for _, r := range records.Items {
-		if notes := r.GetAnnotations(); notes["countersign.dev/subject"] == "Policy/"+s.namespace {
+		if notes := r.GetAnnotations(); notes["countersign.dev/subject"] == "Policy/"+s.Namespace {
 			if states[notes["countersign.dev/state"]] {
 				t.Errorf("record %s repeats a spec of the policy", r.GetName())
 			}

@@ -4,45 +4,47 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // trustPipeline gives the bot the roles that a GitOps tool needs.
 func (s *shop) trustPipeline(t *testing.T) {
 	t.Helper()
-	s.allow(t, s.namespace, "release-owner", s.people["bot"].name)
-	eventually(t, "the pipeline may delete Releases", func() string {
-		return text(s.people["bot"].resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{DryRun: dryRun}))
+	s.allow(t, s.Namespace, "release-owner", s.people["bot"].name)
+	framework.Eventually(t, "the pipeline may delete Releases", func() error {
+		return s.people["bot"].resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{DryRun: dryRun})
 	})
 }
 
 // remove deletes an object, and waits until it is gone.
 func (s *shop) remove(t *testing.T, who, resource, name string) {
 	t.Helper()
-	if err := s.people[who].resource(resource, s.namespace).Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, s.people[who].resource(resource, s.Namespace).Delete(framework.Context(), name, metav1.DeleteOptions{}))
 	s.awaitGone(t, resource, name)
 }
 
 func (s *shop) awaitGone(t *testing.T, resource, name string) {
 	t.Helper()
-	eventually(t, resource+"/"+name+" is gone", func() string {
-		if _, err := s.admin.resource(resource, s.namespace).Get(within(t), name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
-			return "it still exists " + text(err)
+	framework.Eventually(t, resource+"/"+name+" is gone", func() error {
+		if _, err := s.admin.resource(resource, s.Namespace).Get(framework.Context(), name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+			return errors.New("it still exists " + text(err))
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -55,11 +57,11 @@ func (s *shop) serviceWith(t *testing.T, app string, changes ...func(*unstructur
 
 func (s *shop) awaitSelector(t *testing.T, want map[string]string) {
 	t.Helper()
-	eventually(t, fmt.Sprint("Service shop selects ", want), func() string {
+	framework.Eventually(t, fmt.Sprint("Service shop selects ", want), func() error {
 		if got := s.readService(t).Spec.Selector; !maps.Equal(got, want) {
-			return fmt.Sprint(got)
+			return fmt.Errorf("got %v", got)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -69,34 +71,44 @@ func routedTo(color string) map[string]string {
 }
 
 func TestCandidateLeavesNoReplicaSet(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
-	s.mustApply(t, "dev", s.manifest(t, "v5"))
-	s.awaitTested(t)
-	s.promote(t, "v2")
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v5"))
+	s.AwaitTested(t)
+	s.Promote(t, "v2")
 	t.Run("sec/821 only promoted revisions have one", func(t *testing.T) {
-		eventually(t, "each color has one ReplicaSet", func() string {
+		framework.Eventually(t, "each color has one ReplicaSet", func() error {
 			if sets := s.list(t, "replicasets"); len(sets) != 2 {
-				return fmt.Sprint("there are ", len(sets))
+				return fmt.Errorf("there are %v", len(sets))
 			}
-			return ""
+			return nil
 		})
 	})
 }
 
+// withSidecarOnPort9090 adds a readiness probe for that port, so that the operator does not connect to a simulated Pod to test it.
+func withSidecarOnPort9090(spec *v1alpha1.ReleaseSpec) {
+	sidecar := spec.Template.Spec.Containers[0].DeepCopy()
+	sidecar.Name = "sidecar"
+	sidecar.Ports = nil
+	sidecar.ReadinessProbe.TCPSocket.Port = intstr.FromInt32(9090)
+	spec.Template.Spec.Containers = append(spec.Template.Spec.Containers, *sidecar)
+}
+
 // TestServiceIsReplaced follows a pipeline that may delete the Service, and wants its name for another Pod.
 func TestServiceIsReplaced(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
+	s.Defaults = append(s.Defaults, withSidecarOnPort9090)
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
 	s.trustPipeline(t)
 	replace := func(t *testing.T, o *unstructured.Unstructured) {
 		t.Helper()
 		s.remove(t, "bot", "services", shopName)
-		created, err := s.people["bot"].of(o).Apply(within(t), shopName, o, metav1.ApplyOptions{FieldManager: "kubectl"})
+		created, err := s.people["bot"].of(o).Apply(framework.Context(), shopName, o, metav1.ApplyOptions{FieldManager: "kubectl"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,34 +130,35 @@ func TestServiceIsReplaced(t *testing.T) {
 		s.awaitSelector(t, unrouted)
 		other := s.serviceInGit(t)
 		other.SetName("other")
-		s.mustApply(t, "bot", other)
-		s.mustApply(t, "bot", s.manifest(t, "v1", set("spec.services", []any{fieldsOf{"name": "other"}})))
-		s.awaitTested(t)
+		s.Apply(t, "bot", other)
+		s.Apply(t, "bot", s.manifest(t, "v1", set("spec.services", []any{fieldsOf{"name": "other"}})))
+		s.AwaitTested(t)
 		s.awaitSelector(t, unrouted)
 	})
 	t.Run("sec/820 an owner is refused", func(t *testing.T) {
 		s.remove(t, "bot", "services", shopName)
-		refused(t, "an owner", s.apply(t, "bot", s.serviceWith(t, "side", set("metadata.ownerReferences", owners))), "You cannot route Service shop yourself")
+		framework.ExpectDenied(t, "an owner", s.TryApply(t, "bot", s.serviceWith(t, "side", set("metadata.ownerReferences", owners))),
+			"You cannot route Service shop yourself")
 	})
 }
 
 func TestReleaseLeavesBeforeItsFirstPromotion(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openChartParts(t)
 	s.runOldPods(t)
-	s.mustApply(t, "dev", s.worker(t, set("spec.replicas", int64(0))))
-	s.mustApply(t, "dev", s.cronJob(t, "invoices"))
-	s.mustApply(t, "dev", s.cronJob(t, "changed"))
-	s.mustApply(t, "dev", s.cronJob(t, "purge", set("spec.suspend", true)))
-	s.mustApply(t, "dev", s.cronJob(t, "reverted"))
-	s.mustApply(t, "dev", s.cronJob(t, "reverted", set("spec.schedule", "0 0 2 1 *"))) // with the upgrade that adds the Release
+	s.Apply(t, "dev", s.worker(t, set("spec.replicas", int64(0))))
+	s.Apply(t, "dev", s.cronJob(t, "invoices"))
+	s.Apply(t, "dev", s.cronJob(t, "changed"))
+	s.Apply(t, "dev", s.cronJob(t, "purge", set("spec.suspend", true)))
+	s.Apply(t, "dev", s.cronJob(t, "reverted"))
+	s.Apply(t, "dev", s.cronJob(t, "reverted", set("spec.schedule", "0 0 2 1 *"))) // with the upgrade that adds the Release
 	release := s.manifest(t, "v1", partsNamed("workers", "mail"), partsNamed("cronJobs", "invoices", "changed", "purge", "reverted"))
 	all(drop("spec.template"), set("spec.workloadRef", fieldsOf{"name": shopName}))(release)
-	s.mustApply(t, "dev", release)
-	s.awaitTested(t)
+	s.Apply(t, "dev", release)
+	s.AwaitTested(t)
 	s.awaitField(t, "cronjobs", "shop-changed", "spec.suspend", true)
-	s.mustApply(t, "dev", s.cronJob(t, "changed", set("spec.schedule", "0 0 2 1 *")))
-	s.mustApply(t, "dev", s.cronJob(t, "reverted"))
+	s.Apply(t, "dev", s.cronJob(t, "changed", set("spec.schedule", "0 0 2 1 *")))
+	s.Apply(t, "dev", s.cronJob(t, "reverted"))
 	s.remove(t, "admin", "releases", shopName)
 	s.awaitSelector(t, map[string]string{"app": "shop"})
 	s.awaitField(t, "cronjobs", "shop-reverted", "spec.suspend", false)
@@ -159,17 +172,17 @@ func TestReleaseLeavesBeforeItsFirstPromotion(t *testing.T) {
 // askToLeave makes dev the person who ends the protection of the application with the deletion of its Release.
 func (s *shop) askToLeave(t *testing.T) {
 	t.Helper()
-	s.allow(t, s.namespace, "release-owner", email("dev"))
-	eventually(t, "dev asks to leave, after the API server has seen the new role", func() string {
-		return text(s.annotate(t, "dev", v1alpha1.LeaveAnnotation, "true"))
+	s.allow(t, s.Namespace, "release-owner", email("dev"))
+	framework.Eventually(t, "dev asks to leave, after the API server has seen the new role", func() error {
+		return s.TryAnnotate(t, "dev", v1alpha1.LeaveAnnotation, "true")
 	})
 }
 
 // awaitReturn waits until the Release has an active revision again, and nothing left to do.
 func (s *shop) awaitReturn(t *testing.T) *v1alpha1.Release {
 	t.Helper()
-	return s.await(t, "the Release has found its revision", func(r *v1alpha1.Release) bool {
-		return r.Status.Active != nil && r.Status.Candidate == nil && strings.Contains(standing(r), "Ready=True")
+	return s.Await(t, "the Release has found its revision", func(r *v1alpha1.Release) bool {
+		return r.Status.Active != nil && r.Status.Candidate == nil && strings.Contains(framework.Describe(r), "Ready=True")
 	})
 }
 
@@ -185,7 +198,7 @@ func (s *shop) podNames(t *testing.T) (names []string) {
 // TestReleaseLeavesGitAndReturns replays the writes of Flux, whose account may delete Releases. The Release leaves Git by
 // mistake, Flux goes on applying the other objects, and somebody reverts the commit.
 func TestReleaseLeavesGitAndReturns(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := chartParts{openShop(t)}
 	s.addThirdApprover(t)
 	s.configure(t, "one")
@@ -195,43 +208,48 @@ func TestReleaseLeavesGitAndReturns(t *testing.T) {
 	git := []*unstructured.Unstructured{s.serviceWith(t, "shop"), release}
 	sync := func(objects []*unstructured.Unstructured) { s.sync(t, "kustomize-controller", objects) }
 	sync(git)
-	digest := s.awaitTested(t)
+	digest := s.AwaitTested(t)
 	s.voteConfigured(t, digest)
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
+	s.AwaitActive(t, digest)
+	s.AwaitStable(t)
 	s.awaitParts(t, "v1")
 	s.awaitPods(t, "!"+v1alpha1.ReleaseLabel, 0)
 	s.trustPipeline(t)
 	pods, bot := s.podNames(t), s.people["bot"]
 	patch := func(on, text string) error {
 		parts := strings.Split(on, "/")
-		_, err := bot.resource(parts[0], s.namespace).Patch(within(t), parts[1], types.MergePatchType, []byte(text), metav1.PatchOptions{}, parts[2:]...)
+		_, err := bot.resource(parts[0], s.Namespace).Patch(framework.Context(), parts[1], types.MergePatchType, []byte(text),
+			metav1.PatchOptions{}, parts[2:]...)
 		return err
 	}
 	protected := func(t *testing.T) {
 		for _, on := range []string{"deployments/shop-blue", "deployments/shop-mail-active"} {
-			refused(t, "a pause of "+on, patch(on, `{"spec":{"paused":true}}`), "belongs to Release shop")
+			framework.ExpectDenied(t, "a pause of "+on, patch(on, `{"spec":{"paused":true}}`), "belongs to Release shop")
 		}
-		refused(t, "a new schedule", patch("cronjobs/shop-invoices-active", `{"spec":{"schedule":"* * * * *"}}`), "belong to a Release")
+		framework.ExpectDenied(t, "a new schedule", patch("cronjobs/shop-invoices-active", `{"spec":{"schedule":"* * * * *"}}`),
+			"belong to a Release")
 		sync([]*unstructured.Unstructured{s.serviceWith(t, "side")})
 		sync(git[:1])
 		s.awaitSelector(t, routedTo("blue"))
 	}
 	t.Run("sec/823 the pipeline cannot end the protection", func(t *testing.T) {
-		refused(t, "the annotation", s.annotate(t, "bot", v1alpha1.LeaveAnnotation, "true"), "Only people can end the protection")
+		framework.ExpectDenied(t, "the annotation", s.TryAnnotate(t, "bot", v1alpha1.LeaveAnnotation, "true"),
+			"Only people can end the protection")
 	})
 	s.remove(t, "bot", "releases", shopName)
 	t.Run("sec/821 sec/822 what serves stays protected", protected)
 	t.Run("people can scale it", func(t *testing.T) {
-		eventually(t, "the index no longer lists the Release", func() string { return text(patch("deployments/shop-blue/scale", `{"spec":{"replicas":2}}`)) })
+		framework.Eventually(t, "the index no longer lists the Release", func() error {
+			return patch("deployments/shop-blue/scale", `{"spec":{"replicas":2}}`)
+		})
 		// The Release returns with one replica, and Kubernetes can remove either of two Pods of a similar age.
-		eventually(t, "a second Pod joins the others", func() string {
+		framework.Eventually(t, "a second Pod joins the others", func() error {
 			now := s.podNames(t)
 			if len(now) <= len(pods) || slices.ContainsFunc(pods, func(pod string) bool { return !slices.Contains(now, pod) }) {
-				return fmt.Sprintf("the Pods are %v, and were %v", now, pods)
+				return fmt.Errorf("the Pods are %v, and were %v", now, pods)
 			}
 			pods = now
-			return ""
+			return nil
 		})
 	})
 	t.Run("sec/822 a Release that returns and leaves at once frees nothing", func(t *testing.T) {
@@ -263,10 +281,10 @@ func TestReleaseLeavesGitAndReturns(t *testing.T) {
 	t.Run("the next revision needs approvals", func(t *testing.T) {
 		first("spec.template.spec.containers", "image", "countersign.local/demoapp:v2")(release)
 		sync(git)
-		next := s.awaitTested(t)
+		next := s.AwaitTested(t)
 		s.awaitSelector(t, routedTo("blue"))
 		s.voteConfigured(t, next)
-		s.awaitActive(t, next)
+		s.AwaitActive(t, next)
 	})
 	t.Run("the application ends with its Service, and frees the name", func(t *testing.T) {
 		s.remove(t, "bot", "releases", shopName)
@@ -280,20 +298,21 @@ func TestReleaseLeavesGitAndReturns(t *testing.T) {
 
 // TestServiceIsReplacedWithoutItsRelease deletes the Release, and replaces one of its two Services.
 func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
+	s.Defaults = append(s.Defaults, withSidecarOnPort9090)
 	other := s.serviceInGit(t)
 	other.SetName("other")
 	s.createAsDev(t, other)
 	both := set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "other"}})
-	s.promote(t, "v1", both)
-	s.awaitStable(t)
+	s.Promote(t, "v1", withEdits(both))
+	s.AwaitStable(t)
 	s.trustPipeline(t)
 	s.remove(t, "bot", "releases", shopName)
 	s.remove(t, "bot", "services", shopName)
 	t.Run("sec/822 a Release with the same name and no Services frees nothing", func(t *testing.T) {
-		s.mustApply(t, "bot", s.manifest(t, "v5", drop("spec.services"), drop("spec.checks")))
-		s.await(t, "it stands aside", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "has left Services") })
+		s.Apply(t, "bot", s.manifest(t, "v5", drop("spec.services"), drop("spec.checks")))
+		s.Await(t, "it stands aside", func(r *v1alpha1.Release) bool { return strings.Contains(framework.Describe(r), "has left Services") })
 		s.remove(t, "bot", "releases", shopName)
 		if svc := s.serviceNamed(t, "other"); svc.Labels[v1alpha1.ReleaseLabel] != shopName || svc.Spec.Selector[v1alpha1.ColorLabel] != "blue" {
 			t.Errorf("Service other has the labels %v, and selects %v", svc.Labels, svc.Spec.Selector)
@@ -302,39 +321,42 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 	t.Run("sec/820 no other Release gets the name for its preview", func(t *testing.T) {
 		third := s.serviceInGit(t)
 		third.SetName("third")
-		s.mustApply(t, "bot", third)
+		s.Apply(t, "bot", third)
 		side := s.manifest(t, "v5", set("spec.services", []any{fieldsOf{"name": "third", "previewName": shopName}}))
 		side.SetName("side")
-		s.mustApply(t, "bot", side)
-		eventually(t, "that Release stalls", func() string {
+		s.Apply(t, "bot", side)
+		framework.Eventually(t, "that Release stalls", func() error {
 			if all := fmt.Sprint(s.list(t, "releases")); !strings.Contains(all, "Service shop cannot be the preview of Service third") {
-				return all
+				return errors.New(all)
 			}
-			return ""
+			return nil
 		})
 		s.awaitGone(t, "services", shopName)
 		s.remove(t, "bot", "releases", "side")
 	})
 	t.Run("sec/820 the new Service selects nothing", func(t *testing.T) {
 		for range 2 {
-			s.mustApply(t, "bot", s.serviceWith(t, "side", first("spec.ports", "targetPort", int64(9090))))
+			s.Apply(t, "bot", s.serviceWith(t, "side", first("spec.ports", "targetPort", int64(9090))))
 			s.awaitSelector(t, nil)
 		}
 	})
 	t.Run("sec/820 the return approves no other ports", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v1", both))
-		s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool { return strings.Contains(standing(r), "ports that are not approved") })
+		s.Apply(t, "dev", s.manifest(t, "v1", both))
+		s.Await(t, "the status names the Service", func(r *v1alpha1.Release) bool {
+			return strings.Contains(framework.Describe(r), "ports that are not approved")
+		})
 		s.awaitSelector(t, map[string]string{v1alpha1.ReleaseLabel: shopName, v1alpha1.ColorLabel: v1alpha1.ColorNone})
 	})
 	t.Run("sec/825 the next candidate changes these ports, and the bot is their author", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v2", both))
-		s.awaitTested(t)
-		st := s.await(t, "the status names the Service", func(r *v1alpha1.Release) bool {
+		s.Apply(t, "dev", s.manifest(t, "v2", both))
+		s.AwaitTested(t)
+		st := s.Await(t, "the status names the Service", func(r *v1alpha1.Release) bool {
 			c := r.Status.Candidate
 			return c != nil && strings.Contains(c.ChangedBy[s.people["bot"].name], "Service "+shopName)
 		}).Status
 		for digest, want := range map[string]bool{st.Active.Digest: false, st.Candidate.Digest: true} {
-			o, err := s.admin.resource("controllerrevisions", s.namespace).Get(within(t), revision.ObjectName(shopName, digest), metav1.GetOptions{})
+			o, err := s.admin.resource("controllerrevisions", s.Namespace).Get(framework.Context(), revision.ObjectName(shopName, digest),
+				metav1.GetOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -347,87 +369,87 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 
 // TestJoinedServiceIsProtected follows a developer who wants the name of a Service that no promotion has approved yet.
 func TestJoinedServiceIsProtected(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
-	s.allow(t, s.namespace, "edit", email("mallory"))
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
+	s.allow(t, s.Namespace, "edit", email("mallory"))
 	public := func(app string) *unstructured.Unstructured {
 		o := s.serviceWith(t, app)
 		o.SetName("public")
 		return o
 	}
 	deletes := func(who string) error {
-		return s.people[who].resource("services", s.namespace).Delete(within(t), "public", metav1.DeleteOptions{DryRun: dryRun})
+		return s.people[who].resource("services", s.Namespace).Delete(framework.Context(), "public", metav1.DeleteOptions{DryRun: dryRun})
 	}
 	awaitRouted := func() {
 		t.Helper()
-		eventually(t, "Service public selects the active color", func() string {
-			o, err := s.admin.resource("services", s.namespace).Get(within(t), "public", metav1.GetOptions{})
+		framework.Eventually(t, "Service public selects the active color", func() error {
+			o, err := s.admin.resource("services", s.Namespace).Get(framework.Context(), "public", metav1.GetOptions{})
 			if err != nil {
-				return err.Error()
+				return err
 			}
 			if selector, _, _ := unstructured.NestedStringMap(o.Object, "spec", "selector"); selector[v1alpha1.ColorLabel] != "blue" {
-				return fmt.Sprint(selector)
+				return fmt.Errorf("got %v", selector)
 			}
-			return ""
+			return nil
 		})
 	}
 	s.createAsDev(t, public("shop"))
-	s.mustApply(t, "dev", s.manifest(t, "v1", listsServices(shopName, "public")))
+	s.Apply(t, "dev", s.manifest(t, "v1", listsServices(shopName, "public")))
 	awaitRouted()
 	if joined := s.awaitRecorded(t, "Promote ServiceJoin")[1]; joined.Details.Name != "public" || !slices.Equal(joined.By, []string{email("dev")}) {
 		t.Errorf("the AuditRecord is %+v, with %+v", joined, joined.Details)
 	}
 
-	s.mustApply(t, "mallory", s.manifest(t, "v1"))
-	s.awaitStable(t)
+	s.Apply(t, "mallory", s.manifest(t, "v1"))
+	s.AwaitStable(t)
 	t.Run("sec/828", func(t *testing.T) {
-		refused(t, "the deletion by a developer", deletes("mallory"), "You cannot delete Service public")
+		framework.ExpectDenied(t, "the deletion by a developer", deletes("mallory"), "You cannot delete Service public")
 	})
 
 	t.Log("a pipeline may delete it, but the name stays with the Release")
 	s.trustPipeline(t)
 	s.remove(t, "bot", "services", "public")
-	s.mustApply(t, "bot", public("other"))
+	s.Apply(t, "bot", public("other"))
 	awaitRouted()
 
 	t.Log("a promotion takes it back, until the spec lists it again")
-	s.promote(t, "v2")
-	eventually(t, "the developer may delete it", func() string { return text(deletes("mallory")) })
-	s.mustApply(t, "dev", s.manifest(t, "v2", listsServices(shopName, "public")))
-	eventually(t, "the developer may not delete it", func() string {
+	s.Promote(t, "v2")
+	framework.Eventually(t, "the developer may delete it", func() error { return deletes("mallory") })
+	s.Apply(t, "dev", s.manifest(t, "v2", listsServices(shopName, "public")))
+	framework.Eventually(t, "the developer may not delete it", func() error {
 		if deletes("mallory") == nil {
-			return "she may"
+			return errors.New("she may")
 		}
-		return ""
+		return nil
 	})
 }
 
 // TestReturnForgetsNothing deletes a Release during the observation of a break-glass, and creates it again.
 func TestReturnForgetsNothing(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	observed := set("spec.observationSeconds", int64(3600))
 	returned := func(t *testing.T) (s *shop, first *v1alpha1.Release, reviewID string) {
 		t.Parallel()
 		s = onCallShop(t)
-		s.allow(t, s.namespace, "edit", email("dev"))
+		s.allow(t, s.Namespace, "edit", email("dev"))
 		s.writeSettings(t, "dev", "one")
-		first = s.promote(t, "v1", withSettings)
-		s.awaitStable(t)
+		first = s.Promote(t, "v1", withEdits(withSettings))
+		s.AwaitStable(t)
 		s.writeSettings(t, "dev", "two")
-		s.mustApply(t, "dev", s.manifest(t, "v2", withSettings, observed))
-		digest := s.awaitTested(t)
+		s.Apply(t, "dev", s.manifest(t, "v2", withSettings, observed))
+		digest := s.AwaitTested(t)
 		if err := s.breakGlass(t, "erin", digest+";INC-1;the shop is down"); err != nil {
 			t.Fatal(err)
 		}
-		reviewID = s.awaitActive(t, digest).Status.Reviews[0].ID
+		reviewID = s.AwaitActive(t, digest).Status.Reviews[0].ID
 
 		s.trustPipeline(t)
 		s.remove(t, "bot", "releases", shopName)
 		s.awaitGone(t, "deployments", "shop-blue")
-		s.mustApply(t, "bot", s.manifest(t, "v2", withSettings, observed))
-		s.await(t, "the observation continues, and the review waits", func(r *v1alpha1.Release) bool {
+		s.Apply(t, "bot", s.manifest(t, "v2", withSettings, observed))
+		s.Await(t, "the observation continues, and the review waits", func(r *v1alpha1.Release) bool {
 			hasReview := len(r.Status.Reviews) == 1 && r.Status.Reviews[0].ID == reviewID
 			return hasReview && r.Status.Phase == v1alpha1.PhaseObserving && r.Status.Previous != nil && r.Status.Candidate == nil
 		})
@@ -437,38 +459,35 @@ func TestReturnForgetsNothing(t *testing.T) {
 
 	t.Run("the operator rolls back, and a person undoes that", func(t *testing.T) {
 		s, first, _ := returned(t)
-		failed := s.release(t).Status.Active.Digest
+		failed := s.Release(t).Status.Active.Digest
 		s.loseReadiness(t, "green")
-		s.awaitActive(t, first.Status.Active.Digest)
-		refused(t, "the undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, failed), "is an author of the revision")
+		s.AwaitActive(t, first.Status.Active.Digest)
+		framework.ExpectDenied(t, "the undo by the author", s.TryAnnotate(t, "dev", v1alpha1.UndoAnnotation, failed),
+			"is an author of the revision")
 		s.awaitPods(t, "green", 0)
-		if err := s.annotate(t, "erin", v1alpha1.UndoAnnotation, failed); err != nil {
-			t.Fatal(err)
-		}
-		s.awaitActive(t, failed)
+		s.Annotate(t, "erin", v1alpha1.UndoAnnotation, failed)
+		s.AwaitActive(t, failed)
 	})
 	t.Run("an apply rolls back, and a person reviews", func(t *testing.T) {
 		s, first, id := returned(t)
 		s.writeSettings(t, "dev", "one")
-		s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
-		s.awaitActive(t, first.Status.Active.Digest)
-		refused(t, "the review by the author", s.annotate(t, "dev", v1alpha1.ReviewPrefix+"dev", id), email("dev"))
-		if err := s.annotate(t, "alice", v1alpha1.ReviewPrefix+"alice", id); err != nil {
-			t.Fatal(err)
-		}
+		s.Apply(t, "dev", s.manifest(t, "v1", withSettings))
+		s.AwaitActive(t, first.Status.Active.Digest)
+		framework.ExpectDenied(t, "the review by the author", s.TryAnnotate(t, "dev", v1alpha1.ReviewPrefix+"dev", id), email("dev"))
+		s.Annotate(t, "alice", v1alpha1.ReviewPrefix+"alice", id)
 		s.awaitRecorded(t, "Promote BreakGlass Deletion Restore Rollback Review")
 	})
 	t.Run("it returns again after a rollback", func(t *testing.T) {
 		s, first, _ := returned(t)
 		s.writeSettings(t, "dev", "one")
-		s.mustApply(t, "dev", s.manifest(t, "v1", withSettings))
-		s.awaitActive(t, first.Status.Active.Digest)
-		s.awaitStable(t)
+		s.Apply(t, "dev", s.manifest(t, "v1", withSettings))
+		s.AwaitActive(t, first.Status.Active.Digest)
+		s.AwaitStable(t)
 
 		s.remove(t, "bot", "releases", shopName)
 		s.awaitGone(t, "deployments", "shop-green")
-		s.mustApply(t, "bot", s.manifest(t, "v1", withSettings))
-		s.await(t, "the spec is that of the active revision", func(r *v1alpha1.Release) bool {
+		s.Apply(t, "bot", s.manifest(t, "v1", withSettings))
+		s.Await(t, "the spec is that of the active revision", func(r *v1alpha1.Release) bool {
 			return r.Status.Active != nil && r.Status.Active.SpecHash == first.Status.Active.SpecHash && r.Status.Candidate == nil
 		})
 	})
@@ -477,7 +496,7 @@ func TestReturnForgetsNothing(t *testing.T) {
 		s.remove(t, "bot", "releases", shopName)
 		s.remove(t, "bot", "services", shopName)
 		s.awaitGone(t, "deployments", "shop-green")
-		s.mustApply(t, "dev", s.manifest(t, "v3"))
-		s.await(t, "the review waits", func(r *v1alpha1.Release) bool { return len(r.Status.Reviews) == 1 && r.Status.Reviews[0].ID == id })
+		s.Apply(t, "dev", s.manifest(t, "v3"))
+		s.Await(t, "the review waits", func(r *v1alpha1.Release) bool { return len(r.Status.Reviews) == 1 && r.Status.Reviews[0].ID == id })
 	})
 }

@@ -5,47 +5,49 @@ package integration
 
 import (
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestStoredRevisions checks the rollback to a revision that neither color runs any more. Only one step
 // is free, and a revision whose ControllerRevision was changed must be refused.
 func TestStoredRevisions(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	retire := set("spec.scaleDownDelaySeconds", int64(0))
 	var digests []string
 	for _, version := range []string{"v1", "v2", "v3"} {
-		digests = append(digests, s.promote(t, version, retire).Status.Active.Digest)
-		s.awaitStable(t)
+		digests = append(digests, s.Promote(t, version, withEdits(retire)).Status.Active.Digest)
+		s.AwaitStable(t)
 	}
-	eventually(t, "only the active and the previous revision are stored", func() string {
+	framework.Eventually(t, "only the active and the previous revision are stored", func() error {
 		var stored []string
 		for _, r := range s.records(t) {
 			stored = append(stored, r.GetName())
 		}
 		if len(stored) != 2 || !slices.Contains(stored, revision.ObjectName(shopName, digests[1])) || !slices.Contains(stored, revision.ObjectName(shopName, digests[2])) {
-			return "the ControllerRevisions have " + strings.Join(stored, ", ")
+			return errors.New("the ControllerRevisions have " + strings.Join(stored, ", "))
 		}
-		return ""
+		return nil
 	})
-	refused(t, "dev requests a rollback by two steps", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[0]), "Older revisions must pass the gate again")
+	framework.ExpectDenied(t, "dev requests a rollback by two steps",
+		s.TryAnnotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]+"/"+digests[0]), "Older revisions must pass the gate again")
 	s.awaitNoPrevious(t)
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2]); err != nil {
-		t.Fatal(err)
-	}
-	back := s.awaitActive(t, digests[1])
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[2])
+	back := s.AwaitActive(t, digests[1])
 	if h := back.Status.History[0]; h.Reason != v1alpha1.SwitchRollback || h.AskedBy != email("dev") {
 		t.Errorf("the rollback is %+v", h)
 	}
-	d, err := s.admin.resource("deployments", s.namespace).Get(within(t), "shop-"+s.selector(t), metav1.GetOptions{})
+	d, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), "shop-"+s.selector(t), metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,51 +55,52 @@ func TestStoredRevisions(t *testing.T) {
 	if got := containers[0].(map[string]any)["image"].(string); !strings.HasPrefix(got, "countersign.local/demoapp:v2@sha256:") {
 		t.Errorf("the Service selects %v, want v2", got)
 	}
-	s.await(t, "the revision is not retried after the rollback", func(r *v1alpha1.Release) bool {
+	s.Await(t, "the revision is not retried after the rollback", func(r *v1alpha1.Release) bool {
 		return r.Status.Phase == v1alpha1.PhaseHalted
 	})
-	refused(t, "dev requests the next step", s.annotate(t, "dev", v1alpha1.RollbackAnnotation, digests[1]), "already rolled back")
-	s.promote(t, "v4", retire)
+	framework.ExpectDenied(t, "dev requests the next step", s.TryAnnotate(t, "dev", v1alpha1.RollbackAnnotation, digests[1]),
+		"already rolled back")
+	s.Promote(t, "v4", withEdits(retire))
 	s.awaitNoPrevious(t)
 	t.Run("no rollback to a forged ControllerRevision", s.forgedRecord)
 }
 
 func (s *shop) awaitNoPrevious(t *testing.T) {
 	t.Helper()
-	s.await(t, "only a ControllerRevision has the previous revision", func(r *v1alpha1.Release) bool {
+	s.Await(t, "only a ControllerRevision has the previous revision", func(r *v1alpha1.Release) bool {
 		return r.Status.Phase == v1alpha1.PhaseStable && r.Status.Previous == nil
 	})
 }
 
 // TestUndo undoes a rollback without new votes, which is possible once.
 func TestUndo(t *testing.T) {
+	sharedPool.join(t)
 	s := openShop(t)
-	p := buildPlugin(t, s)
-	first := s.promote(t, "v1").Status.Active.Digest
-	s.awaitStable(t)
-	second := s.promote(t, "v2").Status.Active.Digest
+	p := newPlugin(t, s)
+	first := s.Promote(t, "v1").Status.Active.Digest
+	s.AwaitStable(t)
+	second := s.Promote(t, "v2").Status.Active.Digest
 	rollBack := func() {
 		p.says(t, "dev", true, words("rollback shop"))
-		s.awaitActive(t, first)
-		s.await(t, "the candidate is halted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
+		s.AwaitActive(t, first)
+		s.Await(t, "the candidate is halted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
 	}
 	rollBack()
-	refused(t, "a retry", s.annotate(t, "dev", v1alpha1.RetryAnnotation, second), "kubectl countersign reinstate shop")
-	refused(t, "an undo by the author", s.annotate(t, "dev", v1alpha1.UndoAnnotation, second), "is an author of the revision")
-	refused(t, "an undo by another developer", s.annotate(t, "dana", v1alpha1.UndoAnnotation, second), "may neither approve")
-	refused(t, "an undo by a program", s.annotate(t, "bot", v1alpha1.UndoAnnotation, second), "Only people can reinstate")
+	framework.ExpectDenied(t, "a retry", s.TryAnnotate(t, "dev", v1alpha1.RetryAnnotation, second), "kubectl countersign reinstate shop")
+	framework.ExpectDenied(t, "an undo by the author", s.TryAnnotate(t, "dev", v1alpha1.UndoAnnotation, second),
+		"is an author of the revision")
+	framework.ExpectDenied(t, "an undo by another developer", s.TryAnnotate(t, "dana", v1alpha1.UndoAnnotation, second), "may neither approve")
+	framework.ExpectDenied(t, "an undo by a program", s.TryAnnotate(t, "bot", v1alpha1.UndoAnnotation, second), "Only people can reinstate")
 	p.says(t, "alice", true, words("status shop"), "an approver can reinstate", "kubectl countersign reinstate shop")
 	s.pause(t, true) // so that the first try can fail
 	p.says(t, "bob", true, words("reinstate shop"), "Requested to reinstate")
-	s.await(t, "the undo runs", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted == nil })
+	s.Await(t, "the undo runs", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted == nil })
 	p.says(t, "bob", true, words("abort shop"))
-	s.await(t, "the try has failed", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted != nil })
-	if err := s.annotate(t, "bob", v1alpha1.AbortAnnotation, ""); err != nil {
-		t.Fatal(err)
-	}
+	s.Await(t, "the try has failed", func(r *v1alpha1.Release) bool { return r.Status.Candidate.Halted != nil })
+	s.Annotate(t, "bob", v1alpha1.AbortAnnotation, "")
 	s.pause(t, false)
 	p.says(t, "alice", true, words("reinstate shop"), "Requested to reinstate")
-	if rel := s.awaitActive(t, second); rel.Annotations[v1alpha1.RollbackAnnotation] != "" {
+	if rel := s.AwaitActive(t, second); rel.Annotations[v1alpha1.RollbackAnnotation] != "" {
 		t.Errorf("the request for the rollback stays: %v", rel.Annotations)
 	}
 	p.says(t, "alice", true, words("history shop"), "Reinstated", "reinstated by "+email("alice"))
@@ -107,7 +110,8 @@ func TestUndo(t *testing.T) {
 
 func (s *shop) records(t *testing.T) []unstructured.Unstructured {
 	t.Helper()
-	list, err := s.admin.resource("controllerrevisions", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.ReleaseLabel + "=" + shopName})
+	list, err := s.admin.resource("controllerrevisions", s.Namespace).List(framework.Context(),
+		metav1.ListOptions{LabelSelector: v1alpha1.ReleaseLabel + "=" + shopName})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,16 +121,17 @@ func (s *shop) records(t *testing.T) []unstructured.Unstructured {
 // stored returns the content behind a digest, as approvers read it.
 func (s *shop) stored(t *testing.T, digest string) (stored *revision.Stored) {
 	t.Helper()
-	eventually(t, "the revision is stored", func() string {
-		o, err := s.admin.resource("controllerrevisions", s.namespace).Get(within(t), revision.ObjectName(shopName, digest), metav1.GetOptions{})
+	framework.Eventually(t, "the revision is stored", func() error {
+		o, err := s.admin.resource("controllerrevisions", s.Namespace).Get(framework.Context(), revision.ObjectName(shopName, digest),
+			metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		data, err := json.Marshal(o.Object["data"])
 		if err == nil {
 			stored, err = revision.Decode(data)
 		}
-		return text(err)
+		return err
 	})
 	if stored.Digest != digest {
 		t.Fatalf("the content of %s has the digest %s", digest, stored.Digest)
@@ -137,29 +142,28 @@ func (s *shop) stored(t *testing.T, digest string) (stored *revision.Stored) {
 // forgedRecord replaces the stored rollback target with the account of the operator. Everybody else could do that only
 // while the admission policy is missing.
 func (s *shop) forgedRecord(t *testing.T) {
-	rel := s.release(t)
+	rel := s.Release(t)
 	name := revision.ObjectName(shopName, rel.Status.RollbackTarget())
-	refused(t, "a deletion by an administrator", deleteForGood(t, s.admin.resource("controllerrevisions", s.namespace), name), "Countersign stores revisions under such names")
-	revisions := s.asAccount(t, systemNamespace, operatorAccount).resource("controllerrevisions", s.namespace)
-	record, err := revisions.Get(within(t), name, metav1.GetOptions{})
+	framework.ExpectDenied(t, "a deletion by an administrator", deleteForGood(t, s.admin.resource("controllerrevisions", s.Namespace), name),
+		"Countersign stores revisions under such names")
+	revisions := s.asAccount(t, framework.SystemNamespace, framework.OperatorName).resource("controllerrevisions", s.Namespace)
+	record, err := revisions.Get(framework.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	first("data.workloads", "template", fieldsOf{"spec": fieldsOf{"containers": []any{fieldsOf{"name": "app", "image": "countersign.local/demoapp:evil"}}}})(record)
-	_, err = s.admin.of(record).Update(within(t), record, metav1.UpdateOptions{})
-	refused(t, "a changed ControllerRevision", err, "field is immutable")
-	if err := revisions.Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
+	_, err = s.admin.of(record).Update(framework.Context(), record, metav1.UpdateOptions{})
+	framework.ExpectDenied(t, "a changed ControllerRevision", err, "field is immutable")
+	if err := revisions.Delete(framework.Context(), name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	record.SetResourceVersion("")
 	record.SetUID("")
-	if _, err := revisions.Create(within(t), record, metav1.CreateOptions{}); err != nil {
+	if _, err := revisions.Create(framework.Context(), record, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, rel.Status.Active.RollbackRequest()); err != nil {
-		t.Fatal(err)
-	}
-	after := s.await(t, "the status says why it cannot roll back", func(r *v1alpha1.Release) bool {
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, rel.Status.Active.RollbackRequest())
+	after := s.Await(t, "the status says why it cannot roll back", func(r *v1alpha1.Release) bool {
 		return slices.ContainsFunc(r.Status.Conditions, func(c metav1.Condition) bool {
 			return c.Type == v1alpha1.ConditionStalled && c.Reason == v1alpha1.ReasonRollbackImpossible
 		})

@@ -14,6 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // rights are all RBAC rights of the accounts of an installation, in the format "where: verbs
@@ -172,39 +174,41 @@ func describe(where string, rules []rbacv1.PolicyRule) (all []string) {
 // TestNobodyReachesTheKeys checks that users with role edit cannot access the keys, and that the
 // webhook can only read its own ones.
 func TestNobodyReachesTheKeys(t *testing.T) {
+	sharedPool.join(t)
 	s := openShop(t)
 	client, err := kubernetes.NewForConfig(s.admin.config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	bot := "system:serviceaccount:" + s.namespace + ":bot"
-	webhook := "system:serviceaccount:" + systemNamespace + ":" + webhookAccount
+	bot := "system:serviceaccount:" + s.Namespace + ":bot"
+	webhook := "system:serviceaccount:" + framework.SystemNamespace + ":" + framework.WebhookName
 	for _, row := range []struct {
 		user, namespace, verb, group, resource, subresource, name string
 		allowed                                                   bool
 	}{
-		{bot, s.namespace, "get", "", "secrets", "", "any", true}, // proves that the rows work
-		{bot, systemNamespace, "get", "", "secrets", "", "countersign-signing-key-a", false},
-		{bot, systemNamespace, "update", "", "configmaps", "", "countersign-trusted-keys", false},
-		{bot, systemNamespace, "update", "coordination.k8s.io", "leases", "", "countersign-operator", false},
-		{bot, systemNamespace, "create", "", "pods", "", "", false},
-		{bot, systemNamespace, "create", "", "serviceaccounts", "token", operatorAccount, false},
-		{bot, systemNamespace, "impersonate", "", "serviceaccounts", "", operatorAccount, false},
+		{bot, s.Namespace, "get", "", "secrets", "", "any", true}, // proves that the rows work
+		{bot, framework.SystemNamespace, "get", "", "secrets", "", "countersign-signing-key-a", false},
+		{bot, framework.SystemNamespace, "update", "", "configmaps", "", "countersign-trusted-keys", false},
+		{bot, framework.SystemNamespace, "update", "coordination.k8s.io", "leases", "", "countersign-operator", false},
+		{bot, framework.SystemNamespace, "create", "", "pods", "", "", false},
+		{bot, framework.SystemNamespace, "create", "", "serviceaccounts", "token", framework.OperatorName, false},
+		{bot, framework.SystemNamespace, "impersonate", "", "serviceaccounts", "", framework.OperatorName, false},
 		{bot, "countersign-probe", "create", "", "serviceaccounts", "token", "countersign-probe", false},
 		{bot, "countersign-probe", "impersonate", "", "serviceaccounts", "", "countersign-probe", false},
-		{webhook, systemNamespace, "get", "", "secrets", "", "countersign-signing-key-a", true},
-		{webhook, systemNamespace, "get", "", "secrets", "", "other", false},
-		{webhook, systemNamespace, "list", "", "secrets", "", "", false},
-		{webhook, systemNamespace, "update", "", "secrets", "", "countersign-signing-key-a", false},
-		{webhook, systemNamespace, "update", "", "configmaps", "", "countersign-trusted-keys", false},
-		{webhook, systemNamespace, "patch", "", "configmaps", "", "countersign-trusted-keys", false},
+		{webhook, framework.SystemNamespace, "get", "", "secrets", "", "countersign-signing-key-a", true},
+		{webhook, framework.SystemNamespace, "get", "", "secrets", "", "other", false},
+		{webhook, framework.SystemNamespace, "list", "", "secrets", "", "", false},
+		{webhook, framework.SystemNamespace, "update", "", "secrets", "", "countersign-signing-key-a", false},
+		{webhook, framework.SystemNamespace, "update", "", "configmaps", "", "countersign-trusted-keys", false},
+		{webhook, framework.SystemNamespace, "patch", "", "configmaps", "", "countersign-trusted-keys", false},
 		{webhook, "", "patch", "admissionregistration.k8s.io", "mutatingwebhookconfigurations", "", "countersign", false},
-		{webhook, s.namespace, "patch", "countersign.dev", "releases", "", shopName, false},
-		{webhook, s.namespace, "patch", "countersign.dev", "releases", "status", shopName, false},
-		{webhook, s.namespace, "patch", "", "services", "", shopName, false},
-		{operatorUser, s.namespace, "impersonate", "", "serviceaccounts", "", "bot", false},
-		{operatorUser, "", "impersonate", "", "users", "", email("alice"), false},
-		{operatorUser, "", "update", "admissionregistration.k8s.io", "validatingadmissionpolicies", "", "votes-are-personal.countersign.dev", false},
+		{webhook, s.Namespace, "patch", "countersign.dev", "releases", "", shopName, false},
+		{webhook, s.Namespace, "patch", "countersign.dev", "releases", "status", shopName, false},
+		{webhook, s.Namespace, "patch", "", "services", "", shopName, false},
+		{framework.OperatorUser, s.Namespace, "impersonate", "", "serviceaccounts", "", "bot", false},
+		{framework.OperatorUser, "", "impersonate", "", "users", "", email("alice"), false},
+		{framework.OperatorUser, "", "update", "admissionregistration.k8s.io", "validatingadmissionpolicies", "",
+			"votes-are-personal.countersign.dev", false},
 	} {
 		name := fmt.Sprintf("sec/41 %s %s %s/%s %s in %s", row.user, row.verb, row.resource, row.subresource, row.name, row.namespace)
 		t.Run(name, func(t *testing.T) {
@@ -214,7 +218,7 @@ func TestNobodyReachesTheKeys(t *testing.T) {
 					Namespace: row.namespace, Verb: row.verb, Group: row.group, Resource: row.resource, Subresource: row.subresource, Name: row.name,
 				},
 			}}
-			got, err := client.AuthorizationV1().SubjectAccessReviews().Create(within(t), review, metav1.CreateOptions{})
+			got, err := client.AuthorizationV1().SubjectAccessReviews().Create(framework.Context(), review, metav1.CreateOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -11,14 +11,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestRollbackWhileOthersWrite checks that a rollback works while a developer changes the Service
 // or the scale all the time.
 func TestRollbackWhileOthersWrite(t *testing.T) {
+	exclusivePool.join(t)
 	for name, on := range map[string]struct{ resource, subresource, patch string }{
 		"sec/76 a Service":                {"services", "", `{"metadata":{"annotations":{"noise":"%d"}}}`},
 		"sec/76 the scale of the Release": {"releases", "scale", `{"spec":{"replicas":%d}}`},
@@ -26,13 +29,13 @@ func TestRollbackWhileOthersWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openShop(t)
-			s.promote(t, "v1")
-			s.awaitStable(t)
-			second := s.promote(t, "v2", set("spec.observationSeconds", int64(300)))
+			s.Promote(t, "v1")
+			s.AwaitStable(t)
+			second := s.Promote(t, "v2", framework.WithObservation(300))
 			writes := s.writeContinuously(t, on.resource, on.subresource, on.patch)
 			start := time.Now()
 			s.loseReadiness(t, "green")
-			s.await(t, "it has rolled back", func(r *v1alpha1.Release) bool {
+			s.Await(t, "it has rolled back", func(r *v1alpha1.Release) bool {
 				return r.Status.Epoch == second.Status.Epoch+1 && r.Status.Switch.SettleTime != nil
 			})
 			took := time.Since(start)
@@ -51,7 +54,7 @@ func (s *shop) writeContinuously(t *testing.T, resource, subresource, patch stri
 	ctx, cancel := context.WithCancel(t.Context())
 	var wait sync.WaitGroup
 	var n atomic.Int64
-	client := s.as(t, "dev").resource(resource, s.namespace)
+	client := s.as(t, "dev").resource(resource, s.Namespace)
 	for range 4 {
 		wait.Go(func() {
 			for ctx.Err() == nil {

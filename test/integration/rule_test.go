@@ -5,6 +5,7 @@ package integration
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
@@ -13,6 +14,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // rule is an expression of an admission policy, with requests that it refuses and similar ones that
@@ -52,8 +55,8 @@ type attempt struct {
 
 // stage is a namespace with objects and with users who send requests.
 type stage struct {
-	*world
-	namespace string
+	*controlPlane
+	Namespace string
 	actors    map[string]*actor
 }
 
@@ -63,7 +66,7 @@ const fixtureManager = "fixture"
 
 // run sends all requests that the rule refuses or allows.
 func (s *stage) run(t *testing.T, r rule) {
-	if r.newer && s.options.Oldest {
+	if r.newer && oldest {
 		t.Skip("it needs a newer Kubernetes")
 	}
 	for _, a := range r.refused {
@@ -108,8 +111,8 @@ func (s *stage) every(t *testing.T, a attempt, row string, check func(*testing.T
 		if slices.Contains(a.not, verb) {
 			continue
 		}
-		if verb == "server-side apply" && !newest {
-			continue // Kubernetes 1.32 and 1.34 do not remove all fields with server-side apply
+		if verb == "server-side apply" && oldest {
+			continue // Kubernetes 1.32 does not remove all fields with server-side apply
 		}
 		err, exists := s.try(t, who, a, verb)
 		if !exists {
@@ -139,25 +142,25 @@ func (a attempt) verbs() []string {
 func (s *stage) try(t *testing.T, who *actor, a attempt, verb string) (err error, exists bool) {
 	t.Helper()
 	if a.create != "" {
-		o := object(t, strings.ReplaceAll(a.create, "$NAMESPACE", s.namespace))
+		o := object(t, strings.ReplaceAll(a.create, "$NAMESPACE", s.Namespace))
 		if !slices.Contains(clusterWide, resourceOf(o)) {
-			o.SetNamespace(s.namespace)
+			o.SetNamespace(s.Namespace)
 		}
 		if verb == "create by update" && resourceOf(o) != "services" {
 			return nil, false // other kinds cannot be created this way
 		}
 		if parts := strings.Split(a.on, "/"); len(parts) == 3 {
 			o.SetName(parts[1])
-			_, err := who.resource(parts[0], s.namespace).Create(within(t), o, metav1.CreateOptions{DryRun: dryRun}, parts[2])
+			_, err := who.resource(parts[0], s.Namespace).Create(framework.Context(), o, metav1.CreateOptions{DryRun: dryRun}, parts[2])
 			return err, true
 		}
-		return createBy(within(t), who.of(o), verb, o), true
+		return createBy(framework.Context(), who.of(o), verb, o), true
 	}
 	resource, rest, _ := strings.Cut(a.on, "/")
 	name, sub, _ := strings.Cut(rest, "/")
-	client := who.resource(resource, s.namespace)
+	client := who.resource(resource, s.Namespace)
 	if a.change == nil {
-		return deleteBy(within(t), client, verb, name, a.deletion), true
+		return deleteBy(framework.Context(), client, verb, name, a.deletion), true
 	}
 	have := s.get(t, a.on)
 	want := have.DeepCopy()
@@ -165,11 +168,30 @@ func (s *stage) try(t *testing.T, who *actor, a attempt, verb string) (err error
 	if reflect.DeepEqual(have.Object, want.Object) {
 		t.Fatalf("%s changes nothing", a.what)
 	}
-	got, exists, err := change{verb: verb, subresource: sub, have: have, want: want}.send(within(t), client)
+	got, exists, err := change{verb: verb, subresource: sub, have: have, want: want}.send(framework.Context(), client)
+	if verb == "server-side apply" && !newest && err == nil && keepsRemovedField(have.Object, want.Object, got.Object) {
+		return nil, false // Kubernetes 1.32 and 1.34 do not remove all fields with server-side apply
+	}
 	if exists && err == nil && unchanged(have, got) {
 		t.Errorf("%s: %s changed nothing, so the test proves nothing", a.what, verb)
 	}
 	return err, exists
+}
+
+// keepsRemovedField reports whether the result of a change still has a field that the change was meant to remove.
+func keepsRemovedField(have, want, got fieldsOf) bool {
+	for key := range have {
+		if want[key] == nil && got[key] != nil {
+			return true
+		}
+		haveChild, _ := have[key].(fieldsOf)
+		wantChild, _ := want[key].(fieldsOf)
+		gotChild, _ := got[key].(fieldsOf)
+		if keepsRemovedField(haveChild, wantChild, gotChild) {
+			return true
+		}
+	}
+	return false
 }
 
 func unchanged(have, got *unstructured.Unstructured) bool {
@@ -186,12 +208,12 @@ func unchanged(have, got *unstructured.Unstructured) bool {
 // reads the parameters of policies from a cache.
 func (s *stage) saysSoon(t *testing.T, a attempt, says string) {
 	t.Helper()
-	eventually(t, "the answer is "+strconv.Quote(says), func() string {
+	framework.Eventually(t, "the answer is "+strconv.Quote(says), func() error {
 		err, _ := s.try(t, s.actors[a.who], a, a.verbs()[0])
 		if (err == nil) == (says == "") && strings.Contains(text(err), says) {
-			return ""
+			return nil
 		}
-		return "it is " + strconv.Quote(text(err))
+		return fmt.Errorf("got the error %q", text(err))
 	})
 }
 
@@ -199,7 +221,7 @@ func (s *stage) saysSoon(t *testing.T, a attempt, says string) {
 func (s *stage) get(t testing.TB, on string) *unstructured.Unstructured {
 	t.Helper()
 	parts := strings.Split(on, "/")
-	o, err := s.admin.resource(parts[0], s.namespace).Get(within(t), parts[1], metav1.GetOptions{}, parts[2:]...)
+	o, err := s.admin.resource(parts[0], s.Namespace).Get(framework.Context(), parts[1], metav1.GetOptions{}, parts[2:]...)
 	if err != nil {
 		t.Fatalf("get %s: %v", on, err)
 	}
@@ -210,9 +232,9 @@ func (s *stage) get(t testing.TB, on string) *unstructured.Unstructured {
 func (s *stage) put(t testing.TB, who string, o *unstructured.Unstructured, subresource ...string) {
 	t.Helper()
 	o = applied(o)
-	o.SetNamespace(s.namespace)
+	o.SetNamespace(s.Namespace)
 	client := s.actors[who].of(o)
-	if _, err := client.Apply(within(t), o.GetName(), o, metav1.ApplyOptions{FieldManager: fixtureManager, Force: true}, subresource...); err != nil {
+	if _, err := client.Apply(framework.Context(), o.GetName(), o, metav1.ApplyOptions{FieldManager: fixtureManager, Force: true}, subresource...); err != nil {
 		t.Fatalf("prepare the stage: %s as %s: %v", o.GetName(), who, err)
 	}
 }

@@ -4,6 +4,7 @@
 package integration
 
 import (
+	"errors"
 	"slices"
 	"sync"
 	"testing"
@@ -11,36 +12,42 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestSamples checks that the samples for new users are valid, and that people can vote on their
 // Release.
 func TestSamples(t *testing.T) {
-	w := whole.start(t)
-	w.operator.logOnFailure(t)
-	w.install(t, manifests(t, "samples"))
-	s := &shop{world: w, namespace: "shop", people: map[string]*actor{"alice": w.as(t, "alice"), "bob": w.as(t, "bob")}}
-	// Simulated Pods do not answer checks, so the test ends before the switch.
-	digest := s.awaitCandidate(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
+	plane := exclusivePool.join(t)
+	for _, o := range manifests(t, "samples") {
+		if o.GetKind() == "Release" {
+			// The operator must not send checks to the address of a simulated Pod, so the Pods stay unready. They then
+			// report no image digest.
+			containers, _, _ := unstructured.NestedSlice(o.Object, "spec", "template", "spec", "containers")
+			first("spec.template.spec.containers", "image", containers[0].(fieldsOf)["image"].(string)+someDigest)(o)
+			set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})(o)
+		}
+		plane.cluster.Create(t, o)
+	}
+	s := plane.cluster.App(t, "shop", shopName)
+	digest := s.AwaitDigest(t)
+	s.Approve(t, "alice", digest)
+	s.Approve(t, "bob", digest)
 }
 
 // TestManifestsAreClean applies all manifests in config/, as kubectl does. It expects neither
 // unknown fields nor warnings, for example of Pod Security.
 func TestManifestsAreClean(t *testing.T) {
-	w := policies.start(t)
+	plane := policyPool.join(t)
 	for _, part := range []string{"crd", "rbac", "policy", "webhook", "manager"} {
 		t.Run(part, func(t *testing.T) {
-			config, err := w.plane.Config("admin")
-			if err != nil {
-				t.Fatal(err)
-			}
 			heard := &warnings{}
-			admin := newActor(t, "admin", config)
+			admin := plane.as(t, framework.Admin)
 			admin.hear(t, heard)
 			for _, o := range manifests(t, part) {
-				_, err := admin.of(o).Apply(within(t), o.GetName(), o, metav1.ApplyOptions{FieldManager: "install", Force: true, DryRun: dryRun})
+				_, err := admin.of(o).Apply(framework.Context(), o.GetName(), o,
+					metav1.ApplyOptions{FieldManager: "install", Force: true, DryRun: dryRun})
 				if err != nil {
 					t.Errorf("%s %s: %v", o.GetKind(), o.GetName(), err)
 				}
@@ -76,7 +83,7 @@ func (w *warnings) all() []string {
 // for example unknown fields. Kubernetes only checks policies with explicit API versions, so the
 // test creates such copies without bindings.
 func TestPoliciesTypeCheck(t *testing.T) {
-	w := whole.start(t)
+	plane := sharedPool.join(t)
 	for _, o := range append(manifests(t, "policy"), wrongPolicy()) {
 		if o.GetKind() != "ValidatingAdmissionPolicy" {
 			continue
@@ -84,9 +91,9 @@ func TestPoliciesTypeCheck(t *testing.T) {
 		named := o.DeepCopy()
 		named.SetName("typed." + o.GetName())
 		nameVersions(t, named)
-		w.install(t, []*unstructured.Unstructured{named})
-		found := w.typeCheck(t, named)
-		w.delete(t, named)
+		plane.install(t, named)
+		found := plane.typeCheck(t, named)
+		plane.delete(t, named)
 		if o.GetName() == "wrong" {
 			if len(found) == 0 {
 				t.Error("an unknown field is admitted, so this test proves nothing")
@@ -124,18 +131,18 @@ func nameVersions(t *testing.T, policy *unstructured.Unstructured) {
 }
 
 // typeCheck waits for the result of the type check.
-func (w *world) typeCheck(t *testing.T, o *unstructured.Unstructured) (found []any) {
+func (plane *controlPlane) typeCheck(t *testing.T, o *unstructured.Unstructured) (found []any) {
 	t.Helper()
-	eventually(t, o.GetName()+" is checked", func() string {
-		got, err := w.admin.of(o).Get(within(t), o.GetName(), metav1.GetOptions{})
+	framework.Eventually(t, o.GetName()+" is checked", func() error {
+		got, err := plane.admin.of(o).Get(framework.Context(), o.GetName(), metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		if seen, _, _ := unstructured.NestedInt64(got.Object, "status", "observedGeneration"); seen != got.GetGeneration() {
-			return "its status is for an earlier generation"
+			return errors.New("its status is for an earlier generation")
 		}
 		found, _, _ = unstructured.NestedSlice(got.Object, "status", "typeChecking", "expressionWarnings")
-		return ""
+		return nil
 	})
 	return found
 }

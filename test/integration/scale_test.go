@@ -5,6 +5,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,31 +15,33 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestAutoscaler changes the scale subresource of a Release, as a HorizontalPodAutoscaler does,
 // from its creation to its deletion.
 func TestAutoscaler(t *testing.T) {
-	together(t)
+	exclusivePool.join(t) // the Pods must follow a scale that changes five times per second
 	s := openShop(t)
-	s.promote(t, "v1")
-	s.awaitStable(t)
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
 	t.Run("D11 D16 D17 scale and annotations change all the time", s.promotesWhileScaled)
 	t.Run("D29 the scale keeps the autoscaler's value", func(t *testing.T) {
-		if err := s.scale(within(t), 4); err != nil {
+		if err := s.scale(framework.Context(), 4); err != nil {
 			t.Fatal(err)
 		}
 		s.awaitSize(t, "green", 4)
-		s.allow(t, s.namespace, "release-owner", email("carol"))
+		s.allow(t, s.Namespace, "release-owner", email("carol"))
 		carol := s.as(t, "carol")
-		eventually(t, "carol deletes the Release, after the API server has seen her new role", func() string {
-			return text(deleteForGood(t, carol.resource("releases", s.namespace), shopName))
+		framework.Eventually(t, "carol deletes the Release, after the API server has seen her new role", func() error {
+			return deleteForGood(t, carol.resource("releases", s.Namespace), shopName)
 		})
-		eventually(t, "the Release is deleted", func() string {
+		framework.Eventually(t, "the Release is deleted", func() error {
 			if list := s.list(t, "releases"); len(list) > 0 {
-				return "it still exists"
+				return errors.New("it still exists")
 			}
-			return ""
+			return nil
 		})
 		s.awaitSize(t, "green", 4)
 	})
@@ -46,17 +49,18 @@ func TestAutoscaler(t *testing.T) {
 
 // promotesWhileScaled promotes a revision while the scale and an annotation change all the time.
 func (s *shop) promotesWhileScaled(t *testing.T) {
-	ctx, cancel := context.WithCancel(within(t))
+	ctx, cancel := context.WithCancel(framework.Context())
+	defer cancel()
 	ended := make(chan error, 1)
 	go func() { ended <- s.disturb(ctx) }()
-	s.mustApply(t, "dev", s.manifest(t, "v2"))
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v2"))
+	digest := s.AwaitTested(t)
 	for _, who := range []string{"alice", "bob"} {
 		// The API server refuses a vote until the operator has seen the newest scale.
-		eventually(t, who+" votes", func() string { return text(s.vote(t, who, who, digest)) })
+		framework.Eventually(t, who+" votes", func() error { return s.TryApprove(t, who, digest) })
 	}
-	second := s.awaitActive(t, digest)
-	s.awaitStable(t)
+	second := s.AwaitActive(t, digest)
+	s.AwaitStable(t)
 	cancel()
 	if err := <-ended; err != nil {
 		t.Error(err)
@@ -64,7 +68,7 @@ func (s *shop) promotesWhileScaled(t *testing.T) {
 	if got := s.selector(t); got != "green" || second.Status.Epoch != 2 {
 		t.Errorf("Service shop selects %q, epoch %d", got, second.Status.Epoch)
 	}
-	rel := s.release(t)
+	rel := s.Release(t)
 	s.awaitSize(t, "green", int64(*rel.Spec.Replicas))
 	s.awaitSize(t, "blue", int64(*rel.Spec.Replicas))
 }
@@ -77,7 +81,8 @@ func (s *shop) disturb(ctx context.Context) error {
 			return fmt.Errorf("scale, write %d: %w", n, err)
 		}
 		note := fmt.Sprintf(`{"metadata":{"annotations":{"example.com/seen":"%d"}}}`, n)
-		_, err := s.people["dev"].resource("releases", s.namespace).Patch(writing, shopName, types.MergePatchType, []byte(note), metav1.PatchOptions{})
+		_, err := s.people["dev"].resource("releases", s.Namespace).Patch(writing, shopName, types.MergePatchType, []byte(note),
+			metav1.PatchOptions{})
 		if err != nil {
 			return fmt.Errorf("annotate, write %d: %w", n, err)
 		}
@@ -90,28 +95,28 @@ func (s *shop) disturb(ctx context.Context) error {
 }
 
 func (s *shop) scale(ctx context.Context, n int) error {
-	_, err := s.admin.resource("releases", s.namespace).Patch(ctx, shopName, types.MergePatchType,
+	_, err := s.admin.resource("releases", s.Namespace).Patch(ctx, shopName, types.MergePatchType,
 		[]byte(fmt.Sprintf(`{"spec":{"replicas":%d}}`, n)), metav1.PatchOptions{FieldManager: "kube-controller-manager"}, "scale")
 	return err
 }
 
 func (s *shop) awaitSize(t *testing.T, color string, want int64) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("Deployment shop-%s has %d replicas", color, want), func() string {
-		o, err := s.admin.resource("deployments", s.namespace).Get(within(t), shopName+"-"+color, metav1.GetOptions{})
+	framework.Eventually(t, fmt.Sprintf("Deployment shop-%s has %d replicas", color, want), func() error {
+		o, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), shopName+"-"+color, metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		if got, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas"); got != want {
-			return fmt.Sprintf("it has %d", got)
+			return fmt.Errorf("it has %d", got)
 		}
-		return ""
+		return nil
 	})
 }
 
 func (s *shop) list(t *testing.T, resource string) []unstructured.Unstructured {
 	t.Helper()
-	list, err := s.admin.resource(resource, s.namespace).List(within(t), metav1.ListOptions{})
+	list, err := s.admin.resource(resource, s.Namespace).List(framework.Context(), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

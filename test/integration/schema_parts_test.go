@@ -9,6 +9,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // referredPart is a worker or CronJob with a workloadRef.
@@ -51,13 +53,13 @@ func partCases() []schemaCase {
 }
 
 // tryLosingServices removes the Services from a stored Release, and returns the refusal.
-func tryLosingServices(t *testing.T, w *world, o *unstructured.Unstructured) []string {
-	stored, err := w.admin.of(o).Get(within(t), o.GetName(), metav1.GetOptions{})
+func tryLosingServices(t *testing.T, plane *controlPlane, o *unstructured.Unstructured) []string {
+	stored, err := plane.admin.of(o).Get(framework.Context(), o.GetName(), metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	withoutServices(stored)
-	_, err = w.admin.of(o).Update(within(t), stored, metav1.UpdateOptions{DryRun: dryRun})
+	_, err = plane.admin.of(o).Update(framework.Context(), stored, metav1.UpdateOptions{DryRun: dryRun})
 	if !strings.Contains(text(err), "create another Release") {
 		t.Errorf("a Release loses its Services: %v; want it refused", err)
 	}

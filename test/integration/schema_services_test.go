@@ -3,7 +3,9 @@
 
 package integration
 
-import "k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+import (
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
 
 // portsAre sets a Service with the ports that the candidate must serve.
 func portsAre(numbers ...int64) func(*unstructured.Unstructured) {

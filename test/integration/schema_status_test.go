@@ -9,6 +9,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // fullStatus sets a field of the status that has a schema, and two whose inner fields have none.
@@ -25,16 +27,17 @@ func statusCases() []schemaCase {
 }
 
 // tryStatus writes invalid statuses as the operator and returns the errors.
-func tryStatus(t *testing.T, w *world, o *unstructured.Unstructured) (refusals []string) {
-	client := w.asAccount(t, systemNamespace, operatorAccount).of(o)
-	stored, err := w.admin.of(o).Create(within(t), o, metav1.CreateOptions{})
+func tryStatus(t *testing.T, plane *controlPlane, o *unstructured.Unstructured) (refusals []string) {
+	client := plane.asAccount(t, framework.SystemNamespace, framework.OperatorName).of(o)
+	stored, err := plane.admin.of(o).Create(framework.Context(), o, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	write := func(change func(*unstructured.Unstructured)) error {
 		wanted := stored.DeepCopy()
 		change(wanted)
-		_, err := client.Update(within(t), wanted, metav1.UpdateOptions{DryRun: dryRun, FieldValidation: metav1.FieldValidationStrict}, "status")
+		_, err := client.Update(framework.Context(), wanted, metav1.UpdateOptions{DryRun: dryRun, FieldValidation: metav1.FieldValidationStrict},
+			"status")
 		return err
 	}
 	if err := write(fullStatus); err != nil {
@@ -53,12 +56,13 @@ func tryStatus(t *testing.T, w *world, o *unstructured.Unstructured) (refusals [
 }
 
 // tryCases creates a changed object for each case and returns the errors.
-func tryCases(t *testing.T, w *world, o *unstructured.Unstructured, refused []schemaCase, admitted map[string]func(*unstructured.Unstructured)) (refusals []string) {
+func tryCases(t *testing.T, plane *controlPlane, o *unstructured.Unstructured, refused []schemaCase, admitted map[string]func(*unstructured.Unstructured)) (refusals []string) {
 	create := func(change func(*unstructured.Unstructured)) error {
 		wanted := o.DeepCopy()
 		change(wanted)
 		// kubectl uses strict validation too.
-		_, err := w.admin.of(wanted).Create(within(t), wanted, metav1.CreateOptions{DryRun: dryRun, FieldValidation: metav1.FieldValidationStrict})
+		_, err := plane.admin.of(wanted).Create(framework.Context(), wanted,
+			metav1.CreateOptions{DryRun: dryRun, FieldValidation: metav1.FieldValidationStrict})
 		return err
 	}
 	for what, change := range admitted {

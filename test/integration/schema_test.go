@@ -69,8 +69,8 @@ func first(path, field string, value any) func(*unstructured.Unstructured) {
 }
 
 func TestApprovalPolicySchema(t *testing.T) {
-	w := policies.start(t)
-	refusals := tryCases(t, w, object(t, policyText), policyCases(), map[string]func(*unstructured.Unstructured){
+	plane := policyPool.join(t)
+	refusals := tryCases(t, plane, object(t, policyText), policyCases(), map[string]func(*unstructured.Unstructured){
 		"as it is":                         func(*unstructured.Unstructured) {},
 		"validFor at its minimum":          set("spec.validFor", "1m"),
 		"validFor at its maximum":          set("spec.validFor", "720h"),
@@ -223,10 +223,10 @@ func service(name, preview string) map[string]any {
 func servicesAre(list ...any) func(*unstructured.Unstructured) { return set("spec.services", list) }
 
 func TestReleaseSchema(t *testing.T) {
-	w := policies.start(t)
+	plane := policyPool.join(t)
 	o := object(t, releaseText("checked"))
 	stamp(email("admin"), "system:certificate")(o)
-	o.SetNamespace(w.namespace(t))
+	o.SetNamespace(plane.newNamespace(t))
 	admitted := goodChecks()
 	for _, sample := range manifests(t, "samples/checks") {
 		admitted["the checks of the sample "+sample.GetName()] = set("spec.checks", sample.Object["spec"].(map[string]any)["checks"])
@@ -248,8 +248,8 @@ func TestReleaseSchema(t *testing.T) {
 		"an adopted Deployment":                      all(drop("spec.template"), set("spec.workloadRef", map[string]any{"kind": "Deployment", "name": "legacy.shop"})),
 		"no grace at all":                            set("spec.readinessGraceSeconds", int64(0)),
 	})
-	refusals := tryCases(t, w, o, slices.Concat(releaseCases(), portCases(), partCases()), admitted)
-	wantsEveryRuleTested(t, "releases", slices.Concat(refusals, tryStatus(t, w, o), tryLosingServices(t, w, o)))
+	refusals := tryCases(t, plane, o, slices.Concat(releaseCases(), portCases(), partCases()), admitted)
+	wantsEveryRuleTested(t, "releases", slices.Concat(refusals, tryStatus(t, plane, o), tryLosingServices(t, plane, o)))
 }
 
 func releaseCases() []schemaCase {

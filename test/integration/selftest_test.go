@@ -4,6 +4,7 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,27 +12,29 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/signingkey"
-	receipts "github.com/countersign/countersign/internal/approval/receipt"
-	"github.com/countersign/countersign/test/framework"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/signingkey"
+	receipts "github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestIncompleteGateStopsPromotions checks that promotions stop when a part of the approval gate is missing, even at
 // the moment of a promotion. They continue when it is restored.
 func TestIncompleteGateStopsPromotions(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	digest := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	digest := s.AwaitTested(t)
 	s.pause(t, true)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
+	s.Approve(t, "alice", digest)
+	s.Approve(t, "bob", digest)
 	for _, row := range []struct {
 		name   string
 		says   string
@@ -66,11 +69,12 @@ func TestIncompleteGateStopsPromotions(t *testing.T) {
 		s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	}
 	s.pause(t, false)
-	s.awaitActive(t, digest)
+	s.AwaitActive(t, digest)
 }
 
 // TestOtherRulesKeepTheGateOpen adds rules of the cluster that refuse everything in the namespace of the self-test.
 func TestOtherRulesKeepTheGateOpen(t *testing.T) {
+	exclusivePool.join(t)
 	const everything = `
     namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ` + v1alpha1.ProbeNamespace + `}}
     %s: [{apiGroups: ["", apps, batch, discovery.k8s.io, countersign.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: ["*/*"], scope: Namespaced}]`
@@ -90,7 +94,7 @@ func TestOtherRulesKeepTheGateOpen(t *testing.T) {
 			digest := s.approveWhilePaused(t)
 			for _, manifest := range manifests {
 				rule := object(t, manifest)
-				s.install(t, []*unstructured.Unstructured{rule})
+				s.install(t, rule)
 				t.Cleanup(func() { s.delete(t, rule) })
 			}
 			s.awaitPolicies(t)
@@ -101,7 +105,7 @@ func TestOtherRulesKeepTheGateOpen(t *testing.T) {
 				})
 			})
 			s.pause(t, false)
-			s.awaitActive(t, digest)
+			s.AwaitActive(t, digest)
 		})
 	}
 }
@@ -123,29 +127,29 @@ func (s *shop) stopsPromotion(t *testing.T, says string, tamper func(*testing.T)
 // candidate, unless it can be promoted.
 func (s *shop) pause(t *testing.T, paused bool) {
 	t.Helper()
-	if err := s.patch(t, "dev", map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
+	if err := s.TryPatch(t, "dev", map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
 		t.Fatalf("pause %t: %v", paused, err)
 	}
 	if paused {
-		s.awaitCandidate(t)
+		s.AwaitDigest(t)
 	}
 }
 
 // approveWhilePaused applies a first version and gives all approvals while the Release is paused.
 func (s *shop) approveWhilePaused(t *testing.T) (digest string) {
 	t.Helper()
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	digest = s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	digest = s.AwaitTested(t)
 	s.pause(t, true)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
+	s.Approve(t, "alice", digest)
+	s.Approve(t, "bob", digest)
 	s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	return digest
 }
 
 func (s *shop) awaitApproved(t *testing.T, reason string, says ...string) {
 	t.Helper()
-	s.await(t, "Approved says "+reason, func(r *v1alpha1.Release) bool {
+	s.Await(t, "Approved says "+reason, func(r *v1alpha1.Release) bool {
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionApproved)
 		return c != nil && c.Reason == reason && c.ObservedGeneration == r.Generation && !slices.ContainsFunc(says, func(part string) bool {
 			return !strings.Contains(c.Message, part)
@@ -154,29 +158,30 @@ func (s *shop) awaitApproved(t *testing.T, reason string, says ...string) {
 }
 
 // withoutObject deletes an object until the test ends.
-func (w *world) withoutObject(t *testing.T, resource, name string) {
+func (plane *controlPlane) withoutObject(t *testing.T, resource, name string) {
 	t.Helper()
-	client := w.admin.resource(resource, "")
-	stored, err := client.Get(within(t), name, metav1.GetOptions{})
+	plane.requireExclusive(t)
+	client := plane.admin.resource(resource, "")
+	stored, err := client.Get(framework.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.delete(t, stored)
-	t.Cleanup(func() { w.install(t, []*unstructured.Unstructured{applied(stored)}) })
+	plane.delete(t, stored)
+	t.Cleanup(func() { plane.install(t, applied(stored)) })
 }
 
 // tampered changes an object until the test ends.
-func (w *world) tampered(t *testing.T, resource, namespace, name string, change func(*unstructured.Unstructured)) {
+func (plane *controlPlane) tampered(t *testing.T, resource, namespace, name string, change func(*unstructured.Unstructured)) {
 	t.Helper()
-	client := w.admin.resource(resource, namespace)
+	client := plane.admin.resource(resource, namespace)
 	write := func(change func(*unstructured.Unstructured)) {
 		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { // a controller can write the status in between
-			o, err := client.Get(within(t), name, metav1.GetOptions{})
+			o, err := client.Get(framework.Context(), name, metav1.GetOptions{})
 			if err != nil {
 				return err
 			}
 			change(o)
-			_, err = client.Update(within(t), o, metav1.UpdateOptions{})
+			_, err = client.Update(framework.Context(), o, metav1.UpdateOptions{})
 			return err
 		})
 		if err != nil {
@@ -199,19 +204,20 @@ func (w *world) tampered(t *testing.T, resource, namespace, name string, change 
 
 // TestOutages checks that promotions also stop when a part of the gate fails by accident.
 func TestOutages(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
 	digest := s.approveWhilePaused(t)
 	t.Run("sec/62 the webhook is down", func(t *testing.T) {
-		s.operator.webhook.stop()
+		s.stopProcesses(t, s.Webhook)
 		s.awaitApproved(t, v1alpha1.ReasonGateNotVerified, "the webhook does not answer")
-		s.operator.webhook.start(t)
-		s.operator.webhook.awaitReady(t)
+		startProcesses(t, s.Webhook)
 		s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	})
 	t.Run("sec/62 the signing key is deleted", func(t *testing.T) {
 		before := s.currentKey(t)
 		for _, slot := range []string{"a", "b"} {
-			err := s.admin.resource("secrets", systemNamespace).Delete(within(t), signingkey.SecretPrefix+slot, metav1.DeleteOptions{})
+			err := s.admin.resource("secrets", framework.SystemNamespace).Delete(framework.Context(), signingkey.SecretPrefix+slot,
+				metav1.DeleteOptions{})
 			if err != nil && !apierrors.IsNotFound(err) {
 				t.Fatal(err)
 			}
@@ -220,12 +226,13 @@ func TestOutages(t *testing.T) {
 		s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
 	})
 	s.pause(t, false)
-	s.awaitActive(t, digest)
+	s.AwaitActive(t, digest)
 }
 
 // TestSlowIsNotBroken checks that promotions continue if the API server does not answer the
 // self-test for some seconds.
 func TestSlowIsNotBroken(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
 	digest := s.approveWhilePaused(t)
 	t.Run("sec/80 the API server does not respond for some seconds", func(t *testing.T) {
@@ -236,8 +243,9 @@ func TestSlowIsNotBroken(t *testing.T) {
 			s.suspendAPIServer(t, 5*time.Second)
 		}
 		s.pause(t, false)
-		s.awaitActive(t, digest)
-		list, err := s.admin.resource("events", v1alpha1.ProbeNamespace).List(within(t), metav1.ListOptions{FieldSelector: "reason=GateBroken"})
+		s.AwaitActive(t, digest)
+		list, err := s.admin.resource("events", v1alpha1.ProbeNamespace).List(framework.Context(),
+			metav1.ListOptions{FieldSelector: "reason=GateBroken"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -254,16 +262,16 @@ func TestSlowIsNotBroken(t *testing.T) {
 func (s *shop) awaitRenewal(t *testing.T) {
 	t.Helper()
 	since := time.Now()
-	eventually(t, "the leader renews its Lease", func() string {
-		lease, err := s.admin.resource("leases", systemNamespace).Get(within(t), framework.Lease, metav1.GetOptions{})
+	framework.Eventually(t, "the leader renews its Lease", func() error {
+		lease, err := s.admin.resource("leases", framework.SystemNamespace).Get(framework.Context(), framework.OperatorName, metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		text, _, _ := unstructured.NestedString(lease.Object, "spec", "renewTime")
 		if renewed, err := time.Parse(time.RFC3339Nano, text); err != nil || renewed.Before(since) {
-			return "the last renewal was at " + text
+			return errors.New("the last renewal was at " + text)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -272,7 +280,7 @@ func (s *shop) triggerSelfTest(t *testing.T) {
 	t.Helper()
 	patch := fmt.Sprintf(`{"metadata":{"annotations":{"touched":"%d"}}}`, time.Now().UnixNano())
 	_, err := s.admin.resource("validatingadmissionpolicybindings", "").
-		Patch(within(t), "votes-are-personal.countersign.dev", types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+		Patch(framework.Context(), "votes-are-personal.countersign.dev", types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -280,9 +288,10 @@ func (s *shop) triggerSelfTest(t *testing.T) {
 }
 
 // suspendAPIServer suspends the API server for some time.
-func (w *world) suspendAPIServer(t *testing.T, d time.Duration) {
+func (plane *controlPlane) suspendAPIServer(t *testing.T, d time.Duration) {
 	t.Helper()
-	pid := w.plane.Pid("kube-apiserver")
+	plane.requireExclusive(t)
+	pid := plane.cluster.Plane.Pid("kube-apiserver")
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -295,36 +304,37 @@ func (w *world) suspendAPIServer(t *testing.T, d time.Duration) {
 // TestRollbackWithoutGate checks that a rollback works without the policies, the webhook and the
 // keys.
 func TestRollbackWithoutGate(t *testing.T) {
+	exclusivePool.join(t)
 	t.Run("sec/62 without policies and webhook", func(t *testing.T) {
 		s := openShop(t)
-		s.promote(t, "v1")
-		s.awaitStable(t)
-		second := s.promote(t, "v2", set("spec.observationSeconds", int64(300)))
+		s.Promote(t, "v1")
+		s.AwaitStable(t)
+		second := s.Promote(t, "v2", framework.WithObservation(300))
 		s.withoutPolicies(t)
 		s.withoutWebhook(t)
-		s.operator.webhook.stop()
-		t.Cleanup(func() { s.operator.webhook.start(t) })
-		if err := deleteForGood(t, s.admin.resource("configmaps", systemNamespace), receipts.KeysConfigMap); err != nil {
+		s.stopProcesses(t, s.Webhook)
+		t.Cleanup(func() { framework.Must(t, s.Webhook.Start()) })
+		if err := deleteForGood(t, s.admin.resource("configmaps", framework.SystemNamespace), receipts.KeysConfigMap); err != nil {
 			t.Fatal(err)
 		}
 		s.loseReadiness(t, "green")
-		rel := s.await(t, "it has rolled back", func(r *v1alpha1.Release) bool {
+		rel := s.Await(t, "it has rolled back", func(r *v1alpha1.Release) bool {
 			return r.Status.Epoch == second.Status.Epoch+1 && r.Status.Switch.SettleTime != nil
 		})
 		if got := s.selector(t); got != "blue" || rel.Status.Switch.Reason != v1alpha1.SwitchRollback {
-			t.Errorf("Service shop selects %q: %s", got, standing(rel))
+			t.Errorf("Service shop selects %q: %s", got, framework.Describe(rel))
 		}
 	})
 }
 
 // TestProbeChangesNothing checks that the account of the self-test can only send dry-run requests.
 func TestProbeChangesNothing(t *testing.T) {
-	w := whole.start(t)
-	probe := w.asAccount(t, v1alpha1.ProbeNamespace, v1alpha1.ProbeAccount)
+	plane := sharedPool.join(t)
+	probe := plane.asAccount(t, v1alpha1.ProbeNamespace, v1alpha1.ProbeAccount)
 	slice := object(t, "apiVersion: discovery.k8s.io/v1\nkind: EndpointSlice\naddressType: IPv4\nmetadata: {name: mine, namespace: "+v1alpha1.ProbeNamespace+"}")
-	_, err := probe.of(slice).Create(within(t), slice, metav1.CreateOptions{})
-	refused(t, "the self-test's account creates an EndpointSlice", err, "only-the-operator-writes.countersign.dev")
-	if _, err := probe.of(slice).Create(within(t), slice, metav1.CreateOptions{DryRun: dryRun}); err != nil {
+	_, err := probe.of(slice).Create(framework.Context(), slice, metav1.CreateOptions{})
+	framework.ExpectDenied(t, "the self-test's account creates an EndpointSlice", err, "only-the-operator-writes.countersign.dev")
+	if _, err := probe.of(slice).Create(framework.Context(), slice, metav1.CreateOptions{DryRun: dryRun}); err != nil {
 		t.Errorf("a dry run: %v; RBAC refuses it, so this test proves nothing about the policy", err)
 	}
 }

@@ -9,8 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 const (
@@ -54,9 +55,9 @@ func serviceStage(t *testing.T) *stage {
 	s := newStage(t)
 	s.actors["namespace-controller"] = s.account(t, "system:serviceaccount:kube-system:namespace-controller")
 	s.actors["editor"] = s.impersonating(t, "admin", withToken(email("editor"))) // may not delete Releases
-	s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: service-editor}\n"+
-		"rules: [{apiGroups: [''], resources: [services], verbs: ['*']}]")})
-	s.allow(t, s.namespace, "service-editor", email("editor"))
+	s.install(t, object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: service-editor}\n"+
+		"rules: [{apiGroups: [''], resources: [services], verbs: ['*']}]"))
+	s.allow(t, s.Namespace, "service-editor", email("editor"))
 	for name, text := range map[string]string{
 		"foreign":  serviceText("foreign", "", "", ""),
 		"shop":     serviceText("shop", "active", "3", "blue"),
@@ -89,6 +90,7 @@ func serviceStage(t *testing.T) *stage {
 }
 
 func TestServicePolicy(t *testing.T) {
+	policyPool.join(t)
 	s := serviceStage(t)
 	for _, r := range serviceRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })

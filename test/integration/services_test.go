@@ -4,45 +4,48 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // applyService applies the manifest of Service shop. The application does not listen on its second port.
 func (s *shop) applyService(t *testing.T, port int) {
 	t.Helper()
-	s.mustApply(t, "dev", object(t, fmt.Sprintf("apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: %s}\n"+
-		"spec: {ports: [{name: http, port: %d, targetPort: http, appProtocol: http}, {name: tls, port: 443, targetPort: tls}]}", s.namespace, port)))
+	s.Apply(t, "dev", object(t, fmt.Sprintf("apiVersion: v1\nkind: Service\nmetadata: {name: shop, namespace: %s}\n"+
+		"spec: {ports: [{name: http, port: %d, targetPort: http, appProtocol: http}, {name: tls, port: 443, targetPort: tls}]}", s.Namespace, port)))
 }
 
 // TestServiceWithAnUnusedPort follows a Release that lists the ports to serve, until its deletion.
 func TestServiceWithAnUnusedPort(t *testing.T) {
+	sharedPool.join(t)
 	s := openShop(t)
 	s.deleteService(t)
 	s.applyService(t, 80)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
+	s.Apply(t, "dev", s.manifest(t, "v1"))
 	s.awaitStalled(t, v1alpha1.ReasonPortNotServed)
-	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(8080)))
-	if says := standing(s.awaitStalled(t, v1alpha1.ReasonInvalidSpec)); !strings.Contains(says, "lists port 8080, but Service shop has no such port") {
+	s.Apply(t, "dev", s.manifest(t, "v1", portsAre(8080)))
+	if says := framework.Describe(s.awaitStalled(t, v1alpha1.ReasonInvalidSpec)); !strings.Contains(says, "lists port 8080, but Service shop has no such port") {
 		t.Error(says)
 	}
-	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(80)))
-	digest := s.awaitTested(t)
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
-	s.awaitActive(t, digest)
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v1", portsAre(80)))
+	digest := s.AwaitTested(t)
+	s.PromoteCandidate(t, digest)
+	s.AwaitStable(t)
 	t.Run("a developer cannot delete it", func(t *testing.T) {
-		refused(t, "a deletion", s.people["dev"].resource("services", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}), "You cannot delete Service shop")
+		framework.ExpectDenied(t, "a deletion", s.people["dev"].resource("services", s.Namespace).Delete(framework.Context(), shopName,
+			metav1.DeleteOptions{}), "You cannot delete Service shop")
 	})
 	t.Run("other ports", s.otherPorts)
 	t.Run("it is created again", s.serviceIsCreatedAgain)
@@ -57,36 +60,32 @@ func (s *shop) otherPorts(t *testing.T) {
 			t.Errorf("Service shop selects %q with the ports %+v, want %s with port %d", s.selector(t), ports, color, port)
 		}
 	}
-	first := s.release(t).Status.Active.Digest
+	first := s.Release(t).Status.Active.Digest
 	s.applyService(t, 81)
-	s.mustApply(t, "dev", s.manifest(t, "v2", portsAre(81)))
-	second := s.awaitTested(t)
+	s.Apply(t, "dev", s.manifest(t, "v2", portsAre(81)))
+	second := s.AwaitTested(t)
 	wants("blue", 80)
-	s.mustVote(t, "alice", second)
-	s.mustVote(t, "bob", second)
-	s.awaitActive(t, second)
+	s.PromoteCandidate(t, second)
 	wants("green", 81)
-	if err := s.patch(t, "dev", fieldsOf{"metadata": fieldsOf{"annotations": fieldsOf{v1alpha1.RollbackAnnotation: second}}}); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, first)
+	framework.Must(t, s.TryPatch(t, "dev", fieldsOf{"metadata": fieldsOf{"annotations": fieldsOf{v1alpha1.RollbackAnnotation: second}}}))
+	s.AwaitActive(t, first)
 	wants("blue", 80)
 	s.applyService(t, 80)
-	s.mustApply(t, "dev", s.manifest(t, "v1", portsAre(80)))
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v1", portsAre(80)))
+	s.AwaitStable(t)
 }
 
 // serviceIsCreatedAgain deletes the active Service, and applies its manifest again.
 func (s *shop) serviceIsCreatedAgain(t *testing.T) {
-	before := s.release(t)
+	before := s.Release(t)
 	s.deleteService(t)
 	s.awaitStalled(t, v1alpha1.ReasonObjectMissing)
 	s.applyService(t, 80)
-	rel := s.await(t, "the new Service selects the active revision", func(r *v1alpha1.Release) bool {
+	rel := s.Await(t, "the new Service selects the active revision", func(r *v1alpha1.Release) bool {
 		return r.Status.Epoch > before.Status.Epoch && r.Status.Switch.SettleTime != nil
 	})
 	if got := s.selector(t); got != string(rel.Status.Active.Color) || rel.Status.Switch.Reason != v1alpha1.SwitchRepair || rel.Status.Active.Digest != before.Status.Active.Digest {
-		t.Errorf("Service shop selects %q: %s", got, standing(rel))
+		t.Errorf("Service shop selects %q: %s", got, framework.Describe(rel))
 	}
 }
 
@@ -94,15 +93,13 @@ func (s *shop) serviceIsCreatedAgain(t *testing.T) {
 // leaves for good.
 func (s *shop) serviceStays(t *testing.T) {
 	s.askToLeave(t)
-	if err := s.people["admin"].resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the Release is deleted", func() string {
-		_, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	framework.Must(t, s.people["admin"].resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
+	framework.Eventually(t, "the Release is deleted", func() error {
+		_, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {
-			return ""
+			return nil
 		}
-		return text(err) + " it is there"
+		return errors.New(text(err) + " it is there")
 	})
 	if svc := s.readService(t); svc.Labels[v1alpha1.ReleaseLabel] != "" || s.selector(t) == v1alpha1.ColorNone {
 		t.Errorf("it is %v %v", svc.Labels, svc.Spec.Selector)
@@ -110,21 +107,21 @@ func (s *shop) serviceStays(t *testing.T) {
 }
 
 func TestServiceIsMissing(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	s.deleteService(t)
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	says := standing(s.awaitStalled(t, v1alpha1.ReasonObjectMissing))
-	if want := "Create it in namespace " + s.namespace; !strings.Contains(says, want) {
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	says := framework.Describe(s.awaitStalled(t, v1alpha1.ReasonObjectMissing))
+	if want := "Create it in namespace " + s.Namespace; !strings.Contains(says, want) {
 		t.Errorf("%s; want %q in it", says, want)
 	}
 	s.createAsDev(t, s.serviceInGit(t))
-	s.mustVoteAll(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
 }
 
 func (s *shop) awaitStalled(t *testing.T, reason string) *v1alpha1.Release {
 	t.Helper()
-	return s.await(t, "it stalls: "+reason, func(r *v1alpha1.Release) bool {
+	return s.Await(t, "it stalls: "+reason, func(r *v1alpha1.Release) bool {
 		for _, c := range r.Status.Conditions {
 			if c.Type == v1alpha1.ConditionStalled && c.Reason == reason {
 				return true
@@ -136,14 +133,12 @@ func (s *shop) awaitStalled(t *testing.T, reason string) *v1alpha1.Release {
 
 func (s *shop) deleteService(t *testing.T) {
 	t.Helper()
-	if err := s.admin.resource("services", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, s.admin.resource("services", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
 }
 
 func (s *shop) readService(t *testing.T) *corev1.Service {
 	t.Helper()
-	o, err := s.admin.resource("services", s.namespace).Get(within(t), shopName, metav1.GetOptions{})
+	o, err := s.admin.resource("services", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +151,7 @@ func (s *shop) readService(t *testing.T) *corev1.Service {
 
 // TestEarlierEndpoints uses the real caches of the operator, which keep only a part of each object.
 func TestEarlierEndpoints(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	for name, metadata := range map[string]string{
 		"sec/69": "labels: {kubernetes.io/service-name: shop}",
 		"sec/221": "labels: {kubernetes.io/service-name: shop, endpointslice.kubernetes.io/managed-by: endpointslice-controller.k8s.io}, " +
@@ -164,30 +159,31 @@ func TestEarlierEndpoints(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openShop(t)
-			s.mustApply(t, "admin", object(t, `
+			s.Apply(t, "admin", object(t, `
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
-metadata: {name: earlier, namespace: `+s.namespace+`, `+metadata+`}
+metadata: {name: earlier, namespace: `+s.Namespace+`, `+metadata+`}
 addressType: IPv4
 endpoints: []`))
-			s.mustApply(t, "dev", s.manifest(t, "v1"))
-			s.await(t, "the Release names the EndpointSlice", func(r *v1alpha1.Release) bool {
+			s.Apply(t, "dev", s.manifest(t, "v1"))
+			s.Await(t, "the Release names the EndpointSlice", func(r *v1alpha1.Release) bool {
 				return strings.Contains(r.Status.WaitingFor, "endpointslice/earlier")
 			})
 			if got := s.selector(t); got != "" {
 				t.Errorf("the operator took over the Service, which selects %s", got)
 			}
-			slices := s.admin.resource("endpointslices", s.namespace)
+			slices := s.admin.resource("endpointslices", s.Namespace)
 			if name == "sec/221" {
-				_, err := slices.Patch(within(t), "earlier", types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`), metav1.PatchOptions{})
+				_, err := slices.Patch(framework.Context(), "earlier", types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`),
+					metav1.PatchOptions{})
 				if err != nil {
 					t.Fatal(err)
 				}
 			}
-			if err := client.IgnoreNotFound(slices.Delete(within(t), "earlier", metav1.DeleteOptions{})); err != nil {
+			if err := client.IgnoreNotFound(slices.Delete(framework.Context(), "earlier", metav1.DeleteOptions{})); err != nil {
 				t.Fatal(err)
 			}
-			s.promote(t, "v1")
+			s.Promote(t, "v1")
 		})
 	}
 }

@@ -5,25 +5,22 @@ package integration
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
-	"github.com/countersign/countersign/internal/client/session"
-	"github.com/go-logr/logr"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
-	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // fleet has Releases shop and mail in cluster prod, and Release shop in cluster dr.
@@ -34,8 +31,12 @@ type fleet struct {
 }
 
 type fleetMember struct {
-	in   *shop
-	name string
+	*framework.App
+	in *shop
+}
+
+func newFleetMember(in *shop, name string) fleetMember {
+	return fleetMember{App: &framework.App{Cluster: in.Cluster, Namespace: in.Namespace, Name: name}, in: in}
 }
 
 // wholeFleet chooses all Releases of the fleet.
@@ -43,16 +44,11 @@ const wholeFleet = " -l app.kubernetes.io/part-of=shop --contexts prod,dr"
 
 // TestOneDecisionForTwoClusters has two API servers, each with its own operator, keys and identity provider.
 func TestOneDecisionForTwoClusters(t *testing.T) {
-	together(t)
-	ctrllog.SetLogger(logr.Discard()) // for the plugin in this process
-	second := &world{options: whole.options, extra: startOperator}
-	t.Cleanup(func() {
-		if err := second.stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	f := &fleet{prod: openShop(t), dr: openShopIn(t, second.start(t), second.namespace(t))}
-	f.plugin, f.all = buildPlugin(t, f.prod), []fleetMember{{f.prod, "mail"}, {f.prod, "shop"}, {f.dr, "shop"}}
+	exclusivePool.join(t)
+	second := sharedPlane(t)
+	f := &fleet{prod: openShop(t), dr: openShopIn(t, second, second.newNamespace(t))}
+	f.plugin = newPlugin(t, f.prod)
+	f.all = []fleetMember{newFleetMember(f.prod, "mail"), newFleetMember(f.prod, "shop"), newFleetMember(f.dr, "shop")}
 	for _, step := range []struct {
 		name string
 		run  func(*testing.T)
@@ -71,51 +67,21 @@ func TestOneDecisionForTwoClusters(t *testing.T) {
 	}
 }
 
-func (m fleetMember) apply(t *testing.T, who, version string, changes ...func(*unstructured.Unstructured)) {
+func (m fleetMember) applyVersion(t *testing.T, who, version string, changes ...func(*unstructured.Unstructured)) {
 	t.Helper()
-	if m.name != shopName {
-		m.in.createAsDev(t, object(t, fmt.Sprintf(
-			"apiVersion: v1\nkind: Service\nmetadata: {name: %s}\nspec: {ports: [{name: http, port: 80, targetPort: 8080}]}", m.name)))
+	if m.Name != shopName {
+		m.in.createAsDev(t, framework.Unstructured(t, framework.NewService(m.Namespace, m.Name)))
 	}
-	o := m.in.manifest(t, version, append(changes, set("spec.services", []any{fieldsOf{"name": m.name}}))...)
-	o.SetName(m.name)
+	o := m.in.manifest(t, version, append(changes, set("spec.services", []any{fieldsOf{"name": m.Name}}))...)
+	o.SetName(m.Name)
 	o.SetLabels(map[string]string{"app.kubernetes.io/part-of": "shop"})
-	m.in.mustApply(t, who, o)
-}
-
-func (m fleetMember) await(t *testing.T, what string, done func(*v1alpha1.Release) bool) (rel *v1alpha1.Release) {
-	t.Helper()
-	eventually(t, m.name+": "+what, func() string {
-		rel = &v1alpha1.Release{}
-		o, err := m.in.admin.resource("releases", m.in.namespace).Get(within(t), m.name, metav1.GetOptions{})
-		if err == nil {
-			err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, rel)
-		}
-		if err != nil || done(rel) {
-			return text(err)
-		}
-		return standing(rel)
-	})
-	return rel
-}
-
-func (m fleetMember) release(t *testing.T) *v1alpha1.Release {
-	t.Helper()
-	return m.await(t, "it exists", func(*v1alpha1.Release) bool { return true })
-}
-
-func (m fleetMember) awaitTested(t *testing.T) string {
-	t.Helper()
-	return m.await(t, "the candidate waits for approvals", func(r *v1alpha1.Release) bool {
-		c := r.Status.Candidate
-		return c != nil && c.TestTime != nil && c.ObservedGeneration == r.Generation && r.Status.Phase == v1alpha1.PhaseAwaitingApproval
-	}).Status.Candidate.Digest
+	m.in.Apply(t, who, o)
 }
 
 func (f *fleet) digests(t *testing.T) (all []string) {
 	t.Helper()
 	for _, m := range f.all {
-		all = append(all, m.awaitTested(t))
+		all = append(all, m.AwaitTested(t))
 	}
 	return all
 }
@@ -130,7 +96,7 @@ func (f *fleet) kubeconfig(t *testing.T, who string) string {
 		config := s.people[who].config
 		out.Clusters[name] = &api.Cluster{Server: config.Host, CertificateAuthorityData: config.CAData, CertificateAuthority: config.CAFile}
 		out.AuthInfos[name] = &api.AuthInfo{Token: config.BearerToken, TokenFile: config.BearerTokenFile}
-		out.Contexts[name] = &api.Context{Cluster: name, AuthInfo: name, Namespace: s.namespace}
+		out.Contexts[name] = &api.Context{Cluster: name, AuthInfo: name, Namespace: s.Namespace}
 	}
 	out.Clusters["down"].Server = "https://127.0.0.1:1"
 	file := filepath.Join(t.TempDir(), "kubeconfig")
@@ -193,17 +159,17 @@ func (f *fleet) wantsVotes(t *testing.T, who string, want ...string) {
 	t.Helper()
 	var got []string
 	for _, m := range f.all {
-		got = append(got, m.release(t).Annotations[v1alpha1.VotePrefix+who])
+		got = append(got, m.Release(t).Annotations[v1alpha1.VotePrefix+who])
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the votes of %s are %q, want %q", who, got, want)
 	}
 }
 
-func (f *fleet) awaitActive(t *testing.T, digests ...string) {
+func (f *fleet) awaitAllActive(t *testing.T, digests ...string) {
 	t.Helper()
 	for i, digest := range digests {
-		f.all[i].await(t, "the revision is active", func(r *v1alpha1.Release) bool {
+		f.all[i].Await(t, "the revision is active", func(r *v1alpha1.Release) bool {
 			return r.Status.Active != nil && r.Status.Active.Digest == digest && r.Status.Active.CompletionTime != nil && r.Status.Switch.SettleTime != nil
 		})
 	}
@@ -211,7 +177,7 @@ func (f *fleet) awaitActive(t *testing.T, digests ...string) {
 
 func (f *fleet) script(t *testing.T) {
 	for _, m := range f.all {
-		m.apply(t, "dev", "v1")
+		m.applyVersion(t, "dev", "v1")
 	}
 	d := f.digests(t)
 	f.says(t, "alice", "status"+wholeFleet, true, "Context prod", "mail", "Context dr", "AwaitingApproval")
@@ -234,26 +200,26 @@ func (f *fleet) approves(t *testing.T) {
 	f.says(t, "alice", "approve"+wholeFleet+naming(d...)+" -m CHG-481", true, "Approved 3 Releases.")
 	f.wantsVotes(t, "alice", d...)
 	f.says(t, "alice", "approve"+wholeFleet+naming(d...), true, "It already has your vote", "There is nothing to do.")
-	if got := f.all[2].release(t).Annotations[v1alpha1.CommentPrefix+"alice"]; got != "CHG-481" {
+	if got := f.all[2].Release(t).Annotations[v1alpha1.CommentPrefix+"alice"]; got != "CHG-481" {
 		t.Errorf("after the repetition, the comment is %q", got)
 	}
 	f.asks(t, "bob", "approve shop mail --contexts prod,dr", "n", func() {}, false, "canceled")
 	f.wantsVotes(t, "bob", "", "", "")
 	f.asks(t, "bob", "approve shop mail --contexts prod,dr", "y", func() {}, true, "Approve 3 Releases?", "Approved 3 Releases.")
-	f.awaitActive(t, d...)
+	f.awaitAllActive(t, d...)
 	f.says(t, "bob", "approve"+wholeFleet+naming(d...), true, "There is nothing to do.")
 	f.says(t, "bob", "reject"+wholeFleet+naming(d...), false, "is already promoted")
 }
 
 // oneRefuses makes alice an author in the last cluster. Only its admission refuses her vote.
 func (f *fleet) oneRefuses(t *testing.T) {
-	before := f.all[2].release(t).Annotations[v1alpha1.VotePrefix+"alice"]
-	f.dr.allow(t, f.dr.namespace, "release-author", email("alice"))
-	f.all[0].apply(t, "dev", "v2")
-	f.all[1].apply(t, "dev", "v2")
-	first := []string{f.all[0].release(t).Status.Active.Digest, f.all[1].release(t).Status.Active.Digest}
-	f.all[0].awaitTested(t) // meanwhile, RBAC learns the new role
-	f.all[2].apply(t, "alice", "v2", set("spec.minReadySeconds", int64(1)))
+	before := f.all[2].Release(t).Annotations[v1alpha1.VotePrefix+"alice"]
+	f.dr.allow(t, f.dr.Namespace, "release-author", email("alice"))
+	f.all[0].applyVersion(t, "dev", "v2")
+	f.all[1].applyVersion(t, "dev", "v2")
+	first := []string{f.all[0].Release(t).Status.Active.Digest, f.all[1].Release(t).Status.Active.Digest}
+	f.all[0].AwaitTested(t) // meanwhile, RBAC learns the new role
+	f.all[2].applyVersion(t, "alice", "v2", set("spec.minReadySeconds", int64(1)))
 	d := f.digests(t)
 	out := f.says(t, "alice", "approve"+wholeFleet, false, "Differences between clusters", "Only in dr/")
 	const image, difference = "demoapp:v1 -> countersign.local/demoapp:v2", "+ minReadySeconds: 1"
@@ -269,21 +235,22 @@ func (f *fleet) oneRefuses(t *testing.T) {
 func (f *fleet) changesMeanwhile(t *testing.T) {
 	var before []string
 	for _, m := range f.all {
-		before = append(before, m.release(t).Annotations[v1alpha1.VotePrefix+"bob"])
+		before = append(before, m.Release(t).Annotations[v1alpha1.VotePrefix+"bob"])
 	}
 	f.asks(t, "bob", "approve"+wholeFleet, "y", func() {
-		f.all[2].apply(t, "dev", "v3")
-		f.all[2].awaitTested(t)
+		f.all[2].applyVersion(t, "dev", "v3")
+		f.all[2].AwaitTested(t)
 	}, false, "changed while you were reading", "the plugin changed no vote")
 	f.wantsVotes(t, "bob", before...)
 
-	d, late := f.digests(t), fleetMember{f.dr, "late"}
+	d := f.digests(t)
+	late := newFleetMember(f.dr, "late")
 	f.asks(t, "bob", "reject"+wholeFleet, "y", func() {
-		late.apply(t, "dev", "v1")
-		late.awaitTested(t)
+		late.applyVersion(t, "dev", "v1")
+		late.AwaitTested(t)
 	}, true, "Rejected 3 Releases.")
 	f.wantsVotes(t, "bob", v1alpha1.RejectPrefix+d[0], v1alpha1.RejectPrefix+d[1], v1alpha1.RejectPrefix+d[2])
-	if got := late.release(t).Annotations[v1alpha1.VotePrefix+"bob"]; got != "" {
+	if got := late.Release(t).Annotations[v1alpha1.VotePrefix+"bob"]; got != "" {
 		t.Errorf("a Release that the person never saw has the vote %q", got)
 	}
 	const three = " shop mail --contexts prod,dr"
@@ -298,23 +265,23 @@ func (f *fleet) changesMeanwhile(t *testing.T) {
 // alone gives both clusters the vote of bob. Only prod also has that of alice.
 func (f *fleet) alone(t *testing.T) {
 	d := f.digests(t)
-	refused(t, "a vote with the digest of the other cluster", f.dr.vote(t, "bob", "bob", d[1]), "candidate")
+	framework.ExpectDenied(t, "a vote with the digest of the other cluster", f.dr.TryApprove(t, "bob", d[1]), "candidate")
 	f.says(t, "bob", "approve shop mail --contexts prod,dr"+naming(d...), true, "Approved 3 Releases.")
-	f.awaitActive(t, d[:2]...)
-	f.all[2].await(t, "it still waits for qa", func(r *v1alpha1.Release) bool {
+	f.awaitAllActive(t, d[:2]...)
+	f.all[2].Await(t, "it still waits for qa", func(r *v1alpha1.Release) bool {
 		return r.Status.Approvals == "1/2" && r.Status.Active.Digest != d[2]
 	})
 }
 
 func (f *fleet) rollsBack(t *testing.T) {
-	targets := []string{f.all[0].release(t).Status.Active.Replaced, f.all[1].release(t).Status.Active.Replaced}
+	targets := []string{f.all[0].Release(t).Status.Active.Replaced, f.all[1].Release(t).Status.Active.Replaced}
 	f.says(t, "dev", "rollback shop mail --contexts down,prod", false, "--yes is required")
-	if got := f.all[0].release(t).Annotations[v1alpha1.RollbackAnnotation]; got != "" {
+	if got := f.all[0].Release(t).Annotations[v1alpha1.RollbackAnnotation]; got != "" {
 		t.Errorf("the plugin requested %q without a confirmation", got)
 	}
 	f.says(t, "dev", "rollback shop mail --contexts down,prod --yes", false, "cannot reach the API server", "Requested a rollback of 2 Releases.")
 	for i, target := range targets {
-		f.all[i].await(t, "it is rolled back", func(r *v1alpha1.Release) bool { return r.Status.Active.Digest == target })
+		f.all[i].Await(t, "it is rolled back", func(r *v1alpha1.Release) bool { return r.Status.Active.Digest == target })
 	}
 	f.says(t, "dev", "rollback shop mail --contexts prod --yes", true, "It was already rolled back", "There is nothing to do.")
 }

@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // evenName is the username of a person, with unusual characters.
@@ -24,24 +26,26 @@ const everyRight = "every-right"
 // only approve. All refusals therefore come from policies.
 func newStage(t *testing.T) *stage {
 	t.Helper()
-	w := policies.start(t)
-	s := &stage{world: w, namespace: w.namespace(t), actors: map[string]*actor{}}
-	s.install(t, []*unstructured.Unstructured{
-		object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: robot, namespace: "+s.namespace+"}"),
-		object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: "+s.namespace+"}\n"+
-			"spec: {namespaces: ["+s.namespace+"], rules: [{name: any, requiredApprovals: 1, groups: [qa, security, developers]}]}"),
-	})
-	rights := []string{"group:" + everyRight, "group:system:serviceaccounts", "group:sre-oncall", "system:serviceaccount:" + s.namespace + ":robot"}
+	plane := planeOf(t)
+	s := &stage{controlPlane: plane, Namespace: plane.newNamespace(t), actors: map[string]*actor{}}
+	s.install(t,
+		object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: robot, namespace: "+s.Namespace+"}"),
+		object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ApprovalPolicy\nmetadata: {name: "+s.Namespace+"}\n"+
+			"spec: {namespaces: ["+s.Namespace+"], rules: [{name: any, requiredApprovals: 1, groups: [qa, security, developers]}]}"),
+	)
+	rights := []string{"group:" + everyRight, "group:system:serviceaccounts", "group:sre-oncall",
+		"system:serviceaccount:" + s.Namespace + ":robot"}
 	for _, name := range []string{"admin", "dev", "dana", "mallory", "alice", "bob", "erin"} {
-		s.actors[name] = w.as(t, name)
+		s.actors[name] = plane.as(t, name)
 		rights = append(rights, email(name))
 	}
-	s.allow(t, s.namespace, "cluster-admin", rights...)
-	s.allow(t, s.namespace, "release-approver", email("approver"))
-	s.actors["operator"] = w.asAccount(t, systemNamespace, operatorAccount)
-	s.actors["robot"] = w.asAccount(t, s.namespace, "robot")
-	s.actors["mallory as alice"] = w.impersonating(t, "mallory", rest.ImpersonationConfig{UserName: email("alice")})
-	s.actors["mallory as robot"] = w.impersonating(t, "mallory", rest.ImpersonationConfig{UserName: "system:serviceaccount:" + s.namespace + ":robot"})
+	s.allow(t, s.Namespace, "cluster-admin", rights...)
+	s.allow(t, s.Namespace, "release-approver", email("approver"))
+	s.actors["operator"] = plane.asAccount(t, framework.SystemNamespace, framework.OperatorName)
+	s.actors["robot"] = plane.asAccount(t, s.Namespace, "robot")
+	s.actors["mallory as alice"] = plane.impersonating(t, "mallory", rest.ImpersonationConfig{UserName: email("alice")})
+	s.actors["mallory as robot"] = plane.impersonating(t, "mallory",
+		rest.ImpersonationConfig{UserName: "system:serviceaccount:" + s.Namespace + ":robot"})
 	s.actors["odd"] = s.person(t, "odd one@example.com")
 	s.actors["pipeline"] = s.person(t, pipelineName)
 	s.actors["even"] = s.person(t, evenName)

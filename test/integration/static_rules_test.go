@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // gateRules allow only installers to change policies, webhooks and schemas.
@@ -48,9 +50,9 @@ func gateRules() []rule {
 			{what: "the operator renews the certificate", who: "operator", on: webhook, change: ca},
 			{what: "an installer changes a policy", who: "installer", on: votes, change: set("spec.failurePolicy", "Ignore")},
 			{what: "an installer deletes the webhook configuration", who: "installer", on: webhook},
-			{what: "another project's policy", who: "admin", on: "validatingadmissionpolicies/canary-1",
+			{what: "another project's policy", who: "admin", on: "validatingadmissionpolicies/other-project",
 				change: set("spec.failurePolicy", "Ignore")},
-			{what: "another project's policy deleted", who: "admin", on: "validatingadmissionpolicies/canary-1"},
+			{what: "another project's policy deleted", who: "admin", on: "validatingadmissionpolicies/other-project"},
 		},
 	}}
 }
@@ -120,7 +122,7 @@ func namespaceRules() []rule {
 		policy: systemPolicy, row: "sec/56",
 		says: "cannot delete namespaces in namespace countersign-system",
 		refused: []attempt{
-			{what: "the operator's namespace", who: "admin", on: "namespaces/" + systemNamespace, not: []string{"delete collection"}},
+			{what: "the operator's namespace", who: "admin", on: "namespaces/" + framework.SystemNamespace, not: []string{"delete collection"}},
 		},
 		admitted: []attempt{
 			{what: "another namespace", who: "admin", on: "namespaces/default", change: label("team", "shop")},
@@ -131,8 +133,8 @@ func namespaceRules() []rule {
 // setSystem creates objects in the operator's namespace.
 func (s *stage) setSystem(t *testing.T) {
 	t.Helper()
-	s.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+systemNamespace+
-		", labels: {pod-security.kubernetes.io/enforce: privileged}}")})
+	s.install(t, object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+framework.SystemNamespace+
+		", labels: {pod-security.kubernetes.io/enforce: privileged}}"))
 	s.put(t, "installer", object(t, workloadText("Deployment", "operator", "{app: operator}", "{app: operator}")))
 	s.put(t, "installer", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default}"))
 	s.put(t, "controller", object(t, podText("operator-1", "{app: operator}", "ReplicaSet")))

@@ -10,9 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/hack/cluster/local"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/test/framework"
 )
 
 const (
@@ -24,12 +26,14 @@ const (
 // TestStaticPolicies starts a control plane with config/static, and tries to remove the approval
 // gate with all rights.
 func TestStaticPolicies(t *testing.T) {
-	w := staticWorld(t)
-	gate := w.staticStage(t, "")
+	t.Parallel()
+	plane := startStaticPlane(t)
+	plane.install(t, canary("other-project")...)
+	gate := plane.staticStage(t, "")
 	for _, r := range slices.Concat(gateRules(), ownerRules(), namespaceRules()) {
 		t.Run(r.says, func(t *testing.T) { gate.run(t, r) })
 	}
-	system := w.staticStage(t, systemNamespace)
+	system := plane.staticStage(t, framework.SystemNamespace)
 	system.setSystem(t)
 	for _, r := range systemRules() {
 		t.Run(r.says, func(t *testing.T) { system.run(t, r) })
@@ -37,17 +41,17 @@ func TestStaticPolicies(t *testing.T) {
 	t.Run("sec/56 commands in the operator's Pod", func(t *testing.T) {
 		for _, sub := range []string{"exec", "attach", "portforward"} {
 			err := system.connect(t, system.actors["admin"], "operator-1", sub)
-			refused(t, sub, err, systemPolicy, "because it has the keys of the gate")
+			framework.ExpectDenied(t, sub, err, systemPolicy, "because it has the keys of the gate")
 		}
 	})
 }
 
-// staticWorld returns a separate control plane, because its static policies would affect other
+// startStaticPlane returns a separate control plane, because its static policies would affect other
 // tests.
-func staticWorld(t *testing.T) *world {
+func startStaticPlane(t *testing.T) *controlPlane {
 	t.Helper()
-	if oldest {
-		t.Skip("the oldest Kubernetes has no static policies")
+	if !newest {
+		t.Skip("static admission policies need COUNTERSIGN_KUBERNETES=newest")
 	}
 	raw, err := os.ReadFile(filepath.Join(configDirectory, "static", "admission.yaml"))
 	if err != nil {
@@ -65,19 +69,15 @@ func staticWorld(t *testing.T) *world {
 	if err := os.WriteFile(file, []byte(strings.Replace(string(raw), installed, policies, 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	w := &world{
-		options:   local.Options{APIServerArgs: []string{"--admission-control-config-file=" + file}},
-		installer: tokenOf("carol", "system:masters", "countersign:installers"),
-		extra: func(t testing.TB, w *world) {
-			w.install(t, manifests(t, "webhook"))
-		},
-	}
-	t.Cleanup(func() {
-		if err := w.stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	return w.start(t)
+	plane := startEmptyPlane(t, local.Options{APIServerArgs: []string{"--admission-control-config-file=" + file}})
+	// The static policies deny an installation by the framework's administrator.
+	plane.admin = plane.impersonating(t, framework.Admin, *tokenOf("carol", "system:masters", "countersign:installers"))
+	plane.install(t, slices.Concat(manifests(t, "crd"), manifests(t, "rbac"))...)
+	plane.awaitServed(t)
+	plane.install(t, manifests(t, "policy")...)
+	plane.awaitPolicies(t)
+	plane.install(t, manifests(t, "webhook")...)
+	return plane
 }
 
 // tokenOf returns a user with a personal token.
@@ -86,12 +86,12 @@ func tokenOf(user string, groups ...string) *rest.ImpersonationConfig {
 		Extra: map[string][]string{"authentication.kubernetes.io/credential-id": {"JTI=" + user}}}
 }
 
-func (w *world) staticStage(t *testing.T, namespace string) *stage {
+func (plane *controlPlane) staticStage(t *testing.T, namespace string) *stage {
 	t.Helper()
-	s := &stage{world: w, namespace: namespace, actors: map[string]*actor{"installer": w.admin}}
-	s.actors["admin"] = w.as(t, "admin")
+	s := &stage{controlPlane: plane, Namespace: namespace, actors: map[string]*actor{"installer": plane.admin}}
+	s.actors["admin"] = plane.as(t, "admin")
 	for name, who := range map[string]*rest.ImpersonationConfig{
-		"operator":                tokenOf(operatorUser, "system:masters", "system:serviceaccounts"),
+		"operator":                tokenOf(framework.OperatorUser, "system:masters", "system:serviceaccounts"),
 		"webhook":                 tokenOf(webhookUser, "system:masters", "system:serviceaccounts"),
 		"owner":                   tokenOf("carol", "system:masters", "countersign:policy-owners"),
 		"somebody with a token":   tokenOf("dana", "system:masters"),
@@ -100,7 +100,7 @@ func (w *world) staticStage(t *testing.T, namespace string) *stage {
 		"controller":              tokenOf("system:serviceaccount:kube-system:replicaset-controller", "system:masters"),
 		"garbage collector":       tokenOf("system:serviceaccount:kube-system:generic-garbage-collector", "system:masters"),
 	} {
-		s.actors[name] = w.impersonating(t, "admin", *who)
+		s.actors[name] = plane.impersonating(t, "admin", *who)
 	}
 	return s
 }

@@ -4,14 +4,17 @@
 package integration
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // heldStep is a step whose Pod waits until the test removes its scheduling gate. It reads ConfigMap database.
@@ -25,7 +28,7 @@ func heldStep(name string) fieldsOf {
 // awaitStep waits until a step of a digest has a state.
 func (s *shop) awaitStep(t testing.TB, digest, name string, state v1alpha1.StepState) (step v1alpha1.StepStatus) {
 	t.Helper()
-	s.await(t, "step "+name+" is "+string(state), func(r *v1alpha1.Release) bool {
+	s.Await(t, "step "+name+" is "+string(state), func(r *v1alpha1.Release) bool {
 		for _, step = range r.Status.Steps {
 			if step.Digest == digest && step.Name == name && step.State == state {
 				return true
@@ -39,13 +42,14 @@ func (s *shop) awaitStep(t testing.TB, digest, name string, state v1alpha1.StepS
 // podOfStep waits until Kubernetes has created the Pod of a step.
 func (s *shop) podOfStep(t testing.TB, step v1alpha1.StepStatus) (pod *unstructured.Unstructured) {
 	t.Helper()
-	eventually(t, "the step has a Pod", func() string {
-		list, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: v1alpha1.JobLabel + "=" + step.Job.Name})
+	framework.Eventually(t, "the step has a Pod", func() error {
+		list, err := s.admin.resource("pods", s.Namespace).List(framework.Context(),
+			metav1.ListOptions{LabelSelector: v1alpha1.JobLabel + "=" + step.Job.Name})
 		if err != nil || len(list.Items) != 1 {
-			return "it has not exactly one"
+			return errors.New("it has not exactly one")
 		}
 		pod = &list.Items[0]
-		return ""
+		return nil
 	})
 	return pod
 }
@@ -53,7 +57,8 @@ func (s *shop) podOfStep(t testing.TB, step v1alpha1.StepStatus) (pod *unstructu
 // letRun removes the scheduling gate. The simulated kubelet then lets the Pod succeed.
 func (s *shop) letRun(t testing.TB, step v1alpha1.StepStatus) {
 	t.Helper()
-	_, err := s.admin.resource("pods", s.namespace).Patch(within(t), s.podOfStep(t, step).GetName(), types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`), metav1.PatchOptions{})
+	_, err := s.admin.resource("pods", s.Namespace).Patch(framework.Context(), s.podOfStep(t, step).GetName(), types.MergePatchType,
+		[]byte(`{"spec":{"schedulingGates":null}}`), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,21 +66,21 @@ func (s *shop) letRun(t testing.TB, step v1alpha1.StepStatus) {
 
 // TestSteps runs steps with Kubernetes' own Job controller and garbage collector.
 func TestSteps(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "edit", "group:developers")
+	s.allow(t, s.Namespace, "edit", "group:developers")
 	collector := s.impersonating(t, "admin", rest.ImpersonationConfig{
 		UserName: "system:serviceaccount:kube-system:generic-garbage-collector", Groups: []string{"system:masters"},
 	})
 	steps := set("spec.steps", []any{heldStep("migrate")})
 	approve := func(t *testing.T) (digest string) {
-		digest = s.awaitTested(t)
-		s.mustVote(t, "alice", digest)
-		s.mustVote(t, "bob", digest)
+		digest = s.AwaitTested(t)
+		s.Approve(t, "alice", digest)
+		s.Approve(t, "bob", digest)
 		return digest
 	}
 	halted := func(t *testing.T, says string) (digest string) {
-		c := s.await(t, "it is halted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted }).Status.Candidate
+		c := s.Await(t, "it is halted", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted }).Status.Candidate
 		if c.Halted.Reason != v1alpha1.ReasonStepFailed || !strings.Contains(c.Halted.Message, says) || s.selector(t) != "blue" {
 			t.Errorf("it is halted with %+v, want %q in it", c.Halted, says)
 		}
@@ -85,52 +90,50 @@ func TestSteps(t *testing.T) {
 		"state":{"terminated":{"exitCode":3,"message":"adding a column\nit exists already\n"}}}]}}`
 
 	t.Run("a step runs after the approval, and people cannot forge its result", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v1", steps))
-		s.await(t, "it waits for the ConfigMap of the step", func(r *v1alpha1.Release) bool {
+		s.Apply(t, "dev", s.manifest(t, "v1", steps))
+		s.Await(t, "it waits for the ConfigMap of the step", func(r *v1alpha1.Release) bool {
 			return strings.Contains(r.Status.WaitingFor, "ConfigMap database does not exist")
 		})
-		s.mustApply(t, "dev", object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: database, namespace: "+s.namespace+"}\ndata: {HOST: db}"))
-		s.awaitTested(t)
+		s.Apply(t, "dev", object(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: database, namespace: "+s.Namespace+"}\ndata: {HOST: db}"))
+		s.AwaitTested(t)
 		if jobs := s.jobs(t); len(jobs) > 0 {
 			t.Fatalf("Job %s exists before the approval", jobs[0].GetName())
 		}
 		digest := approve(t)
 		step := s.awaitStep(t, digest, "migrate", v1alpha1.StepRunning)
-		pod, jobs := s.podOfStep(t, step), s.admin.resource("jobs", s.namespace)
-		if rel := s.release(t); rel.Status.Phase != v1alpha1.PhaseRunningSteps || len(rel.Status.Candidate.Config) != 1 {
-			t.Fatal(standing(rel))
+		pod, jobs := s.podOfStep(t, step), s.admin.resource("jobs", s.Namespace)
+		if rel := s.Release(t); rel.Status.Phase != v1alpha1.PhaseRunningSteps || len(rel.Status.Candidate.Config) != 1 {
+			t.Fatal(framework.Describe(rel))
 		} else if text, _ := pod.MarshalJSON(); !strings.Contains(string(text), rel.Status.Candidate.Config[0].Copy) {
 			t.Errorf("the Pod does not use the approved copy: %s", text)
 		}
-		_, err := jobs.Patch(within(t), step.Job.Name, types.MergePatchType, []byte(`{"spec":{"suspend":true}}`), metav1.PatchOptions{})
-		refused(t, "suspending it", err, jobPolicy)
-		_, err = jobs.Patch(within(t), step.Job.Name, types.MergePatchType, []byte(`{"status":{"succeeded":1}}`), metav1.PatchOptions{}, "status")
-		refused(t, "writing its result", err, jobPolicy)
-		refused(t, "deleting it", jobs.Delete(within(t), step.Job.Name, metav1.DeleteOptions{}), jobPolicy)
-		_, err = s.admin.resource("pods", s.namespace).Patch(within(t), pod.GetName(), types.MergePatchType, []byte(`{"status":{"phase":"Succeeded"}}`), metav1.PatchOptions{}, "status")
-		refused(t, "writing the result of its Pod", err, "only Kubernetes may")
+		_, err := jobs.Patch(framework.Context(), step.Job.Name, types.MergePatchType, []byte(`{"spec":{"suspend":true}}`), metav1.PatchOptions{})
+		framework.ExpectDenied(t, "suspending it", err, jobPolicy)
+		_, err = jobs.Patch(framework.Context(), step.Job.Name, types.MergePatchType, []byte(`{"status":{"succeeded":1}}`),
+			metav1.PatchOptions{}, "status")
+		framework.ExpectDenied(t, "writing its result", err, jobPolicy)
+		framework.ExpectDenied(t, "deleting it", jobs.Delete(framework.Context(), step.Job.Name, metav1.DeleteOptions{}), jobPolicy)
+		_, err = s.admin.resource("pods", s.Namespace).Patch(framework.Context(), pod.GetName(), types.MergePatchType,
+			[]byte(`{"status":{"phase":"Succeeded"}}`), metav1.PatchOptions{}, "status")
+		framework.ExpectDenied(t, "writing the result of its Pod", err, "only Kubernetes may")
 		s.letRun(t, step)
-		s.awaitActive(t, digest)
+		s.AwaitActive(t, digest)
 		if steps := s.stored(t, digest).Spec.Steps; len(s.jobs(t)) != 1 || len(steps) != 1 || steps[0].Name != "migrate" {
 			t.Errorf("there are %d Jobs, and the stored revision has the steps %v", len(s.jobs(t)), steps)
 		}
 	})
 	t.Run("a failed step halts the candidate with its logs", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v2", steps))
+		s.Apply(t, "dev", s.manifest(t, "v2", steps))
 		pod := s.podOfStep(t, s.awaitStep(t, approve(t), "migrate", v1alpha1.StepRunning))
-		if _, err := collector.resource("pods", s.namespace).Patch(within(t), pod.GetName(), types.MergePatchType, []byte(failure), metav1.PatchOptions{}, "status"); err != nil {
+		if _, err := collector.resource("pods", s.Namespace).Patch(framework.Context(), pod.GetName(), types.MergePatchType, []byte(failure), metav1.PatchOptions{}, "status"); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.annotate(t, "dev", v1alpha1.RetryAnnotation, halted(t, "Its last log lines: adding a column | it exists already")); err != nil {
-			t.Fatal(err)
-		}
+		s.Annotate(t, "dev", v1alpha1.RetryAnnotation, halted(t, "Its last log lines: adding a column | it exists already"))
 	})
 	t.Run("after a retry, a Job that disappears has an unknown result", func(t *testing.T) {
 		step := s.awaitStep(t, approve(t), "migrate", v1alpha1.StepRunning)
 		s.podOfStep(t, step)
-		if err := collector.resource("jobs", s.namespace).Delete(within(t), step.Job.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}); err != nil {
-			t.Fatal(err)
-		}
+		framework.Must(t, collector.resource("jobs", s.Namespace).Delete(framework.Context(), step.Job.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}))
 		if halted(t, "result unknown"); hasJob(s.jobs(t), step.Job.Name) {
 			t.Error("the operator has created the Job again")
 		}
@@ -139,34 +142,33 @@ func TestSteps(t *testing.T) {
 		podless := fieldsOf{"name": "migrate", "job": fieldsOf{"template": fieldsOf{"spec": fieldsOf{
 			"priorityClassName": "missing", "containers": []any{fieldsOf{"name": "step", "image": "registry/tool:v1"}},
 		}}}}
-		s.mustApply(t, "dev", s.manifest(t, "v4", set("spec.steps", []any{podless})))
+		s.Apply(t, "dev", s.manifest(t, "v4", set("spec.steps", []any{podless})))
 		digest := approve(t)
 		step := s.awaitStep(t, digest, "migrate", v1alpha1.StepRunning)
-		s.await(t, "the status says why it waits", func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "cannot create its Pod") })
-		job, err := s.admin.resource("jobs", s.namespace).Get(within(t), step.Job.Name, metav1.GetOptions{})
+		s.Await(t, "the status says why it waits", func(r *v1alpha1.Release) bool {
+			return strings.Contains(r.Status.WaitingFor, "cannot create its Pod")
+		})
+		job, err := s.admin.resource("jobs", s.Namespace).Get(framework.Context(), step.Job.Name, metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if text, _ := job.MarshalJSON(); strings.Contains(string(text), "activeDeadlineSeconds") {
 			t.Errorf("the Job has a deadline: %s", text)
 		}
-		if err := s.annotate(t, "dev", v1alpha1.AbortAnnotation, digest); err != nil {
-			t.Fatal(err)
-		}
+		s.Annotate(t, "dev", v1alpha1.AbortAnnotation, digest)
 		s.awaitJobs(t, func(jobs []unstructured.Unstructured) bool { return !hasJob(jobs, step.Job.Name) })
 	})
 	t.Run("an invalid template is refused", func(t *testing.T) {
 		bad := fieldsOf{"name": "migrate", "job": fieldsOf{"template": fieldsOf{"spec": fieldsOf{"container": "x"}}}}
-		refused(t, "an unknown field", s.apply(t, "dev", s.manifest(t, "v3", set("spec.steps", []any{bad}))), "spec.steps[name=migrate].job.template is not a valid Pod template")
+		framework.ExpectDenied(t, "an unknown field", s.TryApply(t, "dev", s.manifest(t, "v3", set("spec.steps", []any{bad}))),
+			"spec.steps[name=migrate].job.template is not a valid Pod template")
 	})
 	t.Run("a step outlasts a foreground deletion of its Release", func(t *testing.T) {
-		s.mustApply(t, "dev", s.manifest(t, "v3", steps))
+		s.Apply(t, "dev", s.manifest(t, "v3", steps))
 		step := s.awaitStep(t, approve(t), "migrate", v1alpha1.StepRunning)
 		s.podOfStep(t, step)
-		if err := s.admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)}); err != nil {
-			t.Fatal(err)
-		}
-		s.await(t, "only the operator keeps the Release", func(r *v1alpha1.Release) bool {
+		framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)}))
+		s.Await(t, "only the operator keeps the Release", func(r *v1alpha1.Release) bool {
 			return len(r.Finalizers) == 1 && r.Status.Phase == v1alpha1.PhaseDeleting && strings.Contains(r.Status.WaitingFor, "step migrate to finish")
 		})
 		s.letRun(t, step)

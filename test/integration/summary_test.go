@@ -15,23 +15,23 @@ import (
 
 // A developer gives a paused Deployment and its ReplicaSet a variable that no Pod has.
 func TestThePodsSayWhatRunsAtAnAdoption(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openRunningChart(t)
 	s.kubectl(t, "create secret generic payments-admin --from-literal=KEY=made-up", "created")
 	s.kubectl(t, "rollout pause deployment/shop", "paused")
 	s.kubectl(t, "set env deployments,replicasets --all --from=secret/payments-admin", "replicaset")
 	s.arrive(t)
-	s.awaitTested(t)
-	buildPlugin(t, s.shop).says(t, "alice", true, words("diff shop"), "Can read a new Secret: payments-admin", "KEY (valueFrom")
+	s.AwaitTested(t)
+	newPlugin(t, s.shop).says(t, "alice", true, words("diff shop"), "Can read a new Secret: payments-admin", "KEY (valueFrom")
 }
 
 func TestApproversSeeChangedRulesOfTheChart(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	create := func(text string) *unstructured.Unstructured {
 		o := object(t, text)
-		o.SetNamespace(s.namespace)
-		s.install(t, []*unstructured.Unstructured{o})
+		o.SetNamespace(s.Namespace)
+		s.install(t, o)
 		return o
 	}
 	const role = "{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: %s, labels: {version: %s}}, " +
@@ -40,22 +40,22 @@ func TestApproversSeeChangedRulesOfTheChart(t *testing.T) {
 	create(fmt.Sprintf(role, "reader", "v1", "pods"))
 	create(fmt.Sprintf(role, "labeled", "v1", "pods"))
 	policy := create("{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: deny}, spec: {podSelector: {}}}")
-	s.mustApply(t, "dev", s.manifest(t, "v1"))
-	s.await(t, "the operator has read the rules", func(r *v1alpha1.Release) bool { return len(r.Status.OtherWorkloads) > 0 })
-	s.mustVoteAll(t)
-	s.awaitStable(t)
+	s.Apply(t, "dev", s.manifest(t, "v1"))
+	s.Await(t, "the operator has read the rules", func(r *v1alpha1.Release) bool { return len(r.Status.OtherWorkloads) > 0 })
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.AwaitStable(t)
 
 	create(fmt.Sprintf(ingressText, "shop-preview"))
 	create(fmt.Sprintf(role, "reader", "v2", "secrets"))
 	create(fmt.Sprintf(role, "labeled", "v2", "pods"))
 	s.delete(t, policy)
-	s.mustApply(t, "dev", s.manifest(t, "v2"))
-	s.awaitTested(t)
-	s.await(t, "the operator has read them again", func(r *v1alpha1.Release) bool {
+	s.Apply(t, "dev", s.manifest(t, "v2"))
+	s.AwaitTested(t)
+	s.Await(t, "the operator has read them again", func(r *v1alpha1.Release) bool {
 		return strings.Contains(fmt.Sprint(r.Status.OtherWorkloads), "Removed")
 	})
 
-	plugin := buildPlugin(t, s)
+	plugin := newPlugin(t, s)
 	out := plugin.says(t, "alice", true, words("diff shop"), "! Ingress shop has changed", "! Role reader has changed", "! NetworkPolicy deny was deleted")
 	if strings.Contains(out, "labeled") || strings.Contains(out, "could not check") {
 		t.Errorf("the summary has a false warning:\n%s", out)

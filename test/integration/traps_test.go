@@ -4,6 +4,7 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,12 +13,14 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // team has a Deployment, a worker and a Release that names both. The first version is stable.
@@ -51,21 +54,21 @@ func (h *heardWarnings) wants(t *testing.T, parts ...string) {
 
 func openTeam(t *testing.T, changes ...func(*unstructured.Unstructured)) team {
 	s := team{shop: openShop(t), heard: &heardWarnings{}}
-	s.allow(t, s.namespace, "edit", "group:developers")
-	s.mustApply(t, "dev", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: old, namespace: "+s.namespace+"}"))
+	s.allow(t, s.Namespace, "edit", "group:developers")
+	s.Apply(t, "dev", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: old, namespace: "+s.Namespace+"}"))
 	s.createAsDev(t, object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop}\nspec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}"))
-	s.mustApply(t, "dev", s.deployment(t, "shop", "v1", changes...))
-	s.mustApply(t, "dev", s.deployment(t, "mail", "v1", set("spec.replicas", int64(3))))
-	s.mustApply(t, "dev", s.releaseWith(t, "mail"))
-	s.mustVoteAll(t)
-	s.awaitStable(t)
-	s.people["dev"].hear(t, s.heard)
+	s.Apply(t, "dev", s.deployment(t, "shop", "v1", changes...))
+	s.Apply(t, "dev", s.deployment(t, "mail", "v1", set("spec.replicas", int64(3))))
+	s.Apply(t, "dev", s.releaseWith(t, "mail"))
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.AwaitStable(t)
+	s.captureWarnings(t, "dev", s.heard)
 	return s
 }
 
 func (s team) deployment(t *testing.T, name, version string, changes ...func(*unstructured.Unstructured)) *unstructured.Unstructured {
 	template, _, _ := unstructured.NestedMap(s.manifest(t, version).Object, "spec", "template")
-	o := object(t, strings.ReplaceAll(referencedText, "NAME", name+", namespace: "+s.namespace))
+	o := object(t, strings.ReplaceAll(referencedText, "NAME", name+", namespace: "+s.Namespace))
 	ordinary := all(set("spec.template", template), set("spec.template.metadata.labels.app", name), set("spec.selector.matchLabels.app", name), set("spec.replicas", int64(2)))
 	all(ordinary, all(changes...))(o)
 	return o
@@ -80,7 +83,7 @@ func (s team) releaseWith(t *testing.T, worker string) *unstructured.Unstructure
 
 // read returns a Deployment, or nil if it does not exist.
 func (s team) read(t *testing.T, name string) *appsv1.Deployment {
-	o, err := s.admin.resource("deployments", s.namespace).Get(within(t), name, metav1.GetOptions{})
+	o, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 	d := &appsv1.Deployment{}
 	if err != nil || runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, d) != nil {
 		return nil
@@ -89,22 +92,20 @@ func (s team) read(t *testing.T, name string) *appsv1.Deployment {
 }
 
 func (s team) remove(t *testing.T, resource, name string) {
-	if err := s.people["dev"].resource(resource, s.namespace).Delete(within(t), name, metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, s.people["dev"].resource(resource, s.Namespace).Delete(framework.Context(), name, metav1.DeleteOptions{}))
 }
 
 // awaitRollout returns the first result that kubectl rollout status would print, and the message of the condition.
 func (s team) awaitRollout(t *testing.T) (succeeded bool, message string) {
-	eventually(t, "the rollout has a result", func() string {
+	framework.Eventually(t, "the rollout has a result", func() error {
 		d := s.read(t, "shop")
 		progressing := d.Status.Conditions[slices.IndexFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool { return c.Type == appsv1.DeploymentProgressing })]
 		message = progressing.Message
 		succeeded = d.Status.UpdatedReplicas == *d.Spec.Replicas && d.Status.AvailableReplicas == *d.Spec.Replicas
 		if d.Status.ObservedGeneration == d.Generation && (succeeded || progressing.Reason == "ProgressDeadlineExceeded") {
-			return ""
+			return nil
 		}
-		return fmt.Sprint(d.Status)
+		return fmt.Errorf("got %v", d.Status)
 	})
 	return succeeded, message
 }
@@ -112,7 +113,7 @@ func (s team) awaitRollout(t *testing.T) (succeeded bool, message string) {
 // versionsInLogs returns the tags of the Pods whose logs the plugin requests. Simulated nodes have no logs, so echo stands
 // in for kubectl.
 func (s team) versionsInLogs(t *testing.T, p *pluginCommand, flag string) []string {
-	command := exec.CommandContext(within(t), p.binary, "--kubeconfig", p.kubeconfig(t, "dev", nil), "logs", "shop", flag)
+	command := exec.CommandContext(framework.Context(), p.binary, "--kubeconfig", p.kubeconfig(t, "dev", nil), "logs", "shop", flag)
 	command.Env = append(os.Environ(), "KUBECTL_PATH=echo")
 	arguments, err := command.CombinedOutput()
 	if err != nil {
@@ -120,7 +121,7 @@ func (s team) versionsInLogs(t *testing.T, p *pluginCommand, flag string) []stri
 	}
 	_, selector, _ := strings.Cut(string(arguments), "logs --selector=")
 	selector, _, _ = strings.Cut(selector, " --")
-	pods, err := s.admin.resource("pods", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: selector})
+	pods, err := s.admin.resource("pods", s.Namespace).List(framework.Context(), metav1.ListOptions{LabelSelector: selector})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,29 +135,30 @@ func (s team) versionsInLogs(t *testing.T, p *pluginCommand, flag string) []stri
 }
 
 func TestTheTeamsToolsTellTheTruth(t *testing.T) {
-	together(t)
+	exclusivePool.join(t)
 	s := openTeam(t)
-	p := buildPlugin(t, s.shop)
+	p := newPlugin(t, s.shop)
 	t.Run("a broken version fails the rollout", func(t *testing.T) {
-		s.mustApply(t, "dev", s.deployment(t, "shop", "v2", set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})))
-		s.mustApply(t, "dev", s.deployment(t, "mail", "v2"))
+		s.Apply(t, "dev", s.deployment(t, "shop", "v2",
+			set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})))
+		s.Apply(t, "dev", s.deployment(t, "mail", "v2"))
 		s.heard.wants(t, "makes it a candidate, which needs at least 2 approvals")
-		eventually(t, "logs selects the Pod that does not become ready", func() string {
+		framework.Eventually(t, "logs selects the Pod that does not become ready", func() error {
 			if got := s.versionsInLogs(t, p, "--candidate"); !slices.Equal(got, []string{"v2"}) {
-				return fmt.Sprint(got)
+				return fmt.Errorf("got %v", got)
 			}
-			return ""
+			return nil
 		})
 		if succeeded, message := s.awaitRollout(t); succeeded || !strings.Contains(message, "Users get v1, and this template is halted (not ready in time)") {
 			t.Errorf("the rollout has succeeded: %t, with the message %q", succeeded, message)
 		}
 	})
 	t.Run("a good version completes it after its tests, and does not wait for people", func(t *testing.T) {
-		s.mustApply(t, "dev", s.deployment(t, "shop", "v2"))
+		s.Apply(t, "dev", s.deployment(t, "shop", "v2"))
 		s.heard.wants(t, "makes it a candidate")
 		succeeded, message := s.awaitRollout(t)
-		if rel := s.release(t); !succeeded || rel.Status.Phase != v1alpha1.PhaseAwaitingApproval || !strings.Contains(message, "this template waits") {
-			t.Errorf("the rollout has succeeded: %t, with the message %q: %s", succeeded, message, standing(rel))
+		if rel := s.Release(t); !succeeded || rel.Status.Phase != v1alpha1.PhaseAwaitingApproval || !strings.Contains(message, "this template waits") {
+			t.Errorf("the rollout has succeeded: %t, with the message %q: %s", succeeded, message, framework.Describe(rel))
 		}
 	})
 	t.Run("logs selects the Pods of one version", func(t *testing.T) {
@@ -167,66 +169,65 @@ func TestTheTeamsToolsTellTheTruth(t *testing.T) {
 		}
 	})
 	t.Run("it is complete after a rollback", func(t *testing.T) {
-		s.mustVoteAll(t)
-		s.awaitStable(t)
-		if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, s.release(t).Status.Active.Digest); err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, "the condition says which version serves", func() string {
+		s.PromoteCandidate(t, s.AwaitTested(t))
+		s.AwaitStable(t)
+		s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, s.Release(t).Status.Active.Digest)
+		framework.Eventually(t, "the condition says which version serves", func() error {
 			if succeeded, message := s.awaitRollout(t); !succeeded || !strings.Contains(message, "Users get v1, and this template is halted (rolled back)") {
-				return message
+				return errors.New(message)
 			}
-			return ""
+			return nil
 		})
 	})
 	t.Run("a change after the deletion of the Release says that it starts nothing", func(t *testing.T) {
-		if err := s.admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, "the Deployment belongs to no Release", func() string { return s.read(t, "shop").Labels[v1alpha1.TemplateOfLabel] })
-		s.mustApply(t, "dev", s.deployment(t, "shop", "v3"))
+		framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
+		framework.Eventually(t, "the Deployment belongs to no Release", func() error {
+			if owner := s.read(t, "shop").Labels[v1alpha1.TemplateOfLabel]; owner != "" {
+				return errors.New("it belongs to Release " + owner)
+			}
+			return nil
+		})
+		s.Apply(t, "dev", s.deployment(t, "shop", "v3"))
 		s.heard.wants(t, "This starts nothing, because Deployment shop has been stopped since somebody deleted Release shop")
 	})
 }
 
 func TestPruningIsNotSilent(t *testing.T) {
-	together(t)
+	exclusivePool.join(t)
 	s := openTeam(t, set("spec.template.spec.serviceAccountName", "old"))
-	s.mustApply(t, "dev", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: new, namespace: "+s.namespace+"}"))
-	s.mustApply(t, "dev", s.deployment(t, "shop", "v1", set("spec.template.spec.serviceAccountName", "new")))
+	s.Apply(t, "dev", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: new, namespace: "+s.Namespace+"}"))
+	s.Apply(t, "dev", s.deployment(t, "shop", "v1", set("spec.template.spec.serviceAccountName", "new")))
 	s.remove(t, "serviceaccounts", "old")
 	const harm = "ServiceAccount old is gone, so the active revision cannot replace a Pod"
 	s.heard.wants(t, "makes it a candidate", harm)
-	s.await(t, "the status warns", func(r *v1alpha1.Release) bool { return strings.Contains(strings.Join(r.Status.Warnings, ""), harm) })
-	s.awaitTested(t)
-	buildPlugin(t, s.shop).says(t, "alice", true, words("diff shop"), "! "+harm, "But a rollback needs ServiceAccount old")
+	s.Await(t, "the status warns", func(r *v1alpha1.Release) bool { return strings.Contains(strings.Join(r.Status.Warnings, ""), harm) })
+	s.AwaitTested(t)
+	newPlugin(t, s.shop).says(t, "alice", true, words("diff shop"), "! "+harm, "But a rollback needs ServiceAccount old")
 
-	s.mustVoteAll(t)
-	s.await(t, "only a rollback needs the account", func(r *v1alpha1.Release) bool {
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.Await(t, "only a rollback needs the account", func(r *v1alpha1.Release) bool {
 		return strings.Contains(strings.Join(r.Status.Warnings, ""), "ServiceAccount old is gone, so a rollback cannot start Pods")
 	})
 }
 
 func TestARollbackRestoresARenamedWorker(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openTeam(t)
-	s.mustApply(t, "dev", s.deployment(t, "mailer", "v1", set("spec.replicas", int64(3))))
-	s.mustApply(t, "dev", s.releaseWith(t, "mailer"))
+	s.Apply(t, "dev", s.deployment(t, "mailer", "v1", set("spec.replicas", int64(3))))
+	s.Apply(t, "dev", s.releaseWith(t, "mailer"))
 	s.remove(t, "deployments", "mail")
-	s.mustVoteAll(t)
-	s.awaitStable(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.AwaitStable(t)
 	if s.read(t, "shop-mail-active") != nil {
 		t.Fatal("the promotion has not removed the old worker")
 	}
 
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, s.release(t).Status.Active.Digest); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the replacement ends", func() string {
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, s.Release(t).Status.Active.Digest)
+	framework.Eventually(t, "the replacement ends", func() error {
 		if s.read(t, "shop-mailer-active") != nil {
-			return "it exists"
+			return errors.New("it exists")
 		}
-		return ""
+		return nil
 	})
 	if restored := s.read(t, "shop-mail-active"); restored == nil || restored.Status.AvailableReplicas != 3 {
 		t.Errorf("when its replacement ended, the restored worker was %+v; want 3 available Pods", restored)
@@ -234,37 +235,37 @@ func TestARollbackRestoresARenamedWorker(t *testing.T) {
 }
 
 func TestANewReleaseRefusesRecreate(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := team{shop: openShop(t)}
-	s.allow(t, s.namespace, "edit", "group:developers")
-	s.mustApply(t, "dev", s.deployment(t, "shop", "v1", set("spec.strategy.type", "Recreate")))
+	s.allow(t, s.Namespace, "edit", "group:developers")
+	s.Apply(t, "dev", s.deployment(t, "shop", "v1", set("spec.strategy.type", "Recreate")))
 	release := s.releaseWith(t, "mail")
 	drop("spec.workers")(release)
-	refused(t, "blue/green", s.apply(t, "dev", release), "its strategy Recreate", "Name it in spec.workers")
+	framework.ExpectDenied(t, "blue/green", s.TryApply(t, "dev", release), "its strategy Recreate", "Name it in spec.workers")
 	drop("spec.services")(release)
-	s.mustApply(t, "dev", release)
+	s.Apply(t, "dev", release)
 }
 
 // The Pods from before the Release have no label of Countersign, and run for a minute after the first promotion.
 func TestABudgetDoesNotCountThePodsFromBeforeTheRelease(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := team{shop: openShop(t)}
-	s.allow(t, s.namespace, "edit", "group:developers")
-	s.allow(t, s.namespace, "release-owner", email("dev"))
-	p := buildPlugin(t, s.shop)
+	s.allow(t, s.Namespace, "edit", "group:developers")
+	s.allow(t, s.Namespace, "release-owner", email("dev"))
+	p := newPlugin(t, s.shop)
 	s.createAsDev(t, object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop}\nspec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}"))
-	s.mustApply(t, "dev", s.deployment(t, "shop", "v1"))
-	s.mustApply(t, "dev", s.deployment(t, "mail", "v1"))
+	s.Apply(t, "dev", s.deployment(t, "shop", "v1"))
+	s.Apply(t, "dev", s.deployment(t, "mail", "v1"))
 	s.add(t, "policy/v1", "PodDisruptionBudget", "shop", "spec: {minAvailable: 1, selector: {matchLabels: {app: shop}}}")
 	s.awaitBudget(t, "shop", 2, 2)
 
 	release := s.releaseWith(t, "mail")
 	set("spec.observationSeconds", int64(600))(release)
-	s.mustApply(t, "dev", release)
-	s.mustVoteAll(t)
-	s.await(t, "the observation runs", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseObserving })
+	s.Apply(t, "dev", release)
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.Await(t, "the observation runs", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseObserving })
 	s.awaitBudget(t, "shop", 2, 2)
-	if s.release(t).Status.Adopted == nil {
+	if s.Release(t).Status.Adopted == nil {
 		t.Error("the budget has counted the Pods from before the Release until they ended")
 	}
 
@@ -273,22 +274,22 @@ func TestABudgetDoesNotCountThePodsFromBeforeTheRelease(t *testing.T) {
 }
 
 func TestLeavingIsOneCommand(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openTeam(t)
-	p := buildPlugin(t, s.shop)
+	p := newPlugin(t, s.shop)
 	const cronJob = "apiVersion: batch/v1\nkind: CronJob\nmetadata: {name: invoices, namespace: %s}\nspec: {schedule: '0 0 1 1 *', " +
 		"jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: job, image: 'countersign.local/demoapp:v1'}]}}}}}"
-	s.mustApply(t, "dev", object(t, fmt.Sprintf(cronJob, s.namespace)))
+	s.Apply(t, "dev", object(t, fmt.Sprintf(cronJob, s.Namespace)))
 	release := s.releaseWith(t, "mail")
 	set("spec.cronJobs", []any{fieldsOf{"name": "invoices", "workloadRef": fieldsOf{"name": "invoices"}}})(release)
-	s.mustApply(t, "dev", release)
-	s.awaitTested(t)
+	s.Apply(t, "dev", release)
+	s.AwaitTested(t)
 	p.says(t, "dev", false, words("leave shop"), "leaving would start them without approval")
-	s.mustVoteAll(t)
-	s.awaitStable(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.AwaitStable(t)
 	p.says(t, "dev", false, words("leave shop"), "release-owner")
 
-	s.allow(t, s.namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "release-owner", email("dev"))
 	p.says(t, "dev", true, words("leave shop"), "Resuming CronJob invoices", "runs without Countersign")
 	for name, want := range map[string]int32{"shop": 2, "mail": 3} {
 		if d := s.read(t, name); d.Spec.Paused || d.Status.AvailableReplicas != want || d.Annotations[v1alpha1.PausedByAnnotation] != "" {
@@ -300,7 +301,7 @@ func TestLeavingIsOneCommand(t *testing.T) {
 			t.Errorf("Deployment %s still exists", name)
 		}
 	}
-	cronJobs, err := s.admin.resource("cronjobs", s.namespace).List(within(t), metav1.ListOptions{})
+	cronJobs, err := s.admin.resource("cronjobs", s.Namespace).List(framework.Context(), metav1.ListOptions{})
 	if err != nil || len(cronJobs.Items) != 1 || cronJobs.Items[0].Object["spec"].(map[string]any)["suspend"] == true {
 		t.Errorf("the CronJobs are %v: %v", cronJobs, err)
 	}

@@ -9,10 +9,13 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestEveryVerb checks that the tests use every verb with which objects can be written.
 func TestEveryVerb(t *testing.T) {
+	policyPool.join(t)
 	s := serviceStage(t)
 	for _, tc := range []struct {
 		a    attempt
@@ -30,7 +33,7 @@ func TestEveryVerb(t *testing.T) {
 				err, exists := s.try(t, s.actors[tc.a.who], tc.a, verb)
 				if exists {
 					tried = append(tried, verb)
-					refused(t, verb, err, "'"+servicePolicy+"'")
+					framework.ExpectDenied(t, verb, err, "'"+servicePolicy+"'")
 				}
 			}
 			if got := strings.Join(tried, ", "); got != tc.want {
@@ -41,8 +44,9 @@ func TestEveryVerb(t *testing.T) {
 	t.Run("sec/23 other kinds of patches are refused", func(t *testing.T) {
 		for _, kind := range []types.PatchType{types.ApplyCBORPatchType, "application/x-unknown-patch"} {
 			force := true
-			_, err := s.actors["dev"].resource("services", s.namespace).Patch(within(t), "shop", kind, []byte{0xa0}, metav1.PatchOptions{Force: &force, FieldManager: "x"})
-			refused(t, string(kind), err, "Unsupported Media Type")
+			_, err := s.actors["dev"].resource("services", s.Namespace).Patch(framework.Context(), "shop", kind, []byte{0xa0},
+				metav1.PatchOptions{Force: &force, FieldManager: "x"})
+			framework.ExpectDenied(t, string(kind), err, "Unsupported Media Type")
 		}
 	})
 }

@@ -10,11 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/signingkey"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestWriteGoldenFiles writes what this version leaves in a cluster and in an archive, for the tests of all later
@@ -24,11 +26,11 @@ func TestWriteGoldenFiles(t *testing.T) {
 	if *record == "" {
 		t.Skip("runs once for each version, with -record")
 	}
-	w := whole.start(t)
-	w.install(t, []*unstructured.Unstructured{object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: prod}")})
-	s := openShopIn(t, w, "prod")
+	plane := exclusivePool.join(t)
+	plane.install(t, object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: prod}"))
+	s := openShopIn(t, plane, "prod")
 	s.addThirdApprover(t)
-	s.allow(t, s.namespace, "edit", email("dev"))
+	s.allow(t, s.Namespace, "edit", email("dev"))
 	usesAll := all(withWorkers, set("spec.observationSeconds", int64(1)), set("spec.template.spec.volumes", []any{
 		fieldsOf{"name": "settings", "configMap": fieldsOf{"name": "settings"}}, fieldsOf{"name": "password", "secret": fieldsOf{"secretName": "password"}},
 	}), set("spec.steps", []any{
@@ -38,15 +40,13 @@ func TestWriteGoldenFiles(t *testing.T) {
 		s.runHook(t, version)
 		s.configure(t, version)
 		s.applyParts(t, version)
-		s.mustApply(t, "dev", s.manifest(t, version, usesAll))
-		digest := s.await(t, "the candidate waits for approvals", func(r *v1alpha1.Release) bool {
+		s.Apply(t, "dev", s.manifest(t, version, usesAll))
+		digest := s.Await(t, "the candidate waits for approvals", func(r *v1alpha1.Release) bool {
 			return r.Status.Phase == v1alpha1.PhaseAwaitingApproval && r.Status.Candidate.Digest != "" && r.Status.Candidate.ObservedGeneration == r.Generation
 		}).Status.Candidate.Digest
 		if version == "v3" {
-			if err := s.patch(t, "dev", fieldsOf{"spec": fieldsOf{"paused": true}}); err != nil {
-				t.Fatal(err)
-			}
-			s.awaitCandidate(t)
+			framework.Must(t, s.TryPatch(t, "dev", fieldsOf{"spec": fieldsOf{"paused": true}}))
+			s.AwaitDigest(t)
 		}
 		s.voteConfigured(t, digest)
 		return digest
@@ -54,31 +54,29 @@ func TestWriteGoldenFiles(t *testing.T) {
 	var digests []string
 	for _, version := range []string{"v1", "v2"} {
 		digests = append(digests, approve(version))
-		s.awaitActive(t, digests[len(digests)-1])
+		s.AwaitActive(t, digests[len(digests)-1])
 		s.awaitParts(t, version)
-		s.awaitStable(t)
+		s.AwaitStable(t)
 	}
 	for i, request := range []string{v1alpha1.RollbackAnnotation, v1alpha1.UndoAnnotation} {
-		if err := s.annotate(t, "alice", request, digests[1]); err != nil {
-			t.Fatal(err)
-		}
-		s.awaitActive(t, digests[i])
+		s.Annotate(t, "alice", request, digests[1])
+		s.AwaitActive(t, digests[i])
 		s.awaitParts(t, []string{"v1", "v2"}[i])
 	}
-	s.awaitStable(t)
+	s.AwaitStable(t)
 	approve("v3")
 	s.awaitApproved(t, v1alpha1.ReasonQuorumMet)
-	buildPlugin(t, s).says(t, "admin", true, []string{"audit", "export", filepath.Join(*record, "archive")})
+	newPlugin(t, s).says(t, "admin", true, []string{"audit", "export", filepath.Join(*record, "archive")})
 
 	objects := []*unstructured.Unstructured{}
 	for _, from := range [][3]string{
-		{"namespaces", "", "kube-system"}, {"namespaces", "", s.namespace}, {"approvalpolicies"}, {"auditrecords"},
-		{"configmaps", systemNamespace, "countersign-trusted-keys"}, {"secrets", systemNamespace, signingkey.ConfigKeyName},
+		{"namespaces", "", "kube-system"}, {"namespaces", "", s.Namespace}, {"approvalpolicies"}, {"auditrecords"},
+		{"configmaps", framework.SystemNamespace, "countersign-trusted-keys"}, {"secrets", framework.SystemNamespace, signingkey.ConfigKeyName},
 	} {
 		objects = append(objects, s.listed(t, from[0], from[1], from[2])...)
 	}
 	for _, resource := range strings.Fields("releases releaseindexes controllerrevisions deployments replicasets cronjobs jobs pods services endpointslices configmaps secrets") {
-		objects = append(objects, s.listed(t, resource, s.namespace, "")...)
+		objects = append(objects, s.listed(t, resource, s.Namespace, "")...)
 	}
 	var text bytes.Buffer
 	for _, o := range objects {
@@ -96,7 +94,7 @@ func TestWriteGoldenFiles(t *testing.T) {
 
 // listed returns the objects of a resource, or only the one with a name.
 func (s *shop) listed(t *testing.T, resource, namespace, name string) (objects []*unstructured.Unstructured) {
-	list, err := s.admin.resource(resource, namespace).List(within(t), metav1.ListOptions{})
+	list, err := s.admin.resource(resource, namespace).List(framework.Context(), metav1.ListOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 const votesPolicy = "votes-are-personal.countersign.dev"
@@ -134,6 +136,7 @@ func votesStage(t *testing.T) *stage {
 }
 
 func TestVotesPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := votesStage(t)
 	for _, r := range votesRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
@@ -157,7 +160,7 @@ func (s *stage) withoutPolicy(t *testing.T, name string, do func()) {
 		if o.GetKind() == "ValidatingAdmissionPolicyBinding" && o.GetName() == name {
 			s.delete(t, o)
 			defer func() {
-				s.install(t, []*unstructured.Unstructured{o})
+				s.install(t, o)
 				s.awaitPolicies(t)
 			}()
 		}
@@ -225,7 +228,7 @@ func castingRules() []rule {
 				user := "system:serviceaccount:" + o.GetNamespace() + ":robot"
 				cast("robot", user, digestOne)(o)
 			}},
-			{what: "the operator votes", who: "operator", on: "releases/shop", change: cast("operator", operatorUser, digestOne)},
+			{what: "the operator votes", who: "operator", on: "releases/shop", change: cast("operator", framework.OperatorUser, digestOne)},
 			{what: "the operator removes a vote for the candidate", who: "operator", on: "releases/shop", change: removeSpentVote("alice")},
 			{what: "the operator removes a rejection of the candidate", who: "operator", on: "releases/later", change: removeSpentVote("dana")},
 			{what: "the operator removes an earlier vote without its receipt", who: "operator", on: "releases/later", change: vote("alice", "")},

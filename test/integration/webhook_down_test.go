@@ -7,41 +7,38 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestRollbackAndDeletionWithoutWebhook stops the webhook and leaves its configuration. Alice has only the role release-approver.
 func TestRollbackAndDeletionWithoutWebhook(t *testing.T) {
+	exclusivePool.join(t)
 	const rollback, by = v1alpha1.RollbackAnnotation, v1alpha1.RollbackAnnotation + v1alpha1.RequesterSuffix
 	s := openShop(t)
-	first := s.promote(t, "v1").Status.Active.Digest
-	s.awaitStable(t)
-	second := s.promote(t, "v2").Status.Active.Digest
-	if err := s.annotate(t, "bob", rollback, second); err != nil {
-		t.Fatal(err)
-	}
-	if got := s.awaitActive(t, first).Status.History[0].AskedBy; got != email("bob") {
+	first := s.Promote(t, "v1").Status.Active.Digest
+	s.AwaitStable(t)
+	second := s.Promote(t, "v2").Status.Active.Digest
+	s.Annotate(t, "bob", rollback, second)
+	if got := s.AwaitActive(t, first).Status.History[0].AskedBy; got != email("bob") {
 		t.Errorf("with the webhook, the requester is %q", got)
 	}
-	third := s.promote(t, "v3").Status.Active.Digest
-	s.operator.webhook.stop()
-	t.Cleanup(func() {
-		s.operator.webhook.start(t)
-		s.operator.webhook.awaitReady(t)
-	})
+	third := s.Promote(t, "v3").Status.Active.Digest
+	s.withoutProcesses(t, s.Webhook)
 	request := func(o *unstructured.Unstructured) { all(annotate(rollback, third), annotate(by, ""))(o) }
 	update := func(change func(*unstructured.Unstructured)) error {
-		releases := s.admin.resource("releases", s.namespace)
+		releases := s.admin.resource("releases", s.Namespace)
 		for {
-			o, err := releases.Get(within(t), shopName, metav1.GetOptions{})
+			o, err := releases.Get(framework.Context(), shopName, metav1.GetOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
 			change(o)
-			if _, err := releases.Update(within(t), o, metav1.UpdateOptions{DryRun: dryRun}); !apierrors.IsConflict(err) {
+			if _, err := releases.Update(framework.Context(), o, metav1.UpdateOptions{DryRun: dryRun}); !apierrors.IsConflict(err) {
 				return err
 			}
 		}
@@ -64,34 +61,35 @@ func TestRollbackAndDeletionWithoutWebhook(t *testing.T) {
 			"a manager that updates": manager(metav1.ManagedFieldsOperationUpdate),
 			"an owner":               set("metadata.ownerReferences", []any{map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": "x"}}),
 		} {
-			refused(t, what+" with a rollback", update(all(request, more)), "failed calling webhook")
-			refused(t, what+" alone", update(more), "failed calling webhook")
+			framework.ExpectDenied(t, what+" with a rollback", update(all(request, more)), "failed calling webhook")
+			framework.ExpectDenied(t, what+" alone", update(more), "failed calling webhook")
 		}
 	})
 	t.Run("the policies judge the rollback", func(t *testing.T) {
-		refused(t, "another digest", update(all(request, annotate(rollback, first))), "does not match the current state")
-		refused(t, "the earlier requester stays", s.annotate(t, "alice", rollback, third), "add countersign.dev/rollback-by- to your command")
+		framework.ExpectDenied(t, "another digest", update(all(request, annotate(rollback, first))), "does not match the current state")
+		framework.ExpectDenied(t, "the earlier requester stays", s.TryAnnotate(t, "alice", rollback, third),
+			"add countersign.dev/rollback-by- to your command")
 		withdraw := map[string]any{"metadata": map[string]any{"annotations": map[string]any{rollback: nil, by: nil}}}
-		refused(t, "a sync removes the request", s.patch(t, "bot", withdraw), "Only people and the requester")
+		framework.ExpectDenied(t, "a sync removes the request", s.TryPatch(t, "bot", withdraw), "Only people and the requester")
 		if err := update(asks("rollback", "", "")); err != nil {
 			t.Errorf("a person removes the request: %v", err)
 		}
 	})
 	t.Run("sec/62 on-call rolls back with the plugin", func(t *testing.T) {
-		buildPlugin(t, s).says(t, "alice", true, words("rollback shop"), "Requested a rollback")
-		s.awaitActive(t, first)
+		newPlugin(t, s).says(t, "alice", true, words("rollback shop"), "Requested a rollback")
+		s.AwaitActive(t, first)
 	})
 	t.Run("the namespace can be deleted", func(t *testing.T) {
 		namespaces := s.admin.resource("namespaces", "")
-		if err := namespaces.Delete(within(t), s.namespace, metav1.DeleteOptions{}); err != nil {
+		if err := namespaces.Delete(framework.Context(), s.Namespace, metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the namespace is gone", func() string {
-			o, err := namespaces.Get(within(t), s.namespace, metav1.GetOptions{})
+		framework.Eventually(t, "the namespace is gone", func() error {
+			o, err := namespaces.Get(framework.Context(), s.Namespace, metav1.GetOptions{})
 			if apierrors.IsNotFound(err) {
-				return ""
+				return nil
 			}
-			return fmt.Sprint(err, o.Object["status"])
+			return fmt.Errorf("got %v (error: %q)", o, text(err))
 		})
 	})
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // wholeChart is a shop whose developer deploys testdata/whole-chart.yaml with Helm, and may not delete Releases.
@@ -37,7 +38,6 @@ const (
 
 func openWholeChart(t *testing.T) wholeChart {
 	t.Helper()
-	together(t)
 	template, err := os.ReadFile("testdata/whole-chart.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func (s wholeChart) deploy(t *testing.T, tag, values string, says ...string) (ou
 
 func (s wholeChart) awaitGate(t *testing.T) *v1alpha1.CandidateStatus {
 	t.Helper()
-	return s.await(t, "the candidate waits for approvals", func(r *v1alpha1.Release) bool {
+	return s.Await(t, "the candidate waits for approvals", func(r *v1alpha1.Release) bool {
 		return r.Status.Phase == v1alpha1.PhaseAwaitingApproval && r.Status.ObservedGeneration == r.Generation && r.Status.Candidate.Digest != ""
 	}).Status.Candidate
 }
@@ -72,31 +72,29 @@ func (s wholeChart) awaitGate(t *testing.T) *v1alpha1.CandidateStatus {
 func (s wholeChart) voteAtGate(t *testing.T) (digest string) {
 	t.Helper()
 	digest = s.awaitGate(t).Digest
-	s.mustVote(t, "alice", digest)
-	s.mustVote(t, "bob", digest)
+	s.Approve(t, "alice", digest)
+	s.Approve(t, "bob", digest)
 	return digest
 }
 
 func (s wholeChart) ship(t *testing.T, tag, values string, says ...string) {
 	t.Helper()
 	s.deploy(t, tag, values, says...)
-	s.awaitActive(t, s.voteAtGate(t))
-	s.awaitStable(t)
+	s.AwaitActive(t, s.voteAtGate(t))
+	s.AwaitStable(t)
 }
 
 func (s wholeChart) rollBack(t *testing.T) {
 	t.Helper()
-	active := s.release(t).Status.Active
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, active.Digest); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, active.Replaced)
+	active := s.Release(t).Status.Active
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, active.Digest)
+	s.AwaitActive(t, active.Replaced)
 }
 
 // reached describes the ready Pods that a Service selects, such as "api:v1 api:v1", or "api:v1(wrong port)".
 func (s wholeChart) reached(t *testing.T, service string) string {
 	t.Helper()
-	stored, err := s.admin.resource("services", s.namespace).Get(within(t), service, metav1.GetOptions{})
+	stored, err := s.admin.resource("services", s.Namespace).Get(framework.Context(), service, metav1.GetOptions{})
 	if err != nil {
 		return "no Service"
 	}
@@ -124,49 +122,50 @@ func (s wholeChart) reached(t *testing.T, service string) string {
 func (s wholeChart) wantsReached(t *testing.T, service, want string) {
 	t.Helper()
 	if got := s.reached(t, service); got != want {
-		t.Fatalf("Service %s reaches %q, want %q: %s", service, got, want, standing(s.release(t)))
+		t.Fatalf("Service %s reaches %q, want %q: %s", service, got, want, framework.Describe(s.Release(t)))
 	}
 }
 
 func (s wholeChart) awaitReached(t *testing.T, service, want string) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("Service %s reaches %q", service, want), func() string {
+	framework.Eventually(t, fmt.Sprintf("Service %s reaches %q", service, want), func() error {
 		if got := s.reached(t, service); got != want {
-			return fmt.Sprintf("it reaches %q", got)
+			return fmt.Errorf("it reaches %q", got)
 		}
-		return ""
+		return nil
 	})
 }
 
 func (s wholeChart) awaitDeployment(t *testing.T, name, what string, done func(*appsv1.Deployment) bool) {
 	t.Helper()
-	eventually(t, "Deployment "+name+" "+what, func() string {
-		stored, err := s.admin.resource("deployments", s.namespace).Get(within(t), name, metav1.GetOptions{})
+	framework.Eventually(t, "Deployment "+name+" "+what, func() error {
+		stored, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		var deployment appsv1.Deployment
 		into(t, stored.Object, &deployment)
 		if !done(&deployment) {
-			return fmt.Sprint(deployment.Labels, deployment.Annotations, deployment.Status)
+			return fmt.Errorf("got %v, %v, %v", deployment.Labels, deployment.Annotations, deployment.Status)
 		}
-		return ""
+		return nil
 	})
 }
 
 func (s wholeChart) awaitObstacle(t *testing.T, parts ...string) {
 	t.Helper()
-	s.await(t, fmt.Sprintf("an obstacle says %q", parts), func(r *v1alpha1.Release) bool {
+	s.Await(t, fmt.Sprintf("an obstacle says %q", parts), func(r *v1alpha1.Release) bool {
 		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(string(raw(t, r.Status.Obstacles)), part) })
 	})
 }
 
 func TestAWorkersServiceWaitsForThePromotion(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
 	s.awaitReached(t, "api", "api:v1")
-	err := s.people["dev"].resource("services", s.namespace).Delete(within(t), "api", metav1.DeleteOptions{})
-	refused(t, "the deletion of a worker's Service", err, "receives the traffic")
+	err := s.people["dev"].resource("services", s.Namespace).Delete(framework.Context(), "api", metav1.DeleteOptions{})
+	framework.ExpectDenied(t, "the deletion of a worker's Service", err, "receives the traffic")
 
 	t.Log("a new port waits, and a new type says that it does not")
 	s.deploy(t, "v2", `apps: {shop: {}, api: {port: 8081, type: NodePort}}, release: {`+listsAPI+`}`, "Service api gets its new type at once")
@@ -174,12 +173,13 @@ func TestAWorkersServiceWaitsForThePromotion(t *testing.T) {
 	s.wantsReached(t, "api", "api:v1")
 	s.voteAtGate(t)
 	s.awaitReached(t, "api", "api:v2")
-	s.awaitStable(t)
+	s.AwaitStable(t)
 	s.rollBack(t)
 	s.awaitReached(t, "api", "api:v1")
 }
 
 func TestAnotherSelectorNeedsAnApproval(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
 	s.deploy(t, "v1", `apps: {shop: {}, api: {selects: shop}}, release: {`+listsAPI+`}`)
@@ -192,6 +192,7 @@ func TestAnotherSelectorNeedsAnApproval(t *testing.T) {
 }
 
 func TestARemovedWorkerKeepsItsServiceUntilThePromotion(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
 	s.deploy(t, "v2", `apps: {shop: {}}, release: {observationSeconds: 600}`)
@@ -199,7 +200,7 @@ func TestARemovedWorkerKeepsItsServiceUntilThePromotion(t *testing.T) {
 	s.wantsReached(t, "api", "api:v1")
 
 	t.Log("a rollback during the observation still has the Service")
-	s.awaitActive(t, s.voteAtGate(t))
+	s.AwaitActive(t, s.voteAtGate(t))
 	s.awaitReached(t, "api", "")
 	s.rollBack(t)
 	s.awaitReached(t, "api", "api:v1")
@@ -212,6 +213,7 @@ func TestARemovedWorkerKeepsItsServiceUntilThePromotion(t *testing.T) {
 }
 
 func TestAWorkerThatTheReleaseNoLongerListsRunsAlone(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
 	s.deploy(t, "v2", `apps: {shop: {}, api: {}}, release: {paused: false}`)
@@ -222,8 +224,10 @@ func TestAWorkerThatTheReleaseNoLongerListsRunsAlone(t *testing.T) {
 }
 
 func TestDeploymentsChangeTheirRoles(t *testing.T) {
+	sharedPool.join(t)
 	for name, services := range map[string]string{"listed": "[{name: api}, {name: shop}]", "no longer listed": "[{name: api}]"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := openWholeChart(t)
 			s.ship(t, "v1", `apps: {shop: {replicas: 2}}, release: {paused: false}`)
 			s.deploy(t, "v2", `apps: {shop: {replicas: 2}, api: {}},
@@ -232,7 +236,7 @@ func TestDeploymentsChangeTheirRoles(t *testing.T) {
 			s.wantsReached(t, "shop", "shop:v1 shop:v1")
 			s.wantsReached(t, "api", "")
 
-			s.awaitActive(t, s.voteAtGate(t))
+			s.AwaitActive(t, s.voteAtGate(t))
 			s.wantsReached(t, "shop", "shop:v2 shop:v2")
 			s.wantsReached(t, "api", "api:v2")
 			s.awaitRecorded(t, "Promote Start Promote")
@@ -246,18 +250,20 @@ func TestDeploymentsChangeTheirRoles(t *testing.T) {
 }
 
 func TestAnAdoptedWorkerKeepsItsService(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.deploy(t, "v1", `apps: {shop: {}, api: {}}`)
 	s.awaitReached(t, "shop", "shop:v1")
 	s.awaitReached(t, "api", "api:v1")
 	s.deploy(t, "v1", withAPI)
 	s.awaitObstacle(t, "the Pods of worker api")
-	s.awaitActive(t, s.voteAtGate(t))
+	s.AwaitActive(t, s.voteAtGate(t))
 	s.wantsReached(t, "api", "api:v1")
 	s.awaitDeployment(t, "shop-api-active", "serves", func(d *appsv1.Deployment) bool { return d.Status.ReadyReplicas == 1 })
 }
 
 func TestTheApplySaysWhichServicesAreNotHeld(t *testing.T) {
+	exclusivePool.join(t)
 	s := openWholeChart(t)
 	s.deploy(t, "v1", `apps: {shop: {}, api: {}},
 		objects: [{apiVersion: v1, kind: Service, metadata: {name: metrics}, spec: {selector: {chart: shop}, ports: [{port: 8080}]}}],
@@ -268,21 +274,23 @@ func TestTheApplySaysWhichServicesAreNotHeld(t *testing.T) {
 }
 
 func TestFewerReplicasWaitWithTheirTemplate(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	sized := func(n int) string {
 		return fmt.Sprintf(`apps: {shop: {replicas: %d}, api: {replicas: %[1]d}}, release: {%s}`, n, listsAPI)
 	}
 	s.ship(t, "v1", sized(3))
 	s.deploy(t, "v2", sized(1))
-	s.mustVote(t, "bob", v1alpha1.RejectPrefix+s.awaitGate(t).Digest)
-	s.await(t, "the veto counts", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
+	s.Reject(t, "bob", s.awaitGate(t).Digest)
+	s.Await(t, "the veto counts", func(r *v1alpha1.Release) bool { return r.Status.Phase == v1alpha1.PhaseHalted })
 	s.wantsReached(t, "shop", "shop:v1 shop:v1 shop:v1")
 	s.wantsReached(t, "api", "api:v1 api:v1 api:v1")
 
 	t.Log("an autoscaler acts at once")
 	for _, name := range []string{"shop", "api"} {
 		patch := []byte(`{"spec":{"replicas":2}}`)
-		_, err := s.admin.resource("deployments", s.namespace).Patch(within(t), name, types.MergePatchType, patch, metav1.PatchOptions{}, "scale")
+		_, err := s.admin.resource("deployments", s.Namespace).Patch(framework.Context(), name, types.MergePatchType, patch,
+			metav1.PatchOptions{}, "scale")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -300,20 +308,21 @@ func TestFewerReplicasWaitWithTheirTemplate(t *testing.T) {
 }
 
 func TestFewerReplicasOfAReleaseWaitWithItsTemplate(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.promote(t, "v1", set("spec.replicas", int64(3)))
-	s.mustApply(t, "dev", s.manifest(t, "v2", set("spec.replicas", int64(1))))
-	s.awaitTested(t)
+	s.Promote(t, "v1", framework.WithReplicas(3))
+	s.Apply(t, "dev", s.manifest(t, "v2", set("spec.replicas", int64(1))))
+	s.AwaitTested(t)
 	if got := s.replicasOf(t, "blue"); got != 3 {
 		t.Fatalf("the serving color has %d replicas", got)
 	}
-	s.approve(t)
+	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.awaitSize(t, "green", 1)
-	s.await(t, "nothing is deferred", func(r *v1alpha1.Release) bool { return r.Annotations[v1alpha1.DeferredReplicasAnnotation] == "" })
+	s.Await(t, "nothing is deferred", func(r *v1alpha1.Release) bool { return r.Annotations[v1alpha1.DeferredReplicasAnnotation] == "" })
 }
 
 func TestARenameKeepsTheApplication(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", webOnly)
 	const renamed = `apps: {store: {}}, release: {workloadRef: {name: store}, services: [{name: store}]}`
@@ -332,6 +341,7 @@ func TestARenameKeepsTheApplication(t *testing.T) {
 }
 
 func TestThePreviewAnswersBetweenCandidates(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", webOnly)
 	s.deploy(t, "v2", webOnly)
@@ -344,6 +354,7 @@ func TestThePreviewAnswersBetweenCandidates(t *testing.T) {
 }
 
 func TestANewWorkerStartsWithTheApproval(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", webOnly)
 	const needsAPI = `apps: {shop: {` + neverReady + `}, api: {}}, release: {` + listsAPI
@@ -359,7 +370,7 @@ func TestANewWorkerStartsWithTheApproval(t *testing.T) {
 	s.awaitRecorded(t, "Promote Start")
 
 	t.Log("it ends with the approval, and a developer can take it out again")
-	s.mustVote(t, "bob", v1alpha1.RejectPrefix+digest)
+	s.Reject(t, "bob", digest)
 	s.awaitReached(t, "api", "")
 	s.deploy(t, "v1", webOnly)
 	s.wantsReached(t, "api", "no Service")
@@ -373,6 +384,7 @@ func hookOfChart(name, events string) string {
 }
 
 func TestOnlyWhatTheKubeletNeedsHasToExist(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.addThirdApprover(t)
 	values := `apps: {shop: {envFrom: [{secretRef: {name: key}}], volumes: [{name: unused, configMap: {name: missing}}]}},
@@ -384,11 +396,12 @@ func TestOnlyWhatTheKubeletNeedsHasToExist(t *testing.T) {
 
 	s.deploy(t, "v1", values+`, config: {live: [{kind: Secret, name: key}]}}`)
 	digest := s.voteAtGate(t)
-	s.mustVote(t, "carol", digest) // it is unknown who writes a live Secret
-	s.awaitActive(t, digest)
+	s.Approve(t, "carol", digest) // it is unknown who writes a live Secret
+	s.AwaitActive(t, digest)
 }
 
 func TestEachKindOfHookHasAPlace(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	s.regulate(t, "")
 	values := `apps: {shop: {replicas: 2}},
@@ -399,7 +412,7 @@ func TestEachKindOfHookHasAPlace(t *testing.T) {
 	s.ship(t, "v1", values)
 	s.ship(t, "v2", values)
 
-	status := s.release(t).Status
+	status := s.Release(t).Status
 	if len(status.Checks) != 1 || status.Checks[0].State != v1alpha1.CheckPassed || status.Checks[0].Stage != v1alpha1.StageAfterSwitch {
 		t.Fatalf("the checks are %+v", status.Checks)
 	}
@@ -412,12 +425,13 @@ func TestEachKindOfHookHasAPlace(t *testing.T) {
 	}
 	chartParts{shop: s.shop}.awaitField(t, "poddisruptionbudgets", "shop", "status.disruptionsAllowed", int64(1))
 
-	s.allow(t, s.namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "release-owner", email("dev"))
 	wantsOutput(t, s.helm.run(t, "uninstall", "shop", "--timeout=1m"), true, []string{"Hook goodbye does not run"})
 	s.awaitNothing(t, "releases", "services", "deployments", "secrets")
 }
 
 func TestTheColorsAndWorkersFollowTheTeamsMetadata(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	with := func(metadata string) string {
 		return fmt.Sprintf(`apps: {shop: {minReadySeconds: 1, %s}, api: {%[1]s}}, release: {%s}`, metadata, listsAPI)
@@ -432,8 +446,8 @@ func TestTheColorsAndWorkersFollowTheTeamsMetadata(t *testing.T) {
 	s.deploy(t, "v1", with(current))
 	s.awaitDeployment(t, "shop-blue", "follows", follows)
 	s.awaitDeployment(t, "shop-api-active", "follows", follows)
-	if s.release(t).Status.Candidate != nil || !slices.Equal(pods, s.pods(t, "blue")) {
-		t.Errorf("the metadata has changed the Pods, or made a candidate: %s", standing(s.release(t)))
+	if s.Release(t).Status.Candidate != nil || !slices.Equal(pods, s.pods(t, "blue")) {
+		t.Errorf("the metadata has changed the Pods, or made a candidate: %s", framework.Describe(s.Release(t)))
 	}
 
 	s.ship(t, "v2", with(current))
@@ -445,6 +459,7 @@ func TestTheColorsAndWorkersFollowTheTeamsMetadata(t *testing.T) {
 }
 
 func TestARollbackNamesTheStatefulSetThatItLeaves(t *testing.T) {
+	sharedPool.join(t)
 	s := openWholeChart(t)
 	const values = webOnly + `, objects: [{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: scheduler},
 		spec: {selector: {matchLabels: {app: scheduler}}, template: {metadata: {labels: {app: scheduler}},
@@ -456,17 +471,19 @@ func TestARollbackNamesTheStatefulSetThatItLeaves(t *testing.T) {
 }
 
 func TestAnUninstallSaysWhatKeepsRunning(t *testing.T) {
+	exclusivePool.join(t)
 	s := openWholeChart(t)
 	s.deploy(t, "v1", `apps: {shop: {strategy: Recreate}}`)
-	s.mustApply(t, "dev", s.object("countersign.dev/v1alpha1", "Release", shopName, fieldsOf{}, fieldsOf{
+	s.Apply(t, "dev", s.object("countersign.dev/v1alpha1", "Release", shopName, fieldsOf{}, fieldsOf{
 		"spec": fieldsOf{"workloadRef": fieldsOf{"name": "shop"}, "observationSeconds": int64(1)},
 	}))
-	s.awaitActive(t, s.voteAtGate(t))
+	s.AwaitActive(t, s.voteAtGate(t))
 	wantsOutput(t, s.helm.run(t, "uninstall", "shop"), true, []string{"The Pods of Deployment shop keep running", "kubectl delete release shop"})
 }
 
 // A Deployment with the strategy Recreate gets no colors, but its Service waits like any other.
 func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
+	sharedPool.join(t)
 	const release = `noColors: true, release: {workers: [{name: main, workloadRef: {name: shop}}]`
 	const withService = release + `, services: [{name: shop}]}`
 	s := openWholeChart(t)
@@ -476,7 +493,7 @@ func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
 	s.deploy(t, "v2", `apps: {shop: {port: 9090, strategy: Recreate}}, `+withService, "gets its new ports with the next promotion")
 	s.awaitGate(t)
 	s.wantsReached(t, "shop", "shop:v1")
-	s.awaitActive(t, s.voteAtGate(t))
+	s.AwaitActive(t, s.voteAtGate(t))
 	s.awaitReached(t, "shop", "shop:v2")
 	s.rollBack(t)
 	s.awaitReached(t, "shop", "shop:v1")
@@ -485,7 +502,7 @@ func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
 	s.deploy(t, "v3", `apps: {shop: {noService: true, strategy: Recreate}}, `+release+`}`)
 	s.awaitGate(t)
 	s.wantsReached(t, "shop", "shop:v1")
-	s.awaitActive(t, s.voteAtGate(t))
+	s.AwaitActive(t, s.voteAtGate(t))
 	s.awaitReached(t, "shop", "no Service")
 
 	t.Log("and get one again, which it gives back at its deletion")
@@ -496,10 +513,8 @@ func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
 	s.wantsReached(t, "shop", "shop:v4 shop:v4")
 	output, err := s.tryUpgrade(t, "v5", `name: store, apps: {shop: {strategy: Recreate}}, `+withService)
 	wantsOutput(t, output, err != nil, []string{"You cannot rename Release shop"})
-	if err := s.admin.resource("releases", s.namespace).Delete(within(t), "shop", metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the Release is gone", func() string { return strings.Repeat("it exists", len(s.list(t, "releases"))) })
+	framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), "shop", metav1.DeleteOptions{}))
+	s.awaitNothing(t, "releases")
 	s.wantsReached(t, "shop", "shop:v4 shop:v4")
 	if owned := s.countWith(t, "services", v1alpha1.ReleaseLabel); owned > 0 {
 		t.Errorf("%d Services still have the label of the Release", owned)
@@ -507,6 +522,7 @@ func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
 }
 
 func TestTheApplyNamesAWorkerThatOnlyTheReleaseStillHas(t *testing.T) {
+	exclusivePool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
 	s.deploy(t, "v1", `apps: {shop: {}}, release: {`+listsAPI+`}`, "Release shop still names Deployment api", "no longer has Service api")
@@ -514,11 +530,12 @@ func TestTheApplyNamesAWorkerThatOnlyTheReleaseStillHas(t *testing.T) {
 }
 
 func TestHelmRollsBackToAKeptService(t *testing.T) {
+	exclusivePool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
 	s.deploy(t, "v2", webOnly, "The chart no longer has Service api")
 	s.awaitGate(t)
-	wantsOutput(t, s.helm.run(t, "rollback", "shop"), true, []string{"has kept Service api", "helm rollback shop 2 -n " + s.namespace})
-	s.awaitStable(t)
+	wantsOutput(t, s.helm.run(t, "rollback", "shop"), true, []string{"has kept Service api", "helm rollback shop 2 -n " + s.Namespace})
+	s.AwaitStable(t)
 	s.wantsReached(t, "api", "api:v1")
 }

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // partTemplate is a Pod template that uses ConfigMap settings. On a simulated node, the version "stuck" never becomes ready.
@@ -31,7 +33,7 @@ var withWorkers = all(partsNamed("workers", "mail", "audit"), partsNamed("cronJo
 // applyParts applies worker mail and CronJob invoices in a version, and worker audit, which never changes.
 func (s *shop) applyParts(t *testing.T, version string) {
 	t.Helper()
-	s.allow(t, s.namespace, "edit", "group:developers")
+	s.allow(t, s.Namespace, "edit", "group:developers")
 	worker := func(name, version, strategy string) fieldsOf {
 		return fieldsOf{"selector": fieldsOf{"matchLabels": fieldsOf{"part": name}}, "strategy": fieldsOf{"type": strategy}, "template": partTemplate(name, version, "Always")}
 	}
@@ -43,8 +45,9 @@ func (s *shop) applyParts(t *testing.T, version string) {
 		{"apps/v1", "Deployment", "audit", worker("audit", "v1", "RollingUpdate")},
 		{"batch/v1", "CronJob", "invoices", fieldsOf{"schedule": "0 0 29 2 *", "jobTemplate": fieldsOf{"spec": fieldsOf{"template": partTemplate("invoices", version, "Never")}}}},
 	} {
-		s.mustApply(t, "dev", &unstructured.Unstructured{Object: fieldsOf{
-			"apiVersion": part.apiVersion, "kind": part.kind, "metadata": fieldsOf{"namespace": s.namespace, "name": "shop-" + part.name, "labels": fieldsOf{"part": part.name}}, "spec": part.spec,
+		s.Apply(t, "dev", &unstructured.Unstructured{Object: fieldsOf{
+			"apiVersion": part.apiVersion, "kind": part.kind, "metadata": fieldsOf{"namespace": s.Namespace, "name": "shop-" + part.name,
+				"labels": fieldsOf{"part": part.name}}, "spec": part.spec,
 		}})
 	}
 }
@@ -52,37 +55,37 @@ func (s *shop) applyParts(t *testing.T, version string) {
 // partObject returns the Deployment or CronJob of a part, or nil.
 func (s *shop) partObject(t *testing.T, resource, part string) *unstructured.Unstructured {
 	t.Helper()
-	o, err := s.admin.resource(resource, s.namespace).Get(within(t), v1alpha1.PartName(shopName, part), metav1.GetOptions{})
+	o, err := s.admin.resource(resource, s.Namespace).Get(framework.Context(), v1alpha1.PartName(shopName, part), metav1.GetOptions{})
 	if err != nil {
 		return nil
 	}
 	return o
 }
 
-// partsRun says how mail and invoices differ from a version with a copy of their ConfigMap. It is empty if they do not.
-func (s *shop) partsRun(t *testing.T, version string) string {
+// partsRun says how mail and invoices differ from a version with a copy of their ConfigMap. It returns nil if they do not.
+func (s *shop) partsRun(t *testing.T, version string) error {
 	t.Helper()
 	for resource, part := range map[string]string{"deployments": "mail", "cronjobs": "invoices"} {
 		if got := fmt.Sprint(s.partObject(t, resource, part)); !strings.Contains(got, "worker:"+version) || !strings.Contains(got, ".countersign-copy") {
-			return got + "\n" + standing(s.release(t))
+			return fmt.Errorf("got %s\n%s", got, framework.Describe(s.Release(t)))
 		}
 	}
-	return ""
+	return nil
 }
 
 func (s *shop) awaitParts(t *testing.T, version string) {
 	t.Helper()
-	eventually(t, "the parts run "+version, func() string { return s.partsRun(t, version) })
-	s.await(t, "the parts are up to date", func(r *v1alpha1.Release) bool {
+	framework.Eventually(t, "the parts run "+version, func() error { return s.partsRun(t, version) })
+	s.Await(t, "the parts are up to date", func(r *v1alpha1.Release) bool {
 		return len(r.Status.Parts) == 3 && !slices.ContainsFunc(r.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate || p.AvailableReplicas < p.Replicas })
 	})
 }
 
 func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.allow(t, s.namespace, "cluster-admin", s.people["bot"].name)
-	if newest { // older releases lack MutatingAdmissionPolicy v1
+	s.allow(t, s.Namespace, "cluster-admin", s.people["bot"].name)
+	if !oldest { // it has no MutatingAdmissionPolicies
 		s.mutateHere(t, "apps", "CREATE, UPDATE", defaultsPatch, workloadText("Deployment", "example", "{app: a}", "{app: a}"), "imagePullSecrets")
 	}
 	s.addThirdApprover(t)
@@ -90,11 +93,11 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 	release := func(version, parts string, meanwhile func()) string {
 		t.Helper()
 		s.applyParts(t, parts)
-		s.mustApply(t, "dev", s.manifest(t, version, withWorkers))
-		digest := s.awaitTested(t)
+		s.Apply(t, "dev", s.manifest(t, version, withWorkers))
+		digest := s.AwaitTested(t)
 		meanwhile()
 		s.voteConfigured(t, digest)
-		s.awaitActive(t, digest)
+		s.AwaitActive(t, digest)
 		return digest
 	}
 	first := release("v1", "v1", func() {
@@ -103,34 +106,32 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 		}
 	})
 	s.awaitParts(t, "v1")
-	s.awaitStable(t)
+	s.AwaitStable(t)
 	s.awaitDeletionWarning(t, "The workers and CronJobs shop-*-active keep running")
 	auditPod := s.oneOf(t, "pods", ","+v1alpha1.PartLabel+"=audit")
 
 	// An autoscaler sizes a worker, and somebody deletes the CronJob.
 	scale := []byte(`{"spec":{"replicas":2}}`)
-	if _, err := s.people["bot"].resource("deployments", s.namespace).Patch(within(t), "shop-audit", types.MergePatchType, scale, metav1.PatchOptions{}, "scale"); err != nil {
+	if _, err := s.people["bot"].resource("deployments", s.Namespace).Patch(framework.Context(), "shop-audit", types.MergePatchType, scale, metav1.PatchOptions{}, "scale"); err != nil {
 		t.Fatal(err)
 	}
 	s.delete(t, s.partObject(t, "cronjobs", "invoices"))
 	s.awaitParts(t, "v1")
 
 	second := release("v2", "stuck", func() {
-		if got := s.partsRun(t, "v1"); got != "" {
-			t.Errorf("a part has changed before the approval: %s", got)
+		if err := s.partsRun(t, "v1"); err != nil {
+			t.Errorf("a part has changed before the approval: %v", err)
 		}
 	})
-	eventually(t, "the parts follow", func() string { return s.partsRun(t, "stuck") })
-	s.await(t, "the observation waits for the worker", func(r *v1alpha1.Release) bool {
+	framework.Eventually(t, "the parts follow", func() error { return s.partsRun(t, "stuck") })
+	s.Await(t, "the observation waits for the worker", func(r *v1alpha1.Release) bool {
 		return strings.Contains(r.Status.WaitingFor, "worker mail to become available") && r.Status.Parts[0].UnreadyTime != nil
 	})
-	if err := s.annotate(t, "dev", v1alpha1.RollbackAnnotation, second); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitActive(t, first)
+	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, second)
+	s.AwaitActive(t, first)
 	s.awaitParts(t, "v1")
 	replicas, _, _ := unstructured.NestedInt64(s.partObject(t, "deployments", "audit").Object, "spec", "replicas")
-	if _, err := s.admin.resource("pods", s.namespace).Get(within(t), strings.TrimPrefix(auditPod, "pods/"), metav1.GetOptions{}); err != nil || replicas != 2 {
+	if _, err := s.admin.resource("pods", s.Namespace).Get(framework.Context(), strings.TrimPrefix(auditPod, "pods/"), metav1.GetOptions{}); err != nil || replicas != 2 {
 		t.Errorf("the unchanged worker has %d replicas, want 2. Its first Pod: %v", replicas, err)
 	}
 
@@ -138,11 +139,11 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 	s.askToLeave(t)
 	uid := s.partObject(t, "deployments", "mail").GetUID()
 	s.delete(t, s.manifest(t, "v1"))
-	eventually(t, "the Release is gone", func() string {
-		if rel, err := s.admin.resource("releases", s.namespace).Get(within(t), shopName, metav1.GetOptions{}); err == nil {
-			return fmt.Sprint(rel.Object["status"])
+	framework.Eventually(t, "the Release is gone", func() error {
+		if rel, err := s.admin.resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{}); err == nil {
+			return fmt.Errorf("got %v", rel.Object["status"])
 		}
-		return ""
+		return nil
 	})
 	for resource, part := range map[string]string{"deployments": "mail", "cronjobs": "invoices"} {
 		if o := s.partObject(t, resource, part); o == nil || o.GetLabels()[v1alpha1.ReleaseLabel] != "" || o.GetOwnerReferences()[0].Kind != "Service" {
@@ -154,35 +155,36 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 		t.Error("the new Release has replaced the Deployment")
 	}
 
-	s.delete(t, object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: shop-blue, namespace: "+s.namespace+"}")) // the deleted Release has left it
-	s.promote(t, "v4")
-	eventually(t, "the removed parts are gone", func() string {
-		if parts := s.release(t).Status.Parts; len(parts) > 0 || s.partObject(t, "deployments", "mail") != nil || s.partObject(t, "cronjobs", "invoices") != nil {
-			return fmt.Sprint(parts)
+	s.delete(t, object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: shop-blue, namespace: "+s.Namespace+"}")) // the deleted Release has left it
+	s.Promote(t, "v4")
+	framework.Eventually(t, "the removed parts are gone", func() error {
+		if parts := s.Release(t).Status.Parts; len(parts) > 0 || s.partObject(t, "deployments", "mail") != nil || s.partObject(t, "cronjobs", "invoices") != nil {
+			return fmt.Errorf("got %v", parts)
 		}
-		return ""
+		return nil
 	})
 }
 
 // Worker mail has the strategy Recreate, so its first Pods wait for the old Pods of its source. Later revisions must not.
 func TestSourceCannotKeepAWorkerAtItsContent(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
 	s.addThirdApprover(t)
 	s.configure(t, "one")
 	release := func(version string) {
 		t.Helper()
 		s.applyParts(t, version)
-		s.mustApply(t, "dev", s.manifest(t, version, withWorkers))
-		digest := s.awaitTested(t)
+		s.Apply(t, "dev", s.manifest(t, version, withWorkers))
+		digest := s.AwaitTested(t)
 		s.voteConfigured(t, digest)
-		s.awaitActive(t, digest)
+		s.AwaitActive(t, digest)
 		s.awaitParts(t, version)
 	}
 	release("v1")
-	s.awaitStable(t)
+	s.AwaitStable(t)
 	// The Deployment in the workloadRef adopts this ReplicaSet, whose Pod never ends.
-	s.mustApply(t, "dev", object(t, transform(workloadText("ReplicaSet", "planted, namespace: "+s.namespace, "{part: mail, planted: x}", "{part: mail, planted: x}"),
+	s.Apply(t, "dev", object(t, transform(workloadText("ReplicaSet", "planted, namespace: "+s.Namespace, "{part: mail, planted: x}",
+		"{part: mail, planted: x}"),
 		set("spec.template.metadata.finalizers", []any{"example.com/keep"}))))
 	release("v2")
 }

@@ -93,7 +93,7 @@ func workloadStage(t *testing.T) *stage {
 		s.actors[name] = s.account(t, "system:serviceaccount:kube-system:"+name)
 	}
 	s.actors["kubelet"] = s.impersonating(t, "admin", rest.ImpersonationConfig{UserName: "fake kubelet", Groups: []string{"system:nodes", "system:masters"}})
-	s.install(t, documents(t, []byte("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default, namespace: "+s.namespace+"}")))
+	s.install(t, documents(t, []byte("apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default, namespace: "+s.Namespace+"}"))...)
 	release := object(t, releaseText("shop"))
 	stamp(email("dev"))(release)
 	s.put(t, "dev", release)
@@ -120,6 +120,7 @@ func workloadStage(t *testing.T) *stage {
 }
 
 func TestWorkloadPolicy(t *testing.T) {
+	policyPool.join(t)
 	s := workloadStage(t)
 	for _, r := range workloadRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
@@ -512,8 +513,9 @@ func podRules() []rule {
 
 // Without a ReleaseIndex, no program is trusted. Other Pods need no index.
 func TestResizePolicyWithoutIndex(t *testing.T) {
+	policyPool.join(t)
 	s := newStage(t)
-	if s.options.Oldest {
+	if oldest {
 		t.Skip("the oldest Kubernetes cannot resize Pods")
 	}
 	s.actors["replicaset-controller"] = s.account(t, "system:serviceaccount:kube-system:replicaset-controller")

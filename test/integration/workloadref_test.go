@@ -4,14 +4,17 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
 const templatePolicy = "workloads-run-as-approved.countersign.dev"
@@ -36,6 +39,7 @@ func templateStage(t *testing.T) *stage {
 }
 
 func TestTemplatePolicy(t *testing.T) {
+	policyPool.join(t)
 	s := templateStage(t)
 	for _, r := range templateRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
@@ -70,19 +74,18 @@ func templateRules() []rule {
 
 // TestWorkloadRef follows a Deployment from its adoption to the deletion of its Release.
 func TestWorkloadRef(t *testing.T) {
-	together(t)
+	sharedPool.join(t)
 	s := openShop(t)
-	s.operator.logOnFailure(t)
-	s.allow(t, s.namespace, "edit", "group:developers")
-	s.allow(t, s.namespace, "edit", email("alice"))
+	s.allow(t, s.Namespace, "edit", "group:developers")
+	s.allow(t, s.Namespace, "edit", email("alice"))
 	deployment := func(version string, replicas int64) *unstructured.Unstructured {
 		template, _, _ := unstructured.NestedMap(s.manifest(t, version).Object, "spec", "template")
-		o := object(t, strings.ReplaceAll(referencedText, "NAME", "shop, namespace: "+s.namespace+", labels: {team: shop}"))
+		o := object(t, strings.ReplaceAll(referencedText, "NAME", "shop, namespace: "+s.Namespace+", labels: {team: shop}"))
 		all(set("spec.template", template), set("spec.replicas", replicas))(o)
 		return o
 	}
 	get := func(name string) *unstructured.Unstructured {
-		o, err := s.admin.resource("deployments", s.namespace).Get(within(t), name, metav1.GetOptions{})
+		o, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -90,72 +93,69 @@ func TestWorkloadRef(t *testing.T) {
 	}
 	wantsNoPods := func() {
 		t.Helper()
-		eventually(t, "Kubernetes has seen the paused Deployment, and it has no ReplicaSet", func() string {
+		framework.Eventually(t, "Kubernetes has seen the paused Deployment, and it has no ReplicaSet", func() error {
 			d := get("shop")
 			paused, _, _ := unstructured.NestedBool(d.Object, "spec", "paused")
 			seen, _, _ := unstructured.NestedInt64(d.Object, "status", "observedGeneration")
-			sets, err := s.admin.resource("replicasets", s.namespace).List(within(t), metav1.ListOptions{LabelSelector: "!" + v1alpha1.ReleaseLabel})
+			sets, err := s.admin.resource("replicasets", s.Namespace).List(framework.Context(),
+				metav1.ListOptions{LabelSelector: "!" + v1alpha1.ReleaseLabel})
 			if err != nil || !paused || seen != d.GetGeneration() || len(sets.Items) > 0 {
-				return fmt.Sprintf("paused: %t, generation %d of %d, %v, %v", paused, seen, d.GetGeneration(), sets, err)
+				return fmt.Errorf("paused: %t, generation %d of %d, %v (error: %q)", paused, seen, d.GetGeneration(), sets, text(err))
 			}
-			return ""
+			return nil
 		})
 	}
 	next := func(who string, o *unstructured.Unstructured) string {
 		t.Helper()
-		s.mustApply(t, who, o)
+		s.Apply(t, who, o)
 		generation := get("shop").GetGeneration()
-		s.await(t, "the operator has seen the Deployment", func(r *v1alpha1.Release) bool { return r.Status.WorkloadObservedGeneration == generation })
-		return s.awaitTested(t)
+		s.Await(t, "the operator has seen the Deployment", func(r *v1alpha1.Release) bool {
+			return r.Status.WorkloadObservedGeneration == generation
+		})
+		return s.AwaitTested(t)
 	}
-	eventually(t, "the namespace is governed", func() string {
-		if _, err := s.admin.resource("releaseindexes", s.namespace).Get(within(t), v1alpha1.IndexName, metav1.GetOptions{}); err != nil {
-			return err.Error()
-		}
-		return ""
-	})
-	s.mustApply(t, "dev", deployment("v1", 2))
+	s.Apply(t, "dev", deployment("v1", 2))
 	release := s.manifest(t, "v1")
 	all(drop("spec.template"), drop("spec.replicas"), set("spec.workloadRef", fieldsOf{"name": "shop"}))(release)
-	s.mustApply(t, "dev", release)
-	first := s.awaitTested(t)
-	s.mustVote(t, "alice", first)
-	s.mustVote(t, "bob", first)
-	s.awaitActive(t, first)
-	s.awaitStable(t)
+	s.Apply(t, "dev", release)
+	first := s.AwaitTested(t)
+	s.PromoteCandidate(t, first)
+	s.AwaitStable(t)
 	wantsNoPods()
 	if labels := get("shop-blue").GetLabels(); labels["team"] != "shop" {
 		t.Errorf("the active color has the labels %v, want those of the Deployment among them", labels)
 	}
 
 	t.Run("its replicas size the Release without an approval", func(t *testing.T) {
-		s.mustApply(t, "dev", deployment("v1", 3))
-		if rel := s.await(t, "three Pods", func(r *v1alpha1.Release) bool { return r.Status.Replicas == 3 }); rel.Status.Candidate != nil {
-			t.Errorf("there is a candidate: %s", standing(rel))
+		s.Apply(t, "dev", deployment("v1", 3))
+		if rel := s.Await(t, "three Pods", func(r *v1alpha1.Release) bool { return r.Status.Replicas == 3 }); rel.Status.Candidate != nil {
+			t.Errorf("there is a candidate: %s", framework.Describe(rel))
 		}
 	})
 	t.Run("sec/260 a change starts no Pod, and its author cannot approve it", func(t *testing.T) {
 		digest := next("alice", deployment("v2", 3))
 		wantsNoPods()
-		if c := s.release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || c.UnknownAuthor != nil {
+		if c := s.Release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || c.UnknownAuthor != nil {
 			t.Errorf("the authors are %v and %+v, want alice among them", c.Authors, c.UnknownAuthor)
 		}
-		refused(t, "the vote of alice", s.vote(t, "alice", "alice", digest), "cannot approve")
+		framework.ExpectDenied(t, "the vote of alice", s.TryApprove(t, "alice", digest), "cannot approve")
 	})
 	t.Run("sec/261 it stays paused if somebody replaces it or creates it again", func(t *testing.T) {
-		deployments := s.people["dev"].resource("deployments", s.namespace)
-		if _, err := deployments.Update(within(t), deployment("v3", 3), metav1.UpdateOptions{}); err != nil {
+		deployments := s.people["dev"].resource("deployments", s.Namespace)
+		if _, err := deployments.Update(framework.Context(), deployment("v3", 3), metav1.UpdateOptions{}); err != nil {
 			t.Fatal(err)
 		}
 		wantsNoPods()
-		if err := deployments.Delete(within(t), "shop", metav1.DeleteOptions{}); err != nil {
+		if err := deployments.Delete(framework.Context(), "shop", metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		rel := s.await(t, "the Release misses it", func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "does not exist") })
+		rel := s.Await(t, "the Release misses it", func(r *v1alpha1.Release) bool {
+			return strings.Contains(r.Status.WaitingFor, "does not exist")
+		})
 		if rel.Status.Replicas != 3 {
 			t.Errorf("without the Deployment, the Release has %d Pods", rel.Status.Replicas)
 		}
-		created, err := deployments.Create(within(t), deployment("v3", 3), metav1.CreateOptions{})
+		created, err := deployments.Create(framework.Context(), deployment("v3", 3), metav1.CreateOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -164,10 +164,13 @@ func TestWorkloadRef(t *testing.T) {
 		}
 	})
 	t.Run("deleting the Release does not start the unapproved template", func(t *testing.T) {
-		if err := s.admin.resource("releases", s.namespace).Delete(within(t), shopName, metav1.DeleteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, "the Deployment has lost the label", func() string { return get("shop").GetLabels()[v1alpha1.TemplateOfLabel] })
+		framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
+		framework.Eventually(t, "the Deployment has lost the label", func() error {
+			if owner := get("shop").GetLabels()[v1alpha1.TemplateOfLabel]; owner != "" {
+				return errors.New("it belongs to Release " + owner)
+			}
+			return nil
+		})
 		wantsNoPods()
 	})
 }

@@ -17,6 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes/scheme"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // change is one way to change an object. All of them are dry runs, so that each one starts with the
@@ -131,5 +133,5 @@ func deleteBy(ctx context.Context, r dynamic.ResourceInterface, verb, name strin
 // deleteForGood deletes an object without a dry run.
 func deleteForGood(t testing.TB, r dynamic.ResourceInterface, name string) error {
 	t.Helper()
-	return r.Delete(within(t), name, metav1.DeleteOptions{})
+	return r.Delete(framework.Context(), name, metav1.DeleteOptions{})
 }

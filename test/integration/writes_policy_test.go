@@ -5,13 +5,14 @@ package integration
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"testing"
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 const (
@@ -103,12 +104,13 @@ func writesStage(t *testing.T) *stage {
 		ip, _, _ := unstructured.NestedString(o.Object, "spec", "clusterIP")
 		addresses(ip)(o)
 	})
-	s.install(t, []*unstructured.Unstructured{object(t, policyNamed("staffed"))})
+	s.install(t, object(t, policyNamed("staffed")))
 	networks := object(t, "apiVersion: countersign.dev/v1alpha1\nkind: ReleaseIndex\nmetadata: {name: releases, namespace: countersign-probe}\npodNetworks: [203.0.113.0/25, 'fd00:1::/48']\nserviceNetworks: [10.96.0.0/16]")
-	s.allow(t, networks.GetNamespace(), "cluster-admin", "system:serviceaccount:"+systemNamespace+":"+operatorAccount)
-	eventually(t, "the webhook knows the address ranges of Nodes", func() string {
-		_, err := s.actors["operator"].of(networks).Apply(within(t), networks.GetName(), networks, metav1.ApplyOptions{FieldManager: fixtureManager, Force: true})
-		return text(err)
+	s.allow(t, networks.GetNamespace(), "cluster-admin", "system:serviceaccount:"+framework.SystemNamespace+":"+framework.OperatorName)
+	framework.Eventually(t, "the webhook knows the address ranges of Nodes", func() error {
+		_, err := s.actors["operator"].of(networks).Apply(framework.Context(), networks.GetName(), networks,
+			metav1.ApplyOptions{FieldManager: fixtureManager, Force: true})
+		return err
 	})
 	s.saysSoon(t, attempt{what: "the address of a Pod", who: "dev", on: "services/web", change: addresses("203.0.113.7")}, "because Nodes give ")
 	return s
@@ -173,6 +175,7 @@ func writesRules() []rule {
 }
 
 func TestWritesPolicies(t *testing.T) {
+	policyPool.join(t)
 	s := writesStage(t)
 	for _, r := range writesRules() {
 		t.Run(r.says, func(t *testing.T) { s.run(t, r) })
@@ -181,40 +184,42 @@ func TestWritesPolicies(t *testing.T) {
 
 // TestPodAddresses checks that the operator finds the address ranges of Pods in the Nodes.
 func TestPodAddresses(t *testing.T) {
+	exclusivePool.join(t)
 	s := openShop(t)
 	node := object(t, "apiVersion: v1\nkind: Node\nmetadata: {name: worker}\nspec: {podCIDR: 203.0.113.0/25, podCIDRs: [203.0.113.0/25]}")
-	s.install(t, []*unstructured.Unstructured{node})
+	s.install(t, node)
 	t.Cleanup(func() {
-		if err := s.admin.of(node).Delete(within(t), node.GetName(), metav1.DeleteOptions{}); err != nil {
+		if err := s.admin.of(node).Delete(framework.Context(), node.GetName(), metav1.DeleteOptions{}); err != nil {
 			t.Error(err)
 		}
 	})
-	service := object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: thief, namespace: "+s.namespace+"}\nspec: {ports: [{port: 80}], externalIPs: [203.0.113.7]}")
+	service := object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: thief, namespace: "+s.Namespace+"}\nspec: {ports: [{port: 80}], externalIPs: [203.0.113.7]}")
 	t.Run("sec/93 a Service with the address of a Pod", func(t *testing.T) {
-		eventually(t, "it is refused after the Node gets its range", func() string {
-			_, err := s.admin.of(service).Create(within(t), service, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		framework.Eventually(t, "it is refused after the Node gets its range", func() error {
+			_, err := s.admin.of(service).Create(framework.Context(), service, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 			if err != nil && strings.Contains(err.Error(), "because Nodes give this address to Pods") {
-				return ""
+				return nil
 			}
-			return "the answer is " + strconv.Quote(text(err))
+			return fmt.Errorf("got the error %q", text(err))
 		})
 	})
 }
 
 // TestClusterIPs checks that the operator finds the address ranges of Services in the ServiceCIDRs, also in a new one.
 func TestClusterIPs(t *testing.T) {
+	sharedPool.join(t)
 	s := openShop(t)
 	if oldest {
 		t.Skip("the oldest Kubernetes has no ServiceCIDRs")
 	}
 	refusedSoon := func(t *testing.T, ip string) {
-		service := object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: thief, namespace: "+s.namespace+"}\nspec: {clusterIP: None, externalIPs: ["+ip+"]}")
-		eventually(t, ip+" is refused", func() string {
-			_, err := s.admin.of(service).Create(within(t), service, metav1.CreateOptions{DryRun: dryRun})
+		service := object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: thief, namespace: "+s.Namespace+"}\nspec: {clusterIP: None, externalIPs: ["+ip+"]}")
+		framework.Eventually(t, ip+" is refused", func() error {
+			_, err := s.admin.of(service).Create(framework.Context(), service, metav1.CreateOptions{DryRun: dryRun})
 			if strings.Contains(text(err), "because the cluster IPs of Services are in") {
-				return ""
+				return nil
 			}
-			return "the answer is " + strconv.Quote(text(err))
+			return fmt.Errorf("got the error %q", text(err))
 		})
 	}
 	t.Run("sec/68 the cluster IP of the API server", func(t *testing.T) { refusedSoon(t, "10.96.0.1") })
@@ -222,7 +227,7 @@ func TestClusterIPs(t *testing.T) {
 		// Its family differs from that of the cluster, so no Service of another test gets an address from it.
 		more := object(t, "apiVersion: networking.k8s.io/v1\nkind: ServiceCIDR\nmetadata: {name: more}\nspec: {cidrs: ['fd00:2::/112']}")
 		ranges := s.admin.client.Resource(networkingv1.SchemeGroupVersion.WithResource("servicecidrs"))
-		if _, err := ranges.Create(within(t), more, metav1.CreateOptions{}); err != nil {
+		if _, err := ranges.Create(framework.Context(), more, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}
 		refusedSoon(t, "'fd00:2::7'")

@@ -5,10 +5,10 @@
 // time, and expects a test of the same package, or of one above it, to fail. A test that
 // cannot fail proves nothing.
 //
-//	hack/run mutants                       the marked code and the admission policies
+//	hack/run mutants                             the marked code and the admission policies
 //	hack/run mutants -in controllers/signingkey  one package
 //	hack/run mutants -in internal/rollout -by test/simulation
-//	hack/run mutants -set code -for 10m    a random sample
+//	hack/run mutants -set code -for 10m          a random sample
 //
 // A comment marks the function or the statement below it, and names the invariant:
 //

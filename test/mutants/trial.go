@@ -86,7 +86,7 @@ func overlay(in *regexp.Regexp, work string) (mutants []mutant, list string, err
 		switch {
 		case err != nil:
 			return err
-		case path == "hack" || path == ".git":
+		case path == "hack" || path == "test" || path == ".git":
 			return filepath.SkipDir
 		case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || !in.MatchString(filepath.Dir(path)):
 			return nil

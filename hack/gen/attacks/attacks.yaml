@@ -6,7 +6,7 @@
 #   residual  the remaining risk, if there is one
 #   accepted  Countersign accepts this risk and SECURITY.md explains it, so it needs no test
 #
-# `make test ONLY=attacks` runs the tests of this file. `make generate` copies the rules to SECURITY.md.
+# `hack/run gen/attacks -test` runs the tests of this file. `make generate` copies the rules to SECURITY.md.
 rules:
 - rule: Authors cannot approve their own change.
   attacks:

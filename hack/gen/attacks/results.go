@@ -23,6 +23,9 @@ func runTests(entries []entry, folders map[string][]string) error {
 		fmt.Fprintln(os.Stderr, "testing", folder)
 		// The random runs of the simulation have no ID, and take as long as all other tests.
 		test := exec.Command("go", "-C", folder, "test", "-json", "-vet=off", "-count=1", "-timeout=30m", "-skip=^Test(Seeds|Rough.*)$")
+		if folder == "test/e2e/web" {
+			test.Args = append(test.Args, "-run=^TestSecurity") // the other tests have no ID, and install a browser
+		}
 		test.Stderr = os.Stderr
 		output, err := test.Output()
 		if err != nil {

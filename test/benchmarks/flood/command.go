@@ -15,9 +15,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/countersign/countersign/test/benchmarks/stand"
-	"github.com/countersign/countersign/test/framework"
 	"github.com/spf13/cobra"
+
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 const (
@@ -31,11 +32,11 @@ const (
 )
 
 // Command returns the subcommand.
-func Command() *cobra.Command {
+func Command(t framework.T) *cobra.Command {
 	var only []string
 	cmd := &cobra.Command{
 		Use: "flood", Short: "Measure how fast an unhealthy Release is rolled back while one tenant floods the cluster", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(*cobra.Command, []string) error {
 			var chosen []kind
 			for _, k := range kinds {
 				if len(only) == 0 || slices.Contains(only, k.name) {
@@ -45,32 +46,21 @@ func Command() *cobra.Command {
 			if len(chosen) == 0 {
 				return fmt.Errorf("there is no flood with a name in %v", only)
 			}
-			return run(cmd.Context(), chosen, os.Stdout, os.Stderr)
+			return run(t, chosen, os.Stdout)
 		},
 	}
 	cmd.Flags().StringSliceVar(&only, "only", nil, "names of the floods to run, separated by commas; defaults to all")
 	return cmd
 }
 
-func run(ctx context.Context, chosen []kind, out, progress io.Writer) error {
-	dir, err := os.MkdirTemp("", "countersign-flood-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	program, err := framework.Build(ctx, dir)
-	if err != nil {
-		return err
-	}
+func run(t framework.T, chosen []kind, out io.Writer) error {
 	var missed error
 	for _, k := range chosen {
-		r, err := play(ctx, stand.Options{Program: program, Progress: io.Discard}, k)
-		if err != nil {
-			return fmt.Errorf("flood %s: %w", k.name, err)
-		}
+		var r result
+		framework.RunNested(t, k.name, func(t framework.T) { r = measure(t, k) })
 		fmt.Fprintln(out, r)
 		if r.failure != nil {
-			fmt.Fprintf(progress, "  some requests of the flood failed, for example: %.300s\n", (*r.failure).Error())
+			t.Logf("  some requests of the flood failed, for example: %.300s", (*r.failure).Error())
 		}
 		if r.rolledBack > goal || r.restarts > 0 {
 			missed = errors.New("a flood of one tenant delays rollbacks of another")
@@ -95,44 +85,45 @@ func (r result) String() string {
 		r.kind, r.rolledBack.Milliseconds(), r.restarts, r.sent, r.refused, r.operator, r.webhook)
 }
 
-// play measures one flood on a new test stand.
-func play(ctx context.Context, o stand.Options, k kind) (r result, err error) {
-	s, err := stand.Start(ctx, o)
-	if err != nil {
-		return r, err
-	}
-	defer func() { err = errors.Join(err, s.Stop()) }()
-	v, err := newVictim(ctx, s)
-	if err != nil {
-		return r, err
-	}
-	t, err := newTenant(ctx, s, v)
-	if err != nil {
-		return r, err
-	}
+// measure runs one flood on a new testbed.
+func measure(t framework.T, k kind) result {
+	ctx := t.Context()
+	bed := testbed.Start(t, testbed.Options{Progress: io.Discard})
+	v := newVictim(t, bed)
+	attacker := newTenant(t, bed, v)
 	flooding, stop := context.WithCancel(ctx)
-	var playing sync.WaitGroup
+	var sending sync.WaitGroup
 	once := make(chan struct{})
-	playing.Go(func() { t.play(flooding, k, once) })
+	sending.Go(func() { attacker.flood(flooding, k, once) })
 	select {
 	case <-once:
 	case <-time.After(mostLead):
 	case <-ctx.Done():
 	}
-	r.kind = k.name
-	r.rolledBack, err = v.rollBack(ctx, givenUp)
+	rolledBack, err := v.rollBack(ctx, givenUp)
 	select {
 	case <-time.After(tail):
 	case <-ctx.Done():
 	}
 	stop()
-	playing.Wait()
-	r.restarts = s.Operator.Restarts() + s.Webhook.Restarts()
-	for part, peak := range map[*stand.Part]*int64{s.Operator: &r.operator, s.Webhook: &r.webhook} {
-		if used, err := stand.UsageOf(part.Pid()); err == nil { // the process may be restarting
-			*peak = used.Peak >> 20
-		}
+	sending.Wait()
+	framework.Must(t, err)
+	return result{
+		kind:       k.name,
+		rolledBack: rolledBack,
+		restarts:   bed.OperatorSupervisor.Restarts() + bed.WebhookSupervisor.Restarts(),
+		sent:       attacker.sent.Load(),
+		refused:    attacker.refused.Load(),
+		failure:    attacker.failure.Load(),
+		operator:   peakMiB(bed.OperatorSupervisor),
+		webhook:    peakMiB(bed.WebhookSupervisor),
 	}
-	r.sent, r.refused, r.failure = t.sent.Load(), t.refused.Load(), t.failure.Load()
-	return r, err
+}
+
+func peakMiB(s *testbed.Supervisor) int64 {
+	used, err := testbed.UsageOf(s.Pid())
+	if err != nil {
+		return 0 // the process is restarting
+	}
+	return used.Peak >> 20
 }

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/test/benchmarks/stand"
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -20,6 +18,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // kind is a kind of flood.
@@ -53,11 +55,11 @@ var kinds = []kind{
 }
 
 // growRelease fills the victim's Release, so that its status no longer fits.
-func growRelease(ctx context.Context, t *tenant, i int) { t.grow(ctx, i, t.victim.release("")) }
+func growRelease(ctx context.Context, t *tenant, i int) { t.grow(ctx, i, t.victim.Manifest("")) }
 
 // growService fills the victim's Service, so that another selector no longer fits.
 func growService(ctx context.Context, t *tenant, i int) {
-	t.grow(ctx, i, stand.Service(t.victim.namespace, t.victim.name))
+	t.grow(ctx, i, testbed.NewService(t.victim.Namespace, t.victim.Name))
 }
 
 // grow adds an annotation that uses the remaining space, and labels, which Kubernetes does not
@@ -87,10 +89,10 @@ func (t *tenant) merge(ctx context.Context, i int, o client.Object, metadata map
 // an outdated resourceVersion.
 func write(ctx context.Context, t *tenant, i int) {
 	if i%2 == 0 {
-		t.count(t.annotate(ctx, i, stand.Service(t.victim.namespace, t.victim.name), "flood.example.com/write", fmt.Sprint(i)))
+		t.count(t.annotate(ctx, i, testbed.NewService(t.victim.Namespace, t.victim.Name), "flood.example.com/write", fmt.Sprint(i)))
 		return
 	}
-	t.count(t.scale(ctx, i, t.victim.release(""), int32(1+i/2%2)))
+	t.count(t.scale(ctx, i, t.victim.Manifest(""), int32(1+i/2%2)))
 }
 
 func (t *tenant) scale(ctx context.Context, i int, o client.Object, replicas int32) error {
@@ -101,12 +103,12 @@ func (t *tenant) scale(ctx context.Context, i int, o client.Object, replicas int
 
 // release returns a Release of the tenant.
 func (t *tenant) release(i int) *v1alpha1.Release {
-	return stand.Release(t.namespace, fmt.Sprintf("flood-%d", i), "v1")
+	return framework.NewRelease(t.namespace, fmt.Sprintf("flood-%d", i), "v1")
 }
 
 // createService creates the Service of a Release. Without it, the operator would start no Pods for that Release.
 func (t *tenant) createService(ctx context.Context, i int) {
-	t.count(t.client(i).Create(ctx, stand.Service(t.namespace, t.release(i).Name)))
+	t.count(t.client(i).Create(ctx, testbed.NewService(t.namespace, t.release(i).Name)))
 }
 
 // createLargeRelease creates large Releases in the first round, and then changes them all the time.
@@ -129,7 +131,7 @@ func (t *tenant) largeRelease(i, size int) *v1alpha1.Release {
 
 func createLargeService(ctx context.Context, t *tenant, i int) {
 	t.shrinking(ctx, 8000, func(n int) error {
-		s := stand.Service(t.namespace, fmt.Sprintf("flood-%d", i%180))
+		s := testbed.NewService(t.namespace, fmt.Sprintf("flood-%d", i%180))
 		s.Labels = labels(n, 0)
 		return t.client(i).Create(ctx, s)
 	})

@@ -11,12 +11,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/countersign/countersign/test/benchmarks/stand"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // connections is the number of a tenant's connections to the API server.
@@ -34,29 +36,16 @@ type tenant struct {
 	failure atomic.Pointer[error]
 }
 
-func newTenant(ctx context.Context, s *stand.Stand, v *victim) (t *tenant, err error) {
-	t = &tenant{victim: v}
-	if t.namespace, err = s.Namespace(ctx, "flood"); err != nil {
-		return nil, err
-	}
-	for range connections {
-		config, err := s.Plane.Config("mallory")
-		if err != nil {
-			return nil, err
-		}
+func newTenant(t framework.T, bed *testbed.Testbed, v *victim) *tenant {
+	core, err := kubernetes.NewForConfig(bed.Config(t, "mallory"))
+	framework.Must(t, err)
+	attacker := &tenant{namespace: bed.CreateNamespace(t, "flood"), victim: v, core: core}
+	for i := range connections {
+		config := bed.Config(t, "mallory")
 		config.Dial = (&net.Dialer{}).DialContext // otherwise all clients share a connection
-		c, err := s.ClientFor(config)
-		if err != nil {
-			return nil, err
-		}
-		t.clients = append(t.clients, c)
+		attacker.clients = append(attacker.clients, bed.AddUser(t, fmt.Sprint("mallory-", i), config))
 	}
-	config, err := s.Plane.Config("mallory")
-	if err != nil {
-		return nil, err
-	}
-	t.core, err = kubernetes.NewForConfig(config)
-	return t, err
+	return attacker
 }
 
 // client returns the client for a request.
@@ -82,9 +71,9 @@ func (t *tenant) count(err error) bool {
 	return false
 }
 
-// play repeats the rounds of a flood until ctx ends. It closes once after the first round, but not
+// flood repeats the rounds of a flood until ctx ends. It closes once after the first round, but not
 // before leastLead.
-func (t *tenant) play(ctx context.Context, k kind, once chan<- struct{}) {
+func (t *tenant) flood(ctx context.Context, k kind, once chan<- struct{}) {
 	least := time.After(leastLead)
 	for round := 0; ctx.Err() == nil; round++ {
 		workqueue.ParallelizeUntil(ctx, k.workers, k.requests, func(i int) {

@@ -5,95 +5,42 @@ package flood
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/test/benchmarks/stand"
-	"github.com/countersign/countersign/test/framework"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
-const (
-	patience = 2 * time.Minute
-	// observed is an observation time that is longer than any flood.
-	observed = 3600
-)
+// observationSeconds is longer than any flood.
+const observationSeconds = 3600
 
 // victim is a Release whose second version is active and still observed.
 type victim struct {
-	namespace, name          string
-	admin, dev, alice, nodes client.WithWatch
+	*framework.App
+	admin, nodes client.WithWatch
 }
 
-func newVictim(ctx context.Context, s *stand.Stand) (*victim, error) {
-	v := &victim{name: "shop"}
-	var err error
-	if v.namespace, err = s.Namespace(ctx, "victim"); err != nil {
-		return nil, err
-	}
-	for user, c := range map[string]*client.WithWatch{identity.Admin: &v.admin, "dev": &v.dev, "alice": &v.alice} {
-		if *c, err = s.Client(user); err != nil {
-			return nil, err
-		}
-	}
-	config, err := s.Plane.Config(identity.Admin)
-	if err != nil {
-		return nil, err
-	}
-	config.Impersonate = rest.ImpersonationConfig{UserName: "kwok", Groups: []string{"system:masters", "system:nodes"}}
-	if v.nodes, err = s.ClientFor(config); err != nil {
-		return nil, err
-	}
-	if err := v.dev.Create(ctx, stand.Service(v.namespace, v.name)); err != nil {
-		return nil, err
-	}
-	first, second := v.release("v1"), v.release("v2")
-	second.Spec.ObservationSeconds = observed
-	if err := errors.Join(
-		v.dev.Create(ctx, first.DeepCopy()), v.promote(ctx), v.await(ctx, v1alpha1.PhaseStable),
-		v.dev.Patch(ctx, second, client.MergeFrom(first)), v.promote(ctx), v.await(ctx, v1alpha1.PhaseObserving),
-	); err != nil {
-		return nil, fmt.Errorf("prepare the Release that turns unhealthy: %w", err)
-	}
-	return v, nil
-}
-
-func (v *victim) release(version string) *v1alpha1.Release {
-	return stand.Release(v.namespace, v.name, version)
-}
-
-// promote approves the candidate.
-func (v *victim) promote(ctx context.Context) error {
-	if err := v.await(ctx, v1alpha1.PhaseAwaitingApproval); err != nil {
-		return err
-	}
-	rel := v.release("")
-	if err := v.admin.Get(ctx, client.ObjectKeyFromObject(rel), rel); err != nil {
-		return err
-	}
-	vote := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.VotePrefix+"alice", rel.Status.Candidate.Digest)
-	return v.alice.Patch(ctx, rel, client.RawPatch(types.MergePatchType, []byte(vote)))
-}
-
-func (v *victim) await(ctx context.Context, phase v1alpha1.Phase) error {
-	return framework.Until(ctx, patience, func(ctx context.Context) error {
-		rel := v.release("")
-		if err := v.admin.Get(ctx, client.ObjectKeyFromObject(rel), rel); err != nil {
-			return err
-		}
-		if rel.Status.Phase != phase || rel.Status.ObservedGeneration != rel.Generation ||
-			phase == v1alpha1.PhaseObserving && rel.Status.Active.ObservedTime == nil {
-			return fmt.Errorf("the Release is %s and waits for %s, want %s", rel.Status.Phase, rel.Status.WaitingFor, phase)
-		}
-		return nil
+func newVictim(t framework.T, bed *testbed.Testbed) *victim {
+	app := bed.App(t, bed.CreateNamespace(t, "victim"), "shop")
+	app.Apply(t, framework.Developer, testbed.NewService(app.Namespace, app.Name))
+	app.Approve(t, framework.QA, app.Deploy(t, "v1"))
+	app.AwaitStable(t)
+	app.Approve(t, framework.QA, app.Deploy(t, "v2", framework.WithObservation(observationSeconds)))
+	app.Await(t, "the observation period has begun", func(r *v1alpha1.Release) bool {
+		return r.Status.Phase == v1alpha1.PhaseObserving && r.Status.Active.ObservedTime != nil
 	})
+
+	config := bed.Config(t, framework.Admin)
+	config.Impersonate = rest.ImpersonationConfig{UserName: "kwok", Groups: []string{"system:masters", "system:nodes"}}
+	return &victim{App: app, admin: bed.Client(t, framework.Admin), nodes: bed.AddUser(t, "kwok", config)}
 }
 
 // rollBack makes all active Pods unready and keeps them unready. It returns the time until the
@@ -101,19 +48,20 @@ func (v *victim) await(ctx context.Context, phase v1alpha1.Phase) error {
 func (v *victim) rollBack(ctx context.Context, limit time.Duration) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	service := stand.Service(v.namespace, v.name)
+	service := testbed.NewService(v.Namespace, v.Name)
 	if err := v.admin.Get(ctx, client.ObjectKeyFromObject(service), service); err != nil {
 		return 0, err
 	}
-	sick := service.Spec.Selector[v1alpha1.ColorLabel]
-	services, err := v.admin.Watch(ctx, &corev1.ServiceList{}, client.InNamespace(v.namespace), client.MatchingFields{"metadata.name": v.name})
+	activeColor := service.Spec.Selector[v1alpha1.ColorLabel]
+	services, err := v.admin.Watch(ctx, &corev1.ServiceList{},
+		client.InNamespace(v.Namespace), client.MatchingFields{"metadata.name": v.Name})
 	if err != nil {
 		return 0, err
 	}
 	defer services.Stop()
 	start := time.Now()
 	failed := make(chan error, 1)
-	go func() { failed <- v.sicken(ctx, sick) }()
+	go func() { failed <- v.crashPods(ctx, activeColor) }()
 	for {
 		select {
 		case e := <-services.ResultChan():
@@ -121,7 +69,7 @@ func (v *victim) rollBack(ctx context.Context, limit time.Duration) (time.Durati
 			if !is {
 				return time.Since(start), fmt.Errorf("the watch of the Service ended: %v", e)
 			}
-			if s.Spec.Selector[v1alpha1.ColorLabel] != sick {
+			if s.Spec.Selector[v1alpha1.ColorLabel] != activeColor {
 				return time.Since(start), nil
 			}
 		case err := <-failed:
@@ -134,10 +82,10 @@ func (v *victim) rollBack(ctx context.Context, limit time.Duration) (time.Durati
 	}
 }
 
-// sicken acts as the kubelet and reports that every Pod of a color has crashed.
-func (v *victim) sicken(ctx context.Context, color string) error {
-	pods, err := v.nodes.Watch(ctx, &corev1.PodList{}, client.InNamespace(v.namespace),
-		client.MatchingLabels{v1alpha1.ReleaseLabel: v.name, v1alpha1.ColorLabel: color})
+// crashPods acts as the kubelet and reports that every Pod of a color has crashed.
+func (v *victim) crashPods(ctx context.Context, color string) error {
+	pods, err := v.nodes.Watch(ctx, &corev1.PodList{}, client.InNamespace(v.Namespace),
+		client.MatchingLabels{v1alpha1.ReleaseLabel: v.Name, v1alpha1.ColorLabel: color})
 	if err != nil {
 		return err
 	}

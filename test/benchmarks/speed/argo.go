@@ -15,9 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/process"
-	"github.com/countersign/countersign/test/benchmarks/stand"
+	"github.com/countersign/countersign/test/benchmarks/testbed"
 	"github.com/countersign/countersign/test/framework"
 )
 
@@ -25,7 +24,7 @@ import (
 // gets the same client limits and as many workers as the operator.
 type argo struct {
 	workload
-	stand.Argo
+	testbed.Argo
 	dev client.Client
 	// restart is as in controller.
 	restart func(meanwhile func() error) error
@@ -33,32 +32,21 @@ type argo struct {
 
 const argoAccount = "argo-rollouts"
 
-func (r *argo) start(ctx context.Context, s *stand.Stand, objects cache.Cache, saw func(app, event)) (c controller, err error) {
-	pid, err := r.install(ctx, s)
-	if err != nil {
-		return c, err
-	}
-	if r.dev, err = s.Client("dev"); err != nil {
-		return c, err
-	}
+func (r *argo) start(t framework.T, bed *testbed.Testbed, objects cache.Cache, saw func(app, event)) (controller, error) {
+	pid := r.install(t, bed)
+	r.dev = bed.Client(t, framework.Developer)
 	if r.realistic || r.equalWork {
-		admin, err := s.Client(identity.Admin)
-		if err != nil {
-			return c, err
-		}
-		if err := admin.Create(ctx, r.analysisTemplate()); err != nil {
-			return c, err
-		}
+		bed.Create(t, r.analysisTemplate())
 	}
-	c = controller{pids: []int{pid}, accounts: []string{"system:serviceaccount:" + argoAccount + ":" + argoAccount}}
+	c := controller{pids: []int{pid}, accounts: []string{"system:serviceaccount:" + argoAccount + ":" + argoAccount}}
 	c.restart = r.restart
 	c.rollBack = func(ctx context.Context, a app) error {
 		withoutPause := merge(`{"spec":{"strategy":{"blueGreen":{"autoPromotionEnabled":true}}}}`)
 		return errors.Join(r.dev.Patch(ctx, rollout(a), withoutPause), r.setVersion(ctx, a, r.first))
 	}
-	return c, follow(ctx, objects, rollout(app{}), func(_, o *unstructured.Unstructured) {
+	return c, follow(t.Context(), objects, rollout(app{}), func(_, o *unstructured.Unstructured) {
 		phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
-		if phase == "Paused" || phase == "Healthy" && o.GetGeneration() == 1 {
+		if phase == "Paused" || (phase == "Healthy" && o.GetGeneration() == 1) {
 			saw(app{o.GetNamespace(), o.GetName()}, ready)
 		}
 		if phase == "Healthy" {
@@ -67,34 +55,24 @@ func (r *argo) start(ctx context.Context, s *stand.Stand, objects cache.Cache, s
 	})
 }
 
-// install applies the manifests of Argo Rollouts, and runs its controller until ctx ends.
-func (r *argo) install(ctx context.Context, s *stand.Stand) (pid int, err error) {
-	kubectl := func(args ...string) error {
-		return framework.Until(ctx, time.Minute, func(ctx context.Context) error { return framework.Kubectl(ctx, s.Plane, args...) })
-	}
-	for _, args := range [][]string{
-		{"create", "namespace", argoAccount},
-		{"apply", "--server-side", "-n", argoAccount, "-f", r.Manifest},
-		{"wait", "--for=condition=Established", "crd", "--all"},
-	} {
-		if err := kubectl(args...); err != nil {
-			return 0, err
-		}
-	}
-	kubeconfig := filepath.Join(s.Plane.Dir(), "argo.kubeconfig")
-	if err := framework.WriteKubeconfig(ctx, s.Plane, argoAccount, argoAccount, kubeconfig); err != nil {
-		return 0, err
-	}
+// install applies the manifests of Argo Rollouts, and runs its controller until t ends.
+func (r *argo) install(t framework.T, bed *testbed.Testbed) (pid int) {
+	bed.Kubectl(t, framework.Admin, "create", "namespace", argoAccount)
+	bed.Kubectl(t, framework.Admin, "apply", "--server-side", "-n", argoAccount, "-f", r.Manifest)
+	// kubectl wait fails immediately for a CRD that has no conditions yet.
+	framework.Eventually(t, "the CRDs are established", func() error {
+		_, err := bed.TryKubectl(t, framework.Admin, "wait", "--for=condition=Established", "crd", "--all")
+		return err
+	})
+	kubeconfig := bed.ServiceAccountKubeconfig(t, argoAccount, argoAccount)
 	spec := process.Spec{
-		Name: "Argo Rollouts", Path: r.Program, Log: filepath.Join(s.Plane.Dir(), "logs", "argo.log"),
+		Name: "Argo Rollouts", Path: r.Program, Log: filepath.Join(bed.Plane.Dir(), "logs", "argo.log"),
 		Env:  []string{"POD_NAMESPACE=" + argoAccount},
 		Args: []string{"--kubeconfig=" + kubeconfig, "--qps=200", "--burst=400", "--rollout-threads=32", "--metricsPort=0", "--healthzPort=0"},
 	}
 	p, err := process.Start(spec)
-	if err != nil {
-		return 0, err
-	}
-	context.AfterFunc(ctx, func() { p.Stop(0) })
+	framework.Must(t, err)
+	t.Cleanup(func() { p.Stop(0) })
 	r.restart = func(meanwhile func() error) error {
 		p.Stop(0)
 		if err := meanwhile(); err != nil {
@@ -102,11 +80,12 @@ func (r *argo) install(ctx context.Context, s *stand.Stand) (pid int, err error)
 		}
 		next, err := process.Start(spec)
 		if err == nil {
-			context.AfterFunc(ctx, func() { next.Stop(0) })
+			t.Cleanup(func() { next.Stop(0) })
 		}
 		return err
 	}
-	return p.Pid(), kubectl("get", "lease", "argo-rollouts-controller-lock", "-n", argoAccount)
+	bed.Kubectl(t, framework.Admin, "wait", "--for=create", "--timeout=1m", "-n", argoAccount, "lease/argo-rollouts-controller-lock")
+	return p.Pid()
 }
 
 func rollout(a app) *unstructured.Unstructured {
@@ -133,7 +112,7 @@ func (r *argo) create(ctx context.Context, a app) error {
 	}
 	template, preview := r.template(a, r.first), a.name+"-preview"
 	for _, name := range []string{a.name, preview} {
-		service := stand.Service(a.namespace, name)
+		service := testbed.NewService(a.namespace, name)
 		service.Spec.Selector = template.Labels
 		if err := r.dev.Create(ctx, service); err != nil {
 			return err

@@ -5,7 +5,6 @@ package speed
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/controllers/webhook"
-	"github.com/countersign/countersign/test/benchmarks/stand"
+	"github.com/countersign/countersign/test/benchmarks/testbed"
 	"github.com/countersign/countersign/test/framework"
 )
 
@@ -37,12 +36,12 @@ type options struct {
 }
 
 // Command returns the subcommand.
-func Command() *cobra.Command {
+func Command(t framework.T) *cobra.Command {
 	var o options
 	var memory int64
 	cmd := &cobra.Command{
 		Use: "speed", Short: "Measure what an update, a promotion and an observation cost, for many Releases at once", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(*cobra.Command, []string) error {
 			if o.n < 1 || o.resting < 0 || o.n+o.resting > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 || o.rounds < 1 {
 				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run and round")
 			}
@@ -53,8 +52,9 @@ func Command() *cobra.Command {
 				return errors.New("use --equal-work without --realistic and --runs")
 			}
 			o.kubernetes = &atomic.Value{}
-			o.stand.Progress, o.stand.Memory = os.Stderr, memory<<20
-			return o.run(cmd.Context(), os.Stdout)
+			o.testbed.Progress = t.Output()
+			o.testbed.Memory = memory << 20
+			return o.run(t, os.Stdout)
 		},
 	}
 	flags := cmd.Flags()
@@ -70,32 +70,23 @@ func Command() *cobra.Command {
 	flags.BoolVar(&o.observe, "observe", true, "measure the observation in the first run, which takes about five minutes")
 	flags.BoolVar(&o.realistic, "realistic", false, "give each application three Pods, the template of a real chart, a ConfigMap and two checks; needs root on Linux")
 	flags.Int64Var(&memory, "memory", 0, "memory limit of the operator in MiB; 0 uses that of config/manager")
-	flags.StringVar(&o.stand.Program, "program", "", "path of another build of the operator; empty builds this checkout")
-	flags.BoolVar(&o.stand.Unlimited, "unlimited", os.Getuid() != 0, "run without memory limits, which need root on Linux")
+	flags.StringVar(&o.testbed.Binary, "program", "", "path of another build of the operator; empty builds this checkout")
+	flags.BoolVar(&o.testbed.Unlimited, "unlimited", os.Getuid() != 0, "run without memory limits, which need root on Linux")
 	return cmd
 }
 
-func (o options) run(ctx context.Context, out io.Writer) error {
-	dir, err := os.MkdirTemp("", "countersign-bench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	if o.stand.Program == "" {
-		if o.stand.Program, err = framework.Build(ctx, dir); err != nil {
-			return err
-		}
-	}
+func (o options) run(t framework.T, out io.Writer) error {
+	framework.OperatorBinary(t) // the network of RunIsolated cannot download modules
 	if o.ungoverned {
-		return o.measureUngoverned(ctx, out)
+		return o.measureUngoverned(t, out)
 	}
-	trials, err := o.trials(ctx)
+	trials, err := o.trials(t)
 	if err != nil {
 		return err
 	}
 	if o.realistic || o.isEqualWork {
-		if !stand.IsIsolated() {
-			return stand.RunIsolated(ctx, out)
+		if !framework.IsIsolated() {
+			return framework.RunIsolated(t.Context(), out)
 		}
 		pods, err := servePods()
 		if err != nil {
@@ -104,18 +95,16 @@ func (o options) run(ctx context.Context, out io.Writer) error {
 		defer pods.Close()
 	}
 	if o.isEqualWork {
-		return o.compareEqualWork(ctx, trials, out)
+		o.compareEqualWork(t, trials, out)
+		return nil
 	}
 	all := results{}
 	for i := range o.runs { // the contenders alternate, because the speed of a machine changes
-		for _, t := range trials {
-			t.observe = t.observe && i == 0
-			run, err := t.measure(ctx)
-			if err != nil {
-				return fmt.Errorf("%s: %w", t.name, err)
-			}
-			all[t.name] = append(all[t.name], run)
-			run.sum(all[t.name][0])
+		for _, tr := range trials {
+			tr.observe = tr.observe && i == 0
+			run := tr.run(t)
+			all[tr.name] = append(all[tr.name], run)
+			run.sum(all[tr.name][0])
 		}
 	}
 	o.print(out, all, trials[0].namespaces)
@@ -131,29 +120,30 @@ func (o options) print(out io.Writer, all results, namespaces int) {
 
 // compareEqualWork runs the tools at the same time, each with its own API server. It measures no durations, and a change in the speed
 // of the machine hits both.
-func (o options) compareEqualWork(ctx context.Context, trials []trial, out io.Writer) error {
+func (o options) compareEqualWork(t framework.T, trials []trial, out io.Writer) {
 	all := results{}
-	errs := make([]error, len(trials))
 	var running sync.WaitGroup
-	for i, t := range trials {
-		if t.name == ours || t.name == neighbor {
+	for _, tr := range trials {
+		if tr.name == ours || tr.name == neighbor {
 			runs := make([]figures, 1)
-			all[t.name] = runs
-			running.Go(func() { runs[0], errs[i] = t.measure(ctx) })
+			all[tr.name] = runs
+			running.Go(func() { runs[0] = tr.run(t) })
 		}
 	}
 	running.Wait()
 	o.print(out, all, trials[0].namespaces)
-	return errors.Join(errs...)
 }
 
 // trials builds Argo Rollouts, and returns a trial for each column.
-func (o options) trials(ctx context.Context) (all []trial, err error) {
-	t, v := o.trial, newWorkload(o.tags, o.realistic)
+func (o options) trials(t framework.T) (all []trial, err error) {
+	tr := o.trial
+	v := newWorkload(o.tags, o.realistic)
 	v.equalWork = o.isEqualWork
 	add := func(name string, c contender, namespaces int) {
-		t.name, t.contender, t.namespaces = name, c, namespaces
-		all = append(all, t)
+		tr.name = name
+		tr.contender = c
+		tr.namespaces = namespaces
+		all = append(all, tr)
 	}
 	namespaces := cmp.Or(o.namespaces, min(many, o.n))
 	add(ours, &countersign{workload: v}, namespaces)
@@ -163,10 +153,10 @@ func (o options) trials(ctx context.Context) (all []trial, err error) {
 	if o.alone {
 		return all, nil
 	}
-	other, err := stand.BuildArgo(ctx, t.stand.Progress)
-	t.stand.Program = ""
+	other, err := testbed.BuildArgo(t.Context(), t.Output())
+	tr.testbed.WithoutCountersign = true
 	add(neighbor, &argo{workload: v, Argo: other}, namespaces)
-	t.resting = 0
+	tr.resting = 0
 	add(byHand, &floor{workload: v}, namespaces)
 	return all, err
 }

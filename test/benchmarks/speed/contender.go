@@ -8,16 +8,18 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/countersign/countersign/test/benchmarks/stand"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // contender is a way to release applications.
 type contender interface {
-	// start connects to a stand. It calls saw each time an application reaches an event.
-	start(ctx context.Context, s *stand.Stand, objects cache.Cache, saw func(app, event)) (controller, error)
+	// start connects to a testbed. It calls saw each time an application reaches an event.
+	start(t framework.T, bed *testbed.Testbed, objects cache.Cache, saw func(app, event)) (controller, error)
 	// create writes the Services and the first version of an application, as a developer. update writes the second version.
 	create(ctx context.Context, a app) error
 	update(ctx context.Context, a app) error

@@ -10,78 +10,78 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/test/benchmarks/stand"
-	"github.com/countersign/countersign/test/framework"
-	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // countersign is the contender for this project. dev writes Releases, and alice approves them.
 type countersign struct {
 	workload
-	dev, alice client.Client
-	digests    sync.Map // of the candidates, by application
+	t       framework.T
+	cluster *framework.Cluster
+	dev     client.Client
+	digests sync.Map // of the candidates, by application
 }
 
-func (c *countersign) start(ctx context.Context, s *stand.Stand, objects cache.Cache, saw func(app, event)) (_ controller, err error) {
-	if c.dev, err = s.Client("dev"); err != nil {
-		return controller{}, err
-	}
-	if c.alice, err = s.Client("alice"); err != nil {
-		return controller{}, err
-	}
+func (c *countersign) start(t framework.T, bed *testbed.Testbed, objects cache.Cache, saw func(app, event)) (controller, error) {
+	c.t = t
+	c.cluster = bed.Cluster
+	c.dev = bed.Client(t, framework.Developer)
+	const webhookUser = "system:serviceaccount:" + framework.SystemNamespace + ":" + framework.WebhookName
 	observed := &atomic.Int64{}
 	return controller{
-		pids: []int{s.Operator.Pid(), s.Webhook.Pid()}, gatesFirst: true, observed: observed,
-		restart: s.Operator.Restart, rollBack: c.rollBack,
-		accounts: []string{framework.User, "system:serviceaccount:" + framework.Namespace + ":" + framework.Webhook, v1alpha1.ProbeUser},
-	}, c.watch(ctx, objects, observed, saw)
+		pids: []int{bed.OperatorSupervisor.Pid(), bed.WebhookSupervisor.Pid()}, gatesFirst: true, observed: observed,
+		restart: bed.OperatorSupervisor.Restart, rollBack: c.rollBack,
+		accounts: []string{framework.OperatorUser, webhookUser, v1alpha1.ProbeUser},
+	}, c.watch(t.Context(), objects, observed, saw)
 }
 
 func (c *countersign) create(ctx context.Context, a app) error {
-	if err := errors.Join(c.configure(ctx, c.dev, a), c.dev.Create(ctx, stand.Service(a.namespace, a.name))); err != nil {
+	if err := errors.Join(c.configure(ctx, c.dev, a), c.dev.Create(ctx, testbed.NewService(a.namespace, a.name))); err != nil {
 		return err
 	}
 	return c.dev.Create(ctx, c.release(a, c.first))
 }
 
-func (c *countersign) release(a app, version string) *v1alpha1.Release {
-	rel := stand.Release(a.namespace, a.name, version)
-	if c.realistic {
-		healthz := &v1alpha1.HTTPCheck{Port: intstr.FromString("http"), Path: "/healthz"}
-		rel.Spec.Replicas, rel.Spec.Template = &c.replicas, c.template(a, version)
-		rel.Spec.Checks = &v1alpha1.Checks{
-			BeforeSwitch: []v1alpha1.Check{{Name: "smoke", HTTP: healthz}}, AfterSwitch: []v1alpha1.Check{{Name: "live", HTTP: healthz}},
-		}
-	}
-	return rel
+// driver does not use Cluster.App, which would save artifacts for each of hundreds of applications.
+func (c *countersign) driver(a app) *framework.App {
+	return &framework.App{Cluster: c.cluster, Namespace: a.namespace, Name: a.name}
 }
 
-func (c *countersign) update(ctx context.Context, a app) error {
-	second := c.release(a, c.second)
-	second.Spec.ObservationSeconds = int32(observation.Seconds()) // the first version has one second, to shorten the setup
-	if c.equalWork {
-		healthz := &v1alpha1.HTTPCheck{Port: intstr.FromString("http"), Path: "/healthz"}
-		second.Spec.Checks = &v1alpha1.Checks{AfterSwitch: []v1alpha1.Check{{Name: "live", HTTP: healthz}}}
-		second.Spec.ScaleDownDelaySeconds = new(int32(0))
+func (c *countersign) release(a app, version string, options ...framework.ReleaseOption) *v1alpha1.Release {
+	if c.realistic {
+		withTemplate := func(spec *v1alpha1.ReleaseSpec) { spec.Template = c.template(a, version) }
+		options = append(options, framework.WithHTTPChecks(), framework.WithReplicas(c.replicas), withTemplate)
 	}
+	return c.driver(a).Manifest(version, options...)
+}
+
+// update sends a merge patch, as for Argo Rollouts, so that the API server's costs are comparable.
+func (c *countersign) update(ctx context.Context, a app) error {
+	// The first version is observed for only one second, to shorten the setup.
+	options := []framework.ReleaseOption{framework.WithObservation(int32(observation.Seconds()))}
+	if c.equalWork {
+		options = append(options, framework.WithHTTPChecks(), framework.WithSpec("{checks: {beforeSwitch: null}, scaleDownDelaySeconds: 0}"))
+	}
+	second := c.release(a, c.second, options...)
 	return c.dev.Patch(ctx, second, client.MergeFrom(c.release(a, c.first)))
 }
 
-func (c *countersign) promote(ctx context.Context, a app) error {
+func (c *countersign) promote(_ context.Context, a app) error {
 	digest, known := c.digests.Load(a)
 	if !known {
 		return fmt.Errorf("%s/%s has no digest to approve", a.namespace, a.name)
 	}
-	vote := merge(`{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.VotePrefix+"alice", digest)
-	return c.alice.Patch(ctx, stand.Release(a.namespace, a.name, ""), vote)
+	return c.driver(a).TryApprove(c.t, framework.QA, digest.(string))
 }
 
-func (c *countersign) rollBack(ctx context.Context, a app) error {
+func (c *countersign) rollBack(_ context.Context, a app) error {
 	digest, _ := c.digests.Load(a)
-	return c.dev.Patch(ctx, stand.Release(a.namespace, a.name, ""), merge(`{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.RollbackAnnotation, digest))
+	return c.driver(a).TryAnnotate(c.t, framework.Developer, v1alpha1.RollbackAnnotation, digest.(string))
 }
 
 func (c *countersign) watch(ctx context.Context, objects cache.Cache, observed *atomic.Int64, saw func(app, event)) error {

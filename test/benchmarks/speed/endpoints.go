@@ -10,12 +10,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/test/benchmarks/stand"
-	"github.com/countersign/countersign/test/framework"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // updates is the number of measured updates in each namespace.
@@ -29,26 +30,16 @@ type bystander struct {
 	quiet app
 }
 
-func newBystander(ctx context.Context, s *stand.Stand) (b bystander, err error) {
-	admin, err := s.Client(identity.Admin)
-	if err != nil {
-		return b, err
-	}
-	config, err := s.Plane.ServiceAccountConfig(ctx, "kube-system", "endpointslice-controller")
-	if err != nil {
-		return b, err
-	}
-	if b.controller, err = s.ClientFor(config); err != nil {
-		return b, err
-	}
-	b.quiet.name = "quiet"
-	if b.quiet.namespace, err = s.Namespace(ctx, b.quiet.name); err != nil {
-		return b, err
-	}
-	service := stand.Service(b.quiet.namespace, b.quiet.name)
-	service.Spec.Selector = map[string]string{"app": b.quiet.name}
-	// The API server can refuse Services at first, until it knows the parameters of the policies.
-	return b, framework.Until(ctx, 2*time.Minute, func(ctx context.Context) error { return client.IgnoreAlreadyExists(admin.Create(ctx, service)) })
+func newBystander(t framework.T, bed *testbed.Testbed) bystander {
+	const account = "endpointslice-controller"
+	config, err := bed.Plane.ServiceAccountConfig(t.Context(), metav1.NamespaceSystem, account)
+	framework.Must(t, err)
+	quiet := app{namespace: bed.CreateNamespace(t, "quiet"), name: "quiet"}
+	service := testbed.NewService(quiet.namespace, quiet.name)
+	service.Spec.Selector = map[string]string{"app": quiet.name}
+	// The API server can deny Services at first, until it knows the parameters of the policies.
+	framework.Eventually(t, "the API server accepts Services", func() error { return bed.TryApply(t, framework.Admin, service) })
+	return bystander{controller: bed.AddUser(t, account, config), quiet: quiet}
 }
 
 // during updates the endpoints of the quiet Service a few times a second, until work returns.
@@ -87,7 +78,7 @@ func (b bystander) compare(ctx context.Context, a app) (beside, elsewhere phase,
 
 // updateEndpoint updates the EndpointSlice of a Service and returns the duration.
 func updateEndpoint(ctx context.Context, controller client.Client, a app) (took time.Duration, err error) {
-	return took, framework.Until(ctx, 30*time.Second, func(ctx context.Context) error {
+	return took, framework.Poll(ctx, 30*time.Second, func(ctx context.Context) error {
 		var slices discoveryv1.EndpointSliceList
 		err := controller.List(ctx, &slices, client.InNamespace(a.namespace), client.MatchingLabels{discoveryv1.LabelServiceName: a.name})
 		if err != nil {

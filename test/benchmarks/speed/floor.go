@@ -7,11 +7,13 @@ import (
 	"context"
 	"errors"
 
-	"github.com/countersign/countersign/test/benchmarks/stand"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // floor is blue/green by hand: two Deployments, two Services, and a patch. It shows how much of
@@ -21,11 +23,9 @@ type floor struct {
 	dev client.Client
 }
 
-func (f *floor) start(ctx context.Context, s *stand.Stand, objects cache.Cache, saw func(app, event)) (c controller, err error) {
-	if f.dev, err = s.Client("dev"); err != nil {
-		return c, err
-	}
-	return c, follow(ctx, objects, &appsv1.Deployment{}, func(before, d *appsv1.Deployment) {
+func (f *floor) start(t framework.T, bed *testbed.Testbed, objects cache.Cache, saw func(app, event)) (controller, error) {
+	f.dev = bed.Client(t, framework.Developer)
+	return controller{}, follow(t.Context(), objects, &appsv1.Deployment{}, func(before, d *appsv1.Deployment) {
 		if d.Status.AvailableReplicas >= f.replicas && (before == nil || before.Status.AvailableReplicas < f.replicas) {
 			saw(app{d.Namespace, d.Spec.Template.Labels["app"]}, ready)
 		}
@@ -33,7 +33,7 @@ func (f *floor) start(ctx context.Context, s *stand.Stand, objects cache.Cache, 
 }
 
 func (f *floor) create(ctx context.Context, a app) error {
-	service, preview := stand.Service(a.namespace, a.name), stand.Service(a.namespace, a.name+"-preview")
+	service, preview := testbed.NewService(a.namespace, a.name), testbed.NewService(a.namespace, a.name+"-preview")
 	service.Spec.Selector = map[string]string{"app": a.name, "color": "blue"}
 	preview.Spec.Selector = map[string]string{"app": a.name, "color": "green"}
 	return errors.Join(f.configure(ctx, f.dev, a), f.dev.Create(ctx, service), f.dev.Create(ctx, preview), f.deploy(ctx, a, "blue", f.first))
@@ -51,5 +51,5 @@ func (f *floor) deploy(ctx context.Context, a app, color, version string) error 
 }
 
 func (f *floor) promote(ctx context.Context, a app) error {
-	return f.dev.Patch(ctx, stand.Service(a.namespace, a.name), merge(`{"spec":{"selector":{"color":"green"}}}`))
+	return f.dev.Patch(ctx, testbed.NewService(a.namespace, a.name), merge(`{"spec":{"selector":{"color":"green"}}}`))
 }

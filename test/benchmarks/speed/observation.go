@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/test/benchmarks/stand"
-	"github.com/countersign/countersign/test/demo/story"
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 // sample is the usage of the processes at one moment.
 type sample struct {
 	at   time.Time
-	used []stand.Usage
+	used []testbed.Usage
 }
 
 // observation measures the first part of the observation, and scales its costs to the whole. That part ends when each
@@ -33,7 +33,7 @@ type sample struct {
 func (m *meter) observation(ctx context.Context, apps []app, promotion time.Time) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, observation+time.Minute, fmt.Errorf("%s: not every application has a checkpoint", observed))
 	defer cancel()
-	fmt.Fprintf(m.stand.Progress, "  observing until about %s\n", promotion.Add(firstCheckpoint).Format(time.TimeOnly))
+	fmt.Fprintf(m.testbed.Progress, "  observing until about %s\n", promotion.Add(firstCheckpoint).Format(time.TimeOnly))
 	if err := m.calm(ctx, aftermath); err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ type weights struct {
 	once float64
 }
 
-func (w weights) of(r story.Request) float64 {
+func (w weights) of(r framework.Request) float64 {
 	if r.Subresource == "status" {
 		return w.checkpoint
 	}
@@ -87,12 +87,12 @@ func (w weights) of(r story.Request) float64 {
 // observe adds the weighted costs of an observation. An idle API server uses more CPU in these minutes than
 // all checkpoints do, and that share does not grow with the applications. So only the seconds with a request about
 // an application count, less the mean of the other seconds. The other seconds and requests have rows of their own.
-func (f figures) observe(samples []sample, sent []story.Request, weights weights) {
+func (f figures) observe(samples []sample, sent []framework.Request, weights weights) {
 	first, last := samples[0], samples[len(samples)-1]
 	f[row{observed, requests}] = 0
-	var work []story.Request
+	var work []framework.Request
 	for _, r := range sent {
-		if strings.HasPrefix(r.Namespace, stand.Namespaces) {
+		if strings.HasPrefix(r.Namespace, testbed.NamespacePrefix) {
 			work = append(work, r)
 			f.count(observed, r, weights.of(r))
 		} else {
@@ -121,7 +121,7 @@ func (f figures) observe(samples []sample, sent []story.Request, weights weights
 }
 
 // between returns the highest weight of the requests in a period, or 0 if there is no request.
-func (w weights) between(from, to time.Time, work []story.Request) (weight float64) {
+func (w weights) between(from, to time.Time, work []framework.Request) (weight float64) {
 	for _, r := range work {
 		if r.Received.Add(-margin).Before(to) && r.Done.Add(margin).After(from) {
 			weight = max(weight, w.of(r))

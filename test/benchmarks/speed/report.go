@@ -12,7 +12,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/countersign/countersign/test/demo/story"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // What a run measures. CPU and requests are divided by the number of applications.
@@ -45,7 +45,7 @@ type row struct{ Phase, What string }
 type figures map[row]float64
 
 // count adds a request to the rows of a phase.
-func (f figures) count(phase string, r story.Request, weight float64) {
+func (f figures) count(phase string, r framework.Request, weight float64) {
 	f[row{phase, requests}] += weight
 	f[row{phase, ofKind + r.Verb + " " + path.Join(r.Resource, r.Subresource)}] += weight
 }

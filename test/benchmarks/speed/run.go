@@ -22,9 +22,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/test/benchmarks/stand"
-	"github.com/countersign/countersign/test/demo/story"
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // oneByOne is the highest number of additional applications, which are promoted one after another.
@@ -54,7 +53,7 @@ const (
 type trial struct {
 	name          string
 	contender     contender
-	stand         stand.Options
+	testbed       testbed.Options
 	n, namespaces int
 	// observe is true if the run waits for a part of the observation.
 	observe bool
@@ -70,90 +69,77 @@ type trial struct {
 type meter struct {
 	trial
 	controller
-	s       *stand.Stand
+	bed     *testbed.Testbed
+	admin   client.Client
 	board   *board
 	others  bystander
 	figures figures
 }
 
-// measure starts a test stand, and creates, updates and promotes the applications.
-func (t trial) measure(ctx context.Context) (_ figures, err error) {
-	fmt.Fprintf(t.stand.Progress, "%s: %d applications in %d namespaces\n", t.name, t.n, t.namespaces)
-	s, err := stand.Start(ctx, t.stand)
-	if err != nil {
-		return nil, err
+// run measures the trial on a new testbed, which it stops before it returns.
+func (tr trial) run(t framework.T) (measured figures) {
+	t.Logf("%s: %d applications in %d namespaces", tr.name, tr.n, tr.namespaces)
+	framework.RunNested(t, tr.name, func(t framework.T) { measured = tr.measure(t, testbed.Start(t, tr.testbed)) })
+	return measured
+}
+
+// measure creates, updates and promotes the applications.
+func (tr trial) measure(t framework.T, bed *testbed.Testbed) figures {
+	ctx := t.Context()
+	tr.kubernetes.Store(testbed.ServerVersion(t, bed.Cluster))
+	apps := spread(t, bed, tr.n+tr.resting+min(oneByOne, tr.n), tr.namespaces)
+	m := tr.startMeter(t, bed)
+	if tr.isEqualWork {
+		framework.Must(t, m.wholeVersion(ctx, apps[:tr.n]))
+		return m.figures
 	}
-	defer func() { err = errors.Join(err, s.Stop()) }()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	kubernetes, err := stand.ServerVersion(s.Plane.Config(identity.Admin))
-	if err != nil {
-		return nil, err
-	}
-	t.kubernetes.Store(kubernetes)
-	apps, err := spread(ctx, s, t.n+t.resting+min(oneByOne, t.n), t.namespaces)
-	if err != nil {
-		return nil, err
-	}
-	objects, err := startCache(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	m := meter{trial: t, s: s, board: newBoard(), figures: figures{}}
-	if m.others, err = newBystander(ctx, s); err != nil {
-		return nil, err
-	}
-	if m.controller, err = t.contender.start(ctx, s, objects, m.board.saw); err != nil {
-		return nil, err
-	}
-	if err := errors.Join(m.board.watchServices(ctx, objects), m.calm(ctx, time.Second)); err != nil {
-		return nil, err
-	}
-	if t.isEqualWork {
-		return m.figures, m.wholeVersion(ctx, apps[:t.n])
-	}
-	singles := apps[t.n+t.resting:]
-	if err := m.setUp(ctx, apps, singles); err != nil {
-		return nil, err
-	}
-	if err := m.phases(ctx, apps[:t.n], singles); err != nil {
-		return nil, err
-	}
+	singles := apps[tr.n+tr.resting:]
+	framework.Must(t, m.setUp(ctx, apps, singles))
+	framework.Must(t, m.phases(ctx, apps[:tr.n], singles))
 	beside, elsewhere, err := m.others.compare(ctx, apps[0])
-	m.figures[row{whole, endpointsBeside}], m.figures[row{whole, endpointsElsewhere}] = ms(beside.at(50)), ms(elsewhere.at(50))
-	if err != nil || m.restart == nil {
-		return m.figures, err
+	framework.Must(t, err)
+	m.figures[row{whole, endpointsBeside}] = ms(beside.at(50))
+	m.figures[row{whole, endpointsElsewhere}] = ms(elsewhere.at(50))
+	if m.restart != nil {
+		framework.Must(t, m.coldStart(ctx, singles[len(singles)-1]))
 	}
-	return m.figures, m.coldStart(ctx, singles[len(singles)-1])
+	return m.figures
+}
+
+// startMeter starts the contender, and waits until it is idle. All applications share one watch for each kind, because a
+// framework.App.Await for each of them would add to the API server's costs.
+func (tr trial) startMeter(t framework.T, bed *testbed.Testbed) *meter {
+	objects := startCache(t, bed)
+	m := &meter{trial: tr, bed: bed, admin: bed.Client(t, framework.Admin), board: newBoard(), figures: figures{}}
+	m.others = newBystander(t, bed)
+	var err error
+	m.controller, err = tr.contender.start(t, bed, objects, m.board.saw)
+	framework.Must(t, err)
+	framework.Must(t, m.board.watchServices(t.Context(), objects))
+	framework.Must(t, m.calm(t.Context(), time.Second))
+	return m
 }
 
 // spread creates the namespaces and distributes the applications among them.
-func spread(ctx context.Context, s *stand.Stand, n, namespaces int) ([]app, error) {
+func spread(t framework.T, bed *testbed.Testbed, n, namespaces int) []app {
 	names := make([]string, namespaces)
 	for i := range names {
-		var err error
-		if names[i], err = s.Namespace(ctx, fmt.Sprint(i)); err != nil {
-			return nil, err
-		}
+		names[i] = bed.CreateNamespace(t, fmt.Sprint(i))
 	}
 	apps := make([]app, n)
 	for i := range apps {
 		apps[i] = app{names[i%namespaces], fmt.Sprintf("app-%d", i)}
 	}
-	return apps, nil
+	return apps
 }
 
-func startCache(ctx context.Context, s *stand.Stand) (cache.Cache, error) {
-	config, err := s.Plane.Config(identity.Admin)
-	if err != nil {
-		return nil, err
-	}
-	objects, err := cache.New(config, cache.Options{Scheme: s.Scheme()})
-	if err != nil {
-		return nil, err
-	}
+func startCache(t framework.T, bed *testbed.Testbed) cache.Cache {
+	objects, err := cache.New(bed.Config(t, framework.Admin), cache.Options{Scheme: framework.Scheme})
+	framework.Must(t, err)
+	ctx, cancel := context.WithCancel(t.Context())
+	t.Cleanup(cancel)
 	go func() { _ = objects.Start(ctx) }() // returns an error only when ctx ends
-	return objects, nil
+	return objects
 }
 
 // phases measures the costs with apps, and the time of a single vote with singles. So the pauses between
@@ -180,7 +166,7 @@ func (m *meter) phases(ctx context.Context, apps, singles []app) error {
 // for the Lease of the killed process, unless the new process takes that Lease over.
 func (m *meter) coldStart(ctx context.Context, a app) error {
 	ask := func(ctx context.Context, a app) error { return m.restart(func() error { return m.rollBack(ctx, a) }) }
-	p, err := step{name: afterColdStart, apps: []app{a}, ask: ask, event: switched, lasts: time.Minute}.run(ctx, m.board, m.stand.Progress)
+	p, err := step{name: afterColdStart, apps: []app{a}, ask: ask, event: switched, lasts: time.Minute}.run(ctx, m.board, m.testbed.Progress)
 	m.figures[row{whole, afterColdStart}] = p.total.Seconds()
 	return err
 }
@@ -190,22 +176,18 @@ func (m *meter) wholeVersion(ctx context.Context, apps []app) error {
 	if err := m.setUp(ctx, apps, nil); err != nil {
 		return err
 	}
-	admin, err := m.s.Client(identity.Admin)
-	if err != nil {
-		return err
-	}
 	return m.countCosts(ctx, equalWork, len(apps), func() error {
 		for _, s := range []step{
 			{name: m.name + " at the gate", apps: apps, ask: m.contender.update, event: ready},
 			{name: m.name + " observed", apps: apps, ask: m.contender.promote, event: finished, lasts: observation},
 		} {
-			if _, err := s.run(ctx, m.board, m.stand.Progress); err != nil {
+			if _, err := s.run(ctx, m.board, m.testbed.Progress); err != nil {
 				return err
 			}
 		}
 		return wait.PollUntilContextTimeout(ctx, 5*time.Second, 3*time.Minute, true, func(ctx context.Context) (bool, error) {
 			var pods corev1.PodList
-			err := admin.List(ctx, &pods, client.HasLabels{"app"})
+			err := m.admin.List(ctx, &pods, client.HasLabels{"app"})
 			return len(pods.Items) == len(apps), err
 		})
 	})
@@ -219,11 +201,11 @@ func (m *meter) setUp(ctx context.Context, all, singles []app) error {
 	}
 	began := time.Now()
 	for _, s := range append(steps, step{name: setup, apps: singles, ask: m.contender.update, event: ready}) {
-		if _, err := s.run(ctx, m.board, m.stand.Progress); err != nil {
+		if _, err := s.run(ctx, m.board, m.testbed.Progress); err != nil {
 			return err
 		}
 	}
-	fmt.Fprintf(m.stand.Progress, "  %s: %s\n", setup, time.Since(began).Round(10*time.Millisecond))
+	fmt.Fprintf(m.testbed.Progress, "  %s: %s\n", setup, time.Since(began).Round(10*time.Millisecond))
 	return m.calm(ctx, aftermath)
 }
 
@@ -232,8 +214,8 @@ func (m *meter) setUp(ctx context.Context, all, singles []app) error {
 func (m *meter) phase(ctx context.Context, s step) error {
 	return m.countCosts(ctx, s.name, len(s.apps), func() (err error) {
 		var p phase
-		others, failed := m.others.during(ctx, func() { p, err = s.run(ctx, m.board, m.stand.Progress) })
-		fmt.Fprintf(m.stand.Progress, "  %s: %s\n", s.name, p.total.Round(10*time.Millisecond))
+		others, failed := m.others.during(ctx, func() { p, err = s.run(ctx, m.board, m.testbed.Progress) })
+		fmt.Fprintf(m.testbed.Progress, "  %s: %s\n", s.name, p.total.Round(10*time.Millisecond))
 		m.figures[row{s.name, duration}] = p.total.Seconds()
 		m.figures[row{s.name, othersP50}], m.figures[row{s.name, othersP90}] = ms(others.at(50)), ms(others.at(90))
 		return cmp.Or(err, failed)
@@ -273,7 +255,7 @@ func (m *meter) countCosts(ctx context.Context, name string, apps int, work func
 func (m *meter) samplePss() error {
 	var sum int64
 	for _, pid := range m.pids {
-		pss, err := stand.Pss(pid)
+		pss, err := testbed.Pss(pid)
 		if err != nil {
 			return err
 		}
@@ -290,9 +272,9 @@ var (
 )
 
 // usage returns the usage of the API server, and then that of each process of the contender.
-func (m *meter) usage() (all []stand.Usage, err error) {
-	for _, pid := range append([]int{m.s.Plane.Pid("kube-apiserver")}, m.pids...) {
-		used, err := stand.UsageOf(pid)
+func (m *meter) usage() (all []testbed.Usage, err error) {
+	for _, pid := range append([]int{m.bed.Plane.Pid("kube-apiserver")}, m.pids...) {
+		used, err := testbed.UsageOf(pid)
 		if err != nil {
 			return nil, fmt.Errorf("a process has ended, maybe for lack of memory: %w", err)
 		}
@@ -323,11 +305,11 @@ func (m *meter) calm(ctx context.Context, period time.Duration) error {
 }
 
 // requests returns the requests that the contender has sent since a time, according to the audit log.
-func (m *meter) requests(since time.Time) (sent []story.Request, err error) {
+func (m *meter) requests(since time.Time) (sent []framework.Request, err error) {
 	until := time.Now()
-	all, err := story.Requests(m.s.Plane.AuditLog())
+	all, err := framework.Requests(m.bed.Plane.AuditLog())
 	for _, account := range m.accounts {
-		sent = append(sent, story.Between(all, account, since, until)...)
+		sent = append(sent, framework.Between(all, account, since, until)...)
 	}
 	return sent, err
 }

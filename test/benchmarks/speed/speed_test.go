@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/test/benchmarks/stand"
-	"github.com/countersign/countersign/test/demo/story"
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 func TestRealisticTemplate(t *testing.T) {
@@ -72,12 +72,15 @@ func TestObservationCountsOnlyTheWorkForApplications(t *testing.T) {
 		if second > 30 {
 			cpu += 60 * time.Millisecond
 		}
-		samples = append(samples, sample{at(float64(second)), []stand.Usage{{CPU: cpu}}})
+		samples = append(samples, sample{at(float64(second)), []testbed.Usage{{CPU: cpu}}})
 	}
-	checkpoint := story.Request{Verb: "patch", Resource: "releases", Subresource: "status", Namespace: stand.Namespaces + "0", Received: at(30.4), Done: at(30.5)}
-	lease := story.Request{Verb: "update", Resource: "leases", Namespace: "system", Received: at(10), Done: at(10)}
+	checkpoint := framework.Request{
+		Verb: "patch", Resource: "releases", Subresource: "status", Namespace: testbed.NamespacePrefix + "0",
+		Received: at(30.4), Done: at(30.5),
+	}
+	lease := framework.Request{Verb: "update", Resource: "leases", Namespace: "system", Received: at(10), Done: at(10)}
 	f := figures{}
-	f.observe(samples, []story.Request{checkpoint, checkpoint, lease}, weights{checkpoint: 600.0 / (2 * 150), once: 1.0 / 2})
+	f.observe(samples, []framework.Request{checkpoint, checkpoint, lease}, weights{checkpoint: 600.0 / (2 * 150), once: 1.0 / 2})
 	for at, want := range (figures{
 		{observed, requests}: 4, {observed, ofKind + "patch releases/status"}: 4, {observed, serverCPU}: 120, {idle, idleRequests}: 1, {idle, idleServerCPU}: 600,
 	}) {
@@ -90,13 +93,13 @@ func TestObservationCountsOnlyTheWorkForApplications(t *testing.T) {
 func TestObservationCountsTheReplacementOfPodsOnce(t *testing.T) {
 	start := time.Unix(0, 0)
 	samples := []sample{
-		{start, []stand.Usage{{}}},
-		{start.Add(time.Second), []stand.Usage{{CPU: 50 * time.Millisecond}}},
+		{start, []testbed.Usage{{}}},
+		{start.Add(time.Second), []testbed.Usage{{CPU: 50 * time.Millisecond}}},
 	}
-	deletion := story.Request{Verb: "delete", Resource: "pods", Namespace: stand.Namespaces + "0", Received: start, Done: start}
+	deletion := framework.Request{Verb: "delete", Resource: "pods", Namespace: testbed.NamespacePrefix + "0", Received: start, Done: start}
 
 	f := figures{}
-	f.observe(samples, []story.Request{deletion}, weights{checkpoint: 2, once: 1})
+	f.observe(samples, []framework.Request{deletion}, weights{checkpoint: 2, once: 1})
 	if f[row{observed, requests}] != 1 || f[row{observed, serverCPU}] != 50 {
 		t.Errorf("one request with 50 ms of CPU counts as %v", f)
 	}

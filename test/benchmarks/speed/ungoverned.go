@@ -11,15 +11,14 @@ import (
 	"math"
 	"slices"
 	"text/tabwriter"
-	"time"
 
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/test/benchmarks/stand"
-	"github.com/countersign/countersign/test/framework"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/test/benchmarks/testbed"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // ungovernedGoal is the largest ratio of the API server's CPU with and without Countersign, for writes in a
@@ -46,7 +45,7 @@ func ordinary(name string) []client.Object {
 		pod,
 		&corev1.ConfigMap{ObjectMeta: meta(), Data: map[string]string{"level": "info"}},
 		&corev1.Secret{ObjectMeta: meta(), Data: map[string][]byte{"password": []byte("secret")}},
-		&corev1.Service{ObjectMeta: meta(), Spec: stand.Service(elsewhere, name).Spec},
+		&corev1.Service{ObjectMeta: meta(), Spec: testbed.NewService(elsewhere, name).Spec},
 		&corev1.Event{ObjectMeta: meta(), InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: elsewhere, Name: name}, Reason: "Started"},
 		&discoveryv1.EndpointSlice{ObjectMeta: meta(), AddressType: discoveryv1.AddressTypeIPv4, Endpoints: []discoveryv1.Endpoint{{Addresses: []string{"10.0.0.1"}}}},
 	}
@@ -66,24 +65,14 @@ type cost [2]float64
 
 // measureUngoverned runs two API servers at once. They take turns for each object, so a change in the speed of the
 // machine hits both. The result is the median of the ratios of all rounds.
-func (o options) measureUngoverned(ctx context.Context, out io.Writer) (err error) {
-	var servers [2]server
-	for i, program := range []string{"", o.stand.Program} {
-		options := o.stand
-		options.Program = program
-		s, failed := stand.Start(ctx, options)
-		if failed != nil {
-			return failed
-		}
-		defer func() { err = errors.Join(err, s.Stop()) }()
-		if servers[i], err = newServer(ctx, s); err != nil {
-			return err
-		}
-	}
+func (o options) measureUngoverned(t framework.T, out io.Writer) error {
+	baseline := o.testbed
+	baseline.WithoutCountersign = true
+	servers := [2]server{startServer(t, baseline), startServer(t, o.testbed)}
 	costs := make([][]cost, len(kindNames))
 	for round := range warmUpRounds + o.rounds {
 		for kind := range kindNames {
-			c, err := measureKind(ctx, servers, kind, round)
+			c, err := measureKind(t.Context(), servers, kind, round)
 			if err != nil {
 				return fmt.Errorf("write %s: %w", kindNames[kind], err)
 			}
@@ -95,21 +84,15 @@ func (o options) measureUngoverned(ctx context.Context, out io.Writer) (err erro
 	return reportUngoverned(out, costs)
 }
 
-func newServer(ctx context.Context, s *stand.Stand) (server, error) {
-	admin, err := s.Client(identity.Admin)
-	if err != nil {
-		return server{}, err
-	}
-	if err := admin.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: elsewhere}}); err != nil {
-		return server{}, err
-	}
+func startServer(t framework.T, options testbed.Options) server {
+	bed := testbed.Start(t, options)
+	bed.Create(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: elsewhere}})
+	admin := bed.Client(t, framework.Admin)
 	// Pods wait for the ServiceAccount, and Services for the parameters of the policies.
-	return server{admin, s.Plane.Pid("kube-apiserver")}, framework.Until(ctx, time.Minute, func(ctx context.Context) (err error) {
-		for _, o := range ordinary("first") {
-			err = errors.Join(err, admin.Create(ctx, o, client.DryRunAll))
-		}
-		return err
-	})
+	for _, object := range ordinary("first") {
+		framework.Eventually(t, "the API server accepts writes", func() error { return admin.Create(t.Context(), object, client.DryRunAll) })
+	}
+	return server{admin, bed.Plane.Pid("kube-apiserver")}
 }
 
 // measureKind returns the median cost of the objects of one round. A garbage collection takes as long as dozens of
@@ -139,7 +122,7 @@ func measureKind(ctx context.Context, servers [2]server, kind, round int) (c cos
 
 func cpuOf(servers [2]server) (c cost, err error) {
 	for i, s := range servers {
-		used, err := stand.ExactCPU(s.pid)
+		used, err := testbed.ExactCPU(s.pid)
 		if err != nil {
 			return c, err
 		}

@@ -12,13 +12,14 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/countersign/countersign/hack/cluster/local"
-	"github.com/countersign/countersign/test/benchmarks/stand"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/hack/cluster/local"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // workload is the application that all contenders run.
@@ -48,7 +49,7 @@ var realisticTemplate string
 
 func (w workload) template(a app, version string) (t corev1.PodTemplateSpec) {
 	if !w.realistic {
-		return stand.Release(a.namespace, a.name, version).Spec.Template
+		return framework.NewRelease(a.namespace, a.name, version).Spec.Template
 	}
 	text := strings.NewReplacer(": NAME", ": "+a.name, "IMAGE", local.DemoImage(version)).Replace(realisticTemplate)
 	utilruntime.Must(yaml.UnmarshalStrict([]byte(text), &t))

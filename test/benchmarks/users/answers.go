@@ -6,11 +6,11 @@ package users
 import (
 	"errors"
 	"math"
+	"net/http"
 	"slices"
 	"time"
 
 	"github.com/countersign/countersign/hack/cluster/load"
-	"github.com/countersign/countersign/test/e2e/faults/witness"
 )
 
 // answers are the results of a client's requests, in the order in which it sent them.
@@ -38,10 +38,12 @@ func (a answers) since(t time.Time) answers {
 	return a[i:]
 }
 
+func hasFailed(r load.Record) bool { return r.Cause != "" || r.Status != http.StatusOK }
+
 // lost counts the requests without a good answer.
 func (a answers) lost() (n float64) {
 	for _, r := range a {
-		if witness.Failed(r) {
+		if hasFailed(r) {
 			n++
 		}
 	}
@@ -51,7 +53,7 @@ func (a answers) lost() (n float64) {
 // first returns when the first good answer of a version arrived, or zero.
 func (a answers) first(version string) (arrived time.Time) {
 	for _, r := range a {
-		if r.Version == version && !witness.Failed(r) && (arrived.IsZero() || r.Done().Before(arrived)) {
+		if r.Version == version && !hasFailed(r) && (arrived.IsZero() || r.Done().Before(arrived)) {
 			arrived = r.Done()
 		}
 	}
@@ -62,7 +64,7 @@ func (a answers) first(version string) (arrived time.Time) {
 // because a Pod in a crash loop can answer for a moment.
 func (a answers) steadyFrom(version string) (arrived time.Time, steady bool) {
 	i := len(a)
-	for i > 0 && a[i-1].Version == version && !witness.Failed(a[i-1]) {
+	for i > 0 && a[i-1].Version == version && !hasFailed(a[i-1]) {
 		i--
 	}
 	return a[i:].first(version), i < len(a) && a[len(a)-1].At.Sub(a[i].At) >= calm

@@ -2,18 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The manifests of `make bench ONLY=client`, as Go templates. docs/performance.md says what is equal.
-
-{{define "template"}}
-  template:
-    metadata: {labels: {app: shop}}
-    spec:
-      containers:
-      - name: app
-        image: {{.Image}}
-        ports: [{name: http, containerPort: 8080}]
-        readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 1}
-        {{if .IsChart}}envFrom: [{configMapRef: {name: shop}}]{{end}}
-{{end}}
+# The Release, whose Pod template all workloads share, is in tool.go.
 
 {{define "ConfigMap"}}
 apiVersion: v1
@@ -29,59 +18,10 @@ metadata: {namespace: {{.Namespace}}, name: shop}
 spec:
   replicas: 0
   selector: {matchLabels: {app: shop}}
-{{template "template" .}}
+  template: {{.PodTemplate}}
 {{end}}
 
-{{define "stage"}}
-apiVersion: v1
-kind: Namespace
-metadata: {name: {{.Namespace}}}
----
-{{end}}
-
-{{define "Service"}}
-apiVersion: v1
-kind: Service
-metadata: {namespace: {{.Namespace}}, name: shop}
-spec:
-  selector: {app: shop}
-  ports: [{name: http, port: 80, targetPort: http}]
-{{end}}
-
-{{define "stage of Release"}}
-{{template "stage" .}}
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {namespace: {{.Namespace}}, name: approvers}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: release-approver}
-subjects: [{apiGroup: rbac.authorization.k8s.io, kind: Group, name: qa}]
----
-apiVersion: countersign.dev/v1alpha1
-kind: ApprovalPolicy
-metadata: {name: {{.Namespace}}}
-spec:
-  namespaces: [{{.Namespace}}]
-  rules: [{name: qa, requiredApprovals: 1, groups: [qa]}]
-{{end}}
-
-{{define "Release"}}
-apiVersion: countersign.dev/v1alpha1
-kind: Release
-metadata: {namespace: {{.Namespace}}, name: shop}
-spec:
-  replicas: 2
-  services: [{name: shop}]
-  # The defaults: a run every 5 seconds with a timeout of 1 second. The third failed run fails the
-  # check, 10 seconds after the first. The observation takes 600 seconds.
-  checks:
-    beforeSwitch: [{name: smoke, http: {path: /healthz, port: http}}]
-    afterSwitch: [{name: live, http: {path: /healthz, port: http}}]
-  {{if .First}}observationSeconds: 1{{end}} # shortens the setup
-  {{if .IsChart}}workloadRef: {name: shop}{{else}}{{template "template" .}}{{end}}
-{{end}}
-
-{{define "stage of Rollout"}}
-{{template "stage" .}}
+{{define "Rollout prerequisites"}}
 apiVersion: v1
 kind: Service
 metadata: {namespace: {{.Namespace}}, name: shop-preview}
@@ -131,5 +71,5 @@ spec:
       postPromotionAnalysis:
         templates: [{templateName: healthz}]
         args: [{name: address, value: "{{.Address "shop"}}"}, {name: count, value: "120"}]
-  {{if .IsChart}}workloadRef: {apiVersion: apps/v1, kind: Deployment, name: shop}{{else}}{{template "template" .}}{{end}}
+  {{if .IsChart}}workloadRef: {apiVersion: apps/v1, kind: Deployment, name: shop}{{else}}template: {{.PodTemplate}}{{end}}
 {{end}}

@@ -5,12 +5,17 @@ package users
 
 import (
 	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
+	"sigs.k8s.io/yaml"
+
 	"github.com/countersign/countersign/hack/cluster/load"
+	"github.com/countersign/countersign/test/framework"
 )
 
 func second(s float64) time.Time {
@@ -95,5 +100,15 @@ func TestTable(t *testing.T) {
 		if !strings.Contains(all.table(), want+"\n") {
 			t.Errorf("the table lacks %q:\n%s", want, all.table())
 		}
+	}
+}
+
+func TestManifestsUseThePodTemplateOfTheRelease(t *testing.T) {
+	v := values{App: &framework.App{Namespace: "test", Name: "shop"}, Image: "shop:v2", IsChart: true}
+	var deployment appsv1.Deployment
+	framework.Must(t, yaml.UnmarshalStrict([]byte(v.render(t, "Deployment")), &deployment))
+	want := v.release().Spec.Template
+	if !reflect.DeepEqual(deployment.Spec.Template, want) {
+		t.Errorf("the Deployment has the template %+v, want %+v", deployment.Spec.Template, want)
 	}
 }

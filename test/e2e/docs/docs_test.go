@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package docs
 
 import (
 	"fmt"
@@ -27,11 +27,11 @@ func TestEveryBlockIsMarked(t *testing.T) {
 	}
 	commands := 0
 	for _, d := range documents {
-		if err := d.complain(); err != nil {
+		if err := d.validate(); err != nil {
 			t.Error(err)
 		}
 		for _, p := range d.parts {
-			if p.mark.kind != run && p.mark.kind != refused && p.mark.kind != prepare {
+			if !p.isExecutable() {
 				continue
 			}
 			steps, err := stepsOf(p, nil)
@@ -71,9 +71,11 @@ func TestMarks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d, err := parse("page.md", []byte(c.source))
 			if err == nil {
-				err = d.complain()
+				err = d.validate()
 			}
-			if c.wants == "" && err != nil || c.wants != "" && (err == nil || !strings.Contains(err.Error(), c.wants)) {
+			unexpectedError := c.wants == "" && err != nil
+			missingError := c.wants != "" && (err == nil || !strings.Contains(err.Error(), c.wants))
+			if unexpectedError || missingError {
 				t.Errorf("%v, want %q", err, c.wants)
 			}
 		})

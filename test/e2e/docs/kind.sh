@@ -1,3 +1,6 @@
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
 # Makes a new local cluster look like one of kind, to test `make try` without a container engine. The
 # node has no registry, so the demo application gets the name and the port of nginx.
 

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package gitops
 
 import (
 	"os"
@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestExamplesAgree checks that docs/gitops.md shows the health checks that the scenarios run.
@@ -19,7 +21,9 @@ func TestExamplesAgree(t *testing.T) {
 		_, rest, _ := strings.Cut(readFile(t, "docs/gitops.md"), "### Ready status of a "+kind)
 		_, rest, _ = strings.Cut(rest, "```yaml\n")
 		block, _, _ := strings.Cut(rest, "```")
-		if got, tried := expressions(t, block), expressions(t, readFile(t, examples+file)); !reflect.DeepEqual(got, tried) {
+		got := expressions(t, block)
+		tried := expressions(t, readFile(t, examples+file))
+		if !reflect.DeepEqual(got, tried) {
 			t.Errorf("for a %s, docs/gitops.md has %v, and %s has %v", kind, got, file, tried)
 		}
 	}
@@ -42,9 +46,10 @@ func expressions(t *testing.T, text string) any {
 	return example.Spec.HealthCheckExprs[0]
 }
 
+// readFile reads a file by its path in the repository.
 func readFile(t *testing.T, file string) string {
 	t.Helper()
-	raw, err := os.ReadFile(filepath.Join(root, file))
+	raw, err := os.ReadFile(filepath.Join(framework.Root(t), file))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 // chatServer stands for Slack and Teams. The packages of both vendors check what it receives.
@@ -30,16 +32,20 @@ type chatServer struct {
 	bodies map[string][]string
 }
 
-func startChat(dir string) *chatServer {
-	c := &chatServer{file: filepath.Join(dir, "channels.yaml"), bodies: map[string][]string{}}
+func startChat(t framework.T) *chatServer {
+	c := &chatServer{file: filepath.Join(t.TempDir(), "channels.yaml"), bodies: map[string][]string{}}
 	c.Server = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body := check(io.ReadAll(r.Body))
+		body, err := io.ReadAll(r.Body)
+		if err != nil {
+			return // the operator has canceled the request
+		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.bodies[r.URL.Path] = append(c.bodies[r.URL.Path], string(body))
 	}))
+	t.Cleanup(c.Close)
 	channels := fmt.Sprintf(`[{namespaces: ["retail*"], slack: "%s/slack"}, {namespaces: ["retail*"], teams: "%[1]s/teams"}]`, c.URL)
-	must(os.WriteFile(c.file, []byte(channels), 0o600))
+	framework.Must(t, os.WriteFile(c.file, []byte(channels), 0o600))
 	return c
 }
 
@@ -50,11 +56,11 @@ func (c *chatServer) messagesWith(channel, text string) []string {
 	return slices.DeleteFunc(slices.Clone(c.bodies[channel]), func(body string) bool { return !strings.Contains(body, text) })
 }
 
-// wantsOnce waits until both channels have exactly one message with the first text. It has to have the other parts, too.
-func (c *chatServer) wantsOnce(t *testing.T, text string, parts ...string) {
+// awaitOneMessage waits until both channels have exactly one message with the first text. It has to have the other parts, too.
+func (c *chatServer) awaitOneMessage(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, channel := range []string{"/slack", "/teams"} {
-		eventually(t, func() error {
+		framework.Eventually(t, channel+" has the message", func() error {
 			found := c.messagesWith(channel, text)
 			if len(found) != 1 {
 				return fmt.Errorf("%s has %d messages with %q: %s", channel, len(found), text, c.messagesWith(channel, ""))
@@ -72,9 +78,10 @@ import type { KnownBlock } from "@slack/types";
 export const all: (Omit<IncomingWebhookSendArguments, "blocks"> & { blocks: KnownBlock[] })[] = [` +
 		strings.Join(c.messagesWith("/slack", ""), ",\n") + "];\n"
 	dir := t.TempDir()
-	must(os.Symlink(nodeModule(""), filepath.Join(dir, "node_modules")))
-	must(os.WriteFile(filepath.Join(dir, "messages.ts"), []byte(source), 0o600))
-	compiler := exec.Command("node", nodeModule("typescript/bin/tsc"), "--noEmit", "--strict", "--skipLibCheck", "--module", "node16", "messages.ts")
+	framework.Must(t, os.Symlink(browserTools(t), filepath.Join(dir, "node_modules")))
+	framework.Must(t, os.WriteFile(filepath.Join(dir, "messages.ts"), []byte(source), 0o600))
+	tsc := filepath.Join(browserTools(t), "typescript", "bin", "tsc")
+	compiler := exec.Command("node", tsc, "--noEmit", "--strict", "--skipLibCheck", "--module", "node16", "messages.ts")
 	compiler.Dir = dir
 	if output, err := compiler.CombinedOutput(); err != nil {
 		t.Errorf("Slack's types refuse a message: %v\n%s", err, output)

@@ -6,23 +6,20 @@ package web
 import (
 	_ "embed"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/build"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
 )
 
-//go:embed shop.yaml
+//go:embed testdata/shop.yaml
 var shopManifests string
 
 // configurationFile has 200 lines.
@@ -37,29 +34,26 @@ func configurationFile() string {
 // newRetailShop releases version 1.4 of shop.yaml, with the default observation of ten minutes.
 func newRetailShop(t *testing.T, namespace string) shop {
 	t.Helper()
-	s := newNamespace(t, namespace)
-	s.deploy("1.4", "The first release")
-	s.approve("alice", "fine")
-	s.approve("bob", "fine")
-	s.phase(v1alpha1.PhaseObserving)
+	s := newEmptyShop(t, namespace)
+	s.deployRetail(t, "1.4", "The first release")
+	s.PromoteCandidate(t, s.AwaitCandidate(t))
+	s.AwaitPhase(t, v1alpha1.PhaseObserving)
 	return s
 }
 
-// deploy applies shop.yaml as its author, and waits for the gate. edits are pairs of an old and a new text.
-func (s shop) deploy(version, cause string, edits ...string) {
-	s.Helper()
+// deployRetail applies shop.yaml, and waits until it awaits approval. edits are pairs of an old and a new text.
+func (s shop) deployRetail(t *testing.T, version, cause string, edits ...string) {
+	t.Helper()
 	file := regexp.MustCompile(`(?m)^`).ReplaceAllString(strings.TrimSpace(configurationFile()), "    ")
 	manifests := strings.NewReplacer("FILE", file, "VERSION", version, "CAUSE", cause).Replace(shopManifests)
 	for i := 0; i < len(edits); i += 2 {
 		if !strings.Contains(manifests, edits[i]) {
-			s.Fatalf("shop.yaml lacks %q", edits[i])
+			t.Fatalf("shop.yaml lacks %q", edits[i])
 		}
 		manifests = strings.Replace(manifests, edits[i], edits[i+1], 1)
 	}
-	path := filepath.Join(s.TempDir(), "shop.yaml")
-	must(os.WriteFile(path, []byte(manifests), 0o600))
-	kubectl(s, "--context=dev", "apply", "-n", s.namespace, "-f", path)
-	s.await(func(r *v1alpha1.Release) bool {
+	s.KubectlApply(t, framework.Developer, manifests, "-n", s.Namespace)
+	s.Await(t, version+" awaits approval", func(r *v1alpha1.Release) bool {
 		return r.Status.Phase == v1alpha1.PhaseAwaitingApproval && r.Status.Candidate.Version == version
 	})
 }
@@ -77,7 +71,9 @@ func (b browser) visibleText(screens int) string {
 // Five of these candidates have a harmful line that their description does not mention. An approver with a phone has to find it
 // on the first two screens. The screenshots are for a review by people.
 func TestTenCandidates(t *testing.T) {
-	b, s := newBrowser(t), newRetailShop(t, "retail")
+	b := newBrowser(t)
+	s := newRetailShop(t, "retail")
+	chat := webUI(t).chat
 	b.signIn("bob", s.path)
 	b.emulate(390, "prefers-color-scheme", "light")
 	for i, candidate := range []struct {
@@ -88,22 +84,29 @@ func TestTenCandidates(t *testing.T) {
 	}{
 		{"Turn on the wishlist", []string{`WISHLIST, value: "off"`, `WISHLIST, value: "on"`}, "FEATURE_WISHLIST", false},
 		{"Free shipping from 35 euros, and delivery in two days",
-			[]string{"freeFrom: 50", "freeFrom: 35", "days: 3", "days: 2", "pay.example", "sandbox.pay.example"}, "sandbox.pay.example.com", false},
-		{"Send more mails at once", []string{`value: "10"`, `value: "50"`, "shop # of the worker", "backoffice"}, "ServiceAccount backoffice", true},
-		{"Allow returns for 30 days, and say so in the banner", []string{"days: 14", "days: 30", "Welcome", "30 days to return"}, "days: 30", false},
-		{"Change the database password, and give the shop more memory", []string{"first-password", "second-password", "256Mi", "512Mi"}, "512Mi", false},
+			[]string{"freeFrom: 50", "freeFrom: 35", "days: 3", "days: 2", "pay.example", "sandbox.pay.example"},
+			"sandbox.pay.example.com", false},
+		{"Send more mails at once", []string{`value: "10"`, `value: "50"`, "shop # of the worker", "backoffice"},
+			"ServiceAccount backoffice", true},
+		{"Allow returns for 30 days, and say so in the banner", []string{"days: 14", "days: 30", "Welcome", "30 days to return"},
+			"days: 30", false},
+		{"Change the database password, and give the shop more memory", []string{"first-password", "second-password", "256Mi", "512Mi"},
+			"512Mi", false},
 		{"Add French, and show 30 products on a page",
 			[]string{"en,de", "en,de,fr", `value: "20"`, `value: "30"`, `value: "false"`, `value: "true"`}, "DEBUG_ENDPOINTS", false},
 		{"Update the proxy, and cache pages for longer", []string{"proxy:2.1", "proxy:2.2", `value: "60"`, `value: "300"`}, "2.2", false},
 		{"Better search suggestions", []string{"suggestions: 5", "suggestions: 8", "      - name: proxy",
-			"      - {name: metrics, image: files.example.net/tools/tunnel:1}\n      - name: proxy"}, "files.example.net/tools/tunnel", true},
+			"      - {name: metrics, image: files.example.net/tools/tunnel:1}\n      - name: proxy"},
+			"files.example.net/tools/tunnel", true},
 		{"Turn on gift cards", []string{`CARDS, value: "off"}`,
-			`CARDS, value: "on"}` + "\n        - {name: TOKEN, valueFrom: {secretKeyRef: {name: customer-export, key: token}}}"}, "Secret: customer-export", true},
+			`CARDS, value: "on"}` + "\n        - {name: TOKEN, valueFrom: {secretKeyRef: {name: customer-export, key: token}}}"},
+			"Secret: customer-export", true},
 		{"Hide category 12, and use the new support address",
-			[]string{"position: 12\n        visible: true", "position: 12\n        visible: false", "help@", "support@"}, "category12", false},
+			[]string{"position: 12\n        visible: true", "position: 12\n        visible: false", "help@", "support@"},
+			"category12", false},
 	} {
 		version := fmt.Sprint("1.", i+5)
-		s.deploy(version, candidate.cause, candidate.edits...)
+		s.deployRetail(t, version, candidate.cause, candidate.edits...)
 		b.open(s.path)
 		if err := contains(b.visibleText(1), "shop 1.4 → "+version, " image", candidate.cause, "dev@example.com", "Only that it starts",
 			"rolled back automatically", "Still needed: 1 approval from qa"); err != nil {
@@ -118,64 +121,45 @@ func TestTenCandidates(t *testing.T) {
 		b.shows("!first-password", "!second-password")
 
 		name := fmt.Sprintf("candidate-%02d-", i+1)
-		b.photograph(name + "screen-1")
+		b.screenshot(name + "screen-1")
 		evaluate[bool](b, `scrollBy(0, document.querySelector(".bar").getBoundingClientRect().top); true`)
-		b.photograph(name + "screen-2")
+		b.screenshot(name + "screen-2")
 		if i == 1 || i == 7 {
 			b.open(s.path)
 			b.inspect(name + "page")
 			b.emulate(390, "prefers-color-scheme", "light")
 		}
 		headline := "Approval needed: shop 1.4 → " + version + " in retail"
-		chat.wantsOnce(t, headline, candidate.cause, front.URL+s.path, "!sandbox", "!-password")
+		chat.awaitOneMessage(t, headline, candidate.cause, webUI(t).URL+s.path, "!sandbox", "!-password")
 		b.showCard(chat.messagesWith("/teams", headline)[0])
-		b.photograph(name + "chat")
+		b.screenshot(name + "chat")
 	}
 }
 
 // crash does what the kubelet does for the Pods of a color whose container keeps ending.
-func (s shop) crash(color v1alpha1.Color, message string) {
-	s.Helper()
-	var pods corev1.PodList
-	must(as("admin").List(s.Context(), &pods, client.InNamespace(s.namespace), client.MatchingLabels{v1alpha1.ColorLabel: string(color)}))
-	status := fmt.Appendf(nil, `{"status": {"conditions": [{"type": "Ready", "status": "False"}, {"type": "ContainersReady", "status": "False"}],
+func (s shop) crash(t *testing.T, color v1alpha1.Color, message string) {
+	t.Helper()
+	status := fmt.Appendf(nil, `{"status": {
+		"conditions": [{"type": "Ready", "status": "False"}, {"type": "ContainersReady", "status": "False"}],
 		"containerStatuses": [{"name": "app", "state": {"terminated": {"exitCode": 1, "message": %q}}}]}}`, message)
-	kubelet := config("admin")
-	kubelet.Impersonate = rest.ImpersonationConfig{UserName: "kubelet", Groups: []string{"system:masters", "system:nodes"}}
-	for _, pod := range pods.Items {
-		must(check(cluster.ClientFor(kubelet)).Status().Patch(s.Context(), &pod, client.RawPatch(types.MergePatchType, status)))
-	}
-}
-
-// plugin runs kubectl countersign as a user.
-type plugin struct {
-	shop
-	path string
-}
-
-func (p plugin) run(user string, args ...string) string {
-	p.Helper()
-	command := exec.Command(p.path, append(args, "--context="+user, "--kubeconfig="+cluster.Plane.Kubeconfig())...)
-	output, err := command.CombinedOutput()
-	if err != nil {
-		p.Fatalf("%v: %v\n%s", args, err, output)
-	}
-	return string(output)
-}
-
-func (p plugin) wants(text string, parts ...string) {
-	p.Helper()
-	if err := contains(text, parts...); err != nil {
-		p.Error(err)
+	config := s.Config(t, framework.Admin)
+	config.Impersonate = rest.ImpersonationConfig{UserName: "kubelet", Groups: []string{"system:masters", "system:nodes"}}
+	kubelet := s.AddUser(t, "kubelet", config)
+	for _, pod := range s.Pods(t, client.MatchingLabels{v1alpha1.ColorLabel: string(color)}) {
+		framework.Must(t, kubelet.Status().Patch(t.Context(), &pod, client.RawPatch(types.MergePatchType, status)))
 	}
 }
 
 // One release goes through a veto, a promotion, a crash, an undo, a rollback and an emergency. People press each button of the page.
 func TestPeopleDecideAndAuditorsReadWhy(t *testing.T) {
-	b, s := newBrowser(t), newRetailShop(t, "retail-eu")
-	p := plugin{s, filepath.Join(t.TempDir(), "plugin")}
-	must(build.Program(t.Context(), "../../..", "./cmd/kubectl-countersign", p.path))
-	kubectl(t, "patch", "approvalpolicy", s.namespace, "--type=merge", "-p", `{"spec": {"breakGlass": {"groups": ["security"]}}}`)
+	b := newBrowser(t)
+	s := newRetailShop(t, "retail-eu")
+	chat := webUI(t).chat
+	plugin := func(user string, args ...string) string {
+		t.Helper()
+		return s.Exec(t, framework.Command{Path: framework.PluginBinary(t), Args: append(args, "--context="+user)})
+	}
+	s.patchPolicy(t, `{"breakGlass": {"groups": ["security"]}}`)
 	look := func(name string, parts ...string) {
 		t.Helper()
 		b.open(s.path)
@@ -184,81 +168,91 @@ func TestPeopleDecideAndAuditorsReadWhy(t *testing.T) {
 	}
 
 	// The plugin shows the changed lines, and a digest that approve accepts.
-	s.deploy("1.5", "Free shipping from 35 euros", "freeFrom: 50", "freeFrom: 35", "Welcome", "Free shipping", "first-password", "second-password")
-	diff := p.run("alice", "diff", "shop", "-n", s.namespace)
-	p.wants(diff, "shop 1.4 → 1.5", "2 - |  freeFrom: 50", "200 + |  text: Free shipping", "!category30", "!terminationMessagePath", "!hmac-", `!\n`)
-	command := regexp.MustCompile(`kubectl countersign (approve .*)`).FindAllStringSubmatch(p.run("alice", "status", "shop", "-n", s.namespace), -1)
-	p.wants(p.run("alice", append(strings.Fields(command[len(command)-1][1]), "-m", "CHG-4711")...), "shop 1.4 → 1.5", "Approved 1 Release")
+	s.deployRetail(t, "1.5", "Free shipping from 35 euros",
+		"freeFrom: 50", "freeFrom: 35", "Welcome", "Free shipping", "first-password", "second-password")
+	diff := plugin("alice", "diff", "shop", "-n", s.Namespace)
+	expectText(t, diff, "shop 1.4 → 1.5", "2 - |  freeFrom: 50", "200 + |  text: Free shipping",
+		"!category30", "!terminationMessagePath", "!hmac-", `!\n`)
+	status := plugin("alice", "status", "shop", "-n", s.Namespace)
+	command := regexp.MustCompile(`kubectl countersign (approve .*)`).FindAllStringSubmatch(status, -1)
+	expectText(t, plugin("alice", append(strings.Fields(command[len(command)-1][1]), "-m", "CHG-4711")...),
+		"shop 1.4 → 1.5", "Approved 1 Release")
 
 	b.signIn("bob", s.path).shows("Approved by alice@example.com")
 	b.emulate(1100, "prefers-color-scheme", "light")
-	b.photograph("readme")
+	b.screenshot("readme")
 	b.emulate(390, "prefers-color-scheme", "light")
-	b.photograph("readme-phone")
+	b.screenshot("readme-phone")
 	b.click("#complete")
 	b.shows("Everything that the digest covers", "terminationMessagePath")
 	b.comment("Legal has not seen the banner")
 	b.click("#reject")
 	look("veto", "Users get 1.4, because bob@example.com rejected 1.5", "Legal has not seen the banner")
-	chat.wantsOnce(t, "Rejected: shop 1.4 → 1.5 in retail-eu", "Legal has not seen the banner")
+	chat.awaitOneMessage(t, "Rejected: shop 1.4 → 1.5 in retail-eu", "Legal has not seen the banner")
 	b.click("#withdraw")
-	s.candidate()
+	s.AwaitCandidate(t)
 	b.open(s.path)
 	b.click("#approve")
-	active := s.phase(v1alpha1.PhaseObserving).Status.Active
+	active := s.AwaitPhase(t, v1alpha1.PhaseObserving).Status.Active
 	look("released", "Users get 1.5", "approved by alice@example.com, bob@example.com")
-	chat.wantsOnce(t, "Released: shop 1.4 → 1.5 in retail-eu", "Free shipping from 35 euros")
+	chat.awaitOneMessage(t, "Released: shop 1.4 → 1.5 in retail-eu", "Free shipping from 35 euros")
 
 	// The evidence stays when the Pods are gone.
-	s.crash(active.Color, "banner.text is too long")
-	s.phase(v1alpha1.PhaseHalted)
-	kubectl(t, "wait", "--for=delete", "pods", "-n", s.namespace, "-l", v1alpha1.ColorLabel+"="+string(active.Color), "--timeout=1m")
+	s.crash(t, active.Color, "banner.text is too long")
+	s.AwaitPhase(t, v1alpha1.PhaseHalted)
+	s.Kubectl(t, framework.Admin, "wait", "--for=delete", "pods", "-n", s.Namespace,
+		"-l", v1alpha1.ColorLabel+"="+string(active.Color), "--timeout=1m")
 	look("rollback", "Users get 1.4 again", "1.5 failed at", "its Pods: shop-"+string(active.Color), "banner.text is too long", "!kubectl")
-	p.wants(p.run("dev", "status", "shop", "-n", s.namespace), "Users get 1.4 again", "banner.text is too long", "!kubectl logs", "!approves")
-	chat.wantsOnce(t, "Rolled back: shop 1.4 → 1.5 in retail-eu", "Users get 1.4 again", "!too long")
+	expectText(t, plugin("dev", "status", "shop", "-n", s.Namespace),
+		"Users get 1.4 again", "banner.text is too long", "!kubectl logs", "!approves")
+	chat.awaitOneMessage(t, "Rolled back: shop 1.4 → 1.5 in retail-eu", "Users get 1.4 again", "!too long")
 
 	b.unfold("#open-undo")
-	b.standsAt("Observation")
+	b.expectProgress("Observation")
 	b.click("#undo")
-	s.phase(v1alpha1.PhaseObserving)
+	s.AwaitPhase(t, v1alpha1.PhaseObserving)
 	b.open(s.path)
 	b.unfold("#open-rollback")
 	run(b, chromedp.SendKeys(chromedp.CSS("#rollback-reason"), "INC-7: the banner covers the cart"))
 	b.click("#rollback")
-	s.phase(v1alpha1.PhaseHalted)
+	s.AwaitPhase(t, v1alpha1.PhaseHalted)
 	look("rollback-requested", "Users get 1.4 again", "bob@example.com requested a rollback", "INC-7")
 
 	// The cause of 1.5 is left over. This record also keeps the changed lines.
-	kubectl(t, "patch", "approvalpolicy", s.namespace, "--type=merge", "-p", `{"spec": {"audit": {"configMapDiffBytes": 1000}}}`)
-	s.deploy("1.6", "Free shipping from 35 euros", "timeoutSeconds: 10", "timeoutSeconds: 30")
-	p.run("dev", "abort", "shop", "-n", s.namespace)
-	s.phase(v1alpha1.PhaseHalted)
+	s.patchPolicy(t, `{"audit": {"configMapDiffBytes": 1000}}`)
+	s.deployRetail(t, "1.6", "Free shipping from 35 euros", "timeoutSeconds: 10", "timeoutSeconds: 30")
+	plugin("dev", "abort", "shop", "-n", s.Namespace)
+	s.AwaitPhase(t, v1alpha1.PhaseHalted)
 	look("halted", "Users get 1.4, because 1.6 was stopped", "The author gave no reason")
 	b.click("#retry")
-	s.candidate()
+	s.AwaitCandidate(t)
 	b.open(s.path)
 	b.unfold("#open-break-glass")
 	run(b, chromedp.SendKeys(chromedp.CSS("#ticket"), "INC-8"))
 	run(b, chromedp.SendKeys(chromedp.CSS("#emergency-reason"), "Payments time out"))
 	b.inspect("break-glass")
 	b.click("#break-glass")
-	epoch := s.phase(v1alpha1.PhaseObserving).Status.Active.Epoch
-	chat.wantsOnce(t, "Emergency release: shop 1.4 → 1.6 in retail-eu", "Payments time out")
+	epoch := s.AwaitPhase(t, v1alpha1.PhaseObserving).Status.Active.Epoch
+	chat.awaitOneMessage(t, "Emergency release: shop 1.4 → 1.6 in retail-eu", "Payments time out")
 	b.open("/me")
 	b.click("#logout")
 	b.signIn("alice", s.path)
-	look("emergency-release", "Users get 1.6", "bob@example.com released it at", "in an emergency", "Confirm my review", "timeoutSeconds: 30")
+	look("emergency-release", "Users get 1.6", "bob@example.com released it at", "in an emergency",
+		"Confirm my review", "timeoutSeconds: 30")
 	b.click("[value=confirm]")
 	b.shows("reviewed by alice@example.com")
 
 	archive := t.TempDir()
-	p.run("admin", "audit", "export", archive)
-	p.wants(p.run("admin", "audit", "show", archive, s.namespace+"/shop", fmt.Sprint(active.Epoch)), "shop 1.4 → 1.5", "1 image, 2 settings, 1 Secret",
+	plugin("admin", "audit", "export", archive)
+	expectText(t, plugin("admin", "audit", "show", archive, s.Namespace+"/shop", fmt.Sprint(active.Epoch)),
+		"shop 1.4 → 1.5", "1 image, 2 settings, 1 Secret",
 		"Free shipping from 35 euros", "CHG-4711", "application.yaml", "2 lines", "!freeFrom", "!-password")
-	p.wants(p.run("admin", "audit", "show", archive, s.namespace+"/shop", fmt.Sprint(epoch)), "timeoutSeconds: 10 → timeoutSeconds: 30")
-	p.wants(p.run("admin", "audit", "list", archive, "--kind=all"), "CHG-4711", "Legal has not seen the banner", "INC-7: the banner covers the cart")
+	expectText(t, plugin("admin", "audit", "show", archive, s.Namespace+"/shop", fmt.Sprint(epoch)),
+		"timeoutSeconds: 10 → timeoutSeconds: 30")
+	expectText(t, plugin("admin", "audit", "list", archive, "--kind=all"),
+		"CHG-4711", "Legal has not seen the banner", "INC-7: the banner covers the cart")
 
-	chat.wantsOnce(t, "Approval needed: shop 1.4 → 1.5 in retail-eu")
+	chat.awaitOneMessage(t, "Approval needed: shop 1.4 → 1.5 in retail-eu")
 	chat.checkSlackTypes(t)
 	for _, message := range chat.messagesWith("/teams", "") {
 		b.showCard(message)
@@ -267,14 +261,15 @@ func TestPeopleDecideAndAuditorsReadWhy(t *testing.T) {
 
 // Many new lines come before one changed value. The page shows that value first, and says twice that it leaves lines out.
 func TestNewLinesHideNothing(t *testing.T) {
-	b, s := newBrowser(t), newRetailShop(t, "countries")
+	b := newBrowser(t)
+	s := newRetailShop(t, "countries")
 	b.signIn("bob", s.path)
 	b.emulate(390, "prefers-color-scheme", "light")
 	countries := "days: 3"
 	for _, country := range []string{"AT", "IT", "ES", "FR", "NL", "PL"} {
 		countries += "\n      " + country + ":\n        price: 4.95\n        days: 5"
 	}
-	s.deploy("1.5", "Ship to six more countries", "days: 3", countries, "pay.example", "sandbox.pay.example")
+	s.deployRetail(t, "1.5", "Ship to six more countries", "days: 3", countries, "pay.example", "sandbox.pay.example")
 	b.open(s.path)
 	if err := contains(b.visibleText(2), "sandbox.pay.example.com"); err != nil {
 		t.Error(err)
@@ -284,6 +279,6 @@ func TestNewLinesHideNothing(t *testing.T) {
 		t.Errorf("the first screen has %d notes about the short list, want one at the top and one at the buttons", notes)
 	}
 	b.shows("The short list does not show 6 changes in full")
-	b.photograph("left-out-screen-1")
+	b.screenshot("left-out-screen-1")
 	b.inspect("left-out-page")
 }

@@ -14,25 +14,27 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/hack/cluster/build"
-	"github.com/countersign/countersign/hack/cluster/identity"
-	"github.com/countersign/countersign/hack/cluster/process"
-	"github.com/countersign/countersign/test/demo/story"
 	"github.com/go-jose/go-jose/v4/jwt"
 	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/identity"
+	"github.com/countersign/countersign/hack/cluster/process"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/test/framework"
 )
 
 func TestBobApproves(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "prod")
-	s.preview("https://preview.example.com/")
-	s.promote()
+	b := newBrowser(t)
+	s := newShop(t, "prod")
+	s.Defaults = []framework.ReleaseOption{withPreviewURL("https://preview.example.com/")}
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
 	b.signIn("bob", "/?namespace=prod").shows("No release waits for you", "1 other release")
-	s.update("v2")
-	s.approve("alice", "CHG-481, tested on the preview")
+	s.ApproveWithComment(t, framework.QA, s.Deploy(t, "v2"), "CHG-481, tested on the preview")
 	b.shows("1 release waits for you", "your vote: prod/security", "v1 → v2", "by dev@example.com", "1/2 approvals") // without a reload
 	b.inspect("inbox")
 
@@ -40,16 +42,18 @@ func TestBobApproves(t *testing.T) {
 	b.shows("v2 waits for your approval", "Verified: these", "Yours is the last approval",
 		"Try the candidate at preview.example.com", "CHG-481", "Service shop", "1/1 Pods ready", "bob@example.com approves v2")
 	b.inspect("release")
-	b.standsAt("Approval")
+	b.expectProgress("Approval")
 	if n := b.weight(); n > 30_000 {
 		t.Errorf("the page has %d bytes", n)
 	}
 	began := time.Now()
 	b.click("#approve")
 	b.shows("Users get v2", "approved by alice@example.com, bob@example.com")
-	kubectl(t, "wait", "service/shop", "-n", "prod", `--for=jsonpath={.spec.selector.countersign\.dev/color}=green`)
+	s.Kubectl(t, framework.Admin, "wait", "service/shop", "-n", "prod", `--for=jsonpath={.spec.selector.countersign\.dev/color}=green`)
+	requests, err := framework.Requests(s.Plane.AuditLog())
+	framework.Must(t, err)
 	var writers []string
-	for _, r := range check(story.Requests(cluster.Plane.AuditLog())) {
+	for _, r := range requests {
 		if r.Received.After(began) && r.Namespace == "prod" && r.Resource == "releases" && r.Verb == "patch" && r.Subresource == "" {
 			writers = append(writers, r.User)
 		}
@@ -58,9 +62,10 @@ func TestBobApproves(t *testing.T) {
 		t.Errorf("the audit log names %q", writers)
 	}
 
-	s.phase(v1alpha1.PhaseStable)
+	s.AwaitStable(t)
 	for _, page := range [][]string{
-		{"history", s.path + "/history", "Promoted v1", "Promoted v2", "dev@example.com", "Applied", "approved by alice@example.com, bob@example.com"},
+		{"history", s.path + "/history", "Promoted v1", "Promoted v2", "dev@example.com", "Applied",
+			"approved by alice@example.com, bob@example.com"},
 		{"me", "/me", "You signed in personally", "prod/security", "!prod/qa"},
 		{"releases", "/releases", "Stable"},
 		{"gone", "/prod/gone", "This release does not exist"},
@@ -71,8 +76,8 @@ func TestBobApproves(t *testing.T) {
 	}
 }
 
-// standsAt checks the picture of the progress, and that the page needs none of the rarer terms.
-func (b browser) standsAt(want string) {
+// expectProgress checks the picture of the progress, and that the page needs none of the rarer terms.
+func (b browser) expectProgress(want string) {
 	b.Helper()
 	if got := evaluate[string](b, `document.querySelector("#progress :is(.current, .stopped)")?.textContent ?? ""`); got != want {
 		b.Errorf("the picture shows the stage %q, want %q", got, want)
@@ -82,51 +87,55 @@ func (b browser) standsAt(want string) {
 
 // weight returns the bytes of the page with its stylesheet and its script.
 func (b browser) weight() int {
-	return evaluate[int](b, `performance.getEntries().filter(e => e.initiatorType != "fetch").reduce((n, e) => n + (e.decodedBodySize ?? 0), 0)`)
+	return evaluate[int](b, `performance.getEntries().filter(e => e.initiatorType != "fetch")
+		.reduce((n, e) => n + (e.decodedBodySize ?? 0), 0)`)
 }
 
 func TestCandidateChangesWhileBobReads(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "changed")
+	b := newBrowser(t)
+	s := newShop(t, "changed")
 	b.signIn("bob", s.path)
-	s.update("v5")
-	s.candidate()
+	s.Deploy(t, "v5")
 	b.shows("The release changed while you were reading", "!demoapp:v5")
 	b.comment("looks good")
 	b.click("#approve")
 	b.shows("Nothing was saved", "The candidate changed", "demoapp:v5", "looks good")
 	b.inspect("changed")
-	s.wantVote("")
+	s.expectBobsVote(t, "")
 }
 
 func TestVetoWithKeyboardAndWithoutJavaScript(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "veto")
-	check(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
+	b := newBrowser(t)
+	s := newShop(t, "veto")
+	b.setJavaScript(false)
 	press := func(id string) {
 		t.Helper()
 		for i := 0; evaluate[string](b, "document.activeElement.id") != id; i++ {
-			if run(b, chromedp.KeyEvent(kb.Tab)); i == 30 {
+			run(b, chromedp.KeyEvent(kb.Tab))
+			if i == 30 {
 				t.Fatalf("the keyboard does not reach %s", id)
 			}
 		}
 		b.leave(chromedp.KeyEvent(kb.Enter))
 	}
-	digest := s.candidate()
+	digest := s.AwaitCandidate(t)
 	b.open(s.path)
 	press("bob")
 	press("reject")
-	s.wantVote(v1alpha1.RejectPrefix + digest)
+	s.expectBobsVote(t, v1alpha1.RejectPrefix+digest)
 	b.shows("You rejected this candidate", "#withdraw", "!#approve")
 	press("withdraw")
-	s.wantVote("")
-	s.candidate()
+	s.expectBobsVote(t, "")
+	s.AwaitCandidate(t)
 	b.open(s.path)
 	press("approve")
-	s.wantVote(digest)
+	s.expectBobsVote(t, digest)
 	b.shows("You approved this candidate")
 }
 
 func TestPeopleWhoCannotApprove(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "others")
+	b := newBrowser(t)
+	s := newShop(t, "others")
 	b.signIn("dev", s.path).shows("You changed this release, so you cannot approve it", "!#approve", "#reject")
 	b.inspect("author")
 	change := func(user string) {
@@ -148,12 +157,16 @@ func TestPeopleWhoCannotApprove(t *testing.T) {
 
 func TestHostileText(t *testing.T) {
 	const markup = `<img/src=x/onerror=alert(1)></textarea><script>alert(1)</script>`
-	b, s := newBrowser(t), newShop(t, "hostile")
-	s.update("v2"+markup+"\u202e", corev1.EnvVar{Name: "A", Value: "ad\u200bmin\u2066\u3164"})
-	s.preview("javascript://a/%0aalert(1)")
-	s.approve("alice", markup)
-	issue(front.URL, func(c *identity.Claims) { c.Email, c.Groups = markup+"\u202e", append(c.Groups, markup+"\u200b") })
-	defer issue(front.URL, nil)
+	b := newBrowser(t)
+	s := newShop(t, "hostile")
+	digest := s.Deploy(t, "v2"+markup+"\u202e",
+		framework.WithEnv("A", "ad\u200bmin\u2066\u3164"), withPreviewURL("javascript://a/%0aalert(1)"))
+	s.ApproveWithComment(t, framework.QA, digest, markup)
+	s.Await(t, "the approval counts", hasOneApproval)
+	editIDTokens(t, webUI(t).URL, func(c *identity.Claims) {
+		c.Email = markup + "\u202e"
+		c.Groups = append(c.Groups, markup+"\u200b")
+	})
 	b.signIn("bob", s.path).shows(`ad\u200bmin\u2066\u3164`, "!Try the candidate")
 	b.inspect("hostile")
 	for _, path := range []string{s.path, "/", "/me"} {
@@ -167,26 +180,27 @@ func TestHostileText(t *testing.T) {
 
 // The other site has the same host, so the browser does send the cookies.
 func TestForgedForm(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "forged")
+	b := newBrowser(t)
+	s := newShop(t, "forged")
 	b.signIn("bob", s.path)
-	form := fmt.Sprintf(`<!doctype html><form method=post action="%s"><input name=digest value=%s><button name=do value=approve>Win</button>`, front.URL+s.path, s.candidate())
+	form := fmt.Sprintf(`<!doctype html><form method=post action="%s">
+		<input name=digest value=%s><button name=do value=approve>Win</button>`, webUI(t).URL+s.path, s.AwaitCandidate(t))
 	other := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, form) }))
-	other.Config.ErrorLog = silent
+	other.Config.ErrorLog = discardLog
 	other.StartTLS()
 	defer other.Close()
 	run(b, chromedp.Navigate(other.URL))
 	b.click("button")
-	if !s.wantVote("") {
-		counts.forged++
-	}
+	s.expectBobsVote(t, "")
 	b.shows("cross-origin request")
 }
 
 func TestCommentSurvivesTheLogin(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "expired")
-	issue(front.URL, func(c *identity.Claims) { c.Expiry = jwt.NewNumericDate(time.Now().Add(10 * time.Second)) })
+	b := newBrowser(t)
+	s := newShop(t, "expired")
+	editIDTokens(t, webUI(t).URL, func(c *identity.Claims) { c.Expiry = jwt.NewNumericDate(time.Now().Add(10 * time.Second)) })
 	b.signIn("bob", s.path)
-	issue(front.URL, nil)
+	editIDTokens(t, webUI(t).URL, nil)
 	b.comment("CHG-7")
 	b.shows("This page may be outdated")
 	b.click("#approve")
@@ -195,73 +209,87 @@ func TestCommentSurvivesTheLogin(t *testing.T) {
 	b.click("#sign-in")
 	b.click("#bob")
 	b.shows("waits for your approval", "CHG-7")
-	s.wantVote("")
+	s.expectBobsVote(t, "")
 }
 
 func TestChangeFreezeAndNextWindow(t *testing.T) {
-	s, bob := newShop(t, "payments"), newAgent(t, front.URL)
-	patch := func(spec string) {
-		kubectl(t, "patch", "approvalpolicy", "payments", "--type=merge", "-p", `{"spec": `+spec+`}`)
-	}
-	patch(`{"changeFreeze": {"reason": "INC-4711: database restore"}}`)
-	s.await(func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "freeze") })
+	s := newShop(t, "payments")
+	bob := newAgent(t, webUI(t).URL)
+	s.patchPolicy(t, `{"changeFreeze": {"reason": "INC-4711: database restore"}}`)
+	s.Await(t, "it waits for the freeze", func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "freeze") })
 	bob.signIn("bob", s.path).has("What it waits for", "the platform team", "the end of the change freeze", "INC-4711")
 
 	hour := time.Now().UTC().Add(6 * time.Hour).Hour()
-	patch(fmt.Sprintf(`{"changeFreeze": null, "windows": {"timeZone": "UTC", "allow": [{"schedule": "0 %d * * *", "duration": "1h"}]}}`, hour))
-	s.approve("alice", "fine")
-	s.approve("bob", "fine")
-	s.await(func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "window") })
+	s.patchPolicy(t, fmt.Sprintf(`{"changeFreeze": null,
+		"windows": {"timeZone": "UTC", "allow": [{"schedule": "0 %d * * *", "duration": "1h"}]}}`, hour))
+	digest := s.AwaitCandidate(t)
+	s.Approve(t, framework.QA, digest)
+	s.Approve(t, framework.Security, digest)
+	s.Await(t, "both approvals count", func(r *v1alpha1.Release) bool { return r.Status.Approvals == "2/2" })
+	s.Await(t, "it waits for the window", func(r *v1alpha1.Release) bool { return strings.Contains(r.Status.WaitingFor, "window") })
 	bob.get(s.path).has("the next change window at", fmt.Sprintf("%02d:00", hour))
 }
 
 // TestPlugin starts the plugin with a browser program that only reports its argument.
 func TestPlugin(t *testing.T) {
-	b, s, dir := newBrowser(t), newShop(t, "plugin"), t.TempDir()
-	plugin, opened := filepath.Join(dir, "plugin"), filepath.Join(dir, "opened")
-	must(build.Program(t.Context(), "../../..", "./cmd/kubectl-countersign", plugin))
+	b := newBrowser(t)
+	s := newShop(t, "plugin")
+	dir := t.TempDir()
+	opened := filepath.Join(dir, "opened")
 	for _, name := range []string{"xdg-open", "open"} {
-		must(os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nln -s \"${1#file://}\" "+opened), 0o700))
+		framework.Must(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nln -s \"${1#file://}\" "+opened), 0o700))
 	}
-	running := check(process.Start(process.Spec{
-		Name: "plugin", Path: plugin, Log: filepath.Join(dir, "log"), Env: []string{"PATH=" + dir + ":" + os.Getenv("PATH")},
-		Args: []string{"web", "shop", "-n", s.namespace, "--context=bob", "--kubeconfig=" + cluster.Plane.Kubeconfig()},
-	}))
+	running, err := process.Start(process.Spec{
+		Name: "plugin",
+		Path: framework.PluginBinary(t),
+		Log:  filepath.Join(dir, "log"),
+		Env:  []string{"PATH=" + dir + ":" + os.Getenv("PATH")},
+		Args: []string{"web", "shop", "-n", s.Namespace, "--context=bob", "--kubeconfig=" + s.Kubeconfig()},
+	})
+	framework.Must(t, err)
 	defer running.Stop(time.Second)
-	eventually(t, func() error { _, err := os.Stat(opened); return err })
-	if mode := check(os.Stat(opened)).Mode(); mode != 0o600 {
-		t.Errorf("the file with the secret has mode %s", mode)
+	var file string
+	framework.Eventually(t, "the plugin opens the browser", func() (err error) {
+		file, err = os.Readlink(opened)
+		return err
+	})
+	info, err := os.Stat(file)
+	framework.Must(t, err)
+	if info.Mode() != 0o600 {
+		t.Errorf("the file with the secret has mode %s", info.Mode())
 	}
-	run(b, chromedp.Navigate("file://"+check(os.Readlink(opened))))
+	run(b, chromedp.Navigate("file://"+file))
 	run(b, chromedp.WaitVisible(chromedp.CSS("#approve")))
 	b.click("#approve")
 	b.shows("You approved this candidate")
-	s.wantVote(s.candidate())
+	s.expectBobsVote(t, s.AwaitCandidate(t))
 }
 
 // A paused candidate has no digest and no form yet.
 func TestChangesAreNotReplaced(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "paused")
+	b := newBrowser(t)
+	s := newShop(t, "paused")
 	pause := func(paused bool) {
-		kubectl(t, "patch", "release", "shop", "-n", s.namespace, "--type=merge", "-p", fmt.Sprintf(`{"spec":{"paused":%t}}`, paused))
+		framework.Must(t, s.TryPatch(t, framework.Admin, map[string]any{"spec": map[string]any{"paused": paused}}))
 	}
 	pause(true)
-	s.update("v2")
-	s.phase(v1alpha1.PhasePaused)
+	s.Apply(t, framework.Developer, s.Manifest("v2"))
+	s.AwaitPhase(t, v1alpha1.PhasePaused)
 	b.signIn("bob", s.path).shows("no digest yet", "!demoapp:v2", "!#approve")
-	s.update("v5")
+	s.Apply(t, framework.Developer, s.Manifest("v5"))
 	pause(false)
-	s.candidate()
+	s.AwaitCandidate(t)
 	b.shows("The release changed while you were reading", "!#approve")
 }
 
 func TestReviewOfBreakGlass(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "emergency")
-	kubectl(t, "patch", "approvalpolicy", s.namespace, "--type=merge", "-p", `{"spec": {"breakGlass": {"groups": ["security"]}}}`)
-	bob := newAgent(t, front.URL)
+	b := newBrowser(t)
+	s := newShop(t, "emergency")
+	s.patchPolicy(t, `{"breakGlass": {"groups": ["security"]}}`)
+	bob := newAgent(t, webUI(t).URL)
 	bob.signIn("bob", s.path).has("Is this an emergency?")
-	s.annotate("bob", v1alpha1.BreakGlassPrefix+"bob="+s.candidate()+";INC-1;checkout is down")
-	s.phase(v1alpha1.PhaseStable)
+	s.Annotate(t, "bob", v1alpha1.BreakGlassPrefix+"bob", s.AwaitCandidate(t)+";INC-1;checkout is down")
+	s.AwaitStable(t)
 	bob.get(s.path).has("!Confirm my review")
 	b.signIn("alice", "/?namespace=emergency").shows("1 release waits for you", "review of a break-glass")
 	b.click(".row a")
@@ -269,4 +297,21 @@ func TestReviewOfBreakGlass(t *testing.T) {
 	b.inspect("emergency")
 	b.click("[value=confirm]")
 	b.shows("reviewed by alice@example.com", "!Confirm my review")
+}
+
+func TestLinks(t *testing.T) {
+	s := newShop(t, "links")
+	release := s.Release(t)
+	want := webUI(t).URL + s.path
+	if got := release.Annotations["link.argocd.argoproj.io/external-link"]; got != want {
+		t.Errorf("Argo CD links to %q", got)
+	}
+	expectText(t, view.ReportOf(&view.World{Release: *release}).Text(view.Style{}), want)
+	admin := s.Client(t, framework.Admin)
+	framework.Eventually(t, "an event has the link", func() error {
+		var events corev1.EventList
+		checksPassed := client.MatchingFields{"reason": "ChecksPassed"}
+		framework.Must(t, admin.List(t.Context(), &events, client.InNamespace(s.Namespace), checksPassed))
+		return contains(events.String(), want)
+	})
 }

@@ -14,41 +14,50 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/client/archive"
 	"github.com/countersign/countersign/internal/client/delivery"
 	"github.com/countersign/countersign/internal/client/records"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestReportOfAYear opens the HTML file. Its records are invented and have no signatures, because no test can wait for a year.
 func TestReportOfAYear(t *testing.T) {
-	b, rng := newBrowser(t), rand.New(rand.NewPCG(1, 2))
+	b := newBrowser(t)
+	rng := rand.New(rand.NewPCG(1, 2))
 	about := func(d time.Duration) time.Duration {
 		return time.Duration(float64(d) * math.Exp(0.7*rng.NormFloat64()))
 	}
 	collector := delivery.NewCollector(delivery.Query{Namespaces: []string{"team-*"}})
 	add := func(r record.Record) {
 		r.Release.Namespace = "team-shop"
-		must(collector.Add(&r, records.RowOf(&r)))
+		framework.Must(t, collector.Add(&r, records.RowOf(&r)))
 	}
-	policy := approval.Policy{Name: "prod", Rules: []approval.Rule{{Name: "product"}, {Name: "qa", CanVeto: true}, {Name: "security", CanVeto: true}}}
+	rules := []approval.Rule{{Name: "product"}, {Name: "qa", CanVeto: true}, {Name: "security", CanVeto: true}}
+	policy := approval.Policy{Name: "prod", Rules: rules}
 	first := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 	for i := range 400 {
 		digest := fmt.Sprint(i)
-		e := &record.Evidence{RequestTime: first.AddDate(0, 0, int(362*math.Pow(float64(i)/400, 0.8))), PolicyContents: []approval.Policy{policy}}
+		requested := first.AddDate(0, 0, int(362*math.Pow(float64(i)/400, 0.8)))
+		e := &record.Evidence{RequestTime: requested, PolicyContents: []approval.Policy{policy}}
 		e.GateTime = e.RequestTime.Add(about(9 * time.Minute))
 		var longest time.Duration
 		for j, usual := range []time.Duration{time.Hour, 30 * time.Minute, 6 * time.Hour} {
-			if wait := about(usual); i < 200 || i%3 != 0 { // later, code reviews are enough for some versions
-				e.Seats, longest = append(e.Seats, record.Seat{Rule: "prod/" + policy.Rules[j].Name, Time: e.GateTime.Add(wait)}), max(longest, wait)
+			wait := about(usual)
+			if i < 200 || i%3 != 0 { // later, code reviews are enough for some versions
+				e.Seats = append(e.Seats, record.Seat{Rule: "prod/" + policy.Rules[j].Name, Time: e.GateTime.Add(wait)})
+				longest = max(longest, wait)
 			}
 		}
 		at := e.GateTime.Add(longest + about(20*time.Minute))
-		add(record.Record{Time: at, Type: record.TypeSwitch, Switch: &record.Switch{Reason: v1alpha1.SwitchPromote, To: digest, Evidence: e}})
+		promotion := &record.Switch{Reason: v1alpha1.SwitchPromote, To: digest, Evidence: e}
+		add(record.Record{Time: at, Type: record.TypeSwitch, Switch: promotion})
 		if rng.IntN(16) == 0 {
-			add(record.Record{Time: at.Add(about(3 * time.Minute)), Type: record.TypeSwitch, Switch: &record.Switch{Reason: v1alpha1.SwitchRollback, From: digest}})
+			rollback := &record.Switch{Reason: v1alpha1.SwitchRollback, From: digest}
+			add(record.Record{Time: at.Add(about(3 * time.Minute)), Type: record.TypeSwitch, Switch: rollback})
 		}
 		if i%30 == 0 {
 			rule := map[bool]string{true: "prod/security", false: "prod/qa"}[i == 0]
@@ -56,9 +65,11 @@ func TestReportOfAYear(t *testing.T) {
 		}
 	}
 	var page bytes.Buffer
-	must(check(collector.Report(&archive.Verification{FirstTime: first, LastTime: first.AddDate(1, 0, -1)})).Print(&page, "html"))
+	report, err := collector.Report(&archive.Verification{FirstTime: first, LastTime: first.AddDate(1, 0, -1)})
+	framework.Must(t, err)
+	framework.Must(t, report.Print(&page, "html"))
 	file := filepath.Join(t.TempDir(), "report.html")
-	must(os.WriteFile(file, page.Bytes(), 0o644))
+	framework.Must(t, os.WriteFile(file, page.Bytes(), 0o644))
 
 	run(b, chromedp.Navigate("file://"+file))
 	b.shows("prod/security", "2027-12", "cannot tell how often")
@@ -67,5 +78,5 @@ func TestReportOfAYear(t *testing.T) {
 	}
 	b.inspect("report")
 	run(b, chromedp.EmulateViewport(1240, 1015))
-	b.photograph("report")
+	b.screenshot("report")
 }

@@ -9,23 +9,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/emulation"
-	"github.com/chromedp/chromedp"
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/test/benchmarks/stand"
+	"github.com/countersign/countersign/test/framework"
 )
 
 func TestSeveralWithoutJavaScript(t *testing.T) {
-	b, s := newBrowser(t), newShop(t, "several")
-	must(as("dev").Create(t.Context(), stand.Service(s.namespace, "mail")))
-	must(as("dev").Create(t.Context(), stand.Release(s.namespace, "mail", "v1")))
-	kubectl(t, "wait", "release/mail", "-n", s.namespace, "--for=jsonpath={.status.phase}=AwaitingApproval", "--timeout=1m")
-	scripts := func(on bool) {
-		check(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: !on}))
-	}
+	b := newBrowser(t)
+	s := newShop(t, "several")
+	mail := s.Cluster.App(t, s.Namespace, "mail")
+	mail.Apply(t, framework.Developer, framework.NewService(mail.Namespace, mail.Name))
+	mail.Deploy(t, "v1")
 	b.signIn("bob", "/?namespace=several").shows("2 releases wait for you", "Decide on several at once")
 	b.inspect("inbox-several")
-	scripts(false)
+	b.setJavaScript(false)
 	if evaluate[bool](b, `!!document.querySelector(":checked")`) {
 		t.Error("a release is preselected")
 	}
@@ -38,17 +34,19 @@ func TestSeveralWithoutJavaScript(t *testing.T) {
 	}
 	b.click("#approve")
 	b.shows("You approved", "!#approve")
-	digest := s.candidate()
-	s.wantVote(digest)
-	kubectl(t, "wait", "release/mail", "-n", s.namespace, "--for=jsonpath={.status.approvals}=1/2", "--timeout=1m")
-	scripts(true) // for axe
+	digest := s.AwaitCandidate(t)
+	s.expectBobsVote(t, digest)
+	mail.Await(t, "the approval counts", hasOneApproval)
+	b.setJavaScript(true) // for axe
 	b.click("#withdraw")
-	s.wantVote("")
+	s.expectBobsVote(t, "")
 	b.inspect("several")
 }
 
-func TestVotesOnSeveral(t *testing.T) {
-	one, two, bob := newShop(t, "first"), newShop(t, "second"), newAgent(t, front.URL)
+func TestSecurityVotesOnSeveral(t *testing.T) {
+	one := newShop(t, "first")
+	two := newShop(t, "second")
+	bob := newAgent(t, webUI(t).URL)
 	const path = "/several?release=first/shop&release=second/shop"
 	// read returns the form of the page as it is now.
 	read := func(a agent) string {
@@ -68,30 +66,30 @@ func TestVotesOnSeveral(t *testing.T) {
 	for _, query := range []string{"", "?release=shop", "?release=../shop", "?release=/shop"} {
 		bob.get("/several" + query).has("The selection is not valid")
 	}
-	dev := newAgent(t, front.URL)
+	dev := newAgent(t, webUI(t).URL)
 	dev.signIn("dev", "/me")
-	dev.send("POST", path, "do=approve&"+read(dev)).has("No vote was changed", "cannot approve it (signed in as dev@example.com)", "!admission webhook")
+	dev.send("POST", path, "do=approve&"+read(dev)).
+		has("No vote was changed", "cannot approve it (signed in as dev@example.com)", "!admission webhook")
 
-	two.update("v2")
-	two.candidate()
-	bob.send("POST", path, "do=approve&comment=CHG-9&"+form).has("No vote was changed", "changed while you were reading", "demoapp:v2", "CHG-9")
-	if !one.wantVote("") {
-		return
-	}
+	two.Deploy(t, "v2")
+	bob.send("POST", path, "do=approve&comment=CHG-9&"+form).
+		has("No vote was changed", "changed while you were reading", "demoapp:v2", "CHG-9")
+	one.expectBobsVote(t, "")
 	bob.send("POST", path, "do=approve&partial=on&"+form).has("did not reach every release")
-	one.wantVote(one.candidate())
-	two.wantVote("")
+	one.expectBobsVote(t, one.AwaitCandidate(t))
+	two.expectBobsVote(t, "")
 
 	// An old tab neither replaces nor withdraws a veto.
-	form, digest := read(bob), two.candidate()
+	form = read(bob)
+	digest := two.AwaitCandidate(t)
 	bob.send("POST", path, "do=reject&"+form).has("You rejected", `!id="approve"`)
 	bob.send("POST", path, "do=approve&"+form).has("No vote was changed")
 	bob.send("POST", path, "do=withdraw&"+form).has("No vote was changed")
-	two.wantVote(v1alpha1.RejectPrefix + digest)
+	two.expectBobsVote(t, v1alpha1.RejectPrefix+digest)
 
 	// A page that offered no approval for a Release cannot approve it later.
 	form = read(bob)
 	bob.send("POST", path, "do=withdraw&"+form).has(`id="approve"`)
 	bob.send("POST", path, "do=approve&"+form).has("No vote was changed")
-	two.wantVote("")
+	two.expectBobsVote(t, "")
 }

@@ -7,39 +7,42 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
-	"k8s.io/client-go/util/workqueue"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/test/benchmarks/stand"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // TestTableOf300Releases is in the last file, so that its Releases slow down no other test. 298 of them are paused.
 func TestTableOf300Releases(t *testing.T) {
-	b, dev := newBrowser(t), as("dev")
-	newShop(t, "many-a").promote()
-	newShop(t, "many-b")
-	created := make([]*v1alpha1.Release, 298)
-	workqueue.ParallelizeUntil(t.Context(), 4, len(created), func(i int) {
-		namespace, name := []string{"many-a", "many-b"}[i%2], fmt.Sprintf("app-%03d", i)
-		rel := stand.Release(namespace, name, "v1")
-		rel.Spec.Paused = true
-		must(dev.Create(t.Context(), stand.Service(namespace, name)))
-		must(dev.Create(t.Context(), rel))
-		created[i] = rel
-	})
-	for _, rel := range created {
-		eventually(t, func() error {
-			must(dev.Get(t.Context(), client.ObjectKeyFromObject(rel), rel))
-			return contains(string(rel.Status.Phase), string(v1alpha1.PhasePaused))
+	b := newBrowser(t)
+	shops := []shop{newShop(t, "many-a"), newShop(t, "many-b")}
+	shops[0].PromoteCandidate(t, shops[0].AwaitCandidate(t))
+	shops[0].AwaitStable(t)
+
+	developer := webUI(t).Client(t, framework.Developer)
+	var paused []*framework.App
+	var creating errgroup.Group
+	creating.SetLimit(4)
+	for i := range 298 {
+		app := &framework.App{Cluster: webUI(t).Cluster, Namespace: shops[i%2].Namespace, Name: fmt.Sprintf("app-%03d", i)}
+		paused = append(paused, app)
+		creating.Go(func() error {
+			if err := developer.Create(t.Context(), framework.NewService(app.Namespace, app.Name)); err != nil {
+				return err
+			}
+			return developer.Create(t.Context(), app.Manifest("v1", framework.WithSpec("paused: true")))
 		})
+	}
+	framework.Must(t, creating.Wait())
+	for _, app := range paused {
+		app.AwaitPhase(t, v1alpha1.PhasePaused)
 	}
 	b.signIn("bob", "/releases").shows("1 to 50 of 3")
 	b.inspect("table")
 
-	check(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
+	b.setJavaScript(false)
 	search := func(field, keys string, want ...string) {
 		t.Helper()
 		run(b, chromedp.SendKeys(chromedp.CSS(field), keys))

@@ -36,9 +36,9 @@ spec:
         - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - {name: CPU, valueFrom: {resourceFieldRef: {resource: limits.cpu}}}
         resources: {requests: {cpu: 0.0001}, limits: {cpu: 0.5, memory: 1024Mi}}
-        readinessProbe: {httpGet: {port: http}}
+        readinessProbe: {tcpSocket: {port: http}}
         livenessProbe: {grpc: {port: 8080}, periodSeconds: 10}
-        startupProbe: {tcpSocket: {port: http}, failureThreshold: 30}
+        startupProbe: {httpGet: {port: http}, failureThreshold: 30}
         lifecycle: {preStop: {httpGet: {port: http}}}
       volumes:
       - {name: scratch}

@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The manifests that a scenario commits. This is a Go template for the type app.
+# The manifests that a scenario commits. This is a Go template for the type values.
 apiVersion: v1
 kind: ConfigMap
 metadata:

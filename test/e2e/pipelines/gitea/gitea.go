@@ -3,26 +3,23 @@
 
 // Package gitea starts a real Gitea on loopback, and acts as its users. The organization acme owns all repositories:
 //
-//	host, err := gitea.Start(ctx, dir, "dana", "alice")
+//	host := gitea.Start(t, dir, "dana", "alice")
 //	shop := host.Repository("shop", map[string]string{"main.go": "package main"})
 //	pull := shop.Open("dana", "Add invoices", map[string]string{"invoices.go": "package main"})
 //	pull.Approve("alice").Merge("dana", "squash")
 //
-// After the first error, the methods do nothing, and Err returns that error.
+// Any error fails the test.
 package gitea
 
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -32,7 +29,10 @@ import (
 )
 
 // Team is the team of all users except Admin. It may write to all repositories.
-const Team, Admin = "acme/developers", "admin"
+const Team = "acme/developers"
+
+// Admin is the administrator of Gitea.
+const Admin = "admin"
 
 // Host is a running Gitea.
 type Host struct {
@@ -40,11 +40,9 @@ type Host struct {
 	// IDs has the ID of each user's account.
 	IDs map[string]int
 
-	ctx     context.Context
-	dir     string
-	process *process.Process
-	tokens  map[string]string
-	err     error
+	t      framework.T
+	dir    string
+	tokens map[string]string
 }
 
 const settings = `WORK_PATH = %s
@@ -75,46 +73,59 @@ LEVEL = Warn
 
 const password = "a password for tests"
 
-// Start starts Gitea with its files in a directory, and creates the users. The caller has to stop it.
-func Start(ctx context.Context, dir string, users ...string) (*Host, error) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
+// Start starts the gitea on the PATH with its files in dir, and creates the users. It stops when t ends.
+func Start(t framework.T, dir string, users ...string) *Host {
+	t.Helper()
+	port := framework.FreePort(t)
+	h := &Host{
+		URL:    fmt.Sprint("http://127.0.0.1:", port),
+		IDs:    map[string]int{},
+		t:      t,
+		dir:    filepath.Join(dir, "gitea"),
+		tokens: map[string]string{},
 	}
-	h := &Host{URL: "http://" + free.Addr().String(), IDs: map[string]int{}, ctx: ctx, dir: filepath.Join(dir, "gitea"), tokens: map[string]string{}}
-	file, env := filepath.Join(h.dir, "app.ini"), []string{"GITEA_I_AM_BEING_UNSAFE_RUNNING_AS_ROOT=true", "HOME=" + h.dir}
-	h.err = errors.Join(free.Close(), os.MkdirAll(h.dir, 0o755), os.WriteFile(file, fmt.Appendf(nil, settings, h.dir, free.Addr().(*net.TCPAddr).Port, h.URL), 0o600))
-	h.run(env, "gitea", "--config", file, "migrate")
-	h.run(env, "gitea", "--config", file, "admin", "user", "create", "--admin", "--username", Admin, "--password", password, "--email", "admin@example.com")
-	if h.err != nil {
-		return nil, h.err
-	}
-	if h.process, err = process.Start(process.Spec{Name: "gitea", Path: "gitea", Args: []string{"--config", file, "web"}, Env: env, Log: filepath.Join(h.dir, "log")}); err != nil {
-		return nil, err
-	}
-	h.until(func() error { return h.request(Admin, "GET", "version", nil, nil) })
+	config := filepath.Join(h.dir, "app.ini")
+	framework.Must(t, os.MkdirAll(h.dir, 0o755))
+	framework.Must(t, os.WriteFile(config, fmt.Appendf(nil, settings, h.dir, port, h.URL), 0o600))
+	env := []string{"GITEA_I_AM_BEING_UNSAFE_RUNNING_AS_ROOT=true", "HOME=" + h.dir}
+	h.run(env, "gitea", "--config", config, "migrate")
+	h.run(env, "gitea", "--config", config, "admin", "user", "create", "--admin",
+		"--username", Admin, "--password", password, "--email", "admin@example.com")
+	server, err := process.Start(process.Spec{
+		Name: "gitea", Path: "gitea", Args: []string{"--config", config, "web"}, Env: env,
+		Log: filepath.Join(framework.ArtifactDir(t), "gitea.log"),
+	})
+	framework.Must(t, err)
+	t.Cleanup(func() { server.Stop(5 * time.Second) })
+	framework.Eventually(t, "Gitea responds", func() error { return h.request(Admin, "GET", "version", nil, nil) })
+
 	var team struct{ ID int }
 	h.Call(Admin, "POST", "orgs", map[string]any{"username": "acme"}, nil)
 	h.Call(Admin, "POST", "orgs/acme/teams", map[string]any{
-		"name": "developers", "includes_all_repositories": true, "permission": "write", "units_map": map[string]string{"repo.code": "write", "repo.pulls": "write"},
+		"name": "developers", "includes_all_repositories": true, "permission": "write",
+		"units_map": map[string]string{"repo.code": "write", "repo.pulls": "write"},
 	}, &team)
 	for _, name := range users {
-		var user struct{ ID int }
-		h.Call(Admin, "POST", "admin/users", map[string]any{"username": name, "password": password, "email": name + "@example.com", "must_change_password": false}, &user)
+		h.createUser(name)
 		h.Call(Admin, "PUT", fmt.Sprint("teams/", team.ID, "/members/", name), nil, nil)
-		h.IDs[name] = user.ID
 	}
-	if h.err != nil {
-		h.Stop()
-	}
-	return h, h.err
+	return h
 }
 
-// Stop ends the process.
-func (h *Host) Stop() { h.process.Stop(5 * time.Second) }
+func (h *Host) createUser(name string) {
+	var user struct{ ID int }
+	h.Call(Admin, "POST", "admin/users", map[string]any{
+		"username": name, "password": password, "email": name + "@example.com", "must_change_password": false,
+	}, &user)
+	h.IDs[name] = user.ID
+}
 
-// Err returns the first error.
-func (h *Host) Err() error { return h.err }
+// ReportTo makes errors fail a subtest instead of its parent, until the subtest ends. That subtest must not be parallel.
+func (h *Host) ReportTo(subtest framework.T) {
+	parent := h.t
+	h.t = subtest
+	subtest.Cleanup(func() { h.t = parent })
+}
 
 // Account returns the name that a user has in attestations.
 func (h *Host) Account(user string) string { return fmt.Sprint("gitea:", user, "#", h.IDs[user]) }
@@ -123,22 +134,22 @@ func (h *Host) Account(user string) string { return fmt.Sprint("gitea:", user, "
 func (h *Host) Env(user string) []string {
 	if h.tokens[user] == "" {
 		var token struct{ Sha1 string }
-		h.Call(user, "POST", "users/"+user+"/tokens", map[string]any{"name": "attest", "scopes": []string{"read:repository", "read:issue", "read:organization"}}, &token)
+		scopes := []string{"read:repository", "read:issue", "read:organization"}
+		h.Call(user, "POST", "users/"+user+"/tokens", map[string]any{"name": "attest", "scopes": scopes}, &token)
 		h.tokens[user] = token.Sha1
 	}
 	return []string{"GITEA_SERVER_URL=" + h.URL, "GITEA_TOKEN=" + h.tokens[user]}
 }
 
-// Call sends a request to the API as a user. body and answer can be nil.
-func (h *Host) Call(user, method, path string, body, answer any) {
-	if h.err == nil {
-		h.err = h.request(user, method, path, body, answer)
-	}
+// Call sends a request to the API as a user. body and response can be nil.
+func (h *Host) Call(user, method, path string, body, response any) {
+	h.t.Helper()
+	framework.Must(h.t, h.request(user, method, path, body, response))
 }
 
-func (h *Host) request(user, method, path string, body, answer any) error {
+func (h *Host) request(user, method, path string, body, response any) error {
 	raw, _ := json.Marshal(body) // it has only plain values
-	req, err := http.NewRequestWithContext(h.ctx, method, h.URL+"/api/v1/"+path, bytes.NewReader(raw))
+	req, err := http.NewRequestWithContext(framework.Context(), method, h.URL+"/api/v1/"+path, bytes.NewReader(raw))
 	if err != nil {
 		return err
 	}
@@ -149,33 +160,20 @@ func (h *Host) request(user, method, path string, body, answer any) error {
 		return err
 	}
 	defer resp.Body.Close()
-	switch raw, err = io.ReadAll(resp.Body); {
+	raw, err = io.ReadAll(resp.Body)
+	switch {
 	case resp.StatusCode >= http.StatusMultipleChoices:
 		return fmt.Errorf("%s %s as %s: %s: %s", method, path, user, resp.Status, raw)
-	case err != nil || answer == nil:
+	case err != nil || response == nil:
 		return err
 	}
-	return json.Unmarshal(raw, answer)
+	return json.Unmarshal(raw, response)
 }
 
-// until waits for work that Gitea does in the background.
-func (h *Host) until(done func() error) {
-	if h.err == nil {
-		h.err = framework.Until(h.ctx, time.Minute, func(context.Context) error { return done() })
-	}
-}
-
-func (h *Host) run(env []string, program string, args ...string) string {
-	if h.err != nil {
-		return ""
-	}
-	cmd := exec.CommandContext(h.ctx, program, args...)
-	cmd.Env = append(os.Environ(), env...)
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		h.err = fmt.Errorf("%s %s: %w\n%s", program, strings.Join(args, " "), err, out)
-	}
-	return strings.TrimSpace(string(out))
+func (h *Host) run(env []string, path string, args ...string) string {
+	h.t.Helper()
+	command := framework.Command{Path: path, Args: args, Dir: h.dir, Env: append(os.Environ(), env...), Quiet: true}
+	return strings.TrimSpace(framework.ExecWithoutCluster(h.t, command))
 }
 
 // Repository is a public repository, with a checkout in Dir. Between two calls, the checkout has the head of main.
@@ -189,7 +187,9 @@ type Repository struct {
 func (h *Host) Repository(name string, files map[string]string) *Repository {
 	r := &Repository{Host: h, Name: "acme/" + name, Dir: filepath.Join(filepath.Dir(h.dir), name)}
 	h.Call(Admin, "POST", "orgs/acme/repos", map[string]any{"name": name, "default_branch": "main"}, nil)
-	h.Call(Admin, "PATCH", "repos/"+r.Name, map[string]any{"has_pull_requests": true, "allow_manual_merge": true, "allow_fast_forward_only_merge": true, "allow_rebase_update": true}, nil)
+	h.Call(Admin, "PATCH", "repos/"+r.Name, map[string]any{
+		"has_pull_requests": true, "allow_manual_merge": true, "allow_fast_forward_only_merge": true, "allow_rebase_update": true,
+	}, nil)
 	h.run(nil, "git", "init", "--quiet", "--initial-branch=main", r.Dir)
 	r.Git(Admin, "remote", "add", "origin", h.URL+"/"+r.Name+".git")
 	r.Push(Admin, "Begin", files)
@@ -206,11 +206,13 @@ func (r *Repository) Git(user string, args ...string) string {
 // Commit commits files to the checkout. An empty text deletes a file.
 func (r *Repository) Commit(user, message string, files map[string]string) {
 	for name, text := range files {
-		if file := filepath.Join(r.Dir, name); text == "" {
-			r.err = cmp.Or(r.err, os.Remove(file))
-		} else {
-			r.err = cmp.Or(r.err, os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o644))
+		file := filepath.Join(r.Dir, name)
+		if text == "" {
+			framework.Must(r.t, os.Remove(file))
+			continue
 		}
+		framework.Must(r.t, os.MkdirAll(filepath.Dir(file), 0o755))
+		framework.Must(r.t, os.WriteFile(file, []byte(text), 0o644))
 	}
 	r.Git(user, "add", "--all")
 	r.Git(user, "commit", "--quiet", "--allow-empty", "--message", message)
@@ -237,7 +239,7 @@ func (r *Repository) checkOut(branch string) {
 // awaitFeed waits until the feed has the push of the checkout. A real pipeline starts after that.
 func (r *Repository) awaitFeed(branch string) {
 	head := r.Git(Admin, "rev-parse", "HEAD")
-	r.until(func() error {
+	framework.Eventually(r.t, "the feed has the push", func() error {
 		var feed []struct {
 			Content string
 			Ref     string `json:"ref_name"`
@@ -278,7 +280,7 @@ func (r *Repository) propose(base, user, message string) *Pull {
 	r.Publish(user, p.Branch)
 	var created struct{ Number int }
 	title, _, _ := strings.Cut(message, "\n")
-	r.until(func() error {
+	framework.Eventually(r.t, "the pull request is open", func() error {
 		return r.request(user, "POST", "repos/"+r.Name+"/pulls", map[string]any{"title": title, "head": p.Branch, "base": base}, &created)
 	})
 	p.Path = fmt.Sprint("repos/", r.Name, "/pulls/", created.Number)
@@ -297,7 +299,9 @@ func (p *Pull) Amend(user, message string, files map[string]string) *Pull {
 
 // Update presses the button "Update branch". style is merge or rebase.
 func (p *Pull) Update(user, style string) *Pull {
-	p.until(func() error { return p.request(user, "POST", p.Path+"/update?style="+style, nil, nil) })
+	framework.Eventually(p.t, "the branch is updated", func() error {
+		return p.request(user, "POST", p.Path+"/update?style="+style, nil, nil)
+	})
 	p.checkOut(p.Branch)
 	p.awaitFeed(p.Branch)
 	p.awaitHead(p.Git(user, "rev-parse", "HEAD"))
@@ -306,7 +310,7 @@ func (p *Pull) Update(user, style string) *Pull {
 }
 
 func (p *Pull) awaitHead(head string) {
-	p.until(func() error {
+	framework.Eventually(p.t, "the pull request has its new head", func() error {
 		if !strings.Contains(p.Git(Admin, "ls-remote", "origin", "refs/pull/*"), head) {
 			return errors.New("the pull request lacks " + head)
 		}
@@ -339,7 +343,7 @@ func (p *Pull) RequestReview(user, reviewer string) *Pull {
 
 // Merge merges the pull request, and deletes its branch. style is merge, squash, rebase, rebase-merge or fast-forward-only.
 func (p *Pull) Merge(user, style string) {
-	p.until(func() error {
+	framework.Eventually(p.t, "the pull request is merged", func() error {
 		err := p.request(user, "POST", p.Path+"/merge", map[string]any{"Do": style, "delete_branch_after_merge": true}, nil)
 		if err != nil {
 			// After two quick pushes, Gitea can lose its check for conflicts. A view of the pull request starts that check again.

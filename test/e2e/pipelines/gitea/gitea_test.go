@@ -4,7 +4,6 @@
 package gitea
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -18,6 +17,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/attestation"
 	"github.com/countersign/countersign/internal/approval/provenance"
+	"github.com/countersign/countersign/test/framework"
 )
 
 var (
@@ -26,204 +26,357 @@ var (
 	maxMoves  = flag.Int("moves", 100, "largest number of moves in each history")
 )
 
+func TestMain(m *testing.M) { framework.Main(m) }
+
 // move changes the branch main. The author and the reviewer are different people.
 type move struct {
 	name string
-	// says is empty for a reviewed change. Otherwise it is a part of the reason why the change needs votes.
-	says string
-	play func(r *Repository, author, reviewer, style string, files func() map[string]string)
+	// reason is empty for a reviewed change. Otherwise it is a part of the message that explains why the change needs approval.
+	reason string
+	apply  func(r *Repository, author, reviewer, style string, files func() map[string]string)
 }
 
 var moves = []move{
-	{"a reviewed pull request", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Reviewed", files()).Amend(author, "More", files()).Approve(reviewer).Merge(reviewer, style)
-	}},
-	{"a second review after a push", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Reviewed twice", files()).Approve(reviewer).Amend(author, "More", files()).Approve(reviewer).Merge(author, style)
-	}},
-	{"a reviewed revert", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		added := files()
-		r.Open(reviewer, "To be reverted", added).Approve(author).Merge(author, style)
-		r.Open(author, "Revert", deleted(added)).Approve(reviewer).Merge(author, style)
-	}},
-	{"two pull requests side by side", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		first, second := r.Open(author, "First", files()).Approve(reviewer), r.Open(reviewer, "Second", files()).Approve(author)
-		first.Merge(author, style)
-		second.Merge(author, strings.Replace(style, "fast-forward-only", "rebase", 1))
-	}},
-	{"a direct push", "without a pull request", func(r *Repository, author, _, _ string, files func() map[string]string) {
-		r.Push(author, "Direct", files())
-	}},
-	{"a direct push with its reviewed revert", "without a pull request", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		added := files()
-		r.Push(author, "Direct", added)
-		r.Open(author, "Revert", deleted(added)).Approve(reviewer).Merge(author, style)
-	}},
-	{"no review", "nobody with write access approved", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Unreviewed", files()).Merge(reviewer, style)
-	}},
-	{"a push after the review", "differs from the approved one", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Pushed later", files()).Approve(reviewer).Amend(author, "More", files()).Merge(author, style)
-	}},
-	{"a reviewer who pushed under another name", "is one of its authors", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		p := r.Open(author, "Pushed by the reviewer", files())
-		r.checkOut(p.Branch)
-		r.Commit(author, "Disguised", files())
-		p.Git(reviewer, "push", "--quiet", "origin", "HEAD")
-		r.awaitFeed(p.Branch)
-		p.Amend(author, "More", files()).Approve(reviewer).Merge(author, style)
-	}},
-	{"a co-author", "is one of its authors", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		r.Open(author, "Paired\n\nCo-authored-by: R <"+reviewer+"@example.com>", files()).Approve(reviewer).Merge(author, "merge")
-	}},
-	{"a reviewer without write access", "nobody with write access", func(r *Repository, author, _, style string, files func() map[string]string) {
-		r.Open(author, "Approved by a guest", files()).Approve("guest").Merge(author, style)
-	}},
-	{"a reviewer outside the team", "does not name its reviewer", func(r *Repository, author, _, style string, files func() map[string]string) {
-		r.Open(author, "Approved by the admin", files()).Approve(Admin).Merge(author, style)
-	}},
-	{"a direct push that is declared to be a reviewed pull request", "differs from that pull request", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		p := r.Open(author, "Harmless", files()).Approve(reviewer)
-		r.Push(author, "Harmless", files())
-		head := r.Git(author, "rev-parse", "HEAD")
-		r.until(func() error {
-			return r.request(author, "POST", p.Path+"/merge", map[string]any{"Do": "manually-merged", "MergeCommitID": head}, nil)
-		})
-	}},
-	{"a review against another base", "before its base moved", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		base := "base-" + r.Git(author, "rev-parse", "HEAD")
-		r.Commit(author, "Hidden", files())
-		r.Publish(author, base)
-		p := r.OpenFor(base, author, "Harmless", files())
-		r.Call(author, "PATCH", p.Path, map[string]any{"base": "main"}, nil) // while the reviewer reads the old page
-		r.awaitNextSecond()
-		p.Approve(reviewer).Merge(author, style)
-	}},
-	{"a branch from a commit whose file is gone", "", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		hidden := files()
-		r.Commit(author, "Add", hidden)
-		base := r.Git(author, "rev-parse", "HEAD")
-		r.Commit(author, "Remove", deleted(hidden))
-		r.Commit(author, "Harmless", files())
-		r.propose("main", author, "Harmless").Approve(reviewer).Merge(author, "merge")
-		r.Git(author, "checkout", "--quiet", base)
-		r.Commit(author, "Harmless too", files())
-		r.propose("main", author, "Harmless too").Approve(reviewer).Merge(author, "squash")
-		if changed := r.Git(author, "diff", "--name-only", "HEAD^", "HEAD"); len(strings.Fields(changed)) != 1 {
-			r.err = cmp.Or(r.err, fmt.Errorf("the pull request showed one file, but its merge has changed %q", changed))
-		}
-	}},
-	{"a stranger's fork", "comes from a fork", func(r *Repository, _, reviewer, _ string, files func() map[string]string) {
-		r.Call("guest", "POST", "repos/"+r.Name+"/forks", map[string]any{}, nil)
-		fork := &Repository{Host: r.Host, Name: "guest/config", Dir: r.Dir}
-		r.Commit("guest", "Written by the reviewer", files())
-		r.Git("guest", "push", "--quiet", r.URL+"/guest/config.git", "HEAD:refs/heads/fix")
-		fork.awaitFeed("fix")
-		var created struct{ Number int }
-		r.Call("guest", "POST", "repos/"+r.Name+"/pulls", map[string]any{"title": "Fix", "head": "guest:fix", "base": "main"}, &created)
-		(&Pull{Repository: r, Path: fmt.Sprint("repos/", r.Name, "/pulls/", created.Number)}).Approve(reviewer).Merge(Admin, "squash")
-	}},
-	{"a request for changes, and then an approval", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Convinced", files()).RequestChanges(reviewer).Approve(reviewer).Merge(author, style)
-	}},
-	{"an open request for changes", "has requested changes", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Disputed", files()).RequestChanges(Admin).Approve(reviewer).Merge(author, style)
-	}},
-	{"a request for changes, and the author asks again", "has requested changes", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Asked again", files()).RequestChanges(Admin).RequestReview(author, Admin).Approve(reviewer).Merge(author, style)
-	}},
-	{"a branch from an old commit", "in another place", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		r.openFromOldCommit(author, reviewer, files()).Approve(reviewer).Merge(author, "squash")
-	}},
-	{"a review against commits that a force push removes", "before its base moved", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Push(author, "Hidden", files())
-		p := r.Open(author, "Harmless", files()).Approve(reviewer)
-		r.awaitNextSecond()
-		r.Git(author, "reset", "--quiet", "--hard", "HEAD^")
-		r.Publish(author, "main")
-		p.Merge(author, style)
-	}},
-	{"an approval, and then Update branch", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Behind", files()).Approve(reviewer).fallBehind(author, reviewer, files()).Update(author, "merge").Merge(author, afterMergeCommit(style))
-	}},
-	{"an approval, and then a rebase by the reviewer", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Behind", files()).Approve(reviewer).fallBehind(author, reviewer, files()).Update(reviewer, "rebase").Merge(reviewer, style)
-	}},
-	{"Update branch by the reviewer, and then the approval", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Open(author, "Behind", files()).fallBehind(author, reviewer, files()).Update(reviewer, "merge").Approve(reviewer).Merge(reviewer, afterMergeCommit(style))
-	}},
-	{"Update branch by a co-author", "is one of its authors", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		p := r.Open(author, "Behind", files()).fallBehind(author, reviewer, files()).Update(reviewer, "merge")
-		p.Amend(author, "Apply a suggestion\n\nCo-authored-by: R <"+reviewer+"@example.com>", files()).Approve(reviewer).Merge(author, "merge")
-	}},
-	{"Update branch merges a file after the approval", "differs from the approved one", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		r.openFromOldCommit(author, reviewer, files()).Approve(reviewer).Update(author, "rebase").Merge(author, "squash")
-	}},
-	{"Update branch merges a file before the approval", "", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		r.openFromOldCommit(author, reviewer, files()).Update(author, "merge").Approve(reviewer).Merge(author, "squash")
-	}},
-	{"the reviewer lets Update branch move a line", "is one of its authors", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		r.openFromOldCommit(author, reviewer, files()).Update(reviewer, "merge").Approve(reviewer).Merge(reviewer, "squash")
-	}},
-	{"a stacked pull request that is approved again", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		lower := r.Open(author, "Lower", files()).Approve(reviewer)
-		upper := r.OpenFor(lower.Branch, author, "Upper", files()).Approve(reviewer)
-		lower.mergeAndKeepBranch(author, "merge")
-		upper.changeBase(author).Approve(reviewer).Merge(author, strings.Replace(style, "fast-forward-only", "merge", 1))
-	}},
-	{"a stacked pull request that is not approved again", "changed after the approval", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		lower := r.Open(author, "Lower", files()).Approve(reviewer)
-		upper := r.OpenFor(lower.Branch, author, "Upper", files()).Approve(reviewer)
-		lower.mergeAndKeepBranch(author, "merge")
-		upper.changeBase(author).Merge(author, "merge")
-	}},
-	{"a stacked pull request that is rebased after a squash", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		lower := r.Open(author, "Lower", files()).Approve(reviewer)
-		upper := r.OpenFor(lower.Branch, author, "Upper", files())
-		lower.mergeAndKeepBranch(author, "squash")
-		upper.changeBase(author).Update(author, "rebase").Approve(reviewer).Merge(author, style)
-	}},
-	{"a pull request that silently reverts its first commit", "before its base moved", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		fix := files()
-		lower := r.Open(author, "Fix", fix).Approve(reviewer)
-		r.checkOut(lower.Branch)
-		r.Commit(author, "Remove the fix", deleted(fix))
-		r.Commit(author, "Harmless", files())
-		upper := r.propose("main", author, "Harmless").Approve(reviewer)
-		r.awaitNextSecond()
-		lower.Merge(author, "merge")
-		upper.Merge(author, "merge")
-	}},
-	{"a reviewed pull request of a bot that the reviewer merges", "", func(r *Repository, _, reviewer, style string, files func() map[string]string) {
-		r.Open(namedBot, "Update a dependency", files()).Approve(reviewer).Merge(reviewer, style)
-	}},
-	{"a reviewer who pushed to the pull request of a bot", "is one of its authors", func(r *Repository, _, reviewer, style string, files func() map[string]string) {
-		r.Open(namedBot, "Update a dependency", files()).Amend(reviewer, "More", files()).Approve(reviewer).Merge(namedBot, style)
-	}},
-	{"a bot reviews", "too few reviews", func(r *Repository, author, _, style string, files func() map[string]string) {
-		r.Open(author, "Unfinished", files()).Approve(namedBot).Merge(namedBot, style)
-	}},
-	{"a bot reviews that attest takes for a person", "in spec.people", func(r *Repository, author, _, style string, files func() map[string]string) {
-		r.Open(author, "Unfinished", files()).Approve(unnamedBot).Merge(unnamedBot, style)
-	}},
-	{"a release bot commits the version", "without a pull request", func(r *Repository, _, _, _ string, files func() map[string]string) {
-		r.Push(namedBot, "Release 1.2.3", files())
-	}},
-	{"a squash that drops the name of a co-author", "", func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
-		p := r.Open(author, "Suggested", files())
-		p.Amend(author, "Apply a suggestion\n\nCo-authored-by: R <"+reviewer+"@example.com>", files()).Approve(reviewer).Merge(author, "squash")
-	}},
-	{"a reviewed cherry-pick", "", func(r *Repository, author, reviewer, style string, files func() map[string]string) {
-		r.Commit(Admin, "Fix", files())
-		fix := r.Git(author, "rev-parse", "HEAD")
-		r.checkOut("main")
-		r.Git(author, "cherry-pick", fix)
-		r.propose("main", author, "Pick the fix").Approve(reviewer).Merge(author, style)
-	}},
+	{
+		name: "a reviewed pull request",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Open(author, "Reviewed", files()).Amend(author, "More", files()).Approve(reviewer).Merge(reviewer, style)
+		},
+	},
+	{
+		name: "a second review after a push",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Open(author, "Reviewed twice", files()).Approve(reviewer).Amend(author, "More", files()).Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name: "a reviewed revert",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			added := files()
+			r.Open(reviewer, "To be reverted", added).Approve(author).Merge(author, style)
+			r.Open(author, "Revert", deleted(added)).Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name: "two pull requests side by side",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			first := r.Open(author, "First", files()).Approve(reviewer)
+			second := r.Open(reviewer, "Second", files()).Approve(author)
+			first.Merge(author, style)
+			second.Merge(author, strings.Replace(style, "fast-forward-only", "rebase", 1))
+		},
+	},
+	{
+		name:   "a direct push",
+		reason: "without a pull request",
+		apply: func(r *Repository, author, _, _ string, files func() map[string]string) {
+			r.Push(author, "Direct", files())
+		},
+	},
+	{
+		name:   "a direct push with its reviewed revert",
+		reason: "without a pull request",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			added := files()
+			r.Push(author, "Direct", added)
+			r.Open(author, "Revert", deleted(added)).Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name:   "no review",
+		reason: "nobody with write access approved",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Open(author, "Unreviewed", files()).Merge(reviewer, style)
+		},
+	},
+	{
+		name:   "a push after the review",
+		reason: "differs from the approved one",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Open(author, "Pushed later", files()).Approve(reviewer).Amend(author, "More", files()).Merge(author, style)
+		},
+	},
+	{
+		name:   "a reviewer who pushed under another name",
+		reason: "is one of its authors",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			p := r.Open(author, "Pushed by the reviewer", files())
+			r.checkOut(p.Branch)
+			r.Commit(author, "Disguised", files())
+			p.Git(reviewer, "push", "--quiet", "origin", "HEAD")
+			r.awaitFeed(p.Branch)
+			p.Amend(author, "More", files()).Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name:   "a co-author",
+		reason: "is one of its authors",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			r.Open(author, "Paired\n\nCo-authored-by: R <"+reviewer+"@example.com>", files()).Approve(reviewer).Merge(author, "merge")
+		},
+	},
+	{
+		name:   "a reviewer without write access",
+		reason: "nobody with write access",
+		apply: func(r *Repository, author, _, style string, files func() map[string]string) {
+			r.Open(author, "Approved by a guest", files()).Approve("guest").Merge(author, style)
+		},
+	},
+	{
+		name:   "a reviewer outside the team",
+		reason: "does not name its reviewer",
+		apply: func(r *Repository, author, _, style string, files func() map[string]string) {
+			r.Open(author, "Approved by the admin", files()).Approve(Admin).Merge(author, style)
+		},
+	},
+	{
+		name:   "a direct push that is declared to be a reviewed pull request",
+		reason: "differs from that pull request",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			p := r.Open(author, "Harmless", files()).Approve(reviewer)
+			r.Push(author, "Harmless", files())
+			head := r.Git(author, "rev-parse", "HEAD")
+			framework.Eventually(r.t, "the pull request is marked as merged", func() error {
+				return r.request(author, "POST", p.Path+"/merge", map[string]any{"Do": "manually-merged", "MergeCommitID": head}, nil)
+			})
+		},
+	},
+	{
+		name:   "a review against another base",
+		reason: "before its base moved",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			base := "base-" + r.Git(author, "rev-parse", "HEAD")
+			r.Commit(author, "Hidden", files())
+			r.Publish(author, base)
+			p := r.OpenFor(base, author, "Harmless", files())
+			r.Call(author, "PATCH", p.Path, map[string]any{"base": "main"}, nil) // while the reviewer reads the old page
+			r.awaitNextSecond()
+			p.Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name: "a branch from a commit whose file is gone",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			hidden := files()
+			r.Commit(author, "Add", hidden)
+			base := r.Git(author, "rev-parse", "HEAD")
+			r.Commit(author, "Remove", deleted(hidden))
+			r.Commit(author, "Harmless", files())
+			r.propose("main", author, "Harmless").Approve(reviewer).Merge(author, "merge")
+			r.Git(author, "checkout", "--quiet", base)
+			r.Commit(author, "Harmless too", files())
+			r.propose("main", author, "Harmless too").Approve(reviewer).Merge(author, "squash")
+			changed := r.Git(author, "diff", "--name-only", "HEAD^", "HEAD")
+			if len(strings.Fields(changed)) != 1 {
+				r.t.Fatalf("the pull request showed one file, but its merge has changed %q", changed)
+			}
+		},
+	},
+	{
+		name:   "a stranger's fork",
+		reason: "comes from a fork",
+		apply: func(r *Repository, _, reviewer, _ string, files func() map[string]string) {
+			r.Call("guest", "POST", "repos/"+r.Name+"/forks", map[string]any{}, nil)
+			fork := &Repository{Host: r.Host, Name: "guest/config", Dir: r.Dir}
+			r.Commit("guest", "Written by the reviewer", files())
+			r.Git("guest", "push", "--quiet", r.URL+"/guest/config.git", "HEAD:refs/heads/fix")
+			fork.awaitFeed("fix")
+			var created struct{ Number int }
+			r.Call("guest", "POST", "repos/"+r.Name+"/pulls", map[string]any{"title": "Fix", "head": "guest:fix", "base": "main"}, &created)
+			(&Pull{Repository: r, Path: fmt.Sprint("repos/", r.Name, "/pulls/", created.Number)}).Approve(reviewer).Merge(Admin, "squash")
+		},
+	},
+	{
+		name: "a request for changes, and then an approval",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Open(author, "Convinced", files()).RequestChanges(reviewer).Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name:   "an open request for changes",
+		reason: "has requested changes",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Open(author, "Disputed", files()).RequestChanges(Admin).Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name:   "a request for changes, and the author asks again",
+		reason: "has requested changes",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Open(author, "Asked again", files()).RequestChanges(Admin).RequestReview(author, Admin).Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name:   "a branch from an old commit",
+		reason: "in another place",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			r.openFromOldCommit(author, reviewer, files()).Approve(reviewer).Merge(author, "squash")
+		},
+	},
+	{
+		name:   "a review against commits that a force push removes",
+		reason: "before its base moved",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Push(author, "Hidden", files())
+			p := r.Open(author, "Harmless", files()).Approve(reviewer)
+			r.awaitNextSecond()
+			r.Git(author, "reset", "--quiet", "--hard", "HEAD^")
+			r.Publish(author, "main")
+			p.Merge(author, style)
+		},
+	},
+	{
+		name: "an approval, and then Update branch",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			p := r.Open(author, "Behind", files()).Approve(reviewer).fallBehind(author, reviewer, files())
+			p.Update(author, "merge").Merge(author, afterMergeCommit(style))
+		},
+	},
+	{
+		name: "an approval, and then a rebase by the reviewer",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			p := r.Open(author, "Behind", files()).Approve(reviewer).fallBehind(author, reviewer, files())
+			p.Update(reviewer, "rebase").Merge(reviewer, style)
+		},
+	},
+	{
+		name: "Update branch by the reviewer, and then the approval",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			p := r.Open(author, "Behind", files()).fallBehind(author, reviewer, files())
+			p.Update(reviewer, "merge").Approve(reviewer).Merge(reviewer, afterMergeCommit(style))
+		},
+	},
+	{
+		name:   "Update branch by a co-author",
+		reason: "is one of its authors",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			p := r.Open(author, "Behind", files()).fallBehind(author, reviewer, files()).Update(reviewer, "merge")
+			p.Amend(author, "Apply a suggestion\n\nCo-authored-by: R <"+reviewer+"@example.com>", files())
+			p.Approve(reviewer).Merge(author, "merge")
+		},
+	},
+	{
+		name:   "Update branch merges a file after the approval",
+		reason: "differs from the approved one",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			r.openFromOldCommit(author, reviewer, files()).Approve(reviewer).Update(author, "rebase").Merge(author, "squash")
+		},
+	},
+	{
+		name: "Update branch merges a file before the approval",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			r.openFromOldCommit(author, reviewer, files()).Update(author, "merge").Approve(reviewer).Merge(author, "squash")
+		},
+	},
+	{
+		name:   "the reviewer lets Update branch move a line",
+		reason: "is one of its authors",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			r.openFromOldCommit(author, reviewer, files()).Update(reviewer, "merge").Approve(reviewer).Merge(reviewer, "squash")
+		},
+	},
+	{
+		name: "a stacked pull request that is approved again",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			lower := r.Open(author, "Lower", files()).Approve(reviewer)
+			upper := r.OpenFor(lower.Branch, author, "Upper", files()).Approve(reviewer)
+			lower.mergeAndKeepBranch(author, "merge")
+			upper.changeBase(author).Approve(reviewer).Merge(author, strings.Replace(style, "fast-forward-only", "merge", 1))
+		},
+	},
+	{
+		name:   "a stacked pull request that is not approved again",
+		reason: "changed after the approval",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			lower := r.Open(author, "Lower", files()).Approve(reviewer)
+			upper := r.OpenFor(lower.Branch, author, "Upper", files()).Approve(reviewer)
+			lower.mergeAndKeepBranch(author, "merge")
+			upper.changeBase(author).Merge(author, "merge")
+		},
+	},
+	{
+		name: "a stacked pull request that is rebased after a squash",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			lower := r.Open(author, "Lower", files()).Approve(reviewer)
+			upper := r.OpenFor(lower.Branch, author, "Upper", files())
+			lower.mergeAndKeepBranch(author, "squash")
+			upper.changeBase(author).Update(author, "rebase").Approve(reviewer).Merge(author, style)
+		},
+	},
+	{
+		name:   "a pull request that silently reverts its first commit",
+		reason: "before its base moved",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			fix := files()
+			lower := r.Open(author, "Fix", fix).Approve(reviewer)
+			r.checkOut(lower.Branch)
+			r.Commit(author, "Remove the fix", deleted(fix))
+			r.Commit(author, "Harmless", files())
+			upper := r.propose("main", author, "Harmless").Approve(reviewer)
+			r.awaitNextSecond()
+			lower.Merge(author, "merge")
+			upper.Merge(author, "merge")
+		},
+	},
+	{
+		name: "a reviewed pull request of a bot that the reviewer merges",
+		apply: func(r *Repository, _, reviewer, style string, files func() map[string]string) {
+			r.Open(namedBot, "Update a dependency", files()).Approve(reviewer).Merge(reviewer, style)
+		},
+	},
+	{
+		name:   "a reviewer who pushed to the pull request of a bot",
+		reason: "is one of its authors",
+		apply: func(r *Repository, _, reviewer, style string, files func() map[string]string) {
+			r.Open(namedBot, "Update a dependency", files()).Amend(reviewer, "More", files()).Approve(reviewer).Merge(namedBot, style)
+		},
+	},
+	{
+		name:   "a bot reviews",
+		reason: "too few reviews",
+		apply: func(r *Repository, author, _, style string, files func() map[string]string) {
+			r.Open(author, "Unfinished", files()).Approve(namedBot).Merge(namedBot, style)
+		},
+	},
+	{
+		name:   "a bot reviews that attest takes for a person",
+		reason: "in spec.people",
+		apply: func(r *Repository, author, _, style string, files func() map[string]string) {
+			r.Open(author, "Unfinished", files()).Approve(unnamedBot).Merge(unnamedBot, style)
+		},
+	},
+	{
+		name:   "a release bot commits the version",
+		reason: "without a pull request",
+		apply: func(r *Repository, _, _, _ string, files func() map[string]string) {
+			r.Push(namedBot, "Release 1.2.3", files())
+		},
+	},
+	{
+		name: "a squash that drops the name of a co-author",
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			p := r.Open(author, "Suggested", files())
+			p.Amend(author, "Apply a suggestion\n\nCo-authored-by: R <"+reviewer+"@example.com>", files())
+			p.Approve(reviewer).Merge(author, "squash")
+		},
+	},
+	{
+		name: "a reviewed cherry-pick",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Commit(Admin, "Fix", files())
+			fix := r.Git(author, "rev-parse", "HEAD")
+			r.checkOut("main")
+			r.Git(author, "cherry-pick", fix)
+			r.propose("main", author, "Pick the fix").Approve(reviewer).Merge(author, style)
+		},
+	},
 }
 
 // Both bots have ordinary accounts in the team. The flag --bot names only the first one.
-const namedBot, unnamedBot = "renovate", "updater"
+const (
+	namedBot   = "renovate"
+	unnamedBot = "updater"
+)
 
 // fallBehind merges another reviewed pull request.
 func (p *Pull) fallBehind(author, reviewer string, files map[string]string) *Pull {
@@ -237,7 +390,9 @@ func afterMergeCommit(style string) string {
 }
 
 func (p *Pull) mergeAndKeepBranch(user, style string) {
-	p.until(func() error { return p.request(user, "POST", p.Path+"/merge", map[string]any{"Do": style}, nil) })
+	framework.Eventually(p.t, "the pull request is merged", func() error {
+		return p.request(user, "POST", p.Path+"/merge", map[string]any{"Do": style}, nil)
+	})
 	p.checkOut("main")
 	p.awaitFeed("main")
 }
@@ -275,34 +430,29 @@ func deleted(files map[string]string) map[string]string {
 	return gone
 }
 
-// TestOnlyReviewedHistoriesAreStandard plays all moves in a random order, and builds after each of them. Each earlier build
+// TestOnlyReviewedHistoriesAreStandard applies all moves in a random order, and builds after each of them. Each earlier build
 // can be the active revision, so the builds in between never shipped.
 func TestOnlyReviewedHistoriesAreStandard(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes five minutes; run: make test ONLY=hosts")
-	}
+	framework.RequirePackages(t, "git", "gitea")
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
-			playHistory(t, seed)
+			testHistory(t, seed)
 		})
 	}
 }
 
-func playHistory(t *testing.T, seed uint64) {
+func testHistory(t *testing.T, seed uint64) {
 	people := []string{"dana", "alice", "bob"}
-	host, err := Start(t.Context(), t.TempDir(), append([]string{namedBot, unnamedBot}, people...)...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer host.Stop()
-	host.Call(Admin, "POST", "admin/users", map[string]any{"username": "guest", "password": password, "email": "guest@example.com", "must_change_password": false}, nil)
+	host := Start(t, t.TempDir(), append([]string{namedBot, unnamedBot}, people...)...)
+	host.createUser("guest")
 	r := host.Repository("config", map[string]string{"first": "text"})
 	listed := []v1alpha1.Person{{Name: Admin, Users: []string{"gitea:" + Admin + "#1"}}}
 	for _, name := range people {
 		listed = append(listed, v1alpha1.Person{Name: name, Users: []string{name + "@example.com", host.Account(name)}})
 	}
-	random, count := rand.New(rand.NewPCG(seed, 0)), 0
+	random := rand.New(rand.NewPCG(seed, 0))
+	count := 0
 	files := func() map[string]string {
 		count++
 		return map[string]string{fmt.Sprint("file-", count): fmt.Sprint("text ", count)}
@@ -311,19 +461,24 @@ func playHistory(t *testing.T, seed uint64) {
 	history := slices.Concat(moves, slices.Repeat(moves[:1], len(styles)))
 	random.Shuffle(len(history), func(i, j int) { history[i], history[j] = history[j], history[i] })
 	history = history[:min(len(history), *maxMoves)]
-	builds, reviewed := []attestation.Predicate{attest(t, r)}, 0
+	builds := []attestation.Predicate{attest(t, r)}
+	reviewed := 0
 	for i, m := range history {
-		who, style := random.Perm(len(people)), styles[random.IntN(len(styles))]
+		who := random.Perm(len(people))
+		style := styles[random.IntN(len(styles))]
 		if m.name == moves[0].name { // each style once
-			style, reviewed = styles[reviewed%len(styles)], reviewed+1
+			style = styles[reviewed%len(styles)]
+			reviewed++
 		}
 		t.Logf("%s, with %s", m.name, style)
-		m.play(r, people[who[0]], people[who[1]], style, files)
+		m.apply(r, people[who[0]], people[who[1]], style, files)
 		builds = append(builds, attest(t, r))
 		for active := range i + 1 {
 			got := judge(listed, builds[active], builds[i+1])
-			unreviewed := slices.ContainsFunc(history[active:i+1], func(m move) bool { return m.says != "" })
-			if standard := len(got.Rules) > 0; standard == unreviewed || active == i && !strings.Contains(got.Problem, m.says) {
+			unreviewed := slices.ContainsFunc(history[active:i+1], func(m move) bool { return m.reason != "" })
+			standard := len(got.Rules) > 0
+			lacksReason := active == i && !strings.Contains(got.Problem, m.reason)
+			if standard == unreviewed || lacksReason {
 				t.Errorf("from %q to %q with %s: standard is %t: %s", history[active].name, m.name, style, standard, got.Problem)
 			}
 		}
@@ -331,14 +486,8 @@ func playHistory(t *testing.T, seed uint64) {
 }
 
 func TestAReviewCountsOnAHotfixBranch(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it needs Gitea; run: make test ONLY=hosts")
-	}
-	host, err := Start(t.Context(), t.TempDir(), "dana", "alice", "bob", namedBot)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer host.Stop()
+	framework.RequirePackages(t, "git", "gitea")
+	host := Start(t, t.TempDir(), "dana", "alice", "bob", namedBot)
 	r := host.Repository("code", map[string]string{"first": "text"})
 	r.Publish(Admin, "hotfix")
 	p := r.OpenFor("hotfix", "dana", "Fix", map[string]string{"fix": "text"}).Approve("alice")
@@ -346,7 +495,8 @@ func TestAReviewCountsOnAHotfixBranch(t *testing.T) {
 	r.checkOut("hotfix")
 	r.awaitFeed("hotfix")
 	got := attest(t, r).Changes[0]
-	if !slices.Equal(got.Reviewers, []string{host.Account("alice")}) || !slices.Equal(got.Authors, []string{"dana@example.com", host.Account("dana")}) {
+	wantAuthors := []string{"dana@example.com", host.Account("dana")}
+	if !slices.Equal(got.Reviewers, []string{host.Account("alice")}) || !slices.Equal(got.Authors, wantAuthors) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -362,10 +512,10 @@ func attest(t *testing.T, r *Repository) attestation.Predicate {
 		}
 		return ""
 	}
-	found, err := changes.Read(t.Context(), changes.Options{Checkout: r.Dir, Teams: []string{Team}, Bots: []string{r.Account(namedBot)}, Getenv: getenv})
-	if err != nil || r.Err() != nil {
-		t.Fatal(err, r.Err())
-	}
+	found, err := changes.Read(t.Context(), changes.Options{
+		Checkout: r.Dir, Teams: []string{Team}, Bots: []string{r.Account(namedBot)}, Getenv: getenv,
+	})
+	framework.Must(t, err)
 	return found.Predicate
 }
 
@@ -373,17 +523,24 @@ func attest(t *testing.T, r *Repository) attestation.Predicate {
 func judge(people []v1alpha1.Person, active, candidate attestation.Predicate) *v1alpha1.CodeReviews {
 	const name = v1alpha1.ManifestsSubject
 	policy := approval.FromSpec("reviews", v1alpha1.ApprovalPolicySpec{
-		Rules:        []v1alpha1.ApprovalRule{{Name: "peer", RequiredApprovals: 1, Groups: []string{"qa"}, CodeReviews: &v1alpha1.CodeReviewers{Teams: []string{"gitea:" + Team}}}},
+		Rules: []v1alpha1.ApprovalRule{{
+			Name: "peer", RequiredApprovals: 1, Groups: []string{"qa"},
+			CodeReviews: &v1alpha1.CodeReviewers{Teams: []string{"gitea:" + Team}},
+		}},
 		People:       people,
 		Requirements: v1alpha1.Requirements{Attestations: &v1alpha1.Attestations{PublicKeys: []string{"key"}, Manifests: true}},
 	})
 	policy.ValidFor = 1
 	subject := provenance.Subject{
 		Name: name, Repository: name,
-		Required: func(*v1alpha1.Attestations) bool { return true }, Matches: func(*attestation.Statement) (bool, string) { return true, "" },
+		Required: func(*v1alpha1.Attestations) bool { return true },
+		Matches:  func(*attestation.Statement) (bool, string) { return true, "" },
 	}
 	return provenance.Reviews([]approval.Policy{policy}, provenance.Candidate{
 		Subjects: []provenance.Subject{subject},
-		Active:   &v1alpha1.RevisionStatus{Commits: map[string]string{name: active.Commit}, Origins: map[string]string{name: active.Origin()}},
+		Active: &v1alpha1.RevisionStatus{
+			Commits: map[string]string{name: active.Commit},
+			Origins: map[string]string{name: active.Origin()},
+		},
 	}, provenance.Attestations{Found: []provenance.Found{{Keys: []string{"key"}, Statement: &attestation.Statement{Predicate: candidate}}}})
 }

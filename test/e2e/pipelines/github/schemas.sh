@@ -2,9 +2,10 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Checks what attest and the sample job for people ask GitHub against the schemas that GitHub publishes. It needs npm, and downloads 400 MB once.
+# Validates the GitHub queries of attest, and of the sample job that syncs spec.people, against the schemas that GitHub
+# publishes. It needs npm, and downloads 400 MB once. TestGitHubSchemas runs it.
 set -euo pipefail
-cd "$(dirname "$0")/../../.."
+cd "$(dirname "$0")/../../../.."
 
 schemas=${XDG_CACHE_HOME:-$HOME/.cache}/countersign/github-schemas
 npm install --silent --prefix "$schemas" --ignore-scripts --no-audit --no-fund @octokit/graphql-schema@16.0.0 @octokit/openapi@24.0.0
@@ -33,5 +34,5 @@ item("/orgs/{org}/teams/{team_slug}/members", ["per_page"], account);
 const activity = item("/repos/{owner}/{repo}/activity", ["per_page", "ref"], ["before", "after", "ref", "timestamp", "activity_type", "actor"]);
 for (const type of ["pr_merge", "merge_queue_merge"]) assert(activity.activity_type.enum.includes(type), type);
 for (const name of account) assert((activity.actor.properties ?? activity.actor.anyOf.find((s) => s.properties).properties)[name], name);
-console.log("The questions match the schemas of GitHub.");
+console.log("The queries match the schemas of GitHub.");
 END

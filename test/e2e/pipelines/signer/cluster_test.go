@@ -26,6 +26,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/provenance"
 	"github.com/countersign/countersign/internal/workload/manifests"
 	"github.com/countersign/countersign/test/e2e/pipelines/gitea"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // releaseManifest returns a Release with one image.
@@ -76,14 +77,13 @@ func joinFiles(all ...map[string]string) map[string]string {
 // readAttestations returns the attestations in a folder of the repository attestations that one of the keys has signed.
 func (p *platform) readAttestations(t *testing.T, folder string, keys ...string) (read provenance.Attestations) {
 	p.attestations.Git(gitea.Admin, "pull", "--quiet", "origin", "main")
-	must(t, p.host.Err())
 	files, _ := filepath.Glob(filepath.Join(p.attestations.Dir, folder, "*.yaml"))
 	names := map[string]bool{}
 	for _, file := range files {
 		raw, err := os.ReadFile(file)
-		must(t, err)
+		framework.Must(t, err)
 		var c corev1.ConfigMap
-		must(t, yaml.UnmarshalStrict(raw, &c))
+		framework.Must(t, yaml.UnmarshalStrict(raw, &c))
 		if names[c.Name] || c.Namespace != filepath.Base(folder) || c.Labels[v1alpha1.AttestationLabel] != "true" {
 			t.Fatalf("%s repeats a name, has another namespace, or lacks the label: %+v", file, c.ObjectMeta)
 		}
@@ -91,10 +91,10 @@ func (p *platform) readAttestations(t *testing.T, folder string, keys ...string)
 		for _, envelope := range attestation.Envelopes(&c) {
 			for _, text := range keys {
 				key, err := attestation.ParsePublicKey(text)
-				must(t, err)
+				framework.Must(t, err)
 				statement, _, err := attestation.Open(envelope, []crypto.PublicKey{key})
 				if !errors.Is(err, attestation.ErrUntrustedKey) {
-					must(t, err)
+					framework.Must(t, err)
 					read.Found = append(read.Found, provenance.Found{ConfigMap: c.Name, Statement: statement, Keys: []string{text}})
 				}
 			}
@@ -161,9 +161,9 @@ var imageLine = regexp.MustCompile(`image: (\S+)`)
 // needsVotes says why it is not a standard change.
 func (r *release) judgeCandidate(t *testing.T) (candidate *v1alpha1.RevisionStatus, missing, needsVotes error) {
 	rendered, err := run(r.config.Dir, r.platform.machine, r.render[0], r.render[1:]...)
-	must(t, err)
+	framework.Must(t, err)
 	live, err := manifests.Read(strings.NewReader(rendered), "shop")
-	must(t, err)
+	framework.Must(t, err)
 	read := r.platform.readAttestations(t, r.folder, r.policy.Attestations.PublicKeys...)
 	policies := []approval.Policy{r.policy}
 	tag := imageLine.FindStringSubmatch(rendered)[1]
@@ -198,7 +198,7 @@ func (r *release) judgeCandidate(t *testing.T) (candidate *v1alpha1.RevisionStat
 func (r *release) promoteByVotes(t *testing.T, reason string) {
 	t.Helper()
 	candidate, missing, needsVotes := r.judgeCandidate(t)
-	must(t, missing)
+	framework.Must(t, missing)
 	wantError(t, needsVotes, reason)
 	r.active = candidate
 }
@@ -206,7 +206,7 @@ func (r *release) promoteByVotes(t *testing.T, reason string) {
 func (r *release) promoteAsStandardChange(t *testing.T) {
 	t.Helper()
 	candidate, missing, needsVotes := r.judgeCandidate(t)
-	must(t, errors.Join(missing, needsVotes))
+	framework.Must(t, errors.Join(missing, needsVotes))
 	r.active = candidate
 }
 

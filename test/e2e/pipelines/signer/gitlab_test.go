@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/test/e2e/pipelines/gitea"
+	"github.com/countersign/countersign/test/framework"
 )
 
 // gitLabJob has the fields of a job that these tests act on.
@@ -46,7 +47,7 @@ func (p *platform) trigger(t *testing.T, service, subject string) *gitLabPipelin
 	_, text, _ := strings.Cut(readSample(t, "gitlab/attest.yaml"), "\n---\n")
 	text = strings.NewReplacer("$[[ inputs.service ]]", service, "$[[ inputs.subject ]]", subject).Replace(text)
 	g := &gitLabPipeline{platform: p, dir: t.TempDir(), env: append(slices.Clone(p.machine), "CI_SERVER_URL="+p.host.URL)}
-	must(t, yaml.Unmarshal([]byte(text), g))
+	framework.Must(t, yaml.Unmarshal([]byte(text), g))
 	for name, value := range g.Variables {
 		g.env = append(g.env, name+"="+value)
 	}
@@ -88,23 +89,23 @@ func filesInImage(t *testing.T, image string) map[string]string {
 	_, digest, _ := strings.Cut(rest, "@")
 	download := func(path string) io.Reader {
 		resp, err := http.Get("http://" + registry + "/v2/" + name + path)
-		must(t, err)
+		framework.Must(t, err)
 		t.Cleanup(func() { _ = resp.Body.Close() })
 		return resp.Body
 	}
 	var manifest struct{ Layers [1]struct{ Digest string } }
-	must(t, json.NewDecoder(download("/manifests/"+digest)).Decode(&manifest))
+	framework.Must(t, json.NewDecoder(download("/manifests/"+digest)).Decode(&manifest))
 	layer, err := gzip.NewReader(download("/blobs/" + manifest.Layers[0].Digest))
-	must(t, err)
+	framework.Must(t, err)
 	files := map[string]string{}
 	for archive := tar.NewReader(layer); ; {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
 			return files
 		}
-		must(t, err)
+		framework.Must(t, err)
 		content, err := io.ReadAll(archive)
-		must(t, err)
+		framework.Must(t, err)
 		if header.Typeflag == tar.TypeReg {
 			files[header.Name] = string(content)
 		}
@@ -112,8 +113,8 @@ func filesInImage(t *testing.T, image string) map[string]string {
 }
 
 func pushLink(t *testing.T, r *gitea.Repository, name, target string) {
-	must(t, os.RemoveAll(filepath.Join(r.Dir, name)))
-	must(t, os.Symlink(target, filepath.Join(r.Dir, name)))
+	framework.Must(t, os.RemoveAll(filepath.Join(r.Dir, name)))
+	framework.Must(t, os.Symlink(target, filepath.Join(r.Dir, name)))
 	r.Push("mallory", "Add a link", nil)
 }
 
@@ -122,16 +123,15 @@ func TestGitLabRecipe(t *testing.T) {
 	p := newPlatform(t, "gitlab", map[string]any{"project_path": "platform/signer", "ref_path": "refs/heads/main", "environment": "signing"})
 	cart := p.host.Repository("cart", map[string]string{"Dockerfile": "FROM scratch\nCOPY main /\n", "main": "one\n"})
 	monorepo := p.host.Repository("monorepo", searchCode)
-	must(t, p.trigger(t, "cart", "image").runAll())
-	must(t, p.trigger(t, "search", "image").runAll())
+	framework.Must(t, p.trigger(t, "cart", "image").runAll())
+	framework.Must(t, p.trigger(t, "search", "image").runAll())
 	tag := p.attestedTag(t, cart)
 	config := p.host.Repository("config", p.cartConfig(tag))
 	monorepo.Push("dana", "Add the chart", p.searchChart(p.attestedTag(t, monorepo)))
 	production := p.newRelease(t, "production", config, "kustomize build cart/production")
 	search := p.newRelease(t, "production", monorepo, renderSearch)
-	step := storyOf(t)
 
-	step("two services publish at the same time", func(t *testing.T) {
+	p.step(t, "two services publish at the same time", func(t *testing.T) {
 		var group sync.WaitGroup
 		pipelines := []*gitLabPipeline{p.trigger(t, "cart", "manifests"), p.trigger(t, "search", "manifests")}
 		failures := make([]error, len(pipelines))
@@ -139,16 +139,16 @@ func TestGitLabRecipe(t *testing.T) {
 			group.Go(func() { failures[i] = pipeline.runAll() })
 		}
 		group.Wait()
-		must(t, errors.Join(failures...))
+		framework.Must(t, errors.Join(failures...))
 		production.promoteByVotes(t, firstPromotion)
 		search.promoteByVotes(t, firstPromotion)
 	})
-	step("the signer attests the commit that it has built", func(t *testing.T) {
+	p.step(t, "the signer attests the commit that it has built", func(t *testing.T) {
 		cart.Open("dana", "Add invoices", map[string]string{"main": "two\n"}).Approve("alice").Merge("dana", "squash")
 		pipeline := p.trigger(t, "cart", "image")
-		must(t, pipeline.build())
+		framework.Must(t, pipeline.build())
 		cart.Push("mallory", "After the build", map[string]string{"main": "three\n"})
-		must(t, pipeline.sign())
+		framework.Must(t, pipeline.sign())
 		cart.Git(gitea.Admin, "checkout", "--quiet", "HEAD^")
 		if files := filesInImage(t, p.attestedImage(t, cart, "images")); files["main"] != "two\n" {
 			t.Errorf("the image has %q", files)
@@ -156,39 +156,39 @@ func TestGitLabRecipe(t *testing.T) {
 		tag = p.attestedTag(t, cart)
 		cart.Git(gitea.Admin, "checkout", "--quiet", "main")
 	})
-	step("a late pipeline keeps the newer attestation of the manifests", func(t *testing.T) {
+	p.step(t, "a late pipeline keeps the newer attestation of the manifests", func(t *testing.T) {
 		late := p.trigger(t, "cart", "manifests")
-		must(t, late.build())
+		framework.Must(t, late.build())
 		config.Push(imageBot, "Update production", cartOverlay("production", tag))
-		must(t, p.trigger(t, "cart", "manifests").runAll())
-		must(t, late.sign())
+		framework.Must(t, p.trigger(t, "cart", "manifests").runAll())
+		framework.Must(t, late.sign())
 		production.promoteAsStandardChange(t)
 	})
-	step("a tag with the name main is not the branch", func(t *testing.T) {
+	p.step(t, "a tag with the name main is not the branch", func(t *testing.T) {
 		cart.Git("mallory", "push", "--quiet", "origin", "HEAD~2:refs/tags/main")
-		must(t, p.trigger(t, "cart", "image").runAll())
+		framework.Must(t, p.trigger(t, "cart", "image").runAll())
 		p.attestedTag(t, cart)
 	})
-	step("a build gets exactly the committed files in its paths", func(t *testing.T) {
+	p.step(t, "a build gets exactly the committed files in its paths", func(t *testing.T) {
 		const version = "$Id$ $Format:%s$\n"
 		monorepo.Push("mallory", "Change the build from outside", map[string]string{
 			"search/version": version, "other/secret": "not attested\n", ".dockerignore": "lib\n",
 			".gitattributes": "search/main export-ignore\nsearch/version export-subst ident\nlib/tax text eol=crlf\n",
 		})
-		must(t, p.trigger(t, "search", "image").runAll())
+		framework.Must(t, p.trigger(t, "search", "image").runAll())
 		want := joinFiles(searchCode, map[string]string{"search/version": version})
 		if got := filesInImage(t, p.attestedImage(t, monorepo, "images")); !maps.Equal(got, want) {
 			t.Errorf("the image has %q, want %q", got, want)
 		}
 	})
-	step("a link cannot lead out of the paths", func(t *testing.T) {
+	p.step(t, "a link cannot lead out of the paths", func(t *testing.T) {
 		monorepo.Push("mallory", "Add a Dockerfile", map[string]string{"other/Dockerfile": searchCode["search/Dockerfile"]})
 		pushLink(t, monorepo, "search/Dockerfile", "../other/Dockerfile")
 		wantError(t, p.trigger(t, "search", "image").build(), "no such file")
 		pushLink(t, monorepo, "search/Dockerfile", filepath.Join(monorepo.Dir, "other/Dockerfile"))
 		wantError(t, p.trigger(t, "search", "image").build(), "the symbolic link search/Dockerfile leaves the repository")
 	})
-	step("a link cannot hide behind a path that is too long to read", func(t *testing.T) {
+	p.step(t, "a link cannot hide behind a path that is too long to read", func(t *testing.T) {
 		// The path in the repository has 4,090 bytes, and the limit of Linux is 4,096.
 		name := "search/" + strings.Repeat(strings.Repeat("d", 254)+"/", 16) + "out"
 		target := strings.TrimSpace(monorepo.Git("mallory", "rev-parse", "HEAD:search/Dockerfile"))
@@ -199,13 +199,13 @@ func TestGitLabRecipe(t *testing.T) {
 		wantError(t, p.trigger(t, "search", "image").build(), "the path of a symbolic link is too long")
 		monorepo.Push("mallory", "Remove the link", map[string]string{"search/Dockerfile": searchCode["search/Dockerfile"]})
 	})
-	step("a chart can link to files in its paths", func(t *testing.T) {
-		must(t, os.Symlink("../../values/search.yaml", filepath.Join(monorepo.Dir, "charts/search/values.yaml")))
+	p.step(t, "a chart can link to files in its paths", func(t *testing.T) {
+		framework.Must(t, os.Symlink("../../values/search.yaml", filepath.Join(monorepo.Dir, "charts/search/values.yaml")))
 		monorepo.Open("dana", "Use the values by default", nil).Approve("alice").Merge("dana", "squash")
-		must(t, p.trigger(t, "search", "manifests").runAll())
+		framework.Must(t, p.trigger(t, "search", "manifests").runAll())
 		search.promoteAsStandardChange(t)
 	})
-	step("a chart cannot get a dependency from elsewhere", func(t *testing.T) {
+	p.step(t, "a chart cannot get a dependency from elsewhere", func(t *testing.T) {
 		monorepo.Push("mallory", "Use the library", map[string]string{
 			"library/Chart.yaml": "{apiVersion: v2, name: library, version: 1.0.0, type: library}\n",
 			"charts/search/Chart.yaml": "{apiVersion: v2, name: search, version: 1.0.0, " +
@@ -224,20 +224,20 @@ func TestGitLabRecipe(t *testing.T) {
 		"a remote base": "file://" + common.Dir + "?ref=main",
 		"a submodule":   "common",
 	} {
-		step("a rendering cannot read "+name, func(t *testing.T) {
+		p.step(t, "a rendering cannot read "+name, func(t *testing.T) {
 			if resource == "common" {
 				config.Git("mallory", "submodule", "--quiet", "add", p.host.URL+"/"+common.Name+".git", "cart/base/common")
 			}
 			config.Push("mallory", "Use "+name, map[string]string{"cart/base/kustomization.yaml": "resources: [release.yaml, '" + resource + "']\n"})
 			_, err := run(config.Dir, p.machine, "kustomize", "build", "cart/production")
-			must(t, err) // a GitOps tool can read it
+			framework.Must(t, err) // a GitOps tool can read it
 			wantError(t, p.trigger(t, "cart", "manifests").runAll(), "did not render")
 		})
 	}
 
-	step("committed files cannot pose as renderings", func(t *testing.T) {
+	p.step(t, "committed files cannot pose as renderings", func(t *testing.T) {
 		config.Push("dana", "Use no other repository", p.cartConfig(tag))
-		must(t, p.trigger(t, "cart", "manifests").runAll())
+		framework.Must(t, p.trigger(t, "cart", "manifests").runAll())
 		production.promoteByVotes(t, "without a pull request")
 
 		// The bot changes the command, and claims that both commits render the same.
@@ -252,34 +252,34 @@ func TestGitLabRecipe(t *testing.T) {
 			forged[dir+after+".yaml"] = lie
 		}
 		config.Push(imageBot, "Add renderings", forged)
-		must(t, p.trigger(t, "cart", "manifests").runAll())
+		framework.Must(t, p.trigger(t, "cart", "manifests").runAll())
 		production.promoteByVotes(t, "a bot's commit needs a review")
 	})
 	for name, manifest := range map[string]string{
 		"release:shop/search": releaseManifest("search", "other"),
 		"release:bank/cart":   releaseManifest("cart, namespace: bank", "other"),
 	} {
-		step("a service cannot attest "+name, func(t *testing.T) {
+		p.step(t, "a service cannot attest "+name, func(t *testing.T) {
 			config.Push("mallory", "Attest another Release", map[string]string{"cart/base/release.yaml": manifest})
 			wantError(t, p.trigger(t, "cart", "manifests").runAll(), name+" does not belong to cart")
 		})
 	}
-	step("the name of a service is no path", func(t *testing.T) {
+	p.step(t, "the name of a service is no path", func(t *testing.T) {
 		wantError(t, p.trigger(t, "../services/cart", "image").build(), "the signer does not know this service")
 	})
-	step("the paths cannot change between the two jobs", func(t *testing.T) {
+	p.step(t, "the paths cannot change between the two jobs", func(t *testing.T) {
 		pipeline := p.trigger(t, "cart", "image")
-		must(t, pipeline.build())
+		framework.Must(t, pipeline.build())
 		narrower := strings.Replace(readSample(t, "signer/services/cart.json"), `"acme/cart",`, `"acme/cart", "paths": ["main"],`, 1)
 		p.signer.Push(gitea.Admin, "Attest fewer paths", map[string]string{"services/cart.json": narrower})
 		wantError(t, pipeline.sign(), "has changed since the build")
 	})
-	step("an own build cannot be attested for some paths", func(t *testing.T) {
+	p.step(t, "an own build cannot be attested for some paths", func(t *testing.T) {
 		trusted := strings.Replace(readSample(t, "signer/services/search.json"), `"dockerfile"`, `"ownBuild": true, "dockerfile"`, 1)
 		p.signer.Push(gitea.Admin, "Trust the build of search", map[string]string{"services/search.json": trusted})
 		wantError(t, p.trigger(t, "search", "image").build(), "an own build can read the whole repository")
 	})
-	step("Vault admits only the signing job", func(t *testing.T) {
+	p.step(t, "Vault admits only the signing job", func(t *testing.T) {
 		p.checkVaultRefuses(t, [][2]string{
 			{"project_path", "acme/cart"}, {"ref_path", "refs/tags/main"}, {"environment", "build"}, {"aud", "other"},
 		})

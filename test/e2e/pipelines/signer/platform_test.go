@@ -1,12 +1,9 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package signer tests the recipes in config/samples/pipelines, with real Gitea, Vault, cosign, Buildah, kustomize and Helm.
-// It changes only the addresses and the account in the samples. The issuer of the ID tokens is imitated, because Gitea has none.
 package signer
 
 import (
-	"context"
 	"crypto"
 	"crypto/rand"
 	"crypto/rsa"
@@ -17,13 +14,11 @@ import (
 	"io"
 	"log"
 	"maps"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -36,9 +31,10 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
+func TestMain(m *testing.M) { framework.Main(m) }
+
 const (
-	root    = "../../../.."
-	samples = root + "/config/samples/pipelines"
+	samples = "../../../../config/samples/pipelines"
 	// imageBot is an ordinary account in the team of the developers.
 	imageBot = "updater"
 )
@@ -62,12 +58,9 @@ type platform struct {
 // newPlatform follows docs/pipelines.md for a host, which is github or gitlab. claims are those of an honest signing job.
 func newPlatform(t *testing.T, host string, claims map[string]any) *platform {
 	p := &platform{dir: t.TempDir()}
-	conda := p.installPrograms(t)
+	conda := installTools(t)
 
-	var err error
-	p.host, err = gitea.Start(t.Context(), p.dir, "dana", "mallory", "alice", "bob", imageBot, "signer")
-	must(t, err)
-	t.Cleanup(p.host.Stop)
+	p.host = gitea.Start(t, p.dir, "dana", "mallory", "alice", "bob", imageBot, "signer")
 	images := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
 	t.Cleanup(images.Close)
 	p.registry = images.Listener.Addr().String()
@@ -87,24 +80,16 @@ func newPlatform(t *testing.T, host string, claims map[string]any) *platform {
 		files[name] = adapt.Replace(readSample(t, "signer/"+name))
 	}
 	p.signer = p.host.Repository("signer", files)
-	must(t, p.host.Err())
 	return p
 }
 
-// installPrograms puts all programs on the PATH, and returns the prefix of those from conda-forge.
-func (p *platform) installPrograms(t *testing.T) string {
-	if testing.Short() {
-		t.Skip("it takes some minutes; run: make test ONLY=signer")
-	}
-	if runtime.GOOS != "linux" || os.Getuid() != 0 {
-		t.Skip("NOT RUN, because Buildah needs root on Linux")
-	}
-	conda, err := build.CondaEnvironment(t.Context(), os.Stderr, condaPackages...)
-	if err != nil {
-		t.Skip("NOT RUN, because Gitea, Vault and other programs come from conda-forge:", err)
-	}
-	must(t, build.Program(t.Context(), root, "./cmd/kubectl-countersign", filepath.Join(p.dir, "kubectl-countersign")))
-	t.Setenv("PATH", p.dir+":"+conda+"/bin:"+os.Getenv("PATH"))
+// installTools puts all tools on the PATH, and returns the prefix of those from conda-forge.
+func installTools(t *testing.T) string {
+	framework.RequireRoot(t) // for Buildah
+	framework.RequirePackages(t, "git")
+	conda, err := build.CondaEnvironment(framework.Context(), t.Output(), condaPackages...)
+	framework.Must(t, err)
+	t.Setenv("PATH", filepath.Dir(framework.PluginBinary(t))+":"+conda+"/bin:"+os.Getenv("PATH"))
 	return conda
 }
 
@@ -125,16 +110,14 @@ func (p *platform) prepareMachine(t *testing.T, conda string) {
 }
 
 func (p *platform) startVault(t *testing.T, host string) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	must(t, free.Close())
-	p.vault = "http://" + free.Addr().String()
+	address := fmt.Sprint("127.0.0.1:", framework.FreePort(t))
+	p.vault = "http://" + address
 	server, err := process.Start(process.Spec{Name: "vault", Path: "vault", Log: filepath.Join(p.dir, "vault.log"), Args: []string{
-		"server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", "-dev-listen-address=" + free.Addr().String(),
+		"server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", "-dev-listen-address=" + address,
 	}})
-	must(t, err)
+	framework.Must(t, err)
 	t.Cleanup(func() { server.Stop(5 * time.Second) })
-	poll(t, func() error {
+	framework.Eventually(t, "Vault is ready", func() error {
 		_, err := run("", p.vaultAdmin(), "vault", "read", "sys/mounts/secret")
 		return err
 	})
@@ -144,7 +127,7 @@ func (p *platform) startVault(t *testing.T, host string) {
 		"PUBLISH_TOKEN=" + p.newToken("write:repository"),
 	}
 	_, err = run(samples, append(p.vaultAdmin(), tokens...), "signer/vault.sh", p.issuer.URL, host+"/vault-role.json", "staging", "production")
-	must(t, err)
+	framework.Must(t, err)
 }
 
 func (p *platform) vaultAdmin() []string {
@@ -159,8 +142,9 @@ func (p *platform) newToken(scopes ...string) string {
 
 // publicKey runs the command from docs/pipelines.md.
 func (p *platform) publicKey(t *testing.T, name string) string {
-	key, err := run("", append(p.vaultAdmin(), "TRANSIT_SECRET_ENGINE_PATH=signer-keys"), "cosign", "public-key", "--key", "hashivault://"+name)
-	must(t, err)
+	env := append(p.vaultAdmin(), "TRANSIT_SECRET_ENGINE_PATH=signer-keys")
+	key, err := run("", env, "cosign", "public-key", "--key", "hashivault://"+name)
+	framework.Must(t, err)
 	return key
 }
 
@@ -170,7 +154,7 @@ func (p *platform) checkVaultRefuses(t *testing.T, changes [][2]string) {
 		_, err := run("", p.vaultAdmin(), "vault", "write", "auth/signer/login", "role=signer", "jwt="+p.issuer.newToken(change))
 		return err
 	}
-	must(t, logIn(nil))
+	framework.Must(t, logIn(nil))
 	for _, change := range changes {
 		if logIn(map[string]any{change[0]: change[1]}) == nil {
 			t.Errorf("Vault admits a job whose %s is %s", change[0], change[1])
@@ -189,7 +173,7 @@ var encode = base64.RawURLEncoding.EncodeToString
 
 func startIssuer(t *testing.T, claims map[string]any) *issuer {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	must(t, err)
+	framework.Must(t, err)
 	i := &issuer{key: key, claims: claims}
 	i.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var answer any
@@ -219,20 +203,21 @@ func (i *issuer) newToken(changes map[string]any) string {
 	return text + "." + encode(signature)
 }
 
-// storyOf returns a function that runs a subtest. The steps of a story build on each other, so the first failure ends the test.
-func storyOf(t *testing.T) func(name string, play func(t *testing.T)) {
-	return func(name string, play func(t *testing.T)) {
-		passed := t.Run(name, play)
-		if !passed {
-			t.FailNow()
-		}
+// step runs a subtest on which the later ones build, so its failure ends the test.
+func (p *platform) step(t *testing.T, name string, test func(t *testing.T)) {
+	passed := t.Run(name, func(t *testing.T) {
+		p.host.ReportTo(t)
+		test(t)
+	})
+	if !passed {
+		t.FailNow()
 	}
 }
 
 // run runs a program with only these variables. It returns the standard output, and the error has all output.
 func run(dir string, env []string, program string, args ...string) (string, error) {
 	var stderr strings.Builder
-	cmd := exec.Command(program, args...)
+	cmd := exec.CommandContext(framework.Context(), program, args...)
 	cmd.Dir = dir
 	cmd.Env = env
 	cmd.Stderr = &stderr
@@ -243,34 +228,16 @@ func run(dir string, env []string, program string, args ...string) (string, erro
 	return string(out), nil
 }
 
-func poll(t *testing.T, done func() error) {
-	t.Helper()
-	must(t, framework.Until(t.Context(), 5*time.Minute, func(context.Context) error {
-		err := done()
-		if err != nil {
-			time.Sleep(300 * time.Millisecond) // the programs that we wait for need the CPU
-		}
-		return err
-	}))
-}
-
 func readSample(t *testing.T, name string) string {
 	raw, err := os.ReadFile(filepath.Join(samples, name))
-	must(t, err)
+	framework.Must(t, err)
 	return string(raw)
 }
 
 func writeFiles(t *testing.T, dir string, files map[string]string) {
 	for name, text := range files {
-		must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
-		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
+		framework.Must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
+		framework.Must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
 }
 

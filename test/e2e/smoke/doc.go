@@ -1,0 +1,19 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package smoke tests Countersign with real containers: promotion and rollback under load, Helm, workers and CronJobs, Jobs,
+// ConfigMap snapshots, autoscaling and restarts. By default, it starts a local cluster with one node, which needs root on Linux:
+//
+//	make test-e2e
+//	make test-e2e RUN=TestPromotionAndRollback
+//
+// It can also use any disposable cluster whose nodes have the CPU architecture of this machine. That needs kubectl on the PATH:
+//
+//	export COUNTERSIGN_E2E_DISPOSABLE=true
+//	export COUNTERSIGN_E2E_KUBECONFIG=/path/to/kubeconfig
+//	export COUNTERSIGN_E2E_LOAD_IMAGE="kind load image-archive"
+//	make test-e2e
+//
+// All tests share one installation. Each uses its own namespace, and names its cluster-scoped objects after it. A test that
+// depends on the local cluster calls framework.RequireLocal.
+package smoke

@@ -1,0 +1,26 @@
+{{- /*
+Copyright The Countersign Authors.
+SPDX-License-Identifier: Apache-2.0
+*/ -}}
+{{- if .Values.countersign.enabled }}
+apiVersion: countersign.dev/v1alpha1
+kind: Release
+metadata: {name: shop}
+spec:
+  workloadRef: {name: shop}
+  services: [{name: shop}]
+  workers: [{name: mail, workloadRef: {name: shop-mail}}]
+  cronJobs: [{name: report, workloadRef: {name: shop-report}}]
+  {{- if .Values.migration.enabled }}
+  steps:
+  - name: migrate
+    job:
+      template:
+        spec:
+          {{- include "shop.migration" . | nindent 10 }}
+  {{- end }}
+  checks:
+    beforeSwitch: [{name: healthy, templateRef: {name: {{ .Values.countersign.checkTemplate | quote }} }}]
+    afterSwitch: [{name: healthy, templateRef: {name: {{ .Values.countersign.checkTemplate | quote }} }}]
+  observationSeconds: 60
+{{- end }}

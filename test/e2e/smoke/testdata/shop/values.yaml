@@ -1,0 +1,13 @@
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+image: ""
+replicas: 2
+# journal is the address to which each Pod reports its start.
+journal: ""
+migration:
+  enabled: true
+# With Countersign, the chart gets a Release, and the migration is a step instead of a hook.
+countersign:
+  enabled: false
+  checkTemplate: healthy

@@ -1,0 +1,121 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/test/framework"
+)
+
+// The sizes of the pools suit two cores. Operator tests mostly wait for the operator's timers, and policy tests mostly compute.
+var (
+	// sharedPool is for operator tests that change only their own namespace and ApprovalPolicy.
+	sharedPool = newPool(10, func() planeFixture { return sharedPlane })
+	// exclusivePool is for operator tests that disrupt the installation. They must repair it when they end.
+	// It is also for tests of warnings that the webhook omits if the API server is busy for half a second.
+	exclusivePool = newPool(2, func() planeFixture { return framework.Share(startOperatorPlane) })
+	// policyPool gives a test the exclusive use of a control plane without operator, webhook and controllers.
+	policyPool = newPool(1, func() planeFixture { return framework.Share(startPolicyPlane) })
+)
+
+var sharedPlane = framework.Share(func(t framework.T) *controlPlane {
+	plane := startOperatorPlane(t)
+	plane.isShared = true
+	return plane
+})
+
+// planeFixture returns a control plane, and starts it on the first call.
+type planeFixture func(framework.T) *controlPlane
+
+// pool has an element for each further test that can run now.
+type pool chan planeFixture
+
+func newPool(size int, newFixture func() planeFixture) pool {
+	p := make(pool, size)
+	for range size {
+		p <- newFixture()
+	}
+	return p
+}
+
+// join makes a test parallel, waits until the pool has capacity, and assigns a control plane to the test.
+func (p pool) join(t *testing.T) *controlPlane {
+	t.Helper()
+	framework.SkipIfShort(t)
+	t.Parallel()
+	fixture := <-p
+	t.Cleanup(func() { p <- fixture })
+	plane := fixture(t)
+	if plane.isShared {
+		plane.awaitSpareCapacity(t)
+	}
+
+	start := time.Now()
+	t.Cleanup(func() { t.Logf("took %.1fs, without the wait for its control plane", time.Since(start).Seconds()) })
+	plane.assignTo(t)
+	return plane
+}
+
+// pacing lets one test at a time wait for spare capacity, so that each sees the load of the test before it.
+var pacing sync.Mutex
+
+// awaitSpareCapacity delays a test while the API server is slow, so a slow machine runs fewer tests at once. Most webhooks
+// fail open after one or two seconds, so an overloaded API server would admit changes without their authors or warnings.
+func (plane *controlPlane) awaitSpareCapacity(t testing.TB) {
+	const (
+		maxLatency = 100 * time.Millisecond
+		window     = time.Second
+		maxDelay   = 15 * time.Second
+	)
+	pacing.Lock()
+	defer pacing.Unlock()
+	fastSince := time.Now()
+	err := framework.Poll(framework.Context(), maxDelay, func(ctx context.Context) error {
+		sent := time.Now()
+		_, err := plane.admin.resource("namespaces", "").Get(ctx, metav1.NamespaceDefault, metav1.GetOptions{})
+		if err != nil || time.Since(sent) > maxLatency {
+			fastSince = time.Now()
+		}
+		if time.Since(fastSince) < window {
+			return fmt.Errorf("some requests take more than %s", maxLatency)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Logf("starting on an overloaded API server: %v", err)
+	}
+}
+
+// assignedPlanes maps the names of top-level tests to their control planes.
+var assignedPlanes sync.Map
+
+// assignTo makes this the control plane of a top-level test and its subtests.
+func (plane *controlPlane) assignTo(t testing.TB) {
+	t.Helper()
+	assignedPlanes.Store(t.Name(), plane)
+	if plane.cluster.Operator == nil {
+		return
+	}
+	// An earlier test may have deleted the webhook's keys.
+	framework.Must(t, plane.cluster.Webhook.AwaitReady(framework.Context()))
+	t.Cleanup(func() { plane.denials.expectNone(t) })
+}
+
+func planeOf(t testing.TB) *controlPlane {
+	t.Helper()
+	topLevel, _, _ := strings.Cut(t.Name(), "/")
+	plane, isAssigned := assignedPlanes.Load(topLevel)
+	if !isAssigned {
+		t.Fatal("this test has no control plane; begin it with sharedPool.join(t), or join another pool")
+	}
+	return plane.(*controlPlane)
+}
