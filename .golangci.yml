@@ -3,15 +3,15 @@ version: "2"
 linters:
   enable: [bodyclose, depguard, errorlint, misspell, nolintlint, unconvert, wastedassign]
   settings:
-    # The architecture: what each folder may import. controllers/doc.go describes the folders.
+    # The layers of ARCHITECTURE.md. A file has to satisfy every rule that matches it.
     depguard:
       rules:
-        rules: # pure, so its libraries are listed too
-          files: ["**/controllers/rules/**", "!$test", "!**/stagetest/*"]
+        pure: # these packages only compute, so their libraries are listed too
+          files: ["**/internal/**", "!**/internal/client/**", "!**/internal/server/**", "!**/internal/telemetry/**", "!$test", "!**/stagetest/*"]
           list-mode: strict
           allow:
             - &api github.com/countersign/countersign/api
-            - &rules github.com/countersign/countersign/controllers/rules
+            - &internal github.com/countersign/countersign/internal
             - $gostd
             - github.com/aymanbagabas/go-udiff/lcs
             - github.com/distribution/reference
@@ -33,40 +33,82 @@ linters:
             - k8s.io/utils/ptr
             - net/url
           deny:
-            - {pkg: crypto/rand, desc: "rules use no randomness"}
-            - {pkg: math/rand, desc: "rules use no randomness"}
-            - {pkg: log, desc: "rules write no log"}
-            - {pkg: net, desc: "rules read nothing"}
-            - {pkg: os, desc: "rules read nothing"}
-        process:
+            - {pkg: crypto/rand, desc: "pure packages use no randomness"}
+            - {pkg: math/rand, desc: "pure packages use no randomness"}
+            - {pkg: log, desc: "pure packages write no log"}
+            - {pkg: net, desc: "pure packages read nothing"}
+            - {pkg: os, desc: "pure packages read nothing"}
+        server:
           files: ["**/internal/server/**", "!$test"]
           list-mode: lax
-          deny: &ours [{pkg: github.com/countersign/countersign, desc: "see the table in .golangci.yml"}]
+          deny: &ours [{pkg: github.com/countersign/countersign, desc: "a layer imports only the layers below it; see ARCHITECTURE.md"}]
+          allow: [&server github.com/countersign/countersign/internal/server]
+        text:
+          files: ["**/internal/text/**", "**/internal/deadlines/**", "!**/rollout/**", "!$test"]
+          list-mode: lax
+          deny: *ours
+          allow: [*api, &text github.com/countersign/countersign/internal/text]
+        apicheck:
+          files: ["**/internal/apicheck/**", "!$test"]
+          list-mode: lax
+          deny: *ours
+          allow: [*api, *text, &apicheck github.com/countersign/countersign/internal/apicheck]
+        revision:
+          files: ["**/internal/revision/**", "!$test"]
+          list-mode: lax
+          deny: *ours
+          allow: [*api, *text, &deadlines github.com/countersign/countersign/internal/deadlines, &revision github.com/countersign/countersign/internal/revision]
+        approval:
+          files: ["**/internal/approval/**", "!$test"]
+          list-mode: lax
+          deny: *ours
+          allow: [*api, *text, *deadlines, *apicheck, *revision, &approval github.com/countersign/countersign/internal/approval]
+        workload:
+          files: ["**/internal/workload/**", "!$test"]
+          list-mode: lax
+          deny: *ours
+          allow: [*api, *text, *deadlines, *apicheck, *revision, *approval, &workload github.com/countersign/countersign/internal/workload]
+        summary:
+          files: ["**/internal/summary/**", "!$test"]
+          list-mode: lax
+          deny: *ours
+          allow: [*api, *text, *deadlines, *apicheck, *revision, *approval, *workload, &summary github.com/countersign/countersign/internal/summary]
+        rollout:
+          files: ["**/internal/rollout/**", "!$test"]
+          list-mode: lax
+          deny: *ours
+          allow: [*api, *text, *deadlines, *apicheck, *revision, *approval, *workload, *summary, &rollout github.com/countersign/countersign/internal/rollout]
         telemetry:
           files: ["**/internal/telemetry/**", "!$test"]
           list-mode: lax
           deny: *ours
-          allow: [*api, *rules]
+          allow: [*api, *text, *deadlines, *apicheck, *revision, *approval, *workload, *summary, *rollout, &telemetry github.com/countersign/countersign/internal/telemetry]
+        client:
+          files: ["**/internal/client/**", "!$test"]
+          list-mode: lax
+          deny: *ours
+          allow: [*api, *text, *deadlines, *apicheck, *revision, *approval, *workload, *summary, *rollout, *server, &client github.com/countersign/countersign/internal/client]
+        controllers:
+          files: ["**/controllers/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/countersign/countersign/cmd, desc: "controllers do not depend on clients"}
+            - {pkg: github.com/countersign/countersign/internal/client, desc: "controllers do not depend on clients"}
+        independent-controllers:
+          files: ["**/controllers/**", "!**/controllers/manager/**", "!**/controllers/release/**", "!$test"]
+          list-mode: lax
+          deny: &controllers [{pkg: github.com/countersign/countersign/controllers, desc: "only package manager connects the controllers"}]
+          allow: [github.com/countersign/countersign/controllers/signingkey]
         release:
           files: ["**/controllers/release/**", "!$test"]
           list-mode: lax
-          deny: *ours
-          allow: [*api, *rules, &process github.com/countersign/countersign/internal/server, github.com/countersign/countersign/controllers/release]
-        audit:
-          files: ["**/controllers/audit/**", "!$test"]
-          list-mode: lax
-          deny: *ours
-          allow: [*api, *rules, *process]
-        admission:
-          files: ["**/controllers/admission/**", "!$test"]
-          list-mode: lax
-          deny: *ours
-          allow: [*api, *rules, *process, &config github.com/countersign/countersign/config, github.com/countersign/countersign/controllers/admission]
+          deny: *controllers
+          allow: [github.com/countersign/countersign/controllers/release/]
         cmd:
-          files: ["**/internal/client/**", "**/cmd/countersign-web/**", "**/cmd/kubectl-countersign/**", "!$test"]
+          files: ["**/cmd/countersign-web/**", "**/cmd/kubectl-countersign/**", "!$test"]
           list-mode: lax
           deny: *ours
-          allow: [*api, *rules, *process, *config, github.com/countersign/countersign/cmd]
+          allow: [*api, *internal, &cmd github.com/countersign/countersign/cmd]
     staticcheck:
       dot-import-whitelist: [github.com/countersign/countersign/internal/rollout/internal/stagetest]
       # ST1005 wants errors in lower case. Here, people read them as sentences. QF1001 rewrites

@@ -1,15 +1,16 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package controllers has no code, only this map of the operator and the webhook. An arrow means "imports", and
-// .golangci.yml allows no others.
+// Package controllers has no code. Its subpackages register with the controller-runtime manager:
 //
-//	release    the reconciler: read, decide, commit, act             -> rules, process
-//	admission  the webhook, its keys and the self-test               -> rules, process, config
-//	audit      stores the AuditRecords, and uploads them to a bucket -> rules, process
-//	telemetry  events, metrics, traces and notifications             -> rules
-//	rules      all decisions, as functions without a client or clock
-//	process    ports, certificates and limits; it knows no Release
+//	manager         flags and wiring; it is the only package that imports all others
+//	release         reconciles Releases: read, decide, commit, act
+//	releaseindex    tells the admission policies which namespaces and objects to protect
+//	approvalpolicy  reports whether each ApprovalPolicy is valid
+//	audit           stores AuditRecords, and uploads them to a bucket
+//	selftest        verifies that the admission policies and the webhook are enforced
+//	signingkey      creates and rotates the keys that sign approvals
+//	webhook         signs authors and approvals at admission
 //
-// Start with internal/rollout, which decides each step of a release.
+// The controllers read and write. Their decisions are pure functions in internal/; start with internal/rollout.
 package controllers
