@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# This builds the same programs as `make build ONLY=image`, byte for byte if the Go release is the same.
+# This builds the same programs as `make dist ONLY=image`, byte for byte if the Go release is the same.
 #
 #   docker buildx build --platform linux/amd64,linux/arm64 --tag REPOSITORY/countersign:TAG .
 FROM --platform=$BUILDPLATFORM golang:1.26 AS build

@@ -1,14 +1,16 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-SEEDS      ?= 2000
-PROMOTIONS ?= 100
-ROLLBACKS  ?= 20
-N          ?= 300
-NAMESPACES ?= 0
-# Only the command line sets these. A variable of the environment must not make `make test` test less.
+IMG            ?= countersign.local/operator:v1
+CONTAINER_TOOL ?= docker
+SEEDS          ?= 2000
+N              ?= 300
+NAMESPACES     ?= 0
+# Only the command line sets these, so that a variable in the environment cannot reduce what is tested.
+SUITE :=
+RUN   :=
 ONLY  :=
-STORY :=
+FLAGS :=
 
 export PATH := $(shell hack/go-path.sh)
 
@@ -17,74 +19,85 @@ export PATH := $(shell hack/go-path.sh)
 export CGO_ENABLED := 0
 export GOFLAGS     := $(filter-out -trimpath -buildvcs=false,$(shell PATH="$(PATH)" go env GOFLAGS)) -trimpath -buildvcs=false
 
-# These take Kubernetes from conda-forge if micromamba or conda is on the PATH. All others compile
-# the newest release, and COUNTERSIGN_KUBERNETES=newest makes these do the same.
-demo demo-helm demo-app demo-audit demo-reviews demo-change cluster test: export COUNTERSIGN_KUBERNETES ?= packaged
+test_flags = $(if $(value RUN),-run '$(value RUN)') $(FLAGS)
 
 .DEFAULT_GOAL := help
-.PHONY: demo demo-helm demo-app demo-audit demo-reviews demo-change cluster try build check test test-all verify generate sim mutants upgrades charts test-gitops test-neighbors site docs-test picture screenshots soak outage flood bench publish help
+.PHONY: demo cluster try manifests generate lint verify test test-integration test-e2e sim bench
+.PHONY: build run docker-build dist site publish install deploy undeploy help
 
-##@ Try it
+##@ Getting started
 
-demo: ## Play three releases and a rollback. Without root on Linux, the node is simulated. FLAGS=--keep leaves it running. STORY=install, loadbalancer or restore plays another story (root on Linux).
-	hack/run test/e2e demo$(STORY:%=-%) $(FLAGS)
+demo: ## Show three releases and a rollback on a local cluster. FLAGS=--keep leaves it running.
+	@hack/demo.sh $(FLAGS)
 
-demo-helm: ## Add a Release to the output of helm create. Upgrade, roll back and uninstall with Helm 3 and 4, under load (root on Linux).
-	hack/run test/e2e demo-helm $(FLAGS)
-
-demo-app: ## Release a chart with a worker, a CronJob and a migration. Nothing of a version starts before its approval (root on Linux).
-	hack/run test/e2e demo-app $(FLAGS)
-
-demo-audit: ## Release from Git with attestations, delete the cluster, and audit its records offline (root on Linux).
-	hack/run test/e2e demo-audit $(FLAGS)
-
-demo-reviews: ## Promote reviewed pull requests without votes, with Gitea, cosign and Flux. Unreviewed changes wait (root on Linux).
-	hack/run test/gitops -reviews
-
-demo-change: ## Ship only what has a ticket and has passed staging, and roll back on an alert. With Gitea, Alertmanager and InfluxDB (root on Linux).
-	hack/run test/e2e demo-change $(FLAGS)
-
-cluster: ## Start a cluster with Countersign, and build the plugin into bin/. Without root on Linux, its node is simulated. "hack/run cluster down" deletes it.
-	$(build.plugin)
+cluster: build ## Start a local cluster with Countersign. "hack/run cluster down" deletes it.
 	hack/run cluster up
-	hack/run test/e2e install
+	hack/run demo install
 
-try: ## Install Countersign, two people and a sample into your kind, k3d or minikube cluster.
+try: ## Install Countersign, two users and a sample into your kind, k3d or minikube cluster.
 	@hack/try.sh
 
-build.plugin   = go build -o bin/kubectl-countersign ./cmd/kubectl-countersign && ln -sf kubectl-countersign bin/kubectl_complete-countersign
-build.operator = go build -o bin/countersign .
-build.chart    = go -C hack/gen/chart run . -package "$(CURDIR)/dist"
-build.image    = hack/run release/image
-build.archives = hack/run release/krew -version "$(VERSION)" -address "$(ADDRESS)"
+##@ Development
 
-build: ## Build the plugin into bin/. ONLY=operator, chart, image or archives (VERSION, ADDRESS) builds that instead, into bin/ or dist/.
-	$(or $(build.$(or $(ONLY),plugin)),$(error cannot build $(ONLY); see: make help))
+manifests: ## Generate the CRDs, the Helm chart and the Argo CD configuration.
+	go -C hack tool controller-gen crd paths=../api/... output:crd:dir=../config/crd/bases
+	go -C hack/gen/chart run .
+	hack/run gen/argocd
 
-##@ Change it
-
-check: ## Before each commit: lint what changed, check generated files, and run the product's unit tests and 20 simulations.
-	@hack/verify.sh --changed
-	go test -short -vet=off ./...
-	go -C hack test -short -vet=off -run '^TestSeeds$$' ./sim
-
-test: ## Run the main tests; FORCE=1 skips no step. For one whole layer, on the newest Kubernetes: ONLY=unit, apiserver, e2e, web, platforms, hosts, signer, fips, vulnerabilities, attacks, properties (CHECKS), fuzz (FUZZTIME) or benchmarks.
-	@hack/test.sh $(or $(ONLY),main)
-
-test-all: ## Run all tests and the linters, on the newest Kubernetes. ONLY=cluster, policies, operator, clients or computing runs one part.
-	@hack/test.sh all $(ONLY)
-
-verify: ## Lint code and prose, and fail if generated files or go.mod are outdated.
-	@hack/verify.sh
-
-generate: ## Write deep copies, CustomResourceDefinitions, the chart, the scripts of Argo CD, and the generated pages.
-	go -C hack tool controller-gen crd object:headerFile=boilerplate.go.txt paths=../api/... output:crd:dir=../config/crd/bases
+generate: ## Generate the DeepCopy methods and the reference pages.
+	go -C hack tool controller-gen object:headerFile=boilerplate.go.txt paths=../api/...
 	hack/run gen/attacks
 	hack/run gen/reference/reasons docs/troubleshooting.md
 	hack/gen/reference/api/generate.sh docs/api.md
 	hack/run gen/reference docs/observability.md
-	go -C hack/gen/chart run .
-	hack/run test/gitops -write
+
+lint: ## Lint the Go code.
+	@hack/verify.sh --part lint
+
+verify: ## Lint code, prose and workflows, and check that generated files are up to date.
+	@hack/verify.sh
+
+##@ Tests (RUN=REGEX selects tests, and FLAGS go to go test)
+
+test: ## Run the unit tests and a short simulation. SUITE=tools, simulation, race or fips runs that instead.
+	@hack/test.sh $(or $(SUITE),unit) $(test_flags)
+
+test-integration: ## Test the admission policies and the operator on a real API server.
+	@hack/test.sh integration $(test_flags)
+
+test-e2e: ## Run the smoke tests, or SUITE=faults, gitops, charts, upgrades, neighbors, pipelines, web or docs.
+	@hack/test.sh e2e $(or $(SUITE),smoke) $(test_flags)
+
+sim: ## Run the simulation with SEEDS seeds (default 2000).
+	go -C test test ./simulation -run TestSeeds -vet=off -count=1 -timeout=6h -v -seeds=$(SEEDS) $(FLAGS)
+
+bench.client = hack/run benchmarks client $(FLAGS)
+bench.speed  = hack/run benchmarks speed --n $(N) --namespaces $(NAMESPACES) $(FLAGS)
+bench.flood  = hack/run benchmarks flood $(FLAGS)
+bench.       = $(if $(FLAGS),$(error FLAGS needs ONLY=client, speed or flood),$(bench.client) && $(bench.speed) && $(bench.speed) --equal-work)
+
+bench: ## Compare with Argo Rollouts. ONLY=client, speed or flood runs one benchmark, which takes FLAGS=--help.
+	$(or $(bench.$(ONLY)),$(error there is no benchmark $(ONLY); see: make help))
+
+##@ Build
+
+build: ## Build the operator and the kubectl plugin into bin/.
+	go build -o bin/ . ./cmd/kubectl-countersign
+	@ln -sf kubectl-countersign bin/kubectl_complete-countersign
+
+run: build ## Run the operator on this machine, in place of the one that make deploy installed.
+	@hack/deploy.sh run $(FLAGS)
+
+docker-build: ## Build the image IMG with Docker, or with CONTAINER_TOOL.
+	$(CONTAINER_TOOL) build --tag $(IMG) .
+
+dist.chart    = go -C hack/gen/chart run . -package "$(CURDIR)/dist"
+dist.image    = hack/run release/image --ref $(IMG)
+dist.archives = hack/run release/krew -version "$(VERSION)" -address "$(ADDRESS)"
+dist.         = $(dist.image) && $(dist.chart)
+
+dist: ## Build the image and the chart into dist/, without Docker. ONLY=image, chart or archives (VERSION, ADDRESS).
+	$(or $(dist.$(ONLY)),$(error cannot build $(ONLY); see: make help))
 
 site: ## Build the docs into dist/site with MkDocs Material, and fail if a link is broken.
 	@hack/run cluster install mkdocs
@@ -93,53 +106,16 @@ site: ## Build the docs into dist/site with MkDocs Material, and fail if a link 
 publish: ## Publish image, chart, plugin and signatures: VERSION=v0.3.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
 	@hack/release/publish.sh
 
-##@ Long runs
+##@ Deployment (to the current kubectl context)
 
-sim: ## Run the simulation with SEEDS seeds (default 2000).
-	go -C hack test ./sim -run TestSeeds -count=1 -timeout=60m -v -args -seeds=$(SEEDS)
+install: ## Install the CRDs.
+	@hack/deploy.sh install
 
-mutants: ## Break each guard and each expression of the policies in turn, and check that a test fails. FLAGS=--help lists options.
-	hack/run mutants $(FLAGS)
+deploy: install ## Deploy the operator, the webhook and the admission policies, with the image IMG.
+	@hack/deploy.sh deploy $(IMG)
 
-upgrades: ## Play SEEDS (default 100) random stories of Helm upgrades, and compare each result with plain Kubernetes.
-	COUNTERSIGN_KUBERNETES=newest hack/run test/upgrades --seeds $(if $(filter file,$(origin SEEDS)),100,$(SEEDS)) $(FLAGS)
-
-charts: ## Play the Helm charts in the directory CHARTS (default: our own) beside a twin without Countersign (root on Linux).
-	COUNTERSIGN_KUBERNETES=newest hack/run test/charts $(if $(CHARTS),--dir $(CHARTS)) $(FLAGS)
-
-test-gitops: ## Run the controllers of Argo CD and Flux on a real cluster, under load (root on Linux). ONLY=flux/,veto plays the scenarios with these words.
-	hack/run test/gitops -only "$(ONLY)" $(FLAGS)
-
-test-neighbors: ## Run KEDA, cert-manager, Traefik, NetworkPolicies, an OpenID provider and Argo Rollouts on three nodes (root on Linux). ONLY=NAME,NAME plays some.
-	COUNTERSIGN_KUBERNETES=newest hack/run test/e2e neighbors --only "$(ONLY)" $(FLAGS)
-
-docs-test: ## Run the commands of README.md and docs/ on a real cluster (root on Linux).
-	hack/run test/docs $(FLAGS)
-
-picture: ## Play test/e2e/docs/picture.md on a real cluster, and draw the README's picture from it (root on Linux).
-	hack/run test/docs -only test/e2e/docs/picture.md -record
-
-screenshots: ## Take the pictures of the web pages in README.md and docs/ again. It needs Chromium and npm.
-	test/e2e/web/test.sh -run 'TestPeopleDecideAndAuditorsReadWhy|TestReportOfAYear'
-	cp dist/screenshots/report.png docs/images/report.png
-	cp dist/screenshots/readme.png docs/images/page.png
-	cp dist/screenshots/readme-phone.png docs/images/page-phone.png
-
-soak: ## Play PROMOTIONS (default 100) and ROLLBACKS (20) on a real cluster, and fail if a request is lost.
-	hack/run test/e2e soak --promotions $(PROMOTIONS) --rollbacks $(ROLLBACKS)
-
-outage: ## Cause outages under traffic, and print how long users saw errors (root on Linux). ONLY=NAME,NAME plays some, and ONLY=nodes the faults of nodes.
-	COUNTERSIGN_KUBERNETES=newest hack/run test/e2e outage --only "$(ONLY)" $(FLAGS)
-
-flood: ## Flood the cluster in each known way while a Release turns unhealthy (root on Linux).
-	hack/run bench flood $(FLAGS)
-
-bench.client = hack/run bench client $(FLAGS)
-bench.speed  = hack/run bench speed --n $(N) --namespaces $(NAMESPACES) $(FLAGS)
-bench.       = $(if $(FLAGS),$(error FLAGS needs ONLY=client or ONLY=speed),$(bench.client) && $(bench.speed) && $(bench.speed) --equal-work)
-
-bench: ## Compare with Argo Rollouts. ONLY=client measures what users feel (root on Linux), ONLY=speed N Releases at once. Both take FLAGS=--help.
-	$(or $(bench.$(ONLY)),$(error there is no benchmark $(ONLY); see: make help))
+undeploy: ## Remove what make deploy created, except the CRDs. Applications keep serving.
+	@hack/deploy.sh undeploy
 
 help:
-	@awk 'BEGIN {FS = ":.*##"} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*##/ {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk 'BEGIN {FS = ":.*##"} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*##/ {printf "  %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)

@@ -14,7 +14,7 @@ case $time in
 *) echo "the time $time is not valid; use minutes or seconds, for example 10m or 90s" >&2 && exit 2 ;;
 esac
 
-targets=$(grep -rno --include='*_test.go' '^func Fuzz[A-Za-z]*' cmd controllers | sed 's|/[^/:]*:[0-9]*:func | |')
+targets=$(grep -rno --include='*_test.go' '^func Fuzz[A-Za-z]*' cmd controllers internal | sed 's|/[^/:]*:[0-9]*:func | |')
 share=$((seconds / $(wc -l <<<"$targets")))
 ((share > 0)) || share=1
 while read -r package target; do

@@ -3,25 +3,26 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Checks formatting, the style of Go, the English of docs, messages and comments, and that all generated
-# files are up to date. With --changed, the linter reads only the packages that differ from the upstream branch.
+# files are up to date. --part NAME runs only the function of that name.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+modules=(. hack test)
 aside=$(mktemp -d)
 trap 'rm -rf "$aside"' EXIT
 
 # same compares a generated file or directory with a new one.
-same() { diff -ru "$1" "$2" || { echo "$1 is outdated; run: make generate"; exit 1; }; }
+same() { diff -ru "$1" "$2" || { echo "$1 is outdated; run: make generate manifests"; exit 1; }; }
 
 vale() { CGO_ENABLED=1 go -C hack/tools/prose tool vale --config=.vale.ini --output=line "$@"; } # its parsers are written in C
 
 prose_of_docs() {
-  vale ../../../{README,SECURITY,ARCHITECTURE,CONTRIBUTING,CHANGELOG}.md ../../../docs ||
+  vale ../../../{README,SECURITY,ARCHITECTURE,CONTRIBUTING,CHANGELOG}.md ../../../{docs,test/README.md} ||
     { echo 'these sentences are hard to read; see CONTRIBUTING.md, "Write plain English"'; exit 1; }
 }
 
 prose_of_go() {
-  git ls-files '*.go' | grep -vE '^hack/|_test.go$|zz_generated' | sed 's|^|../../../|' | xargs go -C hack/tools/prose run . >"$aside/go.md"
+  git ls-files '*.go' | grep -vE '^(hack|test)/|_test.go$|zz_generated' | sed 's|^|../../../|' | xargs go -C hack/tools/prose run . >"$aside/go.md"
   vale "$aside/go.md" | while IFS=: read -r _ line _ _ message; do
     echo "$(sed -n "$((line - 2))p" "$aside/go.md") $message" # the Go file and its line
   done
@@ -30,13 +31,15 @@ prose_of_go() {
 workflows() { # without shellcheck and pyflakes, so that the result is the same on each machine
   go -C hack/tools/workflows tool actionlint -shellcheck= -pyflakes= "$PWD"/config/samples/pipelines/github/*.yaml "$PWD"/.github/workflows/*.yaml \
     "$PWD"/config/samples/directory/people.yaml
-  for name in $(hack/test.sh parts); do
-    grep -qx " *- make test-all ONLY=$name" .github/workflows/test.yaml ||
-      { echo "GitHub would not run part $name of make test-all; add it to .github/workflows/test.yaml"; exit 1; }
+  grep -qF "stage: [$(.ci/run --list | sed 's/ /, /g')]" .github/workflows/test.yaml ||
+    { echo "the stages in .github/workflows/test.yaml differ from those of .ci/run"; exit 1; }
+  for suite in $(cd test/e2e && echo */ | tr -d /); do
+    [ "$suite" = smoke ] || grep -q "SUITE=$suite" .github/workflows/scheduled.yaml ||
+      { echo "no workflow runs the suite $suite; add it to .github/workflows/scheduled.yaml"; exit 1; }
   done
 }
 
-macos() { hack/run test/macos . hack; }
+macos() { hack/run tools/macos "${modules[@]}"; }
 
 api() {
   go -C hack tool controller-gen crd object:headerFile=boilerplate.go.txt paths=../api/... \
@@ -55,12 +58,18 @@ chart() {
   done
 }
 
-# changed_packages lists the packages of a module that differ from the upstream branch.
-changed_packages() (
-  cd "$1"
-  { git diff --relative --name-only "$(git merge-base HEAD '@{upstream}' 2>/dev/null || echo HEAD)" -- '*.go'; git ls-files --others --exclude-standard '*.go'; } |
-    sed -E 's|^|./|; s|/[^/]*$||' | sort -u | grep -xFf <(go list -e -find -f '.{{slice .ImportPath (len .Module.Path)}}' ./...) || true
-)
+lint() {
+  unformatted=$(git ls-files '*.go' | xargs gofmt -l)
+  if [ -n "$unformatted" ]; then
+    printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted"
+    exit 1
+  fi
+  git ls-files --cached --others --exclude-standard '*.go' | xargs hack/run tools/style
+  for module in "${modules[@]}"; do # go vet is one of the linters
+    echo "linting the module in $module"
+    go -C "$module" tool -modfile="$PWD/hack/tools/lint/go.mod" golangci-lint run --config="$PWD/.golangci.yml" --allow-serial-runners ./...
+  done
+}
 
 if [ "${1:-}" = --part ]; then
   "$2"
@@ -70,29 +79,20 @@ fi
 # part runs one of the functions above if its files have changed.
 part() { hack/unless-passed.sh "$1" hack/verify.sh "${@:2}" -- hack/verify.sh --part "$1"; }
 
-unformatted=$(git ls-files '*.go' | xargs gofmt -l)
-if [ -n "$unformatted" ]; then
-  printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted"
-  exit 1
-fi
-git ls-files --cached --others --exclude-standard '*.go' | xargs hack/run tools/style
-for module in . hack; do
+hack/run cluster install gcc # for Vale
+lint
+for module in "${modules[@]}"; do
   go -C "$module" mod tidy -diff || { echo "$module/go.mod is not tidy; run: go -C $module mod tidy"; exit 1; }
-  packages=./...
-  if [ "${1:-}" = --changed ]; then packages=$(changed_packages "$module"); fi
-  if [ -n "$packages" ]; then # go vet is one of the linters
-    go -C "$module" tool -modfile="$PWD/hack/tools/lint/go.mod" golangci-lint run --config="$PWD/.golangci.yml" --allow-serial-runners $packages
-  fi
 done
 # With other versions, the tests would not run the libraries that the product ships.
 awk '{ sub(/^require/, "") } $2 !~ /^v[0-9]/ { next }
-  $1 in first && first[$1] != $2 { print $1 " is " first[$1] " in go.mod, but " $2 " in hack/go.mod"; differ = 1 }
-  { first[$1] = $2 } END { exit differ }' go.mod hack/go.mod
+  $1 in first && first[$1] != $2 { print $1 " is " first[$1] " in another module, but " $2 " in " FILENAME; differ = 1 }
+  { first[$1] = $2 } END { exit differ }' go.mod hack/go.mod test/go.mod
 hack/unless-passed.sh celcost test/celcost -- go -C test/celcost vet ./...
 
 part prose_of_docs hack/tools/prose '*.md' docs
 part prose_of_go hack/tools/prose '*.go'
-part workflows hack/tools/workflows config/samples/pipelines/github config/samples/directory .github hack/test.sh
+part workflows hack/tools/workflows config/samples/pipelines/github config/samples/directory .github .ci 'test/e2e/*/doc.go'
 part macos hack/tools/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
 part api api config/crd docs/api.md hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/values.md

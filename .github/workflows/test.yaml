@@ -16,34 +16,21 @@ concurrency:
   group: test-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
-  # Together, these jobs run the same steps as .ci/run.
   test:
-    name: ${{ matrix.command }}
+    name: ${{ matrix.stage }}
     strategy:
       fail-fast: false
       matrix:
-        command:
-        - make test
-        - make test-all ONLY=cluster
-        - make test-all ONLY=policies
-        - make test-all ONLY=operator
-        - make test-all ONLY=clients
-        - make test-all ONLY=computing
+        stage: [unit, verify, tools, simulation, integration, login, smoke, demo]
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
     - uses: actions/checkout@v5
       with: {persist-credentials: false}
-    - uses: actions/setup-go@v6
+    - uses: ./.github/actions/run
       with:
-        go-version-file: go.mod
-        cache: false # the tests run as root, who has other caches
-    - run: sudo env "PATH=$PATH" ${{ matrix.command }} # the real cluster needs root
-    - if: failure()
-      uses: actions/upload-artifact@v4
-      with:
-        name: test-logs-${{ strategy.job-index }}
-        path: bin/test-logs
+        name: ${{ matrix.stage }}
+        command: .ci/run ${{ matrix.stage }}
 
   govulncheck:
     runs-on: ubuntu-latest
@@ -54,4 +41,4 @@ jobs:
     - uses: actions/setup-go@v6
       with:
         go-version-file: go.mod
-    - run: make test ONLY=vulnerabilities
+    - run: go tool -modfile=hack/tools/workflows/go.mod govulncheck ./...

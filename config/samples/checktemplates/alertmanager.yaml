@@ -5,7 +5,7 @@
 # or the operator would roll back its fix. Alerts need the labels namespace and service, with the name of the Release.
 # "No alert fires" is also true for a misspelled service. So each service needs an alert Watchdog that always fires, with
 # a rule such as: count by (namespace, service) (up). Without that alert, the check is inconclusive.
-# make demo-change runs this sample against Alertmanager.
+# make test-e2e SUITE=pipelines runs this sample against Alertmanager.
 apiVersion: countersign.dev/v1alpha1
 kind: CheckTemplate
 metadata: {name: no-alert}

@@ -4,7 +4,7 @@
 # A precondition that requires an open issue with the digest of the candidate in its title, and with the label approved.
 # The author of an issue can change its title later. So use a private repository in which only change managers open issues.
 # The Secret needs the entry Authorization, with the value "token TOKEN". The token needs the scope read:issue.
-# make demo-change runs this sample against Gitea.
+# make test-e2e SUITE=pipelines runs this sample against Gitea.
 apiVersion: countersign.dev/v1alpha1
 kind: CheckTemplate
 metadata: {name: change-ticket}

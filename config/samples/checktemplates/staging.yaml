@@ -5,7 +5,7 @@
 # namespace and name. For staging in the same cluster, use https://kubernetes.default.svc and namespaces/staging-${namespace}.
 # The Secret needs the entry Authorization, with the value "Bearer TOKEN". The account of that token needs to get Releases there.
 # The ConfigMap has the CA of that API server, in the entry ca.crt.
-# make demo-change runs this sample against a second cluster.
+# make test-e2e SUITE=pipelines runs this sample against a second cluster.
 apiVersion: countersign.dev/v1alpha1
 kind: CheckTemplate
 metadata: {name: staging}

@@ -63,7 +63,7 @@ func main() {
 // belongsToProduct takes a path that is relative to the root of the repository.
 func belongsToProduct(path string) bool {
 	folders := strings.Split(filepath.ToSlash(filepath.Dir(path)), "/")
-	if folders[0] == "hack" || strings.HasSuffix(path, "_test.go") {
+	if folders[0] == "hack" || folders[0] == "test" || strings.HasSuffix(path, "_test.go") {
 		return false
 	}
 	return !slices.ContainsFunc(folders, func(folder string) bool { return slices.Contains(testFolders, folder) })
