@@ -76,7 +76,7 @@ func (a *App) StartLoad(t T, options LoadOptions) *Load {
 	}
 	started := &Load{stop: sync.OnceValues(start(t, options, flags))}
 	t.Cleanup(func() { _, _ = started.stop() }) // Stop reports the error to tests that need the result
-	if options.Trace != "" { // a Pod reports its start through its readiness probe
+	if options.Trace != "" {                    // a Pod reports its start through its readiness probe
 		awaitFirstRequest(t, options.Trace)
 	}
 	return started

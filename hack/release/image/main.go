@@ -15,8 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/countersign/countersign/hack/cluster/image"
 	"github.com/countersign/countersign/hack/cluster/build"
+	"github.com/countersign/countersign/hack/cluster/image"
 	"github.com/spf13/cobra"
 )
 
