@@ -6,6 +6,7 @@ package faults
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"syscall"
 	"testing"
 	"time"
@@ -144,7 +145,7 @@ func testEtcdRestored(t *testing.T, a *app) {
 	framework.Must(t, a.Local.BackUp(framework.Context(), backup))
 	a.advanceResourceVersion(t, 1000) // so that the restored cluster does not catch up during the scenario
 	a.PromoteAndReconnect(t)
-	restoreEtcd(t, a.Local, backup)
+	restoreEtcd(t, a.Cluster, backup)
 	a.Reconnect(t, "v1")
 	a.PromoteAndReconnect(t)
 	a.Break(t, "v2")
@@ -162,12 +163,26 @@ func (a *app) advanceResourceVersion(t *testing.T, writes int) {
 	}
 }
 
-func restoreEtcd(t *testing.T, c *local.Cluster, backup string) {
+func restoreEtcd(t *testing.T, c *framework.Cluster, backup string) {
 	t.Helper()
 	components := []string{"etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager", "kubelet", "kube-proxy"}
-	defer control(t, c, local.Restart, components...)
-	control(t, c, local.Kill, components...)
-	framework.Must(t, c.Restore(backup))
+	defer control(t, c.Local, local.Restart, components...)
+	control(t, c.Local, local.Kill, components...)
+	framework.Must(t, c.Local.Restore(backup))
+	deleteEmptyEndpointChains(t, c)
+}
+
+var emptyEndpointChain = regexp.MustCompile(`chain (endpoint-\S+) \{\s*\}`)
+
+// deleteEmptyEndpointChains works around a bug of kube-proxy 1.34, which empties the chain of a removed endpoint, and deletes it
+// at a later sync. If it restarts in between and the endpoint has returned, it keeps the empty chain, and the Service refuses
+// connections. See epChainSkipUpdate in https://github.com/kubernetes/kubernetes/blob/v1.34.3/pkg/proxy/nftables/proxier.go
+func deleteEmptyEndpointChains(t *testing.T, c *framework.Cluster) {
+	t.Helper()
+	table := c.Exec(t, framework.Command{Path: "nft", Args: []string{"list", "table", "ip", "kube-proxy"}, Quiet: true})
+	for _, match := range emptyEndpointChain.FindAllStringSubmatch(table, -1) {
+		c.Exec(t, framework.Command{Path: "nft", Args: []string{"delete", "chain", "ip", "kube-proxy", match[1]}})
+	}
 }
 
 func testColdStart(t *testing.T, a *app) {

@@ -22,9 +22,6 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
-// previousVersion is the commit of version 0.2.0.
-const previousVersion = "c768c97b812e5c2ec8ea8db1cda80e83cd52fa35"
-
 func installChart(t framework.T, c *framework.Cluster, options framework.HelmOptions) {
 	t.Helper()
 	options.Args = append(options.Args, "--wait", "--timeout=3m")
@@ -39,7 +36,7 @@ func installCurrentVersion(t framework.T, c *framework.Cluster) {
 func installPreviousVersion(t framework.T, c *framework.Cluster) {
 	t.Helper()
 	c.LoadOperatorImage(t, framework.HelmOptions{}) // otherwise the upgrade would compile it under traffic
-	installChart(t, c, framework.HelmOptions{Source: framework.Checkout(t, previousVersion), ImageTag: "previous"})
+	installChart(t, c, framework.HelmOptions{Source: framework.Checkout(t, framework.PreviousVersion), ImageTag: "previous"})
 }
 
 // testUpgrade has a second application, with all kinds of workloads, whose candidate has one of two approvals.
