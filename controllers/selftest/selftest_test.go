@@ -30,6 +30,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -49,16 +50,22 @@ type fixture struct {
 	signer   *receipt.Signer
 	keys     error
 	requests atomic.Int32
-	changes  int
+	changes  atomic.Int32
 	// sign is the API server's error when the webhook should sign.
-	sign error
+	sign atomicError
 	// unwanted is the API server's error when the operator creates an object.
 	unwanted error
 	// answer is the API server's error for every request. If slow is true, it does not answer in
 	// time.
-	answer error
+	answer atomicError
 	slow   atomic.Bool
 }
+
+// atomicError is an error that a test can change while the self-test runs.
+type atomicError struct{ err atomic.Pointer[error] }
+
+func (a *atomicError) Store(err error) { a.err.Store(&err) }
+func (a *atomicError) Load() error     { return ptr.Deref(a.err.Load(), nil) }
 
 // answers returns the error that ends every request, or nil.
 func (w *fixture) answers(ctx context.Context) error {
@@ -66,7 +73,7 @@ func (w *fixture) answers(ctx context.Context) error {
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	return w.answer
+	return w.answer.Load()
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -93,7 +100,7 @@ func newFixture(t *testing.T) *fixture {
 		Operator: interceptor.NewClient(w.cluster, interceptor.Funcs{Create: w.webhook}),
 		Probe:    interceptor.NewClient(w.cluster, interceptor.Funcs{Create: w.admit}), Cache: w.cluster, Manifests: m,
 		Verifier: receipt.NewVerifier(w.signer.Public()), Keys: func(context.Context) error { w.requests.Add(1); return w.keys },
-		Cluster: "c", SystemNamespace: "countersign-system", OperatorUser: operatorUser, Changed: func() { w.changes++ },
+		Cluster: "c", SystemNamespace: "countersign-system", OperatorUser: operatorUser, Changed: func() { w.changes.Add(1) },
 	}
 	w.init()
 	return w
@@ -106,7 +113,7 @@ func (w *fixture) webhook(ctx context.Context, c client.WithWatch, o client.Obje
 	}
 	if rel, is := o.(*v1alpha1.Release); is {
 		w.requests.Add(1)
-		if err := cmp.Or(w.answers(ctx), w.sign); err != nil {
+		if err := cmp.Or(w.answers(ctx), w.sign.Load()); err != nil {
 			return err
 		}
 		revision, err := digest.SpecHash(rel.Spec)
@@ -213,8 +220,8 @@ func TestMissingGuardsBreakTheGate(t *testing.T) {
 			row.change(w)
 			w.testGuards(t.Context())
 			w.wants(t, false, row.says)
-			if w.changes != 2 {
-				t.Errorf("reported %d times, want once for each change", w.changes)
+			if w.changes.Load() != 2 {
+				t.Errorf("reported %d times, want once for each change", w.changes.Load())
 			}
 		})
 	}
@@ -230,7 +237,7 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 	} {
 		t.Run(name+" refuses all requests", func(t *testing.T) {
 			w := newFixture(t)
-			w.answer = refusal
+			w.answer.Store(refusal)
 			w.testGuards(t.Context())
 			if gate := w.Try(t.Context()); !gate.Intact {
 				t.Errorf("a promotion waits: %+v", gate)
@@ -243,7 +250,7 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 			w := newFixture(t)
 			w.gone[guardVotes] = true
 			w.testGuards(t.Context())
-			w.answer = refusal
+			w.answer.Store(refusal)
 			w.testGuards(t.Context())
 			w.wants(t, false, guardVotes+" allowed a forbidden request")
 		})
@@ -259,7 +266,7 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 	}
 	t.Run("missing roles are a fault", func(t *testing.T) {
 		w := newFixture(t)
-		w.answer = forbidden(`User "probe" cannot create resource "pods"`)
+		w.answer.Store(forbidden(`User "probe" cannot create resource "pods"`))
 		w.testGuards(t.Context())
 		w.wants(t, false, "cannot create resource")
 	})
@@ -272,15 +279,17 @@ var webhookDown = apierrors.NewInternalError(errors.New(`failed calling webhook 
 // wait for an answer. After that, all Releases report it until a test succeeds.
 func TestSlowIsNotBroken(t *testing.T) {
 	for name, silence := range map[string]func(*fixture){
-		"no answer in time":   func(w *fixture) { w.slow.Store(true) },
-		"too many requests":   func(w *fixture) { w.answer = apierrors.NewTooManyRequests("later", 1) },
-		"an error of its own": func(w *fixture) { w.answer = apierrors.NewInternalError(errors.New("etcdserver: request timed out")) },
-		"unavailable":         func(w *fixture) { w.answer = apierrors.NewServiceUnavailable("shutting down") },
+		"no answer in time": func(w *fixture) { w.slow.Store(true) },
+		"too many requests": func(w *fixture) { w.answer.Store(apierrors.NewTooManyRequests("later", 1)) },
+		"an error of its own": func(w *fixture) {
+			w.answer.Store(apierrors.NewInternalError(errors.New("etcdserver: request timed out")))
+		},
+		"unavailable": func(w *fixture) { w.answer.Store(apierrors.NewServiceUnavailable("shutting down")) },
 		"connection refused": func(w *fixture) {
-			w.answer = &url.Error{Op: "Post", URL: "https://10.0.0.1", Err: syscall.ECONNREFUSED}
+			w.answer.Store(&url.Error{Op: "Post", URL: "https://10.0.0.1", Err: syscall.ECONNREFUSED})
 		},
 		"policies not read yet": func(w *fixture) {
-			w.answer = apierrors.NewForbidden(schema.GroupResource{}, "x", errors.New("not yet ready to handle request"))
+			w.answer.Store(apierrors.NewForbidden(schema.GroupResource{}, "x", errors.New("not yet ready to handle request")))
 		},
 	} {
 		t.Run("sec/80 "+name, func(t *testing.T) {
@@ -294,8 +303,8 @@ func TestSlowIsNotBroken(t *testing.T) {
 				if gate := w.Try(t.Context()); gate != noAnswer {
 					t.Errorf("a promotion gets %+v, want that it waits", gate)
 				}
-				if w.changes != 1 {
-					t.Errorf("reported %d times, want quiet", w.changes)
+				if w.changes.Load() != 1 {
+					t.Errorf("reported %d times, want quiet", w.changes.Load())
 				}
 				time.Sleep(3 * Period)
 				w.wants(t, false, "not verified since 2000-01-01T00:00:")
@@ -303,11 +312,11 @@ func TestSlowIsNotBroken(t *testing.T) {
 					t.Errorf("it counts as broken: %+v", gate)
 				}
 				w.slow.Store(false)
-				w.answer = nil
+				w.answer.Store(nil)
 				time.Sleep(time.Minute)
 				w.wants(t, true, "")
-				if gate := w.Try(t.Context()); !gate.Intact || w.changes != 3 {
-					t.Errorf("got %+v, reported %d times", gate, w.changes)
+				if gate := w.Try(t.Context()); !gate.Intact || w.changes.Load() != 3 {
+					t.Errorf("got %+v, reported %d times", gate, w.changes.Load())
 				}
 			})
 		})
@@ -336,7 +345,7 @@ func TestSlowAndBroken(t *testing.T) {
 func TestWebhookDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := start(t)
-		w.sign = webhookDown
+		w.sign.Store(webhookDown)
 		w.RequestTest()
 		time.Sleep(time.Second)
 		w.wants(t, true, "")
@@ -348,7 +357,7 @@ func TestWebhookDown(t *testing.T) {
 		if gate := w.State(); !gate.Untested {
 			t.Errorf("it counts as tampering: %+v", gate)
 		}
-		w.sign = nil
+		w.sign.Store(nil)
 		time.Sleep(2 * retryDelay)
 		w.wants(t, true, "")
 	})

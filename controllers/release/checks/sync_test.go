@@ -27,8 +27,8 @@ func TestSync(t *testing.T) {
 			}
 		},
 		"D06 the answer of a replaced Pod proves nothing": func(b *bench) {
-			b.prober.Sync(shop, []Run{run(before, "d1", "a")})
 			b.during = func() { b.prober.Sync(shop, []Run{run(before, "d1", "b")}) }
+			b.prober.Sync(shop, []Run{run(before, "d1", "a")})
 			b.after(0)
 			b.wants(running)
 			b.after(5 * time.Second)
@@ -37,17 +37,17 @@ func TestSync(t *testing.T) {
 		"nor does it when it has another address": func(b *bench) {
 			moved := run(before, "d1", "a")
 			moved.Targets[0].IP = "127.0.0.2"
-			b.prober.Sync(shop, []Run{run(before, "d1", "a")})
 			b.during = func() { b.prober.Sync(shop, []Run{moved}) }
+			b.prober.Sync(shop, []Run{run(before, "d1", "a")})
 			b.after(0)
 			b.wants(running)
 		},
 		"nor that it did not answer": func(b *bench) {
 			b.setSick("a", true)
-			b.prober.Sync(shop, with(run(since, "d1", "a"), func(c *v1alpha1.Check) { c.FailureThreshold = 1 }))
 			b.during = func() {
 				b.prober.Sync(shop, with(run(since, "d1", "b"), func(c *v1alpha1.Check) { c.FailureThreshold = 1 }))
 			}
+			b.prober.Sync(shop, with(run(since, "d1", "a"), func(c *v1alpha1.Check) { c.FailureThreshold = 1 }))
 			b.after(0)
 			b.wants(running)
 		},
