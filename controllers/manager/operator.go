@@ -57,7 +57,9 @@ func (p *process) loadKeys(ctx context.Context, recorder events.EventRecorder, c
 
 // newTester returns the self-test of the gate. It sends its requests as the user v1alpha1.ProbeUser, which
 // the operator can impersonate.
-func (p *process) newTester(ctx context.Context, ring *signingkey.Ring, recorder events.EventRecorder, changed func()) (*selftest.Tester, error) {
+func (p *process) newTester(
+	ctx context.Context, ring *signingkey.Ring, recorder events.EventRecorder, changed func(),
+) (*selftest.Tester, error) {
 	variables := p.people.Variables()
 	variables["logins"] = p.logins.String()
 	manifests, err := policy.Read(p.options.operatorUser(), variables)
