@@ -83,7 +83,7 @@ type Check struct {
 	// +optional
 	WorkloadRef *HookRef `json:"workloadRef,omitempty"`
 	// worker names the worker whose Pods the check tests. A worker changes only with the promotion, so only an
-	// afterSwitch check can have it. If unset, the check tests the Pods of the color.
+	// afterSwitch check can have it. If unset, the check tests the first Deployment of the Release.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Worker string `json:"worker,omitempty"`

@@ -38,9 +38,8 @@ const (
 	// RoleLabel distinguishes the active Service from the preview Service.
 	RoleLabel = "countersign.dev/role"
 
-	// RestartsAnnotation, on the Pod template of a Deployment, is the number of the
-	// last restart. A new number makes Kubernetes replace the Pods. It is not part of
-	// the revision.
+	// RestartsAnnotation, on the Pod template of a Deployment, is the time of the last restart, in microseconds since 1970.
+	// A new value makes Kubernetes replace the Pods. It is not part of the revision.
 	RestartsAnnotation = "countersign.dev/restarts"
 	// WrittenAnnotation, on the Pod template of a Deployment, is when the operator wrote
 	// the template, in microseconds since 1970. Kubernetes derives the names of
@@ -79,7 +78,8 @@ const (
 	// JobLabel, on the Pods of a check or step, is the name of the Job. The Job selects its Pods
 	// only by this label: anybody can set the labels by which Kubernetes would select them.
 	JobLabel = "countersign.dev/job"
-	// DigestAnnotation, on such a Job, is the digest of the tested revision.
+	// DigestAnnotation, on such a Job, is the digest of the tested revision. On an in-place Deployment or CronJob,
+	// it names the active revision, so that a restore from a backup finds it.
 	// TargetsAnnotation lists the Pods whose addresses the Job received.
 	DigestAnnotation  = "countersign.dev/digest"
 	TargetsAnnotation = "countersign.dev/targets"

@@ -4,15 +4,6 @@
 package v1alpha1
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
-	"reflect"
-	"strconv"
-	"strings"
-
-	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -57,20 +48,12 @@ type CronJob struct {
 	WorkloadRef *WorkloadRef `json:"workloadRef,omitempty"`
 }
 
-// PartKind says how a workload changes: Worker (in place), CronJob (for its next Job) or BlueGreen (by a switch of traffic).
-type PartKind string
-
-// Values of PartKind.
-const (
-	PartWorker  PartKind = "Worker"
-	PartCronJob PartKind = "CronJob"
-	BlueGreen   PartKind = "BlueGreen"
-)
-
 // PartStatus is the state of the Deployment or CronJob that runs a part.
 type PartStatus struct {
-	// kind is Worker or CronJob.
-	Kind PartKind `json:"kind"`
+	// kind is Deployment or CronJob.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:validation:Type=string
+	Kind ConfigKind `json:"kind"`
 	// name is the name of the part in the spec.
 	Name string `json:"name"`
 	// upToDate is true when the object has the content of the active revision, and a worker has no
@@ -106,69 +89,4 @@ type PartStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	FailedBefore bool `json:"failedBefore,omitempty"`
-}
-
-// Workload is what a revision runs in one place: in its color, in a worker or in a CronJob. A color has only Template,
-// a worker also has Strategy and MinReadySeconds, and a CronJob has only CronJob.
-// +kubebuilder:object:generate=true
-type Workload struct {
-	Kind PartKind `json:"kind"`
-	// Name is empty for the kind BlueGreen, of which a revision has one at most.
-	Name string `json:"name"`
-	// Source is the name of the object in its workloadRef. It is empty for spec.template.
-	Source          string                    `json:"source,omitempty"`
-	Template        corev1.PodTemplateSpec    `json:"template,omitzero"`
-	Strategy        appsv1.DeploymentStrategy `json:"strategy,omitzero"`
-	MinReadySeconds int32                     `json:"minReadySeconds,omitempty"`
-	CronJob         batchv1.CronJobSpec       `json:"cronJob,omitzero"`
-}
-
-// Pod returns the Pod template of the workload.
-func (c *Workload) Pod() *corev1.PodTemplateSpec {
-	if c.Kind == PartCronJob {
-		return &c.CronJob.JobTemplate.Spec.Template
-	}
-	return &c.Template
-}
-
-// HasColors reports whether the Release has a blue and a green Deployment. For that, it needs Services and a main workload.
-func (s *ReleaseSpec) HasColors() bool { return len(s.Services) > 0 && s.HasMainWorkload() }
-
-// HasMainWorkload reports whether the spec has a template or a workloadRef. A spec without any workload counts as having an empty template.
-func (s *ReleaseSpec) HasMainWorkload() bool {
-	hasParts := len(s.Workers)+len(s.CronJobs) > 0
-	if s.WorkloadRef != nil || s.TemplateError != "" || !hasParts {
-		return true
-	}
-	return !reflect.ValueOf(&s.Template).Elem().IsZero()
-}
-
-// MainWorker is the name of the worker that runs the template or workloadRef of a Release without Services.
-const MainWorker = "main"
-
-// maxPartName is Kubernetes' limit for the name of a CronJob.
-const maxPartName = 52
-
-// PartName returns the name of the Deployment or CronJob that runs a part, for example shop-mail-active. Charts
-// already use shop-mail.
-func PartName(release, part string) string {
-	return ShortName(release+"-"+part, release+"/"+part, "-active", maxPartName)
-}
-
-// RunName returns the name of the Job for a value of RunAnnotation.
-func RunName(release, part string, request int64) string {
-	return PartName(release, part) + "-" + strconv.FormatInt(request, 10)
-}
-
-// MaxName is Kubernetes' limit for the name of a Service, and for the value of a label.
-const MaxName = 63
-
-// ShortName returns a name with a suffix. If the result would be longer than limit, a hash of id replaces the end of the name.
-func ShortName(name, id, suffix string, limit int) string {
-	const digits = 8
-	if len(name)+len(suffix) > limit {
-		sum := sha256.Sum256([]byte(id))
-		name = strings.TrimRight(name[:limit-len(suffix)-digits-1], "-.") + "-" + hex.EncodeToString(sum[:])[:digits]
-	}
-	return name + suffix
 }

@@ -199,6 +199,14 @@ type ReleaseStatus struct {
 	// parts describes the workers and CronJobs of the active revision.
 	// +optional
 	Parts []PartStatus `json:"parts,omitempty"`
+	// podContent lists the content that Pods may still run, and whether they may. The operator compares the Pods behind each
+	// Service with it.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	PodContent []PodContent `json:"podContent,omitempty"`
+
 	// outdatedSecrets lists the Secrets whose values differ from those that the active
 	// revision uses.
 	// +optional
@@ -292,7 +300,7 @@ type RevisionStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Config []ConfigCopy `json:"config,omitempty"`
-	// templateHash is the hash of the Deployment's Pod template.
+	// templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
 	// Internal: a later version can change this field.
 	TemplateHash string `json:"templateHash"`
 	// images lists the images that the spec names by tag, each with the digest that a
@@ -440,11 +448,6 @@ type ActiveStatus struct {
 	// observation.
 	// +optional
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
-	// movesConnections is true if the operator may end the replaced Pods, so that open connections move. Unset for a
-	// promotion by version 0.1.0, because an upgrade restarts no Pod.
-	// Internal: a later version can change this field.
-	// +optional
-	MovesConnections bool `json:"movesConnections,omitempty"`
 	// endedEarly is true if the observation ended without a result, because a newer revision was waiting.
 	// Internal: a later version can change this field.
 	// +optional
@@ -470,6 +473,13 @@ type ActiveStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	Retired *RevisionStatus `json:"retired,omitempty"`
+	// servicesToReclaim lists the Services of a restored revision that the rolled-back one had removed, with their approved ports.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	ServicesToReclaim []RoutedService `json:"servicesToReclaim,omitempty"`
+
 	// restored is true if a person made the revision active again by undoing its rollback.
 	// Nobody can undo another rollback of it.
 	// Internal: a later version can change this field.
@@ -660,11 +670,6 @@ type AdoptedStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	PodTemplateHash string `json:"podTemplateHash,omitempty"`
-	// readsPods is true if the operator takes the running template from the Pods. Unset for an adoption that version 0.2.0
-	// has begun, because an upgrade changes no digest.
-	// Internal: a later version can change this field.
-	// +optional
-	ReadsPods bool `json:"readsPods,omitempty"`
 
 	// revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
 	// revision, because a rollback restores a copy of its Pods. Unset if the operator needs no copy.
@@ -732,7 +737,7 @@ type CandidateStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Config []ConfigCopy `json:"config,omitempty"`
-	// templateHash is the hash of the Deployment's Pod template.
+	// templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
 	// Internal: a later version can change this field.
 	// +optional
 	TemplateHash string `json:"templateHash,omitempty"`
@@ -868,11 +873,6 @@ type CandidateStatus struct {
 	// +optional
 	AdoptionDeadline *metav1.Time `json:"adoptionDeadline,omitempty"`
 
-	// routesToWorkers is true if a Service can reach a worker of the candidate. Unset for a candidate of version 0.2.0, because
-	// an upgrade changes no digest.
-	// Internal: a later version can change this field.
-	// +optional
-	RoutesToWorkers bool `json:"routesToWorkers,omitempty"`
 	// startedWorkers lists the new workers that run before the switch. Unset while the gate is closed.
 	// Internal: a later version can change this field.
 	// +optional
@@ -1212,7 +1212,7 @@ type HistoryEntry struct {
 	// image is the image of the revision's first container.
 	// +optional
 	Image string `json:"image,omitempty"`
-	// revisionNumber is the number of the revision. Unset in entries from before version 0.3.0, like the next three fields.
+	// revisionNumber is the number of the revision.
 	// +optional
 	RevisionNumber int64 `json:"revisionNumber,omitempty"`
 	// cause is the beginning of the author's reason for a promoted revision. Unset if there was none.

@@ -61,10 +61,9 @@ type ReleaseList struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, has(s.previewName) || !self.services.exists(t, t.name == s.name + '-preview'))",message="the default preview name <name>-preview is the name of an active Service: set services[].previewName to another name"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, self.services.exists_one(t, (has(t.previewName) ? t.previewName : t.name + '-preview') == (has(s.previewName) ? s.previewName : s.name + '-preview')))",message="two Services have the same preview Service: give each its own services[].previewName"
 // +kubebuilder:validation:XValidation:rule="has(self.template) != has(self.workloadRef) || !has(self.template) && (has(self.workers) && self.workers.size() > 0 || !has(self.services) && has(self.cronJobs) && self.cronJobs.size() > 0)",message="set either spec.workloadRef, which names your Deployment, or spec.template"
-// +kubebuilder:validation:XValidation:rule="(has(self.services) && (has(self.template) || has(self.workloadRef))) == (has(oldSelf.services) && (has(oldSelf.template) || has(oldSelf.workloadRef)))",message="a Release cannot gain or lose its colors, which need spec.services and a workloadRef or template: create another Release. To list Services without colors, move the workloadRef to spec.workers, with the name main"
+// +kubebuilder:validation:XValidation:rule="(has(self.services) && (has(self.template) || has(self.workloadRef))) == (has(oldSelf.services) && (has(oldSelf.template) || has(oldSelf.workloadRef)))",message="a Release cannot gain or lose its colors, which need spec.services and a workloadRef or template: create another Release. To list Services without colors, move the workloadRef to spec.workers, with the name of the Release"
 // +kubebuilder:validation:XValidation:rule="!has(self.workers) || !has(self.cronJobs) || self.workers.all(w, !self.cronJobs.exists(c, c.name == w.name))",message="a worker and a CronJob have the same name: rename one of them"
-// +kubebuilder:validation:XValidation:rule="has(self.services) || !has(self.template) && !has(self.workloadRef) || !(has(self.workers) && self.workers.exists(w, w.name == 'main') || has(self.cronJobs) && self.cronJobs.exists(c, c.name == 'main'))",message="without services, the template or workloadRef runs as the worker main: give the other part another name"
-// +kubebuilder:validation:XValidation:rule="has(self.services) && (has(self.template) || has(self.workloadRef)) || !has(self.checks)",message="checks test the Pods behind a Service, and need colors: set spec.services and spec.workloadRef, or remove spec.checks and give the workers a readinessProbe"
+// +kubebuilder:validation:XValidation:rule="has(self.services) || !has(self.checks)",message="checks test the Pods behind a Service: set spec.services, or remove spec.checks and give the workloads a readinessProbe"
 type ReleaseSpec struct {
 	// replicas is the number of Pods of the active color, and of the candidate before
 	// it is promoted (see previewReplicas). Autoscalers can set it through the scale
@@ -106,7 +105,7 @@ type ReleaseSpec struct {
 	// services lists the Services that route traffic to the active revision. Each one reaches the
 	// active color, unless its selector matches only a worker. You create them
 	// in the Release's namespace, and they cannot belong to another Release. All Services are switched
-	// together. If unset, the Release has no colors, and its template runs as the worker main.
+	// together. If unset, the Release has no colors, and its template is updated in place.
 	// A Release that has only workers can list their Services too, and has no colors either.
 	// +optional
 	// +listType=map

@@ -3,7 +3,9 @@
 
 package v1alpha1
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // IndexName is the name of the only ReleaseIndex in a namespace.
 const IndexName = "releases"
@@ -140,7 +142,7 @@ type LeftRevision struct {
 	// portHashes has a hash of the approved ports of each Service.
 	// +optional
 	PortHashes map[string]string `json:"portHashes,omitempty"`
-	// memory is what the Release knew about the revision. Unset if version 0.1.0 deleted the Release.
+	// memory is what the Release knew about the revision.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -152,6 +154,10 @@ type LeftRevision struct {
 type LeftMemory struct {
 	// active is status.active. Its field retired has the previous revision, which has no Pods while the Release is deleted.
 	Active ActiveStatus `json:"active"`
+	// podContent is status.podContent.
+	// +optional
+	PodContent []PodContent `json:"podContent,omitempty"`
+
 	// rolledBackChanges is status.rolledBackChanges, with the changes of the last candidate.
 	// +optional
 	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty"`

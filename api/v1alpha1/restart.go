@@ -26,6 +26,15 @@ type RestartStatus struct {
 	// askedBy is the user who requested the restart.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
+	// workload is the only workload that restarts, after a request on its Deployment. Unset if all workloads restart.
+	// +optional
+	Workload string `json:"workload,omitempty"`
+
+	// mark is the value of the annotation countersign.dev/restarts on the new Pods, in microseconds since 1970.
+	// Internal: a later version can change this field.
+	// +optional
+	Mark int64 `json:"mark,omitempty"`
+
 	// requestTime is when the operator recorded the request, before it replaced any Pod.
 	RequestTime metav1.Time `json:"requestTime"`
 	// completionTime is when all Pods had been replaced. Unset until then.
@@ -40,6 +49,11 @@ type RestartStatus struct {
 // InProgress reports whether Pods are still being replaced.
 func (r *RestartStatus) InProgress() bool {
 	return r != nil && r.CompletionTime == nil && r.CancelTime == nil
+}
+
+// Covers reports whether the restart replaces the Pods in a slot of its revision.
+func (r *RestartStatus) Covers(slot Slot) bool {
+	return slot.Kind == Deployment && (r.Workload == "" || r.Workload == slot.Workload)
 }
 
 // LastNumber returns the number of the last request, or 0 if there was none.

@@ -47,16 +47,14 @@ type ServiceRef struct {
 // RoutedService is a Service of a revision.
 type RoutedService struct {
 	ServiceRef `json:",inline"`
+	Backend    `json:",inline"`
 	// switchedPorts lists the ports that the Service gets when traffic switches to the revision.
 	// Unset if the Service keeps the ports that it has.
 	// +optional
 	SwitchedPorts ServicePorts `json:"switchedPorts,omitempty"`
-	// worker is the name of the worker that gets the traffic of the Service. Unset if the color of the revision gets it.
-	// +optional
-	Worker string `json:"worker,omitempty"`
 }
 
-// Routed converts the Services of a spec to the Services of a revision that changes no ports.
+// Routed converts the Services of a spec to those of a revision. The caller sets their backends and ports.
 func Routed(refs []ServiceRef) (services []RoutedService) {
 	for _, ref := range refs {
 		services = append(services, RoutedService{ServiceRef: ref})
@@ -72,12 +70,25 @@ func (r *RevisionStatus) ServiceRefs() (refs []ServiceRef) {
 	return refs
 }
 
-// WorkerOf returns the worker behind a Service. It is empty if the Service reaches a color, or is not in the list.
-func WorkerOf(services []RoutedService, name string) string {
+// BackendOf returns the workload behind a Service. It is the zero value if the Service is not in the list.
+func BackendOf(services []RoutedService, name string) Backend {
 	if i := slices.IndexFunc(services, func(s RoutedService) bool { return s.Name == name }); i >= 0 {
-		return services[i].Worker
+		return services[i].Backend
 	}
-	return ""
+	return Backend{}
+}
+
+// SlotBehind returns the Deployment that a Service selects while the revision is active, or the zero value.
+func (r *RevisionStatus) SlotBehind(service string) Slot {
+	return BackendOf(r.Services, service).Slot(r.Color)
+}
+
+// ServesTraffic reports whether a workload is behind one of the Services. This is the only definition of serving traffic, and the
+// strategy plays no part in it.
+//
+//guard:i4
+func ServesTraffic(services []RoutedService, workload string) bool {
+	return slices.ContainsFunc(services, func(s RoutedService) bool { return s.Workload == workload })
 }
 
 // Serves reports whether the application must listen on a port of the Service.
@@ -127,6 +138,7 @@ func (r *Release) RoutedServices() []ServiceRef {
 	}
 	if a := r.Status.Active; a != nil {
 		add(a.Services)
+		add(a.ServicesToReclaim)
 	}
 	if sw := r.Status.Switch; sw.InFlight() {
 		add(sw.To.Services)

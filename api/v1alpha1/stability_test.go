@@ -141,7 +141,7 @@ func TestManifestsOfEarlierVersionsStayValid(t *testing.T) {
 }
 
 func TestOnlyInternalFieldsMayChange(t *testing.T) {
-	then := strings.Split(read(t, "testdata/v0.1.0.txt"), "\n")
+	then := factsOf(currentSchemas(t))
 	for _, test := range []struct {
 		name    string
 		change  func(active map[string]*openAPI)

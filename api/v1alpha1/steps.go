@@ -41,8 +41,8 @@ type Step struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
 	Args []string `json:"args,omitempty"`
-	// worker names the worker whose Pod template runs the command. If unset, that is the template of the Release or of
-	// its workloadRef.
+	// worker names the worker whose Pod template runs the command. If unset, the command uses the first
+	// Deployment of the Release.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Worker string `json:"worker,omitempty"`

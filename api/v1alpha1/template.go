@@ -37,7 +37,7 @@ func (s *ReleaseSpec) UnmarshalJSON(raw []byte) error {
 	}
 	// The schema keeps a Release from losing its colors, but it cannot tell an empty template from a real one.
 	hasTemplate := len(spec.Template) > 0 && string(spec.Template) != "null"
-	if hasTemplate && len(s.Services) > 0 && !s.HasMainWorkload() {
+	if hasTemplate && len(s.Services) > 0 && !s.hasTopLevelWorkload() {
 		s.TemplateError = "it is empty"
 	}
 	return nil

@@ -64,8 +64,9 @@ func TestAnEmptyTemplateDoesNotRemoveTheColors(t *testing.T) {
 		if err := spec.UnmarshalJSON([]byte(`{` + template + `"services":[{"name":"shop"}],"workers":[{"name":"mail"}]}`)); err != nil {
 			t.Fatal(err)
 		}
-		if spec.HasColors() != want || (spec.TemplateError != "") != want {
-			t.Errorf("with %q, HasColors is %t, and the error is %q", template, spec.HasColors(), spec.TemplateError)
+		hasColors := (&Release{Spec: spec}).HasColors()
+		if hasColors != want || (spec.TemplateError != "") != want {
+			t.Errorf("with %q, HasColors is %t, and the error is %q", template, hasColors, spec.TemplateError)
 		}
 	}
 }

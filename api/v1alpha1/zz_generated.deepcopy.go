@@ -2825,7 +2825,7 @@ func (in *Worker) DeepCopy() *Worker {
 func (in *Workload) DeepCopyInto(out *Workload) {
 	*out = *in
 	in.Template.DeepCopyInto(&out.Template)
-	in.Strategy.DeepCopyInto(&out.Strategy)
+	in.UpdateStrategy.DeepCopyInto(&out.UpdateStrategy)
 	in.CronJob.DeepCopyInto(&out.CronJob)
 }
 

@@ -8,11 +8,12 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // memory has what this process learned about each Release from the answers of the API server. A new process
@@ -27,8 +28,7 @@ type learned struct {
 	// refused is the last write that the API server refused, for the spec of this generation.
 	refused    string
 	generation int64
-	written    map[v1alpha1.Color]world.TemplateWrite
-	parts      map[world.PartID]string
+	written    map[v1alpha1.Slot]world.TemplateWrite
 	outdated   []string
 	postponed  time.Time // since when the operator postpones a write of the status
 	// unread is since when reads fail, and readAgain when they last began to succeed again.
@@ -42,7 +42,7 @@ func (m *memory) of(rel *v1alpha1.Release) *learned {
 	if l, has := m.releases.Load(key); has && l.(*learned).uid == rel.UID {
 		return l.(*learned)
 	}
-	l := &learned{uid: rel.UID, written: map[v1alpha1.Color]world.TemplateWrite{}, parts: map[world.PartID]string{}}
+	l := &learned{uid: rel.UID, written: map[v1alpha1.Slot]world.TemplateWrite{}}
 	m.releases.Store(key, l)
 	return l
 }
@@ -66,7 +66,6 @@ func (m *memory) addToWorld(w *world.World, watched time.Time) {
 		watched = l.readAgain
 	}
 	w.TemplateWrites = l.written
-	w.PartWrites = l.parts
 	w.WatchedSince = watched.Truncate(time.Microsecond)
 }
 
@@ -95,7 +94,7 @@ func (m *memory) noteCommit(w *world.World, postponed bool) {
 //guard:i2
 func (m *memory) cacheIsOutdated(w *world.World) bool {
 	versions := m.of(&w.Release).outdated
-	return slices.Contains(versions, w.Blue.ResourceVersion) || slices.Contains(versions, w.Green.ResourceVersion)
+	return world.Find(w.Instances, func(d *world.Instance) bool { return slices.Contains(versions, d.ResourceVersion) }) != nil
 }
 
 // noteActionResult remembers the result of all writes of a decision, and reports whether an earlier refusal is

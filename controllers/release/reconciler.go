@@ -193,14 +193,13 @@ func (r *Reconciler) carryOut(
 	rel.Labels = w.Release.Labels // they can come from spec.workloadRef
 	learned := r.memory.of(rel)
 	actor := &act.Actor{
-		Client:       act.WithDebugLog(r.Client),
-		Live:         r.Live,
-		Hasher:       r.Hasher,
-		Now:          r.Now,
-		HookConfig:   w.ConfigOfHooks(),
-		Append:       func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, w, a) },
-		Written:      learned.written,
-		PartsWritten: learned.parts,
+		Client:     act.WithDebugLog(r.Client),
+		Live:       r.Live,
+		Hasher:     r.Hasher,
+		Now:        r.Now,
+		HookConfig: w.ConfigOfHooks(),
+		Append:     func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, w, a) },
+		Written:    learned.written,
 	}
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.storeUnrecorded(ctx, rel, &decision, err)

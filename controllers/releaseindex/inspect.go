@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/server/paging"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -21,6 +19,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/server/paging"
 )
 
 // smallPages reads a whole list, but only a few objects at once. People can make each of them large.
@@ -197,19 +198,14 @@ func (in *inspection) addFinding(object string, labels map[string]string, regula
 	}
 }
 
-// workloadOf returns the name of the color or part that runs Pods with these labels, and the two labels that select them.
+// workloadOf returns the name of the Deployment or CronJob that runs Pods with these labels, and the labels that select them.
 // The name is empty if the operator creates no such Pods.
 func workloadOf(labels map[string]string) (name string, selector map[string]string) {
 	release := labels[v1alpha1.ReleaseLabel]
-	color := labels[v1alpha1.ColorLabel]
-	part := labels[v1alpha1.PartLabel]
-	switch {
-	case release == "":
+	slot := v1alpha1.SlotOf(v1alpha1.Deployment, labels)
+	mixesStrategies := labels[v1alpha1.PartLabel] != "" && labels[v1alpha1.ColorLabel]+labels[v1alpha1.RoutableLabel] != ""
+	if release == "" || slot.Workload == "" || mixesStrategies {
 		return "", nil
-	case part == "" && (color == string(v1alpha1.Blue) || color == string(v1alpha1.Green)):
-		return release + "-" + color, map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.ColorLabel: color}
-	case part != "" && color == "" && labels[v1alpha1.RoutableLabel] == "":
-		return v1alpha1.PartName(release, part), map[string]string{v1alpha1.ReleaseLabel: release, v1alpha1.PartLabel: part}
 	}
-	return "", nil
+	return slot.ObjectName(release), slot.Labels(release)
 }

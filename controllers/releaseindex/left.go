@@ -7,13 +7,14 @@ import (
 	"context"
 	"maps"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // serviceLeftRelease passes the events in which a Service of a Release is deleted, or given to its team.
@@ -26,8 +27,8 @@ var serviceLeftRelease = predicate.Funcs{
 }
 
 // keepDeletedReleases lists the applications of deleted Releases in next. It copies the active revision while the Release is
-// terminating, and the finalizer of the Release waits for that. An entry ends with the last Service that selects a
-// color, or when a new Release with the same name has an active revision.
+// terminating, and the finalizer of the Release waits for that. An entry ends with the last routed
+// Service, or when a new Release with the same name has an active revision.
 //
 // For example, somebody deletes Release shop while Service shop selects blue. next.Left["shop"] gets the active
 // revision. After the Release is gone, each reconcile copies that entry from stored, until somebody deletes the Service.
@@ -75,9 +76,8 @@ func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1a
 		release := svc.Labels[v1alpha1.ReleaseLabel]
 		revision, isDeleted := lastRevisions[release]
 		isActiveService := svc.Labels[v1alpha1.RoleLabel] == v1alpha1.RoleActive
-		color := v1alpha1.Color(svc.Spec.Selector[v1alpha1.ColorLabel])
-		selectsColor := color == v1alpha1.Blue || color == v1alpha1.Green
-		if !isDeleted || !isActiveService || !selectsColor {
+		isRouted := v1alpha1.SlotOf(v1alpha1.Deployment, svc.Spec.Selector) != v1alpha1.Slot{}
+		if !isDeleted || !isActiveService || !isRouted {
 			continue
 		}
 		next.Left[release] = revision
@@ -93,7 +93,7 @@ func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1a
 //
 //guard:i17
 func memoryOf(status *v1alpha1.ReleaseStatus) *v1alpha1.LeftMemory {
-	memory := &v1alpha1.LeftMemory{Active: *status.Active, RolledBackChanges: status.UnpromotedChanges()}
+	memory := &v1alpha1.LeftMemory{Active: *status.Active, RolledBackChanges: status.UnpromotedChanges(), PodContent: status.PodContent}
 	memory.Active.Retired = status.Active.RedeployableRevision(status.Previous)
 	return memory
 }

@@ -32,16 +32,16 @@ var chartLimits = paging.Limits{PageSize: 32, MaxPages: 4}
 //
 //guard:i18
 func specWithDeployments(ctx context.Context, live client.Reader, rel *v1alpha1.Release) resolved.Spec {
-	written := rel.Spec
-	written.CronJobs = nil
+	written := *rel
+	written.Spec.CronJobs = nil
 	var objects resolved.Objects
 	for _, ref := range written.References() {
 		deployment := &appsv1.Deployment{}
-		if live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}, deployment) != nil {
+		if live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Source}, deployment) != nil {
 			break
 		}
 		template := &deployment.Spec.Template
-		outline := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: ref.Name}}
+		outline := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: ref.Source}}
 		outline.Spec.Template.Labels = template.Labels
 		for _, container := range slices.Concat(template.Spec.InitContainers, template.Spec.Containers) {
 			outline.Spec.Template.Spec.Containers = append(outline.Spec.Template.Spec.Containers, corev1.Container{Ports: container.Ports})
@@ -50,7 +50,7 @@ func specWithDeployments(ctx context.Context, live client.Reader, rel *v1alpha1.
 			objects.AddSource(outline)
 		}
 	}
-	return resolved.From(written, objects)
+	return resolved.From(&written, objects)
 }
 
 // serviceWarnings returns the findings about one Service.
@@ -71,7 +71,7 @@ func serviceWarnings(rel *v1alpha1.Release, spec resolved.Spec, svc *corev1.Serv
 // compareServices compares the Services of the namespace with a Release that names new Deployments or Services.
 func (w *Webhook) compareServices(ctx context.Context, r *request) error {
 	namesMore := len(r.newReferences())+len(r.newServices()) > 0
-	if !namesMore || len(r.new.Spec.References()) == 0 || w.Live == nil {
+	if !namesMore || len(r.new.References()) == 0 || w.Live == nil {
 		return nil
 	}
 	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
@@ -98,7 +98,7 @@ func (w *Webhook) checkSharedService(ctx context.Context, r *request, spec resol
 		return nil
 	}
 	selected := servicespec.Selected(svc.Spec.Selector, svc.Spec.Ports, spec.Contents())
-	if len(selected) < 2 || selected[0].Kind != v1alpha1.BlueGreen {
+	if len(selected) < 2 || selected[0].Strategy != v1alpha1.BlueGreen {
 		return nil
 	}
 	for _, other := range selected[1:] {
@@ -162,17 +162,17 @@ func (w *Webhook) checkRename(ctx context.Context, r *request) error {
 // componentLabel is the label by which a chart tells its Deployments apart.
 const componentLabel = "app.kubernetes.io/component"
 
-// runSameComponent reports whether the main Pods of two Releases run the same program, in any version.
+// runSameComponent reports whether the first Deployments of two Releases run the same program, in any version.
 func (w *Webhook) runSameComponent(ctx context.Context, a, b *v1alpha1.Release) bool {
 	identify := func(rel *v1alpha1.Release) []string {
 		deployment := &appsv1.Deployment{}
-		ref := rel.Spec.WorkloadRef
-		if !rel.Spec.HasMainWorkload() && len(rel.Spec.Workers) > 0 {
-			ref = rel.Spec.Workers[0].WorkloadRef
-		}
+		ref := inlineSpec(rel).Target("")
 		if ref == nil {
-			deployment.Spec.Template = rel.Spec.Template
-		} else if w.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}, deployment) != nil {
+			return nil
+		}
+		if ref.Source == "" {
+			deployment.Spec.Template = ref.Template
+		} else if w.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Source}, deployment) != nil {
 			return nil
 		}
 		template := &deployment.Spec.Template

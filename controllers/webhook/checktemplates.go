@@ -7,10 +7,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/approval"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
 )
 
 // checkRequiredTemplates refuses a spec that omits or weakens a test that a policy requires by name.
@@ -30,7 +31,7 @@ func (w *Webhook) checkRequiredTemplates(ctx context.Context, r *request, polici
 			templates[name] = template
 		}
 	}
-	if policy, problems := approval.LacksTemplates(policies, r.new.Spec, templates); len(problems) > 0 {
+	if policy, problems := approval.LacksTemplates(policies, inlineSpec(r.new), nil, templates); len(problems) > 0 {
 		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
 	}
 	return nil

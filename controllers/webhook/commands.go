@@ -10,12 +10,13 @@ import (
 	"strings"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/text/wording"
-	coordinationv1 "k8s.io/api/coordination/v1"
-	"k8s.io/utils/ptr"
 )
 
 // command is an order that people give with an annotation, such as a rollback. The value of the
@@ -123,7 +124,7 @@ func (r *request) warnOfRollbackRisks() {
 	status := &r.old.Status
 	target := status.Active.Retired
 	switch previous := status.Previous; {
-	case previous == nil && r.old.Spec.HasColors():
+	case previous == nil && r.old.HasColors():
 		r.warn("The previous revision has no Pods any more, so the operator starts them first. Users get the active revision until then")
 	case previous != nil:
 		target = &previous.RevisionStatus

@@ -253,7 +253,7 @@ func hasSource(object client.Object, ref v1alpha1.ConfigRef) func(*v1alpha1.Revi
 	hash, _ := digest.SourceHash(resolved.ContentOf(object)) // an empty hash matches no revision
 	return func(revision *v1alpha1.RevisionStatus) bool {
 		return slices.ContainsFunc(revision.Sources, func(source v1alpha1.Source) bool {
-			return source.ConfigRef == ref && (source.Hash == hash || source.Hash == digest.TemplateOfSource(hash))
+			return source.ConfigRef == ref && source.Hash == hash
 		})
 	}
 }

@@ -76,23 +76,6 @@ func (s stepSearch) findStep(ctx context.Context) (*releaseStep, error) {
 	if !errors.Is(err, paging.ErrIncomplete) {
 		return step, err
 	}
-
-	step, err = s.findByHookLabels(ctx)
-	if step != nil || err != nil {
-		return step, err
-	}
-
-	// A Release that version 0.2.0 wrote has no labels for its hooks, so the webhook has to read all such Releases.
-	lacksHookLabels, err := labels.NewRequirement(hookLabelKey(0), selection.DoesNotExist, nil)
-	if err != nil {
-		return nil, err
-	}
-	step, err = s.findAmong(ctx, withHooks.Add(*lacksHookLabels), paging.Limits{PageSize: releasesAtOnce})
-	if step != nil || err != nil {
-		return step, err
-	}
-
-	// If a Release got its labels between the last two searches, both have missed it.
 	return s.findByHookLabels(ctx)
 }
 

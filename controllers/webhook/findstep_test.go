@@ -66,11 +66,10 @@ func (s *pagingServer) List(ctx context.Context, into client.ObjectList, options
 	return ctx.Err()
 }
 
-// releaseWithHooks returns a Release with the labels of version 0.2.0.
+// releaseWithHooks returns a Release before the webhook has labeled it.
 func releaseWithHooks(name string, hooks ...string) *v1alpha1.Release {
 	rel := &v1alpha1.Release{}
 	rel.Name = name
-	rel.Labels = map[string]string{v1alpha1.HookLabel: "true"}
 	for i, hook := range hooks {
 		rel.Spec.Steps = append(rel.Spec.Steps, v1alpha1.Step{Name: fmt.Sprint("step", i), WorkloadRef: &v1alpha1.HookRef{Name: hook}})
 	}
@@ -85,15 +84,13 @@ func labelsAfter(r *request) map[string]string {
 	return r.new.Labels
 }
 
-// serverWith has the Releases app1, app2 and so on. Version 0.2.0 wrote the last of them.
-func serverWith(count, fromEarlierVersion int) *pagingServer {
+// serverWith has the Releases app1, app2 and so on.
+func serverWith(count int) *pagingServer {
 	server := &pagingServer{}
 	for number := 1; number <= count; number++ {
 		name := fmt.Sprint("app", number)
 		rel := releaseWithHooks(name, "migrate-"+name, "seed-"+name+"-*")
-		if number <= count-fromEarlierVersion {
-			rel.Labels = labelsAfter(&request{new: rel})
-		}
+		rel.Labels = labelsAfter(&request{new: rel})
 		server.releases = append(server.releases, *rel)
 	}
 	return server
@@ -122,26 +119,22 @@ func createHook(t *testing.T, server *pagingServer, name string) (outcome string
 
 func TestAHookIsHeldAmongManyReleases(t *testing.T) {
 	for name, tc := range map[string]struct {
-		count, fromEarlierVersion int
-		job, want                 string
+		count     int
+		job, want string
 	}{
-		"few Releases":                        {3, 0, "migrate-app3", "held"},
-		"the 65th Release":                    {65, 0, "migrate-app65", "held"},
-		"the 65th Release of version 0.2.0":   {65, 65, "migrate-app65", "held"},
-		"a full namespace":                    {MaxReleases, 0, "migrate-app1000", "held"},
-		"a second step, with a star":          {MaxReleases, 0, "seed-app1000-7", "held"},
-		"a star that stands for nothing":      {MaxReleases, 0, "seed-app1000-", "held"},
-		"no step names the hook":              {MaxReleases, 0, "migrate-app1000-7", "runs"},
-		"one Release of version 0.2.0":        {MaxReleases, 1, "migrate-app1000", "held"},
-		"too many Releases of version 0.2.0":  {MaxReleases, 900, "migrate-app1000", "try again"},
-		"a new Release beside those of 0.2.0": {MaxReleases, 900, "migrate-app100", "held"},
+		"few Releases":                   {3, "migrate-app3", "held"},
+		"the 65th Release":               {65, "migrate-app65", "held"},
+		"a full namespace":               {MaxReleases, "migrate-app1000", "held"},
+		"a second step, with a star":     {MaxReleases, "seed-app1000-7", "held"},
+		"a star that stands for nothing": {MaxReleases, "seed-app1000-", "held"},
+		"no step names the hook":         {MaxReleases, "migrate-app1000-7", "runs"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server := serverWith(tc.count, tc.fromEarlierVersion)
+			server := serverWith(tc.count)
 			if got := createHook(t, server, tc.job); got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
-			if sent := server.sent.Load(); tc.fromEarlierVersion == 0 && sent > releasesAtOnce+1 {
+			if sent := server.sent.Load(); sent > releasesAtOnce+1 {
 				t.Errorf("the webhook has read %d Releases", sent)
 			}
 		})
@@ -149,7 +142,7 @@ func TestAHookIsHeldAmongManyReleases(t *testing.T) {
 }
 
 func TestAHookDoesNotRunIfOneRequestFails(t *testing.T) {
-	server := serverWith(20, 0)
+	server := serverWith(20)
 	server.before = func(selector string) error {
 		if strings.HasPrefix(selector, hookLabelKey(1)) {
 			return errors.New("too many requests")
@@ -161,28 +154,12 @@ func TestAHookDoesNotRunIfOneRequestFails(t *testing.T) {
 	}
 }
 
-func TestAHookIsHeldIfItsReleaseGetsItsLabelsMeanwhile(t *testing.T) {
-	server := serverWith(20, 1)
-	server.before = func(selector string) error {
-		if strings.Contains(selector, "!"+hookLabelKey(0)) {
-			last := &server.releases[19]
-			last.Labels = labelsAfter(&request{new: last})
-		}
-		return nil
-	}
-	if got := createHook(t, server, "migrate-app20"); got != "held" {
-		t.Errorf("got %q", got)
-	}
-}
-
 func TestTheLabelsOfHooks(t *testing.T) {
-	earlier := releaseWithHooks("shop", "migrate", "seed")
-	if got := labelsAfter(&request{old: earlier, new: earlier}); !maps.Equal(got, earlier.Labels) {
-		t.Errorf("a vote changes the labels to %v, so an admission policy would refuse it", got)
-	}
-
 	labeled := releaseWithHooks("shop", "migrate", "seed")
 	labeled.Labels = labelsAfter(&request{new: labeled})
+	if patch := labelReferences(&request{old: labeled, new: labeled}); patch != nil {
+		t.Errorf("a vote changes the labels with %v, so an admission policy would deny it", patch)
+	}
 	forged := labeled.DeepCopy()
 	forged.Labels[hookLabelKey(1)] = "other"
 	if got := labelsAfter(&request{old: labeled, new: forged}); !maps.Equal(got, labeled.Labels) {

@@ -64,8 +64,8 @@ func (w *ConfigWebhook) warnOfNewWorkloads(ctx context.Context, namespace, manif
 	}
 	isNamed := map[v1alpha1.ConfigRef]bool{}
 	for _, rel := range helmrelease.Objects[v1alpha1.Release](manifests, "Release") {
-		for _, ref := range rel.Spec.References() {
-			isNamed[ref.ConfigRef] = true
+		for _, ref := range rel.References() {
+			isNamed[ref.SourceRef()] = true
 		}
 	}
 	for _, kind := range []v1alpha1.ConfigKind{v1alpha1.Deployment, v1alpha1.CronJobKind} {

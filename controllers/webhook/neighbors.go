@@ -77,19 +77,21 @@ func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) adm
 }
 
 // warnOfDeletedSource is for a tool that deletes a Deployment or CronJob that a Release still names. An uninstall ends the application
-// if it also deletes the Release, or all Services of its colors.
+// if it also deletes the Release, or all its Services.
 func (w *Webhook) warnOfDeletedSource(ctx context.Context, req admission.Request, deleted metav1.Object) []string {
 	rel := &v1alpha1.Release{}
 	key := client.ObjectKey{Namespace: req.Namespace, Name: deleted.GetLabels()[v1alpha1.TemplateOfLabel]}
 	if w.Live.Get(ctx, key, rel) != nil || rel.Status.Active == nil || rel.DeletionTimestamp != nil {
 		return nil
 	}
-	isDeleted := func(ref v1alpha1.Reference) bool { return string(ref.Kind) == req.Kind.Kind && ref.Name == req.Name }
-	if !slices.ContainsFunc(rel.Spec.References(), isDeleted) {
+	isDeleted := func(ref v1alpha1.WorkloadSpec) bool {
+		return string(ref.Kind) == req.Kind.Kind && ref.Source == req.Name
+	}
+	if !slices.ContainsFunc(rel.References(), isDeleted) {
 		return nil
 	}
 	isInSameChart := application.Of(rel) != "" && application.Of(rel) == application.Of(deleted)
-	if rel.Spec.HasColors() || isInSameChart {
+	if len(rel.Spec.Services) > 0 || isInSameChart {
 		if w.hasLostAllServices(ctx, rel) { // Helm deletes the Services first when it uninstalls.
 			return nil
 		}
@@ -119,7 +121,7 @@ func returningClaimWarnings(rel *v1alpha1.Release, source client.Object) (warnin
 		usesClaim := func(volume corev1.Volume) bool {
 			return volume.PersistentVolumeClaim != nil && volume.PersistentVolumeClaim.ClaimName == object.Name
 		}
-		hasPods := !object.OnlyForRollback || (rel.Status.Previous != nil && rel.Spec.HasColors())
+		hasPods := !object.OnlyForRollback || (rel.Status.Previous != nil && rel.HasColors())
 		isHeldByPods := object.Kind == "PersistentVolumeClaim" && object.Missing && hasPods
 		if isHeldByPods && slices.ContainsFunc(content.Pod().Spec.Volumes, usesClaim) {
 			warnings = append(warnings, "PersistentVolumeClaim "+object.Name+" has been deleted, and ends with the last Pod that uses it. "+

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"gomodules.xyz/jsonpatch/v2"
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -19,13 +18,15 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // The webhook has to find the Release whose part names an object, but a field selector cannot look into a list. So the Release
 // has a label for each such object, such as cronjobs.countersign.dev/shop-invoices. referenceLabel returns the key of that
 // label. The result is empty if the name is too long for a label.
 func referenceLabel(ref v1alpha1.ConfigRef) string {
-	key := v1alpha1.Reference{ConfigRef: ref}.Resource() + ".countersign.dev/" + ref.Name
+	key := v1alpha1.WorkloadSpec{Kind: ref.Kind}.Resource() + ".countersign.dev/" + ref.Name
 	if len(validation.IsQualifiedName(key)) > 0 {
 		return ""
 	}
@@ -38,8 +39,8 @@ func labelReferences(r *request) []jsonpatch.Operation {
 	maps.DeleteFunc(labels, func(key, _ string) bool {
 		return strings.HasPrefix(key, "deployments.countersign.dev/") || strings.HasPrefix(key, "cronjobs.countersign.dev/")
 	})
-	for _, ref := range r.new.Spec.References() {
-		if key := referenceLabel(ref.ConfigRef); ref.Part != "" && key != "" {
+	for _, ref := range r.new.References() {
+		if key := referenceLabel(ref.SourceRef()); ref.Field != "spec" && key != "" { // spec.workloadRef has a field selector
 			labels[key] = "true"
 		}
 	}
@@ -47,13 +48,9 @@ func labelReferences(r *request) []jsonpatch.Operation {
 	if len(r.new.Spec.HookUses()) > 0 {
 		labels[v1alpha1.HookLabel] = "true"
 	}
-
-	// An approver may not change labels. So a vote must not add those that a Release from version 0.2.0 lacks.
-	if r.isCreate() || r.revisionChanged || !maps.Equal(r.old.Labels, r.new.Labels) {
-		maps.DeleteFunc(labels, func(key, _ string) bool { return strings.HasPrefix(key, hookLabelPrefix) })
-		for position, use := range r.new.Spec.HookUses() {
-			labels[hookLabelKey(position)] = hookLabelValue(use.WorkloadRef.Name)
-		}
+	maps.DeleteFunc(labels, func(key, _ string) bool { return strings.HasPrefix(key, hookLabelPrefix) })
+	for position, use := range r.new.Spec.HookUses() {
+		labels[hookLabelKey(position)] = hookLabelValue(use.WorkloadRef.Name)
 	}
 
 	if maps.Equal(labels, r.new.Labels) {
@@ -87,20 +84,20 @@ func releaseOf(ctx context.Context, live client.Reader, namespace string, ref v1
 }
 
 // newReferences returns the objects in workloadRefs that the previous spec does not name.
-func (r *request) newReferences() []v1alpha1.Reference {
-	refs := r.new.Spec.References()
+func (r *request) newReferences() []v1alpha1.WorkloadSpec {
+	refs := r.new.References()
 	if r.old == nil {
 		return refs
 	}
-	oldRefs := r.old.Spec.References()
-	return slices.DeleteFunc(refs, func(ref v1alpha1.Reference) bool {
-		return slices.ContainsFunc(oldRefs, func(old v1alpha1.Reference) bool { return old.ConfigRef == ref.ConfigRef })
+	oldRefs := r.old.References()
+	return slices.DeleteFunc(refs, func(ref v1alpha1.WorkloadSpec) bool {
+		return slices.ContainsFunc(oldRefs, func(old v1alpha1.WorkloadSpec) bool { return old.SourceRef() == ref.SourceRef() })
 	})
 }
 
-// checkParts refuses a new part whose objects belong to others. Without an answer from the API server, it allows
-// the part, and the status shows any problem later.
-func (w *Webhook) checkParts(ctx context.Context, r *request) error {
+// checkWorkloads denies a new workload whose objects belong to others. Without an answer from the API server, it allows
+// the workload, and the status shows any problem later.
+func (w *Webhook) checkWorkloads(ctx context.Context, r *request) error {
 	if !r.revisionChanged || w.Live == nil {
 		return nil
 	}
@@ -108,58 +105,54 @@ func (w *Webhook) checkParts(ctx context.Context, r *request) error {
 	defer cancel()
 
 	for _, ref := range r.newReferences() {
-		isBlueGreen := ref.Part == "" && r.new.Spec.HasColors()
-		if isBlueGreen {
-			continue
-		}
 		if err := w.checkReference(ctx, r, ref); err != nil {
 			return err
 		}
 	}
 
 	oldSpec := inlineSpec(r.old)
-	for _, part := range inlineSpec(r.new).Parts() {
-		if oldSpec.Workload(part.Kind, part.Name) != nil {
+	for _, workload := range inlineSpec(r.new).Workloads {
+		if old := oldSpec.Workload(workload.Name); old != nil && old.Kind == workload.Kind {
 			continue
 		}
 		// The operator would create an object with this kind and name.
-		kind := part.Kind.ObjectKind()
-		name := v1alpha1.PartName(r.new.Name, part.Name)
+		kind := workload.Kind
+		name := workload.Slot(v1alpha1.Blue).ObjectName(r.new.Name)
 		object := blankSource(kind)
 		if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: name}, object); err != nil {
 			continue
 		}
 		if owner := object.GetLabels()[v1alpha1.ReleaseLabel]; owner != "" && owner != r.new.Name {
 			return refuse("Named", "You cannot add %s to Release %s, because its %s %s belongs to Release %s.\n"+
-				"Give it another name.", part.Name, r.new.Name, kind, name, owner)
+				"Give it another name.", workload.Name, r.new.Name, kind, name, owner)
 		}
 	}
 	return nil
 }
 
 // checkReference refuses an object of another Release. It warns about a missing one, and about runs that a CronJob will miss.
-func (w *Webhook) checkReference(ctx context.Context, r *request, ref v1alpha1.Reference) error {
+func (w *Webhook) checkReference(ctx context.Context, r *request, ref v1alpha1.WorkloadSpec) error {
 	object := blankSource(ref.Kind)
-	getErr := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, object)
+	getErr := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Source}, object)
 
 	// The operator may have created the object for a Release, or another Release may have it in a workloadRef.
 	createdFor := object.GetLabels()[v1alpha1.ReleaseLabel]
-	namedBy, _ := releaseOf(ctx, w.Live, r.new.Namespace, ref.ConfigRef)
+	namedBy, _ := releaseOf(ctx, w.Live, r.new.Namespace, ref.SourceRef())
 	isNamedByOther := namedBy != "" && namedBy != r.new.Name
 	if createdFor != "" || isNamedByOther {
-		return refuse("Named", "You cannot use %s %s in %s, because it belongs to Release %s.\n"+
+		return refuse("Named", "You cannot use %s %s in %s.workloadRef, because it belongs to Release %s.\n"+
 			"Name another one, or remove it from that Release first.",
-			ref.Kind, ref.Name, ref.Field(), cmp.Or(createdFor, namedBy))
+			ref.Kind, ref.Source, ref.Field, cmp.Or(createdFor, namedBy))
 	}
 
 	if apierrors.IsNotFound(getErr) {
-		r.missing = append(r.missing, fmt.Sprint(ref.Kind, " ", ref.Name))
+		r.missing = append(r.missing, fmt.Sprint(ref.Kind, " ", ref.Source))
 	}
 	if cronJob, ok := object.(*batchv1.CronJob); ok {
 		startsJobs := cronJob.Status.LastScheduleTime != nil && !ptr.Deref(cronJob.Spec.Suspend, false)
 		hasActiveRevision := r.old != nil && r.old.Status.Active != nil
 		if startsJobs && hasActiveRevision {
-			r.warn("The operator suspends CronJob %s now. It misses its runs until its first promotion", ref.Name)
+			r.warn("The operator suspends CronJob %s now. It misses its runs until its first promotion", ref.Source)
 		}
 	}
 	return nil

@@ -11,22 +11,23 @@ import (
 	"slices"
 	"time"
 
+	"gomodules.xyz/jsonpatch/v2"
+	appsv1 "k8s.io/api/apps/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/workload/restart"
-	"gomodules.xyz/jsonpatch/v2"
-	appsv1 "k8s.io/api/apps/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // RestartPath is the URL path of the webhook for restarts of Deployments.
 const RestartPath = "/mutate-apps-v1-restart"
 
 // RestartWebhook turns a change that only restarts Pods into a request to the operator, and leaves the template as it was.
-// It does that for trusted programs and, in the Deployment of a workloadRef or of a worker, for people. It refuses nothing.
+// It does that for people and trusted controllers, on any Deployment of a Release. It denies nothing.
 // The admission policy workloads-run-as-approved refuses other changes of a color. Other changes of the Deployment in a
 // workloadRef make a candidate.
 type RestartWebhook struct {
@@ -84,8 +85,7 @@ func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, 
 	if !belongsToRelease || !receipt.IsSafeUser(user) {
 		return false, nil
 	}
-	isWorker := deployment.Labels[v1alpha1.PartLabel] != ""
-	if (isInWorkloadRef || isWorker) && restart.IsFromPerson(w.People, user) {
+	if restart.IsFromPerson(w.People, user) {
 		return true, nil
 	}
 	policies, err := policiesOf(ctx, w.Reader, req.Namespace)

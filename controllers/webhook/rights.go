@@ -8,10 +8,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // checkRights refuses changes that RBAC does not allow the user, although the API server lets them
@@ -48,7 +49,7 @@ func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error 
 		if ref.Kind == v1alpha1.CronJobKind {
 			group = "batch"
 		}
-		if err := w.checkUpdate(ctx, r, group, ref.Resource(), ref.Name); err != nil {
+		if err := w.checkUpdate(ctx, r, group, ref.Resource(), ref.Source); err != nil {
 			return err
 		}
 	}

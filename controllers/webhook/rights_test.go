@@ -7,10 +7,11 @@ import (
 	"context"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/server/access"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/server/access"
 )
 
 func services(names ...string) func(*v1alpha1.Release) {
@@ -38,7 +39,7 @@ func TestNamedObjects(t *testing.T) {
 		"bot":     {reason: "sec/146: a GitOps tool needs the permission, too", by: person(bot), change: services("shop", "foreign"), refused: "Named"},
 		"preview": {reason: "sec/146: the operator also writes the preview Service", change: preview, refused: "Named"},
 		"adopted": {reason: "sec/146: a Deployment of another team", change: adopts("foreign"), refused: "Named", says: []string{"deployments/foreign"}},
-		"adopts":  {reason: "people can adopt their own Deployment", change: adopts("shop")},
+		"adopts":  {reason: "people can adopt their own Deployment", change: adopts("shop"), warns: "until you create Deployment shop"},
 		"adopted before": {reason: "a Deployment that the spec named before needs no permission", was: stored(t, adopts("foreign"), wroteBy(t, dev)),
 			change: both(adopts("foreign"), image("shop:2"))},
 		"adopts another": {reason: "sec/146: another Deployment needs it", was: stored(t, adopts("shop"), wroteBy(t, dev)), change: adopts("foreign"), refused: "Named"},

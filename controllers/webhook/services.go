@@ -114,7 +114,7 @@ func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation)
 }
 
 // Somebody can delete a promoted Service, and create it again with a selector that could match any Pod. So
-// withholdSelector moves that selector into an annotation. The operator then routes the Service to the active color.
+// withholdSelector moves that selector into an annotation. The operator then routes the Service to the active revision.
 //
 //guard:i1
 func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (warnings []string, err error) {
@@ -163,7 +163,8 @@ func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, st
 // GitOps tools delete that Deployment next, and nothing would serve until people approve. Without an answer from the
 // API server, it allows the Release.
 func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
-	if !r.isCreate() || r.new.Spec.WorkloadRef != nil || !r.new.Spec.HasColors() || w.Live == nil {
+	hasInlineTemplate := r.new.Workloads()[0].Source == ""
+	if !r.isCreate() || !hasInlineTemplate || len(r.new.Spec.Services) == 0 || w.Live == nil {
 		return nil
 	}
 	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)

@@ -188,8 +188,11 @@ func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
 		return nil
 	}
 
-	deployments := slices.DeleteFunc(r.new.Spec.References(), func(ref v1alpha1.Reference) bool {
-		runsStep := func(step v1alpha1.Step) bool { return needsDefault(step) && step.Worker == ref.Part }
+	spec := inlineSpec(r.new)
+	deployments := slices.DeleteFunc(r.new.References(), func(ref v1alpha1.WorkloadSpec) bool {
+		runsStep := func(step v1alpha1.Step) bool {
+			return needsDefault(step) && stepjob.Workload(spec, &step) == spec.Workload(ref.Name)
+		}
 		return !slices.ContainsFunc(r.new.Spec.Steps, runsStep)
 	})
 	if problems := stepjob.Ambiguous(w.specWithSources(ctx, r, deployments)); len(problems) > 0 {
@@ -203,7 +206,7 @@ func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
 func ambiguousStepWarnings(rel *v1alpha1.Release, sent client.Object) (warnings []string) {
 	var objects resolved.Objects
 	objects.AddSource(sent)
-	for _, problem := range stepjob.Ambiguous(resolved.From(rel.Spec, objects)) {
+	for _, problem := range stepjob.Ambiguous(resolved.From(rel, objects)) {
 		warnings = append(warnings, fmt.Sprintf("Release %s cannot start this version yet: %s", rel.Name, problem))
 	}
 	return warnings

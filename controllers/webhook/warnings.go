@@ -11,7 +11,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/utils/ptr"
-
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -31,7 +30,7 @@ func inlineSpec(rel *v1alpha1.Release) resolved.Spec {
 	if rel == nil {
 		return resolved.Spec{}
 	}
-	return resolved.From(rel.Spec, resolved.Objects{})
+	return resolved.From(rel, resolved.Objects{})
 }
 
 // specWithNewSources resolves the spec of a request with the objects that the Release begins to name. People get the warnings
@@ -41,7 +40,7 @@ func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.S
 }
 
 // specWithSources resolves the spec of a request with some of its objects. It leaves out an object that does not arrive in time.
-func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alpha1.Reference) resolved.Spec {
+func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alpha1.WorkloadSpec) resolved.Spec {
 	if w.Live == nil {
 		return inlineSpec(r.new)
 	}
@@ -50,11 +49,11 @@ func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alph
 	var objects resolved.Objects
 	for _, ref := range refs {
 		source := blankSource(ref.Kind)
-		if w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, source) == nil {
+		if w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Source}, source) == nil {
 			objects.AddSource(source)
 		}
 	}
-	return resolved.From(r.new.Spec, objects)
+	return resolved.From(r.new, objects)
 }
 
 // warnOfSource returns the warnings about a change of the Deployment or CronJob in a workloadRef.
@@ -74,7 +73,7 @@ func (w *DeploymentWebhook) warnOfSource(
 	resolveWith := func(source client.Object) resolved.Spec {
 		var objects resolved.Objects
 		objects.AddSource(source)
-		spec := resolved.From(rel.Spec, objects)
+		spec := resolved.From(rel, objects)
 		// The Jobs of steps and checks had their warnings when somebody wrote the Release.
 		spec.Written.Steps = nil
 		spec.Checks = nil
@@ -116,11 +115,11 @@ func podSecurityWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []a
 
 	startsAfterApproval := approval.RequiresApprovalBeforeStart(policies) != "" || withoutPreviews(rel)
 	blueGreen := spec.BlueGreen()
-	if startsAfterApproval || blueGreen == nil {
+	if startsAfterApproval || len(blueGreen) == 0 {
 		return nil
 	}
 	// Steps, workers and CronJobs always start after the approval.
-	startsEarly := resolved.Spec{Workloads: []resolved.Workload{*blueGreen}, Checks: spec.Checks}
+	startsEarly := resolved.Spec{Workloads: blueGreen, Checks: spec.Checks}
 	for _, problem := range speccheck.InsecurePods(startsEarly, "baseline") {
 		warnings = append(warnings, fmt.Sprintf(
 			"These insecure Pods start before people approve them, unless namespace %s enforces a Pod Security level: %s",
@@ -146,20 +145,24 @@ func imageTagWarnings(rel *v1alpha1.Release, spec resolved.Spec, policies []appr
 // checkStrategy refuses a new Release whose colors would run two versions of a Deployment with the strategy Recreate. A Release
 // that returns after its deletion is not new.
 func (w *Webhook) checkStrategy(ctx context.Context, r *request) error {
-	ref := r.new.Spec.WorkloadRef
-	if !r.isCreate() || ref == nil || !r.new.Spec.HasColors() || w.Live == nil {
+	if !r.isCreate() || w.Live == nil {
 		return nil
 	}
 	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
-	deployment := &appsv1.Deployment{}
-	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Name}, deployment); err != nil {
-		return nil // the operator checks it too
+	for _, workload := range inlineSpec(r.new).BlueGreen() {
+		if workload.Source == "" {
+			continue
+		}
+		deployment := &appsv1.Deployment{}
+		if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: workload.Source}, deployment); err != nil {
+			continue // the operator checks it too
+		}
+		isReturning := deployment.Annotations[v1alpha1.PausedByAnnotation] == r.new.Name
+		if deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType && !isReturning {
+			return refuse("Spec", "You cannot use Deployment %s for blue/green, because its strategy Recreate says that two versions "+
+				"must not run at the same time.\n%s.", workload.Source, findings.RecreateAdvice)
+		}
 	}
-	isReturning := deployment.Annotations[v1alpha1.PausedByAnnotation] == r.new.Name
-	if deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType || isReturning {
-		return nil
-	}
-	return refuse("Spec", "You cannot use Deployment %s for blue/green, because its strategy Recreate says that two versions must not "+
-		"run at the same time.\n%s.", ref.Name, findings.RecreateAdvice)
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
 // RequiresApprovalBeforeStart returns the first policy under which a candidate starts only after its approval, or an
@@ -35,16 +36,18 @@ func RequiredTemplates(policies []Policy) (names []string) {
 // LacksTemplates returns the first policy whose CheckTemplates a spec omits or weakens, with what to write. It checks
 // only the name of a template that is not in the map, because a missing template stops the candidate anyway.
 //
+// routes are the candidate's Services. The webhook cannot know them yet and passes nil, which accepts a check of any workload.
+//
 //guard:i6
 func LacksTemplates(
-	policies []Policy, spec v1alpha1.ReleaseSpec, templates map[string]*v1alpha1.CheckTemplate,
+	policies []Policy, spec resolved.Spec, routes []v1alpha1.RoutedService, templates map[string]*v1alpha1.CheckTemplate,
 ) (policy string, problems []string) {
-	if !spec.HasColors() { // it has no Pods to test
+	if len(spec.Written.Services) == 0 { // checks need a Service
 		return "", nil
 	}
 	for i := range policies {
 		for _, name := range policies[i].CheckTemplates {
-			problems = append(problems, templateProblems(spec, name, templates[name])...)
+			problems = append(problems, templateProblems(spec, routes, name, templates[name])...)
 		}
 		if len(problems) > 0 {
 			return policies[i].Name, problems
@@ -72,8 +75,8 @@ func LacksObservation(policies []Policy, spec v1alpha1.ReleaseSpec) (policy stri
 // spec.checks.afterSwitch, must not change the threshold, and needs an observation of at least 3 * 30 = 90 seconds.
 //
 //guard:i6
-func templateProblems(spec v1alpha1.ReleaseSpec, name string, template *v1alpha1.CheckTemplate) []string {
-	checks := cmp.Or(spec.Checks, &v1alpha1.Checks{})
+func templateProblems(spec resolved.Spec, routes []v1alpha1.RoutedService, name string, template *v1alpha1.CheckTemplate) []string {
+	checks := cmp.Or(spec.Written.Checks, &v1alpha1.Checks{})
 	isAfterSwitch := template != nil && runsAfterSwitch(template)
 	var field string
 	var checksInField []v1alpha1.Check
@@ -84,17 +87,25 @@ func templateProblems(spec v1alpha1.ReleaseSpec, name string, template *v1alpha1
 	case isAfterSwitch:
 		field = "spec.checks.afterSwitch"
 		checksInField = checks.AfterSwitch
+	case len(spec.BlueGreen()) == 0: // the candidate has no Pods before the switch
+		return nil
 	default:
 		field = "spec.checks.beforeSwitch"
 		checksInField = checks.BeforeSwitch
 	}
 
+	usesTemplate := func(c v1alpha1.Check) bool { return c.TemplateRef != nil && c.TemplateRef.Name == name }
 	i := slices.IndexFunc(checksInField, func(c v1alpha1.Check) bool {
-		return c.TemplateRef != nil && c.TemplateRef.Name == name && c.Worker == ""
+		target := spec.Target(c.Worker)
+		servesTraffic := target != nil && v1alpha1.ServesTraffic(routes, target.Name)
+		return usesTemplate(c) && (servesTraffic || routes == nil)
 	})
 	switch {
-	case i < 0:
+	case !slices.ContainsFunc(checksInField, usesTemplate):
 		return []string{fmt.Sprintf("%s does not use CheckTemplate %s; add a check with templateRef: {name: %[2]s}", field, name)}
+	case i < 0:
+		return []string{fmt.Sprintf("%s uses CheckTemplate %s only for a workload that serves no traffic; "+
+			"test a workload behind a listed Service", field, name)}
 	case template == nil:
 		return nil
 	}
@@ -109,9 +120,9 @@ func templateProblems(spec v1alpha1.ReleaseSpec, name string, template *v1alpha1
 
 	// The observation waits for a Job. Other checks need the time to fail.
 	secondsToFail := want.InitialDelaySeconds + want.FailureThreshold*want.PeriodSeconds
-	if isAfterSwitch && want.Job == nil && spec.ObservationSeconds < secondsToFail {
+	if isAfterSwitch && want.Job == nil && spec.Written.ObservationSeconds < secondsToFail {
 		problems = append(problems, fmt.Sprintf("spec.observationSeconds is %d, which is too short for CheckTemplate %s; write at least %d",
-			spec.ObservationSeconds, name, secondsToFail))
+			spec.Written.ObservationSeconds, name, secondsToFail))
 	}
 	return problems
 }

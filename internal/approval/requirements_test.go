@@ -9,6 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
 func TestRequiredTemplates(t *testing.T) {
@@ -51,14 +52,46 @@ func TestRequiredTemplates(t *testing.T) {
 			// The webhook has the spec as people wrote it, and the operator has the resolved one.
 			for _, checks := range []*v1alpha1.Checks{tc.checks, tc.checks.Resolve(templates)} {
 				spec := v1alpha1.ReleaseSpec{Services: []v1alpha1.ServiceRef{{Name: "shop"}}, Checks: checks, ObservationSeconds: 60}
-				_, problems := approval.LacksTemplates(policies, spec, templates)
+				_, problems := approval.LacksTemplates(policies, resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{}), nil, templates)
 				if got := strings.Join(problems, "; "); (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
 					t.Errorf("the problems are %q, want %q", got, tc.says)
 				}
 			}
-			if _, problems := approval.LacksTemplates(policies, v1alpha1.ReleaseSpec{}, templates); len(problems) > 0 {
+			if _, problems := approval.LacksTemplates(policies, resolved.Spec{}, nil, templates); len(problems) > 0 {
 				t.Errorf("a Release without Services has the problems %q", problems)
 			}
 		})
+	}
+}
+
+func TestRequiredTemplatesWithoutColors(t *testing.T) {
+	requirements := v1alpha1.Requirements{CheckTemplates: []string{"before", "after"}}
+	policies := []approval.Policy{approval.FromSpec("prod", v1alpha1.ApprovalPolicySpec{Requirements: requirements})}
+	templates := map[string]*v1alpha1.CheckTemplate{"before": {}, "after": {Spec: v1alpha1.CheckTemplateSpec{Stage: v1alpha1.StageAfterSwitch}}}
+	toAPI := []v1alpha1.RoutedService{{Backend: v1alpha1.Backend{Workload: "api", Strategy: v1alpha1.InPlace}}}
+	for name, tc := range map[string]struct {
+		tested []string
+		routes []v1alpha1.RoutedService
+		says   string
+	}{
+		"no check":                    {nil, toAPI, "afterSwitch does not use CheckTemplate after"},
+		"the serving workload":        {[]string{"api"}, toAPI, ""},
+		"another workload":            {[]string{"mail"}, toAPI, "serves no traffic"},
+		"another workload by default": {[]string{""}, toAPI, "serves no traffic"},
+		"both workloads":              {[]string{"mail", "api"}, toAPI, ""},
+		"unknown routes":              {[]string{"mail"}, nil, ""},
+	} {
+		rel := &v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{
+			Services: []v1alpha1.ServiceRef{{Name: "shop"}}, Workers: []v1alpha1.Worker{{Name: "mail"}, {Name: "api"}},
+			Checks: &v1alpha1.Checks{}, ObservationSeconds: 60,
+		}}
+		for _, worker := range tc.tested {
+			check := v1alpha1.Check{Worker: worker, TemplateRef: &v1alpha1.CheckTemplateRef{Name: "after"}}
+			rel.Spec.Checks.AfterSwitch = append(rel.Spec.Checks.AfterSwitch, check)
+		}
+		_, problems := approval.LacksTemplates(policies, resolved.From(rel, resolved.Objects{}), tc.routes, templates)
+		if got := strings.Join(problems, "; "); (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
+			t.Errorf("%s: the problems are %q, want %q", name, got, tc.says)
+		}
 	}
 }

@@ -85,6 +85,15 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 	oldIDs, oldFields := cmp.Or(before, after.AdoptedAndRunning()).splitIntoSections(data)
 	newIDs, newFields := after.splitIntoSections(data)
 	hasEarlierRevision := len(oldIDs) > 0
+	// A protected Service can be missing from the earlier revision, because it joined later or outlived a rollback.
+	for _, name := range after.RemovedServices {
+		id := sectionID{SectionService, name}
+		if oldFields[id] == nil {
+			oldIDs = append(oldIDs, id)
+			oldFields[id] = map[string]any{}
+		}
+		oldFields[id]["protected"] = true
+	}
 	removedIDs := slices.DeleteFunc(oldIDs, func(id sectionID) bool { return newFields[id] != nil })
 
 	isReplaced := map[sectionID]bool{}
@@ -94,7 +103,10 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 		}
 		section := Section{Name: id.String(), Kind: id.kind, Object: id.object, before: oldFields[id], after: newFields[id]}
 		switch replaced := findReplaced(id, removedIDs, all); {
-		case !hasEarlierRevision || id.object == "": // the objects of a first revision may be running already
+		case id.object == "":
+		case section.IsRemoved():
+			section.Name += " (removed)"
+		case !hasEarlierRevision: // the objects of a first revision may be running already
 		case section.IsAdded() && replaced.object != "":
 			isReplaced[replaced] = true
 			section.Name += " (replaces " + replaced.object + ")"
@@ -102,8 +114,6 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 			section.before = oldFields[replaced]
 		case section.IsAdded():
 			section.Name += " (added)"
-		case section.IsRemoved():
-			section.Name += " (removed)"
 		}
 		section.Changes = compareFields(section.before, section.after)
 		if hasEarlierRevision || len(section.Changes) > 0 { // without an earlier revision, nothing is unchanged
@@ -213,12 +223,16 @@ func (r *Revision) splitIntoSections(data ConfigMaps) (ids []sectionID, fieldsBy
 	}
 
 	for _, workload := range r.Workloads {
-		fields := fieldsExcept(r.AsWritten(&workload), "kind", "name")
-		if workload.Kind == v1alpha1.BlueGreen && workload.Name == "" {
-			addSection(SectionPodTemplate, "", inlineField(fields, "template"))
-		} else {
-			addSection(SectionKind(workload.Kind), workload.Name, inlineField(fields, "cronJob"))
+		fields := fieldsExcept(r.AsWritten(&workload), "name")
+		maps.DeleteFunc(fields, isShownByHeading)
+		section := r.SectionOf(&workload)
+		if section.Kind == SectionPodTemplate {
+			fields = inlineField(fields, "template")
+			if isDefault("", "strategy", fields) { // spec.template and archived revisions have no strategy, which means the same
+				delete(fields, "strategy")
+			}
 		}
+		addSection(section.Kind, section.Object, inlineField(fields, "cronJob"))
 	}
 	if len(r.Images) > 0 {
 		addSection(SectionImageDigests, "", r.digestsByTag())
@@ -237,6 +251,30 @@ func (r *Revision) splitIntoSections(data ConfigMaps) (ids []sectionID, fieldsBy
 	}
 	addSection(SectionParameters, "", r.remainingFields())
 	return ids, fieldsByID
+}
+
+// SectionOf returns the Kind and Object of the section that shows a workload. The kind also shows the workload's strategy.
+func (r *Revision) SectionOf(workload *v1alpha1.Workload) Section {
+	switch {
+	case workload.Kind == v1alpha1.CronJobKind:
+		return Section{Kind: SectionCronJob, Object: workload.Name}
+	case workload.Strategy != v1alpha1.BlueGreen:
+		return Section{Kind: SectionWorker, Object: workload.Name}
+	case workload.Name == r.Name:
+		return Section{Kind: SectionPodTemplate}
+	}
+	return Section{Kind: SectionPodTemplate, Object: workload.Name}
+}
+
+// isShownByHeading reports whether SectionOf already shows a field of a workload. An unknown kind or strategy stays in the diff.
+func isShownByHeading(key string, value any) bool {
+	switch key {
+	case "kind":
+		return value == string(v1alpha1.Deployment) || value == string(v1alpha1.CronJobKind)
+	case "releaseStrategy":
+		return value == string(v1alpha1.BlueGreen) || value == string(v1alpha1.InPlace)
+	}
+	return false
 }
 
 // stepFields returns the fields of a step. A command has no template of its own, so it shows the container in which it runs.
@@ -280,7 +318,7 @@ func (r *Revision) configFields(c v1alpha1.ConfigCopy, data ConfigMaps) map[stri
 func (r *Revision) remainingFields() map[string]any {
 	fields := fieldsExcept(r,
 		"kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources",
-		"adopted", "workloads", "images", "services", "config", "secretKeys", "hooks")
+		"adopted", "workloads", "images", "services", "removedServices", "config", "secretKeys", "hooks")
 	fields = inlineField(fields, "spec")
 	fields["checks"] = nil
 

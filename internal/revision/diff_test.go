@@ -10,8 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"pgregory.net/rapid"
 
@@ -37,7 +39,7 @@ func everything() *Revision {
 			Checks: &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{{Name: "smoke", PeriodSeconds: 1}}},
 		},
 		Workloads: []v1alpha1.Workload{
-			{Kind: v1alpha1.BlueGreen, Template: podWith("app:v1@sha256:1")}, {Kind: v1alpha1.PartWorker, Name: "mail", Template: podWith("app:v1")}, {Kind: v1alpha1.PartCronJob, Name: "invoices"},
+			{Kind: v1alpha1.Deployment, Strategy: v1alpha1.BlueGreen, Name: "shop", Template: podWith("app:v1@sha256:1")}, {Kind: v1alpha1.Deployment, Strategy: v1alpha1.InPlace, Name: "mail", Template: podWith("app:v1")}, {Kind: v1alpha1.CronJobKind, Strategy: v1alpha1.InPlace, Name: "invoices"},
 		},
 		Services: []Service{{Name: "shop", Ports: []corev1.ServicePort{{Name: "http", Port: 80}}}},
 		Config:   []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "log", Copy: "shop-log-1", Hash: "info"}, {Kind: v1alpha1.Secret, Name: "key", Copy: "shop-key-1", Hash: "hmac:1"}},
@@ -70,6 +72,13 @@ func TestDiff(t *testing.T) {
 		},
 			`Image digests|~ ["app:v1"]: sha256:1 -> sha256:2`},
 		{"a digest that an author wrote", func(r *Revision) { r.Workloads[1].Template = podWith("app:v1@sha256:3") }, "Worker mail|~ template." + image + ": app:v1 -> app:v1@sha256:3"},
+		{"the default strategy", func(r *Revision) {
+			quarter := new(intstr.FromString("25%"))
+			r.Workloads[0].UpdateStrategy.Type = appsv1.RollingUpdateDeploymentStrategyType
+			r.Workloads[0].UpdateStrategy.RollingUpdate = &appsv1.RollingUpdateDeployment{MaxSurge: quarter, MaxUnavailable: quarter}
+			r.Workloads[0].MinReadySeconds = 5
+		}, "Pod template|+ minReadySeconds: 5"},
+		{"another strategy", func(r *Revision) { r.Workloads[0].UpdateStrategy.Type = "Recreate" }, "Pod template|+ strategy.type: Recreate"},
 		{"a schedule", func(r *Revision) { r.Workloads[2].CronJob.Schedule = "@hourly" }, `CronJob invoices|~ schedule: "" -> @hourly`},
 		{"a step", func(r *Revision) { r.Spec.Steps[1] = stepWith("seed", "db:2") }, "Step seed|~ template." + image + ": db:1 -> db:2"},
 		{"the order of steps", func(r *Revision) { slices.Reverse(r.Spec.Steps) }, `Parameters|~ steps: ["migrate","seed"] -> ["seed","migrate"]`},
@@ -173,7 +182,7 @@ func TestDiffLeavesOutNothingThatTheDigestCovers(t *testing.T) {
 
 func TestAGeneratedConfigMapIsComparedWithTheOneThatItReplaces(t *testing.T) {
 	using := func(names ...string) *Revision {
-		r := &Revision{Workloads: []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: podWith("app:v1")}}}
+		r := &Revision{Workloads: []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Strategy: v1alpha1.BlueGreen, Name: "shop", Template: podWith("app:v1")}}}
 		pod := &r.Workloads[0].Template.Spec
 		for _, name := range names {
 			volume, _, _ := strings.Cut(name, "-")
@@ -201,7 +210,7 @@ func TestAGeneratedConfigMapIsComparedWithTheOneThatItReplaces(t *testing.T) {
 func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
 	version := func(tag, configMap string) *Revision {
 		return &Revision{
-			Workloads: []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: podWith("app:" + tag)}},
+			Workloads: []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Strategy: v1alpha1.BlueGreen, Name: "shop", Template: podWith("app:" + tag)}},
 			Images:    []string{"app:" + tag + "@sha256:" + tag},
 			Config:    []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: configMap, Hash: configMap}},
 		}

@@ -26,14 +26,14 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"strings"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Revision is everything that people approve. Its JSON is the text behind the digest. Treat a Revision as read-only,
@@ -50,7 +50,10 @@ type Revision struct {
 	// Workloads are as people wrote them. The blue/green template of a candidate comes from its Deployment, so it
 	// includes changes by admission controllers.
 	Workloads []v1alpha1.Workload `json:"workloads"`
-	Services  []Service           `json:"services"`
+	// Services maps each listed Service to its workload.
+	Services []Service `json:"services"`
+	// RemovedServices names the Services that the promotion stops protecting, sorted. They include Services that a rollback has left.
+	RemovedServices []string `json:"removedServices,omitempty"`
 	// Hooks has the content of the hook Jobs that the steps name, by the name in their workloadRef.
 	Hooks map[string]v1alpha1.StepJob `json:"hooks,omitempty"`
 	// Config are the ConfigMaps and Secrets that the operator copies.
@@ -80,12 +83,12 @@ func (r *Revision) AdoptedAndRunning() *Revision {
 	running := *r.Adopted
 	running.WithoutPods = nil
 	running.Workloads = slices.DeleteFunc(slices.Clone(running.Workloads), func(w v1alpha1.Workload) bool {
-		return slices.Contains(r.Adopted.WithoutPods, v1alpha1.ConfigRef{Kind: w.Kind.ObjectKind(), Name: w.Source})
+		return slices.Contains(r.Adopted.WithoutPods, w.SourceRef())
 	})
 	return &running
 }
 
-const kind = "countersign.dev/revision/v1"
+const kind = "countersign.dev/revision/v2"
 
 // Settings are the fields of a spec that approvals cover, without its workloads. Its checks have the content of their
 // CheckTemplates. The type has the fields of the API, so approvals cover a new field without any code here.
@@ -105,8 +108,8 @@ type Service struct {
 	Ports []corev1.ServicePort `json:"ports"`
 	// PortsHash is from servicespec.RevisionHashes. It is empty for the ports that the Service began with.
 	PortsHash string `json:"portsHash,omitempty"`
-	// Worker is the worker that gets its traffic. It is empty if the color gets it.
-	Worker string `json:"worker,omitempty"`
+	// Workload is the name of the workload that receives its traffic.
+	Workload string `json:"workload,omitempty"`
 }
 
 // Objects are what a revision takes from other objects than its Release.
@@ -171,46 +174,25 @@ func (r *Revision) ResolvedSpec() resolved.Spec {
 //
 //guard:i1
 func (r *Revision) Hash() string {
-	sum := sha256.Sum256([]byte(r.textToHash()))
-	return hex.EncodeToString(sum[:16])
-}
-
-// The hash is a label of running Pods, so an upgrade must never change the text behind it (docs/stability.md). Version 0.1.0
-// printed Go structs there, which is why the text looks like Go. These formats keep that text if the structs change.
-const (
-	sourceFormat = `{{%q %q} %q}`
-	configFormat = ` v1alpha1.ConfigCopy{Kind:%q, Name:%q, Copy:%q, Hash:%q, Absent:%t, Rotates:%t}`
-)
-
-//guard:i1
-func (r *Revision) textToHash() string {
-	var sources []string
-	for _, s := range r.Sources {
-		sources = append(sources, fmt.Sprintf(sourceFormat, s.Kind, s.Name, s.Hash))
-	}
-
-	var text strings.Builder
-	fmt.Fprintf(&text, "%s %q %q [%s]", kind, r.UID, r.SpecHash, strings.Join(sources, " "))
+	hash := sha256.New()
+	fmt.Fprintf(hash, "%s %q %q %q", kind, r.UID, r.SpecHash, r.Sources)
 	for _, s := range r.Services {
-		if s.PortsHash != "" {
-			fmt.Fprintf(&text, " %q=%q", s.Name, s.PortsHash)
-		}
-		if s.Worker != "" && v1alpha1.HasService(r.Spec.Services, s.Name) { // a restored revision also has the removed Services
-			fmt.Fprintf(&text, " %q->%q", s.Name, s.Worker)
+		if v1alpha1.HasService(r.Spec.Services, s.Name) { // a restored revision also has the removed Services
+			fmt.Fprintf(hash, " %q:%q->%q", s.Name, s.PortsHash, s.Workload)
 		}
 	}
 	for _, c := range r.Config {
-		fmt.Fprintf(&text, configFormat, c.Kind, c.Name, c.Copy, c.Hash, c.Absent, c.Rotates)
+		fmt.Fprintf(hash, " %q %q %q %q %t %t", c.Kind, c.Name, c.Copy, c.Hash, c.Absent, c.Rotates)
 	}
-	return text.String()
+	return hex.EncodeToString(hash.Sum(nil)[:16])
 }
 
 // Workload returns a workload, or nil. It is nil for a nil revision, too.
-func (r *Revision) Workload(kind v1alpha1.PartKind, name string) *v1alpha1.Workload {
+func (r *Revision) Workload(name string) *v1alpha1.Workload {
 	if r == nil {
 		return nil
 	}
-	if i := slices.IndexFunc(r.Workloads, func(w v1alpha1.Workload) bool { return w.Kind == kind && w.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(r.Workloads, func(w v1alpha1.Workload) bool { return w.Name == name }); i >= 0 {
 		return &r.Workloads[i]
 	}
 	return nil
@@ -228,19 +210,30 @@ func (r *Revision) Version() string {
 // Steps returns the steps that run, with the content of their hooks.
 func (r *Revision) Steps() []v1alpha1.Step { return r.ResolvedSpec().Steps() }
 
-// Parts returns the workers and CronJobs.
-func (r *Revision) Parts() []v1alpha1.Workload {
-	return slices.DeleteFunc(slices.Clone(r.Workloads), func(w v1alpha1.Workload) bool { return w.Kind == v1alpha1.BlueGreen })
+// InPlace returns the workloads that the operator updates after the promotion.
+func (r *Revision) InPlace() []v1alpha1.Workload {
+	return slices.DeleteFunc(slices.Clone(r.Workloads), func(w v1alpha1.Workload) bool { return w.Strategy != v1alpha1.InPlace })
 }
 
-// WithTemplate returns the revision with the Pod template of a color's Deployment. So approvals cover what other
-// admission controllers have added to it.
+// Routes returns the Services of the revision with their backends.
+func (r *Revision) Routes() (routes []v1alpha1.RoutedService) {
+	for _, service := range r.Services {
+		backend := r.Workload(service.Workload).Backend()
+		routes = append(routes, v1alpha1.RoutedService{ServiceRef: v1alpha1.ServiceRef{Name: service.Name}, Backend: backend})
+	}
+	return routes
+}
+
+// WithTemplates returns the revision with the Pod templates of deployed workloads, by workload name. Approvals then cover what
+// other admission controllers have added to them.
 //
 //guard:i1
-func (r Revision) WithTemplate(deployed corev1.PodTemplateSpec) Revision {
+func (r Revision) WithTemplates(deployed map[string]corev1.PodTemplateSpec) Revision {
 	r.Workloads = slices.Clone(r.Workloads)
-	if main := r.Workload(v1alpha1.BlueGreen, ""); main != nil {
-		main.Template = digest.ApprovedTemplate(deployed)
+	for name, template := range deployed {
+		if workload := r.Workload(name); workload != nil {
+			workload.Template = digest.ApprovedTemplate(template)
+		}
 	}
 	return r
 }

@@ -9,11 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 )
 
 // The tests of what the digest covers are in package digest, beside the list of what it ignores.
@@ -25,7 +27,7 @@ func shop() *revision.Revision {
 	}
 	spec := v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: pod}, Services: []v1alpha1.ServiceRef{{Name: "shop"}}}
 	config := []v1alpha1.ConfigCopy{{Kind: v1alpha1.Secret, Name: "password", Copy: "copy-of-password", Hash: "h"}}
-	r := revision.New(revision.Owner{Cluster: "c", Namespace: "prod", Name: "shop", UID: "u"}, resolved.From(spec, resolved.Objects{}), "s", revision.Objects{Config: config})
+	r := revision.New(revision.Owner{Cluster: "c", Namespace: "prod", Name: "shop", UID: "u"}, resolved.From(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: spec}, resolved.Objects{}), "s", revision.Objects{Config: config})
 	r.Images = []string{"shop:v1@sha256:1"}
 	return &r
 }
@@ -54,7 +56,7 @@ func TestAStoredRevisionKeepsItsDigestInAnotherNotation(t *testing.T) {
 }
 
 func TestDecodeRefusesWhatIsNoRevision(t *testing.T) {
-	const begin = `{"kind":"countersign.dev/revision/v1",`
+	const begin = `{"kind":"countersign.dev/revision/v2",`
 	for name, data := range map[string]string{
 		"nothing":          "",
 		"another kind":     `{"kind":"other"}`,

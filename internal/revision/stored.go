@@ -11,9 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gowebpki/jcs"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/digest"
-	"github.com/gowebpki/jcs"
 )
 
 // Stored is a revision with its canonical JSON, and the digest of that text.
@@ -73,10 +74,14 @@ func Decode(data []byte) (*Stored, error) {
 	if err := json.Unmarshal(content, &s.Revision); err != nil {
 		return nil, err
 	}
-	if s.Kind != kind {
+	switch s.Kind {
+	case kind:
+		return s, nil
+	case archivedKind:
+		return s, s.convertArchived()
+	default:
 		return nil, fmt.Errorf("its kind is %.64q, and not %s", s.Kind, kind)
 	}
-	return s, nil
 }
 
 // ObjectName returns the name of the ControllerRevision that stores a digest. With an empty digest, it returns

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/status"
 	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/verification"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -25,7 +26,9 @@ func Decide(w world.World) effect.Decision {
 	w.CheckResults = w.ResultsWithoutStoppedPods()
 	in := &w
 	switch {
-	case in.HasNoColors() && in.RevisionOfDeletedRelease.Digest != "":
+	case hasStatusOfOlderVersion(in):
+		return status.ReportReadFailure(&in.Release, olderVersionMessage, in.Now)
+	case in.HasNameConflict():
 		return decideForNameConflict(in)
 	case in.IsDeleting():
 		return decideForDeletion(in)
@@ -56,7 +59,8 @@ func decideForRollout(in *world.World) effect.Decision {
 
 	// 3. Count the votes, and do what they allow: run a step, start or scale up the Pods, or request the promotion.
 	votes := gate.CountVotes(in, services, active, cand)
-	cand = candidate.Proceed(cand, votes.Permits())
+	permits := votes.Permits()
+	cand = candidate.Proceed(cand, permits)
 	votes = gate.PromoteIfOpen(votes, cand)
 
 	// 4. Scale the colors, and start at most one switch. A rollback wins over a promotion.
@@ -64,9 +68,10 @@ func decideForRollout(in *world.World) effect.Decision {
 	services = traffic.RunSwitch(services, active.Routes(), cmp.Or(active.SwitchRequest, votes.SwitchRequest), votes.ValidUntil())
 	services = traffic.RequireReviewOfStart(services, cand.Status, cand.Output().Actions)
 
-	// 5. Clean up, and report.
+	// 5. Verify the Pods, clean up, and report.
+	verified := verification.Verify(in, services, active, cand, permits.IsClosed)
 	cleanup := retention.Plan(in, services, active, cand, votes)
-	return status.Report(in, faults, services, active, cand, votes, cleanup)
+	return status.Report(in, faults, services, active, cand, votes, verified, cleanup)
 }
 
 // decideForDeletion decides for a deleted Release. No revision advances, but a promotion that has moved the traffic is recorded.
@@ -75,16 +80,18 @@ func decideForDeletion(in *world.World) effect.Decision {
 	active := serving.FollowSwitch(in, services)
 	cand := candidate.FollowSwitch(in, services, active)
 
+	const gateIsClosed = true
+	verified := verification.Verify(in, services, active, cand, gateIsClosed)
 	cleanup := retention.PlanDeletion(in, services, active, cand)
 	if cleanup.SwitchRequest != nil {
 		services = traffic.RunSwitch(services, active.Routes(), cleanup.SwitchRequest, time.Time{})
 	}
 
 	votes := gate.FromStatus(in, services, active, cand)
-	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, cleanup)
+	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, verified, cleanup)
 }
 
-// Somebody can delete a Release whose Services still have traffic, and then create one with the same name and without colors.
+// Somebody can delete a Release whose Services still have traffic, and then create one with the same name and other strategies.
 // The new Release cannot continue with that revision, and would delete its objects as unused. So decideForNameConflict only
 // reports the conflict.
 //
@@ -93,7 +100,7 @@ func decideForNameConflict(in *world.World) effect.Decision {
 	faults := effect.NewOutput(in)
 	faults.WakeBy(in.Now.Add(world.PollInterval))
 	faults.Block(v1alpha1.ReasonInvalidSpec, "A deleted Release with this name has left Services that still have traffic").
-		Advise("Delete this Release. Then create it with these Services, or with another name")
+		Advise("Delete this Release. Then create it with these Services and workloads, or with another name")
 	if in.IsDeleting() && slices.Contains(in.Release.Finalizers, v1alpha1.Finalizer) {
 		faults.Do(effect.RemoveFinalizer{})
 	}
@@ -102,7 +109,7 @@ func decideForNameConflict(in *world.World) effect.Decision {
 	active := serving.FromStatus(in, services)
 	cand := candidate.FromStatus(in, services, active)
 	votes := gate.FromStatus(in, services, active, cand)
-	return status.Report(in, faults, services, active, cand, votes, retention.State{})
+	return status.Report(in, faults, services, active, cand, votes, verification.FromStatus(in), retention.State{})
 }
 
 // decideForRestore decides for a Release from a backup, or one that returns after its deletion. It changes no Pod and no Service
@@ -129,5 +136,17 @@ func decideForRestore(in *world.World) effect.Decision {
 
 	services = traffic.RunSwitch(services, active.Routes(), active.SwitchRequest, time.Time{})
 	votes := gate.FromStatus(in, services, active, cand)
-	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, retention.State{})
+	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, verification.FromStatus(in), retention.State{})
+}
+
+const olderVersionMessage = "a version before 0.4.0 promoted its active revision. Reinstall that version, and run kubectl countersign leave"
+
+// hasStatusOfOlderVersion keeps the operator from unrouting Services whose backends the status does not name.
+//
+//guard:i2
+func hasStatusOfOlderVersion(in *world.World) bool {
+	return slices.ContainsFunc(in.Release.Status.PromotedRevisions(), func(promoted *v1alpha1.RevisionStatus) bool {
+		stored := in.StoredRevision(promoted.Digest)
+		return stored != nil && stored.IsArchived()
+	})
 }

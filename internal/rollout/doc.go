@@ -5,7 +5,7 @@
 // cluster, and returns an effect.Decision: the new status, and the writes that follow from it. It reads and
 // writes nothing itself, so tests and the simulation need no cluster.
 //
-// Decide calls six stages: traffic, serving, candidate, gate, retention and status. Each stage is a package, and
+// Decide calls seven stages: traffic, serving, candidate, gate, verification, retention and status. Each stage is a package, and
 // imports only the stages before it. Each field of the status belongs to one stage, which sets it in its method
 // FillStatus.
 //

@@ -59,9 +59,8 @@ func findFaults(in *world.World) effect.Output {
 	i.warnOfFindings()
 	i.findNamespaceFaults()
 	i.findConfigFaults()
-	i.findPartFaults()
 	i.inspectServices()
-	i.findForeignDeployment()
+	i.findForeignInstances()
 	return i.out
 }
 
@@ -91,11 +90,7 @@ func (i *inspection) warnOfFindings() {
 	}
 }
 
-// findAmbiguousSteps spares a candidate that got its digest from version 0.1.0.
 func (i *inspection) findAmbiguousSteps() {
-	if cand := i.in.Release.Status.Candidate; cand != nil && cand.Digest != "" && cand.RevisionHash == i.in.RevisionHash {
-		return
-	}
 	for _, problem := range stepjob.Ambiguous(i.in.Spec) {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "%s", problem)
 	}
@@ -130,7 +125,7 @@ func (i *inspection) findRecreateFault() {
 	if i.in.RefusesRecreate() {
 		i.out.WakeBy(i.in.Now.Add(sourcePoll)) // no watch reports a Deployment that the operator has not paused
 		i.out.Block(v1alpha1.ReasonInvalidSpec,
-			"Deployment %s has the strategy Recreate, but blue/green runs two versions at once", i.in.Source.Name).
+			"Deployment %s has the strategy Recreate, but blue/green runs two versions at once", i.in.SourceOfColors().Name).
 			Advise(findings.RecreateAdvice)
 	}
 }
@@ -139,7 +134,7 @@ func (i *inspection) findRecreateFault() {
 func (i *inspection) findMissingTests() {
 	policy, problems := approval.LacksObservation(i.in.Policies, i.in.Spec.Written)
 	if policy == "" {
-		policy, problems = approval.LacksTemplates(i.in.Policies, i.in.Spec.Written, i.in.CheckTemplates)
+		policy, problems = approval.LacksTemplates(i.in.Policies, i.in.Spec, i.in.SpecServices(), i.in.CheckTemplates)
 	}
 	for _, problem := range problems {
 		i.out.Block(v1alpha1.ReasonRequirementNotMet, "Policy %s requires more tests: %s", policy, problem)
@@ -164,17 +159,18 @@ func (i *inspection) inspectServices() {
 	}
 }
 
-// findRouteFaults reports a listed Service whose worker the spec has removed, and a color without a Service.
+// findRouteFaults reports a listed Service without a workload, and a blue/green workload without a Service.
 //
 //guard:i4
 func (i *inspection) findRouteFaults() {
 	for _, ref := range i.in.SpecServices() {
-		if i.in.ServicesExist() && ref.Worker != "" && i.in.Spec.Workload(v1alpha1.PartWorker, ref.Worker) == nil {
+		if i.in.ServicesExist() && world.DeploymentNamed(ref.Workload, i.in.Spec.Contents()) == nil {
 			i.out.Block(v1alpha1.ReasonInvalidSpec, "Service %s in spec.services selects no Deployment of the Release", ref.Name).
 				Advise("Remove it from spec.services, or add its Deployment to spec.workers")
 		}
 	}
-	if !i.in.HasNoColors() && len(i.in.PreviewedServices()) == 0 {
+	servesTraffic := func(d *world.Instance) bool { return v1alpha1.ServesTraffic(i.in.SpecServices(), d.Slot.Workload) }
+	if !i.in.Environment(v1alpha1.Blue).All(servesTraffic) {
 		i.out.Block(v1alpha1.ReasonInvalidSpec, "Each Service in spec.services selects a worker, so blue and green would get no traffic").
 			Advise("Add the Service of the main Deployment, or name one of these workers in spec.workloadRef instead")
 	}
@@ -193,14 +189,14 @@ func (i *inspection) warnOfLostServices() {
 	}
 }
 
-// findForeignDeployment reports a Deployment of others that has the name of the idle color.
-func (i *inspection) findForeignDeployment() {
-	idle := i.in.Deployment(i.in.IdleColor(i.active, i.in.Release.Status.Candidate))
-	if idle.Foreign {
-		i.out.WakeBy(i.in.Now.Add(world.PollInterval))
-		i.out.Block(v1alpha1.ReasonNameTaken, "Deployment %s exists and does not belong to this Release", idle.Name).
-			Advise("Give the Release another name, or delete the Deployment if nobody uses it: kubectl delete deployment %s -n %s",
-				idle.Name, i.in.Release.Namespace)
+// findForeignInstances reports objects of others with a name that the next revision needs.
+func (i *inspection) findForeignInstances() {
+	idle := i.in.IdleColor(i.active, i.in.Release.Status.Candidate)
+	for _, workload := range i.in.Spec.Workloads {
+		if instance := i.in.Instance(workload.Slot(idle)); instance.Foreign {
+			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
+			i.out.Report(effect.Blocker, effect.ForeignInstance(i.in.Release.Namespace, instance))
+		}
 	}
 }
 
@@ -231,21 +227,11 @@ func (i *inspection) findSecurityFaults() {
 	}
 }
 
-// findPartFaults reports foreign objects with the name of a part, which could not follow a promotion.
-func (i *inspection) findPartFaults() {
-	for _, p := range i.in.Spec.Parts() {
-		if have := i.in.Part(world.IDOf(p.Workload)); have.Foreign {
-			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
-			i.out.Report(effect.Blocker, effect.ForeignPart(i.in.Release.Namespace, have.ID.ObjectKind(), have.Name))
-		}
-	}
-}
-
 // findConfigFaults reports missing originals and foreign objects with the name of a copy.
 func (i *inspection) findConfigFaults() {
 	for _, problem := range i.in.Config.Missing {
 		// If another object has the Pod template, the spec does not name the missing object. So no watch reports its creation.
-		if i.in.Source.Name != "" || len(i.in.PartSources)+len(i.in.CheckTemplates) > 0 {
+		if len(i.in.Sources)+len(i.in.CheckTemplates) > 0 {
 			i.out.WakeBy(i.in.Now.Add(sourcePoll))
 		}
 		i.out.Block(v1alpha1.ReasonObjectMissing, "%s", problem)

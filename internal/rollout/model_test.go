@@ -147,7 +147,7 @@ func (w *model) admitted(c v1alpha1.Color, revisionNumber int64, of string) {
 // carry does what package act does, and reports whether to continue.
 func (w *model) carry(a effect.Action) bool {
 	switch a := a.(type) {
-	case effect.ApplyPart:
+	case effect.ApplyInPlace:
 		return w.writePart(a)
 	case effect.StoreRevision:
 		return w.writeRecord(a)

@@ -64,7 +64,7 @@ func (w *model) readParts(s *world.World) {
 		if content.Source == "" {
 			continue
 		}
-		source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.PartCronJob, Labeled: true, Paused: true, StatusIsCurrent: true}
+		source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.CronJobKind, Labeled: true, Paused: true, StatusIsCurrent: true}
 		source.MirroredPods, source.StatusMatchesMirror = w.shown[source.Name], true
 		source.Hash, _ = digest.SourceHash(content)
 		if !source.CronJob && !w.parts.earlyStart.IsZero() {
@@ -102,14 +102,14 @@ func imageOf(t corev1.PodTemplateSpec) string { return t.Spec.Containers[0].Imag
 // writePart does what package act does with parts, and checks that only active content runs (I19).
 func (w *model) writePart(action effect.Action) bool {
 	switch a := action.(type) {
-	case effect.ApplyPart:
+	case effect.ApplyInPlace:
 		id := a.Seen.PartID
 		if a.Content != nil && w.offered[w.rel.Status.Active.Digest][id] != imageOf(*a.Content.Pod()) {
 			w.t.Errorf("I19: %s gets content that is not active", id)
 		}
 		if w.parts.objects[id] == nil {
 			w.parts.objects[id] = &world.Part{ID: id, Deployment: world.Deployment{UID: "uid", Exists: true, Name: v1alpha1.PartName("shop", id.Name)}}
-			if id.Kind == v1alpha1.PartWorker {
+			if id.Kind == v1alpha1.Deployment {
 				w.parts.objects[id].Replicas = 1
 			}
 		}
@@ -121,7 +121,7 @@ func (w *model) writePart(action effect.Action) bool {
 			}
 			p.RevisionHash, p.Restarts = p.Template.Labels[v1alpha1.ContentLabel], v1alpha1.ParseNumber(p.Template.Annotations[v1alpha1.RestartsAnnotation])
 			p.Content = *a.Content
-			p.TemplateHash, _ = digest.PartHash(v1alpha1.Workload{Template: p.Template})
+			p.TemplateHash, _ = digest.WorkloadHash(v1alpha1.Workload{Template: p.Template})
 			w.parts.starts = append(w.parts.starts, id.Name+" "+imageOf(p.Template))
 		}
 		w.parts.written[id] = world.Fingerprint(a.Sent, p.TemplateHash)

@@ -20,8 +20,8 @@ import (
 )
 
 var (
-	mail     = world.PartID{Kind: v1alpha1.PartWorker, Name: "mail"}
-	invoices = world.PartID{Kind: v1alpha1.PartCronJob, Name: "invoices"}
+	mail     = world.PartID{Kind: v1alpha1.Deployment, Name: "mail"}
+	invoices = world.PartID{Kind: v1alpha1.CronJobKind, Name: "invoices"}
 )
 
 func workers() []v1alpha1.Worker {
@@ -102,7 +102,7 @@ func TestAnUnchangedPartOnlyGetsTheEpoch(t *testing.T) {
 	if w.wantsStarts(""); w.parts.objects[mail].Epoch != "2" {
 		t.Errorf("the worker has epoch %s", w.parts.objects[mail].Epoch)
 	}
-	w.wantsNoNotice(effect.EventPartRestored)
+	w.wantsNoNotice(effect.EventWorkloadRestored)
 }
 
 func TestTheOperatorRestoresParts(t *testing.T) {
@@ -112,7 +112,7 @@ func TestTheOperatorRestoresParts(t *testing.T) {
 	delete(w.parts.objects, invoices)
 	w.run()
 	w.wantsStarts("mail v1, invoices v1")
-	w.wantsNotice(effect.EventPartRestored)
+	w.wantsNotice(effect.EventWorkloadRestored)
 
 	active := w.rel.Status.Active.Digest
 	name := revision.ObjectName("shop", active)

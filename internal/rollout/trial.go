@@ -16,20 +16,20 @@ func PlanTrial(in *world.World, template *v1alpha1.CheckTemplate) (run effect.Ch
 	run.Check = template.AsPrecondition()
 	cand := in.Release.Status.Candidate
 	active := in.Release.Status.Active
-	var color v1alpha1.Color
+	var instances []*world.Instance
 	switch {
 	case run.Check.API == nil:
 		return run, "only a CheckTemplate of the kind api can be tried"
 	case cand != nil && cand.Digest != "":
 		run.Subject = in.SubjectOfPrecondition(cand, active)
-		color = cand.Color
+		instances = in.Environment(cand.Color)
 	case active != nil:
 		run.Subject = in.SubjectOfCheck(active.Digest, active.Color, active.StartTime.Time)
-		color = active.Color
+		instances = in.InstancesOf(&active.RevisionStatus)
 	default:
 		return run, "the Release has neither an active revision nor a candidate with a digest yet"
 	}
 	run.Digest = run.Subject.Digest
-	run.Targets = checklist.Targets(run.Check, in.Deployment(color), 1)
+	run.Targets = checklist.Targets(run.Check, world.TestedBy(run.Check, instances), 1)
 	return run, ""
 }

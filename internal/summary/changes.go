@@ -165,7 +165,7 @@ const application = "the application"
 func placeOf(section revision.Section) string {
 	switch section.Kind {
 	case revision.SectionPodTemplate:
-		return application
+		return cmp.Or(section.Object, application)
 	case revision.SectionWorker, revision.SectionStep:
 		return strings.ToLower(string(section.Kind)) + " " + section.Object
 	case revision.SectionParameters, revision.SectionChecks:

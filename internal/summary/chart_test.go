@@ -14,7 +14,7 @@ import (
 )
 
 func TestAnAdoptedTemplateWithoutPodsIsNew(t *testing.T) {
-	mail := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: "mail", Source: "shop-mail"}
+	mail := v1alpha1.Workload{Kind: v1alpha1.Deployment, Name: "mail", Source: "shop-mail"}
 	mail.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: "miner:1"}}
 	for _, withoutPods := range [][]v1alpha1.ConfigRef{nil, {{Kind: v1alpha1.Deployment, Name: "shop-mail"}}} {
 		first := &revision.Revision{Workloads: []v1alpha1.Workload{mail}}
@@ -28,7 +28,7 @@ func TestAnAdoptedTemplateWithoutPodsIsNew(t *testing.T) {
 }
 
 func TestWorkersWithAServiceAreNotTested(t *testing.T) {
-	content := &revision.Revision{Services: []revision.Service{{Name: "shop"}, {Name: "api", Worker: "api"}, {Name: "metrics", Worker: "api"}}}
+	content := routed("shop=shop api=api metrics=api")
 	want := Answer{"What was tested", "Only that it starts. It has no checks. Requests also go to the worker api, which nothing tests before the switch"}
 	if got := Of(nil, content, nil, Facts{}).Answers; !slices.Contains(got, want) {
 		t.Errorf("got %v", got)

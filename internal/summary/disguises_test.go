@@ -94,7 +94,7 @@ func TestWhatTheApprovalDoesNotFixIsAWarningEachTime(t *testing.T) {
 	for want, change := range map[string]func(shop){
 		"Has no digest for image registry.example.com/shop:1.5": func(s shop) { s.Images = nil },
 		"Lets a trusted program change Secret db":               func(s shop) { s.Config[1].Rotates = true },
-		"Causes downtime: all Pods of mail":                     func(s shop) { s.Workloads[1].Strategy.Type = "Recreate" },
+		"Causes downtime: all Pods of mail":                     func(s shop) { s.Workloads[1].UpdateStrategy.Type = "Recreate" },
 		"Lets people change Secret db": func(s shop) {
 			s.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "db"}}}
 		},

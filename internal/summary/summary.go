@@ -329,9 +329,10 @@ func (f Facts) describeTests() string {
 // describeUntestedWorkers is a further sentence about the workers with a Service, or empty.
 func describeUntestedWorkers(r *revision.Revision) string {
 	var workers []string
-	for _, service := range r.Services {
-		if service.Worker != "" && !slices.Contains(workers, service.Worker) {
-			workers = append(workers, service.Worker)
+	routes := r.Routes()
+	for _, workload := range r.InPlace() {
+		if v1alpha1.ServesTraffic(routes, workload.Name) {
+			workers = append(workers, workload.Name)
 		}
 	}
 	if len(workers) == 0 {

@@ -47,7 +47,7 @@ func newShop(data revision.ConfigMaps, version string) shop {
 	}
 	s := shop{data: data, Revision: &revision.Revision{
 		Owner:      revision.Owner{Name: "shop"},
-		Workloads:  []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: pod()}, {Kind: v1alpha1.PartWorker, Name: "mail", Template: pod()}},
+		Workloads:  []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Strategy: v1alpha1.BlueGreen, Name: "shop", Template: pod()}, {Kind: v1alpha1.Deployment, Strategy: v1alpha1.InPlace, Name: "mail", Template: pod()}},
 		Config:     []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "conf", Copy: "c"}, {Kind: v1alpha1.Secret, Name: "db", Copy: "s", Hash: "1"}},
 		SecretKeys: map[string]map[string]string{"db": {"password": "hash 1"}},
 		Images:     []string{"registry.example.com/shop:" + version + fmt.Sprintf("@sha256:%x", sha256.Sum256([]byte(version)))},
@@ -161,7 +161,7 @@ func TestWarnings(t *testing.T) {
 			s.Spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "db"}}}
 		},
 		"Starts the new worker billing": func(s shop) {
-			s.Workloads = append(s.Workloads, v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: "billing", Template: s.Workloads[1].Template})
+			s.Workloads = append(s.Workloads, v1alpha1.Workload{Kind: v1alpha1.Deployment, Strategy: v1alpha1.InPlace, Name: "billing", Template: s.Workloads[1].Template})
 		},
 	} {
 		if got := summarize(change).Warnings; !slices.Equal(got, []string{want}) {

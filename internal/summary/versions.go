@@ -4,12 +4,10 @@
 package summary
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -37,7 +35,7 @@ func VersionsOf(status *v1alpha1.ReleaseStatus) (names Versions) {
 	}
 	var entries []entry
 	addPromoted := func(name *string, r *v1alpha1.RevisionStatus) {
-		entries = append(entries, entry{name, cmp.Or(r.Version, versionInHistory(status, r.Digest)), r.RevisionNumber})
+		entries = append(entries, entry{name, r.Version, r.RevisionNumber})
 	}
 	if status.Active != nil {
 		addPromoted(&names.Active, &status.Active.RevisionStatus)
@@ -66,16 +64,6 @@ func VersionsOf(status *v1alpha1.ReleaseStatus) (names Versions) {
 	return names
 }
 
-// versionInHistory returns the tag of a revision that version 0.1.0 has promoted, which stored only the image.
-func versionInHistory(status *v1alpha1.ReleaseStatus, digest string) string {
-	for _, entry := range status.History {
-		if entry.Digest == digest {
-			return imageref.Parse(entry.Image).Tag
-		}
-	}
-	return ""
-}
-
 // DescribeRollback says why the last rollback happened, such as "1.5 failed its check live at 14:02 UTC". The status must have
 // a revision that was rolled back.
 func DescribeRollback(status *v1alpha1.ReleaseStatus, now time.Time) string {
@@ -85,8 +73,6 @@ func DescribeRollback(status *v1alpha1.ReleaseStatus, now time.Time) string {
 	switch evidence := rolledBack.Evidence; {
 	case evidence.Check != "":
 		return fmt.Sprintf("%s failed its check %s at %s", version, evidence.Check, at)
-	case evidence.Message == "": // version 0.1.0 kept no evidence
-		return fmt.Sprintf("%s was rolled back at %s", version, at)
 	case rolledBack.Requested:
 		return fmt.Sprintf("%s was rolled back at %s. %s", version, at, evidence.Message)
 	default:

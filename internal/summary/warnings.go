@@ -42,7 +42,11 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 	adopts := before == nil && after.Adopted != nil
 	before = cmp.Or(before, after.AdoptedAndRunning())
 	w := warnings{places: map[string][]string{}}
+	for _, name := range after.RemovedServices {
+		w.add(application, removesService, name)
+	}
 	if before != nil {
+		w.compareRoutes(before, after)
 		w.compareAccess(podsOf(before), podsOf(after))
 		w.compareSafetyNet(before, after)
 		w.findDowntime(before, after)
@@ -65,6 +69,42 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 	return sentences
 }
 
+const removesService = "Removes Service %s from the Release, so it is no longer protected and can be deleted"
+
+// compareRoutes warns of each Service that a promotion adds, retargets or removes.
+//
+//guard:i4
+func (w *warnings) compareRoutes(before, after *revision.Revision) {
+	oldBackends := describeBackends(before)
+	newBackends := describeBackends(after)
+	for _, service := range after.Services {
+		backend := newBackends[service.Name]
+		switch old := oldBackends[service.Name]; {
+		case old == "":
+			w.add(application, "Adds Service %s, which sends traffic to %s", service.Name, backend)
+		case old != backend:
+			w.add(application, "Moves the traffic of Service %s from %s to %s", service.Name, old, backend)
+		}
+	}
+	for _, service := range before.Services {
+		if newBackends[service.Name] == "" {
+			w.add(application, removesService, service.Name)
+		}
+	}
+}
+
+// describeBackends names the workload behind each Service, by Service name.
+func describeBackends(r *revision.Revision) map[string]string {
+	backends := map[string]string{}
+	for _, service := range r.Services {
+		backends[service.Name] = "no workload"
+		if workload := r.Workload(service.Workload); workload != nil {
+			backends[service.Name] = placeOf(r.SectionOf(workload))
+		}
+	}
+	return backends
+}
+
 // pod is a Pod template of a revision, with the names that its authors wrote.
 type pod struct {
 	place string
@@ -74,11 +114,7 @@ type pod struct {
 //guard:i1
 func podsOf(r *revision.Revision) (pods []pod) {
 	for _, workload := range r.Workloads {
-		place := application
-		if workload.Kind != v1alpha1.BlueGreen {
-			place = placeOf(revision.Section{Kind: revision.SectionKind(workload.Kind), Object: workload.Name})
-		}
-		pods = append(pods, pod{place, *r.AsWritten(&workload).Pod()})
+		pods = append(pods, pod{placeOf(r.SectionOf(&workload)), *r.AsWritten(&workload).Pod()})
 	}
 	for _, step := range r.Steps() {
 		if template, err := step.Job.PodTemplate(); err == nil && !step.IsCommand() {
@@ -184,13 +220,13 @@ func (w *warnings) doubtAdoptedConfig(adopted *revision.Revision) {
 
 // findDowntime warns of each worker whose Pods all end before its new Pods start.
 func (w *warnings) findDowntime(before, after *revision.Revision) {
-	for _, worker := range after.Parts() {
-		earlier := before.Workload(worker.Kind, worker.Name)
+	for _, worker := range after.InPlace() {
+		earlier := before.Workload(worker.Name)
 		if earlier == nil || equality.Semantic.DeepEqual(before.Render(earlier).Template, after.Render(&worker).Template) {
 			continue
 		}
-		rolling := cmp.Or(worker.Strategy.RollingUpdate, &appsv1.RollingUpdateDeployment{})
-		if worker.Strategy.Type == appsv1.RecreateDeploymentStrategyType || rolling.MaxUnavailable.String() == "100%" {
+		rolling := cmp.Or(worker.UpdateStrategy.RollingUpdate, &appsv1.RollingUpdateDeployment{})
+		if worker.UsesRecreate() || rolling.MaxUnavailable.String() == "100%" {
 			w.add(application, "Causes downtime: all Pods of %s stop before the new Pods are ready", cmp.Or(worker.Source, worker.Name))
 		}
 	}

@@ -227,8 +227,8 @@ func restoreWithCountersign(t *testing.T, backup framework.Backup) {
 	})
 }
 
-// TestRestoreOfWorkers restores a revision with workers. The sources in the backup have a change that nobody has approved.
-func TestRestoreOfWorkers(t *testing.T) {
+// TestRestoreInPlace restores a revision with workers. The sources in the backup have a change that nobody has approved.
+func TestRestoreInPlace(t *testing.T) {
 	sharedPool.join(t)
 	old := openShop(t)
 	old.addThirdApprover(t)

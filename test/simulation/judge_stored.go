@@ -39,9 +39,9 @@ func (r *shown) parts() map[key]string {
 	parts := map[key]string{}
 	for _, w := range r.Workloads {
 		switch w.Kind {
-		case v1alpha1.PartWorker:
+		case v1alpha1.Deployment:
 			parts[partKey(kindDeployment, w.Name)] = workerLine(&w.Template, w.Strategy)
-		case v1alpha1.PartCronJob:
+		case v1alpha1.CronJobKind:
 			parts[partKey(kindCronJob, w.Name)] = cronJobLine(&w.CronJob)
 		}
 	}

@@ -111,12 +111,12 @@ func selectorForLogs(rel *v1alpha1.Release, ofCandidate bool, part string) (stri
 		return ofRelease + v1alpha1.PartLabel + "=" + part, nil
 	case ofCandidate && status.Candidate == nil && status.RolledBack != nil:
 		return ofRelease + v1alpha1.RevisionLabel + "=" + status.RolledBack.RevisionHash, nil
-	case ofCandidate && (status.Candidate == nil || !rel.Spec.HasColors()):
+	case ofCandidate && (status.Candidate == nil || !rel.HasColors()):
 		return "", fmt.Errorf("Release %s has no candidate with Pods\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
 	case ofCandidate: // while the candidate waits for an observation, its color has the previous revision
 		hash := status.Candidate.RevisionHash
 		return fmt.Sprintf("%s%s in (%s,%s)", ofRelease, v1alpha1.RevisionLabel, hash, hash+v1alpha1.FirstPodSuffix), nil
-	case status.Active != nil && rel.Spec.HasColors():
+	case status.Active != nil && rel.HasColors():
 		return ofRelease + v1alpha1.ColorLabel + "=" + string(status.Active.Color), nil
 	case status.Active != nil:
 		return ofRelease + v1alpha1.PartLabel, nil

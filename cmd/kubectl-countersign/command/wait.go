@@ -12,16 +12,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/client/session"
-	"github.com/countersign/countersign/internal/client/view"
-	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // wait has an exit code for each of these errors, so that a pipeline can tell them apart.
@@ -140,12 +141,12 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string, c
 
 	// The status has the sum of the generations of the referenced Deployments and CronJobs.
 	var generations int64
-	for _, ref := range rel.Spec.References() {
+	for _, ref := range rel.References() {
 		var o client.Object = &appsv1.Deployment{}
 		if ref.Kind == v1alpha1.CronJobKind {
 			o = &batchv1.CronJob{}
 		}
-		if err := s.Client.Get(ctx, s.Key(ref.Name), o); client.IgnoreNotFound(err) != nil { // the status names a missing one
+		if err := s.Client.Get(ctx, s.Key(ref.Source), o); client.IgnoreNotFound(err) != nil { // the status names a missing one
 			return "", s.Explain(err, "get", ref.Resource())
 		}
 		generations += o.GetGeneration()

@@ -77,13 +77,14 @@ func Write(manifests Manifests, options Options) (string, error) {
 		return "", errors.New("the manifests have no Deployment and no CronJob, so a Release would have nothing to run")
 	}
 
+	name := cmp.Or(options.Name, toLabel(a.baseName, v1alpha1.MaxName))
 	a.hasColors = a.main != nil && a.explainNoColors() == ""
 	a.addWorkloadRef()
 	a.addServices()
-	a.addWorkersAndCronJobs()
+	a.addWorkersAndCronJobs(toLabel(name, v1alpha1.MaxName))
 	a.addSteps()
 	a.nameOtherWorkloads()
-	return a.printRelease(cmp.Or(options.Name, toLabel(a.baseName, v1alpha1.MaxName))), nil
+	return a.printRelease(name), nil
 }
 
 func isHook(object Object) bool { return hook.TimeOf(object) != hook.NoHook }
@@ -94,10 +95,10 @@ func withEarlierChoices(options Options, manifests Manifests) Options {
 		return options
 	}
 	options.Name = cmp.Or(options.Name, releases[0].Name)
-	for _, ref := range releases[0].Spec.References() {
-		isMain := ref.Part == "" || ref.Part == v1alpha1.MainWorker
-		if isMain && manifests.Find("Deployment", ref.Name) != nil {
-			options.Main = cmp.Or(options.Main, ref.Name)
+	for _, ref := range releases[0].References() {
+		isMain := toLabel(ref.Name, v1alpha1.MaxName) == toLabel(releases[0].Name, v1alpha1.MaxName)
+		if isMain && manifests.Find("Deployment", ref.Source) != nil {
+			options.Main = cmp.Or(options.Main, ref.Source)
 		}
 	}
 	return options
@@ -164,9 +165,9 @@ func servedPorts(service *corev1.Service, deployment *appsv1.Deployment) (ports 
 func (a *application) selectedBy(service *corev1.Service) (selected []*appsv1.Deployment) {
 	var workloads []v1alpha1.Workload
 	for _, deployment := range a.deployments {
-		workload := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Source: deployment.Name, Template: deployment.Spec.Template}
+		workload := v1alpha1.Workload{Kind: v1alpha1.Deployment, Source: deployment.Name, Template: deployment.Spec.Template}
 		if a.hasColors && deployment == a.main {
-			workload.Kind = v1alpha1.BlueGreen
+			workload.Strategy = v1alpha1.BlueGreen
 		}
 		if selectsPodsOf(service, deployment) {
 			workloads = append(workloads, workload)
@@ -254,13 +255,14 @@ func (a *application) findClaim(mode corev1.PersistentVolumeAccessMode) string {
 	return ""
 }
 
-func (a *application) addWorkersAndCronJobs() {
-	taken := map[string]bool{v1alpha1.MainWorker: true}
+// addWorkersAndCronJobs reserves the name of the Release for the main Deployment, whatever its strategy.
+func (a *application) addWorkersAndCronJobs(release string) {
+	taken := map[string]bool{release: a.main != nil}
 	var workers, cronJobs []entry
 	if a.main != nil && !a.hasColors {
 		workers = append(workers, entry{
 			object:  a.main,
-			fields:  "name: " + v1alpha1.MainWorker + ", " + referTo(a.main.Name),
+			fields:  "name: " + quoteName(release) + ", " + referTo(a.main.Name),
 			comment: a.explainNoColors() + " So it has no blue and green, and replaces its Pods after the approval.",
 		})
 	}

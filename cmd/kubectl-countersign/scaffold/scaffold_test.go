@@ -155,6 +155,8 @@ func TestWrite(t *testing.T) {
 			has:   "spec:\n  services:\n  - {name: shop}\n  workers:", lacks: "outside",
 		},
 		{name: "ReadWriteOncePod", input: shopWithVolume("ReadWriteOncePod"), has: "Only one Pod", lacks: "\n  workloadRef:"},
+		{name: "in-place main", input: deployment("shop"), options: Options{Name: "store"}, has: "{name: store, workloadRef: {name: shop}}"},
+		{name: "worker named like the Release", input: shop + deployment("mail"), options: Options{Name: "mail"}, has: "{name: mail-2, "},
 		{name: "ReadWriteOnce", input: shopWithVolume("ReadWriteOnce"), has: "need the same node", lacks: "outside"},
 		{
 			name:  "undeclared ports",

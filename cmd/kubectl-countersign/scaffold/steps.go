@@ -56,7 +56,7 @@ func (a *application) addSteps() {
 
 func (a *application) explainPostUpgrade(pattern string) string {
 	const runsEarlier = "As a step, this post-upgrade hook runs before the switch."
-	if !a.hasColors { // checks need colors
+	if !slices.ContainsFunc(a.deployments, a.hasService) { // checks need a Service
 		return runsEarlier
 	}
 	return runsEarlier + " If it tests the new version, it belongs here instead:\n" +

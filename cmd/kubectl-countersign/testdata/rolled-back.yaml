@@ -207,6 +207,9 @@ status:
   replicas: 1
   revisionNumber: 2
   rolledBack:
+    requested: true
+    evidence:
+      message: dev@example.com requested a rollback
     approvers:
     - alice@example.com
     - bob@example.com

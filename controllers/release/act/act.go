@@ -67,10 +67,8 @@ type Actor struct {
 	HookConfig map[v1alpha1.ConfigRef]string
 	// Append stores records for auditors.
 	Append func(context.Context, effect.Append) error
-	// Written gets the Pod templates that Do writes. Neither it nor PartsWritten may be nil.
-	Written map[v1alpha1.Color]world.TemplateWrite
-	// PartsWritten gets the world.Fingerprint of each part that Do writes.
-	PartsWritten map[world.PartID]string
+	// Written gets the Pod templates that Do writes. It must not be nil.
+	Written map[v1alpha1.Slot]world.TemplateWrite
 	// Outdated gets the resourceVersions that Deployments had before Do scaled them. The cache waits for all other
 	// writes of the operator, but not for these.
 	Outdated []string
@@ -103,8 +101,8 @@ func isIndependent(action effect.Action) bool {
 	case effect.Delete:
 		return action.Kind == effect.Pod
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
-		effect.RotateSecret, effect.ApplyPart, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
-		effect.EndDeferral:
+		effect.RotateSecret, effect.ApplyInPlace, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
+		effect.EndDeferral, effect.TerminatePod, effect.TakeBackService:
 		return true
 	}
 	return false
@@ -137,8 +135,8 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha1.Release, action effe
 		return a.markService(ctx, rel, action)
 	case effect.ApplyDeployment:
 		return a.applyDeployment(ctx, rel, action)
-	case effect.ApplyPart:
-		return a.applyPart(ctx, rel, action)
+	case effect.ApplyInPlace:
+		return a.applyInPlace(ctx, rel, action)
 	case effect.RestoreOriginal:
 		return a.restoreOriginal(ctx, rel, action)
 	case effect.CopyConfig:
@@ -189,6 +187,10 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha1.Release, action effe
 		return a.orphanService(ctx, rel, action)
 	case effect.Orphan:
 		return a.orphanObject(ctx, rel, action)
+	case effect.TerminatePod:
+		return a.terminatePod(ctx, rel, action)
+	case effect.TakeBackService:
+		return a.takeBackService(ctx, rel, action)
 	case effect.Delete:
 		return a.deleteObject(ctx, rel, action)
 	}

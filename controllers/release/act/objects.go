@@ -7,14 +7,15 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // kinds has an empty object for each kind of an effect.Ref. Writes are direct if the operator does not cache
@@ -103,7 +104,7 @@ func (a *Actor) orphanObject(ctx context.Context, rel *v1alpha1.Release, o effec
 	p = p.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).
 		Drop("metadata", "labels", v1alpha1.ReleaseLabel).
 		Drop("metadata", "labels", v1alpha1.ColorLabel)
-	if o.Part { // a late write of the operator tests the epoch
+	if o.HasEpoch { // a late write of the operator tests the epoch
 		p = p.Set("orphaned", "metadata", "annotations", v1alpha1.EpochAnnotation)
 	}
 	if o.Kind == effect.CronJob { // only the operator may write a CronJob whose Jobs have its labels

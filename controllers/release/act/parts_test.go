@@ -18,12 +18,12 @@ import (
 // An old leader decided to write v2. The new one has rolled back to v1 since, which changed only the epoch.
 func TestALateWriteOfAPartFails(t *testing.T) {
 	rel := &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "shop"}}
-	for _, kind := range []v1alpha1.PartKind{v1alpha1.PartWorker, v1alpha1.PartCronJob} {
+	for _, kind := range []v1alpha1.ConfigKind{v1alpha1.Deployment, v1alpha1.CronJobKind} {
 		seen := effect.SeenPart{PartID: world.PartID{Kind: kind, Name: "mail"}, UID: "uid", Epoch: "1", Generation: 1}
-		write := func(epoch int64, image string) effect.ApplyPart {
+		write := func(epoch int64, image string) effect.ApplyInPlace {
 			content := &v1alpha1.Workload{Kind: kind}
 			content.Pod().Spec.Containers = []corev1.Container{{Name: "app", Image: image}}
-			return effect.ApplyPart{Seen: seen, Epoch: epoch, Content: content}
+			return effect.ApplyInPlace{Seen: seen, Epoch: epoch, Content: content}
 		}
 		for _, fenced := range []bool{false, true} {
 			object := newPart(caches.BlankPart(rel, seen.PartID), rel, write(1, "v1"), nil)
@@ -31,7 +31,7 @@ func TestALateWriteOfAPartFails(t *testing.T) {
 			object.SetGeneration(1)
 			a := &Actor{Client: fake.NewClientBuilder().WithObjects(object).Build(), PartsWritten: map[world.PartID]string{}}
 			if fenced {
-				if err := a.applyPart(t.Context(), rel, effect.ApplyPart{Seen: seen, Epoch: 3}); err != nil {
+				if err := a.applyPart(t.Context(), rel, effect.ApplyInPlace{Seen: seen, Epoch: 3}); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -4,21 +4,24 @@
 package act
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
 // serviceChange describes an update of a Service. An empty value removes a label or annotation. A nil
@@ -139,7 +142,7 @@ func (c serviceChange) asJSONPatch(seen world.Seen) Patch {
 // no labels or annotations, so this is a merge patch, which tests the resourceVersion.
 //
 //guard:i14
-func (c serviceChange) asMergePatch(seen world.Seen) client.Patch {
+func (c serviceChange) asMergePatch(seen world.Seen) merge {
 	metadata := map[string]any{"resourceVersion": seen.ResourceVersion, "labels": orNull(c.labels), "annotations": orNull(c.annotations)}
 	if c.selector == nil {
 		return merge{"metadata": metadata}
@@ -191,6 +194,37 @@ func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha1.Release, c effe
 	return a.patchService(ctx, rel.Namespace, c.Seen, to)
 }
 
+// takeBackService undoes whatever keeps the operator from routing a Service, and makes it select nothing. The resourceVersion comes from a
+// live read, so that frequent writes of its present user cannot keep it outdated.
+//
+//guard:i1
+func (a *Actor) takeBackService(ctx context.Context, rel *v1alpha1.Release, t effect.TakeBackService) error {
+	svc := blankService(rel.Namespace, t.Service)
+	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(svc), svc); err != nil {
+		return fmt.Errorf("get Service %s/%s: %w", rel.Namespace, t.Service, err)
+	}
+	owner := cmp.Or(svc.Labels[v1alpha1.ReleaseLabel], rel.Name)
+	if string(svc.UID) != t.UID || owner != rel.Name || !maps.Equal(svc.Spec.Selector, t.Selector) {
+		return ChangedError("Service " + t.Service)
+	}
+
+	change := ownershipChange(rel.Name, t.Epoch, t.Seen)
+	change.selector = v1alpha1.Slot{}.Labels(rel.Name)
+	change.ports = t.Ports
+	for key := range svc.Labels {
+		if strings.HasPrefix(key, "service.kubernetes.io/") {
+			change.labels[key] = ""
+		}
+	}
+	t.ResourceVersion = svc.ResourceVersion
+	patch := change.asMergePatch(t.Seen)
+	patch["metadata"].(map[string]any)["ownerReferences"] = nil
+	if svc.Spec.Type == corev1.ServiceTypeExternalName {
+		maps.Copy(patch["spec"].(map[string]any), map[string]any{"type": corev1.ServiceTypeClusterIP, "externalName": nil})
+	}
+	return a.writeService(ctx, svc, patch, true)
+}
+
 // disownFields needs a request of its own, because the API server adds the entry to each request that changes a field.
 func (a *Actor) disownFields(ctx context.Context, namespace string, d effect.DisownFields) error {
 	op, path, value := servicespec.Disown(d.Entry)
@@ -211,12 +245,9 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effec
 		to := ownershipChange(rel.Name, s.Epoch, svc)
 		to.ports = s.Ports[svc.Service]
 		to.urgent = s.Urgent
-		to.selector = selectorOf(rel.Name, string(s.To))
+		to.selector = s.Slots[svc.Service].Labels(rel.Name)
 		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
 			to.selector = world.SelectorOfBoth(rel.Name)
-		}
-		if worker := s.Workers[svc.Service]; worker != "" {
-			to.selector = partLabels(rel, worker)
 		}
 		to.selector = servicespec.Join(s.Keys[svc.Service], to.selector)
 		err := a.patchService(ctx, rel.Namespace, svc, to)

@@ -8,13 +8,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision/digest"
-	"github.com/countersign/countersign/internal/revision/imageref"
-	"github.com/countersign/countersign/internal/revision/placement"
-	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/world"
-	"github.com/countersign/countersign/internal/workload/servicespec"
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -22,6 +15,13 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/placement"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // keptReplicaSets is the revisionHistoryLimit of a Deployment. An old ReplicaSet can be that of a candidate which nobody
@@ -33,7 +33,7 @@ const keptReplicaSets = 0
 //
 //guard:i9
 func buildDeployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.Deployment {
-	labels := selectorOf(rel.Name, string(m.Color))
+	labels := m.Slot.Labels(rel.Name)
 	template := m.Template.DeepCopy()
 	template.Labels = servicespec.Join(template.Labels, labels)
 	template.Labels[v1alpha1.RevisionLabel] = m.RevisionHash
@@ -41,17 +41,14 @@ func buildDeployment(rel *v1alpha1.Release, m effect.ApplyDeployment) *appsv1.De
 	label := func(c v1alpha1.Color) string {
 		return v1alpha1.ShortName(rel.Name, rel.Name, "-"+string(c), v1alpha1.MaxName)
 	}
-	placement.Separate(template, label(m.Color), label(m.Color.Other()))
-	if m.Restarts > 0 {
-		annotateWithNumber(template, v1alpha1.RestartsAnnotation, m.Restarts)
-	}
+	placement.Separate(template, label(m.Slot.Color), label(m.Slot.Color.Other()))
 	strategy := rollingUpdate("0%")
 	if m.EndOld {
 		strategy = rollingUpdate("100%")
 	}
 	d := &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: world.DeploymentName(rel.Name, m.Color), Labels: inheritedLabels(rel, nil, labels),
+			Namespace: rel.Namespace, Name: m.Slot.ObjectName(rel.Name), Labels: labels,
 		},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: &m.Replicas, Selector: &metav1.LabelSelector{MatchLabels: labels}, Template: *template,
@@ -80,42 +77,36 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha1.Release, m ef
 	metav1.SetMetaDataAnnotation(&want.Spec.Template.ObjectMeta, v1alpha1.OriginAnnotation, digest.Origin(string(rel.UID)))
 	annotateWithNumber(&want.Spec.Template, v1alpha1.WrittenAnnotation, a.Now().UnixMicro())
 	listApprovedKeys(&want.Spec.Template)
+	owners, err := a.ownersOfRelease(ctx, rel)
+	if err != nil {
+		return err
+	}
+	write := &instanceWrite{slot: m.Slot, wanted: want, isCandidate: m.RevisionNumber > 0, inheritsNothing: m.Metadata.Stamp() == ""}
 	if m.Generation == 0 {
-		var err error
-		if want.OwnerReferences, err = a.ownersOfRelease(ctx, rel); err != nil {
+		want.OwnerReferences = owners
+		write.metadata = &m.Metadata
+	} else {
+		current, patch, err := a.readUnchanged(ctx, rel, m.Slot, m.Generation)
+		if err != nil {
 			return err
 		}
-		m.Metadata.WriteTo(want)
-		sent := want.Spec.Template.DeepCopy()
-		if err := a.Client.Create(ctx, want); err != nil {
-			return fmt.Errorf("create Deployment %s/%s: %w", want.Namespace, want.Name, err)
+		want.Spec.Selector = current.Spec.Selector
+		write.patch = patch.Set(want.Spec, "spec")
+		if write.isCandidate && len(owners) > 0 { // A Deployment from a backup has no owners.
+			write.patch = write.patch.Set(owners, "metadata", "ownerReferences")
 		}
-		return a.rememberTemplateWrite(m, sent, &want.Spec.Template)
+		if write.isCandidate && m.ChangesMetadata { // The newest metadata describes the newest template.
+			write.metadata = &m.Metadata
+		}
 	}
-	return a.replaceSpec(ctx, rel, m, func(spec *appsv1.DeploymentSpec) {
-		want.Spec.Selector = spec.Selector
-		*spec = want.Spec
-	})
-}
 
-// rememberTemplateWrite records what admission made of a template.
-func (a *Actor) rememberTemplateWrite(m effect.ApplyDeployment, sent, stored *corev1.PodTemplateSpec) error {
-	before, err := digest.TemplateHash(*sent)
+	written, err := a.writeInstance(ctx, write)
 	if err != nil {
 		return err
 	}
-	after, err := digest.TemplateHash(*stored)
-	if err != nil {
-		return err
-	}
-	a.Written[m.Color] = world.TemplateWrite{
-		Sent:           before,
-		Stored:         after,
-		LostDigest:     imageref.LostDigest(sent.Spec, stored.Spec),
-		Digest:         m.Digest,
-		RevisionNumber: m.RevisionNumber,
-		Time:           a.Now(),
-	}
+	written.Digest = m.Digest
+	written.RevisionNumber = m.RevisionNumber
+	a.Written[m.Slot] = written
 	return nil
 }
 
@@ -124,7 +115,7 @@ func (a *Actor) rememberTemplateWrite(m effect.ApplyDeployment, sent, stored *co
 //
 //guard:i9
 func (a *Actor) scaleDeployment(ctx context.Context, rel *v1alpha1.Release, s effect.Scale) error {
-	d := blankDeployment(rel, s.Color)
+	d := caches.BlankInstance(rel, s.Slot).(*appsv1.Deployment)
 	if s.Resume {
 		return a.patch(ctx, d, unchangedSpec(rel, s.Generation).Set(s.Replicas, "spec", "replicas").Set(false, "spec", "paused"))
 	}
@@ -144,48 +135,41 @@ func (a *Actor) scaleDeployment(ctx context.Context, rel *v1alpha1.Release, s ef
 
 // restartDeployment changes an annotation of the template. The Deployment then replaces its Pods.
 func (a *Actor) restartDeployment(ctx context.Context, rel *v1alpha1.Release, r effect.Restart) error {
-	return a.replaceSpec(ctx, rel, effect.ApplyDeployment{Color: r.Color, Generation: r.Generation}, func(spec *appsv1.DeploymentSpec) {
-		spec.Strategy = rollingUpdate("0%")
-		if r.Number > 0 {
-			annotateWithNumber(&spec.Template, v1alpha1.RestartsAnnotation, r.Number)
-		}
-		if r.Requested > 0 {
-			annotateWithNumber(&spec.Template, v1alpha1.WrittenAnnotation, max(r.Requested, a.Now().UnixMicro()))
-		}
-	})
+	deployment, patch, err := a.readUnchanged(ctx, rel, r.Slot, r.Generation)
+	if err != nil {
+		return err
+	}
+	if !r.Slot.IsInPlace() {
+		deployment.Spec.Strategy = rollingUpdate("0%")
+	}
+	annotateWithNumber(&deployment.Spec.Template, v1alpha1.RestartsAnnotation, r.Mark)
+	written, err := a.writeInstance(ctx, &instanceWrite{slot: r.Slot, wanted: deployment, patch: patch.Set(deployment.Spec, "spec")})
+	if err != nil {
+		return err
+	}
+	a.Written[r.Slot] = written
+	return nil
 }
 
-// replaceSpec changes the spec of a color's Deployment, and returns a conflict if the spec has
-// changed since the decision.
+// readUnchanged returns a Deployment from the cache, and a patch that tests it. It returns a conflict if the spec has changed since
+// the decision.
 //
 //guard:i9
-func (a *Actor) replaceSpec(
-	ctx context.Context, rel *v1alpha1.Release, m effect.ApplyDeployment, change func(*appsv1.DeploymentSpec),
-) error {
-	d := blankDeployment(rel, m.Color)
+func (a *Actor) readUnchanged(
+	ctx context.Context, rel *v1alpha1.Release, slot v1alpha1.Slot, generation int64,
+) (*appsv1.Deployment, Patch, error) {
+	d := caches.BlankInstance(rel, slot).(*appsv1.Deployment)
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(d), d); err != nil {
-		return fmt.Errorf("get Deployment %s/%s: %w", d.Namespace, d.Name, err)
+		return nil, nil, fmt.Errorf("get Deployment %s/%s: %w", d.Namespace, d.Name, err)
 	}
-	if d.Generation != m.Generation {
-		return ChangedError("Deployment " + d.Name)
+	if d.Generation != generation {
+		return nil, nil, ChangedError("Deployment " + d.Name)
 	}
-	change(&d.Spec)
-	sent := d.Spec.DeepCopy()
-	patch := unchangedSpec(rel, m.Generation)
+	patch := unchangedSpec(rel, generation)
 	if d.UID != "" { // a Deployment that was created again counts its generations from the start
 		patch = patch.Test(d.UID, "metadata", "uid")
 	}
-	patch = patch.Set(sent, "spec")
-	if m.RevisionNumber > 0 {
-		var err error
-		if patch, err = a.withMetadata(ctx, rel, m, patch); err != nil {
-			return err
-		}
-	}
-	if err := a.patch(ctx, d, patch); err != nil {
-		return err
-	}
-	return a.rememberTemplateWrite(m, &sent.Template, &d.Spec.Template)
+	return d, patch, nil
 }
 
 // unchangedSpec returns a patch that fails if the Deployment no longer belongs to the Release, or if
@@ -193,10 +177,6 @@ func (a *Actor) replaceSpec(
 // status of each Pod.
 func unchangedSpec(rel *v1alpha1.Release, generation int64) Patch {
 	return Patch{}.Test(rel.Name, "metadata", "labels", v1alpha1.ReleaseLabel).Test(generation, "metadata", "generation")
-}
-
-func blankDeployment(rel *v1alpha1.Release, c v1alpha1.Color) *appsv1.Deployment {
-	return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: world.DeploymentName(rel.Name, c)}}
 }
 
 func annotateWithNumber(template *corev1.PodTemplateSpec, key string, number int64) {

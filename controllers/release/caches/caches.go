@@ -138,6 +138,7 @@ func trimPolicy(p *v1alpha1.ApprovalPolicy) {
 
 func trimDeployment(d *appsv1.Deployment) {
 	annotations := pickKeys(d.Annotations, v1alpha1.RestartRequestAnnotation, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation,
+		v1alpha1.DigestAnnotation,
 		propagation.Annotation)
 	ownedByServices := IsOwnedByServices(d)
 	trimMetadata(d)
@@ -335,7 +336,12 @@ func controllerRef(m metav1.Object) []metav1.OwnerReference {
 	if owner == nil {
 		return nil
 	}
-	return []metav1.OwnerReference{{UID: types.UID(shortenToLine(string(owner.UID), 64)), Controller: owner.Controller}}
+	return []metav1.OwnerReference{{
+		Kind:       shortenToLine(owner.Kind, 16),
+		Name:       shortenToLine(owner.Name, 253),
+		UID:        types.UID(shortenToLine(string(owner.UID), 64)),
+		Controller: owner.Controller,
+	}}
 }
 
 // pickKeys returns the entries of a map with these keys, or nil if there are none.
@@ -357,7 +363,7 @@ func ConfigKeys(rel *v1alpha1.Release) []string {
 	if listed, found := rel.Annotations[outlineAnnotation]; found {
 		return strings.Fields(listed)
 	}
-	copied, _ := configcopy.Split(resolved.From(rel.Spec, resolved.Objects{}))
+	copied, _ := configcopy.Split(resolved.From(rel, resolved.Objects{}))
 	keys := make([]string, 0, len(copied))
 	for _, s := range copied {
 		keys = append(keys, ConfigKey(s.Kind, s.Name))
@@ -374,7 +380,7 @@ func ConfigKeys(rel *v1alpha1.Release) []string {
 	// The spec does not say what the template in a workloadRef uses, but the status does.
 	var inStatus []v1alpha1.ConfigCopy
 	switch st := rel.Status; {
-	case len(rel.Spec.References())+len(hookUses) == 0:
+	case len(rel.References())+len(hookUses) == 0:
 	case st.Candidate != nil:
 		inStatus = st.Candidate.Config
 	case st.Active != nil:

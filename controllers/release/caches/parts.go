@@ -18,7 +18,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/speccheck"
-	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/workload/propagation"
 )
@@ -30,7 +29,8 @@ const (
 )
 
 func trimCronJob(c *batchv1.CronJob) {
-	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, propagation.Annotation, outlineAnnotation)
+	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, v1alpha1.DigestAnnotation,
+		propagation.Annotation, outlineAnnotation)
 	trimMetadata(c)
 	c.Annotations = annotations
 	c.Status.Active = make([]corev1.ObjectReference, min(len(c.Status.Active), 1))
@@ -100,10 +100,10 @@ func partAnnotations(o metav1.Object, pod corev1.PodSpec) map[string]string {
 	return map[string]string{copiesKey: strings.Join(keys, " ")}
 }
 
-// BlankPart returns the Deployment or CronJob of a part with only its name.
-func BlankPart(rel *v1alpha1.Release, id world.PartID) client.Object {
-	meta := metav1.ObjectMeta{Namespace: rel.Namespace, Name: v1alpha1.PartName(rel.Name, id.Name)}
-	if id.Kind == v1alpha1.PartCronJob {
+// BlankInstance returns the Deployment or CronJob of a slot with only its name.
+func BlankInstance(rel *v1alpha1.Release, slot v1alpha1.Slot) client.Object {
+	meta := metav1.ObjectMeta{Namespace: rel.Namespace, Name: slot.ObjectName(rel.Name)}
+	if slot.Kind == v1alpha1.CronJobKind {
 		return &batchv1.CronJob{ObjectMeta: meta}
 	}
 	return &appsv1.Deployment{ObjectMeta: meta}

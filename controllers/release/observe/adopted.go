@@ -76,12 +76,12 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 	return o.pinInitialImages(ctx, w)
 }
 
-// pinInitialImages gives the initial revision the image digests that the adopted Pods run for their tags. A part that has
+// pinInitialImages gives the initial revision the image digests that the adopted Pods run for their tags. A workload that has
 // not run yet has the content of the candidate, and so gets the images of the candidate.
 //
 //guard:i21
 func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
-	adopted := &w.AdoptedDeployment
+	adopted := &w.SourceOfColors().Adopted
 	initial := &w.InitialRevision.Revision
 
 	tagged := imageref.TaggedContainers(adopted.Template.Spec)
@@ -104,8 +104,8 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 	}
 
 	candidateImages := cmp.Or(w.Release.Status.Candidate, &v1alpha1.CandidateStatus{}).Images
-	for _, part := range initial.Parts() {
-		for _, container := range imageref.TaggedContainers(initial.Render(&part).Pod().Spec) {
+	for _, workload := range initial.InPlace() {
+		for _, container := range imageref.TaggedContainers(initial.Render(&workload).Pod().Spec) {
 			pinsTag := func(image string) bool { return strings.HasPrefix(image, container.Image+"@") }
 			if i := slices.IndexFunc(candidateImages, pinsTag); i >= 0 {
 				initial.Images = append(slices.Clip(initial.Images), candidateImages[i])
@@ -119,7 +119,7 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 // findOtherWorkloadsBehindServices finds a workload that would then lose its traffic. It also finds a workload that
 // takes the place of a removed worker, such as a StatefulSet.
 func (o *Observer) findOtherWorkloadsBehindServices(ctx context.Context, w *world.World) (err error) {
-	adopted := &w.AdoptedDeployment
+	adopted := &w.SourceOfColors().Adopted
 	active := w.Release.Status.Active
 	outsideRelease := v1alpha1.ReleaseLabel + "!=" + w.Release.Name
 	for i := range w.Services {
@@ -133,12 +133,12 @@ func (o *Observer) findOtherWorkloadsBehindServices(ctx context.Context, w *worl
 				otherWorkers := fmt.Sprintf("%s,%[1]s!=%s", v1alpha1.PartLabel, joined.Name)
 				svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, activePod, otherWorkers)
 			}
-		case w.HasLostItsWorker(active, svc) && len(svc.Manifest.Selector) > 0:
+		case w.HasLostItsBackend(active, svc) && len(svc.Manifest.Selector) > 0:
 			asWritten := &world.Service{Name: svc.Name, Selector: svc.Manifest.Selector}
 			svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, asWritten, corev1.PodSpec{}, outsideRelease)
-		case adopted.OtherWorkload == "" && awaitsAdoption(w, svc):
+		case w.WorkloadBesideAdopted == "" && awaitsAdoption(w, svc):
 			notAdopted := fmt.Sprintf("%s!=%s,!%s", servicespec.HashLabel, adopted.PodTemplateHash, v1alpha1.ReleaseLabel)
-			adopted.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, adopted.Template.Spec, notAdopted)
+			w.WorkloadBesideAdopted, err = o.findOtherWorkload(ctx, w, svc, adopted.Template.Spec, notAdopted)
 		}
 		if err != nil {
 			return err
@@ -149,7 +149,7 @@ func (o *Observer) findOtherWorkloadsBehindServices(ctx context.Context, w *worl
 
 // awaitsAdoption reports whether a Service selects the adopted Pods, and no Release owns it yet.
 func awaitsAdoption(w *world.World, svc *world.Service) bool {
-	return w.InitialRevision != nil && svc.Owner == "" && world.SelectorMatches(svc.Selector, w.AdoptedDeployment.Template.Labels)
+	return w.InitialRevision != nil && svc.Owner == "" && world.SelectorMatches(svc.Selector, w.SourceOfColors().Adopted.Template.Labels)
 }
 
 // findOtherWorkload names a workload that gets traffic from a Service, or returns an empty string. It looks among the Pods that
@@ -166,7 +166,7 @@ func (o *Observer) findOtherWorkload(
 			return "", fmt.Errorf("list the Pods of Service %s/%s: %w", w.Release.Namespace, svc.Name, err)
 		}
 		owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{Kind: "Pod", Name: pod.Name})
-		isOfSource := slices.ContainsFunc(w.Source.ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
+		isOfSource := slices.ContainsFunc(w.SourceOfColors().ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
 		isServing := IsReady(pod) && pod.DeletionTimestamp == nil
 		if isOfSource || owner.Kind == "Job" || !isServing {
 			continue

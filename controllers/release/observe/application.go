@@ -78,11 +78,13 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 	w.Application.UnreadKinds = last.unreadKinds
 	for _, object := range last.objects {
 		// The operator gives the objects in workloadRefs their label only later.
-		isNamed := func(ref v1alpha1.Reference) bool { return string(ref.Kind) == object.Kind && ref.Name == object.Name }
+		isNamed := func(ref v1alpha1.WorkloadSpec) bool {
+			return string(ref.Kind) == object.Kind && ref.Source == object.Name
+		}
 		// Somebody could remove the mark of the chart together with a change.
 		wasListed := func(old v1alpha1.OtherWorkloadStatus) bool { return old.Kind == object.Kind && old.Name == object.Name }
 		isOfApplication := object.Application == w.Application.Name || slices.ContainsFunc(status.OtherWorkloads, wasListed)
-		if isOfApplication && !slices.ContainsFunc(w.Release.Spec.References(), isNamed) {
+		if isOfApplication && !slices.ContainsFunc(w.Release.References(), isNamed) {
 			w.Application.Workloads = append(w.Application.Workloads, object)
 		}
 	}

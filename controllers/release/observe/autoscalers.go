@@ -28,7 +28,7 @@ const (
 //
 //guard:i18
 func (o *Observer) findIneffectiveAutoscaler(ctx context.Context, w *world.World) {
-	if w.Source.Name == "" || w.IsDeleting() {
+	if w.SourceOfColors().Name == "" || w.IsDeleting() {
 		return
 	}
 	key := keyOf(&w.Release)
@@ -55,7 +55,7 @@ func (o *Observer) listIneffectiveAutoscaler(ctx context.Context, w *world.World
 			break // a list that has failed or is incomplete costs only a warning, and must not delay each decision
 		}
 		target := autoscaler.Spec.ScaleTargetRef
-		scalesSource := target.Kind == "Deployment" && target.Name == w.Source.Name
+		scalesSource := target.Kind == "Deployment" && target.Name == w.SourceOfColors().Name
 		if scalesSource && (releaseHasReplicas || slices.ContainsFunc(autoscaler.Spec.Metrics, countsPods)) {
 			return world.Autoscaler{Name: autoscaler.Name, Ignored: releaseHasReplicas}
 		}

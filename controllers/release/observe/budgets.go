@@ -9,15 +9,16 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/internal/rollout/world"
-	"github.com/countersign/countersign/internal/workload/budget"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/budget"
 )
 
 // maxSharedBudgets limits the writes of one decision. Kubernetes evicts no Pod that has more than one budget anyway.
@@ -56,7 +57,8 @@ func selectsBothColors(found *policyv1.PodDisruptionBudget, w *world.World) bool
 	if err != nil {
 		return false
 	}
-	for color, deployment := range deploymentsByColor(w) {
+	for _, deployment := range slices.Concat(w.Environment(v1alpha1.Blue), w.Environment(v1alpha1.Green)) {
+		color := deployment.Slot.Color
 		own := labels.Set(deployment.Template.Labels)
 		ofOtherColor := labels.Merge(own, labels.Set{
 			v1alpha1.ColorLabel:      string(color.Other()),

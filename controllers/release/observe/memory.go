@@ -28,12 +28,12 @@ import (
 //
 // A receipt counts only in its scope. So each version of something with signed changes begins with that scope.
 type Memory struct {
-	// specHashes, templateHashes and partHashes are those of Releases, of the Deployments of colors, and of the objects of parts.
-	specHashes, templateHashes, partHashes versionCache[string]
+	// specHashes and instanceHashes are those of Releases, and of their Deployments and CronJobs.
+	specHashes, instanceHashes versionCache[string]
 	// sources has the Deployments and CronJobs in workloadRefs.
 	sources versionCache[signedContent]
-	// workersWithoutReplicaSets has the paused Deployments for which the API server has listed no ReplicaSet.
-	workersWithoutReplicaSets versionCache[struct{}]
+	// sourcesWithoutReplicaSets has the paused Deployments for which the API server has listed no ReplicaSet.
+	sourcesWithoutReplicaSets versionCache[bool]
 	// unusedSources has the times for world.Source.UnusedSince.
 	unusedSources versionCache[time.Time]
 	// config has ConfigMaps and Secrets. configOfHooks has those that only a stored hook still has.

@@ -68,8 +68,8 @@ type Observer struct {
 	Cluster string
 	// People says which users are people.
 	People identity.Rule
-	// Written are the colors whose Deployment this process has written for the Release. Client has these writes.
-	Written map[v1alpha1.Color]world.TemplateWrite
+	// Written are the slots that this process has written for the Release. Client has these writes.
+	Written map[v1alpha1.Slot]world.TemplateWrite
 
 	// index is the ReleaseIndex of the current Read.
 	index *v1alpha1.ReleaseIndex
@@ -96,7 +96,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha1.Release, results []ch
 		o.resolveSpec,
 		o.verifyReceipts,
 
-		// 2. The running objects. The stored revisions name parts that the spec no longer has, so they come before the workloads.
+		// 2. The running objects. The stored revisions name workloads that the spec no longer has, so they come first.
 		// The Services are last, because the Pods tell which color an endpoint belongs to.
 		o.readStoredRevisions,
 		o.readWorkloads,
@@ -186,12 +186,8 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	w.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{}
 	w.UIDs = map[v1alpha1.ConfigRef]string{}
 	w.Settings = map[string][]textdiff.Setting{}
-	for _, ref := range written.References() {
-		read := o.readPartSource
-		if ref.Part == "" && written.HasColors() {
-			read = o.readBlueGreenSource
-		}
-		problem, err := read(ctx, w, ref, &objects)
+	for _, workload := range w.Release.References() {
+		problem, err := o.addSource(ctx, w, workload, &objects)
 		if err != nil {
 			return err
 		}
@@ -204,7 +200,7 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	if err != nil {
 		return err
 	}
-	w.Spec = resolved.From(written, objects)
+	w.Spec = resolved.From(&w.Release, objects)
 	w.SpecProblems = slices.Concat(speccheck.Problems(w.Spec), problems, hookProblems)
 	return nil
 }

@@ -31,10 +31,11 @@ const prunedMemory = 5 * time.Second
 //
 //guard:i18
 func (o *Observer) findPrunedObjects(ctx context.Context, w *world.World) {
+	hasUnschedulablePods := func(instance *world.Instance) bool { return instance.UnschedulablePods() > 0 }
 	stillNamed := world.ObjectsThatPodsNeed(w.Spec)
 	for _, required := range w.RequiredObjects(&w.Release.Status) {
 		name := world.ObjectName{Kind: required.Kind, Name: required.Name}
-		mayHoldUpPods := name.Kind == "PersistentVolumeClaim" && w.Blue.UnschedulablePods()+w.Green.UnschedulablePods() > 0
+		mayHoldUpPods := name.Kind == "PersistentVolumeClaim" && world.Find(w.Instances, hasUnschedulablePods) != nil
 		wasMissing := slices.ContainsFunc(w.Release.Status.RequiredObjects, func(old v1alpha1.RequiredObject) bool {
 			return old.Missing && old.Kind == name.Kind && old.Name == name.Name
 		})
@@ -78,8 +79,7 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 	active := w.Release.Status.Active
 	for i := range w.Services {
 		svc := &w.Services[i]
-		isUnneeded := w.IsDeleting() || w.MayPrune(active, svc)
-		if !isUnneeded || len(svc.Marks.Added) == 0 {
+		if !w.MayPrune(active, svc) || len(svc.Marks.Added) == 0 {
 			continue
 		}
 		svc.Presence = pruning.MayRemain
@@ -87,8 +87,8 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 		case application.Helm:
 			svc.Presence = o.findInHelmRelease(ctx, w.Release.Namespace, svc)
 		case application.Flux: // It forgets an object that it does not prune.
-			hasNoPods := w.HasLostItsWorker(active, svc) && svc.OtherWorkload == ""
-			if hasNoPods || w.IsUninstalled() {
+			hasNoPods := w.HasLostItsBackend(active, svc) && svc.OtherWorkload == ""
+			if hasNoPods {
 				svc.Presence = pruning.Gone
 			}
 		}

@@ -47,14 +47,13 @@ func restorersOf(w *world.World) []string {
 	return approval.TrustedTo(w.Policies, v1alpha1.RestoreBackups)
 }
 
-// After a restore from a backup, the Release has no active revision, but its Services still select a color.
-// readBackupIfRestored reads the revision that runs in that color.
+// After a restore from a backup, the Release has no active revision, but its Services are still routed.
+// readBackupIfRestored reads the revision that they select.
 //
 //guard:i1
 func (o *Observer) readBackupIfRestored(ctx context.Context, w *world.World) error {
 	status := &w.Release.Status
-	hasNameConflict := w.HasNoColors() && w.RevisionOfDeletedRelease.Digest != ""
-	if status.Active != nil || status.Switch != nil || hasNameConflict {
+	if status.Active != nil || status.Switch != nil || w.HasNameConflict() {
 		return nil
 	}
 	if err := o.awaitBackup(ctx, w); err != nil {
@@ -81,16 +80,16 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	for i := range w.Services {
 		svc := &w.Services[i]
-		selectsOwnColor := svc.Owner == rel.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green)
+		selectsOwnSlot := svc.Owner == rel.Name && svc.Workload != ""
 
 		var missing client.Object
 		key := client.ObjectKey{Namespace: rel.Namespace, Name: svc.Name}
 		switch {
-		case !svc.Exists && (w.IsFromBackup(v1alpha1.Blue) || w.IsFromBackup(v1alpha1.Green)):
+		case !svc.Exists && world.Find(w.Instances, w.IsFromBackup) != nil:
 			missing = &corev1.Service{}
-		case selectsOwnColor && w.Deployment(svc.Color).ResourceVersion == "":
+		case selectsOwnSlot && w.Instance(svc.Slot()).ResourceVersion == "":
 			missing = &appsv1.Deployment{}
-			key.Name = world.DeploymentName(rel.Name, svc.Color)
+			key.Name = svc.Slot().ObjectName(rel.Name)
 		default:
 			continue
 		}
@@ -115,11 +114,15 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 //guard:i1
 func (o *Observer) readRestoredRevision(ctx context.Context, w *world.World) error {
 	all, err := o.listControllerRevisions(ctx, &w.Release)
-	deployment := w.Deployment(w.Restore.Color)
-	left := w.RevisionOfDeletedRelease
+	deployment := w.RestoredDeployment()
+	environment := w.Environment(w.Restore.Color)
+	digest := deployment.Digest
+	if left := w.RevisionOfDeletedRelease; left.Color == w.Restore.Color && left.TemplateHash == environment.TemplateHash() {
+		digest = left.Digest
+	}
 	retries := slices.DeleteFunc(all, func(object appsv1.ControllerRevision) bool {
-		if left.Color == w.Restore.Color && left.TemplateHash == deployment.TemplateHash {
-			return object.Name != revision.ObjectName(w.Release.Name, left.Digest)
+		if digest != "" {
+			return object.Name != revision.ObjectName(w.Release.Name, digest)
 		}
 		return object.Labels[v1alpha1.RevisionLabel] != deployment.RevisionHash
 	})
@@ -133,7 +136,8 @@ func (o *Observer) readRestoredRevision(ctx context.Context, w *world.World) err
 	decoded, err := o.decodeRevision(ctx, &last)
 	stored := decoded.Stored
 	matchesItsName := stored != nil && decoded.Name == revision.ObjectName(w.Release.Name, stored.Digest)
-	if matchesItsName && stored.Workload(v1alpha1.BlueGreen, "") != nil {
+	isInRevision := func(d *world.Instance) bool { return stored.Workload(d.Slot.Workload).Backend() == d.Slot.Backend() }
+	if matchesItsName && !stored.IsArchived() && environment.All(isInRevision) {
 		w.Restore.Stored = stored
 	}
 	return err

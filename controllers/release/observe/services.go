@@ -157,7 +157,7 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha1.Relea
 	_, operatorLabels := servicespec.Split(svc.Selector)
 	svc.SelectsBothColors = maps.Equal(operatorLabels, world.SelectorOfBoth(rel.Name))
 	if len(operatorLabels) == 2 && operatorLabels[v1alpha1.ReleaseLabel] == rel.Name {
-		svc.Worker = operatorLabels[v1alpha1.PartLabel]
+		svc.Workload = v1alpha1.SlotOf(v1alpha1.Deployment, operatorLabels).Workload
 	}
 
 	// The Service selects the adopted Pods if it has its original selector, which the operator may have narrowed to their hash.
@@ -165,6 +165,7 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha1.Relea
 	delete(withoutHash, servicespec.HashLabel)
 	if original := rel.Status.Adopted.Selector(svc.Name); len(original) > 0 && maps.Equal(original, withoutHash) {
 		svc.Color = v1alpha1.Adopted
+		svc.Workload = ""
 	}
 }
 
@@ -325,7 +326,7 @@ const maxSlices = 4
 func (o *Observer) readEndpoints(ctx context.Context, w *world.World, svc *world.Service) (world.Endpoints, error) {
 	cached, err := listEndpointSlices(ctx, o.Client, w, svc.Name)
 	selectsNothing := len(svc.Selector) == 0 || svc.Unrouted
-	hasNoPods := len(w.Blue.Pods)+len(w.Green.Pods) == 0
+	hasNoPods := world.Find(w.Instances, func(instance *world.Instance) bool { return len(instance.Pods) > 0 }) == nil
 	isUnused := selectsNothing && !svc.HasUnlabeledSlices && svc.ForeignEndpoints == "" && hasNoPods
 	if err != nil || len(cached.Items) > 0 || isUnused {
 		return countEndpoints(w, cached.Items, getsTraffic), err
@@ -419,20 +420,13 @@ func isTerminatingEndpoint(c discoveryv1.EndpointConditions) bool {
 func countEndpoints(
 	w *world.World, endpointSlices []discoveryv1.EndpointSlice, shouldCount func(discoveryv1.EndpointConditions) bool,
 ) world.Endpoints {
-	colorOfPod := map[string]v1alpha1.Color{}
+	slotOfPod := map[string]v1alpha1.Slot{}
 	isOutdated := map[string]bool{}
-	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		deployment := w.Deployment(color)
-		for _, pod := range deployment.Pods {
-			colorOfPod[pod.Name] = color
-			isOutdated[pod.Name] = pod.RevisionHash != deployment.RevisionHash
-		}
-	}
-
-	isOfWorker := map[string]bool{}
-	for i := range w.Parts {
-		for _, pod := range w.Parts[i].Pods {
-			isOfWorker[pod.Name] = true
+	for i := range w.Instances {
+		instance := &w.Instances[i]
+		for _, pod := range instance.Pods {
+			slotOfPod[pod.Name] = instance.Slot
+			isOutdated[pod.Name] = pod.RevisionHash != instance.RevisionHash
 		}
 	}
 
@@ -458,10 +452,10 @@ func countEndpoints(
 			if isOutdated[pod] {
 				counts.Outdated++
 			}
-			if isOfWorker[pod] {
-				counts.OfWorkers++
+			if slotOfPod[pod].IsInPlace() {
+				counts.InPlace++
 			}
-			switch colorOfPod[pod] {
+			switch slotOfPod[pod].Color {
 			case v1alpha1.Blue:
 				counts.Blue++
 			case v1alpha1.Green:

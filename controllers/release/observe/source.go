@@ -35,42 +35,65 @@ import (
 	"github.com/countersign/countersign/internal/workload/restart"
 )
 
-// readBlueGreenSource reads the Deployment in spec.workloadRef with the Pods that it still runs, and adds it to objects. The
-// Release of the World inherits its labels. problem says why the Release cannot use it.
+// addSource reads the source of a workload with the Pods that it still runs, and adds it to the World and to objects. The Release of
+// the World inherits the labels of the first source. problem says why the Release cannot use the source.
 //
 //guard:i1
-func (o *Observer) readBlueGreenSource(
-	ctx context.Context, w *world.World, ref v1alpha1.Reference, objects *resolved.Objects,
+func (o *Observer) addSource(
+	ctx context.Context, w *world.World, workload v1alpha1.WorkloadSpec, objects *resolved.Objects,
 ) (problem string, err error) {
-	rel := &w.Release
-	deployment := &appsv1.Deployment{}
-	source, changes, problem, err := o.readSource(ctx, w, ref, deployment)
-	w.Source = source
+	object := emptySource(workload.Kind)
+	read, changes, problem, err := o.readSource(ctx, w, workload, object)
+	read.Workload = workload.Name
+	w.Sources = append(w.Sources, read)
 	if problem != "" || err != nil {
 		return problem, err
 	}
-	objects.AddSource(deployment)
-	w.Source.Hash = digest.TemplateOfSource(source.Hash)
-	w.Changes[ref.ConfigRef] = templateChanges(changes)
-	rel.Labels = labels.Merge(deployment.Labels, rel.Labels)
+	source := &w.Sources[len(w.Sources)-1]
+	objects.AddSource(object)
+	w.Changes[workload.SourceRef()] = changes
+	if workload.Name == w.Release.Workloads()[0].Name {
+		w.Release.Labels = labels.Merge(object.GetLabels(), w.Release.Labels)
+	}
 
-	// The ReplicaSets come from the API server, so the operator reads them only while the Deployment can have Pods.
-	adoptionIsOver := rel.Status.Active != nil && rel.Status.Adopted == nil
-	if adoptionIsOver && w.Source.PausedByRelease() && mirror.OwnPods(deployment) == 0 {
+	switch object := object.(type) {
+	case *appsv1.Deployment:
+		return o.readAdoptedPods(ctx, w, object, source)
+	case *batchv1.CronJob:
+		if object.Status.LastScheduleTime != nil {
+			source.InitialContent = new(resolved.ContentOf(object))
+			source.InitialHash = source.Hash
+			source.InitialPodsAreMissing = object.Status.LastSuccessfulTime == nil
+		}
+	}
+	return "", nil
+}
+
+// readAdoptedPods reads the ReplicaSets of a source from the API server. A paused Deployment gets no new ReplicaSets, so the Memory
+// keeps an empty result for as long as the Deployment stays paused and without Pods.
+//
+//guard:i1
+func (o *Observer) readAdoptedPods(
+	ctx context.Context, w *world.World, deployment *appsv1.Deployment, source *world.Source,
+) (problem string, err error) {
+	isPausedWithoutPods := source.PausedByRelease() && mirror.OwnPods(deployment) == 0
+	if wasEmpty, _ := o.Memory.sourcesWithoutReplicaSets.get(keyOf(deployment), source.UID); wasEmpty && isPausedWithoutPods {
 		return "", nil
 	}
-	serving, err := o.readReplicaSets(ctx, deployment, &w.Source, rel.Status.Adopted)
-	if err != nil || serving == nil || rel.Status.Active != nil {
+	serving, err := o.readReplicaSets(ctx, deployment, source, w.Release.Status.Adopted)
+	if err != nil {
+		return "", err
+	}
+	isEmpty := serving == nil && !source.HasTerminatingReplicaSet
+	o.Memory.sourcesWithoutReplicaSets.put(keyOf(deployment), source.UID, isEmpty && isPausedWithoutPods && source.StatusIsCurrent)
+	if serving == nil || w.Release.Status.Active != nil {
+		return "", nil
+	}
+	if err := o.takeTemplateFromPods(ctx, serving); err != nil {
 		return "", err
 	}
 
-	if stored := rel.Status.Adopted; stored == nil || stored.ReadsPods {
-		if err := o.takeTemplateFromPods(ctx, serving); err != nil {
-			return "", err
-		}
-	}
-
-	adopted := &w.AdoptedDeployment
+	adopted := &source.Adopted
 	adopted.Name = deployment.Name
 	adopted.Exists = true
 	adopted.PodTemplateHash = serving.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
@@ -78,12 +101,24 @@ func (o *Observer) readBlueGreenSource(
 	adopted.Replicas = ptr.Deref(serving.Spec.Replicas, 1)
 	adopted.Total = serving.Status.Replicas
 	adopted.Ready = serving.Status.ReadyReplicas
-	adopted.TemplateHash, err = boundedHash(serving.Spec.Template)
+	content := resolved.ContentOf(deployment)
+	content.Template = serving.Spec.Template
+	source.InitialHash, err = boundedSourceHash(content)
 	if err != nil {
 		return fmt.Sprintf("The operator cannot use ReplicaSet %s of Deployment %s: %v", serving.Name, deployment.Name, err), nil
 	}
-	adopted.Template = serving.Spec.Template
+	adopted.Template = content.Template
+	source.InitialContent = &content
+	source.InitialPodsAreMissing = adopted.Total == 0
 	return "", nil
+}
+
+// emptySource returns an empty Deployment or CronJob.
+func emptySource(kind v1alpha1.ConfigKind) client.Object {
+	if kind == v1alpha1.CronJobKind {
+		return &batchv1.CronJob{}
+	}
+	return &appsv1.Deployment{}
 }
 
 // readSource reads a source, which is the Deployment or CronJob in a workloadRef, into object. It verifies who changed the
@@ -91,16 +126,17 @@ func (o *Observer) readBlueGreenSource(
 //
 //guard:i1
 func (o *Observer) readSource(
-	ctx context.Context, w *world.World, ref v1alpha1.Reference, object client.Object,
+	ctx context.Context, w *world.World, workload v1alpha1.WorkloadSpec, object client.Object,
 ) (source world.Source, changes []configcopy.Change, problem string, err error) {
 	rel := &w.Release
+	ref := workload.SourceRef()
 	key := client.ObjectKey{Namespace: rel.Namespace, Name: ref.Name}
 	err = o.sourceReader().Get(ctx, key, object)
 	if apierrors.IsNotFound(err) { // the cache has it once it has the label
 		err = o.Live.Get(ctx, key, object)
 	}
 
-	description := fmt.Sprintf("%s %s in %s", ref.Kind, ref.Name, ref.Field())
+	description := fmt.Sprintf("%s %s in %s.workloadRef", ref.Kind, ref.Name, workload.Field)
 	objectLabels := object.GetLabels()
 	owner := cmp.Or(objectLabels[v1alpha1.ReleaseLabel], objectLabels[v1alpha1.TemplateOfLabel])
 	isTerminating := err == nil && object.GetDeletionTimestamp() != nil
@@ -108,14 +144,10 @@ func (o *Observer) readSource(
 	belongsToOtherRelease := owner != "" && owner != rel.Name
 	switch {
 	case apierrors.IsNotFound(err), isTerminating:
-		advice := "name another one"
-		if ref.Part != "" {
-			advice = "remove this entry from the Release if a rollback or an upgrade has deleted it"
-		}
-		problem = fmt.Sprintf("%s does not exist. Create it in namespace %s, or %s", description, rel.Namespace, advice)
-		if ref.Part == "" && rel.Status.Active != nil {
-			problem = description + " does not exist. If somebody ran helm uninstall without the ClusterRole release-owner, " +
-				"a person with that role can run it again, and helm rollback undoes it. Otherwise, create the Deployment again"
+		problem = fmt.Sprintf("%s does not exist. Create it in namespace %s, or correct the Release", description, rel.Namespace)
+		if rel.Status.Active != nil {
+			problem += ". If helm uninstall has failed without the ClusterRole release-owner, " +
+				"a person with that role can run it again, and helm rollback undoes it"
 		}
 		return world.Source{Gone: true}, nil, problem, nil
 	case isPermanentError(err):
@@ -130,7 +162,7 @@ func (o *Observer) readSource(
 	if err != nil {
 		return source, nil, fmt.Sprintf("The operator cannot use %s: %v", description, err), nil
 	}
-	w.UIDs[ref.ConfigRef] = string(object.GetUID())
+	w.UIDs[ref] = string(object.GetUID())
 	addChangeCause(w, object)
 	w.Application.Name = cmp.Or(w.Application.Name, application.Of(object))
 	return sourceOf(object, rel, contents.hash), configcopy.WithBackup(contents.changes, restorersOf(w)), "", nil
@@ -145,16 +177,12 @@ func addChangeCause(w *world.World, object client.Object) {
 // describeSource returns the hash and the signed changes of a source, from the Memory if it has this version.
 //
 //guard:i1
-func (o *Observer) describeSource(ref v1alpha1.Reference, object client.Object) (signedContent, error) {
+func (o *Observer) describeSource(ref v1alpha1.ConfigRef, object client.Object) (signedContent, error) {
 	version := o.scope + versionOf(object)
 	if contents, known := o.Memory.sources.get(keyOf(object), version); known {
 		return contents, nil
 	}
-	content := resolved.ContentOf(object)
-	if err := checkSize(content); err != nil {
-		return signedContent{}, err
-	}
-	hash, err := digest.SourceHash(content)
+	hash, err := boundedSourceHash(resolved.ContentOf(object))
 	if err != nil {
 		return signedContent{}, err
 	}
@@ -164,17 +192,6 @@ func (o *Observer) describeSource(ref v1alpha1.Reference, object client.Object) 
 		o.Memory.sources.put(keyOf(object), version, contents)
 	}
 	return contents, nil
-}
-
-// templateChanges keeps the changes of the Pod template. The colors use nothing else of a Deployment.
-//
-//guard:i6
-func templateChanges(changes []configcopy.Change) []configcopy.Change {
-	changes = slices.Clone(changes)
-	for i := range changes {
-		changes[i].Hash = digest.TemplateOfSource(changes[i].Hash)
-	}
-	return slices.CompactFunc(changes, func(a, b configcopy.Change) bool { return a.Hash == b.Hash })
 }
 
 // sourceReader returns the reader of the Deployments and CronJobs with v1alpha1.TemplateOfLabel.
@@ -222,6 +239,16 @@ func checkSize(content any) error {
 		return fmt.Errorf("its template takes %d KiB of memory, and the limit is %d KiB", bytes>>10, maxTemplateBytes>>10)
 	}
 	return nil
+}
+
+// boundedSourceHash returns the hash of a workload that people wrote, unless it is too large.
+//
+//guard:i18
+func boundedSourceHash(content v1alpha1.Workload) (string, error) {
+	if err := checkSize(content); err != nil {
+		return "", err
+	}
+	return digest.SourceHash(content)
 }
 
 // boundedHash returns the hash of a template that people wrote, unless it is too large.
@@ -333,10 +360,10 @@ func (o *Observer) readFormerSources(ctx context.Context, w *world.World) error 
 	if err != nil {
 		return err
 	}
-	for _, named := range rel.Spec.References() {
-		refs = slices.DeleteFunc(refs, func(ref v1alpha1.ConfigRef) bool { return ref == named.ConfigRef })
+	for _, named := range rel.References() {
+		refs = slices.DeleteFunc(refs, func(ref v1alpha1.ConfigRef) bool { return ref == named.SourceRef() })
 		if w.IsDeleting() { // a deleted Release needs none of its sources, and the cache may not have this one yet
-			refs = append(refs, named.ConfigRef)
+			refs = append(refs, named.SourceRef())
 		}
 	}
 
@@ -363,7 +390,7 @@ func (o *Observer) readFormerSources(ctx context.Context, w *world.World) error 
 			}
 		}
 		if former.CronJob {
-			contents, err := o.describeSource(v1alpha1.Reference{ConfigRef: ref, Part: ref.Name}, object)
+			contents, err := o.describeSource(ref, object)
 			former.Reverted = err == nil && hasEarlierContent(contents)
 		}
 		w.FormerSources = append(w.FormerSources, former)

@@ -14,49 +14,48 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/paging"
-	"github.com/countersign/countersign/internal/workload/propagation"
+	"github.com/countersign/countersign/internal/workload/endpoints"
 	"github.com/countersign/countersign/internal/workload/restart"
 )
 
-// readWorkloads reads everything that runs Pods of the Release: the colors, the parts, and the Jobs of checks and steps.
+// readWorkloads reads everything that runs Pods of the Release: its Deployments and CronJobs, and the Jobs of checks and steps.
 func (o *Observer) readWorkloads(ctx context.Context, w *world.World) error {
-	rel := &w.Release
-	pods, err := listPods(ctx, o.Client, rel)
+	pods, err := listPods(ctx, o.Client, &w.Release)
 	if err != nil {
 		return err
 	}
-	if !w.HasNoColors() {
-		deployments := deploymentsByColor(w)
-		for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} { // A fixed order makes the requests repeatable.
-			deployment := deployments[color]
-			deployment.Pods = podsOf(pods.Items, color)
-			if err := o.readColor(ctx, rel, color, deployment); err != nil {
-				return err
-			}
-			deployment.RestartRequest = pendingRestart(w, deployment)
-			deployment.Ready = min(deployment.Ready, countReadyPods(deployment.Pods))
+	bySlot := podsBySlot{}
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		bySlot.add(pod)
+		if !hasEnded(pod) {
+			addCopiesInUse(w, pod, pod.Spec)
 		}
 	}
-	if err := o.readParts(ctx, w, pods.Items); err != nil {
+	slots, err := o.listSlots(ctx, w, bySlot)
+	if err != nil {
+		return err
+	}
+	w.Instances = make([]world.Instance, len(slots))
+	for i, slot := range slots {
+		w.Instances[i] = world.Instance{Slot: slot, Name: slot.ObjectName(w.Release.Name), Pods: bySlot.sorted(slot)}
+		if err := o.readInstance(ctx, w, &w.Instances[i]); err != nil {
+			return err
+		}
+	}
+	if err := o.readJobsOfCronJobs(ctx, w); err != nil {
 		return err
 	}
 	return o.readJobs(ctx, w, pods.Items)
-}
-
-func deploymentsByColor(w *world.World) map[v1alpha1.Color]*world.Deployment {
-	return map[v1alpha1.Color]*world.Deployment{v1alpha1.Blue: &w.Blue, v1alpha1.Green: &w.Green}
 }
 
 func listPods(ctx context.Context, reader client.Reader, rel *v1alpha1.Release) (corev1.PodList, error) {
@@ -80,57 +79,20 @@ func livePods(ctx context.Context, live client.Reader, namespace string, selecto
 	return paging.List[*corev1.Pod](ctx, live, &corev1.PodList{}, paging.Limits{PageSize: podsAtOnce}, filter)
 }
 
-// RereadPods reads the Pods of both colors from the API server, because the cache can be late.
+// RereadPods reads the Pods of all instances from the API server, because the cache can be late.
 func RereadPods(ctx context.Context, live client.Reader, w *world.World) error {
 	rel := &w.Release
-	byColor := map[v1alpha1.Color][]world.Pod{}
+	bySlot := podsBySlot{}
 	for pod, err := range livePods(ctx, live, rel.Namespace, labels.SelectorFromSet(labels.Set{v1alpha1.ReleaseLabel: rel.Name})) {
 		if err != nil {
 			return fmt.Errorf("list Pods of Release %s/%s: %w", rel.Namespace, rel.Name, err)
 		}
-		color := v1alpha1.Color(pod.Labels[v1alpha1.ColorLabel])
-		byColor[color] = append(byColor[color], podOf(pod))
+		bySlot.add(pod)
 	}
-	for color, deployment := range deploymentsByColor(w) {
-		deployment.Pods = slices.SortedFunc(slices.Values(byColor[color]), func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	w.Instances = slices.Clone(w.Instances)
+	for i := range w.Instances {
+		w.Instances[i].Pods = bySlot.sorted(w.Instances[i].Slot)
 	}
-	return nil
-}
-
-// readColor reads the Deployment of a color into deployment, which already has its Pods.
-func (o *Observer) readColor(ctx context.Context, rel *v1alpha1.Release, color v1alpha1.Color, deployment *world.Deployment) error {
-	deployment.Name = world.DeploymentName(rel.Name, color)
-	key := types.NamespacedName{Namespace: rel.Namespace, Name: deployment.Name}
-	object := &appsv1.Deployment{}
-	err := o.Client.Get(ctx, key, object)
-
-	shouldExist := deploymentShouldExist(&rel.Status, color)
-	// The cache has only Deployments with the Release's label. Another Deployment can have this name, for
-	// example one that was orphaned with its Pods.
-	mayLackLabel := apierrors.IsNotFound(err) && (shouldExist || len(deployment.Pods) > 0)
-	// The cached Deployment can be from an earlier Release with this name. If somebody deleted that
-	// Release, its Deployment was orphaned and still serves traffic. Only its current labels show
-	// whether this Release may replace it.
-	_, isOwnWrite := o.Written[color]
-	mayBeOrphaned := err == nil && !isOwnWrite && rel.Status.Active == nil && !shouldExist
-	switch {
-	case mayLackLabel || mayBeOrphaned:
-		object, err = o.readLiveDeployment(ctx, key, deployment)
-	case err == nil:
-		fillDeployment(deployment, object)
-		// An empty hash matches no approved revision.
-		deployment.TemplateHash, _ = o.Memory.templateHashes.load(object, func() (string, error) {
-			return digest.TemplateHash(deployment.Template)
-		})
-	}
-
-	if apierrors.IsNotFound(err) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("get Deployment %s/%s: %w", rel.Namespace, deployment.Name, err)
-	}
-	deployment.Foreign = object.Labels[v1alpha1.ReleaseLabel] != rel.Name || object.Labels[v1alpha1.ColorLabel] != string(color)
 	return nil
 }
 
@@ -138,47 +100,24 @@ func (o *Observer) readColor(ctx context.Context, rel *v1alpha1.Release, color v
 // the operator needs 20 times as much.
 const maxTemplateBytes = 512 << 10
 
-// readLiveDeployment reads a Deployment from the API server into deployment. People can write it, so it can be very large. A
-// large template gets no hash, and so matches no revision.
-//
-//guard:i18
-func (o *Observer) readLiveDeployment(ctx context.Context, key client.ObjectKey, deployment *world.Deployment) (*appsv1.Deployment, error) {
-	object := &appsv1.Deployment{}
-	if err := o.Live.Get(ctx, key, object); err != nil && !apierrors.IsRequestEntityTooLargeError(err) {
-		return nil, err
-	}
-	hash, err := boundedHash(object.Spec.Template)
-	if err != nil {
-		object.Spec.Template = corev1.PodTemplateSpec{}
-	}
-	fillDeployment(deployment, object)
-	deployment.TemplateHash = hash
-	return object, nil
-}
-
-// fillDeployment copies the fields that the Deployments of colors and of workers have in common.
-func fillDeployment(deployment *world.Deployment, object *appsv1.Deployment) {
-	deployment.Name = object.Name
-	deployment.UID = string(object.UID)
-	deployment.Exists = object.DeletionTimestamp == nil
-	deployment.ResourceVersion = object.ResourceVersion
-	deployment.Generation = object.Generation
+// fillDeployment copies the fields that only a Deployment has.
+func fillDeployment(deployment *world.Instance, object *appsv1.Deployment) {
 	deployment.OwnedByServices = caches.IsOwnedByServices(object)
-	deployment.Inherited = object.Annotations[propagation.Annotation]
 	deployment.RestartRequest = restart.Parse(object.Annotations)
 
 	spec := &object.Spec
 	deployment.Paused = spec.Paused
 	deployment.Replicas = ptr.Deref(spec.Replicas, 0)
-	deployment.Template = spec.Template
-	deployment.RevisionHash = spec.Template.Labels[v1alpha1.RevisionLabel]
-	deployment.Restarts = v1alpha1.ParseNumber(spec.Template.Annotations[v1alpha1.RestartsAnnotation])
+	deployment.RevisionHash = v1alpha1.ContentHashOf(spec.Template.Labels)
+	for _, annotation := range []string{v1alpha1.RestartsAnnotation, v1alpha1.WrittenAnnotation} {
+		deployment.Restarts = max(deployment.Restarts, v1alpha1.ParseNumber(spec.Template.Annotations[annotation]))
+	}
 
 	status := &object.Status
 	deployment.StatusIsCurrent = status.ObservedGeneration >= object.Generation
 	deployment.Total = status.Replicas
 	deployment.Updated = status.UpdatedReplicas
-	deployment.Ready = status.ReadyReplicas
+	deployment.Ready = min(status.ReadyReplicas, countReadyPods(deployment.Pods))
 	deployment.Available = status.AvailableReplicas
 	wantedByReplicaSets := status.AvailableReplicas + status.UnavailableReplicas
 	deployment.WantsExtraPods = wantedByReplicaSets > deployment.Replicas
@@ -193,22 +132,18 @@ func fillDeployment(deployment *world.Deployment, object *appsv1.Deployment) {
 	}
 }
 
-// deploymentShouldExist reports whether the status has a revision in a color.
-func deploymentShouldExist(status *v1alpha1.ReleaseStatus, color v1alpha1.Color) bool {
-	runsActive := status.Active != nil && status.Active.Color == color
-	runsCandidate := status.Candidate != nil && status.Candidate.Color == color
-	return runsActive || runsCandidate
+// podsBySlot has the Pods of Deployments, by the slot that their routing labels name.
+type podsBySlot map[v1alpha1.Slot][]world.Pod
+
+func (all podsBySlot) add(pod *corev1.Pod) {
+	if slot := endpoints.SlotOfPod(pod); slot != (v1alpha1.Slot{}) {
+		all[slot] = append(all[slot], podOf(pod))
+	}
 }
 
-func podsOf(pods []corev1.Pod, color v1alpha1.Color) []world.Pod {
-	var ofColor []world.Pod
-	for i := range pods {
-		if pod := &pods[i]; pod.Labels[v1alpha1.ColorLabel] == string(color) {
-			ofColor = append(ofColor, podOf(pod))
-		}
-	}
-	slices.SortFunc(ofColor, func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
-	return ofColor
+func (all podsBySlot) sorted(slot v1alpha1.Slot) []world.Pod {
+	slices.SortFunc(all[slot], func(a, b world.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	return all[slot]
 }
 
 func podOf(object *corev1.Pod) world.Pod {
@@ -217,7 +152,7 @@ func podOf(object *corev1.Pod) world.Pod {
 		UID:          string(object.UID),
 		IP:           object.Status.PodIP,
 		CreationTime: object.CreationTimestamp.Time,
-		RevisionHash: object.Labels[v1alpha1.RevisionLabel],
+		ContentHash:  v1alpha1.ContentHashOf(object.Labels),
 		Ready:        IsReady(object),
 		Terminating:  object.DeletionTimestamp != nil,
 		Images:       caches.Images(object),
@@ -230,8 +165,12 @@ func podOf(object *corev1.Pod) world.Pod {
 		pod.GracePeriod = time.Duration(ptr.Deref(object.DeletionGracePeriodSeconds, 0)) * time.Second
 		pod.DeletionTime = object.DeletionTimestamp.Add(-pod.GracePeriod)
 	}
-	if metav1.GetControllerOf(object) == nil {
-		pod.RevisionHash = "" // somebody created it with the labels of a revision
+	if owner := metav1.GetControllerOfNoCopy(object); owner != nil {
+		pod.RevisionHash = pod.ContentHash
+		if owner.Kind == "ReplicaSet" {
+			pod.ReplicaSet = owner.Name
+			pod.ReplicaSetUID = string(owner.UID)
+		}
 	}
 	if !pod.Ready && !pod.Terminating {
 		pod.OnLostNode = caches.IsOnLostNode(object)

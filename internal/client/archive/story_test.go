@@ -74,7 +74,7 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 	for i := range 16 {
 		env = append(env, map[string]string{"name": fmt.Sprint("SETTING_", i), "value": "some value"})
 	}
-	worker := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: "mailer"}
+	worker := v1alpha1.Workload{Kind: v1alpha1.Deployment, Name: "mailer"}
 	text := must(digest.Canonical(map[string]any{
 		"kind": "countersign.dev/revision/v1", "cluster": cluster, "namespace": rel.Namespace, "name": rel.Name, "uid": rel.UID, "number": fmt.Sprint(epoch),
 		"workloads": []any{worker, map[string]any{

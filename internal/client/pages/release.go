@@ -131,8 +131,10 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	})
 	page.Votes = view.CandidateVotes(rel)
 
-	if web := w.Revision(page.Diff.Candidate).Workload(v1alpha1.BlueGreen, ""); web != nil {
-		page.Preview = parsePreviewURL(web.Template.Annotations[v1alpha1.PreviewURLAnnotation])
+	if candidate := w.Revision(page.Diff.Candidate); candidate != nil {
+		for _, workload := range candidate.ResolvedSpec().BlueGreen() {
+			page.Preview = cmp.Or(page.Preview, parsePreviewURL(workload.Template.Annotations[v1alpha1.PreviewURLAnnotation]))
+		}
 	}
 
 	if refusal != "" {

@@ -10,11 +10,12 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/text/jsondiff"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestPageShowsHealthAndUndo(t *testing.T) {
@@ -42,7 +43,7 @@ func TestPageShowsStepsAndParts(t *testing.T) {
 	st := &w.Release.Status
 	st.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Green, Digest: "sha256:2", Size: v1alpha1.NoSize}
 	st.Candidate.SpecHash, _ = digest.SpecHash(w.Release.Spec)
-	st.Parts = []v1alpha1.PartStatus{{Kind: v1alpha1.PartCronJob, Name: "invoices", UpToDate: true}}
+	st.Parts = []v1alpha1.PartStatus{{Kind: v1alpha1.CronJobKind, Name: "invoices", UpToDate: true}}
 	release, inbox := httptest.NewRecorder(), httptest.NewRecorder()
 	v := &visit{Site: &Site{}, r: httptest.NewRequest(http.MethodGet, "/", nil), w: release, person: w.Person}
 	if err := v.showRelease(w, "", ""); err != nil {

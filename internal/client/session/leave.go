@@ -13,11 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/sets"
-
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/text/wording"
-	"github.com/countersign/countersign/internal/workload/budget"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -27,9 +22,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/budget"
 )
 
 // endpointsFollowIn is how long proxies get to learn the team's own Pods, before the Pods of the operator end.
@@ -72,7 +72,7 @@ type leavingApplication struct {
 	ownCronJobs    []*batchv1.CronJob
 	// ofOperator are the Deployments and CronJobs that run in their place.
 	ofOperator []client.Object
-	// services select a color.
+	// services select the operator's Pods.
 	services []*corev1.Service
 	// release is the name that the Release had.
 	release string
@@ -92,18 +92,18 @@ func (s *Session) deleteAndEndProtection(ctx context.Context, name string, repor
 	if err := s.Request(ctx, rel, v1alpha1.LeaveAnnotation, "true"); err != nil {
 		return err
 	}
-	for _, ref := range rel.Spec.References() {
+	for _, ref := range rel.References() {
 		var object client.Object = &appsv1.Deployment{}
 		marks := map[string]any{v1alpha1.PausedByAnnotation: name}
 		if ref.Kind == v1alpha1.CronJobKind {
 			object = &batchv1.CronJob{}
-			marks[runsAsAnnotation] = v1alpha1.PartName(name, ref.Part)
+			marks[runsAsAnnotation] = v1alpha1.Slot{Kind: ref.Kind, Workload: ref.Name}.ObjectName(name)
 		}
 		object.SetNamespace(s.Namespace)
-		object.SetName(ref.Name)
+		object.SetName(ref.Source)
 		changes := annotationsPatch(marks)
-		if ref.Part == "" && rel.Spec.Replicas != nil {
-			changes["spec"] = map[string]any{"replicas": *rel.Spec.Replicas}
+		if ref.Replicas != nil {
+			changes["spec"] = map[string]any{"replicas": *ref.Replicas}
 		}
 		if err := s.mergePatch(ctx, object, changes); err != nil {
 			return s.Explain(err, "patch", ref.Resource())
@@ -116,7 +116,7 @@ func (s *Session) deleteAndEndProtection(ctx context.Context, name string, repor
 
 // whyNotLeave refuses to leave if the team's objects would run something else than the active revision.
 func whyNotLeave(rel *v1alpha1.Release) error {
-	hasOwnTemplate := rel.Spec.WorkloadRef == nil && len(rel.Spec.Template.Spec.Containers) > 0
+	hasOwnTemplate := len(rel.References()) < len(rel.Workloads())
 	status := &rel.Status
 	switch {
 	case rel.DeletionTimestamp != nil:
@@ -230,7 +230,7 @@ func hasRolledOut(deployment *appsv1.Deployment) (bool, error) {
 	return status.UpdatedReplicas == wanted && status.Replicas == wanted && status.AvailableReplicas == wanted, nil
 }
 
-// returnServices removes the operator's labels from the selectors. The Services then select the team's Pods and the active color.
+// returnServices removes the operator's labels from the selectors. The Services then select the team's Pods and the active Pods.
 func (s *Session) returnServices(ctx context.Context, app *leavingApplication, report func(string)) error {
 	for _, svc := range app.services {
 		selector := map[string]any{}

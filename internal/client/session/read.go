@@ -27,7 +27,6 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
-	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/server/paging"
 )
@@ -67,11 +66,12 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 	}
 	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 		deployment := &appsv1.Deployment{}
-		found, err := s.getOptional(ctx, w, world.DeploymentName(name, color), deployment, "deployments")
+		slot := v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: name, Color: color}
+		found, err := s.getOptional(ctx, w, slot.ObjectName(name), deployment, "deployments")
 		if err != nil {
 			return nil, err
 		}
-		if found && rel.Spec.HasColors() {
+		if found && deployment.Labels[v1alpha1.ReleaseLabel] == name {
 			w.Deployments[color] = deployment
 		}
 	}

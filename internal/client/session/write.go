@@ -211,9 +211,9 @@ func (s *Session) Patch(ctx context.Context, rel *v1alpha1.Release, patch map[st
 // RunOnce asks the operator to run the approved Job of a CronJob, and returns the name of that Job. part can be empty if the
 // Release has one CronJob. The request is an annotation of the team's own CronJob, so it needs the right to patch that.
 func (s *Session) RunOnce(ctx context.Context, rel *v1alpha1.Release, part string) (job string, err error) {
-	cronJobs := rel.Spec.CronJobs
+	cronJobs := slices.DeleteFunc(rel.Workloads(), func(w v1alpha1.WorkloadSpec) bool { return w.Kind != v1alpha1.CronJobKind })
 	takesOnlyCronJob := part == "" && len(cronJobs) == 1
-	i := slices.IndexFunc(cronJobs, func(c v1alpha1.CronJob) bool { return c.Name == part || takesOnlyCronJob })
+	i := slices.IndexFunc(cronJobs, func(c v1alpha1.WorkloadSpec) bool { return c.Name == part || takesOnlyCronJob })
 	if i < 0 {
 		return "", fmt.Errorf("--cronjob must name an entry in spec.cronJobs of Release %s\n"+
 			"To see them: kubectl get release %[1]s -n %s -o jsonpath='{.spec.cronJobs[*].name}'", rel.Name, rel.Namespace)
@@ -225,7 +225,7 @@ func (s *Session) RunOnce(ctx context.Context, rel *v1alpha1.Release, part strin
 	}
 
 	now := s.Now().Unix()
-	source := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: entry.WorkloadRef.Name}}
+	source := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: entry.Source}}
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"%d"}}}`, v1alpha1.RunAnnotation, now)
 	err = s.Client.Patch(ctx, source, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(fieldManager))
 	return v1alpha1.RunName(rel.Name, entry.Name, now), s.Explain(err, "patch", "cronjobs")

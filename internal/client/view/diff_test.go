@@ -9,15 +9,16 @@ import (
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 func podOf(image string) corev1.PodTemplateSpec {
@@ -67,7 +68,7 @@ func application(change func(*World, *revision.Revision)) *World {
 			rel.Spec.Workers = append(rel.Spec.Workers, v1alpha1.Worker{Name: worker.Name, WorkloadRef: &v1alpha1.WorkloadRef{Name: worker.Name}})
 			objects.Sources = append(objects.Sources, v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: v1alpha1.Deployment, Name: worker.Name}, Hash: worker.Spec.Template.Spec.Containers[0].Image})
 		}
-		return new(revision.New(revision.Owner{Cluster: "cluster", Namespace: "prod", Name: "shop", UID: "uid"}, resolved.From(rel.Spec, deployments), must(digest.SpecHash(rel.Spec)), objects))
+		return new(revision.New(revision.Owner{Cluster: "cluster", Namespace: "prod", Name: "shop", UID: "uid"}, resolved.From(rel, deployments), must(digest.SpecHash(rel.Spec)), objects))
 	}
 	steady := worker("steady", "app@"+one)
 	rel.Spec.Steps = []v1alpha1.Step{stepOf("migrate", "app@"+one), stepOf("seed", "app@"+one), stepOf("gone", "app@"+one)}
@@ -202,8 +203,8 @@ func TestStatusShowsPartsAndSteps(t *testing.T) {
 	st := w.status()
 	st.Steps = []v1alpha1.StepStatus{{Name: "migrate", Digest: st.Active.Digest, State: v1alpha1.StepSucceeded}}
 	st.Parts = []v1alpha1.PartStatus{
-		{Kind: v1alpha1.PartWorker, Name: "mail", Replicas: 2, AvailableReplicas: 1, Message: "a Pod crashes"},
-		{Kind: v1alpha1.PartCronJob, Name: "invoices", UpToDate: true, Suspended: true},
+		{Kind: v1alpha1.Deployment, Name: "mail", Replicas: 2, AvailableReplicas: 1, Message: "a Pod crashes"},
+		{Kind: v1alpha1.CronJobKind, Name: "invoices", UpToDate: true, Suspended: true},
 	}
 	st.Obstacles = v1alpha1.Obstacles{
 		{Reason: v1alpha1.ReasonAwaitingApproval, WaitingFor: st.WaitingFor},

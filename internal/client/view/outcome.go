@@ -69,14 +69,14 @@ func (w *World) IsRolledBack() bool {
 	return candidate == nil || (candidate.Halted != nil && candidate.Digest == status.RolledBack.Digest)
 }
 
-// usersGet returns "Users get 1.4". A Release without colors may have no users, so the result is then "1.4 runs".
+// usersGet returns "Users get 1.4". A Release without Services serves no traffic, so the result is then "The workers run 1.4".
 func (w *World) usersGet(version string) string {
 	switch {
 	case version == "" && meta.IsStatusConditionTrue(w.status().Conditions, v1alpha1.ConditionAvailable):
 		return "Users get the version that ran before"
 	case version == "":
 		return "No version is released yet"
-	case !w.Release.Spec.HasColors():
+	case len(w.Release.Spec.Services) == 0:
 		return "The workers run " + version
 	}
 	return "Users get " + version

@@ -12,10 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision"
-	"github.com/countersign/countersign/internal/revision/configcopy"
-	"github.com/countersign/countersign/internal/text/jsondiff"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +19,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"pgregory.net/rapid"
 	"sigs.k8s.io/randfill"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/text/jsondiff"
 )
 
 // content is a revision with the data of its ConfigMap.
@@ -51,9 +52,9 @@ func randomContent(seed int64) content {
 		},
 	)
 	r := revision.Revision{
-		Kind:       "countersign.dev/revision/v1",
+		Kind:       "countersign.dev/revision/v2",
 		Owner:      revision.Owner{Cluster: "c", Namespace: "prod", Name: "shop", UID: "u"},
-		Workloads:  []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen}, {Kind: v1alpha1.PartWorker, Name: "mail"}, {Kind: v1alpha1.PartCronJob, Name: "bill"}},
+		Workloads:  []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Strategy: v1alpha1.BlueGreen, Name: "shop"}, {Kind: v1alpha1.Deployment, Strategy: v1alpha1.InPlace, Name: "mail"}, {Kind: v1alpha1.CronJobKind, Strategy: v1alpha1.InPlace, Name: "bill"}},
 		Services:   []revision.Service{{Name: "shop"}},
 		Config:     []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: "conf", Copy: "c"}, {Kind: v1alpha1.Secret, Name: "db", Copy: "s", Hash: "h"}},
 		SecretKeys: map[string]map[string]string{"db": {"user": "hash 1", "password": "hash 2"}},

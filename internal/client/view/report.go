@@ -397,7 +397,7 @@ func (w *World) describeColors() (all []Color) {
 	if status.Candidate != nil {
 		all = append(all, w.describeCandidate())
 	}
-	if status.Active != nil && len(all) == 1 && w.Release.Spec.HasColors() {
+	if status.Active != nil && len(all) == 1 && w.Release.HasColors() {
 		all = append(all, w.describeColor(RoleIdle, status.Active.Color.Other()))
 	}
 	return all
@@ -472,7 +472,7 @@ func (w *World) describeCandidate() Color {
 
 // colorNameOr returns the name of a color, or another text for a Release without colors.
 func (w *World) colorNameOr(c v1alpha1.Color, otherwise string) string {
-	if !w.Release.Spec.HasColors() {
+	if !w.Release.HasColors() {
 		return otherwise
 	}
 	return string(c)

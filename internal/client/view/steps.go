@@ -66,7 +66,7 @@ func (w *World) stepsAhead() (names []string) {
 // Unstarted reports whether the candidate has no Pods, because they start only after the approval.
 func (w *World) Unstarted() bool {
 	candidate := w.status().Candidate
-	return candidate != nil && (candidate.Size == v1alpha1.NoSize || w.candidateSpec().BlueGreen() == nil)
+	return candidate != nil && (candidate.Size == v1alpha1.NoSize || !w.Release.HasColors())
 }
 
 // Ahead says what an approval of the candidate starts. It needs only the Release.
@@ -85,7 +85,7 @@ func (w *World) Ahead() (says []string) {
 	switch {
 	case slices.ContainsFunc(status.Steps, func(s v1alpha1.StepStatus) bool { return s.Digest == candidate.Digest }):
 		says = append(says, "The candidate is not tested. Its steps have begun, and it has no other Pods")
-	case w.candidateSpec().BlueGreen() == nil:
+	case !w.Release.HasColors():
 		says = append(says, "The candidate has no Pods and is not tested. It starts with the promotion")
 	default:
 		says = append(says, "The candidate has no Pods and is not tested. Its Pods start and its checks run after the approval")
@@ -126,7 +126,7 @@ func (w *World) partStates() (all []PartState) {
 		state := fmt.Sprintf("%d/%d Pods available", p.AvailableReplicas, p.Replicas)
 		if p.Suspended {
 			state = "suspended"
-		} else if p.Kind == v1alpha1.PartCronJob {
+		} else if p.Kind == v1alpha1.CronJobKind {
 			state = "scheduled"
 		}
 		if !p.UpToDate {
@@ -134,7 +134,7 @@ func (w *World) partStates() (all []PartState) {
 		}
 		all = append(all, PartState{
 			PartStatus: p,
-			Object:     v1alpha1.PartName(w.Release.Name, p.Name),
+			Object:     v1alpha1.Slot{Kind: p.Kind, Workload: p.Name}.ObjectName(w.Release.Name),
 			State:      state,
 			Pods:       w.podsWith(v1alpha1.PartLabel, p.Name),
 			Healthy:    p.UpToDate && p.Message == "" && p.AvailableReplicas >= p.Replicas,

@@ -85,9 +85,9 @@ func (w *World) candidateSpec() resolved.Spec {
 		return r.ResolvedSpec()
 	}
 	if w.SpecIsNewer() {
-		return resolved.From(v1alpha1.ReleaseSpec{Services: w.Release.Spec.Services}, resolved.Objects{})
+		return resolved.Spec{Written: v1alpha1.ReleaseSpec{Services: w.Release.Spec.Services}}
 	}
-	return resolved.From(w.Release.Spec, resolved.Objects{})
+	return resolved.From(&w.Release, resolved.Objects{})
 }
 
 // activeDigest returns the digest of the active revision, or an empty string.

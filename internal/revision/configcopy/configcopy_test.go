@@ -9,11 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision/resolved"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
 func named(name string) corev1.LocalObjectReference { return corev1.LocalObjectReference{Name: name} }
@@ -238,7 +239,7 @@ func TestSplit(t *testing.T) {
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
 			spec.Config = row.config
-			copied, live := Split(resolved.From(spec, resolved.Objects{}))
+			copied, live := Split(resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{}))
 			if len(copied) != row.copied || len(live) != row.live {
 				t.Errorf("copied %v, live %v", copied, live)
 			}
@@ -247,7 +248,7 @@ func TestSplit(t *testing.T) {
 }
 
 func TestWorkerWithoutReplicasRequiresNoSecret(t *testing.T) {
-	worker := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Source: "mail", Template: pod(func(p *corev1.PodSpec) {
+	worker := v1alpha1.Workload{Kind: v1alpha1.Deployment, Source: "mail", Template: pod(func(p *corev1.PodSpec) {
 		p.Volumes[0].Secret = &corev1.SecretVolumeSource{SecretName: "only-when-enabled"}
 	})}
 	for replicas, required := range []bool{false, true} {
@@ -262,7 +263,7 @@ func TestWorkerWithoutReplicasRequiresNoSecret(t *testing.T) {
 // unknown.
 func TestAzureFile(t *testing.T) {
 	spec := v1alpha1.ReleaseSpec{Template: pod(func(p *corev1.PodSpec) { p.Volumes[0].AzureFile = &corev1.AzureFileVolumeSource{SecretName: "account"} })}
-	if _, live := Split(resolved.From(spec, resolved.Objects{})); !slices.Contains(live, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: "account"}) {
+	if _, live := Split(resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{})); !slices.Contains(live, v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: "account"}) {
 		t.Errorf("the objects that are not copied are %v", live)
 	}
 }
@@ -348,13 +349,13 @@ func TestSplitJobs(t *testing.T) {
 	spec := v1alpha1.ReleaseSpec{Checks: &v1alpha1.Checks{BeforeSwitch: []v1alpha1.Check{{Name: "smoke"}, {Name: "e2e", Job: &v1alpha1.JobCheck{
 		Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"t","image":"i","envFrom":[{"secretRef":{"name":"login"}}]}]}}`)},
 	}}, {Name: "bad", Job: &v1alpha1.JobCheck{Template: runtime.RawExtension{Raw: []byte(`[]`)}}}}}}
-	copied, live := Split(resolved.From(spec, resolved.Objects{}))
+	copied, live := Split(resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{}))
 	const field = "spec.checks.beforeSwitch[name=e2e].job.template.spec.containers[name=t].envFrom"
 	if len(live) > 0 || len(copied) != 1 || copied[0].Name != "login" || copied[0].Required != field {
 		t.Errorf("copied are %+v, live %+v", copied, live)
 	}
 	spec.Config = &v1alpha1.ConfigSpec{Live: []v1alpha1.ConfigRef{{Kind: v1alpha1.Secret, Name: "login"}}}
-	if copied, live := Split(resolved.From(spec, resolved.Objects{})); len(copied) > 0 || len(live) != 1 {
+	if copied, live := Split(resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{})); len(copied) > 0 || len(live) != 1 {
 		t.Errorf("copied are %+v, live %+v", copied, live)
 	}
 }

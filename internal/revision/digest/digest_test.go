@@ -12,14 +12,16 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // The digest covers every field, except for the list here. The package comment has the same list.
@@ -42,12 +44,15 @@ func TestEverythingIsCovered(t *testing.T) {
 	})
 	t.Run("sec/11 ContentRevision", func(t *testing.T) {
 		type inputs struct {
-			SpecHash, PortsHash string
-			Sources             []v1alpha1.Source
-			Config              []v1alpha1.ConfigCopy
+			SpecHash, PortsHash, Workload string
+			Sources                       []v1alpha1.Source
+			Config                        []v1alpha1.ConfigCopy
 		}
 		covers(t, inputs{}, func(in inputs) (string, error) {
-			return (&revision.Revision{SpecHash: in.SpecHash, Sources: in.Sources, Config: in.Config, Services: []revision.Service{{PortsHash: in.PortsHash}}}).Hash(), nil
+			r := revision.Revision{SpecHash: in.SpecHash, Sources: in.Sources, Config: in.Config}
+			r.Spec.Services = []v1alpha1.ServiceRef{{Name: "shop"}}
+			r.Services = []revision.Service{{Name: "shop", PortsHash: in.PortsHash, Workload: in.Workload}}
+			return r.Hash(), nil
 		})
 	})
 	t.Run("sec/136 ContentRevision", func(t *testing.T) {
@@ -56,10 +61,10 @@ func TestEverythingIsCovered(t *testing.T) {
 			t.Errorf("two Releases with the same spec share revision %s", one)
 		}
 	})
-	t.Run("sec/09 PartHash", func(t *testing.T) {
+	t.Run("sec/09 WorkloadHash", func(t *testing.T) {
 		part := v1alpha1.Workload{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyAlways}}}
 		part.CronJob.Schedule = "@daily"
-		covers(t, part, digest.PartHash)
+		covers(t, part, digest.WorkloadHash)
 	})
 	t.Run("sec/09 TemplateHash", func(t *testing.T) { covers(t, corev1.PodTemplateSpec{}, digest.TemplateHash) })
 }
@@ -95,7 +100,7 @@ func TestGolden(t *testing.T) {
 		}
 	})
 	for what, tc := range map[string]struct{ got, want string }{
-		"digest":        {of(t, shop()), "sha256:d34039e979395aec16b904a9a4527f8b5fb5e8931959d1a21e6853b3b8adc8cb"},
+		"digest":        {of(t, shop()), "sha256:6e4a09fb922e0a1fc177a8a3352a43e0885990fe49f94745b7f213766b6fe8dd"},
 		"revision":      {must(t)(digest.SpecHash(shop().Spec)), "ef2dc40836ed0a2a470f9cde2d6123b7"},
 		"template hash": {must(t)(digest.TemplateHash(shop().Template)), "sha256:3ed527da9ffdbaff0cabd6435cb70372384031e467b807af2635c509cc15db89"},
 	} {
@@ -296,7 +301,8 @@ func digestOf(in input) (string, error) { return digestWith(in, "0123456789abcde
 
 func digestWith(in input, specHash string) (string, error) {
 	owner := revision.Owner{Cluster: in.Cluster, Namespace: in.Namespace, Name: in.Name, UID: in.UID}
-	r := revision.New(owner, resolved.From(in.Spec, resolved.Objects{}), specHash, revision.Objects{Sources: in.Sources, Services: in.Services, Config: in.Config}).WithTemplate(in.Template)
+	r := revision.New(owner, resolved.From(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: in.Spec}, resolved.Objects{}), specHash, revision.Objects{Sources: in.Sources, Services: in.Services, Config: in.Config})
+	r = r.WithTemplates(map[string]corev1.PodTemplateSpec{"shop": in.Template})
 	r.Number, r.Images = in.RevisionNumber, in.Images
 	stored, err := r.Seal()
 	if err != nil {

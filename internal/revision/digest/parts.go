@@ -8,8 +8,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // ApprovedPorts returns the ports of a Service as approvals cover them: without the nodePort, which the API server assigns.
@@ -30,10 +31,10 @@ func PortsHash(ports []corev1.ServicePort) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// PartHash returns a hash of a worker or CronJob as people wrote it, with 32 lower-case hex digits.
+// WorkloadHash returns a hash of a workload as people wrote it, with 32 lower-case hex digits.
 //
 //guard:i1
-func PartHash(content v1alpha1.Workload) (string, error) {
+func WorkloadHash(content v1alpha1.Workload) (string, error) {
 	sum, err := hashContent(struct {
 		Kind string            `json:"kind"`
 		Part v1alpha1.Workload `json:"part"`

@@ -10,8 +10,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// SourceHash identifies the content of a Deployment or CronJob (resolved.ContentOf) in the receipts of its authors. The
-// webhook cannot know whether a Deployment will be a worker, so the hash begins with the hash of the Pod template alone.
+// SourceHash identifies the content of a Deployment or CronJob (resolved.ContentOf) in the receipts of its authors. It
+// begins with the hash of the Pod template alone, because that is all that a ReplicaSet can be compared with.
 //
 //guard:i6
 func SourceHash(content v1alpha1.Workload) (string, error) {
@@ -19,7 +19,7 @@ func SourceHash(content v1alpha1.Workload) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	whole, err := PartHash(content)
+	whole, err := WorkloadHash(content)
 	return fmt.Sprintf("%s+%s", template, whole), err
 }
 

@@ -10,11 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // walker sets each field of an empty value, one at a time, and checks how the hash changes.
@@ -155,7 +156,7 @@ func samples(v reflect.Value) []any {
 	return nil
 }
 
-// outsideAPI reports whether only readers set a field of the API's types. PartHash covers the content of workers and CronJobs.
+// outsideAPI reports whether only readers set a field of the API's types. WorkloadHash covers the content of workers and CronJobs.
 func outsideAPI(of reflect.Type, field reflect.StructField) bool {
 	return field.Tag.Get("json") == "-" && of.PkgPath() == reflect.TypeFor[v1alpha1.Release]().PkgPath()
 }

@@ -8,10 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	corev1 "k8s.io/api/core/v1"
 )
 
 func TestImagesOfAllPods(t *testing.T) {
@@ -24,9 +25,9 @@ func TestImagesOfAllPods(t *testing.T) {
 		"checks":{"afterSwitch":[{"name":"k","job":{`+pod("app:1")+`}}]}}`), &spec); err != nil {
 		t.Fatal(err)
 	}
-	all := resolved.From(spec, resolved.Objects{})
+	all := resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{})
 	for i, image := range []string{"worker", "cron"} {
-		part := &all.Parts()[i]
+		part := &all.Workloads[i+1]
 		part.Unread = false
 		part.Pod().Spec.Containers = []corev1.Container{{Image: image}}
 	}

@@ -7,11 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 func TestUnpinnedImages(t *testing.T) {
@@ -38,7 +39,7 @@ func TestUnpinnedImages(t *testing.T) {
 			{Name: "c", VolumeSource: corev1.VolumeSource{Image: &corev1.ImageVolumeSource{Reference: "a:v1"}}}}}, "volumes[name=c].image"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := strings.Join(imageref.Unpinned(resolved.From(v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: tc.pod}}, resolved.Objects{})), "; ")
+			got := strings.Join(imageref.Unpinned(resolved.From(&v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: tc.pod}}}, resolved.Objects{})), "; ")
 			if (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
 				t.Errorf("got %q, want %q", got, tc.says)
 			}
@@ -58,7 +59,7 @@ func TestUnpinnedImagesOfJobs(t *testing.T) {
 				Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"test","image":"` + tc.image + `"}]}}`)},
 			}}}}}
 			spec.Template.Spec.Containers = []corev1.Container{{Name: "c", Image: pinned}}
-			if got := strings.Join(imageref.Unpinned(resolved.From(spec, resolved.Objects{})), "; "); (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
+			if got := strings.Join(imageref.Unpinned(resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{})), "; "); (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
 				t.Errorf("got %q, want %q", got, tc.says)
 			}
 		})

@@ -29,7 +29,7 @@ func TestThePodHasNoPrivileges(t *testing.T) {
 		}}},
 	}}
 	specOf := func(template corev1.PodTemplateSpec) resolved.Spec {
-		return resolved.From(v1alpha1.ReleaseSpec{Template: template}, resolved.Objects{})
+		return resolved.From(&v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Template: template}}, resolved.Objects{})
 	}
 	pod := Pods(specOf(template))[0]
 	if problems := speccheck.InsecurePods(specOf(corev1.PodTemplateSpec{Spec: pod}), "baseline"); len(problems) > 0 {

@@ -7,7 +7,7 @@
 // their Deployments and CronJobs in workloadRefs, and their checks in CheckTemplates. So code that needs a Pod
 // template or a check takes a Spec of this package:
 //
-//	spec := resolved.From(release.Spec, objects)
+//	spec := resolved.From(release, objects)
 //	for template := range spec.PodTemplates() {
 //
 // Each caller of From reads the objects in its own way. The operator reads them from the cluster, the webhook
@@ -18,7 +18,6 @@ package resolved
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -34,38 +33,25 @@ type Spec struct {
 	// Written is the spec that people wrote. Read its Services and settings here. For its Pod templates, steps,
 	// checks and replicas, use the other fields and methods.
 	Written v1alpha1.ReleaseSpec
-	// Workloads begins with the workload of spec.template or spec.workloadRef. The workers and the CronJobs follow.
+	// Workloads are in the order of Release.Workloads.
 	Workloads []Workload
 	// Checks have the content of their CheckTemplates. A check with readinessProbe has the request of that probe.
 	Checks *v1alpha1.Checks
-	// Replicas is the number of Pods of a color: spec.replicas, or else the replicas of the Deployment in
-	// spec.workloadRef. It is nil if neither is known.
-	Replicas *int32
 	// Hooks has the content of the hook Jobs that steps name, by the name in their workloadRef.
 	Hooks map[string]v1alpha1.StepJob
-	// MinReadySeconds is that of the Release, or else that of the Deployment in spec.workloadRef.
-	MinReadySeconds int32
-	// Unused has settings of the Deployments that the operator does not take.
-	Unused UnusedSettings
+	// SourceDeadlineSeconds is the longest progressDeadlineSeconds of the team's Deployments. The operator does not use it.
+	SourceDeadlineSeconds int32
 }
 
-// UnusedSettings say how Kubernetes would replace the Pods of a Deployment.
-type UnusedSettings struct {
-	// Recreate is true if its strategy is Recreate.
-	Recreate bool
-	// NoSurge is true if its maxSurge allows no further Pod.
-	NoSurge bool
-	// ProgressDeadlineSeconds is the longest one of all Deployments, including the workers.
-	ProgressDeadlineSeconds int32
-}
-
-// Workload is the blue/green workload, a worker or a CronJob.
+// Workload is a workload with its content, and with the settings that need no approval.
 type Workload struct {
 	// Workload is the content that people approve.
 	v1alpha1.Workload
-	// Unread is true if the Objects lack the object in its workloadRef. The content then has only Kind, Name and Source.
+	// Declared is the workload's entry in the Release. It is the zero value in the Spec of a stored revision.
+	Declared v1alpha1.WorkloadSpec
+	// Unread is true if the Objects lack its source. Only Kind, Name, Strategy and Source are set then.
 	Unread bool
-	// Replicas is the number of Pods of a worker, from the Release or else from its Deployment. It is nil if neither is known.
+	// Replicas is the number of Pods, from the Release or else from the source. It is nil if neither is known.
 	Replicas *int32
 	// Suspend says whether a CronJob should start no Jobs. It is nil if the CronJob is Unread, and the Release does not say.
 	Suspend *bool
@@ -96,47 +82,54 @@ func (o *Objects) AddSource(object any) {
 	}
 }
 
-// From resolves a spec. It changes neither the spec nor the objects.
+// From resolves the spec of a Release. It changes neither the Release nor the objects.
+// For example, Release shop has a Service, workloadRef web, and the worker mail with workloadRef shop-mail. If objects has only
+// the Deployment web, the result has these Workloads:
 //
-// For example, a Release has the Service shop, workloadRef shop, and the worker mail with workloadRef shop-mail. If
-// objects has only the Deployment shop, the result has these Workloads:
-//
-//	Kind       Name  Source     Template        Unread
-//	BlueGreen        shop       that of shop    false
-//	Worker     mail  shop-mail  empty           true
-//
-// Without the Service, the first row would be the worker main.
+//	Name  Strategy   Source     Template     Unread
+//	shop  BlueGreen  web        that of web  false
+//	mail  InPlace    shop-mail  empty        true
 //
 //guard:i1
-func From(written v1alpha1.ReleaseSpec, objects Objects) Spec {
-	spec := Spec{Written: written, Replicas: written.Replicas, MinReadySeconds: written.MinReadySeconds}
-
-	if written.HasColors() {
-		spec.Workloads = append(spec.Workloads, objects.blueGreenWorkload(written))
-		if deployment := objects.deploymentOf(written.WorkloadRef); deployment != nil {
-			spec.Replicas = cmp.Or(written.Replicas, deployment.Spec.Replicas)
-			spec.Unused.Recreate = deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType
-			spec.MinReadySeconds = cmp.Or(written.MinReadySeconds, deployment.Spec.MinReadySeconds)
-			rolling := ptr.Deref(deployment.Spec.Strategy.RollingUpdate, appsv1.RollingUpdateDeployment{})
-			spec.Unused.NoSurge = strings.TrimSuffix(rolling.MaxSurge.String(), "%") == "0"
-		}
-	} else if written.HasMainWorkload() {
-		spec.Workloads = append(spec.Workloads, objects.mainWorker(written))
+func From(release *v1alpha1.Release, objects Objects) Spec {
+	spec := Spec{Written: release.Spec}
+	for _, declared := range release.Workloads() {
+		spec.Workloads = append(spec.Workloads, objects.resolve(declared, release.Spec.Template))
 	}
-	for _, worker := range written.Workers {
-		spec.Workloads = append(spec.Workloads, objects.resolveWorker(worker))
-	}
-	for _, cronJob := range written.CronJobs {
-		spec.Workloads = append(spec.Workloads, objects.resolveCronJob(cronJob))
-	}
-
 	for _, deployment := range objects.Deployments {
-		deadline := ptr.Deref(deployment.Spec.ProgressDeadlineSeconds, 0)
-		spec.Unused.ProgressDeadlineSeconds = max(spec.Unused.ProgressDeadlineSeconds, deadline)
+		spec.SourceDeadlineSeconds = max(spec.SourceDeadlineSeconds, ptr.Deref(deployment.Spec.ProgressDeadlineSeconds, 0))
 	}
-	spec.Checks = written.Checks.Resolve(objects.CheckTemplates)
+	spec.Checks = release.Spec.Checks.Resolve(objects.CheckTemplates)
 	spec.UseProbes(spec.Checks)
 	return spec.WithHooks(objects.Hooks)
+}
+
+// resolve adds the content of its source to a workload. A workload without a source runs the inline template.
+//
+//guard:i1
+func (o Objects) resolve(declared v1alpha1.WorkloadSpec, inline corev1.PodTemplateSpec) Workload {
+	workload := Workload{
+		Workload: v1alpha1.Workload{Kind: declared.Kind, Name: declared.Name, Strategy: declared.Strategy, Source: declared.Source},
+		Declared: declared,
+		Unread:   true,
+		Replicas: declared.Replicas,
+		Suspend:  declared.Suspend,
+	}
+	deployment := o.Deployments[declared.Source]
+	cronJob := o.CronJobs[declared.Source]
+	switch {
+	case declared.Source == "":
+		workload.setContent(v1alpha1.Workload{Template: inline})
+	case declared.Kind == v1alpha1.Deployment && deployment != nil:
+		workload.setContent(ContentOf(deployment))
+		workload.Replicas = cmp.Or(declared.Replicas, deployment.Spec.Replicas)
+	case declared.Kind == v1alpha1.CronJobKind && cronJob != nil:
+		workload.setContent(ContentOf(cronJob))
+		// Countersign suspends each CronJob in a workloadRef. The annotation says that its manifest does not.
+		manifestSuspends := ptr.Deref(cronJob.Spec.Suspend, false) && cronJob.Annotations[v1alpha1.ScheduledAnnotation] == ""
+		workload.Suspend = new(manifestSuspends || ptr.Deref(declared.Suspend, false))
+	}
+	return workload
 }
 
 // WithHooks returns a copy of the Spec with other hook Jobs. A check that names a hook gets that Job. Like a step, such a
@@ -172,122 +165,52 @@ const (
 
 // TestedPod returns the spec of the Pods that a check tests. It is empty if their workload is missing or Unread.
 func (s Spec) TestedPod(check v1alpha1.Check) corev1.PodSpec {
-	if check.Worker != "" {
-		return ptr.Deref(s.Workload(v1alpha1.PartWorker, check.Worker), Workload{}).Template.Spec
-	}
-	return s.BlueGreenTemplate().Spec
+	return ptr.Deref(s.Target(check.Worker), Workload{}).Template.Spec
 }
 
-// deploymentOf returns the Deployment in a workloadRef. It returns nil if ref is nil, or if the caller has not read the Deployment.
-func (o Objects) deploymentOf(ref *v1alpha1.WorkloadRef) *appsv1.Deployment {
-	if ref == nil {
-		return nil
+// Target returns the Deployment that a check or step names, or nil. An empty name stands for the first Deployment.
+func (s Spec) Target(name string) *Workload {
+	for i := range s.Workloads {
+		if workload := &s.Workloads[i]; workload.Kind == v1alpha1.Deployment && (name == "" || name == workload.Name) {
+			return workload
+		}
 	}
-	return o.Deployments[ref.Name]
+	return nil
 }
 
-// blueGreenWorkload takes only the Pod template from a Deployment, because the Release says how a color is replaced.
-//
-//guard:i1
-func (o Objects) blueGreenWorkload(written v1alpha1.ReleaseSpec) Workload {
-	workload := Workload{Workload: v1alpha1.Workload{Kind: v1alpha1.BlueGreen, Source: nameOf(written.WorkloadRef)}}
-	switch deployment := o.deploymentOf(written.WorkloadRef); {
-	case written.WorkloadRef == nil:
-		workload.Template = written.Template
-	case deployment == nil:
-		workload.Unread = true
-	default:
-		workload.Template = deployment.Spec.Template
-	}
-	return workload
-}
-
-// mainWorker returns the worker that runs spec.template or spec.workloadRef of a Release without Services.
-//
-//guard:i19
-func (o Objects) mainWorker(written v1alpha1.ReleaseSpec) Workload {
-	if written.WorkloadRef != nil {
-		return o.resolveWorker(v1alpha1.Worker{Name: v1alpha1.MainWorker, Replicas: written.Replicas, WorkloadRef: written.WorkloadRef})
-	}
-	return Workload{
-		Workload: v1alpha1.Workload{
-			Kind:            v1alpha1.PartWorker,
-			Name:            v1alpha1.MainWorker,
-			Template:        written.Template,
-			MinReadySeconds: written.MinReadySeconds,
-		},
-		Replicas: written.Replicas,
-	}
-}
-
-//guard:i19
-func (o Objects) resolveWorker(worker v1alpha1.Worker) Workload {
-	workload := Workload{
-		Workload: v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: worker.Name, Source: nameOf(worker.WorkloadRef)},
-		Unread:   true,
-		Replicas: worker.Replicas,
-	}
-	if deployment := o.deploymentOf(worker.WorkloadRef); deployment != nil {
-		workload.setContent(ContentOf(deployment))
-		workload.Replicas = cmp.Or(worker.Replicas, deployment.Spec.Replicas)
-	}
-	return workload
-}
-
-//guard:i19
-func (o Objects) resolveCronJob(entry v1alpha1.CronJob) Workload {
-	workload := Workload{
-		Workload: v1alpha1.Workload{Kind: v1alpha1.PartCronJob, Name: entry.Name, Source: nameOf(entry.WorkloadRef)},
-		Unread:   true,
-		Suspend:  entry.Suspend,
-	}
-	if cronJob := o.CronJobs[workload.Source]; cronJob != nil {
-		workload.setContent(ContentOf(cronJob))
-		// Countersign suspends each CronJob in a workloadRef. The annotation says that its manifest does not.
-		manifestSuspends := ptr.Deref(cronJob.Spec.Suspend, false) && cronJob.Annotations[v1alpha1.ScheduledAnnotation] == ""
-		workload.Suspend = new(manifestSuspends || ptr.Deref(entry.Suspend, false))
-	}
-	return workload
-}
-
-// setContent replaces everything but the names of a workload.
+// setContent replaces everything but the identity of a workload.
 func (w *Workload) setContent(content v1alpha1.Workload) {
 	content.Kind = w.Kind
 	content.Name = w.Name
+	content.Strategy = w.Strategy
 	content.Source = w.Source
+	content.MinReadySeconds = cmp.Or(w.Declared.MinReadySeconds, content.MinReadySeconds)
 	w.Workload = content
 	w.Unread = false
 }
 
-func nameOf(ref *v1alpha1.WorkloadRef) string {
-	if ref == nil {
-		return ""
-	}
-	return ref.Name
-}
-
-// ContentOf returns what a worker takes from a *appsv1.Deployment, or what a CronJob of a Release takes from a
-// *batchv1.CronJob. The result has no names, and shares its memory with the object. It is empty for other types.
+// ContentOf returns what a workload takes from a *appsv1.Deployment or a *batchv1.CronJob.
+// The result has no names, and shares its memory with the object. It is empty for other types.
 func ContentOf(object any) v1alpha1.Workload {
 	switch object := object.(type) {
 	case *appsv1.Deployment:
 		return v1alpha1.Workload{
-			Kind:            v1alpha1.PartWorker,
+			Kind:            v1alpha1.Deployment,
 			Template:        object.Spec.Template,
-			Strategy:        object.Spec.Strategy,
+			UpdateStrategy:  object.Spec.Strategy,
 			MinReadySeconds: object.Spec.MinReadySeconds,
 		}
 	case *batchv1.CronJob:
-		content := v1alpha1.Workload{Kind: v1alpha1.PartCronJob, CronJob: object.Spec}
+		content := v1alpha1.Workload{Kind: v1alpha1.CronJobKind, CronJob: object.Spec}
 		content.CronJob.Suspend = nil // it needs no approval
 		return content
 	}
 	return v1alpha1.Workload{}
 }
 
-// Workload returns the workload with a kind and a name, or nil. The blue/green workload has an empty name.
-func (s Spec) Workload(kind v1alpha1.PartKind, name string) *Workload {
-	i := slices.IndexFunc(s.Workloads, func(w Workload) bool { return w.Kind == kind && w.Name == name })
+// Workload returns the workload with a name, or nil.
+func (s Spec) Workload(name string) *Workload {
+	i := slices.IndexFunc(s.Workloads, func(w Workload) bool { return w.Name == name })
 	if i < 0 {
 		return nil
 	}
@@ -302,25 +225,9 @@ func (s Spec) Contents() (contents []v1alpha1.Workload) {
 	return contents
 }
 
-// BlueGreen returns the workload that runs in the colors. It is nil if the Release has no colors.
-func (s Spec) BlueGreen() *Workload { return s.Workload(v1alpha1.BlueGreen, "") }
-
-// BlueGreenTemplate returns the Pod template of the colors. It is empty if the Release has no colors, or if the
-// caller has not read the Deployment in spec.workloadRef.
-func (s Spec) BlueGreenTemplate() corev1.PodTemplateSpec {
-	return ptr.Deref(s.BlueGreen(), Workload{}).Template
-}
-
-// BlueGreenSource returns the name of the Deployment from which the colors take their Pod template. It is empty
-// if the Release has no colors, or if it has spec.template.
-func (s Spec) BlueGreenSource() string { return ptr.Deref(s.BlueGreen(), Workload{}).Source }
-
-// Parts returns the workers and CronJobs, including those that are Unread.
-func (s Spec) Parts() []Workload {
-	if s.BlueGreen() != nil {
-		return s.Workloads[1:]
-	}
-	return s.Workloads
+// BlueGreen returns the workloads that a candidate starts before its promotion. The list can be empty.
+func (s Spec) BlueGreen() []Workload {
+	return slices.DeleteFunc(slices.Clone(s.Workloads), func(w Workload) bool { return w.Strategy != v1alpha1.BlueGreen })
 }
 
 // Steps returns the steps that run. A step that names a hook has the Pod template of that Job, and those of its limits that the step
@@ -349,9 +256,9 @@ func (s Spec) HasUnread() bool {
 }
 
 // WithContent returns a copy of the Spec in which one of its workloads has other content.
-func (s Spec) WithContent(kind v1alpha1.PartKind, name string, content v1alpha1.Workload) Spec {
+func (s Spec) WithContent(name string, content v1alpha1.Workload) Spec {
 	s.Workloads = slices.Clone(s.Workloads)
-	if workload := s.Workload(kind, name); workload != nil {
+	if workload := s.Workload(name); workload != nil {
 		workload.setContent(content)
 	}
 	return s

@@ -12,7 +12,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -43,7 +43,7 @@ func cluster(t *testing.T) (objects resolved.Objects) {
 
 // describe lists the fields of a workload that are set.
 func describe(w resolved.Workload) string {
-	text := fmt.Sprintf("%s/%s from %q", w.Kind, w.Name, w.Source)
+	text := fmt.Sprintf("%s %s/%s from %q", w.Strategy, w.Kind, w.Name, w.Source)
 	for _, c := range w.Pod().Spec.Containers {
 		text += " " + c.Image
 	}
@@ -56,8 +56,8 @@ func describe(w resolved.Workload) string {
 	if w.Suspend != nil {
 		text += fmt.Sprint(" suspend=", *w.Suspend)
 	}
-	if w.MinReadySeconds > 0 || w.Strategy.Type != "" {
-		text += fmt.Sprintf(" minReady=%d strategy=%s", w.MinReadySeconds, w.Strategy.Type)
+	if w.MinReadySeconds > 0 || w.UpdateStrategy.Type != "" {
+		text += fmt.Sprintf(" minReady=%d strategy=%s", w.MinReadySeconds, w.UpdateStrategy.Type)
 	}
 	if w.CronJob.Suspend != nil {
 		text += " with suspend in its content"
@@ -71,41 +71,40 @@ func TestFrom(t *testing.T) {
 		inline   = `template: {spec: {containers: [{image: "inline:1"}]}}`
 	)
 	for _, tc := range []struct {
-		spec     string
-		replicas int32
-		want     []string
+		spec string
+		want []string
 	}{
-		{services + inline + `, replicas: 2`, 2, []string{`BlueGreen/ from "" inline:1`}},
-		{services + `workloadRef: {name: shop}`, 4, []string{`BlueGreen/ from "shop" shop:1`}},
-		{services + `workloadRef: {name: shop}, replicas: 2`, 2, []string{`BlueGreen/ from "shop" shop:1`}},
-		{services + `workloadRef: {name: gone}`, -1, []string{`BlueGreen/ from "gone" unread`}},
-		{inline + `, replicas: 2, minReadySeconds: 3, workers: [{name: w, workloadRef: {name: gone}}]`, 2, []string{
-			`Worker/main from "" inline:1 replicas=2 minReady=3 strategy=`,
-			`Worker/w from "gone" unread`,
+		{services + inline + `, replicas: 2`, []string{`BlueGreen Deployment/shop from "" inline:1 replicas=2`}},
+		{services + `workloadRef: {name: shop}`, []string{`BlueGreen Deployment/shop from "shop" shop:1 replicas=4 minReady=7 strategy=Recreate`}},
+		{services + `workloadRef: {name: shop}, replicas: 2`, []string{`BlueGreen Deployment/shop from "shop" shop:1 replicas=2 minReady=7 strategy=Recreate`}},
+		{services + `workloadRef: {name: gone}`, []string{`BlueGreen Deployment/shop from "gone" unread`}},
+		{inline + `, replicas: 2, minReadySeconds: 3, workers: [{name: w, workloadRef: {name: gone}}]`, []string{
+			`InPlace Deployment/shop from "" inline:1 replicas=2 minReady=3 strategy=`,
+			`InPlace Deployment/w from "gone" unread`,
 		}},
-		{`workloadRef: {name: shop}, minReadySeconds: 3, cronJobs: [{name: c, workloadRef: {name: gone}}]`, -1, []string{
-			`Worker/main from "shop" shop:1 replicas=4 minReady=7 strategy=Recreate`,
-			`CronJob/c from "gone" unread`,
+		{`workloadRef: {name: shop}, minReadySeconds: 3, cronJobs: [{name: c, workloadRef: {name: gone}}]`, []string{
+			`InPlace Deployment/shop from "shop" shop:1 replicas=4 minReady=3 strategy=Recreate`,
+			`InPlace CronJob/c from "gone" unread`,
 		}},
-		{`workers: [{name: w, replicas: 0, workloadRef: {name: shop}}]`, -1, []string{
-			`Worker/w from "shop" shop:1 replicas=0 minReady=7 strategy=Recreate`,
+		{`workers: [{name: w, replicas: 0, workloadRef: {name: shop}}]`, []string{
+			`InPlace Deployment/w from "shop" shop:1 replicas=0 minReady=7 strategy=Recreate`,
 		}},
 		{`cronJobs: [{name: a, workloadRef: {name: running}}, {name: b, workloadRef: {name: stopped}, suspend: false},
-			{name: c, workloadRef: {name: held}}, {name: d, workloadRef: {name: held}, suspend: true}]`, -1, []string{
-			`CronJob/a from "running" cron:1 suspend=false`,
-			`CronJob/b from "stopped" cron:1 suspend=true`,
-			`CronJob/c from "held" cron:1 suspend=false`,
-			`CronJob/d from "held" cron:1 suspend=true`,
+			{name: c, workloadRef: {name: held}}, {name: d, workloadRef: {name: held}, suspend: true}]`, []string{
+			`InPlace CronJob/a from "running" cron:1 suspend=false`,
+			`InPlace CronJob/b from "stopped" cron:1 suspend=true`,
+			`InPlace CronJob/c from "held" cron:1 suspend=false`,
+			`InPlace CronJob/d from "held" cron:1 suspend=true`,
 		}},
-		{``, -1, []string{`Worker/main from ""`}},
+		{``, []string{`InPlace Deployment/shop from ""`}},
 	} {
-		spec := resolved.From(*decode[v1alpha1.ReleaseSpec](t, "{"+tc.spec+"}"), cluster(t))
+		spec := resolved.From(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: *decode[v1alpha1.ReleaseSpec](t, "{"+tc.spec+"}")}, cluster(t))
 		var got []string
 		for _, workload := range spec.Workloads {
 			got = append(got, describe(workload))
 		}
-		if replicas := ptr.Deref(spec.Replicas, -1); !slices.Equal(got, tc.want) || replicas != tc.replicas {
-			t.Errorf("%s:\n got %q with %d replicas\nwant %q with %d", tc.spec, got, replicas, tc.want, tc.replicas)
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s:\n got %q\nwant %q", tc.spec, got, tc.want)
 		}
 	}
 }
@@ -114,13 +113,13 @@ func TestChecksUseTheProbeOfTheDeploymentAndTheSpecStaysAsWritten(t *testing.T) 
 	written := decode[v1alpha1.ReleaseSpec](t, `{services: [{name: shop}], workloadRef: {name: shop},
 		checks: {afterSwitch: [{name: up, templateRef: {name: ready}}]}}`)
 	before := written.DeepCopy()
-	spec := resolved.From(*written, cluster(t))
+	spec := resolved.From(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: *written}, cluster(t))
 	if tcp := spec.Checks.AfterSwitch[0].TCP; tcp == nil || tcp.Port.IntVal != 8080 {
 		t.Errorf("the check connects to %+v, want port 8080", tcp)
 	}
 
-	other := spec.WithContent(v1alpha1.BlueGreen, "", v1alpha1.Workload{Template: corev1.PodTemplateSpec{}})
-	if len(other.BlueGreenTemplate().Spec.Containers) > 0 || len(spec.BlueGreenTemplate().Spec.Containers) == 0 {
+	other := spec.WithContent("shop", v1alpha1.Workload{Template: corev1.PodTemplateSpec{}})
+	if len(other.Workload("shop").Template.Spec.Containers) > 0 || len(spec.Workload("shop").Template.Spec.Containers) == 0 {
 		t.Errorf("the workloads are %+v with other content, and %+v before", other.Workloads, spec.Workloads)
 	}
 	if !reflect.DeepEqual(written, before) || !reflect.DeepEqual(&spec.Written, before) {
@@ -142,7 +141,7 @@ func TestPodTemplatesSayWherePeopleWroteThem(t *testing.T) {
 	}
 	for n := 1; n <= len(want)+1; n++ { // a loop can end after any template
 		var got []string
-		for template := range resolved.From(*written, cluster(t)).PodTemplates() {
+		for template := range resolved.From(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: *written}, cluster(t)).PodTemplates() {
 			got = append(got, template.Path)
 			if len(got) == n {
 				break

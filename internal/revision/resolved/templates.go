@@ -63,12 +63,12 @@ func (w *Workload) SpecPath() string {
 	if w.Source == "" {
 		return "spec"
 	}
-	return string(w.Kind.ObjectKind()) + " " + w.Source + ": spec"
+	return string(w.Kind) + " " + w.Source + ": spec"
 }
 
 // TemplatePath tells people where they wrote the Pod template of the workload.
 func (w *Workload) TemplatePath() string {
-	if w.Kind == v1alpha1.PartCronJob {
+	if w.Kind == v1alpha1.CronJobKind {
 		return w.SpecPath() + ".jobTemplate.spec.template"
 	}
 	return w.SpecPath() + ".template"

@@ -33,7 +33,9 @@ func checksProblems(spec resolved.Spec) (problems []string) {
 		field := fmt.Sprintf("spec.checks.beforeSwitch[name=%s]", c.Name)
 		problems = append(problems, checkProblems(field, c, spec.TestedPod(c))...)
 		problems = append(problems, durationProblems(field, c, spec.Written.ProgressDeadlineSeconds)...)
-		if c.Worker != "" || c.WorkloadRef != nil {
+		target := spec.Target(c.Worker)
+		hasCandidatePods := target != nil && target.Strategy == v1alpha1.BlueGreen
+		if !hasCandidatePods || c.WorkloadRef != nil {
 			problems = append(problems,
 				field+" would reach the old version through its worker or its hook; move it to spec.checks.afterSwitch")
 		}
@@ -42,7 +44,7 @@ func checksProblems(spec resolved.Spec) (problems []string) {
 		field := fmt.Sprintf("spec.checks.afterSwitch[name=%s]", c.Name)
 		problems = append(problems, checkProblems(field, c, spec.TestedPod(c))...)
 
-		if c.Worker != "" && spec.Workload(v1alpha1.PartWorker, c.Worker) == nil {
+		if spec.Target(c.Worker) == nil {
 			problems = append(problems, fmt.Sprintf("%s.worker is %q; write a name from spec.workers", field, c.Worker))
 		}
 		if c.WorkloadRef != nil && c.Job != nil && len(c.Job.Template.Raw) > maxHookBytes {

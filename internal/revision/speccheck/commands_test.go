@@ -46,7 +46,7 @@ func TestACommandRunsInThePodTemplateOfTheApplication(t *testing.T) {
 	} {
 		spec := specOf(t, withSidecar+"steps: ["+step+"]")
 		before := spec.DeepCopy()
-		job, got := stepjob.Of(resolved.From(spec, resolved.Objects{}), &spec.Steps[0])
+		job, got := stepjob.Of(resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{}), &spec.Steps[0])
 		if job != nil {
 			template, _ := job.PodTemplate()
 			c, sidecar := template.Spec.Containers[0], template.Spec.InitContainers[1]
@@ -64,15 +64,15 @@ func TestACommandRunsInThePodTemplateOfTheApplication(t *testing.T) {
 func TestACheckUsesTheReadinessProbeOfThePods(t *testing.T) {
 	spec := specOf(t, withSidecar+"checks: {beforeSwitch: [{name: healthy, readinessProbe: true}]}")
 	pod := &spec.Template.Spec
-	if got := resolved.From(spec, resolved.Objects{}).Checks.BeforeSwitch[0].HTTP; got == nil || got.Path != "/ready" || got.Port.IntVal != 8080 {
+	if got := resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{}).Checks.BeforeSwitch[0].HTTP; got == nil || got.Path != "/ready" || got.Port.IntVal != 8080 {
 		t.Errorf("with an HTTP probe, the check is %+v", got)
 	}
 	pod.Containers[1].ReadinessProbe = nil
-	if got := resolved.From(spec, resolved.Objects{}).Checks.BeforeSwitch[0].TCP; got == nil || got.Port.IntVal != 5432 {
+	if got := resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{}).Checks.BeforeSwitch[0].TCP; got == nil || got.Port.IntVal != 5432 {
 		t.Errorf("without a probe, the check is %+v", got)
 	}
 	pod.Containers[0].Ports = nil
-	if got := strings.Join(speccheck.Problems(resolved.From(spec, resolved.Objects{})), ""); !strings.Contains(got, "uses the readiness probe") {
+	if got := strings.Join(speccheck.Problems(resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{})), ""); !strings.Contains(got, "uses the readiness probe") {
 		t.Errorf("without a port, the problems are %q", got)
 	}
 }

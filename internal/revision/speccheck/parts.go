@@ -18,35 +18,41 @@ import (
 // maxPartBytes limits the size of a worker or CronJob, because the operator stores each version of it.
 const maxPartBytes = 64 << 10
 
-// partsProblems returns the mistakes in workers and CronJobs.
+// duplicateProblems reports workloads that share a name or a source.
 //
 //guard:i19
-func partsProblems(spec resolved.Spec) (problems []string) {
-	fieldOf := map[v1alpha1.ConfigRef]string{}
-	for _, ref := range spec.Written.References() {
-		if earlierField, isDuplicate := fieldOf[ref.ConfigRef]; isDuplicate {
-			problems = append(problems, fmt.Sprintf(
-				"%s and %s both name %s %s; remove one of them", earlierField, ref.Field(), ref.Kind, ref.Name))
-		}
-		fieldOf[ref.ConfigRef] = ref.Field()
-	}
-
-	for _, part := range spec.Parts() {
-		if part.Unread {
-			continue
-		}
-		if size := part.Template.Size() + part.CronJob.Size(); size > maxPartBytes {
-			problems = append(problems, fmt.Sprintf(
-				"%s has %d KiB, but only %d KiB are allowed; move large values into ConfigMaps",
-				part.SpecPath(), size>>10, maxPartBytes>>10))
-		}
-		if part.Kind == v1alpha1.PartCronJob {
-			problems = append(problems, cronJobProblems(part)...)
-		} else {
-			problems = append(problems, templateProblems(part.TemplatePath(), part.Template)...)
+func duplicateProblems(workloads []resolved.Workload) (problems []string) {
+	for i, workload := range workloads {
+		for _, earlier := range workloads[:i] {
+			if earlier.Name == workload.Name {
+				problems = append(problems, fmt.Sprintf("%s has the same name as another workload; rename it "+
+					"(the workload in spec.template or spec.workloadRef is named after the Release)", workload.Declared.Field))
+			}
+			if workload.Source != "" && earlier.SourceRef() == workload.SourceRef() {
+				problems = append(problems, fmt.Sprintf("%s.workloadRef and %s.workloadRef both name %s %s; remove one of them",
+					earlier.Declared.Field, workload.Declared.Field, workload.Kind, workload.Source))
+			}
 		}
 	}
 	return problems
+}
+
+// workloadProblems returns the mistakes in the content of a workload.
+//
+//guard:i19
+func workloadProblems(workload resolved.Workload) (problems []string) {
+	if workload.Unread {
+		return nil
+	}
+	if size := workload.Template.Size() + workload.CronJob.Size(); size > maxPartBytes && workload.Strategy == v1alpha1.InPlace {
+		problems = append(problems, fmt.Sprintf(
+			"%s has %d KiB, but only %d KiB are allowed; move large values into ConfigMaps",
+			workload.SpecPath(), size>>10, maxPartBytes>>10))
+	}
+	if workload.Kind == v1alpha1.CronJobKind {
+		return append(problems, cronJobProblems(workload)...)
+	}
+	return append(problems, templateProblems(workload.TemplatePath(), workload.Template)...)
 }
 
 //guard:i19

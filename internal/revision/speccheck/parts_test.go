@@ -8,12 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision/imageref"
-	"github.com/countersign/countersign/internal/revision/resolved"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
 // withParts has a worker with the tag of the template, and a CronJob with another one.
@@ -25,14 +28,16 @@ func withParts() resolved.Spec {
 	purge.Spec.JobTemplate.Spec.Template.Spec = corev1.PodSpec{
 		RestartPolicy: corev1.RestartPolicyNever, HostPID: true, Containers: []corev1.Container{{Name: "purge", Image: "tools:v1"}},
 	}
-	return resolved.From(spec, resolved.Objects{
+	return resolved.From(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: spec}, resolved.Objects{
 		Deployments: map[string]*appsv1.Deployment{"shop-mail": {Spec: appsv1.DeploymentSpec{Template: valid().Template}}},
 		CronJobs:    map[string]*batchv1.CronJob{"shop-purge": purge},
 	})
 }
 
 // inline resolves a spec without other objects, as the webhook does.
-func inline(spec v1alpha1.ReleaseSpec) resolved.Spec { return resolved.From(spec, resolved.Objects{}) }
+func inline(spec v1alpha1.ReleaseSpec) resolved.Spec {
+	return resolved.From(&v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: spec}, resolved.Objects{})
+}
 
 func TestRulesCoverParts(t *testing.T) {
 	spec := withParts()
@@ -60,6 +65,32 @@ func TestUnreadAndMissingTemplatesAreNoMistake(t *testing.T) {
 		spec := inline(written)
 		if got := slices.Concat(Problems(spec), imageref.Unpinned(spec), InsecurePods(spec, "restricted"), imageref.MovingTags(spec, nil)); len(got) > 0 {
 			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
+
+func TestWorkloadNamesAndCheckTargets(t *testing.T) {
+	const (
+		topLevel = `workloadRef: {name: web}, `
+		mail     = `workers: [{name: mail, workloadRef: {name: mail}}], cronJobs: [{name: bill, workloadRef: {name: bill}}], `
+		namesake = `[{name: shop, workloadRef: {name: mail}}]`
+	)
+	for fields, want := range map[string]string{
+		`workers: ` + namesake:                                           "",
+		topLevel + `workers: ` + namesake:                                "spec.workers[name=shop] has the same name as another workload; rename it",
+		topLevel + `cronJobs: ` + namesake:                               "spec.cronJobs[name=shop] has the same name",
+		topLevel + mail + `checks: {beforeSwitch: [{}, {worker: shop}]}`: "",
+		topLevel + mail + `checks: {beforeSwitch: [{worker: mail}]}`:     "move it to spec.checks.afterSwitch",
+		mail + `checks: {beforeSwitch: [{}]}`:                            "move it to spec.checks.afterSwitch",
+		mail + `checks: {afterSwitch: [{}, {worker: mail}]}`:             "",
+		mail + `checks: {afterSwitch: [{worker: bill}]}`:                 "write a name from spec.workers",
+	} {
+		var spec v1alpha1.ReleaseSpec
+		if err := yaml.Unmarshal([]byte(`{services: [{name: shop}], `+fields+`}`), &spec); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(Problems(inline(spec)), "; "); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: the problems are %q, want %q", fields, got, want)
 		}
 	}
 }

@@ -7,10 +7,11 @@ import (
 	"os"
 	"testing"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/revision/speccheck"
-	"sigs.k8s.io/yaml"
 )
 
 // The example in docs/checks.md is valid.
@@ -26,7 +27,7 @@ func TestSample(t *testing.T) {
 	if rel.Spec.Checks == nil || len(rel.Spec.Checks.BeforeSwitch) == 0 {
 		t.Error("it has no checks")
 	}
-	for _, problem := range speccheck.Problems(resolved.From(rel.Spec, resolved.Objects{})) {
+	for _, problem := range speccheck.Problems(resolved.From(&rel, resolved.Objects{})) {
 		t.Error(problem)
 	}
 }

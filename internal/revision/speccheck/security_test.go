@@ -7,11 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/revision/speccheck"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 func TestInsecurePods(t *testing.T) {
@@ -35,7 +36,7 @@ func TestInsecurePods(t *testing.T) {
 		"of a Job that tests":                 {withJob, "baseline", "spec.checks.beforeSwitch[name=e2e].job.template does not meet"},
 	} {
 		t.Run("sec/85 "+name, func(t *testing.T) {
-			got := strings.Join(speccheck.InsecurePods(resolved.From(tc.spec, resolved.Objects{}), tc.level), "; ")
+			got := strings.Join(speccheck.InsecurePods(resolved.From(&v1alpha1.Release{Spec: tc.spec}, resolved.Objects{}), tc.level), "; ")
 			if (got == "") != (tc.says == "") || !strings.Contains(got, tc.says) {
 				t.Errorf("it says %q, want %q", got, tc.says)
 			}

@@ -11,9 +11,10 @@ package speccheck
 import (
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // reservedPrefix is the domain of the operator's own labels and annotations.
@@ -25,11 +26,10 @@ func Problems(spec resolved.Spec) []string {
 	if written.TemplateError != "" { // the other rules would only find an empty template
 		return []string{fmt.Sprintf("spec.template is not a valid Pod template (%s); fix it", written.TemplateError)}
 	}
-	var problems []string
-	if blueGreen := spec.BlueGreen(); blueGreen != nil && !blueGreen.Unread {
-		problems = templateProblems(blueGreen.TemplatePath(), blueGreen.Template)
+	problems := duplicateProblems(spec.Workloads)
+	for _, workload := range spec.Workloads {
+		problems = append(problems, workloadProblems(workload)...)
 	}
-	problems = append(problems, partsProblems(spec)...)
 	if written.ProgressDeadlineSeconds > 0 && written.MinReadySeconds >= written.ProgressDeadlineSeconds {
 		problems = append(problems, fmt.Sprintf(
 			"spec.minReadySeconds is %d, but spec.progressDeadlineSeconds is only %d; "+

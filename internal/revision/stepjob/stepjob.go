@@ -22,7 +22,6 @@ import (
 const defaultContainer = "kubectl.kubernetes.io/default-container"
 
 // Ambiguous returns a message for each command that could run in several containers. A chart can list a new sidecar first.
-// Version 0.1.0 took the first container, so package speccheck does not report them: a revision that people have approved stays valid.
 func Ambiguous(spec resolved.Spec) (problems []string) {
 	for _, step := range spec.Steps() {
 		workload := Workload(spec, &step)
@@ -45,13 +44,10 @@ func Ambiguous(spec resolved.Spec) (problems []string) {
 //
 //guard:i20
 func Workload(spec resolved.Spec, step *v1alpha1.Step) *resolved.Workload {
-	switch {
-	case !step.IsCommand():
+	if !step.IsCommand() {
 		return nil
-	case step.Worker != "" || spec.BlueGreen() == nil:
-		return spec.Workload(v1alpha1.PartWorker, cmp.Or(step.Worker, v1alpha1.MainWorker))
 	}
-	return spec.BlueGreen()
+	return spec.Target(step.Worker)
 }
 
 // Container returns the index of the container that runs a command, or -1 if the template lacks it.

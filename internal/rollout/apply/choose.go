@@ -4,16 +4,16 @@
 package apply
 
 import (
-	"cmp"
 	"maps"
 	"slices"
+
+	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"k8s.io/apimachinery/pkg/api/equality"
 )
 
 // Choose returns what the newest revision consists of. It starts from w.Newest, in which package observe has put only the spec as
@@ -36,7 +36,6 @@ import (
 //guard:i1
 func Choose(w *world.World) world.Newest {
 	written := w.Newest
-	written.Spec.Replicas = cmp.Or(written.Spec.Replicas, replicasWithoutSource(w))
 	written.Apply = world.Apply{HookHashes: map[string]string{}}
 	for name, write := range w.Hooks.Writes {
 		written.Apply.HookHashes[name] = write.Hash
@@ -46,18 +45,6 @@ func Choose(w *world.World) world.Newest {
 		return restored
 	}
 	return chooseHooks(w, withConfig(w, written, nil))
-}
-
-// Without spec.replicas, the Deployment in spec.workloadRef gives the number of Pods. While that Deployment is missing,
-// replicasWithoutSource returns the size of the active color. It returns nil if there is no such size.
-//
-//guard:i2
-func replicasWithoutSource(w *world.World) *int32 {
-	active := w.Release.Status.Active
-	if w.Spec.BlueGreenSource() == "" || active == nil || !w.Deployment(active.Color).Exists {
-		return nil
-	}
-	return new(w.Deployment(active.Color).Replicas)
 }
 
 // withConfig completes a spec with its ConfigMaps and Secrets, and with its hash. kept are the copies that it has instead of the

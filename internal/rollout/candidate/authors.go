@@ -161,10 +161,10 @@ func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.C
 	activeHashes := map[v1alpha1.ConfigRef]string{}
 	if active != nil {
 		for _, source := range active.Sources {
-			activeHashes[source.ConfigRef] = c.in.HashInPresentRole(source.ConfigRef, source.Hash)
+			activeHashes[source.ConfigRef] = source.Hash
 		}
 	}
-	for _, source := range c.in.Sources() {
+	for _, source := range c.in.SourceVersions() {
 		if activeHashes[source.ConfigRef] != source.Hash {
 			changed = append(changed, world.ConfigChange{Source: source, ActiveHash: activeHashes[source.ConfigRef]})
 		}
@@ -176,7 +176,7 @@ func (c *State) changedSources(active *v1alpha1.ActiveStatus) (changed []world.C
 // objects in workloadRefs that have other content in that target than in the candidate.
 func (c *State) adoptedSources() []v1alpha1.Source {
 	target := cmp.Or(c.serving.FirstRollbackTarget(), &revision.Revision{})
-	isInCandidate := func(source v1alpha1.Source) bool { return slices.Contains(c.in.Sources(), source) }
+	isInCandidate := func(source v1alpha1.Source) bool { return slices.Contains(c.in.SourceVersions(), source) }
 	return slices.DeleteFunc(slices.Clone(target.Sources), isInCandidate)
 }
 
@@ -222,7 +222,7 @@ func (c *State) addAuthorsOfResets(activeConfig, replacedConfig []v1alpha1.Confi
 			isAsInActive := slices.Contains(activeConfig, current) || bothLackIt
 			return isSameObject(current) && current != replaced && isAsInActive
 		}
-		if !slices.ContainsFunc(withSources(c.in.Config.Wanted, c.in.Sources()), isReset) {
+		if !slices.ContainsFunc(withSources(c.in.Config.Wanted, c.in.SourceVersions()), isReset) {
 			continue
 		}
 

@@ -19,8 +19,8 @@
 // template, and people have to approve what really runs. So the operator creates the Deployment first, and computes the
 // digest from the result. If the Pods may start only after the approval, it creates that Deployment with zero replicas.
 //
-// A Release with only workers, such as a queue consumer, has no colors, because both colors would take work from
-// the queue. Its template runs as a worker, which the operator updates at the promotion.
+// In-place workloads have no Pods before the promotion. If a Release has no others, its environments are empty, and the candidate
+// takes the same path without waiting.
 package candidate
 
 import (
@@ -38,7 +38,7 @@ import (
 // State is the state of the newest revision of the spec, until it is promoted.
 type State struct {
 	// in is the input of the decision: the Release, its objects and the time. For example, in.RevisionHash is the revision hash
-	// that the spec has now, and in.Deployment(color) is the Deployment of a color with its Pods.
+	// that the spec has now, and in.Environment(color) has the Deployments of a color with their Pods.
 	in *world.World
 	// out collects what this stage decides: writes, events, faults, checks to run, and when to decide again.
 	out effect.Output
@@ -220,7 +220,7 @@ func (c *State) IdleColorUse() effect.IdleColorUse {
 		StoppedSince:           c.stoppedSince(),
 	}
 	if c.Status != nil {
-		hasStarted := c.Status.Size == v1alpha1.FullSize && c.deployment().Replicas != 0
+		hasStarted := c.Status.Size == v1alpha1.FullSize && c.environment().WantsPods()
 		use.Candidate = c.Status.Color
 		use.Unapproved = c.unapproved
 		use.WaitsForApprovalToStart = c.in.StartsAfterApproval() && !hasStarted
@@ -229,9 +229,9 @@ func (c *State) IdleColorUse() effect.IdleColorUse {
 	return use
 }
 
-// deployment returns the Deployment in the color of the candidate, as the operator has read it. It may not exist yet, or
-// still run another revision. IsDeployed tells whether it runs the candidate.
-func (c *State) deployment() world.Deployment { return c.in.Deployment(c.Status.Color) }
+// environment returns the Deployments in the candidate's color. They may not exist yet, or still run another revision.
+// IsDeployed tells whether they run the candidate.
+func (c *State) environment() world.Environment { return c.in.Environment(c.Status.Color) }
 
 // matchesSpec reports whether there is a candidate, and the spec with its ConfigMaps and Secrets has not changed since its selection.
 //
@@ -295,9 +295,9 @@ func (c *State) WaitForIdleColor() *effect.Wait {
 // WaitForRedeployment says what a rollback waits for while the operator deploys the previous revision to the idle color again.
 func (c *State) WaitForRedeployment() *effect.Wait {
 	idle := c.IdleColor()
-	deployment := c.in.Deployment(idle)
-	if deployment.Total == deployment.Updated {
-		if wait := effect.WaitForOutdatedPod(deployment); wait != nil {
+	environment := c.in.Environment(idle)
+	if environment.All(func(d *world.Instance) bool { return d.Total == d.Updated }) {
+		if wait := effect.WaitForOutdatedPod(environment); wait != nil {
 			return wait
 		}
 	}

@@ -59,7 +59,7 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 			"candidate.authors=[dana dev], +candidate.changedBy, +candidate.unknownAuthor"},
 		{"it had old Pods before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{RevisionHash: "r0"} }, NoEffect},
 		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthor, +candidate.unsigned"},
-		{"the active revision has its template", All(Referencing, func(p *Case) { p.Status.Active.Sources = p.Sources() }), NoEffect},
+		{"the active revision has its template", All(Referencing, func(p *Case) { p.Status.Active.Sources = p.SourceVersions() }), NoEffect},
 		{"a ConfigMap is no longer used", All(NoActive, func(p *Case) {
 			p.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
 		}),

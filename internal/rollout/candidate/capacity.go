@@ -8,12 +8,16 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/placement"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // YieldsCapacity reports whether the candidate waits, because the active Pods need the capacity that its Pods would use.
 func (c *State) YieldsCapacity() bool {
-	return c.serving.LimitIdleReplicas(c.DesiredReplicas()) < c.DesiredReplicas()
+	return c.environment().Any(func(d *world.Instance) bool {
+		desired := c.DesiredReplicas(d.Slot.Workload)
+		return c.serving.LimitIdleReplicas(desired) < desired
+	})
 }
 
 // usualStartDelay is how long the Pods of a candidate may wait for a node or a volume without a warning.
@@ -23,14 +27,21 @@ const usualStartDelay = 20 * time.Second
 // The active Pods keep it, so only people can help. warnIfCompetingWithActivePods names it in a warning, which stays after the
 // candidate has missed its deadline.
 func (c *State) warnIfCompetingWithActivePods() {
-	active := c.in.AdoptedDeployment.Deployment // serves until the first promotion
-	if c.serving.Active != nil {
-		active = c.in.Deployment(c.serving.Active.Color)
-	}
-	if c.Status == nil || c.WaitsForApprovalToStart() || c.Status.ReadyTime != nil || active.Ready == 0 {
+	if c.Status == nil || c.WaitsForApprovalToStart() || c.Status.ReadyTime != nil {
 		return
 	}
-	deployment := c.deployment()
+	for _, deployment := range c.environment() {
+		active := &c.in.SourceOf(deployment.Slot.Workload).Adopted.Instance // serves until the first promotion
+		if c.serving.Active != nil {
+			active = c.in.Instance(deployment.Slot.Backend().Slot(c.serving.Active.Color))
+		}
+		if active.Ready > 0 {
+			c.warnIfCompeting(deployment, active)
+		}
+	}
+}
+
+func (c *State) warnIfCompeting(deployment, active *world.Instance) {
 	missedDeadline := c.Status.Halted != nil && c.Status.Halted.Reason == v1alpha1.ReasonProgressDeadlineExceeded
 	if !missedDeadline && deployment.PodsWithoutCapacity() == 0 {
 		return
@@ -50,9 +61,6 @@ func (c *State) warnIfCompetingWithActivePods() {
 	}
 
 	name := active.Name
-	if c.serving.Active == nil && c.serving.Adopted != nil {
-		name = c.serving.Adopted.Name
-	}
 	if claim := placement.SharedClaim(active.Template.Spec, deployment.Template.Spec); claim != "" {
 		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their PersistentVolumeClaim %s", name, claim).
 			Advise("Both colors need it at the same time, so use the access mode ReadWriteMany, or an ephemeral volume")
@@ -71,9 +79,9 @@ func (c *State) warnIfCompetingWithActivePods() {
 // warnOfMissingRoom says how much room the promotion needs. A rolling update needs room for only a few more Pods, so a quota that
 // was enough before can be too small.
 func (c *State) warnOfMissingRoom() {
-	needed := c.FullReplicas()
+	needed := c.fullPods()
 	if c.serving.FirstRollbackTarget() != nil {
-		needed += c.in.Replicas() // for the copy of the old Pods
+		needed += c.environment().PodsAt(c.in.Replicas) // for the copy of the old Pods
 	}
 	c.out.Warn("The promotion needs room for %s beside those that serve, and the candidate lacks quota, a node or a volume",
 		wording.Plural(int(needed), "Pod")).

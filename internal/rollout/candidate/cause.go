@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // Authors give the reason for a change in the annotation kubernetes.io/change-cause. That annotation stays on its object
@@ -35,7 +36,8 @@ func (c *State) takeNewCause() {
 		return
 	}
 	isLeftOver := func(cause string) bool {
-		return slices.Contains(c.usedCauses, hashCause(cause)) || cause == c.in.AdoptedDeployment.ChangeCause
+		wasAdopted := slices.ContainsFunc(c.in.Sources, func(source world.Source) bool { return source.Adopted.ChangeCause == cause })
+		return wasAdopted || slices.Contains(c.usedCauses, hashCause(cause))
 	}
 	if causes := slices.DeleteFunc(slices.Clone(c.in.ChangeCauses), isLeftOver); len(causes) > 0 {
 		c.Status.Cause = text.Clip(strings.Join(causes, "; "), maxCause)
@@ -50,9 +52,8 @@ func (c *State) markUsedCauses() {
 	wasOfCandidate := func(cause string) bool {
 		return stored.Candidate != nil && strings.Contains(stored.Candidate.Cause, cause[:min(len(cause), maxCause/4)])
 	}
-	isUpgraded := stored.Active != nil && stored.OperatorVersion != c.in.OperatorVersion
 	switch {
-	case completed.Reason == v1alpha1.SwitchRestore || isUpgraded: // The status does not know what earlier revisions had.
+	case completed.Reason == v1alpha1.SwitchRestore: // The status does not know what earlier revisions had.
 		c.usedCauses = hashCauses(causes)
 	case completed.Reason.Promotes() && c.Status == nil:
 		c.usedCauses = hashCauses(causes)

@@ -44,22 +44,22 @@ func RunChecks(c State, active serving.State) State {
 // testAvailablePods asks for the checks to run, reads their results, and halts the candidate or marks it as tested.
 func (c *State) testAvailablePods() {
 	cand := c.Status
-	if !c.MayChangeIdleColor() || cand.Digest == "" || c.in.HasNoColors() || c.WaitsForApprovalToStart() {
+	if !c.MayChangeIdleColor() || cand.Digest == "" || c.in.NotInIndex || c.WaitsForApprovalToStart() {
 		return
 	}
-	deployment := c.deployment()
-	if !IsDeployed(cand, deployment) || !deployment.IsComplete(c.DesiredReplicas()) {
+	environment := c.environment()
+	if !IsDeployed(cand, environment) || !environment.IsComplete(c.DesiredReplicas) {
 		return
 	}
 
 	// The order matters: testConnections also reports the declared checks that cannot connect.
 	declared := checklist.BeforeSwitch(c.in.Spec)
-	c.out.DeclareChecks(v1alpha1.StageBeforeSwitch, cand.Digest, cand.Attempt, declared, deployment, c.DesiredReplicas(), c.Checks)
+	c.out.DeclareChecks(v1alpha1.StageBeforeSwitch, cand.Digest, cand.Attempt, declared, environment, c.DesiredReplicas, c.Checks)
 	c.out.DescribeRevision(cand.Digest, cand.Color, cand.StartTime.Time)
-	c.testConnections(deployment)
+	c.testConnections(environment)
 	c.Checks.UpdateResults(c.in, v1alpha1.StageBeforeSwitch, cand.Digest, cand.Attempt, declared)
 	if cand.TestTime == nil {
-		c.runJobChecks(declared, deployment)
+		c.runJobChecks(declared, environment)
 	}
 
 	if failure := c.Checks.DescribeFailure(cand.Digest); failure != "" {
@@ -73,7 +73,7 @@ func (c *State) testAvailablePods() {
 		cand.TestTime = c.in.TimestampPtr()
 		cand.ProgressTime = nil
 		c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(
-			fmt.Sprintf("Revision %d (%s) is ready in %s", cand.RevisionNumber, wording.ShortDigest(cand.Digest), cand.Color),
+			fmt.Sprintf("Revision %d (%s) is ready%s", cand.RevisionNumber, wording.ShortDigest(cand.Digest), c.in.InColorPhrase(cand.Color)),
 			c.describePassedChecks()+c.OnAllPodsPhrase(),
 			c.in.IrreversibleWarning(),
 		))
@@ -126,7 +126,7 @@ func (c *State) haltIfDeadlineExceeded() {
 	unfinishedCheck := cmp.Or(c.Checks.DescribeInconclusive(cand.Digest), c.describeUnfinishedJob())
 	advice := c.howToRetry()
 	causeIsUnknown := unfinishedCheck == "" && c.in.TroubleSuffix(cand.Color) == ""
-	unready := world.Find(c.deployment().Pods, func(pod *world.Pod) bool { return !pod.Ready })
+	unready := world.Find(c.environment().Pods(), func(pod *world.Pod) bool { return !pod.Ready })
 	if causeIsUnknown && unready != nil { // the Pod is about to end, but its events stay
 		advice = adviceToRetry + fmt.Sprintf(". To see what was wrong: kubectl events -n %s --for pod/%s",
 			c.in.Release.Namespace, unready.Name)

@@ -16,24 +16,12 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// IsDeployed reports whether a Deployment has the template of the candidate, unchanged since the digest was computed.
-// A Release without colors needs no Deployment, so its candidate always counts as deployed.
+// IsDeployed reports whether an environment has the candidate's templates, unchanged since the digest was computed.
 //
 //guard:i2
-func IsDeployed(cand *v1alpha1.CandidateStatus, deployment world.Deployment) bool {
-	if deployment.NotNeeded {
-		return true
-	}
-	templateIsUnchanged := cand.TemplateHash == "" || cand.TemplateHash == deployment.TemplateHash
-	return wasWrittenFor(cand, deployment) && templateIsUnchanged
-}
-
-// wasWrittenFor reports whether a Deployment belongs to the Release, and was made from the revision of the candidate.
-// Each revision counts its own restarts, so a Deployment with restarts is not that of a candidate.
-//
-//guard:i2
-func wasWrittenFor(cand *v1alpha1.CandidateStatus, deployment world.Deployment) bool {
-	return deployment.Exists && !deployment.Foreign && deployment.RevisionHash == cand.RevisionHash && deployment.Restarts == 0
+func IsDeployed(cand *v1alpha1.CandidateStatus, environment world.Environment) bool {
+	templatesAreUnchanged := cand.TemplateHash == "" || cand.TemplateHash == environment.TemplateHash()
+	return environment.Runs(cand.RevisionHash) && templatesAreUnchanged
 }
 
 // WaitBeforeDeploying says why the operator does not deploy the candidate yet, although it may change the idle color.
@@ -48,7 +36,7 @@ func (c *State) WaitBeforeDeploying() *effect.Wait {
 		return effect.WaitFor("more changes of the same apply")
 	case c.in.AwaitsAdoption():
 		return effect.WaitFor("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)",
-			c.in.Source.Name, c.in.Release.Namespace)
+			c.in.SourceOfColors().Name, c.in.Release.Namespace)
 	case c.serving.AwaitsAdoptedImages():
 		return effect.WaitFor("a ready Pod of Deployment %s that reports its images", c.serving.Adopted.Name)
 	}
@@ -76,33 +64,31 @@ func (c *State) deployToIdleColor() {
 		c.Status.ProgressTime = nil
 		return
 	}
-	deployment := c.deployment()
-	if deployment.NotNeeded {
-		c.prepareWithoutColors()
-		return
-	}
+	environment := c.environment()
 
-	c.chooseSize(deployment)
+	c.chooseSize(environment)
 	if c.Status.TestTime == nil && c.Status.ProgressTime == nil && !c.WaitsForApprovalToStart() {
 		c.Status.ProgressTime = c.in.TimestampPtr()
 	}
 
 	// The template needs its copies of ConfigMaps and Secrets. An old object with the same name has to disappear first.
-	if deployment.IsTerminating() {
+	if environment.Any((*world.Instance).IsTerminating) {
 		return
 	}
 	copyNamesAreFree := c.out.EnsureConfigCopies(c.Status.Config)
 	if !copyNamesAreFree {
 		return
 	}
-	if !IsDeployed(c.Status, deployment) || c.containerWithLostDigest(deployment) != "" {
-		c.writeTemplate(deployment)
+	if !IsDeployed(c.Status, environment) || c.containerWithLostDigest(environment) != "" {
+		c.writeTemplates(environment)
 		return
 	}
 	c.Status.OverwrittenTemplateHash = ""
-
-	c.scaleToDesiredReplicas(deployment)
-	if c.WaitsForApprovalToStart() || !deployment.IsComplete(c.DesiredReplicas()) {
+	if c.Status.Digest == "" && c.matchesSpec() { // The environment needed no write, so no event would cause another decision.
+		c.refreshDigest()
+	}
+	c.scaleToDesiredReplicas(environment)
+	if c.WaitsForApprovalToStart() || !environment.IsComplete(c.DesiredReplicas) {
 		return
 	}
 	c.markPodsAvailable()
@@ -112,15 +98,14 @@ func (c *State) deployToIdleColor() {
 // scaleToDesiredReplicas scales the Deployment of the candidate, unless that needs a permit of the gate.
 //
 //guard:i1
-func (c *State) scaleToDesiredReplicas(deployment world.Deployment) {
-	desired := c.DesiredReplicas()
+func (c *State) scaleToDesiredReplicas(environment world.Environment) {
 	c.scalesWithPermit = c.NeedsPermitToStart()
-	if deployment.Replicas != desired && !c.scalesWithPermit {
-		c.out.Scale(c.Status.Color, desired, "the candidate needs another number of Pods")
+	if !c.scalesWithPermit {
+		c.out.ScaleTo(environment, c.DesiredReplicas, "the candidate needs another number of Pods")
 	}
 
 	// An autoscaler can add Pods shortly before the deadline. These Pods get the full time to start.
-	getsMorePods := deployment.Replicas < desired && deployment.Ready > 0
+	getsMorePods := environment.Any(func(d *world.Instance) bool { return d.Replicas < c.DesiredReplicas(d.Slot.Workload) && d.Ready > 0 })
 	if c.Status.ProgressTime != nil && getsMorePods {
 		c.Status.ProgressTime = c.in.TimestampPtr()
 	}
@@ -132,29 +117,33 @@ func (c *State) scaleToDesiredReplicas(deployment world.Deployment) {
 func (c *State) markPodsAvailable() {
 	if c.Status.ReadyTime == nil {
 		c.Status.ReadyTime = c.in.TimestampPtr()
-		c.Status.TestedReplicas = c.DesiredReplicas()
-		c.out.RecordEvent(effect.EventCandidateReady, c.describeAvailablePods())
+		c.Status.TestedReplicas = c.desiredPods()
+		if c.desiredPods() > 0 {
+			c.out.RecordEvent(effect.EventCandidateReady, c.describeAvailablePods())
+		}
 	}
 	if c.Status.TestTime == nil {
-		c.Status.TestedReplicas = min(c.Status.TestedReplicas, c.DesiredReplicas())
+		c.Status.TestedReplicas = min(c.Status.TestedReplicas, c.desiredPods())
 	}
 }
 
-// writeTemplate writes the template of the spec to the idle color. It does not repeat a write that cannot succeed, because
+// writeTemplates writes the template of the spec to the idle color. It does not repeat a write that cannot succeed, because
 // another admission controller changes the template each time.
-func (c *State) writeTemplate(deployment world.Deployment) {
+func (c *State) writeTemplates(environment world.Environment) {
 	// If the Deployment comes from the operator's own write for this candidate, then admission has caused each difference.
-	lastWrite := c.in.LastTemplateWrite(c.Status.Color)
-	isOwnWrite := lastWrite != nil && lastWrite.RevisionNumber == c.revisionNumber
+	isOwnWrite := environment.All(func(d *world.Instance) bool {
+		lastWrite := c.in.LastTemplateWrite(d)
+		return lastWrite != nil && lastWrite.RevisionNumber == c.revisionNumber
+	})
 
-	container := c.containerWithLostDigest(deployment)
+	container := c.containerWithLostDigest(environment)
 	if container != "" && isOwnWrite {
 		c.haltForLostDigest(container)
 		return
 	}
 	if container == "" {
 		wasRestored := isOwnWrite && c.Status.OverwrittenTemplateHash != ""
-		renumbered := c.renumberIfRestoreFailed(deployment, wasRestored)
+		renumbered := c.renumberIfRestoreFailed(environment, wasRestored)
 		if renumbered {
 			return
 		}
@@ -165,24 +154,26 @@ func (c *State) writeTemplate(deployment world.Deployment) {
 	c.narrowOrphanedServices(c.Status.Color)
 
 	if len(c.Status.Images) == 0 {
-		tagsAreResolved := c.resolveTags(deployment)
+		tagsAreResolved := c.resolveTags(environment)
 		if !tagsAreResolved {
 			return
 		}
 	}
-	apply := c.newApplyDeployment(c.Status.RevisionHash, c.DesiredReplicas())
+	size := c.DesiredReplicas
 	if c.NeedsPermitToStart() {
-		apply.Replicas = 0 // A new template inherits no Pods. Only startPodsIfPermitted adds Pods.
+		size = world.Uniform(0) // A new template inherits no Pods. Only startPodsIfPermitted adds Pods.
 	}
-	c.out.Do(apply)
+	c.applyDeployments(c.Status.RevisionHash, size)
 }
 
-// newApplyDeployment returns the write that gives the idle color the template of the candidate.
-func (c *State) newApplyDeployment(revisionHash string, replicas int32) effect.ApplyDeployment {
-	apply := effect.NewApplyDeployment(c.in, c.revisionContent(), revisionHash, c.Status.Color, replicas)
-	apply.RevisionNumber = c.revisionNumber
-	apply.MinReadySeconds = c.in.Spec.MinReadySeconds // That of a Deployment needs no approval, because it can only delay the candidate.
-	return apply
+// applyDeployments gives the idle color the candidate's templates.
+func (c *State) applyDeployments(revisionHash string, size world.Size) {
+	content := c.revisionContent()
+	for _, deployment := range c.environment() {
+		apply := effect.NewApplyDeployment(c.in, content, revisionHash, deployment, size)
+		apply.RevisionNumber = c.revisionNumber
+		c.out.Do(apply)
+	}
 }
 
 // When the Deployment of the candidate has another template than the digest covers, the operator writes the template again.
@@ -193,13 +184,13 @@ func (c *State) newApplyDeployment(revisionHash string, replicas int32) effect.A
 // revision, which needs new votes. wasRestored is true if the Deployment is known to come from that try.
 //
 //guard:i1
-func (c *State) renumberIfRestoreFailed(deployment world.Deployment, wasRestored bool) (renumbered bool) {
-	if !wasWrittenFor(c.Status, deployment) {
+func (c *State) renumberIfRestoreFailed(environment world.Environment, wasRestored bool) (renumbered bool) {
+	if !environment.Runs(c.Status.RevisionHash) {
 		return false
 	}
-	isFirstTry := c.Status.OverwrittenTemplateHash != deployment.TemplateHash && !wasRestored
+	isFirstTry := c.Status.OverwrittenTemplateHash != environment.TemplateHash() && !wasRestored
 	if isFirstTry {
-		c.Status.OverwrittenTemplateHash = deployment.TemplateHash
+		c.Status.OverwrittenTemplateHash = environment.TemplateHash()
 		return false
 	}
 
@@ -217,7 +208,7 @@ func (c *State) renumberIfRestoreFailed(deployment world.Deployment, wasRestored
 // An orphaned Service selects a color, although the Release does not own it. It would send traffic to the next candidate
 // in that color. So narrowOrphanedServices adds the revision that runs there now to its selector.
 func (c *State) narrowOrphanedServices(color v1alpha1.Color) {
-	revisionHash := revisionWithTraffic(c.in.Deployment(color).Pods)
+	revisionHash := revisionWithTraffic(c.in.Environment(color).Pods())
 	for i := range c.in.OrphanedServices {
 		svc := &c.in.OrphanedServices[i]
 		if svc.Color != color {
@@ -248,8 +239,8 @@ func revisionWithTraffic(pods []world.Pod) string {
 func (c *State) routePreviews(color v1alpha1.Color) {
 	for i := range c.in.Services {
 		svc := &c.in.Services[i]
-		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.serving.Active, svc.Name) && c.in.NewestWorkerOf(svc) == "" {
-			c.routePreview(svc, color, world.PortsWith(c.in.SpecServices(), svc))
+		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.serving.Active, svc.Name) && c.in.HasPreview(svc) {
+			c.routePreview(svc, c.in.NewestBackendOf(svc).Slot(color), world.PortsWith(c.in.SpecServices(), svc))
 		}
 	}
 }
@@ -260,36 +251,38 @@ func (c *State) routePreviews(color v1alpha1.Color) {
 //guard:i8
 func (c *State) returnPreviewsIfUnserved() {
 	active := c.serving.Active
-	if active == nil || c.traffic.IsSwitching() || c.serving.ReadyPods() == 0 {
+	if active == nil || c.traffic.IsSwitching() || !c.serving.HasReadyPods() {
 		return
 	}
-	idle := c.in.Deployment(active.Color.Other())
-	if cand := c.Status; cand != nil && IsDeployed(cand, idle) && idle.Replicas > 0 {
+	idle := c.in.Environment(active.Color.Other())
+	if cand := c.Status; cand != nil && IsDeployed(cand, idle) && idle.WantsPods() {
 		isBeingTested := cand.TestTime == nil && cand.Halted == nil
-		if isBeingTested || idle.Ready > 0 || idle.Available > 0 {
+		if isBeingTested || idle.Any(func(d *world.Instance) bool { return d.Ready > 0 || d.Available > 0 }) {
 			return
 		}
 	}
 	for i := range c.in.Services {
 		svc := &c.in.Services[i]
 		if svc.Owner == c.in.Release.Name && svc.Preview.Color == active.Color.Other() && active.Routes(svc.Name) {
-			c.routePreview(svc, active.Color, svc.Ports)
+			previewed := v1alpha1.SlotOf(v1alpha1.Deployment, svc.Preview.Selector)
+			previewed.Color = active.Color
+			c.routePreview(svc, previewed, svc.Ports)
 		}
 	}
 }
 
 // routePreview makes the preview of one Service select a color. If the operator has created the preview, it also gives it
 // these ports.
-func (c *State) routePreview(svc *world.Service, color v1alpha1.Color, ports []corev1.ServicePort) {
+func (c *State) routePreview(svc *world.Service, slot v1alpha1.Slot, ports []corev1.ServicePort) {
 	preview := svc.Preview
 	route := effect.RoutePreview{
 		Service:  svc.Name,
 		Preview:  preview.Name,
 		Exists:   preview.Exists,
 		Selector: preview.Selector,
-		Color:    color,
+		Color:    slot.Color,
 		Headless: svc.Headless,
-		Keys:     c.in.SelectorKeysFor(preview.Manifest.Selector, color),
+		Keys:     c.in.SelectorKeysFor(preview.Manifest.Selector, slot),
 	}
 	if !preview.HasManifest {
 		route.Ports = ports
@@ -304,7 +297,7 @@ func (c *State) routePreview(svc *world.Service, color v1alpha1.Color, ports []c
 	}
 
 	keys, _ := servicespec.Split(preview.Selector)
-	hasSelector := preview.Exists && preview.Color == color && maps.Equal(keys, route.Keys)
+	hasSelector := preview.Exists && preview.Color == slot.Color && maps.Equal(keys, route.Keys)
 	hasPorts := preview.HasManifest || world.SamePorts(preview.Ports, route.Ports)
 	if !hasSelector || !hasPorts {
 		c.out.Do(route)

@@ -19,13 +19,13 @@ import (
 //guard:i1
 func (c *State) refreshDigest() {
 	cand := c.Status
-	deployment := c.deployment()
-	if !c.mayComputeDigest(deployment) {
+	environment := c.environment()
+	if !c.mayComputeDigest(environment) {
 		return
 	}
-	c.inheritImages(deployment)
+	c.inheritImages()
 
-	sealed, err := c.sealRevision(deployment)
+	sealed, err := c.sealRevision(environment)
 	digestHasChanged := err == nil && cand.Digest != "" && sealed.Digest != cand.Digest
 	if digestHasChanged {
 		if c.MayBeVetoed() {
@@ -41,7 +41,7 @@ func (c *State) refreshDigest() {
 			cand.TemplateHash = ""
 			return
 		}
-		sealed, err = c.sealRevision(deployment) // The digest covers the new number.
+		sealed, err = c.sealRevision(environment) // The digest covers the new number.
 	}
 	if err != nil {
 		c.out.Block(v1alpha1.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
@@ -52,7 +52,7 @@ func (c *State) refreshDigest() {
 		c.addAuthorsOfEarlierChanges(&sealed.Revision)
 	}
 	cand.Digest = sealed.Digest
-	cand.TemplateHash = deployment.TemplateHash
+	cand.TemplateHash = environment.TemplateHash()
 	cand.ObservedGeneration = c.in.Release.Generation
 	c.out.EnsureRevisionIsStored(sealed, cand.RevisionHash)
 }
@@ -60,15 +60,15 @@ func (c *State) refreshDigest() {
 // mayComputeDigest reports whether everything that the digest covers is known and valid.
 //
 //guard:i1
-func (c *State) mayComputeDigest(deployment world.Deployment) bool {
+func (c *State) mayComputeDigest(environment world.Environment) bool {
 	switch {
-	case !IsDeployed(c.Status, deployment):
+	case !IsDeployed(c.Status, environment):
 		return false
-	case deployment.NotNeeded && c.WaitsForRestOfApply(): // Without colors, a candidate counts as deployed from the start.
+	case c.WaitsForRestOfApply():
 		return false
 	case c.IsUndoingRollback(): // It keeps the digest that people have approved.
 		return false
-	case c.awaitsPins() || c.containerWithLostDigest(deployment) != "":
+	case c.awaitsPins() || c.containerWithLostDigest(environment) != "":
 		return false
 	case len(c.faults) > 0 || c.serving.Output().FirstWait(effect.Blocker) != nil:
 		return false
@@ -93,6 +93,7 @@ func (c *State) revisionContent() *revision.Revision {
 	content := c.in.NewestRevision()
 	content.Number = c.Status.RevisionNumber
 	content.Images = c.Status.Images
+	content.RemovedServices = c.in.UnlistedServices(c.serving.Active)
 	content.Adopted = c.serving.FirstRollbackTarget()
 	return &content
 }
@@ -100,6 +101,6 @@ func (c *State) revisionContent() *revision.Revision {
 // sealRevision returns the candidate with the Pod template that its Deployment really has, and with the digest of that content.
 //
 //guard:i1
-func (c *State) sealRevision(deployment world.Deployment) (*revision.Stored, error) {
-	return c.in.SealRevision(c.revisionContent().WithTemplate(deployment.Template), c.Status.Digest)
+func (c *State) sealRevision(environment world.Environment) (*revision.Stored, error) {
+	return c.in.SealRevision(c.revisionContent().WithTemplates(environment.Templates()), c.Status.Digest)
 }

@@ -104,7 +104,6 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 		Version:            failed.Version,
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          failed.StartTime,
-		RoutesToWorkers:    true,
 	}
 	c.addAuthorsOfRolledBackRevision(failed)
 	advice := adviceAfterRollback
@@ -170,7 +169,7 @@ func (c *State) stopIfVetoed() {
 		c.Status.VetoTime = c.in.TimestampPtr()
 	case !isVetoed && wasVetoed:
 		c.Status.VetoTime = nil
-		if c.deployment().Replicas == 0 && c.Status.Halted == nil {
+		if !c.environment().WantsPods() && c.Status.Halted == nil {
 			c.restartChecks()
 		}
 	}
@@ -209,7 +208,7 @@ func (c *State) stoppedSince() time.Time {
 	}
 
 	// The idle color can still run the revision that was rolled back, although the spec has moved on.
-	runsInIdleColor := c.in.Deployment(c.IdleColor()).RevisionHash == c.RolledBack.RevisionHash
+	runsInIdleColor := c.in.Environment(c.IdleColor()).Runs(c.RolledBack.RevisionHash)
 	isCandidateAgain := c.Status != nil && c.Status.RevisionHash == c.RolledBack.RevisionHash
 	if runsInIdleColor && !isCandidateAgain {
 		return c.RolledBack.Time.Time

@@ -4,16 +4,18 @@
 package candidate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Somebody can move a tag such as shop:v2 after the approval. So the operator pins each tag to an image digest, and stores the
@@ -24,7 +26,16 @@ import (
 //
 //guard:i1
 func (c *State) WaitForApprovedImages() *effect.Wait {
-	deployment := c.deployment()
+	for _, deployment := range c.environment() {
+		if wait := c.waitForApprovedImagesOf(deployment); wait != nil {
+			return wait
+		}
+	}
+	return nil
+}
+
+//guard:i1
+func (c *State) waitForApprovedImagesOf(deployment *world.Instance) *effect.Wait {
 	pinned := deployment.PinnedImages()
 	if len(pinned) == 0 {
 		return nil
@@ -41,7 +52,7 @@ func (c *State) WaitForApprovedImages() *effect.Wait {
 			}
 		}
 	}
-	if verifiedPods < c.DesiredReplicas() {
+	if verifiedPods < c.DesiredReplicas(deployment.Slot.Workload) {
 		return effect.WaitFor("the image digests of the Pods")
 	}
 	return nil
@@ -51,20 +62,36 @@ func (c *State) WaitForApprovedImages() *effect.Wait {
 // there is no such container, or if the Deployment runs another revision.
 //
 //guard:i1
-func (c *State) containerWithLostDigest(deployment world.Deployment) string {
-	if !deployment.Exists || deployment.RevisionHash != c.Status.RevisionHash || !c.matchesSpec() {
-		return ""
+func (c *State) containerWithLostDigest(environment world.Environment) (container string) {
+	for _, deployment := range environment {
+		if deployment.Exists && deployment.RevisionHash == c.Status.RevisionHash && c.matchesSpec() {
+			wanted := c.writtenTemplate(deployment).DeepCopy()
+			imageref.UsePinned(wanted, c.Status.Images)
+			container = cmp.Or(container, imageref.LostDigest(wanted.Spec, deployment.Template.Spec))
+		}
 	}
-	return imageref.LostDigest(c.podSpecWithImages(c.Status.Images), deployment.Template.Spec)
+	return container
 }
 
-// podSpecWithImages returns a copy of the Pod spec that people wrote, with pinned images in place of their tags.
+// writtenTemplate returns the Pod template that the spec has for a Deployment of the candidate's environment.
+func (c *State) writtenTemplate(deployment *world.Instance) *corev1.PodTemplateSpec {
+	return c.in.Spec.Workload(deployment.Slot.Workload).Pod()
+}
+
+// pinEnvironment returns the tags of an environment with their digests. imagesOf returns what a Deployment runs, by container name.
+// isComplete is false, and pinned is nil, until each tag is known.
 //
 //guard:i1
-func (c *State) podSpecWithImages(pinned []string) corev1.PodSpec {
-	template := new(c.in.Spec.BlueGreenTemplate()).DeepCopy()
-	imageref.UsePinned(template, pinned)
-	return template.Spec
+func (c *State) pinEnvironment(imagesOf func(*world.Instance) map[string]string) (pinned []string, isComplete bool) {
+	for _, deployment := range c.environment() {
+		tagged := imageref.TaggedContainers(c.writtenTemplate(deployment).Spec)
+		images := imageref.PinAll(tagged, imagesOf(deployment))
+		if len(tagged) > 0 && len(images) == 0 {
+			return nil, false
+		}
+		pinned = append(pinned, images...)
+	}
+	return pinned, true
 }
 
 func (c *State) haltForLostDigest(container string) {
@@ -109,41 +136,42 @@ func (c *State) pinAttestedImages() {
 
 // resolveTags starts one Pod of the candidate, and stores the image digests that this Pod runs. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
-func (c *State) resolveTags(deployment world.Deployment) (areResolved bool) {
-	tagged := imageref.TaggedContainers(c.in.Spec.BlueGreenTemplate().Spec)
-	if len(tagged) == 0 {
+func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
+	hasTags := func(d *world.Instance) bool { return len(imageref.TaggedContainers(c.writtenTemplate(d).Spec)) > 0 }
+	if !environment.Any(hasTags) {
 		return true
 	}
 
 	// The first Pod has a revision hash of its own, so its Deployment does not count as that of the candidate.
 	firstPodHash := c.Status.RevisionHash + v1alpha1.FirstPodSuffix
-	if deployment.RevisionHash != firstPodHash || deployment.Replicas == 0 {
-		c.out.Do(c.newApplyDeployment(firstPodHash, 1))
+	if !environment.Runs(firstPodHash) || !environment.WantsPods() {
+		c.applyDeployments(firstPodHash, world.Uniform(1))
 		return false
 	}
-
-	isFirstPod := func(pod world.Pod) bool { return pod.RevisionHash == firstPodHash && !pod.Terminating }
-	if i := slices.IndexFunc(deployment.Pods, isFirstPod); i >= 0 {
-		c.Status.Images = imageref.PinAll(tagged, deployment.Pods[i].Images)
-	}
-	if len(c.Status.Images) > 0 {
-		c.Status.Images = c.in.PinAttested(c.Status.Images)
+	pinned, isComplete := c.pinEnvironment(func(d *world.Instance) map[string]string {
+		first := world.Find(d.Pods, func(pod *world.Pod) bool { return pod.RevisionHash == firstPodHash && !pod.Terminating })
+		return cmp.Or(first, &world.Pod{}).Images
+	})
+	if isComplete {
+		c.Status.Images = c.in.PinAttested(pinned)
 		c.Status.ProgressTime = c.in.TimestampPtr() // The pinned images replace all Pods, so the deadline begins again.
 	}
-	return len(c.Status.Images) > 0
+	return isComplete
 }
 
 // inheritImages takes the image digests from the Deployment of an earlier candidate with the same content. The new
 // candidate keeps these Pods, so no first Pod resolves its tags. Its workers and steps need the digests too.
 //
 //guard:i1
-func (c *State) inheritImages(deployment world.Deployment) {
+func (c *State) inheritImages() {
 	if c.Status.Digest != "" || len(c.Status.Images) > 0 {
 		return
 	}
-	imageByContainer := map[string]string{}
-	for _, container := range slices.Concat(deployment.Template.Spec.InitContainers, deployment.Template.Spec.Containers) {
-		imageByContainer[container.Name] = container.Image
-	}
-	c.Status.Images = imageref.PinAll(imageref.TaggedContainers(c.in.Spec.BlueGreenTemplate().Spec), imageByContainer)
+	c.Status.Images, _ = c.pinEnvironment(func(deployment *world.Instance) map[string]string {
+		imageByContainer := map[string]string{}
+		for _, container := range slices.Concat(deployment.Template.Spec.InitContainers, deployment.Template.Spec.Containers) {
+			imageByContainer[container.Name] = container.Image
+		}
+		return imageByContainer
+	})
 }

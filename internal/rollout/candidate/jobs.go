@@ -19,9 +19,8 @@ import (
 // runJobChecks creates, starts or reads the Job of each check that is a Job and has no final result.
 //
 //guard:i8
-func (c *State) runJobChecks(declared []v1alpha1.Check, deployment world.Deployment) {
+func (c *State) runJobChecks(declared []v1alpha1.Check, environment world.Environment) {
 	cand := c.Status
-	pods := checklist.JobTargets(deployment, c.DesiredReplicas())
 	for _, check := range declared {
 		result := cmp.Or(
 			c.Checks.Find(cand.Digest, check.Name),
@@ -31,6 +30,8 @@ func (c *State) runJobChecks(declared []v1alpha1.Check, deployment world.Deploym
 			continue
 		}
 
+		tested := world.TestedBy(check, environment)
+		pods := checklist.JobTargets(tested, c.DesiredReplicas(tested.Slot.Workload))
 		plan := effect.JobPlan{
 			Attempt:    cand.Attempt,
 			WaitingFor: c.waitBeforeJob(check, pods),
@@ -66,7 +67,7 @@ func (c *State) waitBeforeJob(check v1alpha1.Check, pods []jobrun.Target) string
 	switch {
 	case len(pods) == 0:
 		return "Some Pods to test are not ready"
-	case !c.in.PreviewsComplete(c.in.PreviewedServices(), c.Status.Color, c.DesiredReplicas()):
+	case !c.in.PreviewsComplete(c.in.PreviewedServices(), c.Status.Color, c.DesiredReplicas):
 		return "The endpoints of the preview Services are not complete"
 	}
 	return ""

@@ -144,7 +144,7 @@ func (c *State) tagThatNeedsDigest() string {
 	case approval.RequiresApprovalBeforeStart(c.in.Policies) != "":
 		spec = c.in.Spec
 	case c.in.StartsAfterApproval():
-		spec.Workloads = []resolved.Workload{*c.in.Spec.BlueGreen()}
+		spec.Workloads = c.in.Spec.BlueGreen()
 	}
 	if tags := imageref.MovingTags(spec, c.Status.Images); len(tags) > 0 {
 		return tags[0]
@@ -201,7 +201,8 @@ func (c *State) readPins() (result pins) {
 	if !c.needsPins() {
 		return pins{state: pinsNotNeeded}
 	}
-	if c.deployment().RevisionHash == c.Status.RevisionHash+v1alpha1.FirstPodSuffix && !c.in.StartsAfterApproval() {
+	runsFirstPod := func(d *world.Instance) bool { return d.RevisionHash == c.Status.RevisionHash+v1alpha1.FirstPodSuffix }
+	if c.environment().Any(runsFirstPod) && !c.in.StartsAfterApproval() {
 		return pins{state: leftToFirstPod}
 	}
 

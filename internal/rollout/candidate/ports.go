@@ -7,12 +7,13 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // testConnections finds faults that would otherwise show only after the switch. The candidate has to serve the target
@@ -20,19 +21,20 @@ import (
 // application may still start, and because the network can be the cause.
 //
 //guard:i8
-func (c *State) testConnections(deployment world.Deployment) {
+func (c *State) testConnections(environment world.Environment) {
 	for _, service := range c.in.SpecServices() {
+		deployment := environment.Find(func(d *world.Instance) bool { return d.Slot.Workload == service.Workload })
 		for _, port := range c.in.ApprovedPorts(service) {
-			if service.Worker == "" && service.Serves(port) {
+			if deployment != nil && service.Serves(port) {
 				c.testTargetPort(deployment, service.Name, port)
 			}
 		}
 	}
 
 	// The answer of an afterSwitch check can be wrong while the candidate has no traffic. Only the connection counts.
-	for _, check := range checklist.PodChecks(checklist.AfterSwitch(c.in.Spec)) {
+	for _, check := range checklist.PodChecks(checklist.AfterSwitch(c.in.Spec), environment) {
 		check.PeriodSeconds = min(check.PeriodSeconds, 60)
-		c.tryToConnect(deployment, check, world.WrongAnswer)
+		c.tryToConnect(world.TestedBy(check, environment), check, world.WrongAnswer)
 	}
 
 	c.reportUnreachableChecks()
@@ -41,7 +43,7 @@ func (c *State) testConnections(deployment world.Deployment) {
 // testTargetPort reports a fault if the Pods of the candidate do not listen on the target port of a Service.
 //
 //guard:i8
-func (c *State) testTargetPort(deployment world.Deployment, service string, port corev1.ServicePort) {
+func (c *State) testTargetPort(deployment *world.Instance, service string, port corev1.ServicePort) {
 	pod := deployment.Template.Spec
 	reportNotServed := func(why string) {
 		c.out.Alarm(v1alpha1.ReasonPortNotServed,
@@ -86,7 +88,7 @@ func (c *State) testTargetPort(deployment world.Deployment, service string, port
 // tryToConnect asks for a check to run against the Pods of the candidate, without a delay. It returns the result so far.
 //
 //guard:i8
-func (c *State) tryToConnect(deployment world.Deployment, check v1alpha1.Check, ignoredFaults world.CheckFault) world.CheckResult {
+func (c *State) tryToConnect(deployment *world.Instance, check v1alpha1.Check, ignoredFaults world.CheckFault) world.CheckResult {
 	check.InitialDelaySeconds = 0
 	check.SuccessThreshold = 1
 	run := effect.CheckRun{
@@ -94,7 +96,7 @@ func (c *State) tryToConnect(deployment world.Deployment, check v1alpha1.Check, 
 		Digest:        c.Status.Digest,
 		Attempt:       c.Status.Attempt,
 		Check:         check,
-		Targets:       checklist.Targets(check, deployment, c.DesiredReplicas()),
+		Targets:       checklist.Targets(check, deployment, c.DesiredReplicas(deployment.Slot.Workload)),
 		IgnoredFaults: ignoredFaults,
 	}
 	c.out.CheckRuns = append(c.out.CheckRuns, run)

@@ -130,12 +130,11 @@ func (c *State) newCandidate(color v1alpha1.Color) *v1alpha1.CandidateStatus {
 		Version:            content.Version(),
 		RevisionHash:       c.in.RevisionHash,
 		SpecHash:           c.in.SpecHash,
-		Sources:            c.in.Sources(),
+		Sources:            c.in.SourceVersions(),
 		RevisionNumber:     c.revisionNumber,
 		Config:             slices.Clone(c.in.Config.Wanted),
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          c.in.Timestamp(),
-		RoutesToWorkers:    true,
 	}
 	usesSecrets := len(c.in.Secrets.Originals) > 0
 	next.MayStartRotating = usesSecrets && len(c.in.Secrets.Rotators) == 0

@@ -11,10 +11,10 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// FullReplicas is the number of Pods with which a candidate is promoted. It is at least 1, because zero Pods pass no check.
+// FullReplicas is the number of Pods with which a workload of the candidate is promoted. It is at least 1, because zero Pods pass no check.
 //
 //guard:i8
-func (c *State) FullReplicas() int32 { return max(c.in.Replicas(), 1) }
+func (c *State) FullReplicas(workload string) int32 { return max(c.in.Replicas(workload), 1) }
 
 // DesiredReplicas is the number of Pods that the candidate should have now. An approval can take days, so spec.previewReplicas
 // lets the candidate wait with fewer Pods. For example, with replicas 10, these are status.candidate.size and the number of Pods:
@@ -28,15 +28,15 @@ func (c *State) FullReplicas() int32 { return max(c.in.Replicas(), 1) }
 // If a policy requires the approval before the start, the last row applies to each value of previewReplicas.
 //
 //guard:i1
-func (c *State) DesiredReplicas() int32 {
+func (c *State) DesiredReplicas(workload string) int32 {
 	if c.WaitsForApprovalToStart() {
 		return 0
 	}
 	preview := c.in.Spec.Written.PreviewReplicas
 	if c.Status == nil || c.Status.Size == v1alpha1.FullSize || preview == nil {
-		return c.FullReplicas()
+		return c.FullReplicas(workload)
 	}
-	return min(max(*preview, 1), c.FullReplicas())
+	return min(max(*preview, 1), c.FullReplicas(workload))
 }
 
 // RequiredReplicas is the number of available Pods that the candidate needs to continue. A switch needs at least as many
@@ -44,23 +44,32 @@ func (c *State) DesiredReplicas() int32 {
 // revision is scaled down too.
 //
 //guard:i1
-func (c *State) RequiredReplicas() int32 {
-	needsFewerPods := c.serving.Replicas() > c.in.Replicas() // Its replicas have come with its template.
+func (c *State) RequiredReplicas(workload string) int32 {
+	needsFewerPods := c.serving.Replicas(workload) > c.in.Replicas(workload) // Its replicas have come with its template.
 	if c.Status.Size != v1alpha1.FullSize || needsFewerPods {
-		return c.DesiredReplicas()
+		return c.DesiredReplicas(workload)
 	}
-	return max(c.FullReplicas(), c.serving.ReadyPods())
+	return max(c.FullReplicas(workload), c.serving.ReadyPods(workload))
+}
+
+// fullPods and desiredPods are the sums of FullReplicas and DesiredReplicas over the candidate's environment.
+func (c *State) fullPods() int32    { return c.environment().PodsAt(c.FullReplicas) }
+func (c *State) desiredPods() int32 { return c.environment().PodsAt(c.DesiredReplicas) }
+
+// startsAsPreview reports whether spec.previewReplicas limits the Pods that the candidate has before its approval.
+func (c *State) startsAsPreview() bool {
+	return c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval() && c.fullPods() > 0
 }
 
 // chooseSize sets the size with which the candidate waits for its approval. See DesiredReplicas for an example.
 //
 //guard:i1
-func (c *State) chooseSize(deployment world.Deployment) {
+func (c *State) chooseSize(environment world.Environment) {
 	cand := c.Status
 	// The Pods of the previous revision can already be those of the candidate. A rollback needs all of them.
 	previous := c.serving.Previous
-	runsAsPrevious := previous != nil && previous.Color == cand.Color && IsDeployed(cand, deployment)
-	hasPreviews := c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval()
+	runsAsPrevious := previous != nil && previous.Color == cand.Color && IsDeployed(cand, environment)
+	hasPreviews := c.startsAsPreview()
 	// People usually set previewReplicas only when they see that the candidate has no room, so it applies to that candidate.
 	mayShrink := hasPreviews && !cand.KeepsFullSize && !c.IsUndoingRollback()
 	switch {
@@ -73,7 +82,7 @@ func (c *State) chooseSize(deployment world.Deployment) {
 		hadFullSize := cand.Size == v1alpha1.FullSize
 		cand.Size = v1alpha1.PreviewSize
 		if hadFullSize { // The other Pods end, so those that start after the approval need a test.
-			cand.TestedReplicas = min(cand.TestedReplicas, c.DesiredReplicas())
+			cand.TestedReplicas = min(cand.TestedReplicas, c.desiredPods())
 		}
 	}
 }
@@ -88,7 +97,7 @@ func (c *State) growToFullSize() {
 	if c.in.Spec.Written.PreviewReplicas != nil { // It grows in spite of that field, so chooseSize must not undo it.
 		cand.KeepsFullSize = true
 	}
-	if cand.TestTime != nil && cand.TestedReplicas >= c.FullReplicas() {
+	if cand.TestTime != nil && cand.TestedReplicas >= c.fullPods() {
 		return
 	}
 	cand.TestTime = nil
@@ -96,14 +105,13 @@ func (c *State) growToFullSize() {
 		return // Nothing was tested yet.
 	}
 	c.restartChecks()
-	message := fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", cand.Color, c.FullReplicas(), c.OnAllPodsPhrase())
+	message := fmt.Sprintf("The operator scales %s to %d Pods and repeats the checks%s", cand.Color, c.fullPods(), c.OnAllPodsPhrase())
 	c.out.RecordEvent(effect.EventCandidateScaledUp, message)
 }
 
 // HasScaledUp reports whether the candidate was tested with previewReplicas, and has its full size now.
 func (c *State) HasScaledUp() bool {
-	startsAsPreview := c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval()
-	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && startsAsPreview
+	return c.Status.Attempt > 0 && c.Status.Size == v1alpha1.FullSize && c.startsAsPreview()
 }
 
 // OnAllPodsPhrase marks messages about the repeated checks on all Pods.
@@ -111,19 +119,19 @@ func (c *State) OnAllPodsPhrase() string {
 	if !c.HasScaledUp() {
 		return ""
 	}
-	return fmt.Sprintf(" on all %d Pods", c.FullReplicas())
+	return fmt.Sprintf(" on all %d Pods", c.fullPods())
 }
 
 // describeAvailablePods says how many Pods of the candidate are available.
 func (c *State) describeAvailablePods() string {
-	if desired := c.DesiredReplicas(); desired < c.FullReplicas() {
+	if desired := c.desiredPods(); desired < c.fullPods() {
 		return fmt.Sprintf("%d of %d Pods of %s are available. The others start after the approval (previewReplicas)",
-			desired, c.FullReplicas(), c.Status.Color)
+			desired, c.fullPods(), c.Status.Color)
 	}
 	return fmt.Sprintf("All Pods of %s are available", c.Status.Color)
 }
 
 // WaitForScaleUp waits for the Pods that the candidate gets after its approval.
 func (c *State) WaitForScaleUp() *effect.Wait {
-	return effect.NewWait(v1alpha1.ObstaclePods, "the candidate to scale up to %d Pods", c.FullReplicas()).By(v1alpha1.ActorOperator)
+	return effect.NewWait(v1alpha1.ObstaclePods, "the candidate to scale up to %d Pods", c.fullPods()).By(v1alpha1.ActorOperator)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -87,8 +88,9 @@ func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
 	if !c.scalesWithPermit {
 		return
 	}
-	deployment := c.deployment()
-	if !c.WaitsForApprovalToStart() && deployment.Replicas == c.DesiredReplicas() {
+	environment := c.environment()
+	hasItsSize := environment.All(func(d *world.Instance) bool { return d.Replicas == c.DesiredReplicas(d.Slot.Workload) })
+	if !c.WaitsForApprovalToStart() && hasItsSize {
 		return
 	}
 	if permit == nil {
@@ -96,10 +98,7 @@ func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
 		return
 	}
 
-	// While a ReplicaSet of an earlier template still has or wants Pods, Kubernetes would scale up that ReplicaSet.
-	hasEarlierPods := deployment.WantsExtraPods || deployment.Total != deployment.Updated
-	wouldStartEarlierTemplate := deployment.Replicas == 0 && hasEarlierPods
-	if !deployment.StatusIsCurrent || wouldStartEarlierTemplate {
+	if environment.Any(mayStartEarlierTemplate) {
 		return
 	}
 
@@ -108,7 +107,13 @@ func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
 		c.Status.ProgressTime = c.in.TimestampPtr()
 	}
 	c.out.Do(*permit)
-	if deployment.Replicas != c.DesiredReplicas() {
-		c.out.Scale(c.Status.Color, c.DesiredReplicas(), "the gate is open for the Pods of the candidate")
-	}
+	c.out.ScaleTo(environment, c.DesiredReplicas, "the gate is open for the Pods of the candidate")
+}
+
+// mayStartEarlierTemplate reports whether a ReplicaSet of an earlier template may still have or want Pods. Kubernetes would scale it up.
+//
+//guard:i21
+func mayStartEarlierTemplate(deployment *world.Instance) bool {
+	hasEarlierPods := deployment.WantsExtraPods || deployment.Total != deployment.Updated
+	return !deployment.StatusIsCurrent || (deployment.Replicas == 0 && hasEarlierPods)
 }

@@ -281,10 +281,8 @@ func (c *State) planStepJob(step *v1alpha1.Step) effect.JobPlan {
 func (c *State) ensureStepIsListed(step *v1alpha1.Step, job v1alpha1.JobStatus) *v1alpha1.StepStatus {
 	if c.OwnSteps() == nil {
 		c.Steps = nil
-		if !c.in.HasNoColors() {
-			c.restartChecks() // The earlier results are about the data before the steps.
-			c.Status.ProgressTime = nil
-		}
+		c.restartChecks() // The earlier results are about the data before the steps.
+		c.Status.ProgressTime = nil
 	}
 
 	isListed := len(c.Steps) > 0 && c.Steps[len(c.Steps)-1].Name == step.Name

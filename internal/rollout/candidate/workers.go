@@ -8,14 +8,11 @@ import (
 	"slices"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
-	"k8s.io/utils/ptr"
-
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/inplace"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
-	"github.com/countersign/countersign/internal/rollout/parts"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/hook"
@@ -39,15 +36,15 @@ func (c *State) newWorkers() (workers []v1alpha1.Workload) {
 		running = c.in.WorkloadsOf(&active.RevisionStatus)
 	}
 	replacesWorkload := slices.ContainsFunc(running, func(old v1alpha1.Workload) bool {
-		return cmp.Or(c.in.Spec.Workload(old.Kind, old.Name), &resolved.Workload{}).Source != old.Source
+		return cmp.Or(c.in.Spec.Workload(old.Name), &resolved.Workload{}).Source != old.Source
 	})
-	for _, part := range c.in.Spec.Parts() {
-		if part.Kind != v1alpha1.PartWorker || world.WorkloadBehind(part.Name, running) != nil {
+	for _, part := range c.in.Spec.Workloads {
+		if part.Kind != v1alpha1.Deployment || part.Strategy != v1alpha1.InPlace || world.DeploymentNamed(part.Name, running) != nil {
 			continue
 		}
-		isFromElsewhere := c.in.Worker(part.Name).UID != "" && !slices.Contains(c.Status.StartedWorkers, part.Name)
+		isFromElsewhere := c.deploymentOfWorker(part.Name).UID != "" && !slices.Contains(c.Status.StartedWorkers, part.Name)
 		mayHavePredecessor := replacesWorkload || c.in.OldPodsRemain(&part.Workload)
-		mustRunAlone := part.Strategy.Type == appsv1.RecreateDeploymentStrategyType && mayHavePredecessor
+		mustRunAlone := part.UsesRecreate() && mayHavePredecessor
 		if !isFromElsewhere && !mustRunAlone {
 			workers = append(workers, part.Workload)
 		}
@@ -58,8 +55,8 @@ func (c *State) newWorkers() (workers []v1alpha1.Workload) {
 // takesOverTraffic reports whether the promotion switches a Service from other Pods to a new worker.
 func (c *State) takesOverTraffic(worker v1alpha1.Workload) bool {
 	return slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
-		hasOtherPods := svc.Color != "" || c.in.Worker(svc.Worker).Exists || len(c.in.SourceOfPart(worker.Name).ReplicaSets) > 0
-		return hasOtherPods && c.in.NewestWorkerOf(&svc) == worker.Name
+		hasOtherPods := svc.Color != "" || c.in.Instance(svc.Slot()).Exists || len(c.in.SourceOf(worker.Name).ReplicaSets) > 0
+		return hasOtherPods && c.in.NewestBackendOf(&svc).Workload == worker.Name
 	})
 }
 
@@ -73,7 +70,7 @@ func (c *State) mayBeNeeded(worker v1alpha1.Workload) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(c.in.SpecServices(), func(ref v1alpha1.RoutedService) bool { return ref.Worker == worker.Name })
+	return v1alpha1.ServesTraffic(c.in.SpecServices(), worker.Name)
 }
 
 // workersMayPrecedeNextStep keeps the order of Helm, which starts a new Deployment after its pre-upgrade hooks, and before the others.
@@ -115,7 +112,7 @@ func (c *State) runNewWorkersIfPermitted(permits Permits) {
 //guard:i21
 func (c *State) startWorker(name string, permit effect.VerifyGate) {
 	content := &c.in.StoredRevision(c.Status.Digest).Revision
-	write, isNeeded := parts.StartBeforePromotion(c.in, c.serving.Active, content, name)
+	write, isNeeded := inplace.StartBeforePromotion(c.in, c.serving.Active, content, content.Workload(name))
 	if !isNeeded {
 		return
 	}
@@ -134,18 +131,22 @@ func (c *State) endStartedWorkers() {
 	var remaining []string
 	for _, name := range c.Status.StartedWorkers {
 		isActive := slices.ContainsFunc(c.serving.Parts.Status, func(part v1alpha1.PartStatus) bool {
-			return part.Kind == v1alpha1.PartWorker && part.Name == name
+			return part.Kind == v1alpha1.Deployment && part.Name == name
 		})
-		if worker := c.in.Worker(name); worker.Exists && !isActive {
-			c.out.Do(effect.DeletePart(worker))
+		if worker := c.deploymentOfWorker(name); worker.Exists && !isActive {
+			c.out.Do(effect.DeleteInstance(worker, "this workload has lost its approval to start"))
 			remaining = append(remaining, name)
 		}
 	}
 	c.Status.StartedWorkers = remaining
 }
 
+func (c *State) deploymentOfWorker(name string) *world.Instance {
+	return c.in.Instance(v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: name})
+}
+
 func (c *State) healthOfWorker(name string) world.Health {
-	return c.in.HealthOf(c.in.Worker(name).Deployment, c.in.Spec.Written.ProgressDeadlineSeconds, time.Time{})
+	return c.in.HealthOf(c.deploymentOfWorker(name), c.in.Spec.Written.ProgressDeadlineSeconds, time.Time{})
 }
 
 func (c *State) haltIfWorkerFails(name string) {
@@ -162,8 +163,8 @@ func (c *State) haltIfWorkerFails(name string) {
 //guard:i4
 func (c *State) WaitForNewWorkers() *effect.Wait {
 	for _, worker := range c.newWorkers() {
-		replicas := ptr.Deref(c.in.Spec.Workload(worker.Kind, worker.Name).Replicas, 1)
-		if !c.takesOverTraffic(worker) || c.in.Worker(worker.Name).IsComplete(replicas) {
+		replicas := c.in.Replicas(worker.Name)
+		if !c.takesOverTraffic(worker) || c.deploymentOfWorker(worker.Name).IsComplete(replicas) {
 			continue
 		}
 		wait := effect.NewWait(v1alpha1.ObstaclePods, "the Pods of worker %s", worker.Name).By(v1alpha1.ActorOperator)

@@ -13,15 +13,16 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/revision/speccheck"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
 	"github.com/countersign/countersign/internal/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 )
 
 // BeforeSwitch returns the checks of the candidate.
@@ -34,11 +35,11 @@ func AfterSwitch(spec resolved.Spec) []v1alpha1.Check {
 	return slices.Clone(ptr.Deref(spec.Checks, v1alpha1.Checks{}).AfterSwitch)
 }
 
-// PodChecks are those checks that connect to the Pods of a color.
-func PodChecks(checks []v1alpha1.Check) []v1alpha1.Check {
+// PodChecks returns the checks that connect to Pods of an environment.
+func PodChecks(checks []v1alpha1.Check, environment world.Environment) []v1alpha1.Check {
 	return slices.DeleteFunc(slices.Clone(checks), func(check v1alpha1.Check) bool {
 		port, _ := check.Port()
-		return port == nil || check.Worker != ""
+		return port == nil || !slices.Contains(environment, world.TestedBy(check, environment))
 	})
 }
 
@@ -46,7 +47,7 @@ func PodChecks(checks []v1alpha1.Check) []v1alpha1.Check {
 // no Pods, so that a check cannot pass on too few of them.
 //
 //guard:i8
-func Targets(check v1alpha1.Check, deployment world.Deployment, atLeast int32) (targets []world.CheckTarget) {
+func Targets(check v1alpha1.Check, deployment *world.Instance, atLeast int32) (targets []world.CheckTarget) {
 	port := PortOf(check, deployment.Template.Spec)
 	for _, pod := range deployment.Pods {
 		if pod.IsServing() && pod.IP != "" && pod.RevisionHash == deployment.RevisionHash {
@@ -60,7 +61,7 @@ func Targets(check v1alpha1.Check, deployment world.Deployment, atLeast int32) (
 }
 
 // JobTargets are the same Pods as Targets, for a check that is a Job.
-func JobTargets(deployment world.Deployment, atLeast int32) (pods []jobrun.Target) {
+func JobTargets(deployment *world.Instance, atLeast int32) (pods []jobrun.Target) {
 	for _, target := range Targets(v1alpha1.Check{}, deployment, atLeast) {
 		pods = append(pods, jobrun.Target{Pod: target.Pod, IP: target.IP})
 	}

@@ -49,9 +49,9 @@ type MarkService struct {
 	Annotations map[string]string
 }
 
-// ApplyDeployment deploys a revision to a color. Generation 0 means that the Deployment does not exist yet.
+// ApplyDeployment deploys a blue/green workload to a color. Generation 0 means that the Deployment does not exist yet.
 type ApplyDeployment struct {
-	Color        v1alpha1.Color
+	Slot         v1alpha1.Slot
 	Generation   int64
 	RevisionHash string
 	Replicas     int32
@@ -62,8 +62,6 @@ type ApplyDeployment struct {
 	// RevisionNumber is that of the candidate. Any other revision has its Digest instead.
 	RevisionNumber int64
 	Digest         string
-	// Restarts is the number of the last restart of the revision, or 0.
-	Restarts int64
 	// EndOld ends the old Pods of the color at once, and not when the new ones are ready.
 	EndOld bool
 	// Metadata comes from the team's Deployment. ChangesMetadata is true if the color has inherited other metadata.
@@ -73,7 +71,7 @@ type ApplyDeployment struct {
 
 // InheritMetadata gives a Deployment or CronJob the metadata of the team's object, and keeps its spec.
 type InheritMetadata struct {
-	Ref
+	Slot     v1alpha1.Slot
 	Metadata propagation.Metadata
 }
 
@@ -114,9 +112,9 @@ type MarkConfig struct {
 	Unused          bool
 }
 
-// Scale sets the replicas of a color's Deployment, unless that has changed since it was read.
+// Scale sets the replicas of a Deployment, unless that has changed since it was read.
 type Scale struct {
-	Color           v1alpha1.Color
+	Slot            v1alpha1.Slot
 	Generation      int64
 	ResourceVersion string
 	Replicas        int32
@@ -126,14 +124,12 @@ type Scale struct {
 	Because string
 }
 
-// Restart replaces the Pods of a color by writing the number of the restart to the template of its
-// Deployment.
+// Restart replaces the Pods of a Deployment by changing an annotation of its template.
 type Restart struct {
-	Color      v1alpha1.Color
+	Slot       v1alpha1.Slot
 	Generation int64
-	Number     int64
-	// Requested is the time of the request that it fulfills, in microseconds since 1970, or 0.
-	Requested int64
+	// Mark is the new value of v1alpha1.RestartsAnnotation.
+	Mark int64
 }
 
 // RoutePreview makes a preview Service select a color, and creates it with Ports if it does not
@@ -152,7 +148,7 @@ type RoutePreview struct {
 	TakeOver string
 }
 
-// ShiftTraffic makes Services select a color. Each write compares the Service with what was read,
+// ShiftTraffic makes Services select a revision. Each write compares the Service with what was read,
 // and has a larger epoch than the one before.
 type ShiftTraffic struct {
 	Epoch int64
@@ -178,8 +174,8 @@ type ShiftTraffic struct {
 	Ports map[string][]corev1.ServicePort
 	// Keys are the keys of their manifests that the selectors keep, by the names of the Services.
 	Keys map[string]map[string]string
-	// Workers has the worker of each Service that does not select the color.
-	Workers map[string]string
+	// Slots has the slot that each Service selects afterward. The zero value selects no Pods.
+	Slots map[string]v1alpha1.Slot
 }
 
 // Fence raises the epoch of Services but keeps their selectors. So a slow process cannot carry out a

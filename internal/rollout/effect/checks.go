@@ -46,18 +46,19 @@ type CheckRun struct {
 	StoppedPod string
 }
 
-// DeclareChecks adds checks against the ready Pods of a workload. With fewer than atLeast ready Pods,
-// the checks have no targets and so no result.
+// DeclareChecks adds checks against the ready Pods of the instances that they test. With fewer than atLeast ready Pods,
+// a check has no targets and so no result.
 func (o *Output) DeclareChecks(
 	stage v1alpha1.CheckStage, digest string, attempt int32,
-	declared []v1alpha1.Check, deployment world.Deployment, atLeast int32, results checklist.List,
+	declared []v1alpha1.Check, instances []*world.Instance, atLeast world.Size, results checklist.List,
 ) {
 	for _, check := range declared {
 		if check.Job != nil {
 			continue
 		}
 		run := CheckRun{Stage: stage, Digest: digest, Attempt: attempt, Check: check}
-		run.Targets = checklist.Targets(check, deployment, atLeast)
+		tested := world.TestedBy(check, instances)
+		run.Targets = checklist.Targets(check, tested, atLeast(tested.Slot.Workload))
 		if i := slices.IndexFunc(results, func(r v1alpha1.CheckStatus) bool { return r.Name == check.Name && r.Digest == digest }); i >= 0 {
 			run.Failures = results[i].Failures
 		}

@@ -4,22 +4,34 @@
 package effect
 
 import (
+	"fmt"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// Scale sets the replicas of a color.
-func (o *Output) Scale(c v1alpha1.Color, replicas int32, because string) {
-	deployment := o.in.Deployment(c)
+// Scale sets the replicas of a Deployment.
+func (o *Output) Scale(deployment *world.Instance, replicas int32, because string) {
 	o.Do(Scale{
-		Color:           c,
+		Slot:            deployment.Slot,
 		Generation:      deployment.Generation,
 		ResourceVersion: deployment.ResourceVersion,
 		Replicas:        replicas,
 		Resume:          deployment.Paused,
 		Because:         because,
 	})
+}
+
+// ScaleTo gives the Release's Deployments in an environment a size, unless they have it.
+//
+//guard:i1
+func (o *Output) ScaleTo(environment world.Environment, size world.Size, because string) {
+	for _, deployment := range environment {
+		if replicas := size(deployment.Slot.Workload); deployment.IsManaged() && deployment.Replicas != replicas {
+			o.Scale(deployment, replicas, because)
+		}
+	}
 }
 
 // EnsureConfigCopies creates missing copies. It returns false if another object has to be deleted
@@ -43,22 +55,24 @@ func (o *Output) EnsureConfigCopies(config []v1alpha1.ConfigCopy) bool {
 	return free
 }
 
-// NewApplyDeployment returns the write that deploys a revision to a color. A candidate, a rollback, a deleted Deployment and the
+// NewApplyDeployment returns the write that deploys one workload to a color. A candidate, a rollback, a deleted Deployment and the
 // copy of adopted Pods all get their Deployment from here.
 //
 //guard:i1
-func NewApplyDeployment(in *world.World, r *revision.Revision, hash string, c v1alpha1.Color, replicas int32) ApplyDeployment {
+func NewApplyDeployment(in *world.World, r *revision.Revision, hash string, into *world.Instance, size world.Size) ApplyDeployment {
+	workload := r.Render(r.Workload(into.Slot.Workload))
+	metadata := in.MetadataFor(workload.Name)
 	return ApplyDeployment{
-		Color:                   c,
-		Generation:              in.Deployment(c).Generation,
+		Slot:                    into.Slot,
+		Generation:              into.Generation,
 		RevisionHash:            hash,
-		Replicas:                replicas,
-		Template:                r.Render(r.Workload(v1alpha1.BlueGreen, "")).Template,
-		MinReadySeconds:         r.Spec.MinReadySeconds,
+		Replicas:                size(workload.Name),
+		Template:                workload.Template,
+		MinReadySeconds:         workload.MinReadySeconds,
 		ProgressDeadlineSeconds: r.Spec.ProgressDeadlineSeconds,
 		EndOld:                  true,
-		Metadata:                in.Source.Metadata,
-		ChangesMetadata:         in.Source.Metadata.Stamp() != in.Deployment(c).Inherited,
+		Metadata:                metadata,
+		ChangesMetadata:         metadata.Stamp() != into.Inherited,
 	}
 }
 
@@ -87,9 +101,15 @@ func (o *Output) DeleteUnusedPreviews() {
 // ReplaceLostPods deletes the Pods of a color whose node does not answer, because a switch needs them. Kubernetes would
 // replace them only after five minutes, while a rolling update or its undo would start new Pods at once.
 func (o *Output) ReplaceLostPods(color v1alpha1.Color) {
-	for _, pod := range o.in.Deployment(color).Pods {
+	for _, pod := range o.in.Environment(color).Pods() {
 		if pod.OnLostNode {
 			o.Delete(Pod, pod.Name, pod.UID, "a switch needs this Pod, and its node does not answer")
 		}
 	}
+}
+
+// ReportDrift announces the repair of a Deployment or CronJob of the active revision.
+func (o *Output) ReportDrift(instance *world.Instance) {
+	o.RecordWarningEvent(EventWorkloadRestored,
+		fmt.Sprintf("%s %s was modified or deleted. The operator restores the approved content", instance.Slot.Kind, instance.Name))
 }

@@ -5,7 +5,7 @@
 // does not write to the cluster. It collects its effects in an Output, and package status joins them to a
 // Decision:
 //
-//	s.out.Scale(v1alpha1.Green, 0, "no revision needs these Pods")
+//	s.out.Scale(deployment, 0, "no revision needs these Pods")
 //	s.out.WakeBy(deadline)
 //
 // A stage cannot import the stages after it. So this package also has the values that later stages pass to

@@ -61,7 +61,7 @@ const (
 	EventSecretRotated      = "SecretRotated"
 	EventPodDeleted         = "PodDeleted"
 	EventWorkerStartedEarly = "WorkerStartedEarly"
-	EventPartRestored       = "PartRestored"
+	EventWorkloadRestored       = "WorkloadRestored"
 	EventApplicationKept    = "ApplicationKept"
 	EventRiskDetected       = "RiskDetected"
 	EventStalled            = "Stalled"
@@ -325,7 +325,7 @@ func EventExplanations() []Explanation {
 			Next:   "Find the writer in the audit log of the API server, and stop it from changing the copy.",
 		},
 		{
-			Reason: EventPartRestored,
+			Reason: EventWorkloadRestored,
 			Means: "Somebody changed or deleted the Deployment of a worker, or a CronJob of the Release. " +
 				"The operator restores the content of the active revision.",
 			Next: "Find the writer in the audit log of the API server. " +

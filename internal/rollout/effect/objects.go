@@ -3,7 +3,9 @@
 
 package effect
 
-import "github.com/countersign/countersign/internal/rollout/world"
+import (
+	"github.com/countersign/countersign/internal/rollout/world"
+)
 
 // Kinds of the objects that the operator deletes or orphans.
 const (
@@ -40,8 +42,8 @@ type Delete struct {
 type Orphan struct {
 	Ref
 	Owners []Ref
-	// Part is true if the object runs a worker or CronJob.
-	Part bool
+	// HasEpoch is true if the object has v1alpha1.EpochAnnotation.
+	HasEpoch bool
 	// Protected keeps the labels by which the admission policies protect the object. Otherwise it belongs to people from then on.
 	Protected bool
 }
@@ -54,4 +56,30 @@ func CopyRef(c world.Copy) Ref {
 // Delete deletes an object, but not a newer one with the same name.
 func (o *Output) Delete(kind, name, uid, because string) {
 	o.Do(Delete{Ref: Ref{Kind: kind, Name: name, UID: uid}, Because: because})
+}
+
+// InstanceRef refers to a Deployment or CronJob of the Release, whatever has changed in it.
+func InstanceRef(instance *world.Instance) Ref {
+	return Ref{Kind: string(instance.Slot.Kind), Name: instance.Name, UID: instance.UID}
+}
+
+// DeleteInstance deletes a Deployment or CronJob with its Jobs and Pods, unless it has changed since it was read.
+//
+//guard:i19
+func DeleteInstance(instance *world.Instance, because string) Delete {
+	ref := InstanceRef(instance)
+	ref.ResourceVersion = instance.ResourceVersion
+	return Delete{Ref: ref, Because: because}
+}
+
+// TerminatePod deletes a Pod that must not run, and removes its routing labels, so that neither a finalizer nor its grace period keeps
+// it in a Service. The operator first confirms with live reads that the Pod, the status and the Services are as the decision saw them.
+type TerminatePod struct {
+	Name, UID, ContentHash string
+	// GraceSeconds limits the Pod's own grace period.
+	GraceSeconds int64
+	// ReplicaSet is its owner, which would replace it. It has no Name if there is none, or if it has to stay.
+	ReplicaSet Ref
+	// Services are those of the Release. None may have a larger epoch than the status.
+	Services []string
 }

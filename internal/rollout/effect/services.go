@@ -4,6 +4,8 @@
 package effect
 
 import (
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
@@ -40,4 +42,13 @@ func PruneService(svc *world.Service) Delete {
 		Ref:     Ref{Kind: Service, Name: svc.Name, UID: svc.UID},
 		Because: "the chart no longer has this Service, and no revision needs it",
 	}
+}
+
+// TakeBackService makes a Service of a restored revision routable again, after others have used its name. It selects nothing until the
+// next switch.
+type TakeBackService struct {
+	world.Seen
+	Epoch int64
+	// Ports are the approved ports, or nil if the Service keeps its own.
+	Ports []corev1.ServicePort
 }

@@ -134,11 +134,12 @@ func ForeignEndpoints(namespace, service, object string) *Wait {
 		Advise("Ask who created it, then delete it and remove any finalizers: kubectl delete %s -n %s", object, namespace)
 }
 
-// ForeignPart is an object of others with the name that a worker or CronJob needs.
-func ForeignPart(namespace, kind, name string) *Wait {
-	return NewWait(v1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this Release", kind, name).
-		Advise("Give the worker or CronJob another name in the Release, or delete the object if nobody uses it: kubectl delete %s %s -n %s",
-			strings.ToLower(kind), name, namespace)
+// ForeignInstance reports an object of others that has the name of a slot.
+func ForeignInstance(namespace string, instance *world.Instance) *Wait {
+	kind := string(instance.Slot.Kind)
+	return NewWait(v1alpha1.ReasonNameTaken, "%s %s exists and does not belong to this Release", kind, instance.Name).
+		Advise("Rename the Release or the workload, or delete the object if it is unused: kubectl delete %s %s -n %s",
+			strings.ToLower(kind), instance.Name, namespace)
 }
 
 // BlockUngoverned reports that the admission policies do not protect the namespace yet.
@@ -156,8 +157,8 @@ func (o *Output) BlockUngoverned() {
 }
 
 // WaitForOutdatedPod waits for a Pod of an earlier revision in a color. It is nil if there is none.
-func WaitForOutdatedPod(deployment world.Deployment) *Wait {
-	if pod := deployment.RunningOutdatedPod(); pod != nil {
+func WaitForOutdatedPod(environment world.Environment) *Wait {
+	if pod := environment.RunningOutdatedPod(); pod != nil {
 		return WaitFor("Pod %s to end", pod.Name)
 	}
 	return nil

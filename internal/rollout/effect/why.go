@@ -33,6 +33,10 @@ func (RoutePreview) Why() string  { return "the preview Service follows the cand
 func (Fence) Why() string         { return "a late write of a canceled switch has to fail" }
 func (OrphanService) Why() string { return "the Release no longer routes this Service" }
 
+func (TakeBackService) Why() string {
+	return "a rollback has restored the revision that has this Service"
+}
+
 func (a MarkService) Why() string {
 	if a.Deletable {
 		return "no approved spec names this Service, so people may delete it"
@@ -52,7 +56,9 @@ func (a ShiftTraffic) Why() string {
 
 // Workloads.
 
-func (Restart) Why() string { return "the Pods of this color need a restart" }
+func (TerminatePod) Why() string { return "the content of this Pod is neither promoted nor approved" }
+
+func (Restart) Why() string { return "the Pods of this Deployment need a restart" }
 func (RunOnce) Why() string { return "somebody requested one run of the CronJob" }
 func (PauseSource) Why() string {
 	return "a change of the object in a workloadRef must start nothing before its approval"
@@ -77,14 +83,14 @@ func (a ApplyDeployment) Why() string {
 	return "this color has to run a stored revision, for a rollback or after somebody deleted its Deployment"
 }
 
-func (a ApplyPart) Why() string {
+func (a ApplyInPlace) Why() string {
 	switch {
 	case a.Content != nil:
 		return "this worker or CronJob does not have the content of the active revision"
 	case a.Sent == "":
 		return "the active revision no longer has this CronJob"
 	}
-	return "the replicas, the suspension or the epoch of this worker or CronJob have changed"
+	return "the suspension or the epoch of this workload has changed"
 }
 
 // ConfigMaps and Secrets.

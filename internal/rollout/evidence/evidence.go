@@ -146,7 +146,7 @@ func HasOutdatedPolicies(r *record.Record, policies []approval.Policy) bool {
 // addResults adds the results of the checks and steps of the candidate. It leaves out the messages of Jobs, because logs can hold secrets.
 func (t *tracker) addResults(evidence *record.Evidence) {
 	digest := t.after.Candidate.Digest
-	evidence.Tested = t.after.Candidate.TestTime != nil && !t.in.HasNoColors()
+	evidence.Tested = t.after.Candidate.TestTime != nil && t.in.HasColors()
 	for _, check := range t.after.Checks {
 		if check.Digest != digest || check.Stage != v1alpha1.StageBeforeSwitch {
 			continue

@@ -8,10 +8,11 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"k8s.io/utils/ptr"
 )
 
 // The record of a rollback waits in the status, so it has to be small. The record of the promotion of that revision has all images.
@@ -143,8 +144,8 @@ func (t *tracker) cancellationRecord() record.Record {
 //guard:i22
 func (t *tracker) startNeedsRecord(start *effect.VerifyGate, actions []effect.Action) bool {
 	startsWorker := func(action effect.Action) bool {
-		write, isPart := action.(effect.ApplyPart)
-		return isPart && write.IsOfCandidate
+		write, isInPlace := action.(effect.ApplyInPlace)
+		return isInPlace && write.IsOfCandidate
 	}
 	if start.Reason != v1alpha1.SwitchPromote || slices.ContainsFunc(actions, startsWorker) {
 		return true

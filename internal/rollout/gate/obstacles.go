@@ -111,7 +111,7 @@ func (g *State) waitForPreparation() *effect.Wait {
 
 // waitForDeployment waits until the idle color has the template of the candidate. A first Pod may have to resolve its tags.
 func (g *State) waitForDeployment() *effect.Wait {
-	if g.in.HasNoColors() || g.candidate.WaitsForApprovalToStart() {
+	if !g.in.HasColors() || g.candidate.WaitsForApprovalToStart() {
 		return effect.WaitFor("the candidate to be prepared")
 	}
 	return g.waitForPods()
@@ -122,13 +122,13 @@ func (g *State) waitForDeployment() *effect.Wait {
 //guard:i1
 func (g *State) waitsForTests() []*effect.Wait {
 	cand := g.candidate.Status
-	hasPods := g.candidateIsPrepared() && g.in.Deployment(cand.Color).IsComplete(g.candidate.RequiredReplicas())
+	hasPods := g.candidateIsPrepared() && g.in.Environment(cand.Color).IsComplete(g.candidate.RequiredReplicas)
 	if hasPods && !g.candidate.WaitsForApprovalToStart() {
 		return listOf(cmp.Or(g.waitForOwnPods(), g.waitForChecks(), g.waitForRouting()))
 	}
 
 	var waits []*effect.Wait
-	if !g.in.HasNoColors() {
+	if g.in.HasColors() {
 		waits = append(waits, g.waitForPods())
 	}
 	if len(checklist.BeforeSwitch(g.in.Spec)) > 0 {
@@ -143,7 +143,8 @@ func (g *State) waitForPods() *effect.Wait {
 		return g.candidate.WaitForScaleUp()
 	}
 	wait := effect.NewWait(v1alpha1.ObstaclePods, "the Pods of the candidate").By(v1alpha1.ActorOperator)
-	if !strings.HasPrefix(g.in.Deployment(cand.Color).RevisionHash, cand.RevisionHash) { // a first Pod has a suffix
+	runsCandidate := func(d *world.Instance) bool { return strings.HasPrefix(d.RevisionHash, cand.RevisionHash) } // a first Pod has a suffix
+	if !g.in.Environment(cand.Color).All(runsCandidate) {
 		return wait // The trouble of these Pods is that of another revision.
 	}
 	if g.candidate.YieldsCapacity() {
@@ -161,7 +162,7 @@ func (g *State) waitForPods() *effect.Wait {
 //
 //guard:i1
 func (g *State) waitForOwnPods() *effect.Wait {
-	return cmp.Or(g.candidate.WaitForApprovedImages(), effect.WaitForOutdatedPod(g.in.Deployment(g.candidate.Status.Color)))
+	return cmp.Or(g.candidate.WaitForApprovedImages(), effect.WaitForOutdatedPod(g.in.Environment(g.candidate.Status.Color)))
 }
 
 //guard:i8
@@ -188,12 +189,12 @@ func (g *State) waitForRouting() *effect.Wait {
 	cand := g.candidate.Status
 	otherColor := cand.Color.Other()
 	switch {
-	case !g.in.PreviewsComplete(g.in.PreviewedServices(), cand.Color, g.candidate.DesiredReplicas()):
+	case !g.in.PreviewsComplete(g.in.PreviewedServices(), cand.Color, g.candidate.DesiredReplicas):
 		return effect.WaitFor("the endpoints of the preview Services").Briefly()
 	case cand.Size == v1alpha1.FullSize && g.serving.WaitsForCopy(otherColor): // the copy starts when the candidate is scaled up
-		waitForCopy := effect.WaitFor("the Pods of Deployment %s, the copy of Deployment %s for a rollback",
-			world.DeploymentName(g.in.Release.Name, otherColor), cmp.Or(g.serving.Adopted, &v1alpha1.AdoptedStatus{}).Name)
-		return cmp.Or(effect.WaitForOutdatedPod(g.in.Deployment(otherColor)), waitForCopy)
+		waitForCopy := effect.WaitFor("the Pods of %s, the copy of Deployment %s for a rollback",
+			otherColor, cmp.Or(g.serving.Adopted, &v1alpha1.AdoptedStatus{}).Name)
+		return cmp.Or(effect.WaitForOutdatedPod(g.in.Environment(otherColor)), waitForCopy)
 	case !g.traffic.OwnsServices():
 		return effect.WaitFor("the operator to take ownership of the Services and their EndpointSlices "+
 			"(delete any EndpointSlice that does not get the label %s)", v1alpha1.ReleaseLabel).Briefly()

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/candidate"
@@ -49,7 +51,7 @@ func (g *State) needsOnlyScaleUp() bool {
 func (g *State) candidateIsPrepared() bool {
 	cand := g.candidate.Status
 	digestIsCurrent := cand.Digest != "" && cand.RevisionHash == g.in.RevisionHash
-	if !digestIsCurrent || !candidate.IsDeployed(cand, g.in.Deployment(cand.Color)) {
+	if !digestIsCurrent || !candidate.IsDeployed(cand, g.in.Environment(cand.Color)) {
 		return false
 	}
 	return !g.candidate.UndoesWithOtherPorts()
@@ -109,19 +111,7 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 	target.Commits = traced.Commits
 	target.Origins = traced.Origins
 
-	// The switch also moves those Services of the active revision that the spec no longer names.
-	services := g.in.ServicesWithActive(g.serving.Active, g.in.SpecServices())
-	var removed []string
-	for i, service := range services {
-		if !v1alpha1.HasService(g.in.Spec.Written.Services, service.Name) {
-			removed = append(removed, service.Name)
-			services[i].Worker = g.in.NewestWorkerOf(g.in.Service(service.Name))
-		}
-	}
-	target.Services = services
-	target.RemovedServices = removed
-	target.PortHashes = g.in.PortHashes(services)
-	target.ReplacedPorts = g.portsReplacedBy(g.in.SpecServices())
+	g.addRoutes(&target)
 
 	request := &effect.SwitchRequest{Reason: g.PromotionReason(), NewPods: true, BreakGlass: g.BreakGlass, To: target}
 	if request.Reason == v1alpha1.SwitchUndo {
@@ -136,6 +126,30 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 		request.To.Restart = rolledBack.Restart.DeepCopy() // Otherwise, its last request for a restart would count again.
 	}
 	return request
+}
+
+// addRoutes gives the target of a promotion its Services. The switch also moves those that the spec no longer lists. They lose their
+// protection only if the approved revision shows that, which a reinstated one may not.
+//
+//guard:i1
+func (g *State) addRoutes(target *v1alpha1.RevisionStatus) {
+	active := g.serving.Active
+	stillProtected := active.PromotedPorts()
+	for _, name := range g.in.StoredRevision(target.Digest).RemovedServices {
+		delete(stillProtected, name)
+	}
+	target.Services = g.in.ServicesWithActive(active, g.in.SpecServices())
+	for i, service := range target.Services {
+		if v1alpha1.HasService(g.in.Spec.Written.Services, service.Name) {
+			continue
+		}
+		target.Services[i].Backend = g.in.NewestBackendOf(g.in.Service(service.Name))
+		if stillProtected[service.Name] == "" {
+			target.RemovedServices = append(target.RemovedServices, service.Name)
+		}
+	}
+	target.PortHashes = labels.Merge(stillProtected, g.in.PortHashes(target.Services))
+	target.ReplacedPorts = g.portsReplacedBy(g.in.SpecServices())
 }
 
 // approversOf returns the sorted users whose votes count, and at most MaxVotes of the code reviewers. The AuditRecord has all reviewers.

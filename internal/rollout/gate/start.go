@@ -34,7 +34,7 @@ func (g *State) isClosedForRunningCode() bool {
 //
 //guard:i22
 func (g *State) workerPermit() *effect.VerifyGate {
-	if len(g.in.Spec.Written.Workers) == 0 || !g.MayStart() || g.awaitsAuditRecords() {
+	if !g.MayStart() || g.awaitsAuditRecords() {
 		return nil
 	}
 	return new(g.Verification())

@@ -4,6 +4,7 @@
 package retention
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -24,9 +25,8 @@ import (
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
-// PlanDeletion cleans up after a Release. It leaves each Deployment with traffic to its Services: the application keeps
-// running until the last of them is deleted, whether before the Release or after it. It deletes the other
-// Deployment and the preview Services, but an active Service only if its tool has removed it.
+// PlanDeletion cleans up after a Release. It leaves the active revision to its Services: the application keeps running until the
+// last of them is deleted, whether before the Release or after it. It deletes the idle color and the preview Services.
 //
 // A pipeline may delete Releases. So the objects that stay keep the labels by which the admission policies protect them, and only
 // their owners change. They lose these labels only if a person has set v1alpha1.LeaveAnnotation, or before the first promotion.
@@ -90,7 +90,7 @@ func (u *State) cleanUp() {
 		if svc.Owner != u.in.Release.Name {
 			continue
 		}
-		if svc.Presence == pruning.Gone && u.in.LeaveRequester() == "" { // One upgrade has removed both the Release and this Service.
+		if u.isLeftByItsTool(svc) {
 			u.out.Do(effect.PruneService(svc))
 			continue
 		}
@@ -110,9 +110,8 @@ func (u *State) cleanUp() {
 	u.out.DeleteUnusedPreviews()
 
 	// 3. Give new owners to the objects that keep running, and delete the others.
-	stayingColors, protectedDeployments := u.leaveColors(protected)
-	stayingParts := u.leaveParts(protected)
-	u.leaveCopies(stayingColors, stayingParts, protectedDeployments, protected)
+	staying, protectedDeployments := u.leaveInstances(protected)
+	u.leaveCopies(staying, protectedDeployments, protected)
 	for _, source := range u.in.FormerSources {
 		orphan := effect.NewOrphanSource(source, source.MayResume(u.serving.Active))
 		orphan.IsDeleted = true
@@ -122,7 +121,7 @@ func (u *State) cleanUp() {
 	u.deleteHooksIfUninstalled()
 	u.leaveRevisions(protectedDeployments)
 
-	if !waitsForPods {
+	if !waitsForPods && !u.awaitsVerification(staying) {
 		u.out.Do(effect.RemoveFinalizer{})
 	}
 }
@@ -131,18 +130,66 @@ func (u *State) cleanUp() {
 // uninstalls the application. endOfUninstall returns until when these writes can follow, or zero if no Service depends on them.
 func (u *State) endOfUninstall() time.Time {
 	for _, svc := range u.in.Services {
-		if svc.Marks.Tool == application.Flux && svc.Presence == pruning.MayRemain {
+		if svc.Marks.Tool == application.Flux && len(svc.Marks.Added) > 0 && !u.applicationHasEnded() {
 			return apply.PruningSettlesAt(u.in.Release.DeletionTimestamp.Time)
 		}
 	}
 	return time.Time{}
 }
 
+// isLeftByItsTool reports whether a Service exists only because of the operator's marks, and may be deleted now.
+//
+//guard:i17
+func (u *State) isLeftByItsTool(svc *world.Service) bool {
+	return u.in.LeaveRequester() == "" && (svc.Presence == pruning.Gone || u.applicationHasEnded())
+}
+
+// applicationHasEnded reports whether an uninstall has deleted everything that it could: the sources, and all routed Services but those
+// that the marks have kept. Tenants can forge marks, but only an owner of the Release can delete a protected Service.
+//
+//guard:i17
+func (u *State) applicationHasEnded() bool {
+	if slices.ContainsFunc(u.in.Sources, func(source world.Source) bool { return !source.Gone }) {
+		return false
+	}
+	ownerDeletedService := false
+	for i := range u.in.Services {
+		svc := &u.in.Services[i]
+		isUnknownToTool := svc.Marks.Tool == application.Flux || u.in.IsLeftOver(u.serving.Active, svc)
+		wasKept := isUnknownToTool && len(svc.Marks.Added) > 0
+		if svc.Exists && !wasKept {
+			return false
+		}
+		ownerDeletedService = ownerDeletedService || (!svc.Exists && u.in.WasPromoted(u.serving.Active, svc))
+	}
+	return ownerDeletedService
+}
+
+// awaitsVerification reports whether this decision deletes a Deployment whose Pods needed an approval to start. The next decision makes
+// sure that they terminate.
+//
+//guard:i21
+func (u *State) awaitsVerification(staying []*world.Instance) bool {
+	return world.Find(u.in.Instances, func(instance *world.Instance) bool {
+		state := v1alpha1.StateOfContent(u.in.Release.Status.PodContent, instance.Slot.Workload, instance.RevisionHash)
+		neededApproval := state == v1alpha1.ContentApproved || state == v1alpha1.ContentRevoked
+		return neededApproval && instance.Exists && !slices.Contains(staying, instance)
+	}) != nil
+}
+
+// hasNoServices reports whether the application never had a Service that could keep it running.
+func (u *State) hasNoServices() bool {
+	if active := u.serving.Active; active != nil {
+		return len(active.Services) == 0 && len(active.PortHashes) == 0
+	}
+	return len(u.in.Services) == 0
+}
+
 // deleteHooksIfUninstalled deletes the stored hooks of an application whose Deployments and CronJobs are all gone. They can have
 // copies of its Secrets. In other cases, a new Release may still come for them.
 func (u *State) deleteHooksIfUninstalled() {
-	sources := u.in.AllSources()
-	if len(sources) == 0 || slices.ContainsFunc(sources, func(source world.PartSource) bool { return !source.Gone }) {
+	sources := u.in.Sources
+	if len(sources) == 0 || slices.ContainsFunc(sources, func(source world.Source) bool { return !source.Gone }) {
 		return
 	}
 	for _, stored := range u.in.Hooks.InNamespace {
@@ -184,25 +231,22 @@ func (u *State) staysProtected() bool {
 	if u.in.LeaveRequester() != "" {
 		return false
 	}
-	if u.in.HasNoColors() {
+	if u.hasNoServices() {
 		return true
 	}
 	wasPromoted := u.serving.Active != nil || u.in.Restore != nil || u.in.RevisionOfDeletedRelease.Digest != ""
 	return wasPromoted && slices.ContainsFunc(u.in.Services, u.isRouted)
 }
 
-// isRouted reports whether a Service of the Release selects a color.
+// isRouted reports whether a Service of the Release selects its Pods, and outlives it.
 func (u *State) isRouted(svc world.Service) bool {
-	return svc.Owner == u.in.Release.Name && (svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.SelectsBothColors)
+	return svc.Owner == u.in.Release.Name && svc.IsRouted() && !u.isLeftByItsTool(&svc)
 }
 
-// belongsToApplication reports whether a Service selects a color, or people have approved it with the revision that keeps running.
+// belongsToApplication reports whether a Service is routed, or people have approved it with the revision that keeps running.
 //
 //guard:i17
 func (u *State) belongsToApplication(svc *world.Service) bool {
-	if u.in.HasNoColors() {
-		return false // The ReleaseIndex keeps a deleted Release only while a Service selects a color.
-	}
 	return u.isRouted(*svc) || u.in.WasPromoted(u.serving.Active, svc)
 }
 
@@ -237,86 +281,106 @@ func (u *State) rollbackTarget() v1alpha1.RevisionStatus {
 	return ptr.Deref(u.serving.Active.RedeployableRevision(u.serving.Previous), v1alpha1.RevisionStatus{})
 }
 
-// leaveColors gives the Deployment of each color to the Services that need it, or else deletes it. It returns the colors that
-// keep running, and those of their Deployments that stay protected.
+// leaveInstances gives each Deployment and CronJob to the objects that need it, or else deletes it. It returns the instances that
+// keep running, and those that a Service keeps protected.
 //
 //guard:i17
-func (u *State) leaveColors(protected bool) (staying []v1alpha1.Color, protectedDeployments []effect.Ref) {
-	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		deployment := u.in.Deployment(color)
-		services := u.servicesOf(color)
-		// An idle color without Pods does not stay, because it may have an unapproved template.
-		keepsRunning := len(services) > 0 && (deployment.Replicas > 0 || u.hasPromotedRevision(color))
-
+func (u *State) leaveInstances(protected bool) (staying []*world.Instance, protectedDeployments []effect.Ref) {
+	for i := range u.in.Instances {
+		instance := &u.in.Instances[i]
+		owners := u.ownersAfterDeletion(instance)
 		switch {
-		case deployment.Foreign:
-			staying = append(staying, color) // orphaned before
-		case !deployment.Exists:
-		case keepsRunning:
-			staying = append(staying, color)
-			ref := effect.Ref{Kind: effect.Deployment, Name: deployment.Name, UID: deployment.UID}
-			how := "without protection"
-			if protected {
-				protectedDeployments = append(protectedDeployments, ref)
-				how = "and stays protected"
-			}
-			u.out.Do(effect.Orphan{Ref: ref, Owners: services, Protected: protected})
-			u.out.RecordWarningEvent(effect.EventApplicationKept,
-				fmt.Sprintf("Deployment %s keeps running %s, because Service %s still exists", deployment.Name, how, services[0].Name))
+		case !instance.Exists:
+		case !instance.IsManaged(), len(owners) == 0 && u.hasNoServices() && u.in.IsFromBackup(instance):
+			staying = append(staying, instance) // an earlier Release has left it
+		case len(owners) == 0:
+			u.out.Do(effect.DeleteInstance(instance, "the Release was deleted, and no Service needs this workload"))
 		default:
-			u.out.Do(effect.Delete{
-				Ref:     effect.Ref{Kind: effect.Deployment, Name: deployment.Name, ResourceVersion: deployment.ResourceVersion},
-				Because: "somebody deleted the Release, and no Service needs this color",
-			})
+			staying = append(staying, instance)
+			ref := effect.InstanceRef(instance)
+			u.out.Do(effect.Orphan{Ref: ref, Owners: owners, HasEpoch: instance.Epoch != "", Protected: protected})
+			if protected && owners[0].Kind == effect.Service {
+				protectedDeployments = append(protectedDeployments, ref)
+			}
+			u.reportKeptInstance(instance, owners[0], protected)
 		}
 	}
 	return staying, protectedDeployments
 }
 
-// hasPromotedRevision reports whether a color has the active revision of this Release, of its backup, or of an earlier Release
+func (u *State) reportKeptInstance(instance *world.Instance, owner effect.Ref, protected bool) {
+	how := "without protection"
+	if protected {
+		how = "and stays protected"
+	}
+	u.out.RecordWarningEvent(effect.EventApplicationKept,
+		fmt.Sprintf("%s %s keeps running %s, because %s %s still exists", instance.Slot.Kind, instance.Name, how, owner.Kind, owner.Name))
+}
+
+// isPromoted reports whether an instance has the active revision of this Release, of its backup, or of an earlier Release
 // with the same name.
 //
 //guard:i17
-func (u *State) hasPromotedRevision(color v1alpha1.Color) bool {
-	isActive := u.serving.Active != nil && u.serving.Active.Color == color
-	isRestored := u.in.Restore != nil && u.in.Restore.Color == color
-	return isActive || isRestored || u.in.RevisionOfDeletedRelease.Color == color
+func (u *State) isPromoted(instance *world.Instance) bool {
+	color := u.in.RevisionOfDeletedRelease.Color
+	if u.serving.Active != nil {
+		color = u.serving.Active.Color
+	} else if u.in.Restore != nil {
+		color = u.in.Restore.Color
+	}
+	if !instance.Slot.IsInPlace() {
+		return instance.Slot.Color == color
+	}
+	isOfCandidate := u.candidate.Status != nil && u.in.StartedEarly(instance.Slot)
+	return color != "" && instance.Hash != "" && !isOfCandidate
 }
 
-// servicesOf returns the Services that keep a color running: those that reach it, and those of its active revision.
+// ownersAfterDeletion returns the objects that keep an instance running. A promoted instance stays as long as any Service of the
+// application, or as long as its source if there are no Services. Any other instance stays only if a switch has given it traffic.
 //
 //guard:i17
-func (u *State) servicesOf(color v1alpha1.Color) (services []effect.Ref) {
+func (u *State) ownersAfterDeletion(instance *world.Instance) (owners []effect.Ref) {
+	isPromoted := u.isPromoted(instance)
 	active := u.serving.Active
-	isActiveColor := active != nil && active.Color == color
-	for i := range u.in.Services {
-		svc := &u.in.Services[i]
-		belongsToRevision := isActiveColor && svc.Exists && active.Routes(svc.Name) && svc.Worker == ""
-		if u.in.ServiceReaches(svc, color) || belongsToRevision {
-			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
+	for _, svc := range slices.Concat(u.in.Services, u.in.OrphanedServices) {
+		reachesColor := instance.Slot.Color != "" && u.in.ServiceReaches(&svc, instance.Slot.Color)
+		isOfApplication := u.isRouted(svc) || active.Routes(svc.Name) || (active != nil && svc.Color == active.Color)
+		hasJustSwitched := svc.Slot() == instance.Slot && svc.Epoch > cmp.Or(active, &v1alpha1.ActiveStatus{}).Epoch
+		isNeeded := isOfApplication || reachesColor
+		if !isPromoted {
+			isNeeded = instance.Replicas > 0 && u.in.Service(svc.Name) != nil && (reachesColor || hasJustSwitched)
+		}
+		if svc.Exists && isNeeded {
+			owners = append(owners, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
 		}
 	}
-	for i := range u.in.OrphanedServices {
-		svc := &u.in.OrphanedServices[i]
-		if isActiveColor && svc.Color == color {
-			services = append(services, effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID})
-		}
+	if source := u.in.SourceOf(instance.Slot.Workload); isPromoted && u.hasNoServices() && source.Name != "" {
+		owners = append(owners, effect.Ref{Kind: string(source.Kind()), Name: source.Name, UID: source.UID})
 	}
-	return services
+	return owners
 }
 
-// leaveCopies gives each copy to the remaining colors and parts that use it. The active revision can have more copies, for
+// usersOf returns the instances that become the owners of a copy. If only older Pods or Jobs use it, all staying instances do.
+func (u *State) usersOf(config v1alpha1.ConfigRef, staying []*world.Instance) []effect.Ref {
+	var users, all []effect.Ref
+	for _, instance := range staying {
+		all = append(all, effect.InstanceRef(instance))
+		if instance.Uses(config) {
+			users = append(users, effect.InstanceRef(instance))
+		}
+	}
+	if len(users) == 0 && slices.Contains(u.in.CopiesInUse, config) {
+		return all
+	}
+	return users
+}
+
+// leaveCopies gives each copy to the staying instances that use it. The active revision can have more copies, for
 // example for its checks. Those and the copies of the previous revision go to the protected Deployments. It deletes the others.
-func (u *State) leaveCopies(colors []v1alpha1.Color, parts []world.Part, protectedDeployments []effect.Ref, protected bool) {
+func (u *State) leaveCopies(staying []*world.Instance, protectedDeployments []effect.Ref, protected bool) {
 	active := u.serving.Active
 	for _, have := range u.in.Copies {
-		owners := u.partsUsing(have.ConfigRef, parts)
-		for _, color := range colors {
-			if slices.Contains(u.in.References(color), have.ConfigRef) {
-				deployment := u.in.Deployment(color)
-				owners = append(owners, effect.Ref{Kind: effect.Deployment, Name: deployment.Name, UID: deployment.UID})
-			}
-		}
+		owners := u.usersOf(have.ConfigRef, staying)
 		isThisCopy := func(c v1alpha1.ConfigCopy) bool { return c.Copy == have.Name }
 		revisionMayNeedIt := active == nil || slices.ContainsFunc(slices.Concat(active.Config, u.rollbackTarget().Config), isThisCopy)
 		if len(owners) == 0 && revisionMayNeedIt {
@@ -358,11 +422,11 @@ func (u *State) leaveRevisions(owners []effect.Ref) {
 // from their Services. Otherwise Kubernetes would delete the active Pods with a Service.
 // The objects then have no owners, like those of a backup.
 //
-// The restored color comes last, so that a crash repeats all writes. Workers and CronJobs get new owners when they follow the revision.
+// The Deployments come last, so that a crash repeats all writes. CronJobs get new owners when they follow the revision.
 //
 //guard:i17
 func Reclaim(in *world.World) (actions []effect.Action) {
-	if !in.Deployment(in.Restore.Color).OwnedByServices {
+	if world.Find(in.Instances, isOwnedByServices) == nil {
 		return nil
 	}
 	for _, have := range in.Copies {
@@ -374,11 +438,14 @@ func Reclaim(in *world.World) (actions []effect.Action) {
 		ref := effect.Ref{Kind: effect.ControllerRevision, Name: object.Name, UID: object.UID}
 		actions = append(actions, effect.Orphan{Ref: ref, Protected: true})
 	}
-	for _, color := range []v1alpha1.Color{in.Restore.Color.Other(), in.Restore.Color} {
-		if deployment := in.Deployment(color); deployment.OwnedByServices && !deployment.Foreign {
-			ref := effect.Ref{Kind: effect.Deployment, Name: deployment.Name, UID: deployment.UID}
-			actions = append(actions, effect.Orphan{Ref: ref, Protected: true})
+	for i := range in.Instances {
+		if instance := &in.Instances[i]; isOwnedByServices(instance) {
+			actions = append(actions, effect.Orphan{Ref: effect.InstanceRef(instance), Protected: true})
 		}
 	}
 	return actions
+}
+
+func isOwnedByServices(instance *world.Instance) bool {
+	return instance.OwnedByServices && instance.IsManaged()
 }

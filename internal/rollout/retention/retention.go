@@ -18,6 +18,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/gate"
@@ -105,7 +106,7 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	u.deleteRevisions(status.Digests()...)
 	u.freeSlotsIfScarce(&status, votes.BreakGlass)
 
-	u.addOutputOfParts()
+	u.addInPlaceUpdates()
 	u.warnOfAutoscaler()
 	u.listOtherWorkloads()
 	u.warnOfWhatRollbackLeaves()
@@ -162,7 +163,8 @@ func (u *State) warnOfAutoscaler() {
 		return
 	case hpa.ScalesReleaseWithoutReplicas:
 		u.out.Warn("HorizontalPodAutoscaler %s cannot read the scale of the Release, because spec.replicas is unset", hpa.Name).
-			Advise("Set it once: kubectl scale release %s -n %s --replicas=%d", u.in.Release.Name, u.in.Release.Namespace, u.in.Replicas())
+			Advise("Set it once: kubectl scale release %s -n %s --replicas=%d",
+				u.in.Release.Name, u.in.Release.Namespace, u.in.Replicas(u.in.ScaledWorkload().Name))
 	case hpa.Ignored:
 		u.out.Warn("HorizontalPodAutoscaler %s has no effect, because the Release has its own spec.replicas", hpa.Name).
 			Advise("Remove that field, or make Release %s its scaleTargetRef", u.in.Release.Name)
@@ -176,8 +178,8 @@ func (u *State) warnOfAutoscaler() {
 // deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. Somebody changed or
 // created them while an admission policy was missing. It also deletes the Pods for which the candidate would wait in vain.
 func (u *State) deleteOutdatedPods() {
-	for _, running := range u.runningRevisions() {
-		u.deleteOutdatedPod(running)
+	for _, deployment := range u.serving.IntactInstances() {
+		u.deleteOutdatedPod(deployment)
 	}
 
 	if u.serving.Previous != nil || !u.candidate.MayChangeIdleColor() {
@@ -185,11 +187,13 @@ func (u *State) deleteOutdatedPods() {
 	}
 	cand := u.candidate.Status
 	u.out.ReplaceLostPods(cand.Color)
-	u.removeOverduePods(u.in.Deployment(cand.Color))
-
-	// A backup can also have a Pod without its ReplicaSet, for which the candidate would wait forever.
-	if u.in.Deployment(cand.Color).OutdatedPod(world.Pod.HasNoOwner) != nil {
-		u.deleteOutdatedPod(v1alpha1.RevisionStatus{Color: cand.Color, TemplateHash: cand.TemplateHash})
+	isUnchanged := u.in.EnvironmentIsUnchanged(v1alpha1.RevisionStatus{Color: cand.Color, TemplateHash: cand.TemplateHash})
+	for _, deployment := range u.in.Environment(cand.Color) {
+		u.removeOverduePods(deployment)
+		// A backup can also have a Pod without its ReplicaSet, for which the candidate would wait forever.
+		if isUnchanged && deployment.OutdatedPod(world.Pod.HasNoOwner) != nil {
+			u.deleteOutdatedPod(deployment)
+		}
 	}
 }
 
@@ -198,7 +202,7 @@ const nodeReportsWithin = 15 * time.Second
 
 // A candidate waits until the earlier Pods of its color have ended. But a Pod on a lost node keeps terminating until somebody deletes
 // that node. removeOverduePods deletes such Pods by force, so that they get no traffic even if the node returns.
-func (u *State) removeOverduePods(deployment world.Deployment) {
+func (u *State) removeOverduePods(deployment *world.Instance) {
 	for _, pod := range deployment.OutdatedPods() {
 		if pod.Ended || pod.GracePeriod == 0 {
 			continue
@@ -219,9 +223,8 @@ func (u *State) removeOverduePods(deployment world.Deployment) {
 // Deployment has all its ready Pods.
 //
 //guard:i1
-func (u *State) deleteOutdatedPod(content v1alpha1.RevisionStatus) {
-	deployment := u.in.Deployment(content.Color)
-	if !u.in.DeploymentIsUnchanged(content) || deployment.Paused || !deployment.StatusIsCurrent || deployment.Total != deployment.Updated {
+func (u *State) deleteOutdatedPod(deployment *world.Instance) {
+	if deployment.Paused || !deployment.HasRolledOut() {
 		return // the Deployment itself is about to replace Pods
 	}
 	pod := deployment.OutdatedPod(func(pod world.Pod) bool {
@@ -230,7 +233,7 @@ func (u *State) deleteOutdatedPod(content v1alpha1.RevisionStatus) {
 	if pod == nil {
 		return
 	}
-	u.out.Delete(effect.Pod, pod.Name, pod.UID, "this Pod does not run the revision of its color")
+	u.out.Delete(effect.Pod, pod.Name, pod.UID, "this Pod does not run the content of its Deployment")
 	u.out.RecordWarningEvent(effect.EventPodDeleted, fmt.Sprintf(
 		"Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, deployment.Name))
 }
@@ -286,7 +289,12 @@ func (u *State) deleteUnusedCopies(status *v1alpha1.ReleaseStatus) {
 	if u.candidate.UnfinishedStep("") != nil { // it may use the copies of a candidate that is gone
 		return
 	}
-	used := u.in.NeededCopies(status).Insert(u.in.References(v1alpha1.Blue, v1alpha1.Green)...).Insert(u.in.PartCopies...)
+	used := u.in.NeededCopies(status).Insert(u.in.CopiesInUse...)
+	for i := range u.in.Instances {
+		for _, source := range configcopy.Sources(u.in.Instances[i].Template) {
+			used.Insert(source.ConfigRef)
+		}
+	}
 	for _, have := range u.in.Copies {
 		switch {
 		case have.Foreign || used.Has(have.ConfigRef):
@@ -356,16 +364,30 @@ func (u *State) keepsJob(job world.Job) bool {
 //
 //guard:i1
 func (u *State) deleteRevisions(keep ...string) {
-	hasColorFromBackup := u.in.IsFromBackup(v1alpha1.Blue) || u.in.IsFromBackup(v1alpha1.Green)
+	hasInstanceFromBackup := world.Find(u.in.Instances, u.in.IsFromBackup) != nil
 	for _, object := range u.in.Revisions {
 		isKept := slices.ContainsFunc(keep, func(digest string) bool {
 			return object.Name == revision.ObjectName(u.in.Release.Name, digest)
 		})
-		restoreMayNeedIt := (object.Restored || hasColorFromBackup) && u.serving.Active == nil
+		restoreMayNeedIt := (object.Restored || hasInstanceFromBackup) && u.serving.Active == nil
 		isNeeded := isKept || restoreMayNeedIt
 		if object.Invalid || !isNeeded {
 			u.out.Delete(effect.ControllerRevision, object.Name, object.UID,
 				"the status does not name this revision, or its data is invalid")
 		}
 	}
+}
+
+// addInPlaceUpdates adds what package inplace has decided. Those writes wait until a switch has
+// patched its Services, so that no switch waits for them.
+//
+//guard:i19
+func (u *State) addInPlaceUpdates() {
+	updates := u.serving.Parts.Output()
+	if u.traffic.PatchingSwitch() == nil {
+		u.out.Actions = append(u.out.Actions, updates.Actions...)
+	}
+	u.out.Events = append(u.out.Events, updates.Events...)
+	u.out.Waits = append(u.out.Waits, updates.Waits...)
+	u.out.WakeBy(updates.WakeAt)
 }

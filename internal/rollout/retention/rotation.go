@@ -42,20 +42,22 @@ func (u *State) rotateSecrets() {
 //guard:i2
 func (u *State) restartIdleColorIfRequested() {
 	color := u.candidate.IdleColor()
-	deployment := u.in.Deployment(color)
-	if deployment.RestartRequest.User == "" || deployment.Replicas == 0 {
-		return
-	}
+	environment := u.in.Environment(color)
 	if u.traffic.IsSwitching() || u.traffic.CanReach(color) || u.serving.RedeployingPrevious {
 		return
 	}
 
 	previous := u.serving.Previous
-	runsPrevious := previous != nil && previous.Color == color && u.in.DeploymentIsUnchanged(previous.RevisionStatus)
+	runsPrevious := previous != nil && previous.Color == color && u.in.EnvironmentIsUnchanged(previous.RevisionStatus)
 	cand := u.candidate.Status
-	runsCandidate := u.candidate.MayContinue() && cand.Color == color && candidate.IsDeployed(cand, deployment)
-	if runsPrevious || runsCandidate {
-		u.out.Do(effect.Restart{Color: color, Generation: deployment.Generation, Requested: deployment.RestartRequest.Time})
+	runsCandidate := u.candidate.MayContinue() && cand.Color == color && candidate.IsDeployed(cand, environment)
+	if !runsPrevious && !runsCandidate {
+		return
+	}
+	for _, deployment := range environment {
+		if request := u.in.PendingRestart(deployment); request.User != "" && deployment.Replicas > 0 {
+			u.out.Do(effect.Restart{Slot: deployment.Slot, Generation: deployment.Generation, Mark: max(request.Time, u.in.Now.UnixMicro())})
+		}
 	}
 }
 

@@ -23,7 +23,7 @@ func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
 	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
 	deadline := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
 	switch {
-	case svc.Worker != "": // Its own selector also matches the Pods of that worker.
+	case svc.Slot().IsInPlace(): // Its own selector also matches these Pods.
 		orphan.Restore = svc.Manifest.Selector
 	case !svc.SelectorIsWithheld():
 	case !u.mayRunUnapprovedPods(v1alpha1.Blue) && !u.mayRunUnapprovedPods(v1alpha1.Green):
@@ -38,11 +38,9 @@ func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
 
 // mayRunUnapprovedPods reports whether a color other than the active one has a Pod that can get traffic, or can start one.
 func (u *State) mayRunUnapprovedPods(color v1alpha1.Color) bool {
-	deployment := u.in.Deployment(color)
 	isActiveColor := u.serving.Active != nil && u.serving.Active.Color == color
-	if deployment.Foreign || isActiveColor {
-		return false
-	}
 	canGetTraffic := func(pod world.Pod) bool { return !pod.Ended && (pod.Ready || !pod.Terminating) }
-	return deployment.Exists || slices.ContainsFunc(deployment.Pods, canGetTraffic)
+	return !isActiveColor && u.in.Environment(color).Any(func(d *world.Instance) bool {
+		return !d.Foreign && (d.Exists || slices.ContainsFunc(d.Pods, canGetTraffic))
+	})
 }

@@ -6,7 +6,6 @@ package retention
 import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // inheritMetadata gives the labels and annotations of each source to the object that runs its present template. An object with an
@@ -16,16 +15,11 @@ func (u *State) inheritMetadata() {
 	if active == nil || u.traffic.IsSwitching() || active.RevisionHash != u.in.RevisionHash {
 		return
 	}
-	for _, source := range u.in.AllSources() {
-		heir := u.in.Deployment(active.Color)
-		switch {
-		case source.CronJob:
-			heir = u.in.Part(world.PartID{Kind: v1alpha1.PartCronJob, Name: source.Part}).Deployment
-		case source.Part != "":
-			heir = u.in.Worker(source.Part).Deployment
-		}
-		if heir.Exists && !heir.Foreign && heir.Inherited != source.Metadata.Stamp() {
-			u.out.DoLast(effect.InheritMetadata{Ref: effect.Ref{Kind: string(source.Kind()), Name: heir.Name}, Metadata: source.Metadata})
+	for _, source := range u.in.Sources {
+		heir := u.in.Instance(u.in.Spec.Workload(source.Workload).Slot(active.Color))
+		metadata := u.in.MetadataFor(source.Workload)
+		if heir.IsManaged() && heir.Inherited != metadata.Stamp() {
+			u.out.DoLast(effect.InheritMetadata{Slot: heir.Slot, Metadata: metadata})
 		}
 	}
 }
@@ -37,11 +31,13 @@ func (u *State) endDeferrals() {
 	if active == nil {
 		return
 	}
-	if u.in.Release.Annotations[v1alpha1.DeferredReplicasAnnotation] != "" && !u.in.DefersReplicas(active, "") {
+	scaled := u.in.ScaledWorkload()
+	isDeferred := scaled != nil && u.in.DefersReplicas(active, scaled.Name)
+	if u.in.Release.Annotations[v1alpha1.DeferredReplicasAnnotation] != "" && !isDeferred {
 		u.out.DoLast(effect.RemoveAnnotations{Annotations: []string{v1alpha1.DeferredReplicasAnnotation}})
 	}
-	for _, source := range u.in.AllSources() {
-		if source.DeferredReplicas != "" && !u.in.DefersReplicas(active, source.Part) {
+	for _, source := range u.in.Sources {
+		if source.DeferredReplicas != "" && !u.in.DefersReplicas(active, source.Workload) {
 			u.out.DoLast(effect.EndDeferral{Name: source.Name, Generation: source.Generation})
 		}
 	}

@@ -4,7 +4,7 @@
 package serving
 
 import (
-	"fmt"
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -31,12 +31,12 @@ func (s *State) pauseSources() {
 	for _, former := range s.in.FormerSources {
 		s.releaseFormerSource(former)
 	}
-	for _, source := range s.in.AllSources() {
+	for _, source := range s.in.Sources {
 		if source.PausedByRelease() {
 			continue
 		}
 		isMissing := source.Name == ""
-		mayHaveTraffic := source.Part == "" && s.Active == nil
+		mayHaveTraffic := source.Workload == s.in.SourceOfColors().Workload && s.Active == nil
 		// The webhook refuses the first ReplicaSet of a chart's Deployment, and its status then stays behind.
 		mayBeRollingOut := !source.Paused && len(source.ReplicaSets) > 0 && (!source.StatusIsCurrent || source.RollingOut)
 		switch {
@@ -70,20 +70,6 @@ func (s *State) releaseFormerSource(former world.Source) {
 	}
 }
 
-// endOldPods deletes the ReplicaSets of a source. Those without Pods are first, or Kubernetes would scale one of them up.
-//
-//guard:i2
-func (s *State) endOldPods(source world.Source, foreground bool) {
-	for _, set := range source.ReplicaSets {
-		s.out.DoLater(effect.Delete{
-			Ref:        effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID},
-			Foreground: foreground,
-			Because:    "the Release has taken over from these old Pods",
-		})
-	}
-	s.out.WakeBy(s.in.Now.Add(rolloutPoll)) // no watch reports ReplicaSets
-}
-
 // updateAdoptedStatus sets status.adopted while the Deployment in spec.workloadRef may have old Pods. Until the first
 // promotion, that field also says which of these Pods serve.
 //
@@ -92,11 +78,11 @@ func (s *State) updateAdoptedStatus() {
 	if s.isSwitching() {
 		return
 	}
-	if s.in.Spec.BlueGreenSource() == "" {
+	source := s.in.SourceOfColors()
+	if source.Workload == "" {
 		s.Adopted = nil
 		return
 	}
-	source := s.in.Source
 	if source.Name == "" || s.in.AwaitsAdoption() {
 		return
 	}
@@ -122,9 +108,8 @@ func (s *State) updateAdoptedStatus() {
 //guard:i1
 func (s *State) adoptServingPods(before *v1alpha1.AdoptedStatus) {
 	adopted := &v1alpha1.AdoptedStatus{
-		Name:            s.in.Source.Name,
-		PodTemplateHash: s.in.AdoptedDeployment.PodTemplateHash,
-		ReadsPods:       before == nil || before.ReadsPods,
+		Name:            s.in.SourceOfColors().Name,
+		PodTemplateHash: s.in.SourceOfColors().Adopted.PodTemplateHash,
 		Services:        []v1alpha1.AdoptedService{},
 	}
 	if before != nil {
@@ -153,7 +138,7 @@ func (s *State) adoptServingPods(before *v1alpha1.AdoptedStatus) {
 		}
 	}
 
-	if other := s.in.AdoptedDeployment.OtherWorkload; other != "" {
+	if other := s.in.WorkloadBesideAdopted; other != "" {
 		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
 		s.out.Block(v1alpha1.ReasonAdoptedUnusable,
 			"A Service of the Release selects both Deployment %s and %s, which would lose its traffic", adopted.Name, other).
@@ -170,7 +155,7 @@ func (s *State) originalSelector(svc *world.Service, before *v1alpha1.AdoptedSta
 	}
 	selector := maps.Clone(svc.Selector)
 	delete(selector, servicespec.HashLabel)
-	if world.SelectorMatches(selector, s.in.AdoptedDeployment.Template.Labels) {
+	if world.SelectorMatches(selector, s.in.SourceOfColors().Adopted.Template.Labels) {
 		return selector
 	}
 	return nil
@@ -178,7 +163,7 @@ func (s *State) originalSelector(svc *world.Service, before *v1alpha1.AdoptedSta
 
 // AdoptedServes reports whether the adopted Deployment still serves traffic.
 func (s *State) AdoptedServes() bool {
-	return s.Active == nil && s.Adopted != nil && len(s.Adopted.Services) > 0 && s.in.AdoptedDeployment.Ready > 0
+	return s.Active == nil && s.Adopted != nil && len(s.Adopted.Services) > 0 && s.in.SourceOfColors().Adopted.Ready > 0
 }
 
 // needsCopy reports whether the old Pods serve, and run another revision than the candidate.
@@ -194,18 +179,19 @@ func CopyAdopted(s State, idleUse effect.IdleColorUse) State {
 	if s.Active != nil || s.Adopted == nil || s.traffic.CanReach(color) {
 		return s
 	}
-	copyHasPods := canScaleDown(s.in.Deployment(color))
+	environment := s.in.Environment(color)
+	copyHasPods := environment.Any(func(d *world.Instance) bool { return d.IsManaged() && d.Replicas > 0 })
 	copyIsUseless := s.Adopted.RevisionHash == "" || s.in.IsScaledToZero()
 	switch {
 	case idleUse.Unapproved && copyHasPods:
-		s.out.Scale(color, 0, "the copy of the old Pods may run only while the gate is open")
+		s.out.ScaleTo(environment, world.Uniform(0), "the copy of the old Pods may run only while the gate is open")
 	case !idleUse.MayChange || s.in.AwaitsAdoption():
 		// Wait.
 	case s.needsCopy():
 		s.copyStatusFields()
 		s.deployCopy(color, idleUse.WaitsForApprovalToStart || idleUse.IsPreview)
-	case copyIsUseless && copyHasPods:
-		s.out.Scale(color, 0, "no rollback needs the copy of the old Pods")
+	case copyIsUseless:
+		s.out.ScaleTo(environment, world.Uniform(0), "no rollback needs the copy of the old Pods")
 	}
 	return s
 }
@@ -218,45 +204,45 @@ func CopyAdopted(s State, idleUse effect.IdleColorUse) State {
 func (s *State) deployCopy(color v1alpha1.Color, waitsForApproval bool) {
 	adopted := s.Adopted
 	target := s.firstRollbackTarget
-	deployment := s.in.Deployment(color)
-	if deployment.Foreign {
+	environment := s.in.Environment(color)
+	if deployment := environment.Foreign(); deployment != nil {
 		s.out.Block(v1alpha1.ReasonAdoptedUnusable,
 			"Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release",
 			deployment.Name, adopted.Name).
 			Advise("Delete it, or give the Release another name")
 		return
 	}
-	if deployment.IsTerminating() || s.AwaitsAdoptedImages() || !s.in.CopiesAreUsable(target.Config) {
+	if environment.Any((*world.Instance).IsTerminating) || s.AwaitsAdoptedImages() || !s.in.CopiesAreUsable(target.Config) {
 		return
 	}
 
-	replicas := s.in.Replicas()
+	size := s.in.Replicas
 	if waitsForApproval {
-		replicas = 0
+		size = world.Uniform(0)
 	}
-	wasChanged := adopted.CopyTemplateHash != "" && adopted.CopyTemplateHash != deployment.TemplateHash
-	if !deployment.Exists || deployment.RevisionHash != adopted.RevisionHash || wasChanged {
+	wasChanged := adopted.CopyTemplateHash != "" && adopted.CopyTemplateHash != environment.TemplateHash()
+	if !environment.Runs(adopted.RevisionHash) || wasChanged {
 		adopted.CopyTemplateHash = ""
-		s.out.Do(effect.NewApplyDeployment(s.in, &target.Revision, adopted.RevisionHash, color, replicas))
+		for _, deployment := range environment {
+			s.out.Do(effect.NewApplyDeployment(s.in, &target.Revision, adopted.RevisionHash, deployment, size))
+		}
 		return
 	}
-	adopted.CopyTemplateHash = deployment.TemplateHash
-	if deployment.Replicas != replicas {
-		s.out.Scale(color, replicas, "the copy of the old Pods needs another number of Pods")
-	}
+	adopted.CopyTemplateHash = environment.TemplateHash()
+	s.out.ScaleTo(environment, size, "the copy of the old Pods needs another number of Pods")
 }
 
 // AwaitsAdoptedImages reports whether the old Pods have yet to show which images their tags stand for. Approvals cover
 // these images, so the candidate waits.
 func (s *State) AwaitsAdoptedImages() bool {
 	return s.needsCopy() && len(s.firstRollbackTarget.Images) == 0 &&
-		len(imageref.TaggedContainers(s.in.AdoptedDeployment.Template.Spec)) > 0
+		len(imageref.TaggedContainers(s.in.SourceOfColors().Adopted.Template.Spec)) > 0
 }
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
 // false when that Deployment has no ready Pod: then a promotion loses nothing that a rollback could restore.
 func (s *State) WaitsForCopy(color v1alpha1.Color) bool {
-	hasTargetWithoutPods := s.in.HasNoColors() && s.firstRollbackTarget != nil
+	hasTargetWithoutPods := !s.in.HasColors() && s.firstRollbackTarget != nil
 	return (s.needsCopy() || hasTargetWithoutPods) && !s.copyIsReady(color)
 }
 
@@ -267,14 +253,12 @@ func (s *State) copyIsReady(color v1alpha1.Color) bool {
 	if s.firstRollbackTarget == nil || s.initialDigest != s.firstRollbackTarget.Digest {
 		return false
 	}
-	deployment := s.in.Deployment(color)
-	if !deployment.IsComplete(s.in.Replicas()) || deployment.RunningOutdatedPod() != nil {
+	environment := s.in.Environment(color)
+	if !environment.IsComplete(s.in.Replicas) || environment.RunningOutdatedPod() != nil {
 		return false
 	}
-	if deployment.NotNeeded {
-		return true
-	}
-	return deployment.RevisionHash == s.Adopted.RevisionHash && deployment.TemplateHash == s.Adopted.CopyTemplateHash
+	adopted := cmp.Or(s.Adopted, &v1alpha1.AdoptedStatus{})
+	return environment.Runs(adopted.RevisionHash) && environment.TemplateHash() == adopted.CopyTemplateHash
 }
 
 // adoptedCopyAsPrevious returns the revision to which the first promotion can be rolled back. It is nil without a ready copy.
@@ -285,46 +269,13 @@ func (s *State) adoptedCopyAsPrevious(color v1alpha1.Color) *v1alpha1.PreviousSt
 	selectedOtherPods := func(ref v1alpha1.RoutedService) bool { return s.Adopted.Selector(ref.Name) == nil }
 	target := s.firstRollbackTarget.Status()
 	target.Color = color
-	target.TemplateHash = s.in.Deployment(color).TemplateHash
+	target.TemplateHash = s.in.Environment(color).TemplateHash()
 	target.Services = slices.DeleteFunc(v1alpha1.Routed(s.in.Spec.Written.Services), selectedOtherPods)
+	for i := range target.Services {
+		target.Services[i].Backend = v1alpha1.Backend{Workload: s.in.SourceOfColors().Workload, Strategy: v1alpha1.BlueGreen}
+	}
 	target.PortHashes = s.in.PortHashes(target.Services)
 	return &v1alpha1.PreviousStatus{RevisionStatus: target}
-}
-
-// scaleDownAdopted deletes the ReplicaSets of the Deployment in spec.workloadRef, once a revision from that
-// Deployment has passed its observation. So a wrong name in the spec stops no Pod without an approval. If their copy
-// is ready for a rollback, the old Pods end earlier, so that open connections move to the active revision.
-//
-//guard:i2
-func (s *State) scaleDownAdopted() {
-	if s.Adopted == nil || s.Active == nil || !s.activeHasSource(s.Adopted.Name) {
-		return
-	}
-	if !s.trafficIsSettled() {
-		return
-	}
-	if s.IsObserving() {
-		if s.RollbackTarget() == nil || !s.mayMoveConnections() {
-			return
-		}
-		if due := s.timeToMoveConnections(); !s.in.HasPassed(due) {
-			s.out.WakeBy(due)
-			return
-		}
-	}
-	source := s.in.Source
-	switch {
-	case !source.PausedByRelease() || !source.StatusIsCurrent:
-		// Wait, because Kubernetes may still create a ReplicaSet.
-	case len(source.ReplicaSets) == 0:
-		s.Adopted = nil
-		s.out.RecordEvent(effect.EventAdoptedScaledDown,
-			fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
-	case s.in.ColorIsInUse(v1alpha1.Adopted): // the endpoints follow a selector later
-		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
-	default:
-		s.endOldPods(source, false)
-	}
 }
 
 // activeHasSource reports whether the active revision takes a workload from a Deployment.

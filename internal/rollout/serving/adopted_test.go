@@ -118,7 +118,7 @@ func TestScalingDownTheAdoptedDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.scaleDownAdopted() }
 	tables.Step(t, func(p *Case) {
 		Referencing(p)
-		p.Status.Adopted, p.Status.Active.Sources, p.Source.ReplicaSets = &v1alpha1.AdoptedStatus{Name: "old"}, p.Sources(), []world.ReplicaSet{{}}
+		p.Status.Adopted, p.Status.Active.Sources, p.Source.ReplicaSets = &v1alpha1.AdoptedStatus{Name: "old"}, p.SourceVersions(), []world.ReplicaSet{{}}
 	}, step, []Row{
 		{"the observation is over", AsIs, "DeleteReplicaSet, wake 2s"},
 		{"nothing was adopted", func(p *Case) { p.Status.Adopted = nil }, NoEffect},

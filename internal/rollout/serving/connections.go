@@ -58,11 +58,11 @@ func (s *State) mayMoveConnections() bool {
 	active := s.Active
 	content := s.in.ContentOf(&active.RevisionStatus)
 	isTurnedOff := content == nil || content.Spec.KeepPreviousPods || s.in.Spec.Written.KeepPreviousPods
-	if isTurnedOff || !active.MovesConnections || !s.trafficIsSettled() {
+	if isTurnedOff || !s.trafficIsSettled() {
 		return false
 	}
 	activeIsFailing := active.UnreadyTime != nil || active.FailureTime != nil || active.Failed != ""
-	return !activeIsFailing && s.ReadyPods() > 0 && s.ServiceWithoutActivePods() == ""
+	return !activeIsFailing && s.HasReadyPods() && s.ServiceWithoutActivePods() == ""
 }
 
 // mayReplacePreviousPods reports whether new Pods of the previous revision may start. After an irreversible revision, their
@@ -83,7 +83,7 @@ func (s *State) mayReplacePreviousPods(idleUse effect.IdleColorUse) bool {
 // previous revision. It reports whether the Deployment needs one more Pod than that.
 //
 //guard:i2
-func (s *State) replaceNextPreviousPod(deployment world.Deployment, replicas int32) (needsSuccessor bool) {
+func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int32) (needsSuccessor bool) {
 	if due := s.timeToMoveConnections(); !s.in.HasPassed(due) {
 		s.out.WakeBy(due)
 		return false
@@ -132,10 +132,10 @@ func (s *State) replaceNextPreviousPod(deployment world.Deployment, replicas int
 // whySuccessorsFail says why the new Pods of the previous revision cannot replace the old ones, or is nil.
 //
 //guard:i2
-func (s *State) whySuccessorsFail(deployment world.Deployment, successors []world.Pod) *effect.Wait {
-	onlySuccessors := deployment
+func (s *State) whySuccessorsFail(deployment *world.Instance, successors []world.Pod) *effect.Wait {
+	onlySuccessors := *deployment
 	onlySuccessors.Pods = successors
-	health := s.in.HealthOf(onlySuccessors, s.Previous.ProgressDeadlineSeconds, time.Time{})
+	health := s.in.HealthOf(&onlySuccessors, s.Previous.ProgressDeadlineSeconds, time.Time{})
 	s.out.WakeBy(health.ValidUntil)
 	cause := text.Clip(cmp.Or(health.Trouble, "its new Pod does not stay ready"), 256)
 

@@ -24,8 +24,8 @@ type failure struct {
 	check string
 	// isTotal is true if no Pod of the color gives good answers.
 	isTotal bool
-	// isInPart is true if a worker or CronJob has failed.
-	isInPart bool
+	// pods are those of the failed workload, or nil if a check has failed.
+	pods []world.Pod
 	// seenByKubernetes is true if Kubernetes reports the failure, and not a check. The failure then does not depend on
 	// the operator's network.
 	seenByKubernetes bool
@@ -45,8 +45,8 @@ func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 	previous := s.Previous
 	if previous != nil && health.isBetterThan(found) && !s.mayStillRecover() {
 		rollback := s.announceRollback(previous.RevisionStatus, cmp.Or(found.afterwards, found.why), "")
-		if found.isInPart {
-			rollback.Evidence = collectEvidence(found.why, s.Parts.FailedPods)
+		if found.pods != nil {
+			rollback.Evidence = collectEvidence(rollback.Message, found.pods)
 		}
 		rollback.Evidence.Check = found.check
 		rollback.Evidence.AllPodsFailed = found.isTotal
@@ -69,7 +69,7 @@ func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
 	}
 
 	deadline := s.deadlineOfPrevious()
-	previousMayRecover := s.in.DeploymentIsUnchanged(previous.RevisionStatus) && !s.in.HasPassed(deadline)
+	previousMayRecover := s.in.EnvironmentIsUnchanged(previous.RevisionStatus) && !s.in.HasPassed(deadline)
 	if previousMayRecover {
 		s.out.ReplaceLostPods(previous.Color)
 		s.out.WakeBy(deadline)
@@ -160,7 +160,7 @@ func (s *State) measureAfterRollback() {
 	}
 
 	run := effect.CheckRun{Stage: effect.StagePrevious, Digest: s.Active.Digest, Check: rolledBack.AfterSwitch[i]}
-	run.Targets = checklist.Targets(run.Check, s.in.Deployment(s.Active.Color), 1)
+	run.Targets = checklist.Targets(run.Check, s.deploymentToTest(run.Check), 1)
 	result := run.Result(s.in)
 	end := rolledBack.Time.Add(world.Seconds(rolledBack.ObservationSeconds))
 	if result.State != v1alpha1.CheckFailed && s.in.HasPassed(end) {

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -80,7 +81,7 @@ func (s *State) canReclaimIdleColor() bool {
 		return false
 	}
 	lacksCopy := slices.ContainsFunc(target.Config, func(wanted v1alpha1.ConfigCopy) bool { return !s.canRestoreCopy(wanted) })
-	return s.in.ContentOf(target) != nil && !lacksCopy && !s.in.Deployment(s.Active.Color.Other()).Foreign
+	return s.in.ContentOf(target) != nil && !lacksCopy && s.in.Environment(s.Active.Color.Other()).Foreign() == nil
 }
 
 // reclaimIdleColor deploys the replaced revision. When the Pods of the candidate are gone, that revision is the previous one again, and
@@ -93,9 +94,9 @@ func (s *State) reclaimIdleColor(target v1alpha1.RevisionStatus) {
 	if !isDeployed {
 		return
 	}
-	idle := s.in.Deployment(target.Color)
-	hasOutdatedPods := s.endOutdatedPods(idle, 0)
-	if !hasOutdatedPods && idle.IsComplete(0) {
+	idle := s.in.Environment(target.Color)
+	hasOutdatedPods := s.endOutdatedPods(idle, world.Uniform(0))
+	if !hasOutdatedPods && idle.IsComplete(world.Uniform(0)) {
 		s.Previous = &v1alpha1.PreviousStatus{RevisionStatus: target}
 		s.Active.Retired = nil
 	}

@@ -69,8 +69,8 @@ func (s *State) storeInitialRevision() {
 
 	s.firstRollbackTarget = nil
 	hash := s.in.InitialRevision.Hash()
-	servicesSelectOldPods := s.in.AdoptedDeployment.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0
-	isInUse := s.in.HasNoColors() || servicesSelectOldPods
+	servicesSelectOldPods := s.in.SourceOfColors().Adopted.Exists && s.Adopted != nil && len(s.Adopted.Services) > 0
+	isInUse := !s.in.HasColors() || servicesSelectOldPods
 	if hash == s.in.RevisionHash || !isInUse { // a rollback would restore nothing
 		s.setRevisionOfCopy("")
 		return
@@ -135,7 +135,7 @@ func (s *State) warnIfOldPodsAreInsecure() bool {
 // object, so it ends with them.
 func (s *State) restoreDeletedOriginals() {
 	var owners []effect.Ref
-	for _, source := range s.in.AllSources() {
+	for _, source := range s.in.Sources {
 		for _, set := range source.ReplicaSets {
 			owners = append(owners, effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID})
 		}

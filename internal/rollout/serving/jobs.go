@@ -135,7 +135,7 @@ func (s *State) planJob(check v1alpha1.Check) effect.JobPlan {
 
 // servesOldContent reports whether a Service of the active revision reaches a worker that is not up to date and available yet.
 func (s *State) servesOldContent(part v1alpha1.PartStatus) bool {
-	hasService := slices.ContainsFunc(s.Active.Services, func(ref v1alpha1.RoutedService) bool { return ref.Worker == part.Name })
+	hasService := v1alpha1.ServesTraffic(s.Active.Services, part.Name)
 	return hasService && (!part.UpToDate || part.AvailableReplicas < min(1, part.Replicas))
 }
 

@@ -26,7 +26,7 @@ func (s *State) awaitsNodeOfPrevious() bool {
 	if !s.IsObserving() || !s.activePodsKeepServing() {
 		return false
 	}
-	for _, run := range s.checksForPrevious(s.in.Deployment(s.Previous.Color)) {
+	for _, run := range s.checksForPrevious(s.in.Environment(s.Previous.Color)) {
 		since := run.Result(s.in).UnreachedSince
 		deadline := since.Add(lostPodsShowWithin)
 		if !since.IsZero() && !s.in.HasPassed(deadline) {
@@ -44,8 +44,8 @@ func (s *State) activePodsKeepServing() bool {
 		state := effect.CheckRun{Stage: v1alpha1.StageAfterSwitch, Digest: s.Active.Digest, Check: check}.Result(s.in).State
 		return state == v1alpha1.CheckFailed || state == v1alpha1.CheckInconclusive
 	}
-	checks := checklist.PodChecks(s.Active.AfterSwitch)
-	return s.ReadyPods() > 0 && len(checks) > 0 && !slices.ContainsFunc(checks, isInTrouble)
+	checks := checklist.PodChecks(s.Active.AfterSwitch, s.environment())
+	return s.HasReadyPods() && len(checks) > 0 && !slices.ContainsFunc(checks, isInTrouble)
 }
 
 // replaceLostPodsAfterRollback replaces the active Pods whose node may have been dead already when the rollback chose them.

@@ -3,6 +3,23 @@
 
 package serving
 
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/deadlines"
+	"github.com/countersign/countersign/internal/rollout/checklist"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
 // After a switch, the operator observes the active revision until it has seen it healthy for observationSeconds. Each
 // decision finds the revision in one of three states:
 //
@@ -46,22 +63,6 @@ package serving
 //	s.out.CheckRuns           the checks that should run in the background; later decisions get their results
 //	s.out.Alarm(...)          tells people of a fault, in the conditions of the Release
 
-import (
-	"cmp"
-	"fmt"
-	"slices"
-	"time"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/deadlines"
-	"github.com/countersign/countersign/internal/rollout/checklist"
-	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/world"
-	"github.com/countersign/countersign/internal/text/wording"
-)
-
 // IsObserving reports whether the active revision is under observation.
 func (s *State) IsObserving() bool { return s.Active != nil && s.Active.CompletionTime == nil }
 
@@ -91,9 +92,10 @@ func (s *State) observeActiveRevision() {
 	active := s.Active
 	for _, check := range active.AfterSwitch {
 		tested := s.deploymentToTest(check)
-		workerIsTurnedOff := check.Worker != "" && tested.Exists && tested.Replicas == 0
-		if !workerIsTurnedOff {
-			s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, attempt, []v1alpha1.Check{check}, tested, minReadyPods, s.Checks)
+		isTurnedOff := tested.Exists && s.in.WantsNoPods(tested.Slot.Workload) && !s.in.IsScaledToZero()
+		if !isTurnedOff {
+			s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, attempt,
+				[]v1alpha1.Check{check}, []*world.Instance{tested}, world.Uniform(minReadyPods), s.Checks)
 		}
 	}
 	s.out.DescribeRevision(active.Digest, active.Color, active.StartTime.Time)
@@ -117,19 +119,16 @@ func (s *State) observeActiveRevision() {
 	s.addObservedTime()
 }
 
-// deploymentToTest returns the Deployment that a check of the active revision tests. It is the zero value while a worker has
-// the content of another revision.
+// deploymentToTest returns the Deployment that a check of the active revision tests. The result has no Pods until an in-place update
+// has written that revision.
 //
 //guard:i11
-func (s *State) deploymentToTest(check v1alpha1.Check) world.Deployment {
-	if check.Worker == "" {
-		return s.in.Deployment(s.Active.Color)
+func (s *State) deploymentToTest(check v1alpha1.Check) *world.Instance {
+	tested := world.TestedBy(check, s.activeInstances())
+	if tested.Slot.IsInPlace() && !s.hasActiveContent(tested) {
+		return &world.Instance{}
 	}
-	hasActiveContent := func(part v1alpha1.PartStatus) bool { return part.Name == check.Worker && part.Written != "" }
-	if !slices.ContainsFunc(s.Parts.Status, hasActiveContent) {
-		return world.Deployment{}
-	}
-	return s.in.Worker(check.Worker).Deployment
+	return tested
 }
 
 // findFailure says why the active revision fails. A failure that Kubernetes reports wins over a failed check, because the
@@ -138,10 +137,9 @@ func (s *State) deploymentToTest(check v1alpha1.Check) world.Deployment {
 //
 //guard:i11
 func (s *State) findFailure(previous previousHealth) (failure, previousHealth) {
-	podFailure := s.watchPods()            // also sets status.active.unreadyTime
+	found := s.watchPods()                 // also sets status.active.unreadyTime
 	failedCheck := s.judgeChecks(previous) // also corrects s.Checks
 
-	found := cmp.Or(podFailure, s.failureOfParts())
 	if found.why == "" && failedCheck != "" {
 		found = failure{why: failedCheck, check: s.Checks.First(s.Active.Digest, v1alpha1.CheckFailed).Name}
 		previous.awaitsResults = previous.awaitsResults || s.awaitsFreshResultsOfPrevious() || s.awaitsStateOfNode()
@@ -171,8 +169,8 @@ func (s *State) handleFailure(found failure, previous previousHealth) {
 //
 //guard:i11
 func (s *State) activePodsAnswer() bool {
-	hasPodChecks := len(checklist.PodChecks(s.Active.AfterSwitch)) > 0
-	return hasPodChecks && s.in.Deployment(s.Active.Color).Ready > 0 && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
+	hasPodChecks := len(checklist.PodChecks(s.Active.AfterSwitch, s.environment())) > 0
+	return hasPodChecks && s.environment().HasReadyPods() && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
 }
 
 // pauseObservation interrupts the observation while the Release is scaled to zero. Zero Pods neither pass a check nor fail.
@@ -190,71 +188,35 @@ func (s *State) pauseObservation() {
 	}
 }
 
-// watchPods looks for Pods that fail by their own fault: they end, exceed a limit, fail a probe, or do not become ready
-// within progressDeadlineSeconds. Drains, scaling and lost nodes are not their fault.
-//
-//	a Pod is ready  a Pod is at fault  the revision fails
-//	yes             no                 never
-//	yes             yes                after readinessGraceSeconds
-//	no              no                 after progressDeadlineSeconds, or at once if the Deployment is gone
-//	no              yes                at once
+// watchPods returns the first failure that package health finds among the workloads of the active revision.
 //
 //guard:i11
-func (s *State) watchPods() failure {
-	active := s.Active
-	deployment := s.in.Deployment(active.Color)
-	if deployment.NotNeeded { // the Release has no colors
-		return failure{}
-	}
-	health := s.activeHealth()
-	s.out.WakeBy(health.ValidUntil) // time alone can change the health, as when a Pod has had its time to start
-
-	podIsAtFault := health.HasPodAtFault || health.StartTimedOut || health.CrashLoops
-	// This reads the Pods, because the status of the Deployment can be late.
-	hasReadyPod := deployment.Exists && slices.ContainsFunc(deployment.Pods, world.Pod.IsServing)
-	if hasReadyPod && !podIsAtFault {
-		active.UnreadyTime = nil
-		return failure{}
-	}
-	if active.UnreadyTime == nil {
-		active.UnreadyTime = s.in.EndOfReading()
-	}
-
-	if !hasReadyPod {
-		deadline := s.in.DeadlineAfter(active.UnreadyTime.Time, active.ProgressDeadlineSeconds)
-		if podIsAtFault || !deployment.Exists || s.in.HasPassed(deadline) {
-			why := fmt.Sprintf("No Pod of %s is ready", active.Color)
-			return failure{why: why, afterwards: "All Pods of the new version stopped serving", isTotal: true, seenByKubernetes: true}
+func (s *State) watchPods() (found failure) {
+	unreadySince := s.Active.UnreadyTime
+	s.Active.UnreadyTime = nil
+	for _, deployment := range s.environment() {
+		verdict := health.Judge(s.in, s.Active, health.Subject{Instance: deployment, UnreadySince: unreadySince})
+		s.out.WakeBy(verdict.ValidUntil)
+		s.Active.UnreadyTime = cmp.Or(s.Active.UnreadyTime, verdict.UnreadySince)
+		if found.why == "" && verdict.Failure != "" {
+			found = failure{why: verdict.Failure, pods: deployment.Pods, isTotal: verdict.IsOutage, seenByKubernetes: true}
 		}
-		s.out.WakeBy(deadline)
-		return failure{}
 	}
-
-	endOfGrace := active.UnreadyTime.Add(world.Seconds(active.ReadinessGraceSeconds))
-	if s.in.HasPassed(endOfGrace) {
-		why := fmt.Sprintf("Some Pods of the new version were not ready for %s", wording.Seconds(active.ReadinessGraceSeconds))
-		return failure{why: why, seenByKubernetes: true}
+	if found.isTotal {
+		found.afterwards = "All Pods of the new version stopped serving"
 	}
-	s.out.WakeBy(endOfGrace)
-	return failure{}
-}
-
-// activeHealth sums up the Pods of the active color. They ran before the switch, and a crash from that time does not count.
-func (s *State) activeHealth() world.Health {
-	return s.in.HealthOf(s.in.Deployment(s.Active.Color), s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time)
+	if found.why == "" && s.Parts.Failure != "" {
+		return failure{why: s.Parts.Failure, pods: s.Parts.FailedPods, seenByKubernetes: true}
+	}
+	return found
 }
 
 // StartingPod names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
-func (s *State) StartingPod() string { return s.activeHealth().StartingPod }
-
-// failureOfParts returns the failure of a worker or CronJob.
-//
-//guard:i11
-func (s *State) failureOfParts() failure {
-	if s.Parts.Failure == "" {
-		return failure{}
+func (s *State) StartingPod() (name string) {
+	for _, deployment := range s.environment() {
+		name = cmp.Or(name, s.in.HealthOf(deployment, s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time).StartingPod)
 	}
-	return failure{why: s.Parts.Failure, isInPart: true, seenByKubernetes: true}
+	return name
 }
 
 // judgeChecks says which check of the active revision fails, or is empty. A check without an answer fails only if the
@@ -265,9 +227,9 @@ func (s *State) judgeChecks(previous previousHealth) string {
 	for _, run := range s.out.CheckRuns {
 		result := run.Result(s.in)
 		hasFailed := run.Stage == v1alpha1.StageAfterSwitch && result.State == v1alpha1.CheckFailed
-		// A NetworkPolicy can hide a worker alone, and no previous Pod of that worker can show the opposite.
-		workerIsSilent := run.Check.Worker != "" && result.Unreachable == world.NoAnswer
-		networkIsSuspect := hasFailed && (workerIsSilent || previous.networkMayHaveCaused(result.Unreachable))
+		// A NetworkPolicy can hide one workload, and an in-place workload has no previous Pods to compare.
+		hasNoComparison := result.Unreachable == world.NoAnswer && world.TestedBy(run.Check, s.activeInstances()).Slot.IsInPlace()
+		networkIsSuspect := hasFailed && (hasNoComparison || previous.networkMayHaveCaused(result.Unreachable))
 		podIsOutOfReach := result.State == v1alpha1.CheckInconclusive && result.Unreachable != 0
 		if networkIsSuspect || podIsOutOfReach {
 			result.State = v1alpha1.CheckInconclusive
@@ -392,7 +354,7 @@ func (s *State) activeIsHealthy() bool {
 //guard:i3
 func (s *State) ServiceWithoutActivePods() string {
 	for _, svc := range s.in.Services {
-		belongsToRevision := s.Active.Routes(svc.Name) && v1alpha1.HasService(s.in.Spec.Written.Services, svc.Name)
+		belongsToRevision := s.Active.SlotBehind(svc.Name).Workload != "" && v1alpha1.HasService(s.in.Spec.Written.Services, svc.Name)
 		if belongsToRevision && (!svc.Exists || svc.Unrouted) {
 			return svc.Name
 		}
@@ -446,7 +408,7 @@ func (s *State) reportOverdueObservation() {
 // could serve. That is no failure of the revision, so the operator itself waits.
 func (s *State) reportOutage() {
 	active := s.Active
-	if s.in.Deployment(active.Color).Ready != 0 {
+	if s.environment().HasReadyPods() {
 		return
 	}
 	trouble := s.in.TroubleSuffix(active.Color) // the cause that Kubernetes gives, such as a full quota

@@ -19,7 +19,7 @@ import (
 func withPartSource(p *Case) {
 	p.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{Name: "shop-mail", Hash: "h", Labeled: true, Paused: true, StatusIsCurrent: true}}}
 	ActiveStored(p)
-	p.Revisions[0].Stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.PartWorker, Name: "mail", Source: "shop-mail"}}
+	p.Revisions[0].Stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Name: "mail", Source: "shop-mail"}}
 	p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail"}}
 }
 
@@ -56,7 +56,7 @@ func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
 	})
 }
 
-func TestEndingTheOldPodsOfWorkers(t *testing.T) {
+func TestEndingTheOldPodsInPlace(t *testing.T) {
 	available := func(p *Case) {
 		p.PartSources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}}
 		p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail", UpToDate: true, Replicas: 2, AvailableReplicas: 2}}
@@ -104,7 +104,7 @@ func TestCheckingAWorker(t *testing.T) {
 		All(Observed, WithPrevious, withPartSource)(p)
 		p.Status.Active.AfterSwitch = []v1alpha1.Check{{Name: "front", Worker: "mail", HTTP: &v1alpha1.HTTPCheck{Port: intstr.FromInt32(80)}}}
 		p.Status.Parts[0].Written = "a/b"
-		p.Parts = []world.Part{{ID: world.PartID{Kind: v1alpha1.PartWorker, Name: "mail"}, Deployment: Running("w")}}
+		p.Parts = []world.Part{{ID: world.PartID{Kind: v1alpha1.Deployment, Name: "mail"}, Deployment: Running("w")}}
 		p.Parts[0].Pods = []world.Pod{{Name: "mail-1", IP: "10.0.0.9", Ready: true, RevisionHash: p.Parts[0].RevisionHash}}
 	}
 	fails := func(fault world.CheckFault) func(*Case) {

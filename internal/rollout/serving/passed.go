@@ -30,9 +30,10 @@ func (s *State) updatePassedImages() {
 		return
 	}
 	if rolledBack := s.RolledBackRevision; rolledBack != nil {
-		restored := s.imagesOf(s.Active.Digest)
+		always := func(string) bool { return true }
+		restored := s.imagesOf(s.Active.Digest, always)
 		s.passedImages = maps.Clone(s.passedImages)
-		for digest, served := range s.imagesOf(rolledBack.Digest) {
+		for digest, served := range s.imagesOf(rolledBack.Digest, always) {
 			servesAgain, isRestored := restored[digest]
 			if !isRestored || (served && !servesAgain) {
 				delete(s.passedImages, digest)
@@ -45,7 +46,8 @@ func (s *State) updatePassedImages() {
 
 	passed := map[string]v1alpha1.PassedImage{}
 	maps.Copy(passed, s.passedImages)
-	for digest, served := range s.imagesOf(s.Active.Digest) {
+	hasPods := func(workload string) bool { return s.ReadyPods(workload) > 0 }
+	for digest, served := range s.imagesOf(s.Active.Digest, hasPods) {
 		passed[digest] = v1alpha1.PassedImage{Time: *s.Active.CompletionTime, Served: served || passed[digest].Served}
 	}
 	latestFirst := slices.SortedFunc(maps.Keys(passed), func(a, b string) int {
@@ -76,15 +78,15 @@ func (s *State) listsActiveImages() bool {
 	return false
 }
 
-// imagesOf returns the digest of each image of a revision, and whether that image serves.
+// imagesOf returns the digest of each image of a revision, and whether it serves traffic in a workload that counts.
 //
 //guard:i23
-func (s *State) imagesOf(revisionDigest string) map[string]bool {
-	all, serving := s.in.ImagesByDigest(revisionDigest)
+func (s *State) imagesOf(revisionDigest string, counts func(workload string) bool) map[string]bool {
+	serving := s.in.ServingImages(revisionDigest)
 	serves := map[string]bool{}
-	for _, image := range all.List {
+	for _, image := range s.in.ImagesByDigest(revisionDigest).List {
 		_, digest, _ := strings.Cut(image, "@")
-		serves[digest] = serves[digest] || slices.Contains(serving, image)
+		serves[digest] = serves[digest] || slices.ContainsFunc(serving[image], counts)
 	}
 	return serves
 }

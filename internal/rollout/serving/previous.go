@@ -73,11 +73,11 @@ func (s *State) watchPrevious() previousHealth {
 	if previous == nil {
 		return health
 	}
-	deployment := s.in.Deployment(previous.Color)
+	environment := s.in.Environment(previous.Color)
 
 	var noAnswer, wrongAnswer string
-	for _, run := range s.checksForPrevious(deployment) {
-		run.Targets = checklist.Targets(run.Check, deployment, 1)
+	for _, run := range s.checksForPrevious(environment) {
+		run.Targets = checklist.Targets(run.Check, world.TestedBy(run.Check, environment), 1)
 		run.Check.InitialDelaySeconds = 0
 		run.Check.PeriodSeconds = min(run.Check.PeriodSeconds, watchPeriod)
 		if len(run.Targets) == 0 || run.Targets[0].Port == 0 {
@@ -100,9 +100,10 @@ func (s *State) watchPrevious() previousHealth {
 		}
 	}
 
-	lacksPods := s.whyPreviousLacksPods(deployment)
+	lacksPods := s.whyPreviousLacksPods(environment)
 	health.problem = text.Clip(cmp.Or(lacksPods, wrongAnswer, noAnswer), 640)
-	podsFail := lacksPods != "" && s.in.HealthOf(deployment, 0, s.Active.StartTime.Time).HasPodAtFault
+	hasPodAtFault := func(d *world.Instance) bool { return s.in.HealthOf(d, 0, s.Active.StartTime.Time).HasPodAtFault }
+	podsFail := lacksPods != "" && environment.Any(hasPodAtFault)
 	health.isAtFault = podsFail || wrongAnswer != "" || noAnswer != ""
 	health.isSilent = noAnswer != "" && wrongAnswer == ""
 	health.isOnlyUnreachable = health.isSilent && lacksPods == ""
@@ -121,18 +122,21 @@ func (s *State) watchPrevious() previousHealth {
 // the active revision's ready Pods, rounded up. So against 10 active Pods, it needs 7.
 //
 //guard:i11
-func (s *State) whyPreviousLacksPods(deployment world.Deployment) string {
-	activePods := s.ReadyPods()
-	quarter := (activePods + 3) / 4 // rounded up
+func (s *State) whyPreviousLacksPods(environment world.Environment) string {
 	switch {
-	case !s.in.DeploymentIsUnchanged(s.Previous.RevisionStatus):
+	case !s.in.EnvironmentIsUnchanged(s.Previous.RevisionStatus):
 		return "has a changed or deleted Deployment"
 	case s.RollbackTarget() == nil:
-		return deployment.WhyNotReady()
-	case s.Active.IdleColor != "" && deployment.RunningOutdatedPod() != nil:
+		return environment.WhyNotReady()
+	case s.Active.IdleColor != "" && environment.RunningOutdatedPod() != nil:
 		return "shares its color with a Pod of the candidate"
-	case deployment.Ready < activePods-quarter:
-		return fmt.Sprintf("has only %d of %d ready Pods", deployment.Ready, activePods)
+	}
+	for _, deployment := range environment {
+		activePods := s.ReadyPods(deployment.Slot.Workload)
+		quarter := (activePods + 3) / 4 // rounded up
+		if deployment.Ready < activePods-quarter {
+			return fmt.Sprintf("has only %d of %d ready Pods", deployment.Ready, activePods)
+		}
 	}
 	return ""
 }
@@ -154,7 +158,7 @@ func (s *State) deletePodsOfBrokenPrevious(health previousHealth) {
 		return
 	}
 	previous.RestartTime = s.in.TimestampPtr()
-	for _, pod := range s.in.Deployment(previous.Color).Pods {
+	for _, pod := range s.in.Environment(previous.Color).Pods() {
 		if !pod.Terminating && !pod.Ended {
 			s.out.Delete(effect.Pod, pod.Name, pod.UID, "clients of this failing Pod have to connect to the active revision")
 		}
@@ -166,17 +170,17 @@ func (s *State) deletePodsOfBrokenPrevious(health previousHealth) {
 // checksForPrevious returns the checks for the previous revision: its own, or else those of the active revision. It takes
 // only checks that connect to Pods, because Prometheus knows nothing about Pods without traffic. It adds the readiness
 // probe, which shows a broken dependency before Kubernetes does.
-func (s *State) checksForPrevious(deployment world.Deployment) []effect.CheckRun {
+func (s *State) checksForPrevious(environment world.Environment) []effect.CheckRun {
 	var runs []effect.CheckRun
-	for _, check := range checklist.PodChecks(s.Previous.AfterSwitch) {
+	for _, check := range checklist.PodChecks(s.Previous.AfterSwitch, environment) {
 		runs = append(runs, s.runOnPrevious(check, noFaults))
 	}
 	if len(runs) == 0 {
-		for _, check := range checklist.PodChecks(s.Active.AfterSwitch) {
-			runs = append(runs, s.adaptCheckToPrevious(*check.DeepCopy(), deployment.Template.Spec))
+		for _, check := range checklist.PodChecks(s.Active.AfterSwitch, environment) {
+			runs = append(runs, s.adaptCheckToPrevious(*check.DeepCopy(), world.TestedBy(check, environment)))
 		}
 	}
-	for _, container := range deployment.Template.Spec.Containers {
+	for _, container := range world.TestedBy(v1alpha1.Check{}, environment).Template.Spec.Containers {
 		if probe := container.ReadinessProbe; probe != nil && probe.HTTPGet != nil && probe.HTTPGet.Host == "" {
 			run := s.runOnPrevious(checkFromProbe(probe), world.Refused|world.NoAnswer)
 			runs = append(runs, run)
@@ -201,7 +205,7 @@ func (s *State) runOnPrevious(check v1alpha1.Check, ignored world.CheckFault) ef
 //
 //guard:i11
 func (s *State) allActivePodsFail() bool {
-	pods := s.in.Deployment(s.Active.Color).Pods
+	pods := s.environment().Pods()
 	hasFailed := func(pod world.Pod) bool { return pod.Failed }
 	return slices.ContainsFunc(pods, hasFailed) && !slices.ContainsFunc(pods, world.Pod.IsServing)
 }
@@ -211,10 +215,11 @@ const noServerError = "100-499"
 
 // adaptCheckToPrevious adapts a check of the active revision. The previous revision may lack the path and use another
 // port, so only a server error or a missing answer counts.
-func (s *State) adaptCheckToPrevious(check v1alpha1.Check, pod corev1.PodSpec) effect.CheckRun {
+func (s *State) adaptCheckToPrevious(check v1alpha1.Check, tested *world.Instance) effect.CheckRun {
+	pod := tested.Template.Spec
 	if !checklist.Declares(pod, checklist.PortOf(check, pod)) {
 		port, _ := check.Port()
-		served := s.tcpTargetPorts(s.withReplacedPorts(s.Previous.Services))
+		served := s.tcpTargetPorts(s.withReplacedPorts(s.Previous.Services), tested.Slot.Workload)
 		if len(served) > 0 && !slices.Contains(served, *port) {
 			*port = served[0]
 		}
@@ -235,13 +240,13 @@ func checkFromProbe(probe *corev1.Probe) v1alpha1.Check {
 	return v1alpha1.Check{Name: "readinessProbe", HTTP: request, PeriodSeconds: watchPeriod, TimeoutSeconds: 1, FailureThreshold: 2}
 }
 
-// tcpTargetPorts returns the TCP ports of Pods to which some Services send traffic.
-func (s *State) tcpTargetPorts(refs []v1alpha1.RoutedService) []intstr.IntOrString {
+// tcpTargetPorts returns the TCP ports of a workload to which some Services send traffic.
+func (s *State) tcpTargetPorts(refs []v1alpha1.RoutedService, workload string) []intstr.IntOrString {
 	var targets []intstr.IntOrString
 	for _, ref := range refs {
 		for _, port := range s.in.ApprovedPorts(ref) {
-			reachesColor := ref.Worker == "" && ref.Serves(port)
-			if reachesColor && port.Protocol == corev1.ProtocolTCP && !slices.Contains(targets, port.TargetPort) {
+			reachesWorkload := ref.Workload == workload && ref.Serves(port)
+			if reachesWorkload && port.Protocol == corev1.ProtocolTCP && !slices.Contains(targets, port.TargetPort) {
 				targets = append(targets, port.TargetPort)
 			}
 		}

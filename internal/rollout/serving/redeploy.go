@@ -22,7 +22,8 @@ func (s *State) storeActiveRevisionIfLost() {
 	if active == nil || s.in.StoredRevision(active.Digest) != nil || active.RevisionHash != s.in.RevisionHash {
 		return
 	}
-	content := s.in.ContentOf(&active.RevisionStatus).WithTemplate(s.in.Deployment(active.Color).Template)
+	content := s.in.ContentOf(&active.RevisionStatus).WithTemplates(s.environment().Templates())
+	content.RemovedServices = slices.Sorted(slices.Values(active.RemovedServices))
 	if rebuilt, err := s.in.SealRevision(content, ""); err == nil && rebuilt.Digest == active.Digest {
 		s.out.EnsureRevisionIsStored(rebuilt, active.RevisionHash)
 	}
@@ -48,12 +49,12 @@ func (s *State) redeployPreviousIfRequested() {
 		return
 	}
 	target := s.redeployableRevision()
-	isStillDeployed := s.Previous != nil && s.in.DeploymentIsUnchanged(s.Previous.RevisionStatus)
+	isStillDeployed := s.Previous != nil && s.in.EnvironmentIsUnchanged(s.Previous.RevisionStatus)
 	if target == nil || s.isSwitching() || isStillDeployed {
 		return
 	}
 
-	idle := s.in.Deployment(active.Color.Other())
+	idle := s.in.Environment(active.Color.Other())
 	requester := s.rollbackRequester()
 	if requester == "" && active.IdleColor == v1alpha1.IdleColorReclaimed && s.canReclaimIdleColor() {
 		s.reclaimIdleColor(*target)
@@ -70,8 +71,8 @@ func (s *State) redeployPreviousIfRequested() {
 		because := "somebody deleted or changed ControllerRevision " + revision.ObjectName(s.in.Release.Name, target.Digest)
 		s.reportImpossibleRollback(requester, active.Replaced, because).
 			Advise("To withdraw the request: %s", s.howToWithdrawRequest())
-	case idle.Foreign:
-		s.reportImpossibleRollback(requester, active.Replaced, "Deployment "+idle.Name+" does not belong to this Release").
+	case idle.Foreign() != nil:
+		s.reportImpossibleRollback(requester, active.Replaced, "Deployment "+idle.Foreign().Name+" does not belong to this Release").
 			Advise("To withdraw the request: %s", s.howToWithdrawRequest())
 	default:
 		s.RedeployingPrevious = true
@@ -83,32 +84,26 @@ func (s *State) redeployPreviousIfRequested() {
 // then withdrawn. The observation still needs its Pods.
 //
 //guard:i3
-func (s *State) keepRedeployedRevision(target v1alpha1.RevisionStatus, idle world.Deployment) {
+func (s *State) keepRedeployedRevision(target v1alpha1.RevisionStatus, idle world.Environment) {
 	candidate := s.in.Release.Status.Candidate
 	if candidate != nil && candidate.Digest != "" && candidate.RevisionHash == target.RevisionHash {
 		return // these are the Pods of the candidate
 	}
 	observesWithoutPrevious := s.IsObserving() && s.Previous == nil && s.Active.IdleColor == ""
-	runsInIdleColor := target.Color != s.Active.Color && idle.Exists && idle.RevisionHash == target.RevisionHash
-	if observesWithoutPrevious && runsInIdleColor && s.in.DeploymentIsUnchanged(target) {
+	runsInIdleColor := target.Color != s.Active.Color && idle.Runs(target.RevisionHash)
+	if observesWithoutPrevious && runsInIdleColor && s.in.EnvironmentIsUnchanged(target) {
 		s.Previous = &v1alpha1.PreviousStatus{RevisionStatus: target}
 		s.Active.Retired = nil
 	}
 }
-
-// rewriteDelay is the time before the operator writes a template again that admission made unusable.
-const rewriteDelay = time.Minute
 
 // advanceRedeployment does the next thing that a requested rollback needs in the idle color.
 //
 //guard:i1
 func (s *State) advanceRedeployment(to v1alpha1.RevisionStatus, content *revision.Revision, requester string) {
 	to, isDeployed := s.deployAgain(to, content, requester)
-	switch {
-	case isDeployed && s.in.HasNoColors():
-		s.startRequestedRollback(to)
-	case isDeployed:
-		s.rollBackIfPodsAreAvailable(to, s.in.Deployment(to.Color), requester)
+	if isDeployed {
+		s.rollBackIfPodsAreAvailable(to, s.in.Environment(to.Color), requester)
 	}
 }
 
@@ -119,10 +114,10 @@ func (s *State) deployAgain(
 	to v1alpha1.RevisionStatus, content *revision.Revision, requester string,
 ) (deployed v1alpha1.RevisionStatus, isDeployed bool) {
 	to.Color = s.Active.Color.Other()
-	idle := s.in.Deployment(to.Color)
+	idle := s.in.Environment(to.Color)
 
 	// 1. Wait until the color is free.
-	if s.mayStillGetTraffic(to.Color) || idle.IsTerminating() {
+	if s.mayStillGetTraffic(to.Color) || idle.Any((*world.Instance).IsTerminating) {
 		return to, false
 	}
 
@@ -137,45 +132,39 @@ func (s *State) deployAgain(
 		return to, false
 	}
 
-	// 3. If the operator has written the template already, see what other admission controllers have made of it.
-	lastWrite := s.in.LastTemplateWrite(to.Color)
-	isWritten := lastWrite != nil && lastWrite.Digest == to.Digest && idle.RevisionHash == to.RevisionHash
-	if isWritten && lastWrite.LostDigest == "" {
-		to.TemplateHash = lastWrite.Stored
+	// 3. Write the templates, unless the operator has already done that.
+	if idle.Runs(to.RevisionHash) && idle.All(func(d *world.Instance) bool { return s.wasWrittenFrom(&to, d) }) {
+		to.TemplateHash = idle.TemplateHash()
 	}
-	if idle.NotNeeded { // a Release without colors has no Pods to wait for
+	if idle.Runs(to.RevisionHash) && idle.TemplateHash() == to.TemplateHash {
 		return to, true
 	}
-	if isWritten && lastWrite.LostDigest != "" && !s.in.HasPassed(lastWrite.Time.Add(rewriteDelay)) {
-		s.out.WakeBy(lastWrite.Time.Add(rewriteDelay))
-		because := "another admission controller removes the digest from the image of container " + lastWrite.LostDigest
-		s.reportImpossibleRollback(requester, s.Active.Replaced, because).
-			Advise("Ask the platform team to fix that rule")
-		return to, false
+	s.retirePrevious()
+	for _, deployment := range idle {
+		s.out.Do(s.newRedeployment(&to, content, deployment))
 	}
+	return to, false
+}
 
-	// 4. Write the template.
-	hasTemplate := idle.Exists && idle.RevisionHash == to.RevisionHash && idle.TemplateHash == to.TemplateHash
-	if !hasTemplate || idle.Restarts != 0 {
-		s.retirePrevious()
-		write := effect.NewApplyDeployment(s.in, content, to.RevisionHash, to.Color, s.Replicas())
-		write.Digest = to.Digest
-		s.out.Do(write)
-		return to, false
-	}
-	return to, true
+// newRedeployment returns the write that gives a Deployment its content in a promoted revision.
+//
+//guard:i1
+func (s *State) newRedeployment(of *v1alpha1.RevisionStatus, content *revision.Revision, into *world.Instance) effect.ApplyDeployment {
+	write := effect.NewApplyDeployment(s.in, content, of.RevisionHash, into, s.Replicas)
+	write.Digest = of.Digest
+	return write
 }
 
 // rollBackIfPodsAreAvailable scales the redeployed revision up, and starts the rollback when its Pods can replace the active ones.
 //
 //guard:i1
-func (s *State) rollBackIfPodsAreAvailable(to v1alpha1.RevisionStatus, idle world.Deployment, requester string) {
-	if idle.Replicas != s.Replicas() {
-		s.out.Scale(to.Color, s.Replicas(), "a requested rollback needs these Pods")
-	}
-	requiredPods := max(1, s.ReadyPods()) // and not spec.replicas, which anybody can increase
-	if s.in.IsScaledToZero() {
-		requiredPods = 0
+func (s *State) rollBackIfPodsAreAvailable(to v1alpha1.RevisionStatus, idle world.Environment, requester string) {
+	s.out.ScaleTo(idle, s.Replicas, "a requested rollback needs these Pods")
+	requiredPods := func(workload string) int32 {
+		if s.in.WantsNoPods(workload) {
+			return 0
+		}
+		return max(1, s.ReadyPods(workload)) // and not the replicas, which need no approval
 	}
 	hasOutdatedPods := s.endOutdatedPods(idle, requiredPods)
 	if hasOutdatedPods || !idle.IsComplete(requiredPods) {
@@ -198,8 +187,12 @@ const terminationTimeout = 30 * time.Second
 // do not use up a quota.
 //
 //guard:i1
-func (s *State) endOutdatedPods(idle world.Deployment, requiredPods int32) (stillRun bool) {
-	for _, pod := range idle.OutdatedPods() {
+func (s *State) endOutdatedPods(idle world.Environment, requiredPods world.Size) (stillRun bool) {
+	var outdated []world.Pod
+	for _, deployment := range idle {
+		outdated = append(outdated, deployment.OutdatedPods()...)
+	}
+	for _, pod := range outdated {
 		if pod.Ended {
 			continue
 		}

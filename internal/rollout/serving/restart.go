@@ -6,6 +6,7 @@ package serving
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -15,31 +16,33 @@ import (
 )
 
 // trackRestart adds a requested restart of the active Pods to the status, and reports when all Pods are new. The status
-// has the restart before replacePodsForRestart replaces any Pod. Old Pods serve until new ones are ready.
+// has the restart before syncActiveDeployments replaces any Pod. Old Pods serve until new ones are ready.
 //
 //guard:i2
 func (s *State) trackRestart() {
 	if s.Active == nil || s.isSwitching() {
 		return
 	}
-	deployment := s.in.Deployment(s.Active.Color)
 	// A restart does not begin before the endpoints follow a switch. But a running restart continues: if no Pod becomes
 	// ready, the endpoints never follow, and people must know.
 	if s.trafficIsSettled() {
-		s.beginRestartIfRequested(deployment)
+		s.beginRestartIfRequested()
 	}
 	if s.Active.Restart.InProgress() {
-		s.watchRestart(deployment)
+		s.watchRestart()
 	}
 }
 
 //guard:i2
-func (s *State) beginRestartIfRequested(deployment world.Deployment) {
+func (s *State) beginRestartIfRequested() {
 	active := s.Active
-	restart := cmp.Or(s.restartRequestedOnRelease(&active.RevisionStatus), s.restartRequestedOnDeployment(deployment))
-	templateWasChanged := deployment.Exists && !s.in.DeploymentIsUnchanged(active.RevisionStatus)
-	if restart == nil || templateWasChanged {
+	restart := cmp.Or(s.restartRequestedOnRelease(&active.RevisionStatus), s.restartRequestedOnDeployment())
+	if restart == nil {
 		return
+	}
+	restart.Mark = s.in.Now.UnixMicro()
+	for _, deployment := range s.deploymentsToRestart(restart) { // The clocks of the webhook and of earlier leaders can be ahead.
+		restart.Mark = max(restart.Mark, deployment.Restarts+1, s.in.PendingRestart(deployment).Time)
 	}
 	active.Restart = restart
 	if s.IsObserving() { // new Pods are observed as long as the first ones
@@ -47,22 +50,22 @@ func (s *State) beginRestartIfRequested(deployment world.Deployment) {
 	}
 	s.out.RecordEvent(effect.EventRestartStarted, fmt.Sprintf(
 		"%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready",
-		restart.AskedBy, restart.Number, text.Describe(active.RevisionStatus)))
+		restart.AskedBy, restart.Number, s.describeRestarted(restart)))
 }
 
 // watchRestart completes the restart in progress when all Pods are new, and reports if that takes too long.
 //
 //guard:i2
-func (s *State) watchRestart(deployment world.Deployment) {
+func (s *State) watchRestart() {
 	active := s.Active
 	restart := active.Restart
-	colorHasRestarted := deployment.Restarts == restart.Number && deployment.IsComplete(s.Replicas())
-	// A Release without colors has only its workers to restart.
-	workersHaveRestarted := deployment.NotNeeded && s.Parts.WorkersHaveRestarted(restart)
-	if colorHasRestarted || workersHaveRestarted {
+	pending := slices.DeleteFunc(s.deploymentsToRestart(restart), func(d *world.Instance) bool {
+		return d.Restarts >= restart.Mark && d.IsComplete(s.Replicas(d.Slot.Workload))
+	})
+	if len(pending) == 0 {
 		restart.CompletionTime = s.in.TimestampPtr()
 		s.out.RecordEvent(effect.EventRestarted,
-			fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", text.Describe(active.RevisionStatus), restart.Number))
+			fmt.Sprintf("The operator restarted all Pods in %s (restart %d)", s.describeRestarted(restart), restart.Number))
 		return
 	}
 
@@ -71,7 +74,7 @@ func (s *State) watchRestart(deployment world.Deployment) {
 	if active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
 		s.out.Alarm(v1alpha1.ReasonRestartStuck,
 			"The restart that %s requested is not finished after %s", restart.AskedBy, wording.Seconds(active.ProgressDeadlineSeconds)).
-			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", active.Color, s.in.PodsCommand(active.Color))
+			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", pending[0].Slot, s.in.PodsCommandOf(pending[0].Slot))
 	}
 }
 
@@ -91,35 +94,47 @@ func (s *State) restartRequestedOnRelease(of *v1alpha1.RevisionStatus) *v1alpha1
 	}
 }
 
-// restartRequestedOnDeployment returns the new restart for a request such as kubectl rollout restart, or nil. If the
+// restartRequestedOnDeployment returns the new restart of one workload for a request such as kubectl rollout restart, or nil. If the
 // rotation of a Secret has caused the request, the restart waits until the copy has the new values.
 //
 //guard:i2
-func (s *State) restartRequestedOnDeployment(deployment world.Deployment) *v1alpha1.RestartStatus {
-	requester := deployment.RestartRequest.User
-	last := s.Active.Restart
-	lastHasYetToBegin := last.InProgress() && deployment.Restarts != last.Number
-	if requester == "" || lastHasYetToBegin || s.in.RotationPending(s.Active.Config) {
+func (s *State) restartRequestedOnDeployment() *v1alpha1.RestartStatus {
+	instances := s.activeInstances()
+	if slices.ContainsFunc(instances, s.restartIsDue) || s.in.RotationPending(s.Active.Config) {
 		return nil
 	}
-	return &v1alpha1.RestartStatus{Number: last.LastNumber() + 1, AskedBy: requester, RequestTime: s.in.Timestamp()}
+	for _, deployment := range instances {
+		if requester := s.in.PendingRestart(deployment).User; requester != "" && s.hasActiveContent(deployment) {
+			return &v1alpha1.RestartStatus{
+				Number:      s.Active.Restart.LastNumber() + 1,
+				AskedBy:     requester,
+				Workload:    deployment.Slot.Workload,
+				RequestTime: s.in.Timestamp(),
+			}
+		}
+	}
+	return nil
 }
 
-// replacePodsForRestart makes the active Deployment replace its Pods, if the status has a restart. It never does that to a
-// changed Deployment, whose new Pods would run what nobody approved.
+func (s *State) deploymentsToRestart(restart *v1alpha1.RestartStatus) []*world.Instance {
+	return slices.DeleteFunc(s.activeInstances(), func(d *world.Instance) bool { return !restart.Covers(d.Slot) })
+}
+
+// restartIsDue reports whether the restart in the status has yet to reach a Deployment. It never reaches a modified Deployment,
+// whose new Pods would run unapproved content.
 //
 //guard:i2
-func (s *State) replacePodsForRestart(deployment world.Deployment) {
-	active := s.Active
-	hasYetToBegin := active.Restart.InProgress() && deployment.Restarts != active.Restart.Number
-	if hasYetToBegin && s.trafficIsSettled() && s.in.DeploymentIsUnchanged(active.RevisionStatus) {
-		s.out.Do(effect.Restart{
-			Color:      active.Color,
-			Generation: deployment.Generation,
-			Number:     active.Restart.Number,
-			Requested:  deployment.RestartRequest.Time,
-		})
+func (s *State) restartIsDue(deployment *world.Instance) bool {
+	restart := s.Active.Restart
+	return restart.InProgress() && restart.Covers(deployment.Slot) && deployment.Restarts < restart.Mark && s.hasActiveContent(deployment)
+}
+
+// describeRestarted completes the words "the Pods in".
+func (s *State) describeRestarted(restart *v1alpha1.RestartStatus) string {
+	if restarted := s.deploymentsToRestart(restart); restart.Workload != "" && len(restarted) == 1 {
+		return "Deployment " + restarted[0].Name
 	}
+	return text.Describe(s.Active.RevisionStatus)
 }
 
 // cancelRestart cancels the restart of a revision that traffic leaves or returns to. A rollback

@@ -37,8 +37,10 @@ func Restore(in *world.World, services traffic.State) State {
 		maps.Copy(to.PortHashes, in.RevisionOfDeletedRelease.PortHashes)
 	}
 	rememberRevision(&to, in.MemoryOfDeletedRelease(&to))
-	if source := in.Source; source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
-		s.out.DoLater(effect.PauseSource{Name: source.Name, Generation: source.Generation})
+	for _, source := range in.Sources {
+		if source.Paused && !source.Labeled { // the webhook removes the label while there is no Release
+			s.out.DoLater(effect.PauseSource{Name: source.Name, CronJob: source.CronJob, Generation: source.Generation})
+		}
 	}
 
 	isConfirmed := s.returnsAfterDeletion() || in.Restore.Confirmed == to.Digest
@@ -59,7 +61,7 @@ func Restore(in *world.World, services traffic.State) State {
 //
 //guard:i1
 func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha1.RevisionStatus) {
-	isStored := s.out.EnsureRevisionIsStored(restored, s.in.Deployment(to.Color).RevisionHash)
+	isStored := s.out.EnsureRevisionIsStored(restored, s.in.RestoredDeployment().RevisionHash)
 	if !isStored {
 		s.UnconfirmedRestore = s.in.Release.Status.Restore
 		if s.in.RefusedWrite != "" {
@@ -89,7 +91,7 @@ func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha1.
 //
 //guard:i1
 func (s *State) reportPendingRestore(to v1alpha1.RevisionStatus, isConfirmed, hasMisadopted bool) {
-	deployment := s.in.Deployment(to.Color)
+	deployment := s.in.RestoredDeployment()
 	s.UnconfirmedRestore = &v1alpha1.RestoreStatus{Digest: to.Digest, Color: to.Color}
 	if containers := deployment.Template.Spec.Containers; len(containers) > 0 {
 		s.UnconfirmedRestore.Image = text.Clip(containers[0].Image, 256)
@@ -121,7 +123,7 @@ func (s *State) reportPendingRestore(to v1alpha1.RevisionStatus, isConfirmed, ha
 func (s *State) returnsAfterDeletion() bool {
 	deleted := s.in.RevisionOfDeletedRelease
 	color := s.in.Restore.Color
-	return deleted.Color == color && deleted.TemplateHash == s.in.Deployment(color).TemplateHash
+	return deleted.Color == color && deleted.TemplateHash == s.in.Environment(color).TemplateHash()
 }
 
 // The objects in a backup have no owners. So the Deployment in a workloadRef can adopt the restored ReplicaSets of a color
@@ -130,7 +132,7 @@ func (s *State) returnsAfterDeletion() bool {
 //
 //guard:i2
 func (s *State) deleteMisadoptedReplicaSets() (found bool) {
-	deleteIfReplaced := func(sets []world.ReplicaSet, restored world.Deployment) {
+	deleteIfReplaced := func(sets []world.ReplicaSet, restored *world.Instance) {
 		// These include the Pods of the misadopted ReplicaSets.
 		serving := slices.DeleteFunc(slices.Clone(restored.Pods), func(pod world.Pod) bool { return !pod.IsServing() })
 		for _, set := range sets {
@@ -148,9 +150,8 @@ func (s *State) deleteMisadoptedReplicaSets() (found bool) {
 			}
 		}
 	}
-	deleteIfReplaced(s.in.Source.ReplicaSets, s.in.Deployment(s.in.Restore.Color))
-	for _, source := range s.in.PartSources {
-		deleteIfReplaced(source.ReplicaSets, s.in.Part(world.PartID{Kind: v1alpha1.PartWorker, Name: source.Part}).Deployment)
+	for _, source := range s.in.Sources {
+		deleteIfReplaced(source.ReplicaSets, s.in.Instance(s.in.Spec.Workload(source.Workload).Slot(s.in.Restore.Color)))
 	}
 	return found
 }
@@ -163,9 +164,13 @@ func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revis
 	content := s.in.RestoredRevision()
 	services, removed := s.servicesInBackup(content.Spec.Services)
 	for i, ref := range services {
-		services[i].Worker = cmp.Or(s.in.Service(ref.Name), &world.Service{}).Worker
+		svc := cmp.Or(s.in.Service(ref.Name), &world.Service{})
+		services[i].Backend = svc.Slot().Backend()
+		if svc.SelectsBothColors {
+			services[i].Backend = s.in.RestoredDeployment().Slot.Backend()
+		}
 		if approved := world.Find(content.Services, func(svc *revision.Service) bool { return svc.Name == ref.Name }); approved != nil {
-			services[i].Worker = approved.Worker // Somebody may have replaced the Service.
+			services[i].Backend = content.Workload(approved.Workload).Backend() // Somebody may have replaced the Service.
 		}
 	}
 	content.Config = s.in.Restore.Config
@@ -175,20 +180,12 @@ func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revis
 		return nil, to, err
 	}
 
-	deployment := s.in.Deployment(s.in.Restore.Color)
 	to = restored.Status()
 	to.Color = s.in.Restore.Color
-	to.TemplateHash = deployment.TemplateHash
+	to.TemplateHash = s.in.Environment(to.Color).TemplateHash()
 	to.Services = services
 	to.RemovedServices = removed
 	to.PortHashes = s.in.PortHashes(services)
-	if deployment.Restarts > 0 { // the next restart needs a larger number
-		to.Restart = &v1alpha1.RestartStatus{
-			Number:         deployment.Restarts,
-			RequestTime:    s.in.Timestamp(),
-			CompletionTime: s.in.TimestampPtr(),
-		}
-	}
 	return restored, to, nil
 }
 
@@ -213,22 +210,20 @@ func (s *State) portsInBackup(
 	for _, ref := range routed {
 		if !v1alpha1.HasService(listed, ref.Name) {
 			ports := digest.ApprovedPorts(s.in.ApprovedPorts(ref))
-			services = append(services, revision.Service{Name: ref.Name, Ports: ports, Worker: ref.Worker})
+			services = append(services, revision.Service{Name: ref.Name, Ports: ports, Workload: ref.Workload})
 		}
 	}
 	return services
 }
 
-// servicesInBackup adds the Services that select a color or a worker to the approved ones. removed are those that people may delete.
+// servicesInBackup adds the Services that the operator has routed to the approved ones. removed are those that people may delete.
 //
 //guard:i1
 func (s *State) servicesInBackup(approved []v1alpha1.ServiceRef) (services []v1alpha1.RoutedService, removed []string) {
 	refs := slices.Clone(approved)
 	for i := range s.in.Services {
 		svc := &s.in.Services[i]
-		selectsAColor := svc.Color == v1alpha1.Blue || svc.Color == v1alpha1.Green || svc.SelectsBothColors
-		isRouted := selectsAColor || svc.Worker != ""
-		if svc.Owner != s.in.Release.Name || !isRouted || v1alpha1.HasService(refs, svc.Name) {
+		if svc.Owner != s.in.Release.Name || !svc.IsRouted() || v1alpha1.HasService(refs, svc.Name) {
 			continue
 		}
 		refs = append(refs, v1alpha1.ServiceRef{Name: svc.Name, PreviewName: svc.Preview.Name})

@@ -4,8 +4,10 @@
 package serving
 
 import (
+	"slices"
+
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // A pipeline can delete a Release and create it again. The ReleaseIndex keeps what the Release knew, so the deletion ends neither
@@ -49,7 +51,7 @@ func (s *State) continueAfterReturn(memory *v1alpha1.LeftMemory) {
 	was := memory.Active.DeepCopy()
 	active := s.Active
 	active.Restored = was.Restored
-	active.MovesConnections = was.MovesConnections
+	active.ServicesToReclaim = was.ServicesToReclaim
 	active.Failed = was.Failed
 	if was.CompletionTime == nil {
 		active.CompletionTime = nil
@@ -78,7 +80,7 @@ func (s *State) continueAfterReturn(memory *v1alpha1.LeftMemory) {
 	}
 }
 
-// startPreviousAfterReturn creates the Deployment of the previous revision again, because an automatic rollback needs its Pods.
+// startPreviousAfterReturn creates the Deployments of the previous revision again, because an automatic rollback needs its Pods.
 //
 //guard:i17
 func (s *State) startPreviousAfterReturn() {
@@ -88,15 +90,17 @@ func (s *State) startPreviousAfterReturn() {
 	if !hasReturned || !s.KeepsPrevious() || s.RedeployingPrevious || s.isSwitching() {
 		return
 	}
-	idle := s.in.Deployment(previous.Color)
+	missing := slices.DeleteFunc(s.in.Environment(previous.Color), func(d *world.Instance) bool {
+		return d.Exists || d.Foreign || d.IsTerminating()
+	})
 	content := s.in.ContentOf(&previous.RevisionStatus)
-	if idle.Exists || idle.Foreign || idle.IsTerminating() || content == nil {
+	if len(missing) == 0 || content == nil {
 		return
 	}
 	canRestoreCopies := s.restoreConfigCopies(previous.Config)
 	if canRestoreCopies && s.in.CopiesAreUsable(previous.Config) {
-		write := effect.NewApplyDeployment(s.in, content, previous.RevisionHash, previous.Color, s.Replicas())
-		write.Digest = previous.Digest
-		s.out.Do(write)
+		for _, deployment := range missing {
+			s.out.Do(s.newRedeployment(&previous.RevisionStatus, content, deployment))
+		}
 	}
 }

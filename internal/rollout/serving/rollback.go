@@ -23,12 +23,12 @@ import (
 //guard:i1
 func (s *State) RollbackTarget() *v1alpha1.RevisionStatus {
 	previous := s.Previous
-	if previous == nil || !s.in.DeploymentIsUnchanged(previous.RevisionStatus) {
+	if previous == nil || !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) {
 		return nil
 	}
-	deployment := s.in.Deployment(previous.Color)
-	hasEnoughPods := deployment.Ready > 0 || s.in.IsScaledToZero() || s.in.HasNoColors()
-	if !hasEnoughPods || deployment.OutdatedPod(world.Pod.IsServing) != nil {
+	environment := s.in.Environment(previous.Color)
+	hasEnoughPods := environment.All(func(d *world.Instance) bool { return d.Ready > 0 || s.in.WantsNoPods(d.Slot.Workload) })
+	if !hasEnoughPods || environment.OutdatedPod(world.Pod.IsServing) != nil {
 		return nil
 	}
 	return &previous.RevisionStatus
@@ -73,7 +73,7 @@ func (s *State) announceRollback(to v1alpha1.RevisionStatus, why string, request
 		Message:  why,
 		Request:  request,
 		AskedBy:  s.in.AnnotationWriter(annotationOf[request]),
-		Evidence: collectEvidence(why, s.in.Deployment(to.Color.Other()).Pods),
+		Evidence: collectEvidence(why, s.in.Environment(to.Color.Other()).Pods()),
 	}
 }
 
@@ -99,15 +99,15 @@ func collectEvidence(why string, pods []world.Pod) v1alpha1.RollbackEvidence {
 	return evidence
 }
 
-// rollbackServices returns the Services that a rollback switches: those of the active revision. If the target has another
-// Service, somebody has deleted it since, and its name may belong to another user now.
+// rollbackServices returns the Services that a rollback switches: those of the active revision. The target's other Services
+// may have other users now, and must not delay the rollback. reclaimServices takes them back afterward.
 //
 //guard:i1
 func (s *State) rollbackServices(target *v1alpha1.RevisionStatus) []v1alpha1.RoutedService {
 	services := s.in.ServicesWithActive(s.Active, target.Services)
 	for i, ref := range services {
 		if !v1alpha1.HasService(target.Services, ref.Name) {
-			services[i].Worker = world.CounterpartOf(ref.Worker, s.in.WorkloadsOf(&s.Active.RevisionStatus), s.in.WorkloadsOf(target))
+			services[i].Backend = world.CounterpartOf(ref.Backend, s.in.WorkloadsOf(&s.Active.RevisionStatus), s.in.WorkloadsOf(target))
 		}
 	}
 	return slices.DeleteFunc(services, func(ref v1alpha1.RoutedService) bool { return !s.Active.Routes(ref.Name) })
@@ -161,7 +161,7 @@ func (s *State) watchUnfinishedPromotion(sw *v1alpha1.SwitchStatus) {
 	switch {
 	case abortedBy != "":
 		s.startRollback(*target, abortedBy+" aborted the release while the operator was switching the Services", v1alpha1.ByAbort)
-	case s.in.Deployment(sw.To.Color).Ready == 0:
+	case !s.in.Environment(sw.To.Color).HasReadyPods():
 		s.startRollback(*target, "The candidate lost all ready Pods while the operator was switching the Services", "")
 	case !s.in.HasPassed(deadline):
 		s.out.WakeBy(deadline)
@@ -203,13 +203,13 @@ func (s *State) rollBackIfRequested() (started bool) {
 		s.reportImpossibleRollback(requester, to.Digest, because).
 			Advise("Its node may have died. " +
 				"The operator rolls back when that Pod answers or is no longer ready, and within two minutes in any case")
-	case s.in.DeploymentIsUnchanged(to):
+	case s.in.EnvironmentIsUnchanged(to):
 		s.out.ReplaceLostPods(to.Color)
-		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Deployment(to.Color).WhyNotReady())
+		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Environment(to.Color).WhyNotReady())
 		s.reportImpossibleRollback(requester, to.Digest, because).
 			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color))
 	case s.Previous.Failed: // the operator does not deploy a failed revision again
-		because := "Deployment " + world.DeploymentName(s.in.Release.Name, to.Color) + " no longer has the previous revision"
+		because := string(to.Color) + " no longer has the previous revision"
 		s.reportImpossibleRollback(requester, to.Digest, because).
 			Advise("Apply the template that you need. To withdraw the request: %s", s.howToWithdrawRequest())
 	}

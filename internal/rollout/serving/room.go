@@ -37,13 +37,13 @@ func (s *State) makeRoom() {
 	if active == nil {
 		return
 	}
-	deployment := s.in.Deployment(active.Color)
-	roomWouldHelp := deployment.PodsWithoutCapacity() > 0 && !s.in.ActiveLacksObject()
+	deployment := s.environment().Find(func(d *world.Instance) bool { return d.PodsWithoutCapacity() > 0 })
+	roomWouldHelp := deployment != nil && !s.in.ActiveLacksObject()
 	if !roomWouldHelp || !s.idleColorMayYield() {
 		active.Shortage = nil
 		return
 	}
-	idle := s.in.Deployment(active.Color.Other())
+	idle := s.in.Instance(deployment.Slot.Backend().Slot(active.Color.Other()))
 	s.trackShortage(deployment)
 	s.updateIdleLimit(deployment, idle)
 
@@ -58,7 +58,7 @@ func (s *State) makeRoom() {
 }
 
 // trackShortage notes when the shortage began or last got worse, and the largest number of active Pods with room since then.
-func (s *State) trackShortage(deployment world.Deployment) {
+func (s *State) trackShortage(deployment *world.Instance) {
 	now := s.in.Timestamp()
 	if s.Active.Shortage == nil {
 		s.Active.Shortage = &v1alpha1.ShortageStatus{StartTime: now}
@@ -75,7 +75,7 @@ func (s *State) trackShortage(deployment world.Deployment) {
 }
 
 // updateIdleLimit sets the limit that belongs to the age of the shortage.
-func (s *State) updateIdleLimit(active, idle world.Deployment) {
+func (s *State) updateIdleLimit(active, idle *world.Instance) {
 	minimum := int32(0)
 	if s.KeepsPrevious() {
 		minimum = 1 // a rollback needs a ready Pod

@@ -5,6 +5,7 @@ package serving
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -13,33 +14,62 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// Replicas is the number of Pods that the active and the previous revision should have.
-func (s *State) Replicas() int32 { return s.in.ServingReplicas(s.Active) }
+// Replicas is the number of Pods that a workload should have in the active and the previous revision.
+func (s *State) Replicas(workload string) int32 { return s.in.ServingReplicas(s.Active, workload) }
 
-// ReadyPods is the number of ready Pods of the active revision.
-func (s *State) ReadyPods() int32 {
+// environment returns the Deployments of the active color.
+func (s *State) environment() world.Environment { return s.in.Environment(s.Active.Color) }
+
+// activeInstances returns the instances of all workloads of the active revision. It is empty before the first promotion.
+func (s *State) activeInstances() []*world.Instance {
 	if s.Active == nil {
-		return 0
+		return nil
 	}
-	deployment := s.in.Deployment(s.Active.Color)
-	return min(deployment.Ready, deployment.Replicas)
+	return s.in.InstancesOf(&s.Active.RevisionStatus)
+}
+
+// hasActiveContent reports whether one of the activeInstances is as the operator has written it for the active revision.
+//
+//guard:i2
+func (s *State) hasActiveContent(instance *world.Instance) bool {
+	if instance.Slot.IsInPlace() {
+		return s.Parts.HasActiveContent(instance.Slot)
+	}
+	return instance.IsManaged() && s.wasWrittenFrom(&s.Active.RevisionStatus, instance)
+}
+
+// IntactInstances returns the instances that have the content of the active or the previous revision.
+//
+//guard:i1
+func (s *State) IntactInstances() []*world.Instance {
+	intact := slices.DeleteFunc(s.activeInstances(), func(d *world.Instance) bool { return !s.hasActiveContent(d) })
+	if s.Previous != nil && s.in.EnvironmentIsUnchanged(s.Previous.RevisionStatus) {
+		intact = append(intact, s.in.Environment(s.Previous.Color)...)
+	}
+	return intact
+}
+
+// ReadyPods is the number of ready Pods that a workload has in the active revision.
+func (s *State) ReadyPods(workload string) int32 {
+	for _, deployment := range s.activeInstances() {
+		if deployment.Slot.Workload == workload {
+			return min(deployment.Ready, deployment.Replicas)
+		}
+	}
+	return 0
+}
+
+// HasReadyPods reports whether there is an active revision, and each Deployment of its color has a ready Pod that it will keep.
+func (s *State) HasReadyPods() bool {
+	return s.Active != nil && s.environment().HasReadyPods() && s.environment().WantsPods()
 }
 
 // scaleBothColorsToZero stops an uninstalled application. The revisions stay, so that the application returns with its
 // Deployment and Services.
 func (s *State) scaleBothColorsToZero() {
 	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		if canScaleDown(s.in.Deployment(color)) {
-			s.out.Scale(color, 0, "the Deployment and all Services of the application are gone")
-		}
+		s.out.ScaleTo(s.in.Environment(color), world.Uniform(0), "the Deployment and all Services of the application are gone")
 	}
-}
-
-// canScaleDown reports whether a Deployment belongs to the Release, and wants any Pods.
-//
-//guard:i1
-func canScaleDown(deployment world.Deployment) bool {
-	return deployment.Exists && !deployment.Foreign && deployment.Replicas > 0
 }
 
 // retirePreviousIfDue gives up the Pods of the previous revision, scaleDownDelaySeconds after the observation. In a
@@ -54,7 +84,7 @@ func (s *State) retirePreviousIfDue() {
 		return
 	}
 	previous := s.Previous
-	if previous == nil || s.in.HasNoColors() {
+	if previous == nil || !s.in.HasColors() {
 		return
 	}
 	if !s.trafficIsSettled() || s.IsObserving() || s.RedeployingPrevious {
@@ -106,10 +136,15 @@ func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
 	if !s.mayScaleDownIdleColor(idleUse) {
 		return
 	}
-	idle := s.in.Deployment(idleUse.Idle)
-	if !idle.Exists || idle.Foreign || idle.Replicas == 0 {
-		return
+	for _, idle := range s.in.Environment(idleUse.Idle) {
+		if idle.IsManaged() && idle.Replicas > 0 {
+			s.scaleDownIfUnneeded(idle, idleUse)
+		}
 	}
+}
+
+//guard:i2
+func (s *State) scaleDownIfUnneeded(idle *world.Instance, idleUse effect.IdleColorUse) {
 
 	isUnused := idleUse.Candidate == ""
 	if !idleUse.StoppedSince.IsZero() {
@@ -124,14 +159,14 @@ func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
 		replicas = 0
 	}
 	if replicas < idle.Replicas && !s.traffic.CanReach(idleUse.Idle) {
-		s.out.Scale(idleUse.Idle, replicas, "these Pods of the idle color are unused or unapproved, or the active Pods need their capacity")
+		s.out.Scale(idle, replicas, "these Pods of the idle color are unused or unapproved, or the active Pods need their capacity")
 	}
 }
 
 // answersNothingWell reports whether the default delay would only keep clients with open connections on failed Pods.
 //
 //guard:i2
-func (s *State) answersNothingWell(idle world.Deployment) bool {
+func (s *State) answersNothingWell(idle *world.Instance) bool {
 	rolledBack := s.in.Release.Status.RolledBack
 	hasFailedTotally := rolledBack != nil && rolledBack.Evidence.AllPodsFailed && rolledBack.RevisionHash == idle.RevisionHash
 	return hasFailedTotally && s.in.Spec.Written.AbortScaleDownDelaySeconds == nil
@@ -167,82 +202,78 @@ func (s *State) mayScaleDownIdleColor(idleUse effect.IdleColorUse) bool {
 	return s.trafficIsSettled()
 }
 
-// scalePreviousDeployment gives the previous revision as many Pods as the active one, so that it can take a rollback.
+// scalePreviousDeployments gives the previous revision as many Pods as the active one, so that it can take a rollback.
 //
 //guard:i2
-func (s *State) scalePreviousDeployment(idleUse effect.IdleColorUse) {
+func (s *State) scalePreviousDeployments(idleUse effect.IdleColorUse) {
 	previous := s.Previous
-	if s.Active == nil || previous == nil || s.in.HasNoColors() || s.isSwitching() {
+	if s.Active == nil || previous == nil || s.isSwitching() {
 		return
 	}
-	deployment := s.in.Deployment(previous.Color)
-	if !deployment.Exists || deployment.TemplateHash != previous.TemplateHash {
+	if !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) {
 		return
 	}
-	replicas := s.LimitIdleReplicas(s.Replicas())
-	if s.mayReplacePreviousPods(idleUse) {
-		needsSuccessor := s.replaceNextPreviousPod(deployment, replicas)
-		if needsSuccessor {
-			replicas++
+	for _, deployment := range s.in.Environment(previous.Color) {
+		replicas := s.LimitIdleReplicas(s.Replicas(deployment.Slot.Workload))
+		if s.mayReplacePreviousPods(idleUse) {
+			needsSuccessor := s.replaceNextPreviousPod(deployment, replicas)
+			if needsSuccessor {
+				replicas++
+			}
+		}
+		if deployment.Paused || deployment.Replicas != replicas {
+			s.out.Scale(deployment, replicas, "the previous revision stays ready for a rollback")
 		}
 	}
-	if deployment.Paused || deployment.Replicas != replicas {
-		s.out.Scale(previous.Color, replicas, "the previous revision stays ready for a rollback")
-	}
 }
 
-// syncActiveDeployment scales the active color to spec.replicas, restarts its Pods, or creates its Deployment again. If
-// somebody has changed the template, it only reports that.
+// syncActiveDeployments scales and restarts the Deployments of the active revision, and restores those that were modified or deleted.
 //
 //guard:i2
-func (s *State) syncActiveDeployment() {
-	active := s.Active
-	if active == nil || s.in.HasNoColors() {
-		return
-	}
-	deployment := s.in.Deployment(active.Color)
-	if deployment.Exists && deployment.TemplateHash != active.TemplateHash {
-		s.out.Alarm(v1alpha1.ReasonDrifted,
-			"Somebody changed the active Deployment %s, so it runs a template that nobody approved", deployment.Name).
-			Advise("Promote a new revision, or roll back")
-	}
-	switch {
-	case deployment.Exists && (deployment.Paused || deployment.Replicas != s.Replicas()):
-		s.out.Scale(active.Color, s.Replicas(), "the active color follows the replicas of the Release")
-	case deployment.IsTerminating() || s.isSwitching():
+func (s *State) syncActiveDeployments() {
+	for _, deployment := range s.activeInstances() {
+		replicas := s.Replicas(deployment.Slot.Workload)
+		isIntact := s.hasActiveContent(deployment)
+		switch {
+		case deployment.Slot.Kind != v1alpha1.Deployment:
+		case deployment.Slot.IsInPlace() && !isIntact: // Package inplace writes its content and its replicas together.
+		case deployment.Exists && (deployment.Paused || deployment.Replicas != replicas):
+			s.out.Scale(deployment, replicas, "the active revision follows the replicas of the spec")
+		case deployment.IsTerminating() || s.isSwitching():
 		// Wait.
-	case deployment.Exists:
-		s.replacePodsForRestart(deployment)
-	default:
-		s.recreateActiveDeployment()
+		case !isIntact:
+			s.restoreActiveDeployment(deployment)
+		case s.restartIsDue(deployment) && s.trafficIsSettled():
+			s.out.Do(effect.Restart{Slot: deployment.Slot, Generation: deployment.Generation, Mark: s.Active.Restart.Mark})
+		}
 	}
 }
 
-// recreateActiveDeployment creates a deleted active Deployment again. If the spec has changed since the promotion, the
-// operator prefers a rollback, which is faster.
+// restoreActiveDeployment writes the approved template again. Running Pods serve until their replacements are ready. If the Deployment
+// is gone and the spec has changed since the promotion, the operator prefers a rollback, which is faster.
 //
 //guard:i1
-func (s *State) recreateActiveDeployment() {
+func (s *State) restoreActiveDeployment(deployment *world.Instance) {
+	const deleted = "Somebody deleted the active Deployment"
 	active := s.Active
-	specHasChanged := active.RevisionHash != s.in.RevisionHash
-	if target := s.RollbackTarget(); target != nil && !active.Irreversible && specHasChanged {
-		s.startRollback(*target, "Somebody deleted the active Deployment", "")
+	prefersRollback := !deployment.Exists && !active.Irreversible && active.RevisionHash != s.in.RevisionHash
+	if target := s.RollbackTarget(); target != nil && prefersRollback {
+		s.startRollback(*target, deleted, "")
 		return
 	}
 
 	content := s.in.ContentOf(&active.RevisionStatus)
-	canRecreate := content != nil && s.restoreConfigCopies(active.Config)
-	if !canRecreate {
-		if active.Irreversible {
-			s.reportIrreversibleFailure("Somebody deleted the active Deployment")
-		}
-		return
-	}
-	if s.in.CopiesAreUsable(active.Config) {
-		write := effect.NewApplyDeployment(s.in, content, active.RevisionHash, active.Color, s.Replicas())
-		write.Digest = active.Digest
-		write.Restarts = active.Restart.LastNumber()
+	canRestore := content != nil && !deployment.Foreign && s.restoreConfigCopies(active.Config)
+	switch {
+	case canRestore && s.in.CopiesAreUsable(active.Config):
+		write := s.newRedeployment(&active.RevisionStatus, content, deployment)
 		write.EndOld = false
 		s.out.Do(write)
+		s.out.ReportDrift(deployment)
+	case deployment.Exists:
+		s.out.Alarm(v1alpha1.ReasonDrifted, "The active Deployment %s was modified, and the operator cannot restore it", deployment.Name).
+			Advise("Promote a new revision, or roll back")
+	case !canRestore && active.Irreversible:
+		s.reportIrreversibleFailure(deleted)
 	}
 }

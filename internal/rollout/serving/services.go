@@ -4,7 +4,6 @@
 package serving
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,7 +33,7 @@ func (s *State) forgetDeletedServices() {
 		if svc == nil || !svc.Exists {
 			return slices.Contains(active.RemovedServices, ref.Name)
 		}
-		if s.in.HasLostItsWorker(active, svc) { // Stage traffic then gives it its own selector, unless it prunes the Service.
+		if s.in.HasLostItsBackend(active, svc) { // Stage traffic then gives it its own selector, unless it prunes the Service.
 			s.out.WakeBy(s.in.Now.Add(rolloutPoll)) // no watch reports the Pods of other workloads
 			isUnneeded := s.in.MayPrune(active, svc) && len(svc.Marks.Added) == 0
 			return !s.isSwitching() && (isUnneeded || svc.OtherWorkload != "")
@@ -58,7 +57,15 @@ func (s *State) forgetDeletedServices() {
 //guard:i1
 func (s *State) routeNewServices() {
 	active := s.Active
-	if active == nil || !s.mayRouteNewServices() {
+	if active == nil {
+		return
+	}
+	if reclaimed := s.reclaimServices(); len(reclaimed) > 0 {
+		message := "The operator takes back Service " + text.List(reclaimed) + " for the restored revision"
+		s.out.RecordWarningEvent(effect.EventSelectorRepaired, message)
+		s.requestSwitch(effect.SwitchRequest{Reason: v1alpha1.SwitchJoin, To: active.RevisionStatus, Message: message})
+	}
+	if !s.mayRouteNewServices() {
 		return
 	}
 	var names []string
@@ -93,7 +100,7 @@ func (s *State) protectService(ref v1alpha1.ServiceRef, svc *world.Service) {
 	active := s.Active
 	if !active.Routes(ref.Name) {
 		joined := s.in.WorkloadToJoin(active, svc)
-		active.Services = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref, Worker: joined.Name})
+		active.Services = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref, Backend: joined.Backend()})
 	}
 	active.RemovedServices = slices.DeleteFunc(slices.Clone(active.RemovedServices), func(name string) bool { return name == ref.Name })
 
@@ -114,7 +121,7 @@ func (s *State) mayRouteNewServices() bool {
 		return false
 	}
 	// Without a ready Pod, the endpoints never follow the last switch.
-	awaitsEndpoints := !s.trafficIsSettled() && s.ReadyPods() > 0
+	awaitsEndpoints := !s.trafficIsSettled() && s.HasReadyPods()
 	return !awaitsEndpoints
 }
 
@@ -156,7 +163,7 @@ func (s *State) describeRepair(svc *world.Service) string {
 	if wasCanceled && svc.Epoch == sw.Epoch && svc.Selects(&sw.To) {
 		who = fmt.Sprintf("The canceled switch of epoch %d", sw.Epoch)
 	}
-	target := cmp.Or(v1alpha1.WorkerOf(s.Active.Services, svc.Name), string(s.Active.Color))
+	target := s.Active.SlotBehind(svc.Name)
 	return fmt.Sprintf("%s changed the selector of Service %s. The operator restores it to %s", who, svc.Name, target)
 }
 
@@ -182,7 +189,8 @@ func (s *State) serviceHasDrifted(svc *world.Service) bool {
 	if selectsOtherPods || recreatedOrReset {
 		return true
 	}
-	missesPods := svc.Worker == "" && s.in.SelectorMissesPods(svc.Selector, s.Active.Color)
+	slot := s.Active.SlotBehind(svc.Name)
+	missesPods := slot.Color != "" && s.in.SelectorMissesPods(svc.Selector, slot)
 	return missesPods || world.PortsDiffer(s.Active.Services, svc)
 }
 

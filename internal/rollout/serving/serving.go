@@ -35,13 +35,14 @@
 //	lostnode.go     a rollback to Pods whose node has just died
 //	steps.go        the effect of an irreversible step on a rollback
 //	services.go     new, deleted and changed Services
+//	reclaim.go      the Services that a rollback needs again
 //	scaling.go      the Deployments of the two colors
 //	connections.go  the replacement of the previous Pods, which moves open connections
 //	room.go         a shortage of quota or nodes for the active Pods
 //	restart.go      restarts of the active Pods
 //	adopted.go      the sources, and the old Pods until the first promotion
 //	initial.go      the revision that the old Pods run
-//	partsources.go  the sources of workers and CronJobs
+//	takeover.go     the termination of the old Pods
 //	mirror.go       the Pods that a source shows in its status
 //	restore.go      a Release from a backup
 //	return.go       what a Release remembers when it returns after its deletion
@@ -54,7 +55,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/parts"
+	"github.com/countersign/countersign/internal/rollout/inplace"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -73,8 +74,8 @@ type State struct {
 	Adopted  *v1alpha1.AdoptedStatus
 	// UnconfirmedRestore is the revision from a backup that waits for a confirmation, or nil.
 	UnconfirmedRestore *v1alpha1.RestoreStatus
-	// Parts are the workers and CronJobs of the active revision.
-	Parts parts.State
+	// Parts has the in-place workloads of the active revision.
+	Parts inplace.State
 	// Checks are the results of the checks after the switch.
 	Checks checklist.List
 	// SwitchRequest is the rollback, the repair or the end of an overlap that this stage asks for, or nil.
@@ -117,7 +118,7 @@ func Watch(in *world.World, services traffic.State) State {
 	s.acceptChangesOfAdmission()
 
 	// 2. Look at the workers and CronJobs. The warning and the observation below need the result.
-	s.Parts = parts.Watch(s.in, s.Active, s.automaticRollbackTarget())
+	s.Parts = inplace.Watch(s.in, s.Active, s.automaticRollbackTarget())
 
 	// 3. Take over from the sources. The initial revision is last, because it needs to know whether the old Pods serve.
 	s.pauseSources()
@@ -176,14 +177,13 @@ func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.Swi
 	// revision retires first.
 	s.retirePreviousIfDue()
 	s.scaleDownIdleColor(idleUse)
-	s.scaleDownAdopted()
-	s.endOldWorkers()
+	s.terminateAdoptedPods()
 
-	// 3. Keep the promoted revisions running. trackRestart only adds a restart to the status, and syncActiveDeployment
+	// 3. Keep the promoted revisions running. trackRestart only adds a restart to the status, and syncActiveDeployments
 	// then replaces the Pods.
 	s.trackRestart()
-	s.scalePreviousDeployment(idleUse)
-	s.syncActiveDeployment()
+	s.scalePreviousDeployments(idleUse)
+	s.syncActiveDeployments()
 	s.KnowsPods = true
 	return s
 }
@@ -206,7 +206,7 @@ func FromStatus(in *world.World, services traffic.State) State {
 		Previous:           status.Previous,
 		Adopted:            status.Adopted,
 		UnconfirmedRestore: status.Restore,
-		Parts:              parts.State{Status: status.Parts, WorkerReplicas: status.WorkerReplicas},
+		Parts:              inplace.State{Status: status.Parts, WorkerReplicas: status.WorkerReplicas},
 		Checks:             checklist.FromStatus(status, v1alpha1.StageAfterSwitch),
 		initialDigest:      status.Arrived,
 		passedImages:       status.PassedImages,

@@ -54,9 +54,9 @@ func (s *State) mayStillRecover() bool {
 //
 //guard:i11
 func (s *State) timeToRecover() time.Duration {
-	ofPods := s.in.Deployment(s.Active.Color).TimeToRecover()
-	for _, part := range s.in.Parts {
-		ofPods = max(ofPods, part.TimeToRecover())
+	var ofPods time.Duration
+	for _, instance := range s.activeInstances() {
+		ofPods = max(ofPods, instance.TimeToRecover())
 	}
 	var ofChecks time.Duration
 	for _, run := range s.out.CheckRuns {

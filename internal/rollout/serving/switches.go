@@ -9,6 +9,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // followCompletedSwitch updates the active and the previous revision, if a switch has just changed its last Service.
@@ -42,8 +43,6 @@ func (s *State) followPromotion(sw *v1alpha1.SwitchStatus) {
 		Epoch:          sw.Epoch,
 		StartTime:      s.in.Timestamp(),
 		Restored:       sw.Reason == v1alpha1.SwitchUndo,
-
-		MovesConnections: true,
 	}
 	if s.Previous != nil {
 		s.Active.Replaced = s.Previous.Digest
@@ -67,9 +66,10 @@ func (s *State) followRollback(sw *v1alpha1.SwitchStatus) {
 			next.Replaced = before.Replaced
 			next.Retired = s.redeployableRevision()
 			next.Restored = before.Restored
-			next.MovesConnections = before.MovesConnections
+			next.ServicesToReclaim = before.ServicesToReclaim
 		} else {
 			s.RolledBackRevision = before
+			next.ServicesToReclaim = s.servicesMissingFrom(next)
 		}
 	}
 	s.Previous = nil
@@ -96,15 +96,20 @@ func (s *State) followRestore(sw *v1alpha1.SwitchStatus) {
 //guard:i1
 func (s *State) acceptChangesOfAdmission() {
 	active := s.Active
-	if active == nil {
-		return
+	if active != nil && s.environment().All(func(d *world.Instance) bool { return s.wasWrittenFrom(&active.RevisionStatus, d) }) {
+		active.TemplateHash = s.environment().TemplateHash()
 	}
-	write := s.in.LastTemplateWrite(active.Color)
-	if write == nil {
-		return
+}
+
+// wasWrittenFrom reports whether a Deployment has a template of a revision, or the result of the operator's own write of one.
+//
+//guard:i1
+func (s *State) wasWrittenFrom(promoted *v1alpha1.RevisionStatus, deployment *world.Instance) bool {
+	environment := s.in.Environment(promoted.Color)
+	approved := environment.HashOf(deployment, promoted.TemplateHash)
+	write := s.in.LastTemplateWrite(deployment)
+	if write != nil && write.LostDigest == "" && (write.Sent == approved || write.Digest == promoted.Digest) {
+		return true
 	}
-	sentApprovedTemplate := write.Sent == active.TemplateHash || write.Digest == active.Digest
-	if sentApprovedTemplate && write.LostDigest == "" {
-		active.TemplateHash = write.Stored
-	}
+	return deployment.TemplateHash == approved
 }

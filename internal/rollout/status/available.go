@@ -18,8 +18,6 @@ import (
 // availableCondition says whether the application serves traffic, whatever happens to the candidate.
 func (r *report) availableCondition() condition {
 	switch {
-	case r.in.HasNoColors():
-		return r.availableConditionOfParts()
 	case r.in.Restore != nil:
 		return r.availableConditionOfRestore()
 	case r.status.Active == nil:
@@ -31,6 +29,9 @@ func (r *report) availableCondition() condition {
 	active := r.status.Active
 	if why := r.whyServiceIsUnavailable(); why != "" {
 		return conditionFalse(v1alpha1.ReasonUnavailable, why)
+	}
+	if r.isUnavailable() {
+		return r.outageCondition()
 	}
 	if why := r.serving.Checks.DescribeFailure(active.Digest); why != "" {
 		return conditionFalse(v1alpha1.ReasonCheckFailed, why)
@@ -45,17 +46,18 @@ func (r *report) availableCondition() condition {
 		return conditionTrue(v1alpha1.ReasonChecksInconclusive,
 			why+". The observation ended without a result, because a newer revision waited")
 	}
-	serves := fmt.Sprintf("Revision %s in %s serves traffic", wording.ShortDigest(active.Digest), active.Color)
+	serves := fmt.Sprintf("Revision %s%s %s", wording.ShortDigest(active.Digest), r.in.InColorPhrase(active.Color), r.in.ServesPhrase())
 	return conditionTrue(v1alpha1.ReasonServing, text.Sentences(serves, r.drainingNote()))
 }
 
 // availableConditionOfRestore says whether the revision from a backup serves traffic.
 func (r *report) availableConditionOfRestore() condition {
-	color := r.in.Restore.Color
-	if slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return hasReadyEndpoint(&svc, color) }) {
-		return conditionTrue(v1alpha1.ReasonRestorePending, fmt.Sprintf("The restored Pods in %s serve traffic", color))
+	restored := r.in.RestoredDeployment()
+	if slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return hasReadyEndpoint(&svc, restored.Slot.Color) }) {
+		return conditionTrue(v1alpha1.ReasonRestorePending, fmt.Sprintf("The restored Pods in %s serve traffic", restored.Slot))
 	}
-	return conditionFalse(v1alpha1.ReasonRestorePending, fmt.Sprintf("No restored Pod in %s is ready%s", color, r.in.TroubleSuffix(color)))
+	return conditionFalse(v1alpha1.ReasonRestorePending,
+		fmt.Sprintf("No restored Pod in %s is ready%s", restored.Slot, r.in.TroubleSuffixOf(restored)))
 }
 
 // availableConditionBeforeFirstPromotion says whether Pods from before this Release serve traffic.
@@ -67,13 +69,16 @@ func (r *report) availableConditionBeforeFirstPromotion() condition {
 	if message := r.earlierPodsMessage(); message != "" {
 		return conditionTrue(v1alpha1.ReasonAdoptedServing, message)
 	}
+	if len(r.in.Services) == 0 {
+		return conditionFalse(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet, so the operator runs no workload")
+	}
 	return conditionFalse(v1alpha1.ReasonNothingPromoted, "No revision has been promoted yet, so the Services have no endpoints")
 }
 
 // earlierPodsMessage says which Pods from before this Release serve traffic: those of a deleted Release with the same name,
 // or those that a Service selected before. It is empty if there are no such Pods.
 func (r *report) earlierPodsMessage() string {
-	for _, ref := range r.in.PreviewedServices() {
+	for _, ref := range r.in.Spec.Written.Services {
 		svc := r.in.Service(ref.Name)
 		if svc == nil || (svc.Owner != "" && svc.Owner != r.in.Release.Name) {
 			continue
@@ -81,7 +86,7 @@ func (r *report) earlierPodsMessage() string {
 		for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
 			if svc.Color == color && svc.Endpoints.Of(color) > 0 && r.in.MayServe(r.status.Active, color) {
 				return fmt.Sprintf("Deployment %s of an earlier Release still serves Service %s, because no revision has been promoted yet",
-					world.DeploymentName(r.in.Release.Name, color), svc.Name)
+					svc.Slot().ObjectName(r.in.Release.Name), svc.Name)
 			}
 		}
 		selectsNoColor := svc.Color == "" || svc.Color == v1alpha1.Adopted
@@ -96,11 +101,12 @@ func (r *report) earlierPodsMessage() string {
 // whyServiceIsUnavailable names a Service that does not reach the active revision. It is empty if there is no such Service.
 func (r *report) whyServiceIsUnavailable() string {
 	active := r.status.Active
-	for i := range r.in.Services {
-		svc := &r.in.Services[i]
-		reachesColor := active.Routes(svc.Name) && v1alpha1.WorkerOf(active.Services, svc.Name) == "" // status.parts has the workers
-		if r.in.MayWriteSelector(svc) && reachesColor && !hasReadyEndpoint(svc, active.Color) {
-			return fmt.Sprintf("Service %s has no ready endpoint in %s", svc.Name, active.Color)
+	for _, deployment := range r.essentialDeployments() {
+		unserved := world.Find(r.in.Services, func(svc *world.Service) bool {
+			return r.in.MayWriteSelector(svc) && active.SlotBehind(svc.Name) == deployment.Slot && !hasReadyEndpoint(svc, deployment.Slot.Color)
+		})
+		if unserved != nil {
+			return fmt.Sprintf("Service %s has no ready endpoint in %s", unserved.Name, deployment.Slot)
 		}
 	}
 	for _, ref := range r.in.Spec.Written.Services {
@@ -132,7 +138,7 @@ func (r *report) foreignTraffic() *effect.Wait {
 		}
 	}
 	if active != nil && r.traffic.SwitchInFlight() == nil {
-		if pod := r.in.Deployment(active.Color).OutdatedPod(world.Pod.IsServing); pod != nil {
+		if pod := r.in.Environment(active.Color).OutdatedPod(world.Pod.IsServing); pod != nil {
 			return effect.NewWait(v1alpha1.ReasonForeignEndpoints,
 				"Pod %s gets traffic, but it does not run the active revision", pod.Name).
 				Advise("The operator deletes it")
@@ -153,9 +159,40 @@ func (r *report) drainingNote() string {
 		return "" // the revision is the candidate again, so its Pods should run
 	}
 	stillRuns := func(pod world.Pod) bool { return pod.RevisionHash == rolledBack.RevisionHash && !pod.Ended }
-	if !slices.ContainsFunc(r.in.Deployment(rolledBack.Color).Pods, stillRuns) {
+	if !slices.ContainsFunc(r.in.Environment(rolledBack.Color).Pods(), stillRuns) {
 		return ""
 	}
 	return fmt.Sprintf("The failed Pods of %s have not ended yet, and open connections still reach them (abortScaleDownDelaySeconds: %d)",
 		rolledBack.Color, r.in.AbortDelaySeconds())
+}
+
+// essentialDeployments returns the Deployments that the application needs to be available: those that serve traffic, or all if it has
+// no Services. It leaves out those that are scaled to zero.
+func (r *report) essentialDeployments() []*world.Instance {
+	active := r.status.Active
+	if active == nil {
+		return nil
+	}
+	return slices.DeleteFunc(r.in.InstancesOf(&active.RevisionStatus), func(d *world.Instance) bool {
+		isEssential := len(active.Services) == 0 || v1alpha1.ServesTraffic(active.Services, d.Slot.Workload)
+		return !isEssential || d.Slot.Kind != v1alpha1.Deployment || r.in.WantsNoPods(d.Slot.Workload)
+	})
+}
+
+// unavailableDeployment returns an essential Deployment without a ready Pod, or nil.
+func (r *report) unavailableDeployment() *world.Instance {
+	for _, deployment := range r.essentialDeployments() {
+		if deployment.Ready == 0 {
+			return deployment
+		}
+	}
+	return nil
+}
+
+func (r *report) isUnavailable() bool { return r.unavailableDeployment() != nil }
+
+func (r *report) outageCondition() condition {
+	slot := r.unavailableDeployment().Slot
+	return conditionFalse(v1alpha1.ReasonUnavailable,
+		fmt.Sprintf("No Pod of the active revision in %s is ready. Check its Pods: %s", slot, r.in.PodsCommandOf(slot)))
 }

@@ -4,7 +4,6 @@
 package status
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -139,11 +138,8 @@ func (r *report) readyCondition() condition {
 	switch {
 	case r.status.Phase == v1alpha1.PhaseRollingBack && !rollbackIsRefused:
 		return conditionFalse(v1alpha1.ReasonRollingBack, r.status.Switch.Message)
-	case isUnexplainedOutage && r.in.HasNoColors():
-		return r.availableConditionOfParts()
 	case isUnexplainedOutage:
-		return conditionFalse(v1alpha1.ReasonUnavailable, fmt.Sprintf("No Pod of the active revision in %s is ready. Check its Pods: %s",
-			r.status.Active.Color, r.in.PodsCommand(r.status.Active.Color)))
+		return r.outageCondition()
 	case stalled.isTrue():
 		return conditionFalse(stalled.reason, stalled.message)
 	case r.status.Phase == v1alpha1.PhaseObserving && parts.WaitingFor != "":

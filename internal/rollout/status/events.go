@@ -82,6 +82,7 @@ const maxWarnings = 8
 // collectWarnings lists the warnings of all stages in the status, and sends an event for each new one.
 func (r *report) collectWarnings() {
 	waits := slices.Concat(
+		r.verification.Output().Waits,
 		r.faults.Waits,
 		r.traffic.Output().Waits,
 		r.serving.Output().Waits,

@@ -84,7 +84,7 @@ func (r *report) waitForSwitch() *effect.Wait {
 	if why := r.whyRollbackIsRefused(); why != "" {
 		return effect.NewWait(v1alpha1.ReasonWriteRefused, "the API server to accept the rollback: %s", why).By(v1alpha1.ActorPlatformTeam)
 	}
-	if r.in.HasNoColors() {
+	if !r.in.HasColors() {
 		return effect.WaitFor("the workers and CronJobs to change")
 	}
 	return effect.WaitFor("the Services to select %s", r.status.Switch.To.Color)

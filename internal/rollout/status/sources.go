@@ -24,15 +24,15 @@ func (r *report) reportToSources() {
 	}
 	otherPhases := []v1alpha1.Phase{v1alpha1.PhasePreparing, v1alpha1.PhaseTesting, v1alpha1.PhaseHalted}
 	candidateWaits := !slices.Contains(otherPhases, r.status.Phase)
-	for _, source := range r.in.AllSources() {
+	for _, source := range r.in.Sources {
 		if source.CronJob || !source.PausedByRelease() {
 			continue
 		}
 		pods := r.serving.MirroredPods(source, candidateWaits)
-		// The Deployment of a worker is always complete, because its Pods start only with the promotion.
-		if source.Part == "" && !r.serving.ServesTemplateOf(source.Source) {
-			pods.StalledSince = r.stalledSince(source.Source)
-			pods.Rollout, pods.Message = r.describeRollout(source.Source, pods.StalledSince)
+		// The source of an in-place workload is always complete, because its Pods start only with the promotion.
+		if r.in.Spec.Workload(source.Workload).Strategy == v1alpha1.BlueGreen && !r.serving.ServesTemplateOf(source) {
+			pods.StalledSince = r.stalledSince(source)
+			pods.Rollout, pods.Message = r.describeRollout(source, pods.StalledSince)
 		}
 		if pods != source.MirroredPods || !source.StatusMatchesMirror {
 			r.out.DoLast(effect.ShowPods{Name: source.Name, Pods: pods})

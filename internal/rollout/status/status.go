@@ -22,6 +22,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/retention"
 	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/verification"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -35,11 +36,12 @@ type report struct {
 	faults effect.Output
 
 	// These are the results of the earlier stages.
-	traffic   traffic.State
-	serving   serving.State
-	candidate candidate.State
-	gate      gate.State
-	retention retention.State
+	traffic      traffic.State
+	serving      serving.State
+	candidate    candidate.State
+	gate         gate.State
+	verification verification.State
+	retention    retention.State
 
 	// status is the new status. The old one is in.Release.Status.
 	status v1alpha1.ReleaseStatus
@@ -53,22 +55,25 @@ func Report(
 	active serving.State,
 	cand candidate.State,
 	votes gate.State,
+	verified verification.State,
 	cleanup retention.State,
 ) effect.Decision {
 	r := report{
-		in:        in,
-		out:       effect.NewOutput(in),
-		faults:    faults,
-		traffic:   services,
-		serving:   active,
-		candidate: cand,
-		gate:      votes,
-		retention: cleanup,
+		in:           in,
+		out:          effect.NewOutput(in),
+		faults:       faults,
+		traffic:      services,
+		serving:      active,
+		candidate:    cand,
+		gate:         votes,
+		verification: verified,
+		retention:    cleanup,
 	}
 	services.FillStatus(&r.status)
 	active.FillStatus(&r.status)
 	cand.FillStatus(&r.status)
 	votes.FillStatus(&r.status)
+	verified.FillStatus(&r.status)
 	cleanup.FillStatus(&r.status)
 	r.fillSummary()
 	r.recordEvents()
@@ -80,8 +85,9 @@ func Report(
 	outputs := []effect.Output{
 		// 1. The finalizer of a new Release, before anything exists that a deletion has to clean up.
 		faults,
-		// 2. The switch, which can be a rollback, and the fence.
+		// 2. The switch, which can be a rollback, and the fence. Then the removal of unapproved Pods.
 		services.Output(),
+		verified.Output(),
 		// 3. The Deployments of the active and the previous revision.
 		active.Output(),
 		// 4. Their copies, the workers and CronJobs, and the deletion of unused objects.
@@ -126,12 +132,10 @@ func (r *report) fillSummary() {
 	status.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
 
 	// The scale subresource reads these two fields.
-	if active := status.Active; active != nil {
-		status.Replicas = r.in.Deployment(active.Color).Total
-		status.Selector = r.in.SelectorOf(active.Color)
-	}
-	if r.in.HasNoColors() {
-		status.Replicas, status.Selector = r.scaleOfMainWorker()
+	if scaled := r.in.ScaledWorkload(); scaled != nil && status.Active != nil {
+		slot := scaled.Slot(status.Active.Color)
+		status.Replicas = r.in.Instance(slot).Total
+		status.Selector = r.in.SelectorOf(slot)
 	}
 
 	// Each of these fields depends on those before it.
@@ -156,6 +160,7 @@ func (r *report) firstBlocker() *effect.Wait {
 // firstFault returns the most important fault, or nil. Those about the active revision come first, because users notice them.
 func (r *report) firstFault() *effect.Wait {
 	return cmp.Or(
+		r.verification.Output().FirstWait(effect.Alarm),
 		r.serving.Output().FirstWait(effect.Alarm),
 		r.firstBlocker(),
 		r.retention.Output().FirstWait(effect.Alarm),
@@ -206,20 +211,12 @@ func (r *report) candidateHasItsPods() bool {
 	if cand == nil || cand.Digest == "" || r.candidate.WaitsForApprovalToStart() {
 		return false
 	}
-	deployment := r.in.Deployment(cand.Color)
-	return deployment.IsComplete(r.candidate.DesiredReplicas()) && deployment.RunningOutdatedPod() == nil
-}
-
-// isUnavailable reports whether the active revision should have Pods, and has no ready one.
-func (r *report) isUnavailable() bool {
-	if r.in.HasNoColors() {
-		return r.stoppedWorker() != ""
-	}
-	return r.status.Active != nil && !r.in.IsScaledToZero() && r.in.Deployment(r.status.Active.Color).Ready == 0
+	environment := r.in.Environment(cand.Color)
+	return environment.IsComplete(r.candidate.DesiredReplicas) && environment.RunningOutdatedPod() == nil
 }
 
 // switchIsStuck reports whether a switch cannot settle, because its target has no ready Pod and so no
 // endpoints. Nothing else waits for such a switch.
 func (r *report) switchIsStuck() bool {
-	return r.traffic.PatchingSwitch() == nil && r.in.Deployment(r.status.Switch.To.Color).Ready == 0
+	return r.traffic.PatchingSwitch() == nil && !r.in.Environment(r.status.Switch.To.Color).HasReadyPods()
 }

@@ -26,12 +26,8 @@ func (r *report) waitingFor() string {
 		return r.waitForSwitch().Problem
 	}
 
-	if r.isUnavailable() { // an outage comes first
-		if r.in.HasNoColors() {
-			return joinPhrases("an available Pod of worker "+r.stoppedWorker(), r.progressPhrase())
-		}
-		color := r.status.Active.Color
-		outage := fmt.Sprintf("a ready Pod of %s%s", color, r.in.TroubleSuffix(color))
+	if stopped := r.unavailableDeployment(); stopped != nil { // an outage comes first
+		outage := fmt.Sprintf("a ready Pod of %s%s", stopped.Slot, r.in.TroubleSuffixOf(stopped))
 		return joinPhrases(outage, r.progressPhrase(), r.candidate.StepPhrase())
 	}
 	return joinPhrases(r.progressPhrase(), r.candidate.StepPhrase(), r.succeededStepsPhrase())
@@ -121,7 +117,7 @@ func (r *report) endOfObservationPhrase() string {
 
 // lacksSomePods reports whether a color has a ready Pod, while other Pods have trouble.
 func (r *report) lacksSomePods(color v1alpha1.Color) bool {
-	return r.in.Deployment(color).Ready > 0 && r.in.TroubleSuffix(color) != ""
+	return r.in.Environment(color).HasReadyPods() && r.in.TroubleSuffix(color) != ""
 }
 
 // activeRevisionPhrase says what a Release without a candidate waits for. It is usually empty.

@@ -81,8 +81,8 @@ func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
 	if !t.active.Routes(svc.Name) || !svc.HasOwnerAndEpoch || !svc.Selects(&t.active.RevisionStatus) {
 		return svc.Selector
 	}
-	needsRepair := !t.in.Deployment(svc.Color).Exists || t.in.SelectorMissesPods(svc.Selector, svc.Color)
-	if svc.Worker == "" && needsRepair {
+	needsRepair := !t.in.Instance(svc.Slot()).Exists || t.in.SelectorMissesPods(svc.Selector, svc.Slot())
+	if svc.Color != "" && needsRepair {
 		return svc.Selector
 	}
 	_, operatorKeys := servicespec.Split(svc.Selector)
@@ -96,8 +96,8 @@ func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
 // colors must have them.
 func (t *State) manifestKeysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service) map[string]string {
 	keys := t.in.ManifestKeysIn(&sw.To, svc)
-	if sw.OverlapSeconds > 0 && svc.Worker == "" {
-		return t.in.SelectorKeysFor(keys, sw.To.Color.Other())
+	if sw.OverlapSeconds > 0 {
+		return t.in.SelectorKeysFor(keys, v1alpha1.BackendOf(sw.To.Services, svc.Name).Slot(sw.To.Color.Other()))
 	}
 	return keys
 }
@@ -109,7 +109,7 @@ func (t *State) manifestKeysAfter(sw *v1alpha1.SwitchStatus, svc *world.Service)
 func (t *State) orphanService(svc *world.Service) {
 	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
 	wouldSelectCandidate := svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)
-	needsOwnSelector := svc.SelectorIsWithheld() || svc.Worker != ""
+	needsOwnSelector := svc.SelectorIsWithheld() || svc.Slot().IsInPlace()
 	if needsOwnSelector && !wouldSelectCandidate {
 		orphan.Restore = svc.Manifest.Selector
 	}

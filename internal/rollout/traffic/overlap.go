@@ -15,7 +15,7 @@ import (
 // with an overlap takes two steps: the Services first select both colors, and after
 // overlapSeconds only the target. Both colors run promoted revisions.
 
-// overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports or workers
+// overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports or backends
 // change, or if the Services already select both colors. It is also 0 if the color that loses the traffic has no ready Pod, or
 // if somebody changed its Deployment.
 //
@@ -25,12 +25,13 @@ func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
 	if from == nil || from.Color == request.To.Color {
 		return 0
 	}
-	if !t.in.DeploymentIsUnchanged(from.RevisionStatus) || t.in.Deployment(from.Color).Ready == 0 {
+	hasReadyPod := t.in.Environment(from.Color).Any(func(d *world.Instance) bool { return d.Ready > 0 })
+	if !t.in.EnvironmentIsUnchanged(from.RevisionStatus) || !hasReadyPod {
 		return 0
 	}
 	preventsOverlap := func(svc world.Service) bool {
-		changesWorker := svc.Worker != v1alpha1.WorkerOf(request.To.Services, svc.Name) && from.Routes(svc.Name)
-		return svc.SelectsBothColors || changesWorker || world.PortsDiffer(request.To.Services, &svc)
+		changesBackend := svc.IsRouted() && from.Routes(svc.Name) && svc.Slot().Backend() != v1alpha1.BackendOf(request.To.Services, svc.Name)
+		return svc.SelectsBothColors || changesBackend || world.PortsDiffer(request.To.Services, &svc)
 	}
 	if slices.ContainsFunc(t.in.Services, preventsOverlap) {
 		return 0

@@ -21,7 +21,8 @@ func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest
 		return t
 	}
 
-	if len(t.in.SpecProblems) == 0 && !t.in.AwaitsAdoption() && t.in.AdoptedDeployment.OtherWorkload == "" {
+	t.takeBackServices()
+	if len(t.in.SpecProblems) == 0 && !t.in.AwaitsAdoption() && t.in.WorkloadBesideAdopted == "" {
 		t.takeOwnership(routes.Adopted)
 		t.orphanServices()
 	}
@@ -29,6 +30,42 @@ func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest
 	t.followManifests()
 	t.out.WakeBy(t.canceledSwitchRoutesUntil()) // it depends on the epoch, which the calls above can raise
 	return t
+}
+
+// takeBackServices takes the Services of a restored revision that no switch can route as they are. If the spec lists such a Service with
+// other ports, those ports belong to the candidate and stay.
+//
+//guard:i1
+func (t *State) takeBackServices() {
+	if t.active == nil {
+		return
+	}
+	approved := t.active.ServicesToReclaim
+	for _, service := range approved {
+		svc := t.in.Service(service.Name)
+		if svc == nil || !svc.Exists || t.active.Routes(svc.Name) || t.in.BelongsToOtherRelease(svc) {
+			continue
+		}
+		portsDiffer := world.PortsDiffer(approved, svc)
+		keepsPorts := !portsDiffer || (v1alpha1.HasService(t.in.Spec.Written.Services, svc.Name) && len(svc.Ports) > 0)
+		isRoutable := t.in.MayWriteSelector(svc) && !portsDiffer
+		isWithheld := svc.Owner != "" && svc.Unrouted && keepsPorts
+		if isRoutable || isWithheld {
+			continue
+		}
+		write := effect.TakeBackService{Seen: svc.Seen()}
+		if svc.Owner != "" {
+			t.epoch = t.nextEpoch()
+			write.Epoch = t.epoch
+		}
+		if !keepsPorts {
+			write.Ports = world.PortsWith(approved, svc)
+		}
+		t.takingOwnership = true
+		t.out.DoLater(write)
+		t.out.RecordWarningEvent(effect.EventSelectorRepaired,
+			"Service "+svc.Name+" differs from the one that was approved with the restored revision. The operator takes it back")
+	}
 }
 
 // takeOwnership takes ownership of the Services before they select any revision.
@@ -42,6 +79,9 @@ func (t *State) takeOwnership(adopted *v1alpha1.AdoptedStatus) {
 		}
 		if t.active.Routes(svc.Name) || t.in.JoinsActiveRevision(t.active, svc) {
 			continue // a switch writes this Service
+		}
+		if t.active != nil && v1alpha1.HasService(t.active.ServicesToReclaim, svc.Name) {
+			continue // a switch or takeBackServices writes it
 		}
 		if svc.Unrouted && svc.Owner != "" {
 			continue // it selects nothing until a promotion
@@ -84,7 +124,7 @@ func (t *State) takeOwnershipOf(adopted *v1alpha1.AdoptedStatus, svc *world.Serv
 			Advise("%s", t.selectorAdvice(svc))
 	case svc.Owner == "" && (!svc.InIndex || svc.ForeignEndpoints != ""):
 		// A later decision takes ownership, when the ReleaseIndex lists the Service and no object adds endpoints to it.
-	case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.in.AdoptedDeployment.Ready > 0:
+	case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.in.SourceOfColors().Adopted.Ready > 0:
 		// The old Pods still serve, by endpoints that Kubernetes left behind.
 		t.out.Block(v1alpha1.ReasonSelectorConflict,
 			"Service %s has no selector, so the operator cannot keep its traffic on the old Pods", svc.Name).
@@ -114,7 +154,7 @@ func (t *State) takeOwnershipOf(adopted *v1alpha1.AdoptedStatus, svc *world.Serv
 //guard:i4
 func (t *State) selectsUnpromotedWorker(svc *world.Service) bool {
 	hasSafeSelector := len(svc.Manifest.Selector) > 0 && !t.selectsCandidate(svc.Manifest.Selector)
-	return svc.Worker != "" && svc.Owner != "" && !t.in.WasPromoted(t.active, svc) && hasSafeSelector
+	return svc.Slot().IsInPlace() && svc.Owner != "" && !t.in.WasPromoted(t.active, svc) && hasSafeSelector
 }
 
 // writeOwnership adds the write, and notes that the Release does not own all its Services yet.
@@ -138,15 +178,16 @@ func selectsBlueOrGreen(svc *world.Service) bool {
 
 // selectsCandidate reports whether a selector would match Pods of the candidate in either color.
 func (t *State) selectsCandidate(selector map[string]string) bool {
-	return t.in.MatchesCandidate(selector, t.in.Spec.BlueGreenTemplate().Labels)
+	return t.in.CandidateBehind(selector).Workload != ""
 }
 
 // hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate. The Pods that a deleted Release has left
 // count as soon as the selector matches them, because their endpoints can appear before the operator's write arrives.
 func (t *State) hasOtherEndpoints(svc *world.Service) bool {
 	for _, color := range []v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green} {
-		deployment := t.in.Deployment(color)
-		selectsOrphanedPods := deployment.Foreign && deployment.Ready > 0 && world.SelectorMatches(svc.Selector, deployment.Template.Labels)
+		selectsOrphanedPods := t.in.Environment(color).Any(func(d *world.Instance) bool {
+			return d.Foreign && d.Ready > 0 && world.SelectorMatches(svc.Selector, d.Template.Labels)
+		})
 		if (svc.Endpoints.Of(color) > 0 || selectsOrphanedPods) && t.in.MayServe(t.active, color) {
 			return true
 		}
@@ -159,8 +200,8 @@ func (t *State) hasOtherEndpoints(svc *world.Service) bool {
 func (t *State) orphanServices() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
-		hasMovedToWorker := svc.Worker != "" && t.active.Routes(svc.Name) && t.in.NewestWorkerOf(svc) != ""
-		if hasMovedToWorker && svc.Preview.Exists && !svc.Preview.Foreign {
+		hasOwnPreview := svc.Preview.Exists && !svc.Preview.Foreign
+		if hasOwnPreview && t.active.Routes(svc.Name) && t.active.SlotBehind(svc.Name).Color == "" && !t.in.HasPreview(svc) {
 			t.out.DoLater(effect.EndPreview(svc.Preview))
 		}
 		if svc.Owner != t.in.Release.Name || t.in.NamesService(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "" {
@@ -171,7 +212,7 @@ func (t *State) orphanServices() {
 			t.unrouteService(svc)
 			continue
 		}
-		if svc.Preview.Exists && !svc.Preview.Foreign {
+		if hasOwnPreview {
 			t.out.DoLater(effect.EndPreview(svc.Preview))
 		}
 		t.orphanService(svc)

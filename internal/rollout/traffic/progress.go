@@ -59,14 +59,16 @@ func (t *State) switchedServices(sw *v1alpha1.SwitchStatus) (all, some bool) {
 // awaitsNoService reports whether a switch has no Service to wait for. That also holds for a rollback or a repair
 // after somebody has replaced each Service of the active revision with one that has other ports.
 func (t *State) awaitsNoService(sw *v1alpha1.SwitchStatus) bool {
-	if t.in.HasNoColors() { // Its workers can roll back without their Services.
-		return len(sw.To.Services) == 0 || !sw.Reason.Promotes()
+	if sw.Reason.Promotes() {
+		return len(sw.To.Services) == 0
 	}
-	isAwaited := func(ref v1alpha1.RoutedService) bool {
+	return !slices.ContainsFunc(sw.To.Services, func(ref v1alpha1.RoutedService) bool {
 		svc := t.in.Service(ref.Name)
-		return svc == nil || !svc.Exists || t.switchAppliesTo(sw, svc)
-	}
-	return !sw.Reason.Promotes() && !slices.ContainsFunc(sw.To.Services, isAwaited)
+		if svc == nil || !svc.Exists {
+			return ref.Strategy == v1alpha1.BlueGreen // An in-place workload rolls back without its Service.
+		}
+		return t.switchAppliesTo(sw, svc)
+	})
 }
 
 // SomeServicesHaveSwitched reports whether some Services already select the target of the switch in progress.
@@ -101,7 +103,7 @@ func (t *State) recordSwitchEvents(sw *v1alpha1.SwitchStatus) {
 		selected = fmt.Sprintf("both colors for %s, and then %s", wording.Seconds(sw.OverlapSeconds), selected)
 	}
 	message := fmt.Sprintf("The Services select %s (%s, epoch %d, %s)", selected, wording.ShortDigest(sw.To.Digest), sw.Epoch, sw.Reason)
-	if t.in.HasNoColors() {
+	if !t.in.HasColors() {
 		message = fmt.Sprintf("The workers and CronJobs follow %s (epoch %d, %s)", wording.ShortDigest(sw.To.Digest), sw.Epoch, sw.Reason)
 	}
 	if sw.Reason == v1alpha1.SwitchPromote {
@@ -125,7 +127,7 @@ func (t *State) settleIfEndpointsFollow(sw *v1alpha1.SwitchStatus) {
 		return
 	}
 	sw.SettleTime = t.in.MicroTimestamp()
-	if sw.OverlapSeconds == 0 && !t.in.HasNoColors() {
+	if sw.OverlapSeconds == 0 && t.in.HasColors() {
 		t.out.RecordEvent(effect.EventTrafficSettled, fmt.Sprintf("All endpoints belong to %s (epoch %d)", sw.To.Color, sw.Epoch))
 	}
 }
@@ -140,7 +142,7 @@ func (t *State) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 			continue
 		}
 		minEndpoints := 1
-		if svc.Unrouted || t.in.IsScaledToZero() {
+		if svc.Unrouted || t.in.WantsNoPods(sw.To.SlotBehind(svc.Name).Workload) {
 			minEndpoints = 0 // it has no endpoints on purpose
 		}
 		endpoints := svc.Endpoints
@@ -148,7 +150,7 @@ func (t *State) endpointsFollow(sw *v1alpha1.SwitchStatus) bool {
 			endpoints = endpoints.Without(sw.To.Color.Other())
 		}
 		follows := endpoints.AllBelongTo(sw.To.Color, minEndpoints)
-		if svc.Worker != "" { // A switch waits for no worker.
+		if svc.Slot().IsInPlace() { // The update follows the switch.
 			follows = endpoints.Blue+endpoints.Green == 0
 		}
 		if svc.ForeignEndpoints != "" || !follows {
@@ -183,7 +185,7 @@ func (t *State) HasJustLeft(color v1alpha1.Color) bool {
 //guard:i2
 func (t *State) forwardsUntil() time.Time {
 	sw := t.Switch
-	if sw == nil || sw.SettleTime == nil || t.in.HasNoColors() {
+	if sw == nil || sw.SettleTime == nil || !t.in.HasColors() {
 		return time.Time{}
 	}
 	if sw.From == nil || *sw.From == sw.To.Color {

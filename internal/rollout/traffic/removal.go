@@ -9,6 +9,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
@@ -31,6 +32,8 @@ func (t *State) manageRemovals() {
 		mark := effect.MarkService{Seen: svc.Seen(), Deletable: t.isDeletable(svc)}
 		switch {
 		case !t.active.Routes(svc.Name):
+		case svc.Marks.Tool == application.Flux && t.showsUninstall(svc):
+			mark.Annotations = svc.Marks.Removal()
 		case !t.in.MayPrune(t.active, svc):
 			mark.Annotations = svc.Marks.Addition()
 		case len(svc.Marks.Added) == 0:
@@ -61,5 +64,14 @@ func (t *State) isDeletable(svc *world.Service) bool {
 		return svc.Deletable
 	}
 	wasRouted := t.active.PromotedPorts()[svc.Name] != "" || svc.Color != ""
-	return !wasRouted && (svc.Deletable || t.in.NewestWorkerOf(svc) != "")
+	return !wasRouted && (svc.Deletable || !t.in.HasPreview(svc))
+}
+
+// showsUninstall reports whether a Service selects the first workload that serves traffic. Flux honors its mark also in an uninstall, so
+// these Services get none, and their deletion ends the application.
+func (t *State) showsUninstall(svc *world.Service) bool {
+	first := world.Find(t.in.WorkloadsOf(&t.active.RevisionStatus), func(workload *v1alpha1.Workload) bool {
+		return v1alpha1.ServesTraffic(t.active.Services, workload.Name)
+	})
+	return first.Backend() == v1alpha1.BackendOf(t.active.Services, svc.Name)
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
@@ -98,13 +97,14 @@ func (t *State) serviceChangedAfter(sw *v1alpha1.SwitchStatus) *world.Service {
 //guard:i12
 func (t *State) shiftTraffic(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	_, some := t.switchedServices(sw)
-	hasNoServices := t.in.HasNoColors() && len(sw.To.Services) == 0
+	hasNoServices := len(sw.To.Services) == 0
 	shift := effect.ShiftTraffic{
 		Epoch:   sw.Epoch,
 		To:      sw.To.Color,
 		Overlap: sw.OverlapSeconds > 0,
 		Urgent:  sw.Reason == v1alpha1.SwitchRollback && sw.Request != v1alpha1.ByApply,
 		Begun:   some && !hasNoServices,
+		Slots:   map[string]v1alpha1.Slot{},
 	}
 
 	// Before the operator patches a Service for a promotion, it verifies again what the approval depends on.
@@ -126,9 +126,9 @@ func (t *State) shiftTraffic(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 		}
 	}
 
-	// The Services of the color are first, because those of workers mostly get just the epoch.
+	// The Services of the color are first, because the others mostly get just the epoch.
 	slices.SortStableFunc(shift.Services, func(a, b world.Seen) int {
-		return cmp.Compare(shift.Workers[a.Service], shift.Workers[b.Service])
+		return cmp.Compare(shift.Slots[b.Service].Color, shift.Slots[a.Service].Color)
 	})
 	// A Release without Services has nothing to patch, but this action makes the operator confirm its promotion.
 	promotesWithoutServices := hasNoServices && sw.Reason.Promotes()
@@ -137,7 +137,7 @@ func (t *State) shiftTraffic(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	}
 }
 
-// addServiceToShift adds a Service to the action, with the keys of its manifest that the selector keeps, its worker, and its new ports.
+// addServiceToShift adds a Service to the action, with the keys of its manifest that the selector keeps, its slot, and its new ports.
 //
 //guard:i12
 func (t *State) addServiceToShift(shift *effect.ShiftTraffic, sw *v1alpha1.SwitchStatus, svc *world.Service) {
@@ -148,9 +148,7 @@ func (t *State) addServiceToShift(shift *effect.ShiftTraffic, sw *v1alpha1.Switc
 		}
 		shift.Keys[svc.Name] = keys
 	}
-	if worker := v1alpha1.WorkerOf(sw.To.Services, svc.Name); worker != "" {
-		shift.Workers = labels.Merge(shift.Workers, labels.Set{svc.Name: worker})
-	}
+	shift.Slots[svc.Name] = sw.To.SlotBehind(svc.Name)
 	if world.PortsDiffer(sw.To.Services, svc) {
 		if shift.Ports == nil {
 			shift.Ports = map[string][]corev1.ServicePort{}
@@ -165,7 +163,7 @@ func (t *State) switchAppliesTo(sw *v1alpha1.SwitchStatus, svc *world.Service) b
 	if !t.in.MayWriteSelector(svc) || !t.in.MayRoute(t.active, svc) {
 		return false
 	}
-	return v1alpha1.HasService(sw.To.Services, svc.Name) || t.active.Routes(svc.Name)
+	return v1alpha1.HasService(sw.To.Services, svc.Name)
 }
 
 // hasSwitched reports whether a Service has both the epoch and the selector of a switch.

@@ -137,7 +137,7 @@ func RunSwitch(t State, routes effect.Routes, request *effect.SwitchRequest, val
 	}
 	t.renumberIfServiceChanged(t.Switch)
 	t.shiftTraffic(t.Switch, validUntil)
-	if t.in.HasNoColors() && len(t.Switch.To.Services) == 0 {
+	if t.awaitsNoService(t.Switch) {
 		t.out.WakeBy(t.in.Now.Add(time.Millisecond)) // no change of a Service causes the next decision
 	}
 	return t

@@ -8,7 +8,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/configcopy"
-	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -20,7 +19,6 @@ func (w *World) AuthorsSince(ref v1alpha1.ConfigRef, hash string) (authors []str
 	if slices.Contains(w.Apply.Kept, ref) {
 		return nil, true // The status has the authors of the known revision, and remembers those who are unknown.
 	}
-	hash = w.HashInPresentRole(ref, hash)
 	changes := w.Changes[ref]
 	if w.rotatesWithoutAuthor(ref) {
 		changes = w.Secrets.MarkRotations(changes)
@@ -40,31 +38,6 @@ func (w *World) AuthorsSince(ref v1alpha1.ConfigRef, hash string) (authors []str
 	}
 	portsAreKnown := known || hash == servicespec.Hash(svc.ManifestPorts())
 	return append(authors, svc.Manifest.SelectorAuthors...), portsAreKnown && len(svc.Manifest.SelectorAuthors) > 0
-}
-
-// HashInPresentRole converts an earlier hash of a Deployment that has changed its role, and returns any other hash as it is. The hash
-// of the blue/green Deployment covers only its Pod template, and that of a worker also covers its strategy.
-//
-//guard:i6
-func (w *World) HashInPresentRole(ref v1alpha1.ConfigRef, hash string) string {
-	if ref.Kind != v1alpha1.Deployment || hash == "" {
-		return hash
-	}
-	if ref.Name == w.Source.Name {
-		return digest.TemplateOfSource(hash)
-	}
-
-	// The change that last wrote this template stands for it. Each later change of the strategy then has its author.
-	converted := hash
-	hadTemplate := false
-	for _, change := range w.Changes[ref] {
-		hasTemplate := digest.TemplateOfSource(change.Hash) == hash
-		if hasTemplate && !hadTemplate {
-			converted = change.Hash
-		}
-		hadTemplate = hasTemplate
-	}
-	return converted
 }
 
 // wasCreatedAgain reports whether the active revision took its content from another object with this name. If the object is the same,

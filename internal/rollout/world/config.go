@@ -127,14 +127,9 @@ func (w *World) CopiesAreUsable(config []v1alpha1.ConfigCopy) bool {
 	return !slices.ContainsFunc(config, func(c v1alpha1.ConfigCopy) bool { return !w.CopyIsUsable(c) })
 }
 
-// References are the ConfigMaps and Secrets that the templates of colors use.
-func (w *World) References(colors ...v1alpha1.Color) (refs []v1alpha1.ConfigRef) {
-	for _, color := range colors {
-		for _, source := range configcopy.Sources(w.Deployment(color).Template) {
-			refs = append(refs, source.ConfigRef)
-		}
-	}
-	return refs
+// Uses reports whether the template of an instance refers to a ConfigMap or Secret.
+func (d *Instance) Uses(ref v1alpha1.ConfigRef) bool {
+	return slices.ContainsFunc(configcopy.Sources(d.Template), func(source configcopy.Source) bool { return source.ConfigRef == ref })
 }
 
 // KnownRevision identifies a revision of the status by its hash, and has its copies.

@@ -44,14 +44,14 @@ type Health struct {
 	ValidUntil time.Time
 }
 
-// HealthOf judges the Pods of a color or of a worker that have its newest template. Each Pod has startSeconds to become
+// HealthOf judges the Pods of a Deployment that have its newest template. Each Pod has startSeconds to become
 // ready. Crashes from which a Pod recovered before since do not count.
 //
 // For example, a Pod without a readiness probe crashes for the third time, and runs again at second 100. It is ready at once.
 // But it counts as Recovering and as a crash loop until second 130, and that time is ValidUntil.
 //
 //guard:i11
-func (w *World) HealthOf(of Deployment, startSeconds int32, since time.Time) (h Health) {
+func (w *World) HealthOf(of *Instance, startSeconds int32, since time.Time) (h Health) {
 	passed := func(deadline time.Time) bool {
 		if !w.HasPassed(deadline) {
 			h.ValidUntil = deadlines.Earliest(h.ValidUntil, deadline)
@@ -103,7 +103,7 @@ func (h Health) IsUnsteady() bool { return h.HasPodAtFault || h.Recovering || h.
 // evictionsSince counts the Pods with the newest template that have exceeded their own limits.
 //
 //guard:i11
-func (d Deployment) evictionsSince(since time.Time) (count int, last time.Time) {
+func (d *Instance) evictionsSince(since time.Time) (count int, last time.Time) {
 	for _, pod := range d.Pods {
 		if pod.RevisionHash != d.RevisionHash || !pod.EvictionTime.After(since) {
 			continue
@@ -126,7 +126,7 @@ const (
 // its next readiness probes. A Pod that has crashed also waits for the kubelet, starts, and has to stay up.
 //
 //guard:i11
-func (d Deployment) TimeToRecover() (longest time.Duration) {
+func (d *Instance) TimeToRecover() (longest time.Duration) {
 	var probing, starting int32
 	for _, c := range slices.Concat(d.Template.Spec.InitContainers, d.Template.Spec.Containers) {
 		readiness := cmp.Or(c.ReadinessProbe, &corev1.Probe{})

@@ -4,6 +4,8 @@
 package world
 
 import (
+	"cmp"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/workload/servicespec"
@@ -23,14 +25,14 @@ type Manifest struct {
 	OperatorEntry int
 }
 
-// SpecServices are the Services of the spec, each with its worker, and with the ports that its manifest waits for.
+// SpecServices are the Services of the spec, each with its backend, and with the ports that its manifest waits for.
 func (w *World) SpecServices() []v1alpha1.RoutedService {
 	services := v1alpha1.Routed(w.Spec.Written.Services)
 	for i, ref := range services {
 		if svc := w.Service(ref.Name); svc != nil {
 			services[i].SwitchedPorts = svc.Manifest.Ports
-			services[i].Worker = w.NewestWorkerOf(svc)
 		}
+		services[i].Backend = w.NewestBackendOf(cmp.Or(w.Service(ref.Name), &Service{Name: ref.Name}))
 	}
 	return services
 }
@@ -40,7 +42,7 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec.Written.Services, svc.Name)
 }
 
-// changedPorts returns the Services of the spec whose ports or worker the active revision lacks. The same rules find their authors as for a
+// changedPorts returns the Services of the spec whose ports or backend the active revision lacks. The same rules find their authors as for a
 // ConfigMap: the authors are those since the approved ports, or all if people have not approved this Service with its ports.
 //
 //guard:i6
@@ -79,19 +81,19 @@ func (w *World) hasApprovedPorts(active *v1alpha1.ActiveStatus, svc *Service) bo
 	return active.Routes(svc.Name) || promotedPorts == digest.PortsHash(svc.Ports)
 }
 
-// SelectorKeysFor returns the keys of a selector that the Pods of a color have, or nil. Labels can differ between
+// SelectorKeysFor returns the keys of a selector that the Pods in a slot have, or nil. Labels can differ between
 // revisions, and any other key would leave the Service without Pods.
 //
 //guard:i2
-func (w *World) SelectorKeysFor(selector map[string]string, c v1alpha1.Color) map[string]string {
+func (w *World) SelectorKeysFor(selector map[string]string, slot v1alpha1.Slot) map[string]string {
 	keys, _ := servicespec.Split(selector)
-	return sharedKeys(keys, w.Deployment(c).Template.Labels)
+	return sharedKeys(keys, w.Instance(slot).Template.Labels)
 }
 
-// SelectorMissesPods reports whether a selector has a key of people that the Pods of a color lack.
-func (w *World) SelectorMissesPods(selector map[string]string, c v1alpha1.Color) bool {
+// SelectorMissesPods reports whether a selector has a key of people that the Pods in a slot lack.
+func (w *World) SelectorMissesPods(selector map[string]string, slot v1alpha1.Slot) bool {
 	own, _ := servicespec.Split(selector)
-	return w.Deployment(c).Exists && len(own) > len(w.SelectorKeysFor(own, c))
+	return w.Instance(slot).Exists && len(own) > len(w.SelectorKeysFor(own, slot))
 }
 
 // SelectorIsWithheld reports whether the operator has changed the selector of the manifest, but has not routed the Service to a color.

@@ -8,45 +8,90 @@ import (
 	"slices"
 	"strconv"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
-// ServingReplicas is the number of Pods that the colors of the promoted revisions should have. active can be nil.
-func (w *World) ServingReplicas(active *v1alpha1.ActiveStatus) int32 {
-	if active == nil || w.IsUninstalled() || !w.DefersReplicas(active, "") {
-		return w.Replicas()
-	}
-	return max(w.Replicas(), w.Deployment(active.Color).Replicas)
-}
-
-// DefersReplicas reports whether the replicas of a worker, or of the color, are meant for a newer template than the active one. The
-// active Pods then keep their number if that is larger. For example, v1 serves with 3 Pods:
-//
-//	the next write                      Pods of v1
-//	has v2 and 1 replica                3
-//	has 1 replica                       1
-//	names another Deployment with 1     3
+// Replicas is the number of Pods that a workload of the newest revision should have with traffic. If the spec does not say, for
+// example because the source is missing, the workload keeps the size that it has or last had. See also ServingReplicas.
 //
 //guard:i2
-func (w *World) DefersReplicas(active *v1alpha1.ActiveStatus, worker string) bool {
-	written := &w.Spec.Written
-	hasMainWorker := w.HasNoColors() && written.HasMainWorkload()
-	isMain := worker == "" || (worker == v1alpha1.MainWorker && hasMainWorker)
-	if isMain && written.Replicas != nil {
-		isDeferred := w.Release.Annotations[v1alpha1.DeferredReplicasAnnotation] == strconv.Itoa(int(*written.Replicas))
-		return isDeferred && active.SpecHash != w.SpecHash
+func (w *World) Replicas(workload string) int32 {
+	if w.IsUninstalled() {
+		return 0
 	}
-	if slices.ContainsFunc(written.Workers, func(entry v1alpha1.Worker) bool { return entry.Name == worker && entry.Replicas != nil }) {
+	if declared := w.Spec.Workload(workload); declared != nil && (declared.Replicas != nil || !declared.Unread) {
+		return max(0, ptr.Deref(declared.Replicas, 1))
+	}
+	if running := w.activeDeployment(w.Release.Status.Active, workload); running != nil {
+		return running.Replicas
+	}
+	if former, isKnown := w.Release.Status.WorkerReplicas[workload]; isKnown {
+		return former
+	}
+	return 1
+}
+
+// activeDeployment returns the existing Deployment of a workload outside the idle color, or nil. active can be nil.
+func (w *World) activeDeployment(active *v1alpha1.ActiveStatus, workload string) *Instance {
+	if active == nil {
+		return nil
+	}
+	return Find(w.Instances, func(d *Instance) bool {
+		return d.Exists && d.Slot.Kind == v1alpha1.Deployment && d.Slot.Workload == workload && d.Slot.Color != active.Color.Other()
+	})
+}
+
+// ServingReplicas is the number of Pods that a workload of the promoted revisions should have. active can be nil.
+func (w *World) ServingReplicas(active *v1alpha1.ActiveStatus, workload string) int32 {
+	running := w.activeDeployment(active, workload)
+	if running == nil || w.IsUninstalled() || !w.DefersReplicas(active, workload) {
+		return w.Replicas(workload)
+	}
+	return max(w.Replicas(workload), running.Replicas)
+}
+
+// WantsNoPods reports whether people or an autoscaler have scaled a workload to zero.
+func (w *World) WantsNoPods(workload string) bool {
+	return w.ServingReplicas(w.Release.Status.Active, workload) == 0
+}
+
+// IsScaledToZero reports whether the active color has been stopped. Only a candidate has Pods then.
+func (w *World) IsScaledToZero() bool {
+	environment := w.Environment(v1alpha1.Blue)
+	return len(environment) > 0 && environment.All(func(d *Instance) bool { return w.WantsNoPods(d.Slot.Workload) })
+}
+
+// DefersReplicas reports whether the replicas of a workload are meant for a newer template than the active one. The
+// active Pods then keep their number if that is larger. For example, v1 serves with 3 Pods:
+//
+//	the next write                     Pods of v1
+//	has v2 and 1 replica               3
+//	has 1 replica                      1
+//	names another Deployment with 1    3
+//
+//guard:i2
+func (w *World) DefersReplicas(active *v1alpha1.ActiveStatus, workload string) bool {
+	newest := w.Spec.Workload(workload)
+	if newest == nil {
 		return false
 	}
-
-	source := w.Source
-	if worker != "" {
-		source = w.SourceOfPart(worker)
+	if replicas := newest.Declared.Replicas; replicas != nil {
+		isDeferred := w.Release.Annotations[v1alpha1.DeferredReplicasAnnotation] == strconv.Itoa(int(*replicas))
+		return newest.Declared.ScalesWithRelease && isDeferred && active.SpecHash != w.SpecHash
 	}
-	running := cmp.Or(WorkloadBehind(worker, w.WorkloadsOf(&active.RevisionStatus)), &v1alpha1.Workload{})
+
+	source := w.SourceOf(workload)
+	running := cmp.Or(DeploymentNamed(workload, w.WorkloadsOf(&active.RevisionStatus)), &v1alpha1.Workload{})
 	if running.Source != "" && source.Name != "" && running.Source != source.Name {
 		return true
 	}
 	return source.DeferredReplicas == strconv.Itoa(int(source.Replicas)) && !slices.Contains(active.Sources, source.Ref())
+}
+
+// ScaledWorkload returns the workload behind the Release's scale subresource, or nil.
+func (w *World) ScaledWorkload() *resolved.Workload {
+	return Find(w.Spec.Workloads, func(workload *resolved.Workload) bool { return workload.Declared.ScalesWithRelease })
 }

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -56,14 +58,24 @@ func (w *World) AnnotateCommand(assignment string) string {
 	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", w.Release.Name, w.Release.Namespace, assignment)
 }
 
-// PodsCommand is the command that shows the Pods of a color.
+// PodsCommand is the command that shows the Pods of a revision with a color.
 func (w *World) PodsCommand(c v1alpha1.Color) string {
-	return fmt.Sprintf("kubectl get pods -n %s -l %s", w.Release.Namespace, w.SelectorOf(c))
+	if len(w.Spec.Workloads) == 0 {
+		return "kubectl get pods -n " + w.Release.Namespace
+	}
+	return w.PodsCommandOf(w.Spec.Workloads[0].Slot(c))
 }
 
-// SelectorOf is the label selector for the Pods of a color, as kubectl reads it.
-func (w *World) SelectorOf(c v1alpha1.Color) string {
-	return fmt.Sprintf("%s=%s,%s=%s", v1alpha1.ReleaseLabel, w.Release.Name, v1alpha1.ColorLabel, c)
+// PodsCommandOf is the command that shows the Pods in a slot.
+func (w *World) PodsCommandOf(slot v1alpha1.Slot) string {
+	return fmt.Sprintf("kubectl get pods -n %s -l %s", w.Release.Namespace, w.SelectorOf(slot))
+}
+
+// SelectorOf is the label selector for the Pods in a slot, as kubectl reads it. The Release comes first.
+func (w *World) SelectorOf(slot v1alpha1.Slot) string {
+	others := labels.Set(slot.Labels(w.Release.Name))
+	delete(others, v1alpha1.ReleaseLabel)
+	return fmt.Sprintf("%s=%s,%s", v1alpha1.ReleaseLabel, w.Release.Name, others)
 }
 
 // IrreversibleWarning warns approvers about an irreversible candidate. It is empty for others.

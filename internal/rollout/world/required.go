@@ -6,11 +6,12 @@ package world
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apimachinery/pkg/util/validation"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/apimachinery/pkg/util/validation"
 )
 
 // ObjectName names an object in the namespace of the Release.
@@ -60,10 +61,12 @@ func (w *World) ActiveLacksObject() bool {
 // DeletedClaimOf names a PersistentVolumeClaim that an upgrade has deleted, and that the Pods of a color still use. It is empty if
 // there is no such claim.
 func (w *World) DeletedClaimOf(color v1alpha1.Color) string {
-	for _, volume := range w.Deployment(color).Template.Spec.Volumes {
-		claim := volume.PersistentVolumeClaim
-		if claim != nil && w.PrunedObjects[ObjectName{"PersistentVolumeClaim", claim.ClaimName}] {
-			return claim.ClaimName
+	for _, deployment := range w.Environment(color) {
+		for _, volume := range deployment.Template.Spec.Volumes {
+			claim := volume.PersistentVolumeClaim
+			if claim != nil && w.PrunedObjects[ObjectName{"PersistentVolumeClaim", claim.ClaimName}] {
+				return claim.ClaimName
+			}
 		}
 	}
 	return ""

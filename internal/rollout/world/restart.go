@@ -15,22 +15,22 @@ import (
 // clockSkew is how far the clock of the webhook may be ahead. A request from the future would hide all others until then.
 const clockSkew = time.Minute
 
-// NewestRestart returns the newer of the requests on a Deployment of the operator and on its source. A request must be
-// newer than fulfilled, and from a user who may make it there. Otherwise the result is the zero value. worker is true
-// if the Deployment of the operator runs a worker.
+// PendingRestart returns the newer of the restart requests on an instance and on its source, such as from kubectl rollout restart. It
+// returns the zero value unless a request is newer than the Pods, and comes from a person or a trusted controller.
 //
 //guard:i2
-func (w *World) NewestRestart(fulfilled int64, worker bool, own, ofSource restart.Request) (newest restart.Request) {
-	consider := func(r restart.Request, peopleMayRequest bool) {
-		if r.Time <= max(fulfilled, newest.Time) || r.Time > w.Now.Add(clockSkew).UnixMicro() {
-			return
+func (w *World) PendingRestart(instance *Instance) (newest restart.Request) {
+	if instance.Slot.Kind != v1alpha1.Deployment {
+		return newest
+	}
+	for _, request := range []restart.Request{instance.RestartRequest, w.SourceOf(instance.Slot.Workload).RestartRequest} {
+		if request.Time <= max(instance.Restarts, newest.Time) || request.Time > w.Now.Add(clockSkew).UnixMicro() {
+			continue
 		}
-		isFromPerson := peopleMayRequest && restart.IsFromPerson(w.People, r.User)
-		if isFromPerson || slices.Contains(approval.TrustedTo(w.Policies, v1alpha1.RestartPods), r.User) {
-			newest = r
+		isTrusted := slices.Contains(approval.TrustedTo(w.Policies, v1alpha1.RestartPods), request.User)
+		if isTrusted || restart.IsFromPerson(w.People, request.User) {
+			newest = request
 		}
 	}
-	consider(own, worker) // only trusted programs may restart the Deployment of a color
-	consider(ofSource, true)
 	return newest
 }

@@ -4,11 +4,15 @@
 package world
 
 import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Restore is the revision from a backup that the Services select.
@@ -48,13 +52,24 @@ func (w *World) PreviousOfDeletedRelease() *v1alpha1.RevisionStatus {
 	return memory.Active.Retired
 }
 
-// IsFromBackup reports whether the Deployment of a color has the labels of the Release, but was made for another UID.
+// IsFromBackup reports whether an instance has the labels of the Release, but was made for another UID.
 //
 //guard:i1
-func (w *World) IsFromBackup(c v1alpha1.Color) bool {
-	workload := w.Deployment(c)
-	from := digest.OriginOf(workload.Template)
-	return workload.Exists && !workload.Foreign && from != "" && from != digest.Origin(string(w.Release.UID))
+func (w *World) IsFromBackup(instance *Instance) bool {
+	origin := digest.OriginOf(instance.Template)
+	hasOtherOrigin := origin != "" && origin != digest.Origin(string(w.Release.UID))
+	hasEarlierPromotion := instance.Digest != "" && w.Release.Status.Active == nil
+	return instance.IsManaged() && (hasOtherOrigin || hasEarlierPromotion)
+}
+
+// HasNameConflict reports whether a deleted Release with this name has left an application that this Release cannot continue,
+// because only one of them has colors.
+//
+//guard:i17
+func (w *World) HasNameConflict() bool {
+	left := w.RevisionOfDeletedRelease
+	hadColors := left.TemplateHash != ""
+	return left.Digest != "" && w.Release.Status.Active == nil && hadColors != w.HasColors()
 }
 
 // RestoredColor returns the color from a backup that had the traffic last, or is empty. The Services tell, because
@@ -62,27 +77,42 @@ func (w *World) IsFromBackup(c v1alpha1.Color) bool {
 //
 //guard:i1
 func (w *World) RestoredColor() (color v1alpha1.Color) {
-	written := func(of Deployment) int64 {
-		return v1alpha1.ParseNumber(of.Template.Annotations[v1alpha1.WrittenAnnotation])
-	}
-	older := v1alpha1.Blue
-	if written(w.Green) < written(w.Blue) {
-		older = v1alpha1.Green
-	}
 	var epoch int64
 	for i := range w.Services {
 		svc := &w.Services[i]
-		selected := svc.Color
-		if svc.SelectsBothColors {
-			selected = older
+		if svc.Owner != w.Release.Name || !svc.IsRouted() || svc.Epoch <= epoch {
+			continue
 		}
-		selectsColor := svc.Owner == w.Release.Name && (selected == v1alpha1.Blue || selected == v1alpha1.Green)
-		if selectsColor && w.IsFromBackup(selected) && svc.Epoch > epoch {
+		if selected := w.restoredColorOf(svc); selected != "" && w.Environment(selected).All(w.IsFromBackup) {
 			color = selected
 			epoch = svc.Epoch
 		}
 	}
 	return color
+}
+
+// restoredColorOf returns the color of the revision that a routed Service belongs to. It is empty if the Service does not show that.
+//
+//guard:i1
+func (w *World) restoredColorOf(svc *Service) v1alpha1.Color {
+	written := func(color v1alpha1.Color) (last int64) {
+		for _, deployment := range w.Environment(color) {
+			last = max(last, v1alpha1.ParseNumber(deployment.Template.Annotations[v1alpha1.WrittenAnnotation]))
+		}
+		return last
+	}
+	hasColorService := slices.ContainsFunc(w.Services, func(other Service) bool { return other.Slot().Color != "" })
+	switch {
+	case svc.SelectsBothColors && written(v1alpha1.Green) < written(v1alpha1.Blue):
+		return v1alpha1.Green
+	case svc.SelectsBothColors:
+		return v1alpha1.Blue
+	case hasColorService:
+		return svc.Color
+	case !w.HasColors() && w.IsFromBackup(w.Instance(svc.Slot())):
+		return cmp.Or(w.RevisionOfDeletedRelease.Color, v1alpha1.Blue)
+	}
+	return w.RevisionOfDeletedRelease.Color
 }
 
 // RestoredRevision returns the revision that the Deployment of a backup runs, without its ConfigMaps, Secrets and Services. If the
@@ -93,13 +123,13 @@ func (w *World) RestoredColor() (color v1alpha1.Color) {
 func (w *World) RestoredRevision() revision.Revision {
 	defaults := resolved.Spec{Written: v1alpha1.ReleaseSpec{ObservationSeconds: 600, ProgressDeadlineSeconds: 600}}
 	r := revision.New(w.Owner(), defaults, "", revision.Objects{})
-	r.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen}}
-	for _, have := range w.Parts {
-		if have.Exists && have.Labeled && have.Hash != "" {
-			content := have.Content.DeepCopy()
-			content.Name = have.ID.Name
-			RemoveOperatorMetadata(content.Pod())
-			r.Workloads = append(r.Workloads, *content)
+	environment := w.Environment(w.Restore.Color)
+	for _, deployment := range environment {
+		r.Workloads = append(r.Workloads, deployment.AsWorkload())
+	}
+	for i := range w.Instances {
+		if instance := &w.Instances[i]; instance.IsManaged() && instance.Hash != "" {
+			r.Workloads = append(r.Workloads, instance.AsWorkload())
 		}
 	}
 	if stored := w.Restore.Stored; stored != nil {
@@ -107,8 +137,9 @@ func (w *World) RestoredRevision() revision.Revision {
 		r.Owner = w.Owner()
 		r.Number = 0
 		r.Adopted = nil
+		r.RemovedServices = nil
 	}
-	return r.WithTemplate(w.Deployment(w.Restore.Color).Template)
+	return r.WithTemplates(environment.Templates())
 }
 
 // RemoveOperatorMetadata removes the labels and annotations that the operator writes for one Deployment.
@@ -118,4 +149,24 @@ func RemoveOperatorMetadata(template *corev1.PodTemplateSpec) {
 	delete(template.Annotations, v1alpha1.ApprovedKeysAnnotation)
 	delete(template.Annotations, v1alpha1.OriginAnnotation)
 	delete(template.Labels, v1alpha1.ContentLabel)
+}
+
+// AsWorkload returns what an instance runs, for a revision whose ControllerRevision is lost.
+func (d *Instance) AsWorkload() v1alpha1.Workload {
+	workload := d.Content.DeepCopy()
+	workload.Kind = d.Slot.Kind
+	workload.Name = d.Slot.Workload
+	workload.Strategy = d.Slot.Backend().Strategy
+	RemoveOperatorMetadata(workload.Pod())
+	return *workload
+}
+
+// RestoredDeployment returns the Deployment by which people and the operator recognize a restored revision: the first one of its
+// color, or else one behind a Service.
+func (w *World) RestoredDeployment() *Instance {
+	if environment := w.Environment(w.Restore.Color); len(environment) > 0 {
+		return environment[0]
+	}
+	routed := Find(w.Services, func(svc *Service) bool { return svc.Owner == w.Release.Name && w.Instance(svc.Slot()).Exists })
+	return w.Instance(cmp.Or(routed, &Service{}).Slot())
 }

@@ -91,8 +91,7 @@ func (r CheckResult) WithoutFailures() CheckResult {
 //guard:i11
 func (w *World) CheckedPodWasStopped(r CheckResult) bool {
 	runs := func(pod Pod) bool { return pod.Name == r.Pod && !pod.Terminating && (pod.Ready || pod.Failed) }
-	isOfWorker := slices.ContainsFunc(w.Parts, func(part Part) bool { return slices.ContainsFunc(part.Pods, runs) })
-	return r.Pod != "" && !isOfWorker && !slices.ContainsFunc(w.Blue.Pods, runs) && !slices.ContainsFunc(w.Green.Pods, runs)
+	return r.Pod != "" && Find(w.Instances, func(d *Instance) bool { return slices.ContainsFunc(d.Pods, runs) }) == nil
 }
 
 // ResultsWithoutStoppedPods returns the results without the failures of stopped Pods. A check keeps asking such a Pod until the

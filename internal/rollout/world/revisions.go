@@ -85,12 +85,12 @@ func (w *World) Owner() revision.Owner {
 //
 //guard:i1
 func (w *World) NewestRevision() revision.Revision {
-	objects := revision.Objects{Sources: w.Sources(), Config: w.Config.Wanted}
+	objects := revision.Objects{Sources: w.SourceVersions(), Config: w.Config.Wanted}
 	for _, ref := range w.SpecServices() {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
 		ports := ref.ApprovedPorts(svc.Ports)
 		hash := w.promotedHash(ref.Name, ports, svc.Manifest.WantedPortsHash)
-		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: hash, Worker: ref.Worker})
+		objects.Services = append(objects.Services, revision.Service{Name: ref.Name, Ports: ports, PortsHash: hash, Workload: ref.Workload})
 	}
 	newest := revision.New(w.Owner(), w.Spec, w.SpecHash, objects)
 	for i, service := range newest.Services {
@@ -138,7 +138,7 @@ func (w *World) promotedHash(service string, ports []corev1.ServicePort, recorde
 	return recorded
 }
 
-// ServedPorts returns Services with the ports that they have now. routes says which of them reach a worker.
+// ServedPorts returns Services with the ports that they have now. routes has their backends.
 func (w *World) ServedPorts(refs []v1alpha1.ServiceRef, routes []v1alpha1.RoutedService) (services []revision.Service) {
 	for _, ref := range refs {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
@@ -146,7 +146,7 @@ func (w *World) ServedPorts(refs []v1alpha1.ServiceRef, routes []v1alpha1.Routed
 			Name:      ref.Name,
 			Ports:     digest.ApprovedPorts(svc.Ports),
 			PortsHash: svc.Manifest.ServedPortsHash,
-			Worker:    v1alpha1.WorkerOf(routes, ref.Name),
+			Workload:  v1alpha1.BackendOf(routes, ref.Name).Workload,
 		})
 	}
 	return services
@@ -170,36 +170,35 @@ func (w *World) ContentOf(of *v1alpha1.RevisionStatus) *revision.Revision {
 }
 
 // InitialSpec returns the spec with the content that its sources ran when the Release arrived, and with the hashes of that
-// content. ran is false if none of them ran anything. A part keeps the content that the operator first stored for it.
+// content. ran is false if none of them ran anything. A workload keeps the content that the operator first stored for it,
+// unless its adopted Pods have another template now.
 //
 //guard:i19
 func (w *World) InitialSpec() (spec resolved.Spec, sources []v1alpha1.Source, ran bool) {
 	spec = w.Spec
-	sources = w.Sources()
+	sources = w.SourceVersions()
 
 	// People wrote these fields for the candidate.
 	spec.Written.Steps = nil
 	spec.Written.Irreversible = false
 	spec.Checks = nil
 
-	if old := w.AdoptedDeployment; old.TemplateHash != "" {
-		spec = spec.WithContent(v1alpha1.BlueGreen, "", v1alpha1.Workload{Template: old.Template})
-		sources[0].Hash = old.TemplateHash
-		ran = true
-	}
 	was := cmp.Or(w.StoredRevision(w.Release.Status.Arrived), &revision.Stored{})
-	for _, source := range w.PartSources {
+	for _, source := range w.Sources {
 		if source.InitialContent == nil {
 			continue
 		}
 		same := func(s v1alpha1.Source) bool { return s.ConfigRef == source.Ref().ConfigRef }
 		content := source.InitialContent
 		hash := source.InitialHash
-		if first := was.Workload(content.Kind, source.Part); first != nil && first.Source == source.Name {
-			content = first
-			hash = was.Sources[slices.IndexFunc(was.Sources, same)].Hash
+		if first := was.Workload(source.Workload); first != nil && first.SourceRef() == source.Ref().ConfigRef {
+			firstHash := was.Sources[slices.IndexFunc(was.Sources, same)].Hash
+			if source.CronJob || digest.TemplateOfSource(firstHash) == digest.TemplateOfSource(hash) {
+				content = first
+				hash = firstHash
+			}
 		}
-		spec = spec.WithContent(content.Kind, source.Part, *content)
+		spec = spec.WithContent(source.Workload, *content)
 		sources[slices.IndexFunc(sources, same)].Hash = hash
 		ran = true
 	}

@@ -14,51 +14,59 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// In each revision, a Service reaches either the color or one worker. The functions of this file say which. They return the name of
-// the worker, and an empty name for the color. For example, version 2 of a chart makes its new API the main Deployment:
+// Each revision maps a Service to at most one workload, its backend. For example, version 2 of a chart makes its new API the
+// top-level workload of Release shop:
 //
-//	Service  selector   version 1                 version 2
-//	shop     app=front  the color, from "front"   worker front, from "front"
-//	api      app=api    noWorker                  the color, from "api"
+//	Service  selector    version 1              version 2
+//	shop     app=front   shop, from "front"     front, from "front"
+//	api      app=api     no backend             shop, from "api"
 
-// noWorker is the worker of a Service that has no Pods in a revision. No worker can have a dot in its name.
-const noWorker = "no.worker"
-
-// WorkloadsOf returns the workloads of a promoted revision. If its ControllerRevision is lost, only its color is known.
-func (w *World) WorkloadsOf(promoted *v1alpha1.RevisionStatus) []v1alpha1.Workload {
+// WorkloadsOf returns the workloads of a promoted revision. If its ControllerRevision is lost, only their slots are known.
+func (w *World) WorkloadsOf(promoted *v1alpha1.RevisionStatus) (workloads []v1alpha1.Workload) {
 	if stored := w.StoredRevision(promoted.Digest); stored != nil {
 		return stored.Workloads
 	}
-	return []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen}}
+	var backends []v1alpha1.Backend
+	for _, deployment := range w.Environment(promoted.Color) {
+		backends = append(backends, deployment.Slot.Backend())
+	}
+	for _, service := range promoted.Services {
+		backends = append(backends, service.Backend)
+	}
+	for _, backend := range backends {
+		if backend.Workload != "" && DeploymentNamed(backend.Workload, workloads) == nil {
+			workloads = append(workloads, v1alpha1.Workload{Kind: v1alpha1.Deployment, Name: backend.Workload, Strategy: backend.Strategy})
+		}
+	}
+	return workloads
 }
 
-// WorkloadBehind returns the workload that gets the traffic for a worker or for the color, or nil.
-func WorkloadBehind(worker string, workloads []v1alpha1.Workload) *v1alpha1.Workload {
+// DeploymentNamed returns a workload that can be behind a Service, or nil.
+func DeploymentNamed(name string, workloads []v1alpha1.Workload) *v1alpha1.Workload {
 	return Find(workloads, func(workload *v1alpha1.Workload) bool {
-		return workload.Kind != v1alpha1.PartCronJob && workload.Name == worker
+		return workload.Kind == v1alpha1.Deployment && workload.Name == name
 	})
 }
 
-// CounterpartOf says where the traffic for a worker or for the color goes in another revision. It follows the team's Deployment into
-// another role. If that Deployment is gone, it keeps the role, unless a neighbor has taken that role.
+// CounterpartOf returns where the traffic of a backend goes in another revision. It follows the team's Deployment if that gets
+// another name or strategy. If that Deployment is gone, it keeps the name, unless a neighbor has taken it.
 //
 //guard:i4
-func CounterpartOf(worker string, from, to []v1alpha1.Workload) string {
+func CounterpartOf(backend v1alpha1.Backend, from, to []v1alpha1.Workload) v1alpha1.Backend {
 	withSourceOf := func(wanted *v1alpha1.Workload, among []v1alpha1.Workload) *v1alpha1.Workload {
 		if wanted == nil || wanted.Source == "" {
 			return nil
 		}
-		return Find(among, func(other *v1alpha1.Workload) bool {
-			return other.Kind != v1alpha1.PartCronJob && other.Source == wanted.Source
-		})
+		return Find(among, func(other *v1alpha1.Workload) bool { return other.SourceRef() == wanted.SourceRef() })
 	}
-	if same := withSourceOf(WorkloadBehind(worker, from), to); same != nil {
-		return same.Name
+	if same := withSourceOf(DeploymentNamed(backend.Workload, from), to); same != nil {
+		return same.Backend()
 	}
-	if withSourceOf(WorkloadBehind(worker, to), from) != nil {
-		return noWorker
+	namesake := DeploymentNamed(backend.Workload, to)
+	if withSourceOf(namesake, from) != nil {
+		return v1alpha1.Backend{}
 	}
-	return worker
+	return cmp.Or(namesake.Backend(), backend)
 }
 
 // ManifestPorts returns the ports that people wrote last for the Service.
@@ -66,38 +74,35 @@ func (s *Service) ManifestPorts() []corev1.ServicePort {
 	return v1alpha1.RoutedService{SwitchedPorts: s.Manifest.Ports}.ApprovedPorts(s.Ports)
 }
 
-// workerAmong returns what the manifest of the Service selects among some workloads, or noWorker.
+// backendAmong returns the workload that the manifest of the Service selects, or the zero value.
 //
 //guard:i4
-func (s *Service) workerAmong(workloads []v1alpha1.Workload) string {
+func (s *Service) backendAmong(workloads []v1alpha1.Workload) v1alpha1.Backend {
 	if selected := servicespec.Selected(s.Manifest.Selector, s.ManifestPorts(), workloads); len(selected) > 0 {
-		return selected[0].Name
+		return selected[0].Backend()
 	}
-	return noWorker
+	return v1alpha1.Backend{}
 }
 
-// NewestWorkerOf says what a Service reaches in the newest revision. A selector matches nothing if people leave it to the operator,
-// or while an apply changes the labels. The Service then keeps its worker, or else reaches the color.
+// NewestBackendOf returns the workload behind a Service in the newest revision. A selector matches nothing if people leave it to the
+// operator, or while an apply changes the labels. The Service then keeps its backend, and a new one gets the top-level workload.
+// The selector of an unlisted Service chooses nothing, because no approval covers it.
 //
 //guard:i4
-func (w *World) NewestWorkerOf(svc *Service) string {
-	status := &w.Release.Status
-	if cand := status.Candidate; cand != nil && cand.Digest != "" && !cand.RoutesToWorkers && !w.HasNoColors() {
-		return ""
-	}
+func (w *World) NewestBackendOf(svc *Service) v1alpha1.Backend {
 	workloads := w.Spec.Contents()
-	if worker := svc.workerAmong(workloads); worker != noWorker {
-		return worker
+	active := w.Release.Status.Active
+	isUnlisted := active.Routes(svc.Name) && !v1alpha1.HasService(w.Spec.Written.Services, svc.Name)
+	if selected := svc.backendAmong(workloads); selected.Workload != "" && !isUnlisted {
+		return selected
 	}
-	if active := status.Active; active != nil {
-		if worker := v1alpha1.WorkerOf(active.Services, svc.Name); worker != "" {
-			return CounterpartOf(worker, w.WorkloadsOf(&active.RevisionStatus), workloads)
-		}
+	if active.Routes(svc.Name) {
+		return CounterpartOf(v1alpha1.BackendOf(active.Services, svc.Name), w.WorkloadsOf(&active.RevisionStatus), workloads)
 	}
-	if w.HasNoColors() {
-		return noWorker
+	if topLevel := w.ScaledWorkload(); topLevel != nil {
+		return topLevel.Backend()
 	}
-	return ""
+	return v1alpha1.Backend{}
 }
 
 // WorkloadToJoin returns the workload of the active revision that a new Service stands for, or nil. Its selector can already have
@@ -107,20 +112,14 @@ func (w *World) NewestWorkerOf(svc *Service) string {
 func (w *World) WorkloadToJoin(active *v1alpha1.ActiveStatus, svc *Service) *v1alpha1.Workload {
 	running := w.WorkloadsOf(&active.RevisionStatus)
 	if approved := w.approvalOfUnrouted(active, svc); approved != nil {
-		return WorkloadBehind(approved.Worker, running)
+		return DeploymentNamed(approved.Workload, running)
+	}
+	if reached := w.Environment(active.Color).Find(svc.matchesPodsOf); reached != nil {
+		return DeploymentNamed(reached.Slot.Workload, running)
 	}
 	newest := w.Spec.Contents()
-	worker := svc.workerAmong(running)
-	switch {
-	case SelectorMatches(svc.Selector, w.Deployment(active.Color).Template.Labels):
-		worker = ""
-	case worker != noWorker:
-	case w.MatchesCandidate(svc.Selector, w.Spec.BlueGreenTemplate().Labels):
-		worker = CounterpartOf("", newest, running)
-	default:
-		worker = CounterpartOf(svc.workerAmong(newest), newest, running)
-	}
-	return WorkloadBehind(worker, running)
+	inNewest := cmp.Or(w.CandidateBehind(svc.Selector), svc.backendAmong(newest))
+	return DeploymentNamed(cmp.Or(svc.backendAmong(running), CounterpartOf(inNewest, newest, running)).Workload, running)
 }
 
 // selectorChoosesAnew reports whether a Service of the active revision gets another workload because somebody has changed its
@@ -131,45 +130,46 @@ func (w *World) selectorChoosesAnew(active *v1alpha1.ActiveStatus, svc *Service)
 	if !active.Routes(svc.Name) {
 		return false
 	}
-	approved := v1alpha1.WorkerOf(active.Services, svc.Name)
-	newest := w.NewestWorkerOf(svc)
-	selectsNewest := svc.workerAmong(w.Spec.Contents()) == newest
-	return newest != approved && selectsNewest && svc.workerAmong(w.WorkloadsOf(&active.RevisionStatus)) != approved
+	approved := v1alpha1.BackendOf(active.Services, svc.Name)
+	newest := w.NewestBackendOf(svc)
+	selectsNewest := svc.backendAmong(w.Spec.Contents()) == newest
+	return newest != approved && selectsNewest && svc.backendAmong(w.WorkloadsOf(&active.RevisionStatus)) != approved
 }
 
-// PreviewedServices returns the Services of the spec that reach the color. A worker has no candidate, and so no preview.
-func (w *World) PreviewedServices() (refs []v1alpha1.ServiceRef) {
-	for _, service := range w.SpecServices() {
-		if service.Worker == "" {
-			refs = append(refs, service.ServiceRef)
-		}
-	}
-	return refs
+// HasPreview reports whether the candidate has Pods for a Service before its promotion.
+func (w *World) HasPreview(svc *Service) bool {
+	return w.NewestBackendOf(svc).Strategy == v1alpha1.BlueGreen
 }
 
-// Selects reports whether the Service selects the worker or the color that a revision has for it.
+// PreviewedServices returns the Services of the spec that have a preview.
+func (w *World) PreviewedServices() []v1alpha1.ServiceRef {
+	return slices.DeleteFunc(slices.Clone(w.Spec.Written.Services), func(ref v1alpha1.ServiceRef) bool {
+		return !w.HasPreview(cmp.Or(w.Service(ref.Name), &Service{Name: ref.Name}))
+	})
+}
+
+// Selects reports whether the Service has the routing labels that a revision gives it.
 //
 //guard:i4
 func (s *Service) Selects(target *v1alpha1.RevisionStatus) bool {
-	if worker := v1alpha1.WorkerOf(target.Services, s.Name); worker != "" {
-		return s.Worker == worker
+	if s.Workload == "" && !s.Unrouted {
+		return false
 	}
-	return s.Color == target.Color
+	return v1alpha1.HasService(target.Services, s.Name) && s.Slot() == target.SlotBehind(s.Name)
 }
 
-// ManifestKeysIn returns the keys of its manifest that a Service can have in a revision without losing a Pod, or nil. A worker
-// replaces its Pods only after the switch. So both its old and its new Pods need such a key.
+// ManifestKeysIn returns the keys of its manifest that a Service can have in a revision without losing a Pod, or nil. An in-place
+// update follows the switch, so both the old and the new Pods need such a key.
 //
 //guard:i2
 func (w *World) ManifestKeysIn(target *v1alpha1.RevisionStatus, svc *Service) map[string]string {
-	worker := v1alpha1.WorkerOf(target.Services, svc.Name)
-	if worker == "" {
-		return w.SelectorKeysFor(svc.Manifest.Selector, target.Color)
+	slot := target.SlotBehind(svc.Name)
+	keys := w.SelectorKeysFor(svc.Manifest.Selector, slot)
+	if !slot.IsInPlace() {
+		return keys
 	}
-	wanted := cmp.Or(WorkloadBehind(worker, w.WorkloadsOf(target)), &v1alpha1.Workload{})
-	running := w.Worker(worker)
-	keys := sharedKeys(sharedKeys(svc.Manifest.Selector, wanted.Template.Labels), running.Template.Labels)
-	if running.StatusIsCurrent && running.Total == running.Updated {
+	keys = sharedKeys(keys, cmp.Or(DeploymentNamed(slot.Workload, w.WorkloadsOf(target)), &v1alpha1.Workload{}).Template.Labels)
+	if w.Instance(slot).HasRolledOut() {
 		return keys
 	}
 	return sharedKeys(keys, svc.Selector) // The labels of its older Pods are unknown.
@@ -201,24 +201,43 @@ func (w *World) IsLeftOver(active *v1alpha1.ActiveStatus, svc *Service) bool {
 	return approved != nil && !v1alpha1.HasService(approved.Spec.Services, svc.Name)
 }
 
-// HasLostItsWorker reports whether a promotion has removed a Service together with its worker.
-func (w *World) HasLostItsWorker(active *v1alpha1.ActiveStatus, svc *Service) bool {
+// HasLostItsBackend reports whether a promotion has removed a Service together with its workload.
+func (w *World) HasLostItsBackend(active *v1alpha1.ActiveStatus, svc *Service) bool {
 	if !w.IsLeftOver(active, svc) || !slices.Contains(active.RemovedServices, svc.Name) {
 		return false
 	}
-	return WorkloadBehind(v1alpha1.WorkerOf(active.Services, svc.Name), w.WorkloadsOf(&active.RevisionStatus)) == nil
+	return DeploymentNamed(active.SlotBehind(svc.Name).Workload, w.WorkloadsOf(&active.RevisionStatus)) == nil
 }
 
-// MayPrune reports whether a Service is left over, and no automatic rollback can need it. Another Service could take over a free node
-// port, so a Service with node ports stays until people approve its removal.
+// MayPrune reports whether a promotion has removed a Service, and no automatic rollback can need it. A rollback alone removes no
+// Service, because it needs no approval.
 //
 //guard:i2
 func (w *World) MayPrune(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	if !w.IsLeftOver(active, svc) {
+	if !w.IsLeftOver(active, svc) || !slices.Contains(active.RemovedServices, svc.Name) {
 		return false
 	}
-	if slices.Contains(active.RemovedServices, svc.Name) {
-		return active.CompletionTime != nil
+	return active.CompletionTime != nil || w.IsDeleting()
+}
+
+// UnlistedServices returns the sorted names of the protected Services that the spec does not list. The next promotion stops protecting
+// them. active can be nil.
+//
+//guard:i1
+func (w *World) UnlistedServices(active *v1alpha1.ActiveStatus) (names []string) {
+	protected := active.PromotedPorts()
+	if active == nil {
+		protected = w.RevisionOfDeletedRelease.PortHashes
 	}
-	return !slices.ContainsFunc(svc.Ports, func(port corev1.ServicePort) bool { return port.NodePort != 0 })
+	for _, name := range slices.Sorted(maps.Keys(protected)) {
+		if !v1alpha1.HasService(w.Spec.Written.Services, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// BelongsToOtherRelease reports whether another Release owns a Service, or has reserved its name.
+func (w *World) BelongsToOtherRelease(svc *Service) bool {
+	return svc.Owner != "" && svc.Owner != w.Release.Name
 }

@@ -20,7 +20,7 @@ import (
 func deployments(words string) (workloads []v1alpha1.Workload) {
 	for word := range strings.FieldsSeq(words) {
 		name, source, _ := strings.Cut(word, "=")
-		workload := v1alpha1.Workload{Kind: v1alpha1.PartWorker, Name: name, Source: source}
+		workload := v1alpha1.Workload{Kind: v1alpha1.Deployment, Name: name, Source: source}
 		if name == "" {
 			workload.Kind = v1alpha1.BlueGreen
 		}
@@ -95,7 +95,7 @@ func TestAServiceKeepsOnlyTheKeysThatAllPodsOfItsWorkerHave(t *testing.T) {
 	svc := &w.Services[0]
 	svc.Manifest.Selector = map[string]string{"app": "api", "chart": "shop", "version": "2"}
 	svc.Selector = map[string]string{"app": "api"}
-	w.Parts = []Part{{ID: PartID{v1alpha1.PartWorker, "api"}, Deployment: Deployment{StatusIsCurrent: true, Total: 2}}}
+	w.Parts = []Part{{ID: PartID{v1alpha1.Deployment, "api"}, Deployment: Deployment{StatusIsCurrent: true, Total: 2}}}
 	w.Parts[0].Template.Labels = svc.Manifest.Selector
 	for updated, want := range map[int32]string{1: "app=api", 2: "app=api,chart=shop"} {
 		w.Parts[0].Updated = updated

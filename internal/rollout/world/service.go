@@ -38,8 +38,8 @@ type Service struct {
 	Selector             map[string]string
 	// Color that it selects, or Adopted if it selects the adopted Deployment, or empty.
 	Color v1alpha1.Color
-	// Worker is the worker that it selects instead of a color, or empty.
-	Worker string
+	// Workload is the workload whose slot it selects, or empty.
+	Workload string
 	// SelectsBothColors is true when it selects both colors (spec.overlapSeconds).
 	SelectsBothColors bool
 	// Unrouted is true when the operator made it select nothing.
@@ -55,7 +55,7 @@ type Service struct {
 	// People can still write the others.
 	HasUnlabeledSlices bool
 	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service,
-	// and for a Service that has lost its worker.
+	// and for a Service that has lost its backend.
 	OtherWorkload string
 	// HasDirectLoadBalancer is true if an annotation shows that its load balancer sends traffic to the addresses of Pods.
 	HasDirectLoadBalancer bool
@@ -66,6 +66,21 @@ type Service struct {
 	Presence pruning.Presence
 	Manifest Manifest
 	Preview  Preview
+}
+
+// Slot returns the slot that the Service selects, or the zero value.
+func (s *Service) Slot() v1alpha1.Slot {
+	if s.Workload == "" {
+		return v1alpha1.Slot{}
+	}
+	return v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: s.Workload, Color: s.Color}
+}
+
+// IsRouted reports whether a switch has given the Service a selector for Pods of the Release.
+func (s *Service) IsRouted() bool { return s.Workload != "" || s.SelectsBothColors }
+
+func (s *Service) matchesPodsOf(instance *Instance) bool {
+	return SelectorMatches(s.Selector, instance.Template.Labels)
 }
 
 // Seen is a Service as it was read. Each write compares it with the current one, so that a decision
@@ -115,25 +130,27 @@ type Preview struct {
 // a preview Service, only ready ones count.
 type Endpoints struct {
 	Blue, Green, Other int
-	// OfWorkers are those of Other that belong to the workers of the Release.
-	OfWorkers int
+	// InPlace are those of Other that belong to in-place workloads of the Release.
+	InPlace int
 	// Terminating are the terminating ones among them. Nodes send traffic to these when no other
 	// endpoint is ready.
 	Terminating int
-	// Outdated are those of Blue and Green whose Pods have an older template than their
+	// Outdated are those whose Pods have an older template than their
 	// Deployment.
 	Outdated int
 }
 
-// Of is the number of endpoints of a color. Those of the adopted Deployment are in Other.
+// Of is the number of endpoints in the color of a slot. Those of the adopted Deployment are in Other.
 func (e Endpoints) Of(c v1alpha1.Color) int {
 	switch c {
 	case v1alpha1.Blue:
 		return e.Blue
 	case v1alpha1.Adopted:
-		return e.Other - e.OfWorkers
+		return e.Other - e.InPlace
+	case v1alpha1.Green:
+		return e.Green
 	}
-	return e.Green
+	return e.InPlace
 }
 
 // AllBelongTo reports whether there are at least n ready endpoints, and all belong to the current template
@@ -169,7 +186,7 @@ func (w *World) ColorIsInUse(c v1alpha1.Color) bool {
 }
 
 func (w *World) ServiceReaches(svc *Service, c v1alpha1.Color) bool {
-	return svc.Exists && (svc.Color == c || svc.Endpoints.Of(c) > 0 || SelectorMatches(svc.Selector, w.Deployment(c).Template.Labels))
+	return svc.Exists && (svc.Color == c || svc.Endpoints.Of(c) > 0 || w.Environment(c).Any(svc.matchesPodsOf))
 }
 
 // MayWriteSelector reports whether the operator may write the selector of a Service. It always may if the
@@ -262,8 +279,7 @@ func (w *World) MayServe(active *v1alpha1.ActiveStatus, c v1alpha1.Color) bool {
 	if active != nil {
 		return active.Color == c
 	}
-	workload := w.Deployment(c)
-	return (!workload.Exists || workload.Foreign) && len(workload.Pods) > 0
+	return w.Environment(c).Any(func(d *Instance) bool { return !d.IsManaged() && len(d.Pods) > 0 })
 }
 
 // NamesService reports whether the spec or the active revision names a Service.
@@ -299,18 +315,33 @@ func (w *World) ServicesExist() bool {
 }
 
 // PreviewsComplete is the barrier before a switch. The preview Services select the same Pods
-// as the active Services will. So their endpoints, at least n, show that the endpoint
+// as the active Services will. So their endpoints show that the endpoint
 // controller knows these Pods.
 //
 //guard:i1
-func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Color, n int32) bool {
+func (w *World) PreviewsComplete(services []v1alpha1.ServiceRef, c v1alpha1.Color, size Size) bool {
 	for _, ref := range services {
 		svc := w.Service(ref.Name)
-		if svc == nil || svc.Preview.Foreign || svc.Preview.Color != c || !svc.Preview.Endpoints.AllBelongTo(c, int(n)) {
+		if svc == nil || svc.Preview.Foreign || svc.Preview.Color != c {
+			return false
+		}
+		if !svc.Preview.Endpoints.AllBelongTo(c, int(size(w.NewestBackendOf(svc).Workload))) {
 			return false
 		}
 	}
 	return true
+}
+
+// CandidateBehind returns a workload whose Pods a selector would match before their promotion, or the zero value.
+//
+//guard:i1
+func (w *World) CandidateBehind(selector map[string]string) v1alpha1.Backend {
+	for _, workload := range w.Spec.BlueGreen() {
+		if w.MatchesCandidate(selector, workload.Template.Labels) {
+			return workload.Backend()
+		}
+	}
+	return v1alpha1.Backend{}
 }
 
 // MatchesCandidate reports whether a selector would match Pods with these labels and those of the operator.

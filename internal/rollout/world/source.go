@@ -8,18 +8,21 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/utils/ptr"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/workload/mirror"
 	"github.com/countersign/countersign/internal/workload/propagation"
 	"github.com/countersign/countersign/internal/workload/restart"
 )
 
-// Source is a Deployment from which a Release takes its Pod template. The operator pauses it. Kubernetes creates no
+// Source is the team's Deployment or CronJob from which a workload takes its content. The operator pauses it. Kubernetes creates no
 // ReplicaSet for a paused Deployment, so it runs nothing once the operator has deleted the old ones.
 type Source struct {
+	// Workload is the name of that workload. It is empty for a former source.
+	Workload string
 	// Name and Hash are empty if the object is missing or unusable. World.SpecProblems then says why.
 	Name, Hash string
 	// CronJob is true if the object is a CronJob. Paused then means that it is suspended.
@@ -60,7 +63,9 @@ type Source struct {
 	ReplicaSets []ReplicaSet
 	// HasTerminatingReplicaSet is true while a deleted ReplicaSet waits for its Pods to end.
 	HasTerminatingReplicaSet bool
-	// InitialContent is what the source of a part ran before the Release arrived, and InitialHash is its hash. It is nil if a
+	// Adopted is the ReplicaSet whose Pods serve until the first promotion, or the zero value.
+	Adopted AdoptedReplicaSet
+	// InitialContent is what the source ran before the Release arrived, and InitialHash is its hash. It is nil if a
 	// Deployment has no ReplicaSet, or if a CronJob has never started a Job.
 	InitialContent *v1alpha1.Workload
 	InitialHash    string
@@ -75,26 +80,52 @@ type Source struct {
 	Unchanged, Reverted bool
 }
 
-// PartSource is the object from which a worker or CronJob takes its content.
-type PartSource struct {
-	Part string
-	Source
+// AdoptedReplicaSet has the Pods that a Source ran before the Release existed.
+type AdoptedReplicaSet struct {
+	Instance
+	// PodTemplateHash is the label pod-template-hash of its Pods. Template does not have that label.
+	PodTemplateHash string
+	// ChangeCause is its annotation kubernetes.io/change-cause, which Kubernetes copies from the Deployment.
+	ChangeCause string
 }
 
-// SourceOfPart returns the source of a part of the spec. It is the zero value if the part has no usable one.
-func (w *World) SourceOfPart(name string) Source {
-	return ptr.Deref(Find(w.PartSources, func(s *PartSource) bool { return s.Part == name }), PartSource{}).Source
+// SourceOf returns the source of a workload of the spec. It is never nil, and has no Name if there is no usable source.
+func (w *World) SourceOf(workload string) *Source {
+	if found := Find(w.Sources, func(s *Source) bool { return s.Workload == workload }); found != nil {
+		return found
+	}
+	return &Source{}
 }
 
-// OldPodsRemain reports whether the Deployment that a worker comes from may still run Pods of its own.
-func (w *World) OldPodsRemain(part *v1alpha1.Workload) bool {
-	if part.Kind != v1alpha1.PartWorker || part.Source == "" {
+// SourceOfColors returns the source that status.adopted describes. A candidate starts beside its Pods, and with their labels, so
+// its Services need a narrower selector until the first promotion. The result is never nil.
+func (w *World) SourceOfColors() *Source {
+	if environment := w.Environment(v1alpha1.Blue); len(environment) > 0 {
+		return w.SourceOf(environment[0].Slot.Workload)
+	}
+	return &Source{}
+}
+
+// MetadataFor returns the labels and annotations that a workload inherits from the Release and from its source. A rollback can
+// restore a workload whose source is gone, while the cluster's policies still require some metadata. It then uses the first source.
+func (w *World) MetadataFor(workload string) propagation.Metadata {
+	source := w.SourceOf(workload)
+	declared := w.Spec.Workload(workload)
+	if (declared == nil || declared.Unread) && len(w.Sources) > 0 {
+		source = &w.Sources[0]
+	}
+	metadata := source.Metadata
+	metadata.Labels = labels.Merge(propagation.Filter(w.Release.Labels), metadata.Labels)
+	return metadata
+}
+
+// OldPodsRemain reports whether the Deployment that a workload comes from may still run Pods of its own.
+func (w *World) OldPodsRemain(workload *v1alpha1.Workload) bool {
+	source := Find(w.Sources, func(s *Source) bool { return s.Name != "" && s.Ref().ConfigRef == workload.SourceRef() })
+	if source == nil || source.CronJob {
 		return false
 	}
-	return slices.ContainsFunc(w.PartSources, func(s PartSource) bool {
-		mayRunPods := !s.PausedByRelease() || s.HasTerminatingReplicaSet || len(s.ReplicaSets) > 0
-		return !s.CronJob && s.Name == part.Source && mayRunPods
-	})
+	return !source.PausedByRelease() || source.HasTerminatingReplicaSet || len(source.ReplicaSets) > 0
 }
 
 // Ref identifies the object and its content.
@@ -102,17 +133,9 @@ func (s Source) Ref() v1alpha1.Source {
 	return v1alpha1.Source{ConfigRef: v1alpha1.ConfigRef{Kind: s.Kind(), Name: s.Name}, Hash: s.Hash}
 }
 
-// AllSources returns the objects in the workloadRefs of the spec. That of the blue/green workload is first, and has no Part.
-func (w *World) AllSources() []PartSource {
-	if w.Spec.BlueGreenSource() == "" {
-		return w.PartSources
-	}
-	return append([]PartSource{{Source: w.Source}}, w.PartSources...)
-}
-
-// Sources identifies these objects and the hook Jobs of the steps, with their content.
-func (w *World) Sources() (all []v1alpha1.Source) {
-	for _, s := range w.AllSources() {
+// SourceVersions identifies the sources and the hook Jobs of the steps, with their content.
+func (w *World) SourceVersions() (all []v1alpha1.Source) {
+	for _, s := range w.Sources {
 		all = append(all, s.Ref())
 	}
 	return append(all, w.hookSources()...)
@@ -124,12 +147,9 @@ func (w *World) Sources() (all []v1alpha1.Source) {
 //guard:i6
 func (w *World) SourcesWithoutPods() (refs []v1alpha1.ConfigRef) {
 	stored := cmp.Or(w.StoredRevision(w.Release.Status.Arrived), &revision.Stored{})
-	for _, source := range w.AllSources() {
+	for _, source := range w.Sources {
 		ref := source.Ref().ConfigRef
 		lacksPods := source.InitialContent == nil || source.InitialPodsAreMissing
-		if source.Part == "" {
-			lacksPods = w.AdoptedDeployment.Total == 0
-		}
 		if slices.ContainsFunc(stored.Sources, func(old v1alpha1.Source) bool { return old.ConfigRef == ref }) {
 			lacksPods = slices.Contains(stored.WithoutPods, ref)
 		}
@@ -142,8 +162,8 @@ func (w *World) SourcesWithoutPods() (refs []v1alpha1.ConfigRef) {
 
 // SourceGenerations is the sum of the generations of all sources. It grows with each change of one of them.
 func (w *World) SourceGenerations() int64 {
-	sum := w.Source.Generation
-	for _, s := range w.PartSources {
+	var sum int64
+	for _, s := range w.Sources {
 		sum += s.Generation
 	}
 	return sum
@@ -167,7 +187,8 @@ func (s Source) PausedByRelease() bool { return s.Labeled && s.Paused }
 //
 //guard:i17
 func (s Source) RunsItsTemplate() bool {
-	return slices.ContainsFunc(s.ReplicaSets, func(set ReplicaSet) bool { return set.TemplateHash == s.Hash && s.Hash != "" })
+	template := digest.TemplateOfSource(s.Hash)
+	return slices.ContainsFunc(s.ReplicaSets, func(set ReplicaSet) bool { return set.TemplateHash == template && template != "" })
 }
 
 // MayResume reports whether a former source can run without the Release. It stays paused if it would otherwise start a template
@@ -183,18 +204,19 @@ func (s Source) MayResume(active *v1alpha1.ActiveStatus) bool {
 	return active == nil && s.WasScheduled && (s.Unchanged || s.Reverted)
 }
 
-// AwaitsAdoption reports whether the Source can still start Pods. Until then, it is not known which of them serve.
+// AwaitsAdoption reports whether the SourceOfColors can still start Pods. Until then, it is not known which of them serve.
 func (w *World) AwaitsAdoption() bool {
+	source := w.SourceOfColors()
 	status := &w.Release.Status
-	if w.Source.Name == "" || status.Active != nil {
+	if source.Name == "" || status.Active != nil {
 		return false
 	}
-	if !w.Source.PausedByRelease() {
+	if !source.PausedByRelease() {
 		return true
 	}
 	// Kubernetes may not have seen the pause yet. That no longer matters after the operator has adopted the Deployment.
-	isAdopted := status.Adopted != nil && status.Adopted.Name == w.Source.Name
-	return !w.Source.StatusIsCurrent && !isAdopted
+	isAdopted := status.Adopted != nil && status.Adopted.Name == source.Name
+	return !source.StatusIsCurrent && !isAdopted
 }
 
 // RefusesRecreate reports whether a new Release names a Deployment whose versions must not run at the same time. A Release that has
@@ -203,16 +225,22 @@ func (w *World) RefusesRecreate() bool {
 	status := &w.Release.Status
 	hasDigest := status.Candidate != nil && status.Candidate.Digest != ""
 	hasBegun := status.Active != nil || hasDigest || w.RevisionOfDeletedRelease.Digest != ""
-	return w.Spec.Unused.Recreate && !hasBegun
+	return w.SourceOfColors().UsesRecreate && !hasBegun
 }
 
-// IsUninstalled reports whether the Source and all Services are gone, as after the uninstall of a chart that does not
-// contain the Release. No request can then reach a Pod.
+// IsUninstalled reports whether the first workload has lost its source and its Services, and no other workload still has both. That is
+// the state after the uninstall of a chart that does not contain the Release.
 //
 //guard:i2
 func (w *World) IsUninstalled() bool {
-	mayReachColor := func(svc Service) bool { return svc.Exists && svc.Worker == "" }
-	return w.Source.Gone && len(w.OrphanedServices) == 0 && !slices.ContainsFunc(w.Services, mayReachColor)
+	if len(w.Spec.Written.Services) == 0 || len(w.Spec.Workloads) == 0 || len(w.OrphanedServices) > 0 {
+		return false
+	}
+	first := w.Spec.Workloads[0].Name
+	mayHaveUsers := func(svc Service) bool {
+		return svc.Exists && (svc.Workload == "" || svc.Workload == first || w.SourceOf(svc.Workload).Name != "")
+	}
+	return w.SourceOf(first).Gone && !slices.ContainsFunc(w.Services, mayHaveUsers)
 }
 
 // Kind is the kind of the object.

@@ -4,6 +4,7 @@
 package world
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -23,9 +24,10 @@ func (w *World) SubjectOfCheck(digest string, color v1alpha1.Color, start time.T
 		Start:     start.UTC(),
 		Tickets:   apirequest.Values{Problem: "only a precondition can ask about the tickets of a candidate"},
 	}
-	subject.Images, subject.ServingImages = w.ImagesByDigest(digest)
-	if !w.HasNoColors() {
-		subject.Deployment = DeploymentName(w.Release.Name, color)
+	subject.Images = w.ImagesByDigest(digest)
+	subject.ServingImages = slices.Sorted(maps.Keys(w.ServingImages(digest)))
+	if tested := w.Spec.Target(""); tested != nil {
+		subject.Deployment = tested.Slot(color).ObjectName(w.Release.Name)
 	}
 	return subject
 }
@@ -43,34 +45,50 @@ func (w *World) SubjectOfPrecondition(cand *v1alpha1.CandidateStatus, active *v1
 }
 
 // ImagesByDigest returns all images of a stored revision as NAME@sha256:..., sorted. A tag does not identify an image, so an image
-// without a digest makes the list incomplete. serving has those that the Pods of the colors use.
+// without a digest makes the list incomplete.
 //
 //guard:i23
-func (w *World) ImagesByDigest(digest string) (all apirequest.Values, serving []string) {
+func (w *World) ImagesByDigest(digest string) (all apirequest.Values) {
 	stored := w.StoredRevision(digest)
 	if stored == nil {
-		return apirequest.Values{Problem: "the operator has not stored the revision yet"}, nil
+		return apirequest.Values{Problem: "the operator has not stored the revision yet"}
 	}
-	spec := stored.ResolvedSpec()
-	template := spec.BlueGreenTemplate()
-	web := template.DeepCopy()
-	imageref.UsePinned(web, stored.Images)
-
-	for _, reference := range imageref.All(spec, stored.Images) {
+	for _, reference := range imageref.All(stored.ResolvedSpec(), stored.Images) {
 		image := imageref.Parse(reference)
 		if image.Digest == "" {
 			all.Problem = "image " + reference + " has no digest; pull it from a registry, or name it by its digest"
 			continue
 		}
-		withoutTag := image.Name + "@" + image.Digest
-		all.List = append(all.List, withoutTag)
-		if usesImage(&web.Spec, reference) {
-			serving = append(serving, withoutTag)
-		}
+		all.List = append(all.List, image.Name+"@"+image.Digest)
 	}
 	slices.Sort(all.List)
 	all.List = slices.Compact(all.List)
-	return all, serving
+	return all
+}
+
+// ServingImages maps each image of a stored revision that serves traffic (NAME@sha256:...) to the workloads in which it does.
+//
+//guard:i23
+func (w *World) ServingImages(digest string) map[string][]string {
+	stored := w.StoredRevision(digest)
+	if stored == nil {
+		return nil
+	}
+	serving := map[string][]string{}
+	references := imageref.All(stored.ResolvedSpec(), stored.Images)
+	for _, workload := range stored.Workloads {
+		if !v1alpha1.ServesTraffic(stored.Routes(), workload.Name) {
+			continue
+		}
+		pod := stored.Render(&workload).Pod()
+		for _, reference := range references {
+			if image := imageref.Parse(reference); image.Digest != "" && usesImage(&pod.Spec, reference) {
+				withoutTag := image.Name + "@" + image.Digest
+				serving[withoutTag] = append(serving[withoutTag], workload.Name)
+			}
+		}
+	}
+	return serving
 }
 
 // usesImage reports whether any container of a Pod runs or mounts an image. A sidecar can take the port of the Service, and an

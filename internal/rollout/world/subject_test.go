@@ -24,7 +24,7 @@ func TestEachImageOfAServingPodServes(t *testing.T) {
 	worker := corev1.PodSpec{Containers: []corev1.Container{{Image: image("worker")}}}
 	stored := &revision.Stored{Revision: revision.Revision{Workloads: []v1alpha1.Workload{
 		{Kind: v1alpha1.BlueGreen, Template: corev1.PodTemplateSpec{Spec: web}},
-		{Kind: v1alpha1.PartWorker, Name: "mail", Template: corev1.PodTemplateSpec{Spec: worker}},
+		{Kind: v1alpha1.Deployment, Name: "mail", Template: corev1.PodTemplateSpec{Spec: worker}},
 	}}}
 	w := &World{Past: Past{Revisions: []RevisionObject{{Name: revision.ObjectName("", "one"), Stored: stored}}}}
 	_, serving := w.ImagesByDigest("one")

@@ -24,7 +24,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/otherworkloads"
 )
 
-// World is the complete input of Decide. Its groups are embedded, so a stage writes in.Blue and not in.Workloads.Blue.
+// World is the complete input of Decide. Its groups are embedded, so a stage writes in.Jobs and not in.Workloads.Jobs.
 type World struct {
 	// Now is when the reading began, and ReadDuration is how long it took.
 	Now          time.Time
@@ -44,10 +44,8 @@ type World struct {
 
 // Inputs are the objects besides the Release that people write for a revision, as they are now.
 type Inputs struct {
-	// Source is the Deployment in spec.workloadRef. It is the zero value if the Release has no colors.
-	Source Source
-	// PartSources are the objects in the workloadRefs of workers and CronJobs. Spec has their content.
-	PartSources []PartSource
+	// Sources are the objects in the workloadRefs, in the order of the workloads. Spec has their content.
+	Sources []Source
 	// Originals are the ConfigMaps and Secrets that the Pod templates use.
 	Originals map[v1alpha1.ConfigRef]Original
 	// Secrets describes the Secrets of all revisions key by key.
@@ -104,20 +102,16 @@ type Permission struct {
 
 // Workloads are the objects that run Pods, and the objects that these Pods depend on.
 type Workloads struct {
-	// Blue and Green are the Deployments of the two colors.
-	Blue, Green Deployment
-	// AdoptedDeployment describes the old Pods of the Source, until the first promotion.
-	AdoptedDeployment AdoptedDeployment
+	// Instances are the Deployments and CronJobs of the Release, sorted by workload.
+	Instances []Instance
 	// FormerSources are the Deployments and CronJobs that the Release has paused, and no longer names.
 	FormerSources []Source
-	// Parts are the objects that run workers and CronJobs.
-	Parts []Part
 	// Jobs of checks and steps, and foreign Jobs with the name of one.
 	Jobs []Job
 	// Copies are the copies of ConfigMaps and Secrets, and foreign objects with the name of a copy.
 	Copies []Copy
-	// PartCopies are the copies that the Parts, their Jobs or their Pods still use.
-	PartCopies []v1alpha1.ConfigRef
+	// CopiesInUse are the copies that Pods and Jobs with an earlier template of their instance may still use.
+	CopiesInUse []v1alpha1.ConfigRef
 	// SharedBudgets are the PodDisruptionBudgets that people wrote for the Pods of both colors, sorted by name.
 	SharedBudgets []Budget
 	// PrunedObjects has the objects that a promoted revision needs, and that a tool may have deleted. The value is true
@@ -135,6 +129,8 @@ type Routing struct {
 	OrphanedServices []Service
 	// OtherServices has the selector of each Service that matches a Deployment of the spec, but that the Release does not switch.
 	OtherServices map[string]map[string]string
+	// WorkloadBesideAdopted names another workload that a Service selects together with the adopted Pods, or is empty.
+	WorkloadBesideAdopted string
 	// UnusedPreviews are preview Services that the Release no longer needs.
 	UnusedPreviews []Preview
 }
@@ -159,7 +155,7 @@ type Protection struct {
 	SelfTest SelfTest
 	// Namespace says whether the admission policies protect the namespace of the Release.
 	Namespace NamespaceInspection
-	// NotInIndex is true until the ReleaseIndex has the Release. The guards do not protect its parts before.
+	// NotInIndex is true until the ReleaseIndex has the Release. The guards do not protect its workloads before.
 	NotInIndex bool
 	// IndexFull is true when the ReleaseIndex has no room for another Service.
 	IndexFull bool
@@ -183,10 +179,8 @@ type Operator struct {
 	// RefusedWrite is the last write for this spec that the API server refused, and why. Empty after it
 	// accepted one.
 	RefusedWrite string
-	// TemplateWrites is the last template that this process wrote to each color.
-	TemplateWrites map[v1alpha1.Color]TemplateWrite
-	// PartWrites has the Fingerprint of the last write of this process to each part.
-	PartWrites map[PartID]string
+	// TemplateWrites is the last template that this process wrote to each slot.
+	TemplateWrites map[v1alpha1.Slot]TemplateWrite
 	// Audit is the state of the records for auditors.
 	Audit Audit
 }
@@ -230,15 +224,14 @@ type TemplateWrite struct {
 	Digest string
 	// RevisionNumber is the revision number of the candidate that the write was for, or 0.
 	RevisionNumber int64
-	Time           time.Time
 }
 
-// LastTemplateWrite returns the write that the template of a color comes from. It returns nil if somebody may have changed the
-// template since.
+// LastTemplateWrite returns the write that the template of an instance comes from. It returns nil if the template
+// may have changed since.
 //
 //guard:i1
-func (w *World) LastTemplateWrite(c v1alpha1.Color) *TemplateWrite {
-	if written, has := w.TemplateWrites[c]; has && written.Stored == w.Deployment(c).TemplateHash {
+func (w *World) LastTemplateWrite(instance *Instance) *TemplateWrite {
+	if written, has := w.TemplateWrites[instance.Slot]; has && written.Stored == instance.TemplateHash {
 		return &written
 	}
 	return nil
@@ -267,28 +260,12 @@ type Authors struct {
 	Why string
 }
 
-// Replicas is the number of Pods that the newest revision should have with traffic. See also ServingReplicas.
-func (w *World) Replicas() int32 {
-	if w.IsUninstalled() {
-		return 0
-	}
-	if r := w.Spec.Replicas; r != nil && *r >= 0 {
-		return *r
-	}
-	return 1
-}
-
-// IsScaledToZero reports whether people or an autoscaler have stopped the application. Only a candidate has a Pod then.
-func (w *World) IsScaledToZero() bool {
-	return w.Replicas() == 0 && w.ServingReplicas(w.Release.Status.Active) == 0 && !w.HasNoColors()
-}
-
 // StartsAfterApproval reports whether a candidate may have Pods and Jobs only while the gate is open. Without
-// Services, a candidate has no Pods at all.
+// colors, a candidate has no Pods at all.
 //
 //guard:i21
 func (w *World) StartsAfterApproval() bool {
-	if w.HasNoColors() {
+	if !w.HasColors() {
 		return false
 	}
 	return ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != ""

@@ -53,14 +53,20 @@ type Input struct {
 
 // Of returns the findings, in the order in which people read them.
 func Of(s Input) []Finding {
+	var ofColors []Finding
+	for _, workload := range s.Spec.BlueGreen() {
+		ofColors = slices.Concat(ofColors,
+			sharedVolumeClaim(workload),
+			recreateStrategy(workload),
+			s.earlyInitContainer(workload),
+			unusedSurge(workload),
+		)
+	}
 	return slices.Concat(
-		s.sharedVolumeClaim(),
-		s.recreateStrategy(),
+		ofColors,
 		s.missingOverlap(),
-		s.earlyInitContainer(),
 		s.hookWithOtherTag(),
 		s.forcedSync(),
-		s.unusedSurge(),
 		s.unusedDeadline(),
 		s.checksThatOnlyConnect(),
 		s.checksThatBlameTheWrongThing(),
@@ -80,21 +86,21 @@ func Introduced(before, after Input) []Finding {
 const RecreateAdvice = "Name it in spec.workers instead of spec.workloadRef, so that its old Pods stop after the approval. " +
 	"If two versions may run together, set the strategy RollingUpdate"
 
-func (s Input) recreateStrategy() []Finding {
-	if !s.Spec.Unused.Recreate {
+func recreateStrategy(workload resolved.Workload) []Finding {
+	if !workload.UsesRecreate() {
 		return nil
 	}
 	return []Finding{{
 		ID: "Recreate",
-		Problem: "Deployment " + s.Spec.BlueGreenSource() + " has the strategy Recreate, but a candidate runs beside the active Pods, " +
+		Problem: "Deployment " + workload.Source + " has the strategy Recreate, but a candidate runs beside the active Pods, " +
 			"with the same volumes and before its approval",
 		Advice: RecreateAdvice,
 	}}
 }
 
 // A single Pod can block a volume. People would notice that only with the second revision.
-func (s Input) sharedVolumeClaim() []Finding {
-	volumes := s.Spec.BlueGreenTemplate().Spec.Volumes
+func sharedVolumeClaim(workload resolved.Workload) []Finding {
+	volumes := workload.Template.Spec.Volumes
 	i := slices.IndexFunc(volumes, func(volume corev1.Volume) bool { return volume.PersistentVolumeClaim != nil })
 	if i < 0 {
 		return nil
@@ -119,8 +125,8 @@ func (s Input) missingOverlap() []Finding {
 	}}
 }
 
-func (s Input) earlyInitContainer() []Finding {
-	initContainers := s.Spec.BlueGreenTemplate().Spec.InitContainers
+func (s Input) earlyInitContainer(workload resolved.Workload) []Finding {
+	initContainers := workload.Template.Spec.InitContainers
 	i := slices.IndexFunc(initContainers, func(c corev1.Container) bool { return c.RestartPolicy == nil }) // others are sidecars
 	if i < 0 || ptr.Deref(s.Spec.Written.PreviewReplicas, 1) == 0 || !approval.StartsEarly(s.Policies) {
 		return nil
@@ -161,13 +167,14 @@ func (s Input) forcedSync() []Finding {
 	}}
 }
 
-func (s Input) unusedSurge() []Finding {
-	if !s.Spec.Unused.NoSurge {
+func unusedSurge(workload resolved.Workload) []Finding {
+	rolling := workload.UpdateStrategy.RollingUpdate
+	if rolling == nil || strings.TrimSuffix(rolling.MaxSurge.String(), "%") != "0" {
 		return nil
 	}
 	return []Finding{{
 		ID:          "MaxSurge",
-		Problem:     "Deployment " + s.Spec.BlueGreenSource() + " has maxSurge 0, but all Pods of a candidate run beside the active Pods",
+		Problem:     "Deployment " + workload.Source + " has maxSurge 0, but all Pods of a candidate run beside the active Pods",
 		Advice:      "Make room for twice the Pods (docs/scaling.md)",
 		OnlyAtWrite: true,
 	}}
@@ -177,7 +184,7 @@ func (s Input) unusedSurge() []Finding {
 const defaultDeadline = 600
 
 func (s Input) unusedDeadline() []Finding {
-	seconds := s.Spec.Unused.ProgressDeadlineSeconds
+	seconds := s.Spec.SourceDeadlineSeconds
 	if seconds <= max(defaultDeadline, s.Spec.Written.ProgressDeadlineSeconds) {
 		return nil
 	}

@@ -42,7 +42,7 @@ func subjectOf(t *testing.T, release, deployment string) findings.Input {
 	var objects resolved.Objects
 	objects.AddSource(source)
 	policy := approval.Policy{Name: "light", Rules: []approval.Rule{{Name: "colleague", RequiredApprovals: 1, Groups: []string{"developers"}}}}
-	return findings.Input{Spec: resolved.From(spec, objects), Policies: []approval.Policy{policy}}
+	return findings.Input{Spec: resolved.From(&v1alpha1.Release{Spec: spec}, objects), Policies: []approval.Policy{policy}}
 }
 
 func idsOf(all []findings.Finding) string {
@@ -132,7 +132,8 @@ func TestEachFieldOfADeploymentHasAPlace(t *testing.T) {
 	}
 	describe := func(deployment string) string {
 		subject := subjectOf(t, "", deployment)
-		return fmt.Sprint(ptr.Deref(subject.Spec.Replicas, 1), subject.Spec.MinReadySeconds, subject.Spec.BlueGreenTemplate().Labels, findings.Of(subject))
+		workload := subject.Spec.Workloads[0]
+		return fmt.Sprint(ptr.Deref(workload.Replicas, 1), workload.MinReadySeconds, workload.Template.Labels, findings.Of(subject))
 	}
 
 	var walk func(prefix string, of reflect.Type)

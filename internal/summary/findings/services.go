@@ -4,6 +4,8 @@
 package findings
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -38,7 +40,8 @@ func OfServices(spec resolved.Spec, services []Service) (found []Finding) {
 
 func ofListedService(spec resolved.Spec, svc Service, selected []v1alpha1.Workload) []Finding {
 	if len(selected) == 0 {
-		if len(svc.Selector) == 0 || spec.BlueGreenSource() == "" {
+		hasSource := func(workload resolved.Workload) bool { return workload.Source != "" }
+		if len(svc.Selector) == 0 || !slices.ContainsFunc(spec.BlueGreen(), hasSource) {
 			return nil
 		}
 		return []Finding{{
@@ -72,14 +75,15 @@ func ofUnlistedService(spec resolved.Spec, svc Service, selected []v1alpha1.Work
 	switch {
 	case len(selected) == 0:
 		return nil
-	case selected[0].Kind == v1alpha1.BlueGreen:
+	case selected[0].Strategy == v1alpha1.BlueGreen:
 		finding.Problem = "Service " + svc.Name + " selects the Pods of both colors, so it also reaches candidates that nobody approved"
 		finding.Advice += ", unless only monitoring uses it"
 	case len(selected) == 1:
 		finding.Problem = "Service " + svc.Name + " changes at once, but its worker " + selected[0].Name + " only with a promotion. " +
 			"So a new port or a removal causes an outage until people approve"
-		if !spec.Written.HasColors() && spec.Written.HasMainWorkload() {
-			finding.Advice += ", and move the workloadRef or template to spec.workers, with the name " + v1alpha1.MainWorker
+			// The first Service would make the top-level workload blue/green, which an existing Release does not allow.
+		if first := spec.Workloads[0]; len(spec.Written.Services) == 0 && first.Declared.Field == "spec" {
+			finding.Advice += ", and move the workloadRef or template to spec.workers, with the name " + first.Name
 		}
 	default:
 		return nil // As a listed Service, it would reach only one of its workers.

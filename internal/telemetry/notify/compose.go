@@ -12,6 +12,7 @@ import (
 	"fmt"
 
 	cloudevents "github.com/cloudevents/sdk-go/v2/event"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
 )
@@ -58,7 +59,7 @@ func (s *Sender) composeMessage(rel *v1alpha1.Release, n effect.Event) (message,
 	var steps []string
 	tested := false
 	if c := rel.Status.Candidate; c != nil {
-		tested = c.TestTime != nil && rel.Spec.HasColors()
+		tested = c.TestTime != nil && rel.HasColors()
 		for _, step := range rel.Spec.Steps {
 			steps = append(steps, step.Name)
 		}

@@ -46,9 +46,9 @@ func (l Live) Difference(attested json.RawMessage) string {
 		return "in the Release, " + d
 	}
 
-	for _, ref := range l.form.Spec.References() {
-		if _, has := want.Objects[objectKey(ref.Kind, ref.Name)]; !has {
-			return "the attested manifests lack " + objectKey(ref.Kind, ref.Name)
+	for _, ref := range (&v1alpha1.Release{Spec: l.form.Spec}).References() {
+		if _, has := want.Objects[objectKey(ref.Kind, ref.Source)]; !has {
+			return "the attested manifests lack " + objectKey(ref.Kind, ref.Source)
 		}
 	}
 	for _, use := range l.form.Spec.HookUses() {

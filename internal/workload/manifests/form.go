@@ -51,8 +51,8 @@ type object struct {
 	Spec objectSpec `json:"spec,omitzero"`
 	// Data is the hash of the data of a ConfigMap.
 	Data string `json:"data,omitempty"`
-	// Worker is the worker that a Service selects.
-	Worker string `json:"worker,omitempty"`
+	// Workload is the workload that a Service selects.
+	Workload string `json:"workload,omitempty"`
 }
 
 // objectSpec has the names of the fields in these objects, so that a difference has their path.
@@ -76,7 +76,7 @@ type Input struct {
 	Config []v1alpha1.ConfigCopy
 	// Ports are those in the manifests of the Services, by name.
 	Ports map[string][]corev1.ServicePort
-	// Routes says which Services reach a worker.
+	// Routes has the workload behind each Service.
 	Routes []v1alpha1.RoutedService
 	// CheckTemplates are those whose content Spec has, by name.
 	CheckTemplates map[string]*v1alpha1.CheckTemplate
@@ -89,7 +89,7 @@ func normalForm(in Input) form {
 	f := form{Spec: normalSpec(in.Spec), Objects: map[string]object{}}
 	for _, workload := range in.Spec.Workloads {
 		if workload.Source != "" {
-			f.Objects[objectKey(workload.Kind.ObjectKind(), workload.Source)] = normalSource(workload.Workload)
+			f.Objects[objectKey(workload.Kind, workload.Source)] = normalSource(workload.Workload)
 		}
 	}
 	for _, use := range in.Spec.Written.HookUses() {
@@ -108,8 +108,8 @@ func normalForm(in Input) form {
 			slices.SortFunc(ports, func(a, b corev1.ServicePort) int {
 				return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 			})
-			worker := v1alpha1.WorkerOf(in.Routes, ref.Name)
-			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}, Worker: worker}
+			backend := v1alpha1.BackendOf(in.Routes, ref.Name)
+			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}, Workload: backend.Workload}
 		}
 	}
 	return f
@@ -127,14 +127,6 @@ func normalSpec(from resolved.Spec) v1alpha1.ReleaseSpec {
 	}
 	resolved.Spec{}.UseProbes(spec.Checks) // the Pod template in the form already has the probes
 	hideChecksums(&spec.Template)
-
-	// Attestations list the main worker of a Release without colors like each other worker, with the workloadRef.
-	hasMainWorker := len(from.Parts()) > len(spec.Workers)+len(spec.CronJobs)
-	if hasMainWorker {
-		spec.Workers = slices.Insert(spec.Workers, 0, v1alpha1.Worker{Name: v1alpha1.MainWorker, WorkloadRef: spec.WorkloadRef})
-		spec.WorkloadRef = nil
-	}
-
 	addSpecDefaults(spec)
 	normalizeJobs(spec)
 	return digest.ApprovedSpec(*spec)
@@ -146,8 +138,8 @@ func normalSpec(from resolved.Spec) v1alpha1.ReleaseSpec {
 func normalSource(workload v1alpha1.Workload) object {
 	content := workload.DeepCopy()
 	hideChecksums(content.Pod())
-	spec := objectSpec{Template: content.Template, Strategy: content.Strategy, MinReadySeconds: content.MinReadySeconds}
-	if content.Kind == v1alpha1.PartCronJob {
+	spec := objectSpec{Template: content.Template, Strategy: content.UpdateStrategy, MinReadySeconds: content.MinReadySeconds}
+	if content.Kind == v1alpha1.CronJobKind {
 		spec = objectSpec{CronJobSpec: &content.CronJob}
 	}
 	kubedefaults.Remove(&spec)

@@ -10,12 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision/configcopy"
-	"github.com/countersign/countersign/internal/revision/resolved"
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
 const (
@@ -245,7 +246,7 @@ func TestTheFormKnowsEachDefaultOfTheCRD(t *testing.T) {
 		if raw, _ := json.Marshal(value); json.Unmarshal(raw, &spec) != nil {
 			t.Fatalf("%s is no spec", raw)
 		}
-		return normalForm(Input{Spec: resolved.From(spec, resolved.Objects{})})
+		return normalForm(Input{Spec: resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{})})
 	}
 	defaults := 0
 	var visit func(schema apiextensionsv1.JSONSchemaProps, wrap func(any) any)

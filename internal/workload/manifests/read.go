@@ -150,14 +150,14 @@ func (r *rendered) readInput(release objectID) (in Input, err error) {
 	if _, err := r.decodeObject(release, &rel); err != nil {
 		return in, err
 	}
-	sources, err := r.readSources(rel.Spec, release.namespace)
+	sources, err := r.readSources(&rel, release.namespace)
 	if err != nil {
 		return in, err
 	}
 	if sources.Hooks, err = r.readHooks(rel.Spec, release.namespace); err != nil {
 		return in, err
 	}
-	in.Spec = resolved.From(rel.Spec, sources)
+	in.Spec = resolved.From(&rel, sources)
 
 	copied, _ := configcopy.Split(in.Spec)
 	for _, source := range copied {
@@ -187,7 +187,7 @@ func (r *rendered) readInput(release objectID) (in Input, err error) {
 		}
 		ports := v1alpha1.PortsOf(svc.Spec.Ports).WithDefaults()
 		if selected := servicespec.Selected(svc.Spec.Selector, ports, in.Spec.Contents()); len(selected) > 0 {
-			in.Routes = append(in.Routes, v1alpha1.RoutedService{ServiceRef: ref, Worker: selected[0].Name})
+			in.Routes = append(in.Routes, v1alpha1.RoutedService{ServiceRef: ref, Backend: selected[0].Backend()})
 		}
 	}
 	return in, nil
@@ -195,7 +195,8 @@ func (r *rendered) readInput(release objectID) (in Input, err error) {
 
 // readSources returns the objects in the workloadRefs of a spec. It fails if one is missing, or if the API server
 // would refuse the workloads of the spec.
-func (r *rendered) readSources(spec v1alpha1.ReleaseSpec, namespace string) (sources resolved.Objects, err error) {
+func (r *rendered) readSources(rel *v1alpha1.Release, namespace string) (sources resolved.Objects, err error) {
+	spec := &rel.Spec
 	if slices.ContainsFunc(spec.Workers, func(w v1alpha1.Worker) bool { return w.WorkloadRef == nil }) ||
 		slices.ContainsFunc(spec.CronJobs, func(c v1alpha1.CronJob) bool { return c.WorkloadRef == nil }) {
 		return sources, errors.New("a worker or CronJob has no workloadRef. Add one that names its Deployment or CronJob")
@@ -204,8 +205,8 @@ func (r *rendered) readSources(spec v1alpha1.ReleaseSpec, namespace string) (sou
 		return sources, fmt.Errorf("spec.template is not valid: %s", spec.TemplateError)
 	}
 	var problems []error
-	for _, ref := range spec.References() {
-		id := objectID{"apps/v1", string(ref.Kind), namespace, ref.Name}
+	for _, ref := range rel.References() {
+		id := objectID{"apps/v1", string(ref.Kind), namespace, ref.Source}
 		var source any = &appsv1.Deployment{}
 		if ref.Kind == v1alpha1.CronJobKind {
 			id.apiVersion = "batch/v1"
@@ -216,8 +217,8 @@ func (r *rendered) readSources(spec v1alpha1.ReleaseSpec, namespace string) (sou
 		case err != nil:
 			problems = append(problems, err)
 		case !found:
-			problems = append(problems,
-				fmt.Errorf("the manifests lack %s %s in namespace %s. Render it together with the Release", ref.Kind, ref.Name, namespace))
+			problems = append(problems, fmt.Errorf(
+				"the manifests lack %s %s in namespace %s. Render it together with the Release", ref.Kind, ref.Source, namespace))
 		default:
 			sources.AddSource(source)
 		}

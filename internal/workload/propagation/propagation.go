@@ -113,18 +113,28 @@ func (m Metadata) Stamp() string {
 	return string(text)
 }
 
-// WriteTo gives an object this metadata, and removes the other keys of its last Stamp.
-func (m Metadata) WriteTo(object metav1.Object) {
-	var earlier stamp
-	_ = json.Unmarshal([]byte(object.GetAnnotations()[Annotation]), &earlier) // without a stamp, there is nothing to remove
-	object.SetLabels(replaceKeys(object.GetLabels(), earlier.Labels, m.Labels))
-
-	annotations := replaceKeys(object.GetAnnotations(), earlier.Annotations, m.Annotations)
+// WriteSubsetTo gives an object some of this metadata, and removes the other keys of its last Stamp. The object gets the Stamp of the
+// whole, so that the operator does not try the omitted keys again.
+func (m Metadata) WriteSubsetTo(object metav1.Object, subset Metadata) {
+	earlier := stampOf(object)
+	object.SetLabels(replaceKeys(object.GetLabels(), earlier.Labels, subset.Labels))
+	annotations := replaceKeys(object.GetAnnotations(), earlier.Annotations, subset.Annotations)
 	delete(annotations, Annotation)
 	if text := m.Stamp(); text != "" {
 		annotations[Annotation] = text
 	}
 	object.SetAnnotations(annotations)
+}
+
+func stampOf(object metav1.Object) (s stamp) {
+	_ = json.Unmarshal([]byte(object.GetAnnotations()[Annotation]), &s) // without a stamp, the object has inherited nothing
+	return s
+}
+
+// InheritedBy returns the metadata that an object has from its last WriteSubsetTo.
+func InheritedBy(object metav1.Object) Metadata {
+	stamped := stampOf(object)
+	return Metadata{Labels: object.GetLabels(), Annotations: object.GetAnnotations()}.only(keysOf(stamped.Labels, stamped.Annotations))
 }
 
 func replaceKeys(all map[string]string, oldKeys []string, with map[string]string) map[string]string {

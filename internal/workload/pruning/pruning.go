@@ -5,13 +5,13 @@
 // object at once. If admission refused that, the upgrade would fail. With a finalizer, Argo CD would wait, and nobody could undo
 // the deletion. But each tool leaves an object that has certain annotations in the cluster. So the operator adds these marks:
 //
-//	tool     mark                                           when no revision needs the Service any more
+//	tool     mark                                           after a promotion has removed the Service
 //	Helm     helm.sh/resource-policy: keep                  the operator deletes it, if the Helm release no longer has it
 //	Argo CD  argocd.argoproj.io/sync-options: Prune=false   the operator removes the mark, and Argo CD prunes it
 //	Flux     kustomize.toolkit.fluxcd.io/prune: disabled    the operator deletes it, if its selector matches no Pod
 //
-// Helm and Argo CD ignore these marks when they uninstall. Flux does not, and an application runs as long as a Service selects its
-// color. So Flux gets marks only on the Services of workers.
+// Helm and Argo CD ignore these marks when they uninstall. Flux does not, and an application runs as long as it has a routed
+// Service. So under Flux, the Services of the first workload get no marks.
 package pruning
 
 import (
@@ -21,7 +21,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/workload/application"
 )
 
@@ -56,7 +55,6 @@ type Marks struct {
 func MarksOf(svc *corev1.Service) Marks {
 	m := Marks{Tool: application.ToolOf(svc), Application: application.Of(svc)}
 	listed := strings.Split(svc.Annotations[addedAnnotation], ",")
-	wouldOutliveUninstall := m.Tool == application.Flux && svc.Spec.Selector[v1alpha1.PartLabel] == ""
 	for tool, marks := range marksOfTool {
 		for key, value := range marks {
 			isAdded := slices.Contains(listed, key) && svc.Annotations[key] == value
@@ -64,7 +62,7 @@ func MarksOf(svc *corev1.Service) Marks {
 			if isAdded {
 				m.Added = append(m.Added, key)
 			}
-			if tool == m.Tool && !belongsToTeam && !wouldOutliveUninstall {
+			if tool == m.Tool && !belongsToTeam {
 				m.Wanted = append(m.Wanted, key)
 			}
 		}

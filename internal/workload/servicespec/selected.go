@@ -27,7 +27,7 @@ func Selected(selector map[string]string, ports []corev1.ServicePort, workloads 
 	for _, workload := range workloads {
 		switch {
 		case !labels.SelectorFromValidatedSet(selector).Matches(labels.Set(workload.Template.Labels)):
-		case workload.Kind == v1alpha1.BlueGreen:
+		case workload.Strategy == v1alpha1.BlueGreen:
 			blueGreen = append(blueGreen, workload)
 		case DeclaresTargetPort(workload.Template.Spec, ports):
 			withPort = append(withPort, workload)

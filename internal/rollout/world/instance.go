@@ -8,23 +8,26 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/imageref"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/workload/restart"
-	corev1 "k8s.io/api/core/v1"
 )
 
-// Deployment is a color's Deployment and its Pods.
-type Deployment struct {
-	// NotNeeded is true for a Release without colors. All other fields are then empty. Such a
-	// workload is always complete, so each stage goes on without waiting for Pods.
-	NotNeeded bool
+// Instance is the Deployment or CronJob in a slot, with its Pods. A CronJob has no Pods and no counts. A slot can have Pods without
+// an object, and a foreign object can occupy its name.
+type Instance struct {
+	Slot v1alpha1.Slot
 	// Exists is false as soon as its deletion starts. It has a ResourceVersion until it is gone.
 	Exists bool
-	// Foreign is true when the Deployment does not have the labels of the Release.
-	Foreign         bool
+	// Foreign is true if the object has the slot's name, but the Release cannot use it.
+	Foreign bool
+	// Abandoned is true for an object that an earlier Release left unprotected, and that this Release can take over.
+	Abandoned       bool
 	Name, UID       string
 	ResourceVersion string
 	// OwnedByServices is true while Services own the Deployment, because a deleted Release has left it to them.
@@ -33,14 +36,15 @@ type Deployment struct {
 	Inherited string
 	// Generation grows with each change of its spec.
 	Generation int64
-	// RevisionHash is that of the spec that its template was made from.
+	// RevisionHash is the v1alpha1.ContentHashOf its template.
 	RevisionHash string
 	// Template as the API server keeps it, with its defaults.
-	Template     corev1.PodTemplateSpec
+	Template corev1.PodTemplateSpec
+	// TemplateHash is from StoredHash.
 	TemplateHash string
-	// Restarts is the number of the last restart in its template, or 0.
+	// Restarts is when the operator last restarted or replaced the Pods, in microseconds since 1970, or 0.
 	Restarts int64
-	// RestartRequest is a request that is newer than its Pods, and that the user may make. Empty if there is none.
+	// RestartRequest is the last request on the object. PendingRestart tells whether it counts.
 	RestartRequest restart.Request
 	// Replicas wanted in the Deployment's spec.
 	Replicas int32
@@ -58,20 +62,15 @@ type Deployment struct {
 	Trouble string
 	// OverQuota is true if a ResourceQuota is that trouble.
 	OverQuota bool
-}
 
-// DeploymentName is the name of a color's Deployment.
-func DeploymentName(release string, c v1alpha1.Color) string { return release + "-" + string(c) }
-
-// AdoptedDeployment is the ReplicaSet of the Source that serves traffic before the first promotion.
-type AdoptedDeployment struct {
-	Deployment
-	// PodTemplateHash is the label pod-template-hash of its Pods. Template does not have that label.
-	PodTemplateHash string
-	// ChangeCause is its annotation kubernetes.io/change-cause, which Kubernetes copies from the Deployment.
-	ChangeCause string
-	// OtherWorkload names another workload with Pods that a Service of the Release selects too, or is empty.
-	OtherWorkload string
+	// Content is the spec of the object.
+	Content v1alpha1.Workload
+	// Epoch, Hash and Digest are the annotations of the last in-place update.
+	Epoch, Hash, Digest string
+	// Suspended and HasJob describe a CronJob. HasJob is true until all its Jobs have finished.
+	Suspended, HasJob bool
+	// LastRunFailed is true if no Job of a CronJob has succeeded since Kubernetes last scheduled one, and that Job has ended.
+	LastRunFailed bool
 }
 
 // InitialRevision is the revision that ran when the Release arrived. Its Images are those that the old Pods report.
@@ -83,10 +82,15 @@ type InitialRevision struct {
 	CopiesOfDeletedOriginals []v1alpha1.ConfigCopy
 }
 
-// Pod is one Pod of a color.
+// Pod is one Pod of an Instance.
 type Pod struct {
-	Name, UID, IP, RevisionHash string
-	Ready, Terminating          bool
+	Name, UID, IP string
+	// ContentHash is the v1alpha1.ContentHashOf its labels. RevisionHash is the same, but empty if no controller owns the Pod.
+	ContentHash, RevisionHash string
+	// ReplicaSet and ReplicaSetUID identify its controller, if that is a ReplicaSet.
+	ReplicaSet, ReplicaSetUID string
+
+	Ready, Terminating bool
 	// CreationTime is when Kubernetes created the Pod, in whole seconds.
 	CreationTime time.Time
 	// DeletionTime is when somebody deleted the Pod, if it is Terminating.
@@ -117,52 +121,56 @@ type Pod struct {
 	Images map[string]string
 }
 
-// IsServing reports whether the Pod gets the traffic of its color.
+// IsServing reports whether the Pod receives the traffic of a Service that selects it.
 func (p Pod) IsServing() bool { return p.Ready && !p.Terminating }
 
 // HasNoOwner reports whether no ReplicaSet controls the Pod.
 func (p Pod) HasNoOwner() bool { return p.RevisionHash == "" }
 
-// HasNoColors reports whether the Release has only workers and CronJobs. Its Services, if it has any, reach workers.
-func (w *World) HasNoColors() bool { return !w.Spec.Written.HasColors() }
-
-// InColorPhrase returns " in blue" or " in green" for a message, and nothing for a Release without colors.
-func (w *World) InColorPhrase(c v1alpha1.Color) string {
-	if w.HasNoColors() {
-		return ""
+// Instance returns what is in a slot. The result is never nil.
+func (w *World) Instance(slot v1alpha1.Slot) *Instance {
+	if found := Find(w.Instances, func(instance *Instance) bool { return instance.Slot == slot }); found != nil {
+		return found
 	}
-	return " in " + string(c)
+	return &Instance{Slot: slot, Name: slot.ObjectName(w.Release.Name)}
 }
 
-// ServesPhrase says in a message what an active revision does.
-func (w *World) ServesPhrase() string {
-	if w.HasNoColors() {
-		return "is active"
-	}
-	return "serves traffic"
+// IsManaged reports whether the object exists, and belongs to the Release.
+//
+//guard:i1
+func (d *Instance) IsManaged() bool { return d.Exists && !d.Foreign && !d.Abandoned }
+
+// HasServingPod reads the Pods, because the status of the Deployment can be late.
+func (d *Instance) HasServingPod() bool { return slices.ContainsFunc(d.Pods, Pod.IsServing) }
+
+// HasRolledOut reports whether Kubernetes has no older Pod left to replace.
+func (d *Instance) HasRolledOut() bool { return d.StatusIsCurrent && d.Total == d.Updated }
+
+// StartedEarly reports whether a slot has a new in-place workload that the candidate has started before its promotion.
+func (w *World) StartedEarly(slot v1alpha1.Slot) bool {
+	cand := w.Release.Status.Candidate
+	return cand != nil && slot.Kind == v1alpha1.Deployment && slices.Contains(cand.StartedWorkers, slot.Workload)
 }
 
-// Deployment of a color.
-func (w *World) Deployment(c v1alpha1.Color) Deployment {
-	if w.HasNoColors() {
-		return Deployment{NotNeeded: true}
+// StoredHash identifies the content of a *appsv1.Deployment or *batchv1.CronJob in a slot, to detect drift. Scaling and restarts
+// do not change it. It is empty if the content has no canonical form, and then matches no revision.
+//
+//guard:i1
+func StoredHash(slot v1alpha1.Slot, object any) string {
+	content := resolved.ContentOf(object)
+	if !slot.IsInPlace() { // The operator chooses the update strategy of a color.
+		hash, _ := digest.TemplateHash(content.Template)
+		return hash
 	}
-	switch c {
-	case v1alpha1.Blue:
-		return w.Blue
-	case v1alpha1.Adopted:
-		return w.AdoptedDeployment.Deployment
-	}
-	return w.Green
+	content.Template = digest.ApprovedTemplate(content.Template)
+	hash, _ := digest.WorkloadHash(content)
+	return hash
 }
 
 // IsComplete reports whether at least n Pods are available, and all Pods have the newest template.
 //
 //guard:i1
-func (d Deployment) IsComplete(n int32) bool {
-	if d.NotNeeded {
-		return true
-	}
+func (d *Instance) IsComplete(n int32) bool {
 	countsAreReliable := d.Exists && !d.Foreign && d.StatusIsCurrent
 	hasOnlyNewestPods := !d.WantsExtraPods && d.Total == d.Updated
 	hasEnoughPods := d.Replicas >= n && d.Updated >= n && d.Available >= n
@@ -170,60 +178,10 @@ func (d Deployment) IsComplete(n int32) bool {
 }
 
 // IsTerminating reports whether a Deployment is being deleted, so that its name is still in use.
-func (d Deployment) IsTerminating() bool { return !d.Exists && d.ResourceVersion != "" }
-
-// DeploymentIsUnchanged reports whether the Deployment of a revision is as it was approved.
-//
-//guard:i1
-func (w *World) DeploymentIsUnchanged(r v1alpha1.RevisionStatus) bool {
-	deployment := w.Deployment(r.Color)
-	if deployment.NotNeeded {
-		return true
-	}
-	return deployment.Exists && !deployment.Foreign && deployment.TemplateHash == r.TemplateHash
-}
-
-// IdleColor is the color for the next candidate. It is never a color that still serves traffic for
-// a deleted Release of the same name.
-func (w *World) IdleColor(active *v1alpha1.ActiveStatus, c *v1alpha1.CandidateStatus) v1alpha1.Color {
-	if active != nil {
-		return active.Color.Other()
-	}
-	if c != nil && c.Digest != "" {
-		return c.Color
-	}
-	if w.ColorIsInUse(v1alpha1.Blue) && w.MayServe(nil, v1alpha1.Blue) {
-		return v1alpha1.Green
-	}
-	return v1alpha1.Blue
-}
-
-// TroubleSuffix says why Pods of a color are not available, after a colon. It is empty if that is unknown.
-func (w *World) TroubleSuffix(c v1alpha1.Color) string {
-	if trouble := w.HealthOf(w.Deployment(c), 0, w.Now).Trouble; trouble != "" {
-		return ": " + text.Clip(trouble, 384)
-	}
-	return ""
-}
-
-// TroubleOrInitSuffix is like TroubleSuffix, but also names an init container that has not finished.
-func (w *World) TroubleOrInitSuffix(c v1alpha1.Color) string {
-	if initializes := w.HealthOf(w.Deployment(c), 0, w.Now).InitMessage; initializes != "" && w.TroubleSuffix(c) == "" {
-		return ": " + initializes
-	}
-	return w.TroubleSuffix(c)
-}
-
-// WhyNotReady says why the Pods cannot take a rollback, after the word "it".
-func (d Deployment) WhyNotReady() string {
-	if pod := d.OutdatedPod(Pod.IsServing); pod != nil {
-		return "shares its color with Pod " + pod.Name + " of another revision"
-	}
-	return "has no ready Pod"
-}
+func (d *Instance) IsTerminating() bool { return !d.Exists && d.ResourceVersion != "" }
 
 // UnschedulablePods is the number of Pods that wait for a node or a volume.
-func (d Deployment) UnschedulablePods() (n int32) {
+func (d *Instance) UnschedulablePods() (n int32) {
 	for _, pod := range d.Pods {
 		if pod.Unschedulable {
 			n++
@@ -233,7 +191,7 @@ func (d Deployment) UnschedulablePods() (n int32) {
 }
 
 // PodsWithoutCapacity is the number of Pods that wait for quota, a node or a volume.
-func (d Deployment) PodsWithoutCapacity() int32 {
+func (d *Instance) PodsWithoutCapacity() int32 {
 	n := d.UnschedulablePods()
 	if d.OverQuota {
 		n += max(0, d.Replicas-d.Updated)
@@ -242,18 +200,10 @@ func (d Deployment) PodsWithoutCapacity() int32 {
 }
 
 // PodsWithCapacity is the number of the other Pods.
-func (d Deployment) PodsWithCapacity() int32 { return d.Replicas - d.PodsWithoutCapacity() }
-
-// RunningOutdatedPod returns a Pod that runs an earlier revision, or nil. A terminating Pod can run for hours, and it would
-// get the traffic of the color as soon as no other Pod is ready.
-//
-//guard:i1
-func (d Deployment) RunningOutdatedPod() *Pod {
-	return d.OutdatedPod(func(pod Pod) bool { return !pod.Ended })
-}
+func (d *Instance) PodsWithCapacity() int32 { return d.Replicas - d.PodsWithoutCapacity() }
 
 // OutdatedPod is the first of some Pods that OutdatedPods returns, or nil.
-func (d Deployment) OutdatedPod(some func(Pod) bool) *Pod {
+func (d *Instance) OutdatedPod(some func(Pod) bool) *Pod {
 	return Find(d.OutdatedPods(), func(pod *Pod) bool { return some(*pod) })
 }
 
@@ -261,7 +211,7 @@ func (d Deployment) OutdatedPod(some func(Pod) bool) *Pod {
 // terminates runs them: the images of the workload are those that it started with.
 //
 //guard:i1
-func (d Deployment) OutdatedPods() (outdated []Pod) {
+func (d *Instance) OutdatedPods() (outdated []Pod) {
 	pinned := d.PinnedImages()
 	for _, pod := range d.Pods {
 		isEndingFirstPod := pod.Terminating && pod.RevisionHash == d.RevisionHash+v1alpha1.FirstPodSuffix
@@ -277,7 +227,7 @@ func (d Deployment) OutdatedPods() (outdated []Pod) {
 type PinnedImage struct{ Container, Digest string }
 
 // PinnedImages returns the images that the template names by their digest, in the order of its containers.
-func (d Deployment) PinnedImages() (pinned []PinnedImage) {
+func (d *Instance) PinnedImages() (pinned []PinnedImage) {
 	for _, c := range slices.Concat(d.Template.Spec.InitContainers, d.Template.Spec.Containers) {
 		if digest := imageref.Parse(c.Image).Digest; digest != "" {
 			pinned = append(pinned, PinnedImage{Container: c.Name, Digest: digest})

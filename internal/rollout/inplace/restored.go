@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package parts
+package inplace
 
 import (
 	"maps"
@@ -9,30 +9,25 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/world"
-	appsv1 "k8s.io/api/apps/v1"
 )
 
 // A promotion can remove a worker, for example because the chart has renamed it. If a rollback restores that worker, the
 // newest spec no longer says how many Pods it needs. So status.workerReplicas keeps its size from its removal until it is
 // available again. Until then, the worker that had replaced it keeps doing the work.
 
-func usesRecreate(worker *v1alpha1.Workload) bool {
-	return worker.Strategy.Type == appsv1.RecreateDeploymentStrategyType
-}
-
-func (s *State) rememberSize(worker world.Part) {
+func (s *State) rememberSize(worker *world.Instance) {
 	if s.WorkerReplicas == nil {
 		s.WorkerReplicas = map[string]int32{}
 	}
-	s.WorkerReplicas[worker.ID.Name] = worker.Replicas
+	s.WorkerReplicas[worker.Slot.Workload] = worker.Replicas
 }
 
 // isBeingRestored reports whether a worker has returned, and still has time to become available.
 //
 //guard:i19
-func (s *State) isBeingRestored(part *v1alpha1.Workload, status v1alpha1.PartStatus) bool {
-	_, wasRemoved := s.WorkerReplicas[part.Name]
-	if !wasRemoved || part.Kind != v1alpha1.PartWorker || usesRecreate(part) {
+func (s *State) isBeingRestored(workload *v1alpha1.Workload, status v1alpha1.PartStatus) bool {
+	_, wasRemoved := s.WorkerReplicas[workload.Name]
+	if !wasRemoved || workload.Kind != v1alpha1.Deployment || workload.UsesRecreate() {
 		return false
 	}
 	deadline := s.active.StartTime.Add(world.Seconds(s.active.ProgressDeadlineSeconds))
@@ -45,16 +40,16 @@ func (s *State) isBeingRestored(part *v1alpha1.Workload, status v1alpha1.PartSta
 }
 
 // forgetUnneededSizes drops the size of a worker that has finished its return, or that no stored revision has. s.Status begins
-// with the wanted parts.
+// with the wanted workloads.
 func (s *State) forgetUnneededSizes(wanted []v1alpha1.Workload) {
 	for i := range wanted {
-		if s.in.Part(world.IDOf(wanted[i])).Exists && !s.isBeingRestored(&wanted[i], s.Status[i]) {
+		if InstanceOf(s.in, &wanted[i]).Exists && !s.isBeingRestored(&wanted[i], s.Status[i]) {
 			delete(s.WorkerReplicas, wanted[i].Name)
 		}
 	}
 	maps.DeleteFunc(s.WorkerReplicas, func(name string, _ int32) bool {
 		return !slices.ContainsFunc(s.in.Revisions, func(object world.RevisionObject) bool {
-			return object.Stored != nil && object.Stored.Workload(v1alpha1.PartWorker, name) != nil
+			return object.Stored != nil && object.Stored.Workload(name) != nil
 		})
 	})
 	if len(s.WorkerReplicas) == 0 {

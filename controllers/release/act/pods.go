@@ -1,0 +1,78 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+)
+
+// terminatePod deletes first and removes the labels last, because the operator finds a Pod by those labels after a crash.
+//
+//guard:i25
+func (a *Actor) terminatePod(ctx context.Context, rel *v1alpha1.Release, t effect.TerminatePod) error {
+	pod := &corev1.Pod{}
+	key := client.ObjectKey{Namespace: rel.Namespace, Name: t.Name}
+	switch err := a.Live.Get(ctx, key, pod); {
+	case apierrors.IsNotFound(err):
+		return nil
+	case err != nil && !apierrors.IsRequestEntityTooLargeError(err):
+		return fmt.Errorf("get Pod %s: %w", key, err)
+	case string(pod.UID) != t.UID || v1alpha1.ContentHashOf(pod.Labels) != t.ContentHash:
+		return ChangedError("Pod " + t.Name)
+	}
+	if err := a.confirmStatusIsNewest(ctx, rel, t.Services); err != nil {
+		return err
+	}
+
+	if t.ReplicaSet.Name != "" {
+		if err := a.deleteObject(ctx, rel, effect.Delete{Ref: t.ReplicaSet}); err != nil && !apierrors.IsConflict(err) {
+			return err
+		}
+	}
+	// A second deletion can shorten a grace period: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
+	grace := min(t.GraceSeconds, ptr.Deref(pod.Spec.TerminationGracePeriodSeconds, t.GraceSeconds))
+	ref := effect.Ref{Kind: effect.Pod, Name: t.Name}
+	err := a.Client.Delete(ctx, blankObject(rel, ref), client.Preconditions{UID: &pod.UID}, client.GracePeriodSeconds(grace))
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete Pod %s: %w", key, err)
+	}
+	unroute := Patch{}.Test(t.UID, "metadata", "uid")
+	for _, label := range []string{v1alpha1.ColorLabel, v1alpha1.RoutableLabel, v1alpha1.PartLabel} {
+		unroute = unroute.Drop("metadata", "labels", label)
+	}
+	return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, ref), unroute))
+}
+
+// confirmStatusIsNewest returns a conflict if another leader has written the status or switched a Service. The Pods of its revision
+// would look unapproved to this one.
+//
+//guard:i25
+func (a *Actor) confirmStatusIsNewest(ctx context.Context, rel *v1alpha1.Release, services []string) error {
+	live := &v1alpha1.Release{}
+	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(rel), live); err != nil {
+		return fmt.Errorf("get Release %s/%s: %w", rel.Namespace, rel.Name, err)
+	}
+	if live.UID != rel.UID || live.Status.Writes != rel.Status.Writes {
+		return ChangedError("Release " + rel.Name)
+	}
+	for _, name := range services {
+		svc := blankService(rel.Namespace, name)
+		if err := a.Live.Get(ctx, client.ObjectKeyFromObject(svc), svc); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("get Service %s/%s: %w", rel.Namespace, name, err)
+		}
+		if v1alpha1.ParseNumber(svc.Annotations[v1alpha1.EpochAnnotation]) > rel.Status.Epoch {
+			return ChangedError("Service " + name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,62 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package revision
+
+import (
+	"cmp"
+	"encoding/json"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// archivedKind is the format of versions 0.1.0 to 0.3.0. The operator no longer deploys it, but audit archives contain it.
+const archivedKind = "countersign.dev/revision/v1"
+
+// IsArchived reports whether a version before 0.4.0 wrote the revision.
+func (r *Revision) IsArchived() bool { return r.Kind == archivedKind }
+
+// convertArchived fills in the names, strategies and routes that the old format left implicit. Content and Digest stay the same.
+func (s *Stored) convertArchived() error {
+	old := &archivedRoutes{}
+	if err := json.Unmarshal([]byte(s.Content), old); err != nil {
+		return err
+	}
+	for r := &s.Revision; r != nil && old != nil; r = r.Adopted {
+		defaultBackend := r.convertArchivedWorkloads()
+		for i := range min(len(r.Services), len(old.Services)) {
+			r.Services[i].Workload = cmp.Or(old.Services[i].Workload, defaultBackend)
+		}
+		old = old.Adopted
+	}
+	return nil
+}
+
+// convertArchivedWorkloads returns the name that it gives to the blue/green workload, which had none. The name stays empty
+// if a worker is named after the Release, as the old format allowed.
+func (r *Revision) convertArchivedWorkloads() (name string) {
+	isNameFree := r.Workload(r.Name) == nil
+	for i := range r.Workloads {
+		workload := &r.Workloads[i]
+		workload.Strategy = v1alpha1.InPlace
+		if workload.Kind == "BlueGreen" {
+			workload.Strategy = v1alpha1.BlueGreen
+		}
+		if workload.Kind != v1alpha1.CronJobKind {
+			workload.Kind = v1alpha1.Deployment
+		}
+		if workload.Name == "" && isNameFree {
+			name = r.Name
+			workload.Name = name
+		}
+	}
+	return name
+}
+
+// archivedRoutes has the fields of the old format that Revision no longer decodes.
+type archivedRoutes struct {
+	Services []struct {
+		Workload string `json:"worker"`
+	} `json:"services"`
+	Adopted *archivedRoutes `json:"adopted"`
+}

@@ -1,0 +1,35 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package inplace
+
+import (
+	"cmp"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// StartBeforePromotion returns the write that runs a new workload of the candidate. ok is false if its Deployment is up to date. The
+// promotion then finds the same content, and keeps the Pods. active can be nil.
+//
+//guard:i19
+func StartBeforePromotion(
+	in *world.World, active *v1alpha1.ActiveStatus, candidate *revision.Revision, workload *v1alpha1.Workload,
+) (write effect.ApplyInPlace, ok bool) {
+	object := InstanceOf(in, workload)
+	content := render(candidate, workload)
+	write = effect.ApplyInPlace{
+		Seen:          effect.SeenInstanceOf(object),
+		Epoch:         cmp.Or(active, &v1alpha1.ActiveStatus{}).Epoch,
+		Sent:          hashOf(content),
+		Content:       withRestartMark(in, content, object),
+		Replicas:      in.Replicas(workload.Name),
+		Metadata:      in.MetadataFor(workload.Name),
+		IsOfCandidate: true,
+	}
+	isOutdated := changesSettings(write, object) || object.Replicas != write.Replicas
+	return write, isOutdated && !object.IsTerminating()
+}

@@ -1,0 +1,426 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package inplace replaces the Pods of workloads with the strategy InPlace. Their content depends only on status.active, so the
+// same code handles a promotion, a rollback and a restart of the operator:
+//
+//	status.active.digest -> the stored revision -> copies and pinned images -> Deployment or CronJob
+//
+// Until the first promotion, the CronJobs keep the content that they had before the Release existed, so they
+// miss no run.
+//
+// An old leader could write an outdated template after a switch. So each switch writes its epoch to every workload,
+// and the late write fails, because it tests for the earlier epoch.
+//
+// A failing worker causes a rollback only if the rollback would change that worker. Otherwise, a broken queue
+// would undo each release of the web Pods.
+//
+// Stage serving calls Watch, and scales and restarts these workloads like all others. Stage retention adds the writes.
+package inplace
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// recheckDelay is when the operator looks at a workload after a write. A write that changes nothing causes no event.
+const recheckDelay = time.Second
+
+// epochBeforePromotion is the epoch that the operator writes to a CronJob until the first promotion.
+const epochBeforePromotion = "0"
+
+// State is the state of the workers and CronJobs, with the writes that they need.
+type State struct {
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Output
+
+	// Status is status.parts.
+	Status []v1alpha1.PartStatus
+	// WorkerReplicas is status.workerReplicas.
+	WorkerReplicas map[string]int32
+	// Failure says why a workload fails the active revision, or is empty.
+	Failure string
+	// FailedPods are the Pods of that workload.
+	FailedPods []world.Pod
+	// WaitingFor says what the observation waits for, after the words "waiting for". It is empty if all workloads are available.
+	WaitingFor string
+	// MayStillFail is true while a workload that the promotion has changed can still fail the revision.
+	MayStillFail bool
+	// WorkerOutage says which worker does no work, or is empty.
+	WorkerOutage string
+
+	// active is status.active. Before the first promotion, keepInitialCronJobs sets a placeholder.
+	active *v1alpha1.ActiveStatus
+	// activeContent is what the active revision runs, or nil.
+	activeContent *revision.Revision
+	// previousContent is what a rollback would run, or nil.
+	previousContent *revision.Revision
+}
+
+// Output returns the writes, events and faults of the workloads.
+func (s *State) Output() effect.Output { return s.out }
+
+// InstanceOf returns the Deployment or CronJob of an in-place workload.
+func InstanceOf(in *world.World, workload *v1alpha1.Workload) *world.Instance {
+	return in.Instance(workload.Slot(""))
+}
+
+// instances returns all in-place instances, whether or not a revision still has their workloads.
+func instances(in *world.World) (all []*world.Instance) {
+	for i := range in.Instances {
+		if in.Instances[i].Slot.IsInPlace() {
+			all = append(all, &in.Instances[i])
+		}
+	}
+	return all
+}
+
+// HasActiveContent reports whether the object in a slot has the content of the active revision.
+//
+//guard:i19
+func (s *State) HasActiveContent(slot v1alpha1.Slot) bool {
+	return statusOf(s.Status, slot).Written != ""
+}
+
+// Watch compares the workloads with the active revision.
+//
+//guard:i19
+func Watch(in *world.World, active *v1alpha1.ActiveStatus, previous *v1alpha1.PreviousStatus) State {
+	s := State{in: in, out: effect.NewOutput(in), active: active, WorkerReplicas: maps.Clone(in.Release.Status.WorkerReplicas)}
+	if active == nil {
+		s.keepInitialCronJobs()
+		return s
+	}
+	if previous != nil {
+		s.previousContent = in.ContentOf(&previous.RevisionStatus)
+	}
+	s.activeContent = in.ContentOf(&active.RevisionStatus)
+	switch {
+	case in.IsUninstalled():
+		s.syncAll(nil, instances(in))
+	case s.activeContent != nil:
+		s.syncAll(s.activeContent.InPlace(), instances(in))
+	default:
+		s.reportLostRevision()
+	}
+	return s
+}
+
+// syncAll makes Deployments and CronJobs run the wanted workloads, and removes those of the objects that run other workloads.
+//
+//guard:i19
+func (s *State) syncAll(wanted []v1alpha1.Workload, objects []*world.Instance) {
+	awaitsRestoredWorker := false
+	for i := range wanted {
+		status := s.sync(&wanted[i])
+		s.Status = append(s.Status, status)
+		awaitsRestoredWorker = s.isBeingRestored(&wanted[i], status) || awaitsRestoredWorker
+	}
+	for _, object := range objects {
+		isWanted := slices.ContainsFunc(wanted, func(workload v1alpha1.Workload) bool { return InstanceOf(s.in, &workload).Slot == object.Slot })
+		if object.IsManaged() && !isWanted && !s.in.StartedEarly(object.Slot) {
+			s.remove(object, awaitsRestoredWorker)
+		}
+	}
+	s.forgetUnneededSizes(wanted)
+}
+
+// keepInitialCronJobs runs the CronJobs as they ran before the Release existed, because the operator has suspended their
+// sources. It leaves alone the objects from a backup or from an earlier Release.
+//
+//guard:i19
+func (s *State) keepInitialCronJobs() {
+	initialDigest := s.in.Release.Status.Arrived
+	initial := s.in.StoredRevision(initialDigest)
+	if s.in.InitialRevision == nil && initialDigest == "" && len(s.in.SpecProblems) == 0 {
+		initial = &revision.Stored{} // no source has run, so the CronJobs of earlier sources end
+	}
+	if initial == nil || !s.in.Namespace.Passed || s.in.NotInIndex {
+		return
+	}
+	s.active = &v1alpha1.ActiveStatus{CompletionTime: s.in.TimestampPtr()} // it has the epoch 0, and no observation
+	s.activeContent = &initial.Revision
+
+	wanted := slices.DeleteFunc(initial.InPlace(), func(workload v1alpha1.Workload) bool { return !s.mayRunBeforePromotion(workload) })
+	objects := slices.DeleteFunc(instances(s.in), func(object *world.Instance) bool { return object.Epoch != epochBeforePromotion })
+	s.syncAll(wanted, objects)
+}
+
+// mayRunBeforePromotion reports whether the operator runs a workload of the initial revision in place of its source. The
+// operator starts nothing that a policy would refuse without the Release.
+//
+//guard:i19
+func (s *State) mayRunBeforePromotion(workload v1alpha1.Workload) bool {
+	source := s.in.SourceOf(workload.Name)
+	// The spec can have changed its sources since the operator stored the revision.
+	hasSameSource := workload.Kind == v1alpha1.CronJobKind && source.CronJob && workload.Source == source.Name
+	sourceHasRun := source.InitialContent != nil
+	if !hasSameSource || !sourceHasRun || !source.PausedByRelease() {
+		return false
+	}
+	object := InstanceOf(s.in, &workload)
+	isFromEarlierRelease := object.UID != "" && object.Epoch != epochBeforePromotion
+	return !isFromEarlierRelease && !s.in.OtherWorkloads.Judge(&workload.Pod().Spec).Refused()
+}
+
+// reportLostRevision leaves the workloads as they are, because the content of the active revision is unknown.
+//
+//guard:i19
+func (s *State) reportLostRevision() {
+	for _, object := range instances(s.in) {
+		if object.IsManaged() {
+			s.Status = append(s.Status, v1alpha1.PartStatus{
+				Kind:              object.Slot.Kind,
+				Name:              object.Slot.Workload,
+				Replicas:          object.Replicas,
+				AvailableReplicas: object.Available,
+				Suspended:         object.Suspended,
+				Message:           "its active content is unknown",
+			})
+			s.WaitingFor = object.Slot.String() + " to get the active revision"
+		}
+	}
+	s.out.Alarm(v1alpha1.ReasonDrifted,
+		"Somebody deleted or changed ControllerRevision %s, so the operator cannot deploy the active revision",
+		revision.ObjectName(s.in.Release.Name, s.active.Digest)).
+		Advise("Apply the manifests of the active revision again, or promote a new revision")
+}
+
+// lastStatus returns what the status said about a workload before this decision.
+func (s *State) lastStatus(slot v1alpha1.Slot) v1alpha1.PartStatus {
+	return statusOf(s.in.Release.Status.Parts, slot)
+}
+
+func statusOf(all []v1alpha1.PartStatus, slot v1alpha1.Slot) v1alpha1.PartStatus {
+	isOfSlot := func(status *v1alpha1.PartStatus) bool {
+		return status.Kind == slot.Kind && status.Name == slot.Workload
+	}
+	return ptr.Deref(world.Find(all, isOfSlot), v1alpha1.PartStatus{})
+}
+
+// sync updates the object of one workload of the active revision, and returns the new status of the workload.
+//
+//guard:i19
+func (s *State) sync(workload *v1alpha1.Workload) v1alpha1.PartStatus {
+	object := InstanceOf(s.in, workload)
+	status := v1alpha1.PartStatus{Kind: workload.Kind, Name: workload.Name, Replicas: object.Replicas, Suspended: object.Suspended}
+	if object.HasServingPod() { // the status of the Deployment can be late
+		status.AvailableReplicas = object.Available
+	}
+
+	if object.Foreign {
+		s.out.WakeBy(s.in.Now.Add(world.PollInterval))
+		s.out.Report(effect.Alarm, effect.ForeignInstance(s.in.Release.Namespace, object))
+		status.Message = "another object has its name"
+	} else {
+		s.updateObject(workload, object, &status)
+	}
+	if workload.Kind == v1alpha1.Deployment && !object.Exists {
+		status.Replicas = s.in.Replicas(workload.Name)
+	}
+
+	// Both calls read status.Written, which updateObject has set.
+	s.runOnceIfRequested(workload, object, &status)
+	s.reportHealth(workload, object, &status)
+	if object.LastRunFailed {
+		s.out.Warn("The last Job of CronJob %s did not succeed", object.Name).
+			Advise("That causes no rollback. Look at its Pods: %s", s.in.PodsCommandOf(object.Slot))
+	}
+	status.Message = text.Clip(status.Message, 256)
+	return status
+}
+
+// updateObject writes what the Deployment or CronJob of a workload lacks.
+//
+// The API server adds defaults to an object, and other admission controllers add more. So the operator cannot compare the
+// object with the content that it wants. It compares a fingerprint of two hashes instead. Suppose that it sent content with
+// the hash A, and the API server stored content with the hash B:
+//
+//	wanted  stored  result
+//	A       B       The object is up to date. The status has the fingerprint A/B.
+//	A       C       Somebody changed the object. The operator restores it, and sends an event.
+//	D       B       Another revision is active. The operator writes D.
+//
+//guard:i19
+func (s *State) updateObject(workload *v1alpha1.Workload, object *world.Instance, status *v1alpha1.PartStatus) {
+	wanted := render(s.activeContent, workload)
+	write := effect.ApplyInPlace{
+		Seen:    effect.SeenInstanceOf(object),
+		Epoch:   s.active.Epoch,
+		Digest:  s.active.Digest,
+		Sent:    hashOf(wanted),
+		Suspend: s.shouldSuspend(workload, object),
+	}
+	if object.IsManaged() && !object.Paused && s.hasContent(object, write.Sent) {
+		status.Written = fingerprint(write.Sent, object.TemplateHash)
+		status.UpToDate = workload.Kind == v1alpha1.CronJobKind || object.HasRolledOut()
+		if changesSettings(write, object) {
+			s.out.Do(write)
+		}
+		return
+	}
+
+	hadWantedContent := strings.HasPrefix(s.lastStatus(object.Slot).Written, fingerprint(write.Sent, ""))
+	if hadWantedContent {
+		s.out.ReportDrift(object)
+	}
+	switch {
+	case object.IsTerminating():
+		status.Message = "Kubernetes is deleting its " + string(workload.Kind)
+	case !s.in.CopiesAreUsable(copiesOf(wanted, s.activeContent.Config)):
+		status.Message = "a copy of a ConfigMap or Secret is missing"
+	case s.awaitsOldPods(workload):
+		status.Message = "the old Pods of Deployment " + workload.Source + " still run"
+	default:
+		write.Content = withRestartMark(s.in, wanted, object)
+		write.Replicas = s.in.ServingReplicas(s.active, workload.Name)
+		write.Metadata = s.in.MetadataFor(workload.Name)
+		s.out.Do(write)
+		if s.in.RefusedWrite == "" {
+			s.out.WakeBy(s.in.Now.Add(recheckDelay))
+		}
+	}
+}
+
+func fingerprint(sent, stored string) string { return sent + "/" + stored }
+
+// hasContent reports whether an object is the result of writing the content with a hash, and perhaps of a later restart. The status
+// is one decision behind the operator's last write.
+//
+//guard:i19
+func (s *State) hasContent(object *world.Instance, hash string) bool {
+	recorded := s.lastStatus(object.Slot).Written
+	if recorded == fingerprint(hash, object.TemplateHash) {
+		return true
+	}
+	write := s.in.LastTemplateWrite(object)
+	return write != nil && write.LostDigest == "" && (write.Sent == hash || recorded == fingerprint(hash, write.Sent))
+}
+
+// withRestartMark keeps the mark of the last restart, because an unchanged workload must keep its Pods. New Pods also fulfill a
+// pending request.
+func withRestartMark(in *world.World, content *v1alpha1.Workload, object *world.Instance) *v1alpha1.Workload {
+	mark := object.Restarts
+	if v1alpha1.ContentHashOf(content.Template.Labels) != object.RevisionHash {
+		mark = max(mark, in.PendingRestart(object).Time)
+	}
+	marked := content.DeepCopy()
+	if mark > 0 {
+		metav1.SetMetaDataAnnotation(&marked.Template.ObjectMeta, v1alpha1.RestartsAnnotation, strconv.FormatInt(mark, 10))
+	}
+	return marked
+}
+
+// changesSettings reports whether a write without content would change an object: its annotations or its suspension.
+//
+//guard:i19
+func changesSettings(write effect.ApplyInPlace, object *world.Instance) bool {
+	changesAnnotations := object.Epoch != strconv.FormatInt(write.Epoch, 10) || object.Hash != write.Sent
+	return changesAnnotations || object.Suspended != write.Suspend
+}
+
+// awaitsOldPods reports whether a worker must not run beside the Pods that its source had before the Release. Only its
+// start waits. Otherwise anybody could keep a running worker at its content, by giving the source a ReplicaSet that never ends.
+//
+//guard:i19
+func (s *State) awaitsOldPods(workload *v1alpha1.Workload) bool {
+	return workload.UsesRecreate() && !InstanceOf(s.in, workload).Exists && s.in.OldPodsRemain(workload)
+}
+
+// render returns what a workload runs in a revision. Its Pods get no label of the revision, so that an unchanged worker
+// keeps them.
+//
+//guard:i19
+func render(of *revision.Revision, workload *v1alpha1.Workload) *v1alpha1.Workload {
+	rendered := of.Render(workload)
+	rendered.Source = "" // another source with the same content changes nothing
+	slotLabels := workload.Slot("").Labels(of.Name)
+	pod := rendered.Pod()
+	pod.Labels = labels.Merge(pod.Labels, slotLabels)
+	if rendered.Kind == v1alpha1.CronJobKind {
+		rendered.CronJob.JobTemplate.Labels = labels.Merge(rendered.CronJob.JobTemplate.Labels, slotLabels)
+		rendered.CronJob.Suspend = nil
+	} else {
+		pod.Labels[v1alpha1.ContentLabel] = hashOf(&v1alpha1.Workload{Template: *pod})
+	}
+	return rendered
+}
+
+// ContentHash returns the v1alpha1.ContentHashOf the Pods that an in-place Deployment has in a revision.
+func ContentHash(of *revision.Revision, workload *v1alpha1.Workload) string {
+	return v1alpha1.ContentHashOf(render(of, workload).Template.Labels)
+}
+
+// hashOf cannot fail, because the content has a digest, and the operator only adds names to it.
+func hashOf(content *v1alpha1.Workload) string {
+	sum, _ := digest.WorkloadHash(*content)
+	return sum
+}
+
+// copiesOf returns those copies of a revision that a rendered workload uses.
+func copiesOf(rendered *v1alpha1.Workload, config []v1alpha1.ConfigCopy) []v1alpha1.ConfigCopy {
+	used := configcopy.Sources(*rendered.Pod())
+	return slices.DeleteFunc(slices.Clone(config), func(c v1alpha1.ConfigCopy) bool {
+		return !slices.ContainsFunc(used, func(ref configcopy.Source) bool { return ref.Kind == c.Kind && ref.Name == c.Copy })
+	})
+}
+
+// shouldSuspend reports whether a CronJob should start no Jobs. If the newest spec does not describe it, it stays as it is.
+func (s *State) shouldSuspend(workload *v1alpha1.Workload, object *world.Instance) bool {
+	if workload.Kind != v1alpha1.CronJobKind {
+		return false
+	}
+	if workload.CronJob.ConcurrencyPolicy != batchv1.AllowConcurrent && s.in.SourceOf(workload.Name).HasJob {
+		return true // Kubernetes does not count the last Job of the source, and starts a missed run afterwards
+	}
+	if cronJob := s.in.Spec.Workload(workload.Name); cronJob != nil && cronJob.Suspend != nil {
+		return *cronJob.Suspend
+	}
+	return object.Suspended && object.Hash != "" // without a hash, the operator was about to remove it
+}
+
+// remove deletes a workload that the active revision does not have. The deletion of a CronJob would end its Jobs. So
+// the operator first suspends a CronJob, and waits for its Jobs.
+//
+//guard:i19
+func (s *State) remove(object *world.Instance, awaitsRestoredWorker bool) {
+	status := v1alpha1.PartStatus{
+		Kind:      object.Slot.Kind,
+		Name:      object.Slot.Workload,
+		Suspended: object.Suspended,
+		Message:   "the active revision no longer has it",
+	}
+	isWorker := object.Slot.Kind == v1alpha1.Deployment
+	if isWorker {
+		s.rememberSize(object)
+	}
+	staysWithOldEpoch := object.HasJob && object.Epoch != strconv.FormatInt(s.active.Epoch, 10)
+	switch {
+	case object.Slot.Kind == v1alpha1.CronJobKind && (!object.Suspended || staysWithOldEpoch):
+		s.out.Do(effect.ApplyInPlace{Seen: effect.SeenInstanceOf(object), Epoch: s.active.Epoch, Suspend: true})
+	case object.HasJob:
+		status.Message += ", and the operator deletes it when its Jobs have finished"
+	case isWorker && awaitsRestoredWorker && !object.Content.UsesRecreate():
+		status.Message += ", and the operator deletes it when the restored workers are available"
+	default:
+		s.out.Do(effect.DeleteInstance(object, "the active revision no longer has this workload"))
+	}
+	s.Status = append(s.Status, status)
+}

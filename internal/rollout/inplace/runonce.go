@@ -1,0 +1,37 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package inplace
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// runWithin is how far the time in a request for a run may differ from now. An older request may come from a backup.
+const runWithin = 5 * time.Minute
+
+// runOnceIfRequested starts the approved Job of a CronJob on request, also if the CronJob is suspended. The name of the Job
+// follows from the request, and the status stores the request once the Job exists.
+//
+//guard:i19
+func (s *State) runOnceIfRequested(workload *v1alpha1.Workload, object *world.Instance, status *v1alpha1.PartStatus) {
+	status.RunRequest = s.lastStatus(object.Slot).RunRequest
+	if workload.Kind != v1alpha1.CronJobKind || status.Written == "" {
+		return
+	}
+	request := s.in.SourceOf(workload.Name).RunRequest
+	isStale := s.in.Now.Sub(time.Unix(request, 0)).Abs() > runWithin
+	if request == status.RunRequest || isStale {
+		return
+	}
+	job := v1alpha1.RunName(s.in.Release.Name, workload.Name, request)
+	if s.in.JobNamed(job) != nil {
+		status.RunRequest = request
+	} else {
+		s.out.Do(effect.RunOnce{Seen: effect.SeenInstanceOf(object), Job: job})
+	}
+}

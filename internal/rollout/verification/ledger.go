@@ -1,0 +1,145 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package verification
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout/inplace"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+func (v *State) stateOf(instance *world.Instance, pod *world.Pod) v1alpha1.ContentState {
+	return v1alpha1.StateOfContent(v.status.PodContent, instance.Slot.Workload, pod.ContentHash)
+}
+
+// record sets the state of some content. Promoted content stays promoted, also if a candidate has it again.
+//
+//guard:i25
+func (v *State) record(workload, hash string, state v1alpha1.ContentState) {
+	entry := world.Find(v.status.PodContent, func(c *v1alpha1.PodContent) bool { return c.Workload == workload && c.Hash == hash })
+	switch {
+	case hash == "":
+	case entry == nil:
+		v.status.PodContent = append(v.status.PodContent, v1alpha1.PodContent{Workload: workload, Hash: hash, State: state})
+	case entry.State != v1alpha1.ContentPromoted:
+		entry.State = state
+	}
+}
+
+func (v *State) recordIfNew(workload, hash string, state v1alpha1.ContentState) {
+	if v1alpha1.StateOfContent(v.status.PodContent, workload, hash) == "" {
+		v.record(workload, hash, state)
+	}
+}
+
+// recordPromotedContent adds what the active revision runs, and the color of the previous one. After a restore, an unchanged
+// Deployment has the label that another Release gave its revision.
+//
+//guard:i25
+func (v *State) recordPromotedContent() {
+	active := v.status.Active
+	if active == nil {
+		return
+	}
+	revisions := []v1alpha1.RevisionStatus{active.RevisionStatus}
+	if previous := v.status.Previous; previous != nil {
+		revisions = append(revisions, previous.RevisionStatus)
+	}
+	for _, promoted := range revisions {
+		for _, deployment := range v.in.Environment(promoted.Color) {
+			v.record(deployment.Slot.Workload, promoted.RevisionHash, v1alpha1.ContentPromoted)
+			if promoted.RevisionNumber == 0 && v.in.EnvironmentIsUnchanged(promoted) {
+				v.record(deployment.Slot.Workload, deployment.RevisionHash, v1alpha1.ContentPromoted)
+			}
+		}
+	}
+	if content := v.in.ContentOf(&active.RevisionStatus); content != nil {
+		for _, workload := range content.InPlace() {
+			v.record(workload.Name, inplace.ContentHash(content, &workload), v1alpha1.ContentPromoted)
+		}
+	}
+}
+
+// recordApprovedContent revokes all approvals but those of the Pods that the candidate has been permitted to start.
+//
+//guard:i21
+func (v *State) recordApprovedContent(gateIsClosed bool) {
+	for i := range v.status.PodContent {
+		if entry := &v.status.PodContent[i]; entry.State == v1alpha1.ContentApproved {
+			entry.State = v1alpha1.ContentRevoked
+		}
+	}
+	cand := v.status.Candidate
+	if cand == nil || cand.Digest == "" || cand.Halted != nil || gateIsClosed {
+		return
+	}
+	if v.in.StartsAfterApproval() && cand.Size == v1alpha1.FullSize {
+		for _, deployment := range v.in.Environment(cand.Color) {
+			v.record(deployment.Slot.Workload, cand.RevisionHash, v1alpha1.ContentApproved)
+		}
+	}
+	content := cmp.Or(v.in.StoredRevision(cand.Digest), &revision.Stored{})
+	for _, name := range cand.StartedWorkers {
+		if workload := content.Workload(name); workload != nil {
+			v.record(name, inplace.ContentHash(&content.Revision, workload), v1alpha1.ContentApproved)
+		}
+	}
+}
+
+// recordAdoptedContent adds the Pods of the Deployments that an earlier Release has left, and that an in-place update will replace.
+//
+//guard:i25
+func (v *State) recordAdoptedContent() {
+	for i := range v.in.Instances {
+		if instance := &v.in.Instances[i]; instance.Abandoned || (instance.Digest != "" && v.in.IsFromBackup(instance)) {
+			v.adoptPodsOf(instance)
+		}
+	}
+}
+
+// recordRestoredContent continues the ledger of a deleted Release. For a backup, an administrator has vouched for the Pods that serve.
+//
+//guard:i25
+func (v *State) recordRestoredContent(completed *v1alpha1.SwitchStatus) {
+	if completed.Reason != v1alpha1.SwitchRestore {
+		return
+	}
+	v.status.PodContent = nil
+	if memory := v.in.MemoryOfDeletedRelease(&completed.To); memory != nil {
+		v.status.PodContent = slices.Clone(memory.PodContent)
+		return
+	}
+	for _, instance := range v.in.InstancesOf(&completed.To) {
+		v.adoptPodsOf(instance)
+	}
+}
+
+func (v *State) adoptPodsOf(instance *world.Instance) {
+	v.recordIfNew(instance.Slot.Workload, instance.RevisionHash, v1alpha1.ContentPromoted)
+	for _, pod := range instance.Pods {
+		v.recordIfNew(instance.Slot.Workload, pod.ContentHash, v1alpha1.ContentPromoted)
+	}
+}
+
+// forgetContentWithoutPods drops the entries that no Pod has, and that no Deployment can start again. It runs only with a switch, which
+// writes the status anyway.
+//
+//guard:i25
+func (v *State) forgetContentWithoutPods() {
+	v.status.PodContent = slices.DeleteFunc(v.status.PodContent, func(content v1alpha1.PodContent) bool {
+		mayRunIt := func(instance *world.Instance) bool {
+			if instance.Slot.Workload != content.Workload || instance.Slot.Kind != v1alpha1.Deployment {
+				return false
+			}
+			isUpdating := instance.Exists && (!instance.HasRolledOut() || instance.WantsExtraPods)
+			hasPod := slices.ContainsFunc(instance.Pods, func(pod world.Pod) bool { return pod.ContentHash == content.Hash })
+			return isUpdating || hasPod || instance.RevisionHash == content.Hash
+		}
+		return world.Find(v.in.Instances, mayRunIt) == nil
+	})
+}

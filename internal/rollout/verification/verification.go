@@ -1,0 +1,203 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package verification is the stage that checks the result of the other stages' writes. Deleting or scaling a Deployment does not prove
+// that its Pods are gone: a finalizer keeps a ReplicaSet, and a grace period can last for days. So this stage keeps a ledger of the
+// content that may run, status.podContent, and terminates each Pod that
+//
+//   - is behind a Service, although its content is neither promoted nor approved, or
+//   - has lost its approval to start.
+//
+// For example, people approve a new in-place workload, then veto it, and then promote a fix:
+//
+//	event            ledger                       result
+//	approval         a: Approved                  the workload starts early
+//	veto             a: Revoked                   its Pods terminate, whatever has become of their Deployment
+//	promotion of b   a: Revoked, b: Promoted      a Pod with a would be removed from the Service
+//
+// The ledger is committed before the writes that start Pods. Promoted content stays in it for as long as a Pod can have it, because an
+// in-place update can leave Pods of several earlier revisions.
+package verification
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/endpoints"
+)
+
+// State is the next ledger, with the writes that enforce it.
+type State struct {
+	// in is the input of the decision, and out collects what this stage decides.
+	in  *world.World
+	out effect.Output
+
+	// status has the fields of the earlier stages, and the ledger.
+	status v1alpha1.ReleaseStatus
+	// terminated has the names of the Pods for which this decision has a write.
+	terminated sets.Set[string]
+}
+
+// FromStatus returns the state that the status stores.
+func FromStatus(in *world.World) State {
+	v := State{in: in, out: effect.NewOutput(in), terminated: sets.New[string]()}
+	v.status.PodContent = slices.Clone(in.Release.Status.PodContent)
+	return v
+}
+
+// Output returns the writes, events and faults that this stage has decided.
+func (v *State) Output() effect.Output { return v.out }
+
+// FillStatus sets the fields of the status that this stage owns.
+func (v *State) FillStatus(status *v1alpha1.ReleaseStatus) { status.PodContent = v.status.PodContent }
+
+// Verify updates the ledger, and compares the Pods with it. gateIsClosed is true if the candidate must not run approved code.
+//
+//guard:i25
+func Verify(in *world.World, services traffic.State, active serving.State, cand candidate.State, gateIsClosed bool) State {
+	v := FromStatus(in)
+	services.FillStatus(&v.status)
+	active.FillStatus(&v.status)
+	cand.FillStatus(&v.status)
+
+	if completed := services.CompletedSwitch; completed != nil {
+		v.forgetContentWithoutPods()
+		v.recordRestoredContent(completed)
+	}
+	v.recordPromotedContent()
+	if services.PatchingSwitch() == nil {
+		v.recordApprovedContent(gateIsClosed)
+	}
+	v.recordAdoptedContent()
+
+	v.verifyEndpoints()
+	for i := range in.Instances {
+		instance := &in.Instances[i]
+		trafficIsLeaving := instance.Slot.Color != "" && services.CanReach(instance.Slot.Color)
+		if !trafficIsLeaving && services.PatchingSwitch() == nil {
+			v.terminateSurvivors(instance)
+		}
+	}
+	return v
+}
+
+// These limit the grace period of a Pod. Open connections to an unapproved endpoint last until its containers are killed. A Pod that
+// merely lost its approval gets Kubernetes' default.
+const (
+	graceOfEndpoint = 1
+	graceOfSurvivor = corev1.DefaultTerminationGracePeriodSeconds
+)
+
+// verifyEndpoints terminates the unapproved Pods behind the Services. If it cannot be sure about a Pod, it only reports it.
+//
+//guard:i25
+func (v *State) verifyEndpoints() {
+	var services []endpoints.Service
+	for _, svc := range v.ownServices() {
+		services = append(services, endpoints.Service{Name: svc.Name, Selector: svc.Selector, Epoch: svc.Epoch})
+	}
+	var pods []endpoints.Pod
+	for i := range v.in.Instances {
+		for _, pod := range v.in.Instances[i].Pods {
+			if !pod.Ended {
+				pods = append(pods, endpoints.Pod{Name: pod.Name, Slot: v.in.Instances[i].Slot, ContentHash: pod.ContentHash})
+			}
+		}
+	}
+	// This decision may have raised the epoch above that of a Service, which would hide that the status is older.
+	status := v.status
+	status.Epoch = v.in.Release.Status.Epoch
+	revisionIsMissing := status.Active == nil || v.in.StoredRevision(status.Active.Digest) == nil
+
+	for _, finding := range endpoints.Verify(&status, services, pods) {
+		instance := v.in.Instance(finding.Pod.Slot)
+		if finding.IsUncertain {
+			v.recordIfNew(instance.Slot.Workload, finding.Pod.ContentHash, v1alpha1.ContentUnknown)
+		}
+		if finding.IsUncertain || revisionIsMissing {
+			v.out.Warn("%s", finding).Advise("The operator leaves it running, because it lacks the status or the revision to compare")
+			continue
+		}
+		pod := world.Find(instance.Pods, func(pod *world.Pod) bool { return pod.Name == finding.Pod.Name })
+		v.terminate(instance, pod, graceOfEndpoint, finding.String())
+		v.out.Alarm(v1alpha1.ReasonForeignEndpoints, "%s", finding).Advise("The operator removes it from the Service, and terminates it")
+	}
+}
+
+// terminateSurvivors terminates the Pods that the operator has stopped through their Deployment, and that are still there.
+//
+//guard:i21
+func (v *State) terminateSurvivors(instance *world.Instance) {
+	for i := range instance.Pods {
+		pod := &instance.Pods[i]
+		if pod.Ended || wantsPodsOf(instance, pod.ContentHash) {
+			continue
+		}
+		switch state := v.stateOf(instance, pod); {
+		case state == v1alpha1.ContentRevoked:
+			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" has lost its approval to start")
+		case state == v1alpha1.ContentPromoted && !pod.Terminating && v.wasRemoved(instance):
+			v.deleteReplicaSet(pod) // It drains like the other Pods of a removed workload.
+			v.out.Delete(effect.Pod, pod.Name, pod.UID, "the active revision no longer has the workload of this Pod")
+		}
+	}
+}
+
+func wantsPodsOf(instance *world.Instance, hash string) bool {
+	return instance.Exists && !instance.Foreign && instance.RevisionHash == hash && instance.Replicas > 0
+}
+
+// wasRemoved reports whether the active revision is known to lack a workload, and its Deployment has been deleted.
+func (v *State) wasRemoved(instance *world.Instance) bool {
+	if instance.Exists || v.status.Active == nil {
+		return false
+	}
+	stored := v.in.StoredRevision(v.status.Active.Digest)
+	return stored != nil && stored.Workload(instance.Slot.Workload) == nil
+}
+
+// terminate also deletes the Pod's ReplicaSet if that would replace the Pod, and owns no Pod that has to stay.
+//
+//guard:i25
+func (v *State) terminate(instance *world.Instance, pod *world.Pod, graceSeconds int64, why string) {
+	if v.terminated.Has(pod.Name) {
+		return
+	}
+	v.terminated.Insert(pod.Name)
+	write := effect.TerminatePod{Name: pod.Name, UID: pod.UID, ContentHash: pod.ContentHash, GraceSeconds: graceSeconds}
+	for _, svc := range v.ownServices() {
+		write.Services = append(write.Services, svc.Name)
+	}
+	sharesOwner := func(other world.Pod) bool {
+		return other.ReplicaSetUID == pod.ReplicaSetUID && other.ContentHash != pod.ContentHash
+	}
+	isOfCurrentTemplate := instance.IsManaged() && instance.RevisionHash == pod.ContentHash
+	if !isOfCurrentTemplate && !slices.ContainsFunc(instance.Pods, sharesOwner) {
+		write.ReplicaSet = effect.Ref{Kind: effect.ReplicaSet, Name: pod.ReplicaSet, UID: pod.ReplicaSetUID}
+	}
+	v.out.Do(write)
+	v.out.RecordWarningEvent(effect.EventPodDeleted, why+". The operator terminates it")
+}
+
+func (v *State) deleteReplicaSet(pod *world.Pod) {
+	if pod.ReplicaSet != "" {
+		v.out.Delete(effect.ReplicaSet, pod.ReplicaSet, pod.ReplicaSetUID, "this ReplicaSet has outlived its Deployment")
+	}
+}
+
+func (v *State) ownServices() (services []*world.Service) {
+	for i := range v.in.Services {
+		if svc := &v.in.Services[i]; svc.Exists && svc.Owner == v.in.Release.Name {
+			services = append(services, svc)
+		}
+	}
+	return services
+}

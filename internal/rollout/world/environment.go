@@ -1,0 +1,240 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+)
+
+// Environment is the Deployments of one color, with an entry for each blue/green workload. It is empty if the Release has no such
+// workload, and then nothing has to wait for it.
+type Environment []*Instance
+
+// Size returns a number of Pods for each workload, by its name.
+type Size func(workload string) int32
+
+// Uniform returns the Size that is the same for all workloads.
+func Uniform(pods int32) Size { return func(string) int32 { return pods } }
+
+// Environment returns the Deployments of a color, including those that do not exist.
+//
+//guard:i8
+func (w *World) Environment(color v1alpha1.Color) (environment Environment) {
+	for i := range w.Spec.Workloads {
+		if workload := &w.Spec.Workloads[i]; workload.Strategy == v1alpha1.BlueGreen {
+			environment = append(environment, w.Instance(workload.Slot(color)))
+		}
+	}
+	return environment
+}
+
+// HasColors reports whether the environments have any Deployments.
+func (w *World) HasColors() bool { return len(w.Environment(v1alpha1.Blue)) > 0 }
+
+// InstancesOf returns the instances of all workloads of a promoted revision, including those that do not exist.
+func (w *World) InstancesOf(promoted *v1alpha1.RevisionStatus) (instances []*Instance) {
+	workloads := w.WorkloadsOf(promoted)
+	for i := range workloads {
+		instances = append(instances, w.Instance(workloads[i].Slot(promoted.Color)))
+	}
+	return instances
+}
+
+// TestedBy returns the Deployment that a check tests among the instances of a revision, by the rule of resolved.Spec.Target. If there is
+// no such Deployment, the result has no Pods.
+func TestedBy(check v1alpha1.Check, instances []*Instance) *Instance {
+	for _, instance := range instances {
+		if instance.Slot.Kind == v1alpha1.Deployment && (check.Worker == "" || check.Worker == instance.Slot.Workload) {
+			return instance
+		}
+	}
+	return &Instance{}
+}
+
+// Find returns the first Deployment that matches, or nil.
+func (e Environment) Find(matches func(*Instance) bool) *Instance {
+	if i := slices.IndexFunc(e, matches); i >= 0 {
+		return e[i]
+	}
+	return nil
+}
+
+// Any reports whether a Deployment matches.
+func (e Environment) Any(matches func(*Instance) bool) bool { return slices.ContainsFunc(e, matches) }
+
+// All reports whether each Deployment matches.
+func (e Environment) All(matches func(*Instance) bool) bool {
+	return !e.Any(func(d *Instance) bool { return !matches(d) })
+}
+
+// Sum adds up a number over the Deployments.
+func (e Environment) Sum(count func(*Instance) int32) (sum int32) {
+	for _, d := range e {
+		sum += count(d)
+	}
+	return sum
+}
+
+// PodsAt returns the total number of Pods that the environment has at a size.
+func (e Environment) PodsAt(size Size) int32 {
+	return e.Sum(func(d *Instance) int32 { return size(d.Slot.Workload) })
+}
+
+// Pods returns the Pods of all Deployments.
+func (e Environment) Pods() (pods []Pod) {
+	for _, d := range e {
+		pods = append(pods, d.Pods...)
+	}
+	return pods
+}
+
+// IsComplete reports whether each Deployment has at least its size in available Pods, and only Pods of its newest template.
+//
+//guard:i1
+func (e Environment) IsComplete(size Size) bool {
+	return e.All(func(d *Instance) bool { return d.IsComplete(size(d.Slot.Workload)) })
+}
+
+// HasReadyPods reports whether each Deployment has a ready Pod.
+func (e Environment) HasReadyPods() bool { return e.All(func(d *Instance) bool { return d.Ready > 0 }) }
+
+// WantsPods reports whether each Deployment has more than zero replicas.
+func (e Environment) WantsPods() bool { return e.All(func(d *Instance) bool { return d.Replicas > 0 }) }
+
+// Foreign returns a Deployment of others that has the name of a slot, or nil.
+func (e Environment) Foreign() *Instance { return e.Find(func(d *Instance) bool { return d.Foreign }) }
+
+// Runs reports whether each Deployment belongs to the Release, and was written for a revision.
+//
+//guard:i2
+func (e Environment) Runs(revisionHash string) bool {
+	return e.All(func(d *Instance) bool { return d.IsManaged() && d.RevisionHash == revisionHash })
+}
+
+// TemplateHash identifies the Pod templates as the API server stores them.
+//
+//guard:i1
+func (e Environment) TemplateHash() string {
+	var hashes []string
+	for _, d := range e {
+		hashes = append(hashes, d.TemplateHash)
+	}
+	return strings.Join(hashes, ",")
+}
+
+// HashOf returns the hash of one Deployment within an earlier result of TemplateHash. It is empty if that has no such hash.
+//
+//guard:i1
+func (e Environment) HashOf(deployment *Instance, templateHash string) string {
+	hashes := strings.Split(templateHash, ",")
+	if i := slices.IndexFunc(e, func(d *Instance) bool { return d.Slot == deployment.Slot }); i >= 0 && i < len(hashes) {
+		return hashes[i]
+	}
+	return ""
+}
+
+// Templates returns the Pod templates by workload name.
+func (e Environment) Templates() map[string]corev1.PodTemplateSpec {
+	templates := map[string]corev1.PodTemplateSpec{}
+	for _, d := range e {
+		templates[d.Slot.Workload] = d.Template
+	}
+	return templates
+}
+
+// OutdatedPod returns a matching Pod that does not run the content of its Deployment, or nil.
+func (e Environment) OutdatedPod(matches func(Pod) bool) *Pod {
+	for _, d := range e {
+		if pod := d.OutdatedPod(matches); pod != nil {
+			return pod
+		}
+	}
+	return nil
+}
+
+// RunningOutdatedPod returns a Pod that runs an earlier revision, or nil. A terminating Pod can run for hours, and it would
+// receive the color's traffic as soon as no other Pod is ready.
+//
+//guard:i1
+func (e Environment) RunningOutdatedPod() *Pod {
+	return e.OutdatedPod(func(pod Pod) bool { return !pod.Ended })
+}
+
+// WhyNotReady says why the environment cannot take a rollback, after the word "it".
+func (e Environment) WhyNotReady() string {
+	if pod := e.OutdatedPod(Pod.IsServing); pod != nil {
+		return "shares its color with Pod " + pod.Name + " of another revision"
+	}
+	return "has no ready Pod"
+}
+
+// EnvironmentIsUnchanged reports whether the Deployments in the color of a revision are as they were approved.
+//
+//guard:i1
+func (w *World) EnvironmentIsUnchanged(r v1alpha1.RevisionStatus) bool {
+	environment := w.Environment(r.Color)
+	return environment.All((*Instance).IsManaged) && environment.TemplateHash() == r.TemplateHash
+}
+
+// IdleColor is the color for the next candidate. It is never a color that still serves traffic for
+// a deleted Release of the same name.
+func (w *World) IdleColor(active *v1alpha1.ActiveStatus, c *v1alpha1.CandidateStatus) v1alpha1.Color {
+	if active != nil {
+		return active.Color.Other()
+	}
+	if c != nil && c.Digest != "" {
+		return c.Color
+	}
+	if w.ColorIsInUse(v1alpha1.Blue) && w.MayServe(nil, v1alpha1.Blue) {
+		return v1alpha1.Green
+	}
+	return v1alpha1.Blue
+}
+
+// TroubleSuffix says why Pods of a color are not available, after a colon. It is empty if that is unknown.
+func (w *World) TroubleSuffix(c v1alpha1.Color) string { return w.TroubleSuffixOf(w.Environment(c)...) }
+
+// TroubleSuffixOf is TroubleSuffix for any instances.
+func (w *World) TroubleSuffixOf(instances ...*Instance) string {
+	for _, instance := range instances {
+		if trouble := w.HealthOf(instance, 0, w.Now).Trouble; trouble != "" {
+			return ": " + text.Clip(trouble, 384)
+		}
+	}
+	return ""
+}
+
+// TroubleOrInitSuffix is like TroubleSuffix, but also names an init container that has not finished.
+func (w *World) TroubleOrInitSuffix(c v1alpha1.Color) string {
+	suffix := w.TroubleSuffix(c)
+	for _, deployment := range w.Environment(c) {
+		if initializes := w.HealthOf(deployment, 0, w.Now).InitMessage; initializes != "" {
+			suffix = cmp.Or(suffix, ": "+initializes)
+		}
+	}
+	return suffix
+}
+
+// InColorPhrase returns " in blue" or " in green" for a message, and nothing if the environments are empty.
+func (w *World) InColorPhrase(c v1alpha1.Color) string {
+	if !w.HasColors() {
+		return ""
+	}
+	return " in " + string(c)
+}
+
+// ServesPhrase says in a message what an active revision does.
+func (w *World) ServesPhrase() string {
+	if len(w.Spec.Written.Services) == 0 {
+		return "is active"
+	}
+	return "serves traffic"
+}

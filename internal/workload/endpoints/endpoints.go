@@ -1,0 +1,106 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package endpoints compares the Pods behind a Release's Services with status.podContent. The operator acts on the result, and
+// kubectl countersign doctor reports it.
+//
+// It matches the routing labels of Pods instead of reading EndpointSlices. That covers each endpoint with the Release's labels, and
+// also finds a Pod before it becomes ready. The admission policies keep other endpoints out of a routed Service.
+package endpoints
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// Service is a Service that the Release owns.
+type Service struct {
+	Name     string
+	Selector map[string]string
+	// Epoch is that of the last switch that wrote the Service.
+	Epoch int64
+}
+
+// Pod is a Pod of the Release that has neither succeeded nor failed.
+type Pod struct {
+	Name string
+	// Slot is from SlotOfPod, and ContentHash from v1alpha1.ContentHashOf.
+	Slot        v1alpha1.Slot
+	ContentHash string
+}
+
+// SlotOfPod returns the slot of the Deployment whose routing labels a Pod has, or the zero value. The Pods of a CronJob have none.
+func SlotOfPod(pod *corev1.Pod) v1alpha1.Slot {
+	slot := v1alpha1.SlotOf(v1alpha1.Deployment, pod.Labels)
+	if slot.IsInPlace() && pod.Labels[v1alpha1.ContentLabel] == "" {
+		return v1alpha1.Slot{}
+	}
+	return slot
+}
+
+// Finding is a Pod behind a Service whose content is neither promoted nor approved to start.
+type Finding struct {
+	Service string
+	Pod     Pod
+	// IsUncertain is true if the status is or was missing, or older than the Service. The Pod must then keep running.
+	IsUncertain bool
+}
+
+func (f Finding) String() string {
+	if f.IsUncertain {
+		return fmt.Sprintf("Service %s selects Pod %s, and the status does not show whether its content was promoted", f.Service, f.Pod.Name)
+	}
+	return fmt.Sprintf("Service %s selects Pod %s, whose content is neither promoted nor approved", f.Service, f.Pod.Name)
+}
+
+// Verify returns at most one Finding for each Pod.
+//
+//guard:i25
+func Verify(status *v1alpha1.ReleaseStatus, services []Service, pods []Pod) (findings []Finding) {
+	for _, pod := range pods {
+		state := v1alpha1.StateOfContent(status.PodContent, pod.Slot.Workload, pod.ContentHash)
+		if state == v1alpha1.ContentPromoted || state == v1alpha1.ContentApproved {
+			continue
+		}
+		i := slices.IndexFunc(services, func(svc Service) bool { return svc.selects(pod.Slot) && svc.isAccountable(status) })
+		if i < 0 {
+			continue
+		}
+		statusIsOlder := slices.ContainsFunc(services, func(svc Service) bool { return svc.Epoch > status.Epoch })
+		isUncertain := statusIsOlder || state == v1alpha1.ContentUnknown
+		findings = append(findings, Finding{Service: services[i].Name, Pod: pod, IsUncertain: isUncertain})
+	}
+	return findings
+}
+
+func (s Service) slot() v1alpha1.Slot { return v1alpha1.SlotOf(v1alpha1.Deployment, s.Selector) }
+
+func (s Service) overlaps() bool { return s.Selector[v1alpha1.RoutableLabel] != "" }
+
+func (s Service) selects(slot v1alpha1.Slot) bool {
+	if s.overlaps() {
+		return slot.Color != ""
+	}
+	return slot.Workload != "" && slot == s.slot()
+}
+
+// isAccountable reports whether the Pods behind the Service are to blame for a mismatch. They are not if a switch is just moving the
+// Service, or if its selector is wrong. The operator then completes the switch, or repairs the selector.
+//
+//guard:i25
+func (s Service) isAccountable(status *v1alpha1.ReleaseStatus) bool {
+	sw := status.Switch
+	switch {
+	case s.Epoch > status.Epoch:
+		return true
+	case !status.Active.Routes(s.Name):
+		return false
+	case s.overlaps():
+		return sw != nil && sw.OverlapSeconds > 0 && sw.PatchTime != nil
+	}
+	return s.slot() == status.Active.SlotBehind(s.Name)
+}
