@@ -42,7 +42,7 @@ linters:
           files: ["**/internal/server/**", "!$test"]
           list-mode: lax
           deny: &ours [{pkg: github.com/countersign/countersign, desc: "a layer imports only the layers below it; see ARCHITECTURE.md"}]
-          allow: [&server github.com/countersign/countersign/internal/server]
+          allow: [&server github.com/countersign/countersign/internal/server, github.com/countersign/countersign/internal/text/jsonsize]
         text:
           files: ["**/internal/text/**", "**/internal/deadlines/**", "!**/rollout/**", "!$test"]
           list-mode: lax

@@ -23,6 +23,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/server/memsize"
 )
 
 // process is what the operator and the webhook have in common.
@@ -69,6 +70,7 @@ func newProcess(ctx context.Context, o Options, stop context.CancelCauseFunc) (*
 	p.config.DisableCompression = true // in a cluster, CPU costs more than bandwidth
 	p.config.QPS = float32(o.qps)
 	p.config.Burst = int(2 * o.qps)
+	p.config.Wrap(memsize.LimitResponses)
 	p.config.Wrap(func(next http.RoundTripper) http.RoundTripper { return caches.RestoreDetector{Next: next, Stop: stop} })
 
 	if p.direct, err = client.New(p.config, client.Options{Scheme: p.scheme}); err != nil {

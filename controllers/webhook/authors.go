@@ -5,17 +5,18 @@ package webhook
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/speccheck"
-	authenticationv1 "k8s.io/api/authentication/v1"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // maxAuthors is how many authors the status of a Release can hold.
@@ -172,7 +173,7 @@ func (w *Webhook) knownAuthors(r *request) receipt.AuthorList {
 func (r *request) namedAuthors() []string {
 	var names []string
 	text := r.old.Annotations[v1alpha1.AuthorsAnnotation]
-	if err := json.Unmarshal([]byte(text), &names); err != nil {
+	if err := jsonsize.Unmarshal([]byte(text), &names, jsonsize.SmallLimit); err != nil {
 		return nil
 	}
 	isUnsafe := func(name string) bool { return !receipt.IsSafeUser(name) }

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 
-	"golang.org/x/sync/semaphore"
 	"gomodules.xyz/jsonpatch/v2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/validation"
@@ -19,7 +18,6 @@ import (
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/revision/configcopy"
-	"github.com/countersign/countersign/internal/workload/helmrelease"
 )
 
 // ConfigPath is the URL path of the webhook for ConfigMaps and Secrets.
@@ -42,8 +40,6 @@ type ConfigWebhook struct {
 	// live finds the Release that uses an object, and announcer says what a change causes. Without live, nothing is announced.
 	live      client.Reader
 	announcer announcer
-	// unpacking lets one request at a time unpack the data of Helm, which can be much larger than the request.
-	unpacking *semaphore.Weighted
 }
 
 // Handle reviews one request. If it cannot sign a change, it removes the earlier receipt. That receipt
@@ -53,9 +49,6 @@ func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admis
 	sent := blankConfig(req.Kind.Kind)
 	if err := decodeObjects(req, req.Kind.Kind, stored, sent); err != nil {
 		return allowConfig(ctx, req, admission.Allowed(""), err)
-	}
-	if secret, ok := sent.(*corev1.Secret); ok && secret.Type == helmrelease.SecretType {
-		return allowConfig(ctx, req, admission.Allowed("").WithWarnings(w.warnOfChart(ctx, req.Namespace, secret)...), nil)
 	}
 	receiptText, err := w.receiptFor(ctx, req, sent, stored)
 	patch, err := patchWithReceipt(sent, editableCopy(sent.GetAnnotations()), receiptText, err)

@@ -7,6 +7,9 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // A review reads other objects for warnings and for early refusals, and continues without them if the API server is slow.
@@ -26,9 +29,10 @@ func withEndOfOptionalReads(r *http.Request) *http.Request {
 }
 
 // forOptionalReads returns a context that ends after limit, or earlier if the review has to answer.
+// Many reviews run concurrently, so it also limits the decoded size of each response.
 func forOptionalReads(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if end, isKnown := ctx.Value(endOfOptionalReads{}).(time.Time); isKnown {
 		limit = min(limit, time.Until(end))
 	}
-	return context.WithTimeout(ctx, limit)
+	return context.WithTimeout(memsize.WithLimit(ctx, jsonsize.SmallLimit), limit)
 }

@@ -131,15 +131,6 @@ func TestAWriteThatTheOperatorHasNotSeenWasAnnounced(t *testing.T) {
 	}
 }
 
-func TestFirstInstallationWarnsOnlyOfWhatNoReleaseNames(t *testing.T) {
-	const workload = "\n---\nkind: Deployment\nspec: {template: {spec: {containers: [{image: app}]}}}\nmetadata:\n  name: "
-	const chart = "kind: Release\nspec: {workloadRef: {name: web}}" + workload + "web" + workload + "forgotten"
-	w := &ConfigWebhook{Reader: webhook(t, prod()).Reader, live: fake.NewClientBuilder().Build()}
-	if got := w.warnOfNewWorkloads(t.Context(), "shop", chart); len(got) != 1 || !strings.HasPrefix(got[0], "Deployment forgotten belongs to no Release") {
-		t.Errorf("the warnings are %q", got)
-	}
-}
-
 func TestWarningsAboutAChangeOfAPolicy(t *testing.T) {
 	policy := func(name, namespace string, approvals int32, groups ...string) v1alpha1.ApprovalPolicy {
 		p := v1alpha1.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: name}}

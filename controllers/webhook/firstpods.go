@@ -6,6 +6,7 @@ package webhook
 import (
 	"context"
 	"encoding/json"
+	"errors"
 
 	"gomodules.xyz/jsonpatch/v2"
 	batchv1 "k8s.io/api/batch/v1"
@@ -17,6 +18,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/pin"
 	"github.com/countersign/countersign/internal/rollout/apply"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 	"github.com/countersign/countersign/internal/workload/application"
 )
 
@@ -58,7 +61,11 @@ func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) ad
 //guard:i19
 func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1alpha1.ConfigRef) (string, error) {
 	workload := blankSource(ref.Kind)
-	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, workload); err != nil {
+	err := w.Live.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), client.ObjectKey{Namespace: namespace, Name: ref.Name}, workload)
+	if errors.Is(err, jsonsize.ErrTooLarge) {
+		return "", nil // no Release can run this workload, and a retry would fail again
+	}
+	if err != nil {
 		return "", client.IgnoreNotFound(err)
 	}
 	cronJob, isCronJob := workload.(*batchv1.CronJob)

@@ -114,7 +114,7 @@ func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request
 		return allowed
 	}
 	verdict := otherworkloads.RulesOf(policies.Items, req.Namespace).Judge(workload.podSpec())
-	if verdict.Allowed || w.isLeftToChart(ctx, req, &workload) {
+	if verdict.Allowed {
 		return allowed
 	}
 

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/server/paging"
 )
 
 // The webhook has to find the Release whose part names an object, but a field selector cannot look into a list. So the Release
@@ -71,12 +72,13 @@ func releaseOf(ctx context.Context, live client.Reader, namespace string, ref v1
 	for _, selector := range selectors {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("ReleaseList"))
-		if err := live.List(ctx, list, client.InNamespace(namespace), selector); err != nil {
-			return "", fmt.Errorf("find the Release of %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
-		}
-		for i := range list.Items {
-			if list.Items[i].DeletionTimestamp == nil {
-				return list.Items[i].Name, nil
+		limits := paging.Limits{PageSize: releasesAtOnce}
+		for rel, err := range paging.List[client.Object](ctx, live, list, limits, client.InNamespace(namespace), selector) {
+			if err != nil {
+				return "", fmt.Errorf("find the Release of %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
+			}
+			if rel.GetDeletionTimestamp() == nil {
+				return rel.GetName(), nil
 			}
 		}
 	}

@@ -19,7 +19,9 @@ import (
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/revision/speccheck"
+	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/summary/findings"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // inlineSpec resolves the spec of a Release without reading other objects. It is empty for nil.
@@ -39,7 +41,8 @@ func (w *Webhook) specWithNewSources(ctx context.Context, r *request) resolved.S
 	return w.specWithSources(ctx, r, r.newReferences())
 }
 
-// specWithSources resolves the spec of a request with some of its objects. It leaves out an object that does not arrive in time.
+// specWithSources resolves the spec of a request with some of its objects. It leaves out an object that does not arrive in time,
+// and stops when the objects together exceed their memory limit.
 func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alpha1.WorkloadSpec) resolved.Spec {
 	if w.Live == nil {
 		return inlineSpec(r.new)
@@ -47,11 +50,17 @@ func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alph
 	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
 	defer cancel()
 	var objects resolved.Objects
+	size := 0
 	for _, ref := range refs {
 		source := blankSource(ref.Kind)
-		if w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Source}, source) == nil {
-			objects.AddSource(source)
+		if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Source}, source); err != nil {
+			continue
 		}
+		size += memsize.Of(source)
+		if size > jsonsize.SmallLimit {
+			break
+		}
+		objects.AddSource(source)
 	}
 	return resolved.From(r.new, objects)
 }

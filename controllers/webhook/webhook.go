@@ -31,7 +31,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/semaphore"
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
@@ -102,7 +101,6 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 		Cluster:      w.Cluster,
 		Reader:       w.Reader,
 		Key:          w.ConfigKey,
-		unpacking:    semaphore.NewWeighted(1),
 		OperatorUser: w.OperatorUser,
 		live:         w.Live,
 		announcer:    w.newAnnouncer(),
@@ -123,20 +121,22 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	policies := &PolicyWebhook{Reader: w.Reader, Now: w.Now, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster}
 
 	register := func(path string, limits limiter, handler admission.Handler) {
-		mgr.GetWebhookServer().Register(path, limits.limit(&admission.Webhook{Handler: handler}))
+		mgr.GetWebhookServer().Register(path, limits.limit(limitDecodedSize(&admission.Webhook{Handler: handler})))
 	}
-	register(ConfigPath, newLimiter(2, 1), config)
-	register(RestartPath, newLimiter(2, 1), restarts)
-	register(BackupPath, newLimiter(2, 1), admission.HandlerFunc(w.handleBackup))
-	register(ServicePath, newLimiter(4, 1), services)
-	register(DeploymentPath, newLimiter(2, 1), deployments)
-	register(OtherWorkloadsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleOtherWorkload))
-	register(JobPath, newLimiter(2, 1), admission.HandlerFunc(w.HandleJob))
-	register(FirstPodsPath, newLimiter(2, 1), admission.HandlerFunc(w.handleFirstPods))
-	register(CheckTemplatePath, newLimiter(2, 1), admission.HandlerFunc(handleCheckTemplate))
-	register(PinPath, newLimiter(2, 1), admission.HandlerFunc(handlePinPod))
-	register(BudgetPath, newLimiter(2, 1), admission.HandlerFunc(HandleBudget))
-	register(DeletionPath, newLimiter(2, 1), admission.HandlerFunc(w.handleDeletion))
+	// Releases have a separate limiter, because their review waits for dry runs that can call these webhooks.
+	others := newLimiter(0, maxLargeRequests)
+	register(ConfigPath, others.withOwnSmall(2), config)
+	register(RestartPath, others.withOwnSmall(2), restarts)
+	register(BackupPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleBackup))
+	register(ServicePath, others.withOwnSmall(4), services)
+	register(DeploymentPath, others.withOwnSmall(2), deployments)
+	register(OtherWorkloadsPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleOtherWorkload))
+	register(JobPath, others.withOwnSmall(2), admission.HandlerFunc(w.HandleJob))
+	register(FirstPodsPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleFirstPods))
+	register(CheckTemplatePath, others.withOwnSmall(2), admission.HandlerFunc(handleCheckTemplate))
+	register(PinPath, others.withOwnSmall(2), admission.HandlerFunc(handlePinPod))
+	register(BudgetPath, others.withOwnSmall(2), admission.HandlerFunc(HandleBudget))
+	register(DeletionPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleDeletion))
 
 	shared := newLimiter(maxSmallRequests, maxLargeRequests)
 	register(Path, shared, w)
@@ -237,6 +237,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 
 		deferOwnReplicas,
 		w.compareServices,
+		w.warnOfKeptServices,
 		w.warnOfSync,
 		w.announceEffect,
 		w.addLink,

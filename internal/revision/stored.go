@@ -15,6 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // Stored is a revision with its canonical JSON, and the digest of that text.
@@ -37,6 +38,9 @@ const (
 func checkSize(content []byte) error {
 	if len(content) > maxBytes || bytes.Count(content, []byte("{")) > maxObjects {
 		return fmt.Errorf("it has more than %d KiB or %d JSON objects; move large values into ConfigMaps", maxBytes>>10, maxObjects)
+	}
+	if jsonsize.Of(content) > jsonsize.ObjectLimit {
+		return fmt.Errorf("%w; move long lists into ConfigMaps", jsonsize.ErrTooLarge)
 	}
 	return nil
 }

@@ -525,7 +525,7 @@ func TestTheApplyNamesAWorkerThatOnlyTheReleaseStillHas(t *testing.T) {
 	exclusivePool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
-	s.deploy(t, "v1", `apps: {shop: {}}, release: {`+listsAPI+`}`, "Release shop still names Deployment api", "no longer has Service api")
+	s.deploy(t, "v1", `apps: {shop: {}}, release: {`+listsAPI+`}`, "Release shop still names Deployment api")
 	s.wantsReached(t, "api", "api:v1")
 }
 
@@ -533,9 +533,9 @@ func TestHelmRollsBackToAKeptService(t *testing.T) {
 	exclusivePool.join(t)
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
-	s.deploy(t, "v2", webOnly, "The chart no longer has Service api")
+	s.deploy(t, "v2", webOnly, "Release shop keeps Service api", "helm rollback can fail")
 	s.awaitGate(t)
-	wantsOutput(t, s.helm.run(t, "rollback", "shop"), true, []string{"has kept Service api", "helm rollback shop 2 -n " + s.Namespace})
+	s.helm.run(t, "rollback", "shop")
 	s.AwaitStable(t)
 	s.wantsReached(t, "api", "api:v1")
 }

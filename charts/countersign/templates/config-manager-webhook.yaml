@@ -107,10 +107,9 @@ spec:
             path: /readyz
             port: health
           periodSeconds: 2
-        # Reviews need at most about 44 MiB: 8 small ones with 3 MiB and 2 large ones with 10 MiB at
-        # a time (controllers/webhook/limiter.go). Clients with incomplete requests need up to 60
-        # MiB: 64 connections on each of 3 ports (internal/server/serve). The rest is for the process
-        # itself.
+        # The webhook reviews at most 4 large requests at a time, and limits their decoded size
+        # (controllers/webhook/limiter.go). Clients with incomplete requests need up to 60 MiB:
+        # 64 connections on each of 3 ports (internal/server/serve).
         resources:
           {{- toYaml .Values.webhook.resources | nindent 10 }}
         securityContext: {{ toJson .Values.webhook.containerSecurityContext }}

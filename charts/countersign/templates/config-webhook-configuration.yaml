@@ -178,9 +178,9 @@ webhooks:
     matchLabels:
       countersign.dev/governed: "true"
   matchConditions:
-  # Helm stores the manifests of an upgrade first. The webhook reads them once, to name the Services that stay.
-  - name: no-update-of-helms-data
-    expression: "!has(object.type) || object.type != 'helm.sh/release.v1' || request.operation == 'CREATE'"
+  # Helm's release Secrets are large and compressed, and no Pod uses them.
+  - name: not-a-helm-release
+    expression: "!has(object.type) || object.type != 'helm.sh/release.v1'"
   rules:
   - apiGroups: [""]
     apiVersions: ["*"]

@@ -26,13 +26,15 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/go-jose/go-jose/v4/jwt"
+	"golang.org/x/oauth2"
+	"k8s.io/client-go/rest"
+
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/client/pages"
 	"github.com/countersign/countersign/internal/client/session"
 	"github.com/countersign/countersign/internal/deadlines"
-	"github.com/go-jose/go-jose/v4/jwt"
-	"golang.org/x/oauth2"
-	"k8s.io/client-go/rest"
+	"github.com/countersign/countersign/internal/server/memsize"
 )
 
 // The names of the cookies.
@@ -90,6 +92,7 @@ func New(cluster *rest.Config, o pages.Options, c OIDC) (http.Handler, error) {
 		}
 		config.UserAgent = "countersign-web"
 		config.WarningHandler = rest.NoWarnings{}
+		config.Wrap(memsize.LimitResponses)
 		return session.New(config, "")
 	}}
 	mux := site.Routes()

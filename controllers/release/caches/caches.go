@@ -70,7 +70,7 @@ func Options() (cache.Options, error) {
 			&v1alpha1.ApprovalPolicy{}:      {Transform: newTransform(trimPolicy)},
 			&v1alpha1.CheckTemplate{}:       {Transform: newTransform(trimCheckTemplate)},
 			&appsv1.Deployment{}:            {Label: selector, Transform: newTransform(trimDeployment)},
-			&corev1.Pod{}:                   {Label: selector, Transform: newTransform(trimPod)},
+			&corev1.Pod{}:                   {Label: selector, Transform: newTransform(TrimPod)},
 			&batchv1.Job{}:                  {Label: selector, Transform: newTransform(trimJob)},
 			&batchv1.CronJob{}:              {Label: selector, Transform: newTransform(trimCronJob)},
 			&appsv1.ControllerRevision{}:    {Label: selector, Transform: newTransform(trimRevision)},

@@ -13,9 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/webhook"
-	"github.com/countersign/countersign/internal/server/memsize"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -27,6 +24,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/event"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/internal/server/memsize"
 )
 
 // The cache contains no secret data. kubectl apply copies all data of a Secret to an annotation.
@@ -303,7 +304,7 @@ func TestPods(t *testing.T) {
 	}
 	images, trouble := Images(p), Trouble(p)
 	for range 2 { // a transform may see what it returned
-		trimPod(p)
+		TrimPod(p)
 	}
 	t.Run("sec/143", func(t *testing.T) {
 		if bytes := memsize.Of(*p); len(p.Spec.Containers) > 0 || len(p.Status.ContainerStatuses) > 0 || bytes > 8<<10 {

@@ -28,7 +28,7 @@ func TestEvictionByOwnFault(t *testing.T) {
 	} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyAlways, Containers: []corev1.Container{{}}}, Status: tc.status}
 		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse, LastTransitionTime: at})
-		trimPod(pod)
+		TrimPod(pod)
 		if got := EvictionByOwnFault(pod); got.Equal(at.Time) != tc.want || (Crash(pod) != "") != tc.want {
 			t.Errorf("%s: got %s and %q", name, got, Crash(pod))
 		}

@@ -6,9 +6,10 @@ package caches
 import (
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 func TestStateOfATest(t *testing.T) {
@@ -63,7 +64,7 @@ func TestStateOfATest(t *testing.T) {
 			if state, since := TestStateOf(p); state != tc.want || since.Equal(running.Running.StartedAt.Time) != tc.runs || !tc.runs && !since.IsZero() {
 				t.Errorf("%s, %s: the state is %q since %s", name, form, state, since)
 			}
-			trimPod(p)
+			TrimPod(p)
 		}
 	}
 }

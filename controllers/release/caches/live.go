@@ -5,15 +5,20 @@ package caches
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/server/memsize"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // maxObjectBytes is how many bytes of memory an object can take. A ConfigMap with 1 MiB of data takes little
@@ -39,24 +44,39 @@ func (l Live) Get(ctx context.Context, key client.ObjectKey, o client.Object, op
 		return err
 	}
 	defer func() { <-runningReads }()
-	if err := l.Reader.Get(ctx, key, o, options...); err != nil {
-		return err
-	}
-	size := memsize.Of(o)
-	if size <= maxObjectBytes {
+	err := l.Reader.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), key, o, options...)
+	var metadata metav1.Object = o
+	switch {
+	case errors.Is(err, jsonsize.ErrTooLarge):
+		metadata, err = l.getMetadata(ctx, key, o)
+	case err == nil && memsize.Of(o) <= maxObjectBytes:
 		return nil
+	}
+	if err != nil {
+		return err
 	}
 
 	small := reflect.New(reflect.TypeOf(o).Elem()).Interface().(client.Object)
-	small.SetNamespace(o.GetNamespace())
-	small.SetName(o.GetName())
-	small.SetUID(o.GetUID())
-	small.SetResourceVersion(o.GetResourceVersion())
-	small.SetLabels(o.GetLabels())
+	small.SetNamespace(metadata.GetNamespace())
+	small.SetName(metadata.GetName())
+	small.SetUID(metadata.GetUID())
+	small.SetResourceVersion(metadata.GetResourceVersion())
+	small.SetLabels(metadata.GetLabels())
 	trimMetadata(small)
 	reflect.ValueOf(o).Elem().Set(reflect.ValueOf(small).Elem())
-	message := fmt.Sprintf("%s takes %d MiB of memory, and the limit is %d MiB", key.Name, size>>20, maxObjectBytes>>20)
+	message := fmt.Sprintf("%s takes too much memory, and the limit is %d MiB", key.Name, maxObjectBytes>>20)
 	return apierrors.NewRequestEntityTooLargeError(message)
+}
+
+// getMetadata reads the metadata of a built-in object that is too large to decode. Admission limits the size of our own kinds.
+func (l Live) getMetadata(ctx context.Context, key client.ObjectKey, o client.Object) (metav1.Object, error) {
+	kind, err := apiutil.GVKForObject(o, clientgoscheme.Scheme)
+	if err != nil {
+		return nil, errors.Join(jsonsize.ErrTooLarge, err)
+	}
+	metadata := &metav1.PartialObjectMetadata{}
+	metadata.SetGroupVersionKind(kind)
+	return metadata, l.Reader.Get(ctx, key, metadata)
 }
 
 // List implements client.Reader. Use client.Limit for objects that can be large.

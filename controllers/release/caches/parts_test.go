@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 func TestTheCacheKeepsTheCrashesAndCopiesOfParts(t *testing.T) {
@@ -43,7 +44,7 @@ func TestTheCacheKeepsTheCrashesAndCopiesOfParts(t *testing.T) {
 			if n, restarted := Crashes(p); n != row.crashes || !restarted.Equal(row.restarted) || !slices.Equal(Copies(p, p.Spec), []v1alpha1.ConfigRef{copied}) {
 				t.Errorf("%s, trimmed %d times: %d crashes until %s, and the copies %v", name, trims, n, restarted, Copies(p, p.Spec))
 			}
-			trimPod(p)
+			TrimPod(p)
 		}
 	}
 	job := &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{Spec: spec}}}

@@ -36,7 +36,8 @@ const (
 // maxImageBytes limits cached image names. No node can run an image with a longer name.
 const maxImageBytes = 512
 
-func trimPod(p *corev1.Pod) {
+// TrimPod reduces a Pod to the fields that the cache keeps.
+func TrimPod(p *corev1.Pod) {
 	// Read everything that depends on the fields that the cache drops.
 	owners := controllerRef(p)
 	images := Images(p)
@@ -223,7 +224,7 @@ func EvictionByOwnFault(p *corev1.Pod) time.Time {
 		if p.Annotations[evictedKey] == "" {
 			return time.Time{}
 		}
-		evicted, _ := time.Parse(time.RFC3339, p.Annotations[evictedKey]) // trimPod has written it
+		evicted, _ := time.Parse(time.RFC3339, p.Annotations[evictedKey]) // TrimPod has written it
 		return evicted
 	}
 	hasEnded := p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded

@@ -52,7 +52,7 @@ func TestOnlyItsOwnFaultFailsAPod(t *testing.T) {
 			if failed, started := Unready(p); failed != tc.failed || (started != nil) != tc.starting {
 				t.Errorf("%s, %s: failed is %t, and it started at %v", name, form, failed, started)
 			}
-			trimPod(p)
+			TrimPod(p)
 		}
 	}
 }
@@ -74,7 +74,7 @@ func TestPodsOfALostNode(t *testing.T) {
 	} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "node-2", Containers: []corev1.Container{{}}}, Status: corev1.PodStatus{Conditions: c.conditions}}
 		pod.Labels = map[string]string{v1alpha1.StepLabel: "migrate"}
-		trimPod(pod)
+		TrimPod(pod)
 		if IsOnLostNode(pod) != c.isLost || strings.Contains(Trouble(pod), "node-2") != c.namesNode {
 			t.Errorf("%s: lost is %t, with the trouble %q", name, IsOnLostNode(pod), Trouble(pod))
 		}

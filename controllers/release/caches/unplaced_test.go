@@ -28,7 +28,7 @@ func TestUnplaced(t *testing.T) {
 			Status: corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{{Type: tc.lacks, Status: corev1.ConditionFalse, Reason: tc.reason}}},
 		}
 		live := Unplaced(p)
-		if trimPod(p); live != tc.want || Unplaced(p) != tc.want {
+		if TrimPod(p); live != tc.want || Unplaced(p) != tc.want {
 			t.Errorf("%s: %t, and %t in the cache, want %t", name, live, Unplaced(p), tc.want)
 		}
 	}

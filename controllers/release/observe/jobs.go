@@ -72,6 +72,7 @@ func (o *Observer) readPodsOfJob(ctx context.Context, job *batchv1.Job) (pods []
 		if err != nil {
 			return nil, fmt.Errorf("list the Pods of Job %s/%s: %w", job.Namespace, job.Name, err)
 		}
+		caches.TrimPod(pod)
 		pods = append(pods, *pod)
 	}
 	return pods, nil

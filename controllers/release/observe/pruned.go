@@ -122,8 +122,7 @@ func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, svc 
 	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(current), secret); err != nil {
 		return pruning.Unread
 	}
-	manifests, err := helmrelease.Manifests(secret.Data)
-	if err != nil || helmrelease.MayHave(manifests, "Service", svc.Name) {
+	if helmrelease.MayHaveService(secret.Data, svc.Name) {
 		return pruning.MayRemain
 	}
 	return pruning.Gone

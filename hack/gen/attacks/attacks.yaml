@@ -1393,6 +1393,21 @@ rules:
     outcome: each page has limits for what it reads and writes. People can only reject a larger change there
     defense: internal/client/pages
     residual: "many large Releases slow down the lists of the whole cluster: docs/web.md"
+  - id: sec/970
+    attacker: tenant
+    attack: creates a small Helm release Secret whose YAML aliases expand to hundreds of megabytes
+    outcome: the webhook does not receive the Secret, and the operator scans it in constant memory
+    defense: config/webhook; internal/workload/helmrelease
+  - id: sec/971
+    attacker: tenant
+    attack: creates NetworkPolicies with 150,000 empty rules each, which the operator lists while a candidate waits
+    outcome: the operator requests smaller pages, and reports the kind as unread if a single object is too large to decode
+    defense: internal/server/paging; internal/server/memsize
+  - id: sec/972
+    attacker: tenant
+    attack: puts hundreds of thousands of empty containers into a dry run, a ControllerRevision or a stored hook
+    outcome: the data is rejected before it is decoded
+    defense: internal/text/jsonsize; controllers/webhook
 
 - rule: Tenants cannot delay the promotions and rollbacks of others.
   attacks:

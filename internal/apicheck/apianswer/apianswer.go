@@ -14,7 +14,6 @@
 package apianswer
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -30,6 +29,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/apicheck/apirequest"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // costLimit is the limit that Kubernetes gives one expression. It is about a tenth of a second.
@@ -126,7 +126,11 @@ type Verdict struct {
 //guard:i8
 func (j *Judge) Evaluate(body []byte, request apirequest.Request, subject apirequest.AskedRevision, now time.Time) (Verdict, error) {
 	var answer any
-	if json.Unmarshal(body, &answer) != nil {
+	err := jsonsize.Unmarshal(body, &answer, jsonsize.ObjectLimit)
+	if errors.Is(err, jsonsize.ErrTooLarge) {
+		return Verdict{}, errors.New("the response has too many fields or list items; use a query that returns less")
+	}
+	if err != nil {
 		return Verdict{}, errors.New("the answer is not JSON")
 	}
 	variables := map[string]any{

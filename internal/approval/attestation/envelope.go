@@ -28,6 +28,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // UnknownAuthor is among the authors of a change if the Git host could not name everybody who wrote it.
@@ -162,7 +163,7 @@ func Open(raw []byte, keys []crypto.PublicKey) (*Statement, map[int]string, erro
 	}
 
 	statement := &Statement{Payload: payload}
-	if json.Unmarshal(payload, statement) != nil {
+	if jsonsize.Unmarshal(payload, statement, jsonsize.ObjectLimit) != nil {
 		return nil, nil, fmt.Errorf("%w: its payload is not a statement about changes", ErrDamaged)
 	}
 	if err := statement.Check(); err != nil {

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // version is the first word of each annotation with a receipt.
@@ -80,7 +82,7 @@ func FormatAuthors(names []string) (string, error) {
 //guard:i6
 func ParseAuthors(s string) ([]string, error) {
 	var names []string
-	if err := json.Unmarshal([]byte(s), &names); err != nil {
+	if err := jsonsize.Unmarshal([]byte(s), &names, jsonsize.SmallLimit); err != nil {
 		return nil, errors.New("the list of authors is not a JSON array of usernames")
 	}
 	formatted, err := FormatAuthors(names)

@@ -6,6 +6,7 @@ package session
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -29,6 +30,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // Release reads a Release.
@@ -84,6 +86,10 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 		if found {
 			w.Services[service] = svc
 		}
+		if s.ConfigBytes > 0 && memsize.Of(w.Services) > s.ConfigBytes {
+			w.TooLarge = true
+			break
+		}
 	}
 	return w, nil
 }
@@ -106,8 +112,11 @@ func serviceNames(rel *v1alpha1.Release) map[string]bool {
 // getOptional reads an object, and reports whether it could. If the user is not allowed to read the object, it adds a note
 // instead of failing, so that the report has all other details.
 func (s *Session) getOptional(ctx context.Context, w *view.World, name string, into client.Object, resource string) (bool, error) {
-	err := s.Client.Get(ctx, s.Key(name), into)
+	err := s.Client.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), s.Key(name), into)
 	switch {
+	case errors.Is(err, jsonsize.ErrTooLarge): // only the web server enforces the limit
+		w.TooLarge = true
+		return false, nil
 	case apierrors.IsNotFound(err):
 		return false, nil
 	case apierrors.IsForbidden(err):

@@ -50,7 +50,8 @@ type Session struct {
 	Server string
 	// Namespace from the flags or the kubeconfig.
 	Namespace string
-	// ConfigBytes limits the memory for the stored revisions and ConfigMaps of one Release. Zero means no limit.
+	// ConfigBytes limits the memory for the stored revisions and ConfigMaps of one Release, and separately for its Services.
+	// Zero means no limit.
 	ConfigBytes int
 	// SawOperator gets the operator's version from each Release that the session reads. It may be nil.
 	SawOperator func(version string)

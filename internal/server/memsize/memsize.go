@@ -5,6 +5,8 @@
 // container has two bytes, and takes a kilobyte.
 //
 //	if memsize.Of(deployment) > limit { … }
+//
+// WithLimit rejects an oversized response of the API server before the client decodes it.
 package memsize
 
 import (

@@ -22,7 +22,11 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // ErrIncomplete follows the last object of a list that has more pages than Limits.MaxPages.
@@ -30,9 +34,9 @@ var ErrIncomplete = errors.New("the list is too long to read it all")
 
 // Limits says how much of a list a caller reads.
 type Limits struct {
-	// PageSize is the number of objects in one request.
+	// PageSize is the number of objects in one request. List requests fewer if a page would need too much memory.
 	PageSize int64
-	// MaxPages is the largest number of requests. With 0, the caller reads the whole list.
+	// MaxPages limits the list to MaxPages * PageSize objects. With 0, the caller reads the whole list.
 	MaxPages int
 }
 
@@ -46,9 +50,10 @@ func List[T client.Object](
 	return func(yield func(T, error) bool) {
 		var none T
 		options := (&client.ListOptions{Limit: limits.PageSize}).ApplyOptions(filters)
-		for number := 1; ; number++ {
-			page := kind.DeepCopyObject().(client.ObjectList)
-			if err := reader.List(ctx, page, options); err != nil {
+		var requested int64
+		for {
+			page, err := readPage(ctx, reader, kind, options)
+			if err != nil {
 				yield(none, err)
 				return
 			}
@@ -67,7 +72,8 @@ func List[T client.Object](
 			if page.GetContinue() == "" {
 				return
 			}
-			if number == limits.MaxPages {
+			requested += options.Limit
+			if limits.MaxPages > 0 && requested >= int64(limits.MaxPages)*limits.PageSize {
 				yield(none, ErrIncomplete)
 				return
 			}
@@ -76,6 +82,38 @@ func List[T client.Object](
 		}
 	}
 }
+
+// readPage halves options.Limit until the decoded page fits into its memory limit.
+//
+//guard:i18
+func readPage(ctx context.Context, reader client.Reader, kind client.ObjectList, options *client.ListOptions) (client.ObjectList, error) {
+	page := kind.DeepCopyObject().(client.ObjectList)
+	for options.Limit > 1 {
+		err := reader.List(memsize.WithLimit(ctx, jsonsize.SmallLimit), page, options)
+		if !errors.Is(err, jsonsize.ErrTooLarge) {
+			return page, err
+		}
+		options.Limit /= 2
+	}
+	err := reader.List(memsize.WithLimit(ctx, jsonsize.ObjectLimit), page, options)
+	_, isUntyped := kind.(runtime.Unstructured)
+	if isUntyped || !errors.Is(err, jsonsize.ErrTooLarge) {
+		return page, err
+	}
+
+	// Guards and the audit inventory need complete lists, so one oversized Pod must not end them. Validation and etcd's size limit
+	// keep a typed object small enough to decode one at a time.
+	select {
+	case oversizedRead <- struct{}{}:
+		defer func() { <-oversizedRead }()
+		return page, reader.List(ctx, page, options)
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// oversizedRead has an element while the process reads an object that exceeds jsonsize.ObjectLimit.
+var oversizedRead = make(chan struct{}, 1)
 
 // AnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer.
 // The usual version "0" would also mean any version, but the API server then ignores the limit.

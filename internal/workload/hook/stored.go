@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // secretSuffix follows the name of the Job in the name of its Secret.
@@ -56,7 +57,8 @@ func (s Stored) SecretName() string { return s.Job + secretSuffix }
 func Describe(secret metav1.Object) (stored Stored, isHook bool) {
 	job, hasSuffix := strings.CutSuffix(secret.GetName(), secretSuffix)
 	_, isProtected := secret.GetLabels()[v1alpha1.ReleaseLabel]
-	if !hasSuffix || !isProtected || json.Unmarshal([]byte(secret.GetAnnotations()[v1alpha1.HookAnnotation]), &stored) != nil {
+	description := secret.GetAnnotations()[v1alpha1.HookAnnotation]
+	if !hasSuffix || !isProtected || jsonsize.Unmarshal([]byte(description), &stored, jsonsize.SmallLimit) != nil {
 		return Stored{}, false
 	}
 	stored.Job = job
@@ -107,7 +109,7 @@ func keyOf(ref v1alpha1.ConfigRef) string { return string(ref.Kind) + "." + ref.
 // ReadJob returns the Job in a Secret from NewSecret.
 func ReadJob(secret *corev1.Secret) (*batchv1.Job, error) {
 	job := &batchv1.Job{}
-	if err := json.Unmarshal(secret.Data[jobKey], job); err != nil {
+	if err := jsonsize.Unmarshal(secret.Data[jobKey], job, jsonsize.ObjectLimit); err != nil {
 		return nil, fmt.Errorf("read the Job in Secret %s: %w", secret.Name, err)
 	}
 	return job, nil
@@ -116,7 +118,7 @@ func ReadJob(secret *corev1.Secret) (*batchv1.Job, error) {
 // ReadConfig reads a ConfigMap or Secret from a Secret from NewSecret. It leaves the object empty if the hook has no such object.
 func ReadConfig(secret *corev1.Secret, ref v1alpha1.ConfigRef, into metav1.Object) error {
 	if data, has := secret.Data[keyOf(ref)]; has {
-		return json.Unmarshal(data, into)
+		return jsonsize.Unmarshal(data, into, jsonsize.ObjectLimit)
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // Admitted is a write of a Service as the API server should store it.
@@ -232,7 +233,7 @@ func (w writeRequest) clientSideAppliedPorts() (ports []corev1.ServicePort, ok b
 	var applied struct {
 		Spec struct{ Ports v1alpha1.ServicePorts }
 	}
-	if json.Unmarshal([]byte(text), &applied) != nil {
+	if jsonsize.Unmarshal([]byte(text), &applied, jsonsize.SmallLimit) != nil {
 		return nil, false
 	}
 	ports = applied.Spec.Ports.WithDefaults()

@@ -33,6 +33,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
 // Kind is the kind of a Service in the receipts for its ports.
@@ -94,7 +95,8 @@ func savedSelectorOf(svc *corev1.Service) map[string]string {
 		return svc.Spec.Selector
 	}
 	var saved map[string]string
-	if json.Unmarshal([]byte(svc.Annotations[v1alpha1.SelectorAnnotation]), &saved) != nil || !isValidSelector(saved) {
+	err := jsonsize.Unmarshal([]byte(svc.Annotations[v1alpha1.SelectorAnnotation]), &saved, jsonsize.SmallLimit)
+	if err != nil || !isValidSelector(saved) {
 		return svc.Spec.Selector
 	}
 	return saved
@@ -125,7 +127,8 @@ type savedPorts struct {
 
 // savedPortsOf returns the ports in the annotation. Without a valid annotation, it returns the ports of the Service.
 func savedPortsOf(svc *corev1.Service) (saved savedPorts) {
-	if json.Unmarshal(trustedAnnotation(svc, v1alpha1.PortsAnnotation), &saved) != nil || !areValidPorts(saved.Ports.WithDefaults()) {
+	err := jsonsize.Unmarshal(trustedAnnotation(svc, v1alpha1.PortsAnnotation), &saved, jsonsize.SmallLimit)
+	if err != nil || !areValidPorts(saved.Ports.WithDefaults()) {
 		return savedPorts{Ports: v1alpha1.PortsOf(svc.Spec.Ports), FirstHash: Hash(svc.Spec.Ports)}
 	}
 	return saved

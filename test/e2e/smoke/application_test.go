@@ -36,8 +36,10 @@ func TestRegulatedApplication(t *testing.T) {
 	app := newRegulatedApp(t)
 
 	output := app.upgradeChart(t, app.PinnedDemoImage(t, "v1"), "migration.enabled=false")
-	if strings.Count(output, "Warning:") != 1 || !strings.Contains(output, "countersign wait") {
-		t.Errorf("the installation should print one warning that names the wait command:\n%s", output)
+	const workloads = 3 // Helm creates them before the Release
+	namesWorkloads := strings.Count(output, "is new, and waits a few seconds") == workloads
+	if !namesWorkloads || strings.Count(output, "Warning:") != workloads+1 || !strings.Contains(output, "countersign wait") {
+		t.Errorf("the installation should print one warning for each workload, and one that names the wait command:\n%s", output)
 	}
 	app.approveCandidate(t, "v1", app.AwaitCandidate(t))
 	app.journal.awaitStarts(t, roleWorker, "v1", 1)

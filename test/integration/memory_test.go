@@ -1,0 +1,53 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
+)
+
+func TestTenantDataIsNotExpanded(t *testing.T) {
+	exclusivePool.join(t)
+	s := openWholeChart(t)
+	s.ship(t, "v1", webOnly, "Deployment shop is new, and waits a few seconds for a Release")
+	create := func(t *testing.T, manifest string) *unstructured.Unstructured {
+		t.Helper()
+		sent := object(t, manifest)
+		sent.SetNamespace(s.Namespace)
+		stored, err := s.admin.of(sent).Create(framework.Context(), sent, metav1.CreateOptions{})
+		framework.Must(t, err)
+		return stored
+	}
+
+	t.Run("sec/970 the webhook receives no Helm Secret", func(t *testing.T) {
+		// The webhook signs every Secret that it receives.
+		for secretType, want := range map[string]bool{"Opaque": true, "helm.sh/release.v1": false} {
+			name := strings.ToLower(secretType[:4])
+			secret := create(t, `{apiVersion: v1, kind: Secret, metadata: {name: `+name+`}, type: `+secretType+`, stringData: {release: a}}`)
+			if _, got := secret.GetAnnotations()[v1alpha1.ConfigAuthorsAnnotation]; got != want {
+				t.Errorf("type %s: signed=%t, want %t", secretType, got, want)
+			}
+		}
+	})
+
+	t.Run("sec/971 an oversized NetworkPolicy is reported, and does not block the promotion", func(t *testing.T) {
+		create(t, `{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: a}, `+
+			`spec: {podSelector: {}, ingress: [`+strings.Repeat("{},", 150_000)+`{}]}}`)
+		s.deploy(t, "v2", webOnly)
+		s.Await(t, "the status reports NetworkPolicies as unread", func(r *v1alpha1.Release) bool {
+			return slices.ContainsFunc(r.Status.OtherWorkloads, func(other v1alpha1.OtherWorkloadStatus) bool {
+				return other.Kind == "NetworkPolicy" && other.State == v1alpha1.WorkloadUnread
+			})
+		})
+		s.AwaitActive(t, s.voteAtGate(t))
+	})
+}
