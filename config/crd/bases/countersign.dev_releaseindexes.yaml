@@ -73,7 +73,6 @@ spec:
                   type: string
                 memory:
                   description: memory is what the Release knew about the revision.
-                    Unset if version 0.1.0 deleted the Release.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                 portHashes:

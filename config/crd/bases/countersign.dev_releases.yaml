@@ -655,7 +655,7 @@ spec:
                         worker:
                           description: |-
                             worker names the worker whose Pods the check tests. A worker changes only with the promotion, so only an
-                            afterSwitch check can have it. If unset, the check tests the Pods of the color.
+                            afterSwitch check can have it. If unset, the check tests the first Deployment of the Release.
                           maxLength: 63
                           type: string
                         workloadRef:
@@ -1254,7 +1254,7 @@ spec:
                         worker:
                           description: |-
                             worker names the worker whose Pods the check tests. A worker changes only with the promotion, so only an
-                            afterSwitch check can have it. If unset, the check tests the Pods of the color.
+                            afterSwitch check can have it. If unset, the check tests the first Deployment of the Release.
                           maxLength: 63
                           type: string
                         workloadRef:
@@ -1490,7 +1490,7 @@ spec:
                   services lists the Services that route traffic to the active revision. Each one reaches the
                   active color, unless its selector matches only a worker. You create them
                   in the Release's namespace, and they cannot belong to another Release. All Services are switched
-                  together. If unset, the Release has no colors, and its template runs as the worker main.
+                  together. If unset, the Release has no colors, and its template is updated in place.
                   A Release that has only workers can list their Services too, and has no colors either.
                 items:
                   description: ServiceRef names a Service that routes traffic to the
@@ -1627,8 +1627,8 @@ spec:
                       x-kubernetes-list-type: set
                     worker:
                       description: |-
-                        worker names the worker whose Pod template runs the command. If unset, that is the template of the Release or of
-                        its workloadRef.
+                        worker names the worker whose Pod template runs the command. If unset, the command uses the first
+                        Deployment of the Release.
                       maxLength: 63
                       type: string
                     workloadRef:
@@ -1779,22 +1779,15 @@ spec:
             - message: 'a Release cannot gain or lose its colors, which need spec.services
                 and a workloadRef or template: create another Release. To list Services
                 without colors, move the workloadRef to spec.workers, with the name
-                main'
+                of the Release'
               rule: (has(self.services) && (has(self.template) || has(self.workloadRef)))
                 == (has(oldSelf.services) && (has(oldSelf.template) || has(oldSelf.workloadRef)))
             - message: 'a worker and a CronJob have the same name: rename one of them'
               rule: '!has(self.workers) || !has(self.cronJobs) || self.workers.all(w,
                 !self.cronJobs.exists(c, c.name == w.name))'
-            - message: 'without services, the template or workloadRef runs as the
-                worker main: give the other part another name'
-              rule: has(self.services) || !has(self.template) && !has(self.workloadRef)
-                || !(has(self.workers) && self.workers.exists(w, w.name == 'main')
-                || has(self.cronJobs) && self.cronJobs.exists(c, c.name == 'main'))
-            - message: 'checks test the Pods behind a Service, and need colors: set
-                spec.services and spec.workloadRef, or remove spec.checks and give
-                the workers a readinessProbe'
-              rule: has(self.services) && (has(self.template) || has(self.workloadRef))
-                || !has(self.checks)
+            - message: 'checks test the Pods behind a Service: set spec.services,
+                or remove spec.checks and give the workloads a readinessProbe'
+              rule: has(self.services) || !has(self.checks)
           status:
             default:
               observedGeneration: -1
@@ -1927,12 +1920,6 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
-                  movesConnections:
-                    description: |-
-                      movesConnections is true if the operator may end the replaced Pods, so that open connections move. Unset for a
-                      promotion by version 0.1.0, because an upgrade restarts no Pod.
-                      Internal: a later version can change this field.
-                    type: boolean
                   objectUIDs:
                     description: |-
                       objectUIDs identifies the objects from which the revision took its content. Somebody has created each other object again.
@@ -2029,6 +2016,12 @@ spec:
                           Unset until then.
                         format: date-time
                         type: string
+                      mark:
+                        description: |-
+                          mark is the value of the annotation countersign.dev/restarts on the new Pods, in microseconds since 1970.
+                          Internal: a later version can change this field.
+                        format: int64
+                        type: integer
                       number:
                         description: |-
                           number is the number in the request. The next request needs a larger one, by at
@@ -2039,6 +2032,11 @@ spec:
                         description: requestTime is when the operator recorded the
                           request, before it replaced any Pod.
                         format: date-time
+                        type: string
+                      workload:
+                        description: workload is the only workload that restarts,
+                          after a request on its Deployment. Unset if all workloads
+                          restart.
                         type: string
                     type: object
                   restored:
@@ -2073,6 +2071,11 @@ spec:
                     type: integer
                   services:
                     description: services lists the Services that route to the revision.
+                    x-kubernetes-preserve-unknown-fields: true
+                  servicesToReclaim:
+                    description: |-
+                      servicesToReclaim lists the Services of a restored revision that the rolled-back one had removed, with their approved ports.
+                      Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
                   sharedOutage:
                     description: |-
@@ -2124,7 +2127,7 @@ spec:
                     type: string
                   templateHash:
                     description: |-
-                      templateHash is the hash of the Deployment's Pod template.
+                      templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
                       Internal: a later version can change this field.
                     type: string
                   unreadyTime:
@@ -2158,12 +2161,6 @@ spec:
                       podTemplateHash is the label pod-template-hash of the Pods that serve. Unset if there are none.
                       Internal: a later version can change this field.
                     type: string
-                  readsPods:
-                    description: |-
-                      readsPods is true if the operator takes the running template from the Pods. Unset for an adoption that version 0.2.0
-                      has begun, because an upgrade changes no digest.
-                      Internal: a later version can change this field.
-                    type: boolean
                   revisionHash:
                     description: |-
                       revisionHash identifies the revision in status.arrived. Approvals of the first promotion cover that
@@ -2364,12 +2361,6 @@ spec:
                       approval.
                     format: int64
                     type: integer
-                  routesToWorkers:
-                    description: |-
-                      routesToWorkers is true if a Service can reach a worker of the candidate. Unset for a candidate of version 0.2.0, because
-                      an upgrade changes no digest.
-                      Internal: a later version can change this field.
-                    type: boolean
                   size:
                     description: |-
                       size is the number of Pods that the candidate should have: None (it starts after its
@@ -2401,7 +2392,7 @@ spec:
                     x-kubernetes-list-type: atomic
                   templateHash:
                     description: |-
-                      templateHash is the hash of the Deployment's Pod template.
+                      templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
                       Internal: a later version can change this field.
                     type: string
                   testTime:
@@ -2675,9 +2666,7 @@ spec:
                         rollback, and for other switches.
                       type: string
                     revisionNumber:
-                      description: revisionNumber is the number of the revision. Unset
-                        in entries from before version 0.3.0, like the next three
-                        fields.
+                      description: revisionNumber is the number of the revision.
                       format: int64
                       type: integer
                     time:
@@ -2779,7 +2768,7 @@ spec:
                         Internal: a later version can change this field.
                       type: boolean
                     kind:
-                      description: kind is Worker or CronJob.
+                      description: kind is Deployment or CronJob.
                       type: string
                     message:
                       description: message says what is wrong. Unset if nothing is.
@@ -2845,6 +2834,12 @@ spec:
                 - Paused
                 - Deleting
                 type: string
+              podContent:
+                description: |-
+                  podContent lists the content that Pods may still run, and whether they may. The operator compares the Pods behind each
+                  Service with it.
+                  Internal: a later version can change this field.
+                x-kubernetes-preserve-unknown-fields: true
               preconditions:
                 description: |-
                   preconditions lists what each precondition of the policies says about the candidate. Unset without a candidate that
@@ -3048,6 +3043,12 @@ spec:
                           Unset until then.
                         format: date-time
                         type: string
+                      mark:
+                        description: |-
+                          mark is the value of the annotation countersign.dev/restarts on the new Pods, in microseconds since 1970.
+                          Internal: a later version can change this field.
+                        format: int64
+                        type: integer
                       number:
                         description: |-
                           number is the number in the request. The next request needs a larger one, by at
@@ -3058,6 +3059,11 @@ spec:
                         description: requestTime is when the operator recorded the
                           request, before it replaced any Pod.
                         format: date-time
+                        type: string
+                      workload:
+                        description: workload is the only workload that restarts,
+                          after a request on its Deployment. Unset if all workloads
+                          restart.
                         type: string
                     type: object
                   restartTime:
@@ -3105,7 +3111,7 @@ spec:
                     type: string
                   templateHash:
                     description: |-
-                      templateHash is the hash of the Deployment's Pod template.
+                      templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
                       Internal: a later version can change this field.
                     type: string
                   unhealthy:
@@ -3433,6 +3439,12 @@ spec:
                           Unset until then.
                         format: date-time
                         type: string
+                      mark:
+                        description: |-
+                          mark is the value of the annotation countersign.dev/restarts on the new Pods, in microseconds since 1970.
+                          Internal: a later version can change this field.
+                        format: int64
+                        type: integer
                       number:
                         description: |-
                           number is the number in the request. The next request needs a larger one, by at
@@ -3443,6 +3455,11 @@ spec:
                         description: requestTime is when the operator recorded the
                           request, before it replaced any Pod.
                         format: date-time
+                        type: string
+                      workload:
+                        description: workload is the only workload that restarts,
+                          after a request on its Deployment. Unset if all workloads
+                          restart.
                         type: string
                     type: object
                   revisionHash:
@@ -3477,7 +3494,7 @@ spec:
                     type: string
                   templateHash:
                     description: |-
-                      templateHash is the hash of the Deployment's Pod template.
+                      templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
                       Internal: a later version can change this field.
                     type: string
                   time:
