@@ -194,8 +194,8 @@ const (
 	// Next: change the field that the message names, or name another Service in spec.services.
 	// Run: kubectl get service SERVICE -n NAMESPACE -o yaml
 	ReasonServiceUnsupported = "ServiceUnsupported"
-	// ReasonForeignEndpoints: somebody added endpoints to a Service by hand. Part of its traffic
-	// goes to unapproved addresses.
+	// ReasonForeignEndpoints: a Service has manually added endpoints, or selects a Pod with unapproved content. The operator
+	// terminates such a Pod, but does not delete EndpointSlices.
 	//
 	// On: Available=Unknown, Ready=False, Released=False, Stalled=True.
 	// Next: ask who created the EndpointSlice or Endpoints that the message names, then delete it.

@@ -61,7 +61,7 @@ const (
 	EventSecretRotated      = "SecretRotated"
 	EventPodDeleted         = "PodDeleted"
 	EventWorkerStartedEarly = "WorkerStartedEarly"
-	EventWorkloadRestored       = "WorkloadRestored"
+	EventWorkloadRestored   = "WorkloadRestored"
 	EventApplicationKept    = "ApplicationKept"
 	EventRiskDetected       = "RiskDetected"
 	EventStalled            = "Stalled"
@@ -272,7 +272,8 @@ func EventExplanations() []Explanation {
 		{
 			Reason: EventSelectorRepaired,
 			Means: "Somebody changed the selector or the ports of a Service, or deleted the Service and created it again. " +
-				"The operator routes it to the active color again.",
+				"The operator routes it to the active revision again. " +
+				"After a rollback, it also takes back a Service that had been removed.",
 			Next: "Find the writer in the audit log of the API server, and stop it from changing the Service.",
 		},
 		{
@@ -303,9 +304,9 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventPodDeleted,
-			Means: "The operator deleted a Pod that did not run the revision and the images of its Deployment. " +
-				"Kubernetes creates a new one.",
-			Next: "Check that all admission policies are installed, because they prevent such Pods: kubectl countersign doctor",
+			Means: "The operator terminated a Pod whose content was neither promoted nor approved to start, " +
+				"or that did not run the template of its Deployment.",
+			Next: "After a veto or a withdrawn approval, nothing. Otherwise, check the admission policies: kubectl countersign doctor",
 		},
 		{
 			Reason: EventWorkerStartedEarly,
@@ -326,7 +327,7 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventWorkloadRestored,
-			Means: "Somebody changed or deleted the Deployment of a worker, or a CronJob of the Release. " +
+			Means: "A Deployment or CronJob of the active revision was modified or deleted. " +
 				"The operator restores the content of the active revision.",
 			Next: "Find the writer in the audit log of the API server. " +
 				"To change the worker or CronJob, change the Release or the object in its workloadRef.",
