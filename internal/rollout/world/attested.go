@@ -6,12 +6,13 @@ package world
 import (
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/attestation"
 	"github.com/countersign/countersign/internal/approval/provenance"
 	"github.com/countersign/countersign/internal/workload/manifests"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Manifests returns the normal form of the newest revision, to compare it with attestations.
@@ -20,8 +21,9 @@ import (
 func (w *World) Manifests() manifests.Live {
 	in := manifests.Input{Spec: w.Spec, Config: w.Config.Wanted, CheckTemplates: w.CheckTemplates, Ports: map[string][]corev1.ServicePort{}}
 	in.Routes = w.SpecServices()
-	for _, ref := range in.Routes {
+	for i, ref := range in.Routes {
 		if svc := w.Service(ref.Name); svc != nil && svc.Exists {
+			in.Routes[i].Backend = svc.backendAmong(w.Spec.Contents())
 			in.Ports[ref.Name] = w.ApprovedPorts(ref)
 		}
 	}

@@ -70,6 +70,9 @@ func (l Live) Difference(attested json.RawMessage) string {
 		if have.Data != want.Objects[name].Data {
 			return name + " has other data than in the attested manifests"
 		}
+		if wanted := want.Objects[name].Workload; have.Workload != wanted {
+			return fmt.Sprintf("%s selects workload %q, but %.64q in the attested manifests", name, have.Workload, wanted)
+		}
 		if d := describeFirstDifference(have.Spec, want.Objects[name].Spec); d != "" {
 			return "in " + name + ", " + d
 		}

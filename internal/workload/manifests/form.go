@@ -76,7 +76,7 @@ type Input struct {
 	Config []v1alpha1.ConfigCopy
 	// Ports are those in the manifests of the Services, by name.
 	Ports map[string][]corev1.ServicePort
-	// Routes has the workload behind each Service.
+	// Routes has the workload that each Service's own selector matches. The backend is empty if it matches none.
 	Routes []v1alpha1.RoutedService
 	// CheckTemplates are those whose content Spec has, by name.
 	CheckTemplates map[string]*v1alpha1.CheckTemplate

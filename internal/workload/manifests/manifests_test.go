@@ -269,3 +269,15 @@ func TestTheFormKnowsEachDefaultOfTheCRD(t *testing.T) {
 		t.Errorf("the CRD has only %d defaults", defaults)
 	}
 }
+
+func TestARetargetedServiceDiffers(t *testing.T) {
+	withLabel := changed(t, "{name: mail}, spec: {template: {", "{name: mail}, spec: {template: {metadata: {labels: {app: mail}}, ")
+	retargeted := strings.Replace(withLabel, "spec: {ports: [", "spec: {selector: {app: mail}, ports: [", 1)
+	live := Of(inCluster(t, retargeted))
+	if got := live.Difference(attest(t, withLabel).Form); !strings.Contains(got, `Service shop selects workload "mail"`) {
+		t.Errorf("the difference is %q", got)
+	}
+	if got := live.Difference(attest(t, retargeted).Form); got != "" {
+		t.Errorf("the attested selector differs: %s", got)
+	}
+}
