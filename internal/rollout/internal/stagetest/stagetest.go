@@ -42,6 +42,9 @@ import (
 // Case is a World with the results of the steps before the one under test.
 type Case struct {
 	*world.World
+	// Blue, Green and Source belong to the workload shop. Commit adds them to the Instances and Sources of the World.
+	Blue, Green world.Instance
+	Source      world.Source
 	// Status is the status so far. BeforeSwitch and AfterSwitch are its checks.
 	Status                    v1alpha1.ReleaseStatus
 	BeforeSwitch, AfterSwitch checklist.List
@@ -60,8 +63,45 @@ func (p *Case) Commit() *Case {
 	p.Status.Checks = slices.Concat(p.BeforeSwitch, p.AfterSwitch)
 	p.Release.Status = *p.Status.DeepCopy()
 	p.ResolveSpec()
+	p.addColors()
 	p.knowPortsOfServices()
 	return p
+}
+
+// SlotIn returns the slot of the workload shop in a color.
+func SlotIn(color v1alpha1.Color) v1alpha1.Slot {
+	return v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "shop", Color: color}
+}
+
+// addColors puts Blue and Green into their slots, and names the workload of each Service that selects one of them.
+func (p *Case) addColors() {
+	p.Instances = slices.DeleteFunc(p.Instances, func(instance world.Instance) bool { return instance.Slot.Color != "" })
+	if !p.HasColors() {
+		return
+	}
+	p.Blue.Slot = SlotIn(Blue)
+	p.Green.Slot = SlotIn(Green)
+	p.Instances = append(p.Instances, p.Blue, p.Green)
+	for i := range p.Services {
+		svc := &p.Services[i]
+		if svc.Color == Blue || svc.Color == Green {
+			svc.Workload = "shop"
+		} else if svc.Workload == "shop" {
+			svc.Workload = ""
+		}
+	}
+}
+
+// addSource makes Source the first source of the World. Its initial content is that of its adopted Pods.
+func (p *Case) addSource() {
+	source := p.Source
+	source.Workload = "shop"
+	if adopted := source.Adopted; adopted.Exists {
+		source.InitialContent = &v1alpha1.Workload{Kind: v1alpha1.Deployment, Template: adopted.Template}
+		source.InitialHash = adopted.TemplateHash
+		source.InitialPodsAreMissing = adopted.Total == 0
+	}
+	p.Sources = slices.Insert(p.Sources, 0, source)
 }
 
 // knowPortsOfServices gives each Service a known change that names nobody, unless the Case has its changes. So a table shows only the
@@ -78,15 +118,17 @@ func (p *Case) knowPortsOfServices() {
 	}
 }
 
-// ResolveSpec sets the Spec of the World. With a workloadRef, the template of the Release stands for that of the Deployment.
+// ResolveSpec sets the Spec and the Sources. With a workloadRef, the template of the Release stands for that of the Deployment.
 func (p *Case) ResolveSpec() {
-	written := p.Release.Spec
+	release := p.Release
+	p.Sources = slices.DeleteFunc(p.Sources, func(source world.Source) bool { return source.Workload == "shop" })
 	var objects resolved.Objects
-	if ref := written.WorkloadRef; ref != nil {
-		objects.Deployments = map[string]*appsv1.Deployment{ref.Name: {Spec: appsv1.DeploymentSpec{Template: written.Template}}}
-		written.Template = corev1.PodTemplateSpec{}
+	if ref := release.Spec.WorkloadRef; ref != nil {
+		objects.Deployments = map[string]*appsv1.Deployment{ref.Name: {Spec: appsv1.DeploymentSpec{Template: release.Spec.Template}}}
+		release.Spec.Template = corev1.PodTemplateSpec{}
+		p.addSource()
 	}
-	p.Spec = resolved.From(written, objects)
+	p.Spec = resolved.From(&release, objects)
 }
 
 // Row is a named change, and the effects that follow from it.
@@ -198,10 +240,10 @@ func describeAction(a effect.Action) string {
 			}
 		}
 	}
-	for _, name := range strings.Fields("Service Color To RevisionHash Replicas Config Restore Resume Unroute Deletable Protected Unused Now Begun Policies") {
+	for _, name := range strings.Fields("Service Slot Color To RevisionHash Replicas Config Restore Resume Unroute Deletable Protected Unused Now Begun Policies") {
 		switch f := v.FieldByName(name); {
 		case !f.IsValid() || f.IsZero() && name != "Replicas":
-		case f.Kind() == reflect.String || f.CanInt():
+		case f.Kind() == reflect.String || f.CanInt() || name == "Slot":
 			parts = append(parts, fmt.Sprint(f))
 		default:
 			parts = append(parts, name)

@@ -28,8 +28,8 @@ func Adopting(p *Case) {
 	p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{
 		{Kind: v1alpha1.Deployment, Name: "old"}: {{Hash: "h1", Authors: []string{"dana"}}, {Hash: "h2", Authors: []string{"dana"}}},
 	}
-	p.AdoptedDeployment.Deployment = Running("1")
-	p.AdoptedDeployment.Template.Labels = labels
+	p.Source.Adopted.Instance = Running("1")
+	p.Source.Adopted.Template.Labels = labels
 	p.Services[0].Color, p.Services[0].Selector, p.Services[0].Endpoints = v1alpha1.Adopted, labels, world.Endpoints{Other: 3}
 	Arriving(p)
 	p.Status.Adopted = &v1alpha1.AdoptedStatus{Name: "old", RevisionHash: p.Blue.RevisionHash, CopyTemplateHash: "h1", Services: []v1alpha1.AdoptedService{{Name: "shop", Selector: labels}}}
@@ -37,6 +37,7 @@ func Adopting(p *Case) {
 
 // Arriving resolves and stores what the old Pods run, and gives its hash to blue.
 func Arriving(p *Case) {
+	p.ResolveSpec()
 	spec, sources, _ := p.InitialSpec()
 	p.InitialRevision = &world.InitialRevision{Revision: revision.New(p.Owner(), spec, p.SpecHash, revision.Objects{Sources: sources})}
 	stored, _ := p.InitialRevision.Seal()
@@ -44,6 +45,7 @@ func Arriving(p *Case) {
 	p.Status.Arrived, p.Blue.RevisionHash = stored.Digest, stored.Hash()
 	for i := range p.Blue.Pods {
 		p.Blue.Pods[i].RevisionHash = stored.Hash()
+		p.Blue.Pods[i].ContentHash = stored.Hash()
 	}
 }
 
@@ -55,7 +57,7 @@ func Referencing(p *Case) {
 }
 
 func AdoptedByTag(p *Case) {
-	p.AdoptedDeployment.Template.Spec.Containers[0].Image = "app:1"
+	p.Source.Adopted.Template.Spec.Containers[0].Image = "app:1"
 	Arriving(p)
 }
 
@@ -130,7 +132,14 @@ func MicroAgo(seconds time.Duration) *metav1.MicroTime {
 	return &metav1.MicroTime{Time: Ago(seconds).Time}
 }
 
-func Routed(names ...string) []v1alpha1.RoutedService { return v1alpha1.Routed(ServiceRefs(names...)) }
+// Routed returns Services whose backend is the blue/green workload shop.
+func Routed(names ...string) []v1alpha1.RoutedService {
+	services := v1alpha1.Routed(ServiceRefs(names...))
+	for i := range services {
+		services[i].Backend = SlotIn(Blue).Backend()
+	}
+	return services
+}
 
 func ServiceRefs(names ...string) (refs []v1alpha1.ServiceRef) {
 	for _, name := range names {
@@ -148,8 +157,8 @@ func RevisionIn(c v1alpha1.Color, n string) v1alpha1.RevisionStatus {
 }
 
 // Running is a Deployment with three ready Pods of revision n.
-func Running(n string) world.Deployment {
-	w := world.Deployment{
+func Running(n string) world.Instance {
+	w := world.Instance{
 		Name:   map[bool]string{true: "shop-blue", false: "shop-green"}[n == "1"],
 		Exists: true, ResourceVersion: "1", RevisionHash: "r" + n, TemplateHash: "h" + n, StatusIsCurrent: true,
 		Replicas: 3, Total: 3, Updated: 3, Ready: 3, Available: 3,
@@ -158,6 +167,7 @@ func Running(n string) world.Deployment {
 	w.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: PinnedImage}}
 	for _, name := range []string{"1", "2", "3"} {
 		w.Pods = append(w.Pods, world.Pod{Name: name, IP: "10.0.0." + name, RevisionHash: w.RevisionHash, Ready: true, Images: map[string]string{"app": PinnedImage}})
+		w.Pods[len(w.Pods)-1].ContentHash = w.RevisionHash
 		w.Pods[len(w.Pods)-1].CreationTime = Ago(0).Time // after each switch, so the operator does not replace it
 	}
 	return w
@@ -165,7 +175,7 @@ func Running(n string) world.Deployment {
 
 func BlueService(name string) world.Service {
 	return world.Service{
-		Name: name, Exists: true, Owner: "shop", InIndex: true, Color: Blue, Epoch: 1,
+		Name: name, Exists: true, Owner: "shop", InIndex: true, Workload: "shop", Color: Blue, Epoch: 1,
 		Endpoints: world.Endpoints{Blue: 3}, Preview: world.Preview{Name: name + "-preview"},
 	}
 }
@@ -173,11 +183,10 @@ func BlueService(name string) world.Service {
 // Stable is a Release whose revision 1 is active in blue and has passed its observation. Green has no Deployment.
 func Stable() *Case {
 	s := &world.World{
-		Now:       Noon,
-		Operator:  world.Operator{Cluster: "c1"},
-		Newest:    world.Newest{RevisionHash: "r1"},
-		Workloads: world.Workloads{Blue: Running("1")},
-		Routing:   world.Routing{Services: []world.Service{BlueService("shop")}},
+		Now:      Noon,
+		Operator: world.Operator{Cluster: "c1"},
+		Newest:   world.Newest{RevisionHash: "r1"},
+		Routing:  world.Routing{Services: []world.Service{BlueService("shop")}},
 		Protection: world.Protection{
 			Namespace: world.NamespaceInspection{Passed: true},
 			SelfTest:  world.SelfTest{Intact: true},
@@ -194,10 +203,10 @@ func Stable() *Case {
 	s.Release.Spec.Template.Labels = map[string]string{"app": "shop"}
 	s.Release.Status = v1alpha1.ReleaseStatus{Epoch: 1, RevisionNumber: 1, Active: &v1alpha1.ActiveStatus{
 		RevisionStatus: RevisionIn(Blue, "1"), Epoch: 1, StartTime: *Ago(120), CompletionTime: Ago(60), ObservedSeconds: 60,
-		MovesConnections: true,
 	}}
-	p := &Case{World: s, Status: *s.Release.Status.DeepCopy()}
+	p := &Case{World: s, Blue: Running("1"), Status: *s.Release.Status.DeepCopy()}
 	p.ResolveSpec()
+	p.addColors()
 	return p
 }
 
@@ -224,7 +233,7 @@ func WithCandidate(p *Case) {
 	p.RevisionHash, p.Green, p.Status.RevisionNumber = "r2", Running("2"), 2
 	p.Status.Candidate = &v1alpha1.CandidateStatus{
 		Color: Green, RevisionHash: "r2", Digest: "d2", TemplateHash: "h2", RevisionNumber: 2, Authors: []string{"dev"}, StartTime: *Ago(30),
-		Size: v1alpha1.FullSize, ReadyTime: Ago(20), TestTime: Ago(10), TestedReplicas: 3, RoutesToWorkers: true,
+		Size: v1alpha1.FullSize, ReadyTime: Ago(20), TestTime: Ago(10), TestedReplicas: 3,
 	}
 	store(p, "2")
 	p.Services[0].Preview = world.Preview{Name: "shop-preview", Exists: true, Color: Green, Endpoints: world.Endpoints{Green: 3}}
@@ -251,7 +260,7 @@ func ReplacedStored(p *Case) {
 
 func store(p *Case, n string) {
 	stored := &revision.Stored{Digest: "d" + n}
-	stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.BlueGreen, Template: Running(n).Template}}
+	stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Name: "shop", Strategy: v1alpha1.BlueGreen, Template: Running(n).Template}}
 	p.Revisions = append(p.Revisions, world.RevisionObject{Name: revision.ObjectName("shop", stored.Digest), Stored: stored})
 }
 
@@ -269,7 +278,7 @@ func ReleaseDeleted(p *Case) { p.Release.DeletionTimestamp = Ago(0) }
 
 // Deployments.
 
-func BlueGone(p *Case) { p.Blue = world.Deployment{} }
+func BlueGone(p *Case) { p.Blue = world.Instance{} }
 
 func BlueTerminating(p *Case) { p.Blue.Exists = false }
 
@@ -286,7 +295,7 @@ func BlueEvicted(p *Case) {
 	}
 }
 
-func GreenGone(p *Case) { p.Green = world.Deployment{} }
+func GreenGone(p *Case) { p.Green = world.Instance{} }
 
 func GreenTerminating(p *Case) { p.Green.Exists = false }
 
