@@ -261,7 +261,7 @@ func TestRestoreInPlace(t *testing.T) {
 			restored := s.confirm(t, "admin").Status.Active
 			s.awaitParts(t, "v1")
 			stored := s.stored(t, restored.Digest)
-			if parts := fmt.Sprint(stored.Parts()); len(stored.Parts()) != 3 || strings.Contains(parts, "worker:v2") || restored.ObservationSeconds != c.observation {
+			if parts := fmt.Sprint(stored.InPlace()); len(stored.InPlace()) != 3 || strings.Contains(parts, "worker:v2") || restored.ObservationSeconds != c.observation {
 				t.Errorf("the restored revision is observed for %d seconds, and has the parts %s", restored.ObservationSeconds, parts)
 			}
 			if s.partObject(t, "deployments", "mail").GetUID() != worker {

@@ -18,7 +18,7 @@ func TestATemplateWithoutServicesStartsAfterItsApproval(t *testing.T) {
 	sharedPool.join(t)
 	s := openShop(t)
 	runs := func(version string) error {
-		if o := s.partObject(t, "deployments", v1alpha1.MainWorker); o == nil || !strings.Contains(fmt.Sprint(o.Object["spec"]), ":"+version) {
+		if o := s.partObject(t, "deployments", shopName); o == nil || !strings.Contains(fmt.Sprint(o.Object["spec"]), ":"+version) {
 			return fmt.Errorf("got %v\n%s", o, framework.Describe(s.Release(t)))
 		}
 		return nil

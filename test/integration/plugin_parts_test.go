@@ -56,7 +56,7 @@ func TestPluginShowsParts(t *testing.T) {
 	p.says(t, "alice", true, words("diff shop"), "Worker main\n       1 + ", "CronJob invoices\n       1 + ", "Nothing yet. It starts only after the approval", "Verified: these")
 	p.PromoteCandidate(t, first)
 	p.AwaitStable(t)
-	p.says(t, "alice", true, words("status shop"), "shop-main-active", "shop-invoices-active", "scheduled")
+	p.says(t, "alice", true, words("status shop"), "shop-active", "shop-invoices-active", "scheduled")
 
 	const migrate = `[{name: migrate, job: {template: {spec: {containers: [{name: app, image: "countersign.local/demoapp:v2"}]}}}}]`
 	apply(strings.NewReplacer("VERSION", "v2", "SCHEDULE", "0 0 2 1 *", "STEPS", migrate).Replace(partsForPlugin))

@@ -55,7 +55,8 @@ func (s *shop) applyParts(t *testing.T, version string) {
 // partObject returns the Deployment or CronJob of a part, or nil.
 func (s *shop) partObject(t *testing.T, resource, part string) *unstructured.Unstructured {
 	t.Helper()
-	o, err := s.admin.resource(resource, s.Namespace).Get(framework.Context(), v1alpha1.PartName(shopName, part), metav1.GetOptions{})
+	name := v1alpha1.Slot{Workload: part}.ObjectName(shopName)
+	o, err := s.admin.resource(resource, s.Namespace).Get(framework.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		return nil
 	}
