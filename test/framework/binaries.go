@@ -65,8 +65,8 @@ func RequirePackages(t T, tools ...string) {
 	Must(t, build.EnsurePrograms(Context(), t.Output(), tools...))
 }
 
-// PreviousVersion is the Git revision of 0.2.0, from which the upgrade tests start.
-const PreviousVersion = "c768c97b812e5c2ec8ea8db1cda80e83cd52fa35"
+// PreviousVersion is the Git revision from which the upgrade tests start. No compatible version has been published yet.
+const PreviousVersion = "HEAD"
 
 // Checkout returns a directory with the files of a Git revision of this repository. It needs the full history.
 func Checkout(t T, revision string) string {

@@ -228,7 +228,11 @@ func (c *comparison) judgeActiveCode() {
 }
 
 func (c *comparison) judgeOutcome(t *testing.T) {
-	isInherited := func(f finding) bool { return c.inherited.Has(f.identify()) }
+	c.trackLeftOverServices()
+	isExpected := func(f finding) bool {
+		isLeftOver := c.leftOver.Has(f.object) && c.plain[f.object] == nil
+		return isLeftOver || c.inherited.Has(f.identify())
+	}
 	c.judgeWhenSteady(t, confirmationTime, func() []finding {
 		c.deleteFinishedPods(t)
 		// Helm repeats a hook at each upgrade, and the operator only for each new revision.
@@ -238,11 +242,25 @@ func (c *comparison) judgeOutcome(t *testing.T) {
 		}
 		return slices.Concat(
 			judgeStuck(c.ours, c.change.to.options.Name),
-			slices.DeleteFunc(judgeAfter(c.plain, c.ours, c.varying), isInherited),
+			slices.DeleteFunc(judgeAfter(c.plain, c.ours, c.varying), isExpected),
+			judgeLeftOver(c.plain, c.ours, c.leftOver),
 			judgeJobs(c.twinHistory.completedJobs()[c.earlierTwinJobs:], ourJobs, c.varying),
 			judgeRoutes(routesAfter, c.plain, c.ours),
 		)
 	})
+}
+
+func (c *comparison) trackLeftOverServices() {
+	if c.isApproved {
+		c.leftOver.Clear()
+		return
+	}
+	for _, service := range c.releaseIn(c.before).Spec.Services {
+		c.leftOver.Insert("Service " + service.Name)
+	}
+	for _, service := range c.releaseIn(c.ours).Spec.Services {
+		c.leftOver.Delete("Service " + service.Name)
+	}
 }
 
 // learnVariations compares what Helm has just rendered for the two namespaces. It also reports whether a hook has new content.

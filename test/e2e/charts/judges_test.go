@@ -35,6 +35,7 @@ const (
 	approvals     judge = "approvals"      // each promotion had the approvals that the policy requires
 	stuck         judge = "stuck"          // each Release becomes stable and ready
 	after         judge = "after"          // Services, workloads and PodDisruptionBudgets end up as in the twin
+	leftOver      judge = "left-over"      // a Service that a rollback removes from the chart stays protected until the next promotion
 	jobs          judge = "jobs"           // each Job that completed in the twin has run to completion
 	routesWaiting judge = "routes-waiting" // until the approval, each route leads to an existing Service port
 	routesAfter   judge = "routes-after"   // and also afterwards
@@ -350,6 +351,28 @@ func judgeAfter(twin, ours snapshot, varying variations) (findings []finding) {
 		if len(details) > 0 {
 			findings = append(findings, finding{judge: after, object: id, details: details, impact: assessImpact(want[id], got[id], details)})
 		}
+	}
+	return findings
+}
+
+// judgeLeftOver holds if exactly the expected Services still belong to a Release that does not list them, and are protected.
+func judgeLeftOver(twin, ours snapshot, expected sets.Set[string]) (findings []finding) {
+	protected := sets.New[string]()
+	for _, service := range slices.DeleteFunc(objectsOf[*corev1.Service](ours), isPreview) {
+		release := ours.releaseOf(service)
+		if release == nil || v1alpha1.HasService(release.Spec.Services, service.Name) {
+			continue
+		}
+		id := idOf(service)
+		if service.Labels[v1alpha1.DeletableLabel] == "" {
+			protected.Insert(id)
+		}
+		if twin[id] == nil && !expected.Has(id) {
+			findings = append(findings, finding{judge: leftOver, object: id, details: []string{"remains after the promotion of its removal"}})
+		}
+	}
+	for _, id := range sets.List(expected.Difference(protected)) {
+		findings = append(findings, finding{judge: leftOver, object: id, details: []string{"is deleted or unprotected without a promotion"}})
 	}
 	return findings
 }

@@ -108,6 +108,29 @@ func TestEachFaultFailsItsJudges(t *testing.T) {
 	}
 }
 
+func TestOnlyARollbackLeavesOverAService(t *testing.T) {
+	const service = "- {apiVersion: v1, kind: Service, metadata: {name: admin, labels: {countersign.dev/release: app%s}}}"
+	protected := fmt.Sprintf(service, "")
+	deletable := fmt.Sprintf(service, ", "+v1alpha1.DeletableLabel+`: "true"`)
+	afterRollback := sets.New("Service admin")
+	for name, row := range map[string]struct {
+		service  string
+		expected sets.Set[string]
+		holds    bool
+	}{
+		"kept by a rollback":        {protected, afterRollback, true},
+		"unprotected by a rollback": {deletable, afterRollback, false},
+		"deleted by a rollback":     {"", afterRollback, false},
+		"kept by a promotion":       {deletable, nil, false},
+		"deleted by a promotion":    {"", nil, true},
+	} {
+		findings := judgeLeftOver(readSnapshot(t, plainShop), readSnapshot(t, releasedShop+row.service), row.expected)
+		if row.holds != (len(findings) == 0) {
+			t.Errorf("a Service that is %s has the findings %v", name, findings)
+		}
+	}
+}
+
 func TestAnAdoptionHasToKeepItsEndpoints(t *testing.T) {
 	plain := readSnapshot(t, plainShop)
 	if len(judgeWaiting(plain, readSnapshot(t, releasedShop, "ready: true", "ready: false"), plain)) == 0 {

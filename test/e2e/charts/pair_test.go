@@ -50,13 +50,15 @@ type pair struct {
 	varying variations
 	// inherited has the differences that were judged at the installation. Helm need not warn of them again.
 	inherited sets.Set[string]
+	// leftOver has the IDs of the Services that the Release has stopped listing since the last promotion.
+	leftOver sets.Set[string]
 }
 
 func newPair(cluster *chartCluster, c *chart, changes []change) *pair {
 	suffix := utilrand.String(6)
 	p := &pair{
 		cluster: cluster, chart: c, namespace: "gate-" + suffix, twin: "twin-" + suffix, history: newHistory(), twinHistory: newHistory(),
-		approved: sets.New[string](), varying: variations{}, inherited: sets.New[string](),
+		approved: sets.New[string](), varying: variations{}, inherited: sets.New[string](), leftOver: sets.New[string](),
 	}
 	cluster.histories.Store(p.namespace, p.history)
 	cluster.histories.Store(p.twin, p.twinHistory)

@@ -142,12 +142,10 @@ func (s snapshot) releaseOf(object scaffold.Object) *v1alpha1.Release {
 
 // workloadOf returns the ID of the chart's object for which a Pod or a CronJob runs: "Deployment shop" for a Pod of shop-blue.
 func (s snapshot) workloadOf(object scaffold.Object) string {
-	part := object.GetLabels()[v1alpha1.PartLabel]
-	isMain := part == v1alpha1.MainWorker || object.GetLabels()[v1alpha1.ColorLabel] != ""
 	if release := s.releaseOf(object); release != nil {
-		for _, ref := range release.Spec.References() {
-			if (ref.Part == "" && isMain) || (ref.Part != "" && ref.Part == part) {
-				return string(ref.Kind) + " " + ref.Name
+		for _, workload := range release.References() {
+			if workload.Name == v1alpha1.SlotOf(workload.Kind, object.GetLabels()).Workload {
+				return string(workload.Kind) + " " + workload.Source
 			}
 		}
 	}

@@ -75,7 +75,7 @@ func TestFaults(t *testing.T) {
 
 	// The upgrade comes first, so that it chooses the initial version, and all other scenarios run on an upgraded cluster.
 	t.Run("version", func(t *testing.T) {
-		s := scenario{"upgrade", "Countersign 0.2.0 is upgraded during an observation and a vote, then v2 fails", testUpgrade}
+		s := scenario{"upgrade", "Countersign is upgraded during an observation and a vote, then v2 fails", testUpgrade}
 		t.Run(s.name, func(t *testing.T) {
 			install = installPreviousVersion
 			a := s.prepare(t, bystander(t).Cluster)

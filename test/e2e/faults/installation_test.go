@@ -46,7 +46,6 @@ func testUpgrade(t *testing.T, a *app) {
 	waiting := testapp.New(t, a.Cluster, "upgrade-vote")
 	waiting.BootstrapChart(t)
 	digest := waiting.SetImage(t, "v2")
-	versionBefore := waiting.Release(t).Status.OperatorVersion
 	waiting.ApproveAs(t, framework.QA)
 	framework.EventuallyWithin(t, 3*time.Minute, "the previous Pod is replaced, as after each promotion", func() error {
 		pods := a.RequirePods(t, "v1")
@@ -62,7 +61,7 @@ func testUpgrade(t *testing.T, a *app) {
 	installChart(t, a.Cluster, framework.HelmOptions{Args: []string{"--reset-then-reuse-values"}})
 	for _, each := range []*testapp.App{a.App, waiting} {
 		each.Await(t, "the new operator has taken over", func(r *v1alpha1.Release) bool {
-			return r.Status.OperatorVersion == v1alpha1.Version && r.Status.OperatorVersion != versionBefore
+			return r.Status.OperatorVersion == v1alpha1.Version
 		})
 	}
 	awaitObservation(t, a.App, "v2", since)

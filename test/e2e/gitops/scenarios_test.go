@@ -58,6 +58,8 @@ func scenarios() []scenario {
 		{name: "new-worker", run: newWorker},
 		{name: "removed-worker", run: removedWorker},
 		{name: "deletion", run: deletion},
+		{name: "uninstall-after-rollback", run: uninstallAfterRollback(v1)},
+		{name: "uninstall-without-colors", run: uninstallAfterRollback(values{Image: "v1", NoColors: true})},
 	} {
 		for _, syncedBy := range []tool{argoCD, flux, helm} {
 			s.tool = syncedBy
@@ -253,6 +255,36 @@ func deletion(t *testing.T, s *shop) {
 	}
 	s.awaitHealth(t, s.tool.stable)
 	s.stopTraffic(t)
+	s.uninstall(t)
+}
+
+// uninstallAfterRollback reverts a version that added a worker with a Service. That Service stays, although Git no longer has it.
+// It must not keep the application running after an uninstall.
+func uninstallAfterRollback(initial values) func(*testing.T, *shop) {
+	return func(t *testing.T, s *shop) {
+		first := s.commitAndPromote(t, initial)
+		s.commitAndPromote(t, values{Image: "v2", API: true, NoColors: initial.NoColors})
+		s.revert(t)
+		s.AwaitServing(t, "shop", initial.version())
+		s.awaitStableAt(t, first)
+		s.awaitPods(t, client.MatchingLabels{"app": "api"}, 0)
+		s.awaitHealth(t, s.tool.stable)
+
+		leftOver := &corev1.Service{ObjectMeta: s.named("api")}
+		exists := s.get(t, leftOver)
+		isProtected := leftOver.Labels[v1alpha1.ReleaseLabel] == s.Name && leftOver.Labels[v1alpha1.DeletableLabel] == ""
+		if !exists || !isProtected {
+			t.Fatalf("Service api must stay protected until the next promotion: exists=%t, labels=%v", exists, leftOver.Labels)
+		}
+
+		s.uninstall(t)
+		s.awaitDeleted(t, leftOver)
+	}
+}
+
+// uninstall makes the tool delete the application, and waits until all its Pods have terminated.
+func (s *shop) uninstall(t *testing.T) {
+	t.Helper()
 	s.delete(t, s.syncer(t))
 	s.awaitDeleted(t, s.syncer(t), &v1alpha1.Release{ObjectMeta: s.named("shop")})
 	s.awaitDeleted(t, s.deployment(t, "shop"), &corev1.Service{ObjectMeta: s.named("shop")})

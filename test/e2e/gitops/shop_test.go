@@ -38,7 +38,7 @@ type values struct {
 	Replicas, Observation int
 	DeploymentField       string
 
-	NoRelease, Checked, SecondService, Worker, API, CronJob, Hook, Migration, Waves bool
+	NoRelease, NoColors, Checked, SecondService, Worker, API, CronJob, Hook, Migration, Waves bool
 }
 
 var (

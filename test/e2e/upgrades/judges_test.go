@@ -186,10 +186,23 @@ func (r *run) intended(have, twin map[string][]string) {
 	}
 }
 
+// addLeftOverServices expects each Service that a rollback or a revert has removed from the chart. Until the next promotion, it keeps
+// its port, and has the same endpoints as Service shop.
+func (r *run) addLeftOverServices(twin map[string][]string) {
+	isPort := func(fact string) bool { return strings.HasPrefix(fact, "port ") }
+	endpoints := slices.DeleteFunc(slices.Clone(twin["Service shop"]), isPort)
+	for name, port := range r.servicePorts {
+		if !slices.Contains(r.approved.Services, name) {
+			twin["Service "+name] = append([]string{fmt.Sprint("port ", port)}, endpoints...)
+		}
+	}
+}
+
 // differs returns the first difference to the twin, or nil.
 func (r *run) differs(s, twin *snapshot) *failure {
 	have := s.facts()
 	want := twin.facts()
+	r.addLeftOverServices(want)
 	r.intended(have, want)
 	for _, key := range sets.List(sets.KeySet(have).Union(sets.KeySet(want))) {
 		if !slices.Equal(have[key], want[key]) {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -57,6 +58,11 @@ type run struct {
 	inTwin *values
 	// revisions are the values of each revision of Helm.
 	revisions []values
+	// servicePorts has the initial port of each additional Service that should exist. That includes those that Helm has been
+	// prevented from deleting, until the next promotion.
+	servicePorts map[string]int
+	// warnedServices are the kept Services that Helm's warnings have named.
+	warnedServices sets.Set[string]
 	// generation is that of the Release after the last write, and took is how long the tool needed for that write.
 	generation int64
 	took       time.Duration
@@ -78,6 +84,8 @@ func (r *run) execute(t *testing.T) {
 	r.createNamespaces(t)
 	r.rng = rand.New(rand.NewPCG(r.seed, 1))
 	r.started = sets.New[string]()
+	r.servicePorts = map[string]int{}
+	r.warnedServices = sets.New[string]()
 
 	first := firstValues
 	first.Release = !r.adopted
@@ -215,10 +223,24 @@ func (r *run) write(t *testing.T, v values, back bool) {
 	if err != nil {
 		r.abort(t, fail(difference, "%v", err))
 	}
+	r.trackServices(v)
 	r.written = &v
 	r.revisions = append(r.revisions, v)
 	if v.Release {
 		r.generation = r.app.Release(t).Generation // the cache can still have the stable Release from before
+	}
+}
+
+// trackServices records the Services that a write has created or deleted. Only a Release can prevent a deletion, and only by Helm.
+func (r *run) trackServices(next values) {
+	for _, name := range next.Services {
+		r.servicePorts[name] = cmp.Or(r.servicePorts[name], next.ServicePort)
+	}
+	if r.written == nil || (r.written.Release && r.tool != anyOrder) {
+		return
+	}
+	for name := range sets.New(r.written.Services...).Delete(next.Services...) {
+		delete(r.servicePorts, name)
 	}
 }
 
@@ -232,17 +254,14 @@ func (r *run) runTool(t *testing.T, v values, back bool) error {
 			helmRevision = i + 1
 		}
 	}
-	err := r.helm(t, v, helmRevision)
-	last := len(r.revisions)
-	if r.tool != helm3 || !advisesUpgradeInstead(err, last) {
-		return err
+	if r.tool == helm3 && helmRevision > 0 && r.warnedServices.HasAny(v.Services...) {
+		t.Log("Helm 3 cannot roll back to a kept Service; upgrading instead, as the warning advised")
+		helmRevision = 0
 	}
-	t.Log("Helm 3 cannot roll back to a retained Service; following the advice in the warning")
-	r.revisions = append(r.revisions, v, *r.written)
-	if err := r.helm(t, *r.written, last); err != nil {
-		return err
-	}
-	return r.helm(t, v, 0)
+	output, err := r.helm(t, v, helmRevision)
+	r.warnedServices.Delete(v.Services...)
+	r.warnedServices.Insert(keptServicesIn(output)...)
+	return err
 }
 
 // allow gives the twin some values, and lets the Services select their Pods.
@@ -356,6 +375,8 @@ func (r *run) deploy(t *testing.T, v values, back bool, verdict verdict) {
 	case approve:
 		r.previous = &active
 		r.warm = waiting.selected()
+		r.warnedServices.Clear()
+		maps.DeleteFunc(r.servicePorts, func(name string, _ int) bool { return !slices.Contains(v.Services, name) })
 		r.allow(t, v)
 		r.vote(t, waiting.release(), r.app.Approve)
 		r.awaitConvergence(t)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -163,7 +164,7 @@ var sharedChart = framework.Share(func(t framework.T) string {
 })
 
 // helm runs helm upgrade with some values. If revision is not 0, it runs helm rollback to that revision instead.
-func (r *run) helm(t *testing.T, v values, revision int) error {
+func (r *run) helm(t *testing.T, v values, revision int) (output string, err error) {
 	binary := framework.HelmBinary(t)
 	if r.tool == helm3 {
 		binary = framework.Helm3Binary(t)
@@ -175,13 +176,15 @@ func (r *run) helm(t *testing.T, v values, revision int) error {
 	args = append(args, "--history-max=0", "--kube-context="+framework.Developer, "--namespace="+r.app.Namespace)
 	input, err := json.Marshal(map[string]string{"manifests": v.manifests()})
 	framework.Must(t, err)
-	_, err = r.cluster.TryExec(t, framework.Command{Path: binary, Args: args, Stdin: string(input), Quiet: true})
-	return err
+	return r.cluster.TryExec(t, framework.Command{Path: binary, Args: args, Stdin: string(input), Quiet: true})
 }
 
-// advisesUpgradeInstead reports whether helm rollback has failed at a Service that the operator has kept, and has printed the way out.
-func advisesUpgradeInstead(err error, revision int) bool {
-	output := fmt.Sprint(err)
-	advice := fmt.Sprintf("helm rollback shop %d -n", revision)
-	return strings.Contains(output, "Error: no Service with the name") && strings.Contains(output, advice)
+var (
+	keptServicesWarning = regexp.MustCompile(`keeps Service .* with Helm 3, upgrade to the earlier version`)
+	additionalService   = regexp.MustCompile(`service\d`)
+)
+
+// keptServicesIn returns the Services for which Helm's output advises an upgrade instead of helm rollback.
+func keptServicesIn(output string) []string {
+	return additionalService.FindAllString(keptServicesWarning.FindString(output), -1)
 }

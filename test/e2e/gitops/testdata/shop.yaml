@@ -116,7 +116,9 @@ apiVersion: countersign.dev/v1alpha1
 kind: Release
 metadata: {name: shop, labels: {team: shop}}
 spec:
+  {{- if not .NoColors}}
   workloadRef: {name: shop}
+  {{- end}}
   services: [{name: shop}{{if .SecondService}}, {name: admin}{{end}}{{if .API}}, {name: api}{{end}}]
   observationSeconds: {{or .Observation 2}}
   {{- if .Checked}}
@@ -125,7 +127,9 @@ spec:
   {{- if .Migration}}
   steps: [{name: migrate, workloadRef: {name: migrate}}]
   {{- end}}
-  {{- if .Worker}}
+  {{- if .NoColors}}
+  workers: [{name: web, workloadRef: {name: shop}}{{if .API}}, {name: api, workloadRef: {name: shop-api}}{{end}}]
+  {{- else if .Worker}}
   workers: [{name: mail, workloadRef: {name: shop-mail}}]
   {{- else if .API}}
   workers: [{name: api, workloadRef: {name: shop-api}}]

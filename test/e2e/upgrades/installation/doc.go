@@ -2,10 +2,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package installation tests the lifecycle of Countersign itself, on a real node and under load: a Helm installation of the
-// previous version, an upgrade to this checkout, a crash of the leader, an accidental uninstallation, and a complete removal.
+// last commit, an upgrade to this checkout, a crash of the leader, an accidental uninstallation, and a complete removal.
 //
 //	make test-e2e SUITE=upgrades/installation
 //	make test-e2e SUITE=upgrades/installation FLAGS=-from=HEAD~10
 //
-// It needs root on Linux, and the full Git history.
+// It needs root on Linux.
 package installation

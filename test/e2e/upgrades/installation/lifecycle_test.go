@@ -24,7 +24,7 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
-var from = flag.String("from", framework.PreviousVersion, "Git revision to install first; defaults to version 0.2.0")
+var from = flag.String("from", framework.PreviousVersion, "Git revision to install first")
 
 const currentTag = "current"
 

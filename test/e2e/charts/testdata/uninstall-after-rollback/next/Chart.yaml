@@ -1,0 +1,3 @@
+apiVersion: v2
+name: uninstall-after-rollback
+version: 2.0.0
