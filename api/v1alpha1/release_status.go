@@ -125,6 +125,13 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty"`
+	// unlistedServices lists the protected Services that spec.services no longer has. The users who removed them are authors of
+	// each candidate, until a promotion ends the protection.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	UnlistedServices []UnlistedService `json:"unlistedServices,omitempty"`
 	// usedCauses identifies the annotations kubernetes.io/change-cause that belong to a
 	// promoted revision. The next candidate does not get them as its cause.
 	// Internal: a later version can change this field.
@@ -327,6 +334,13 @@ type RevisionStatus struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	ObjectUIDs []string `json:"objectUIDs,omitempty"`
+
+	// selectorHashes identifies the selector in each Service's manifest at the promotion, by Service name.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	SelectorHashes map[string]string `json:"selectorHashes,omitempty"`
 
 	// commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
 	// changes of the next candidate begin there.
@@ -804,13 +818,18 @@ type CandidateStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	CodeReviews *CodeReviews `json:"codeReviews,omitempty"`
-	// unknownAuthor is a change since the last promotion whose author is unknown. The candidate
-	// then needs one more approval. Unset if all authors are known.
+	// unknownAuthors lists the changes since the last promotion whose author is unknown, most important first, and at most 8 for
+	// each cause. The candidate then needs one more approval. Unset if all authors are known.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
-	// +kubebuilder:validation:Type=object
-	UnknownAuthor *UnknownAuthor `json:"unknownAuthor,omitempty"`
+	UnknownAuthors UnknownAuthors `json:"unknownAuthors,omitempty"`
+	// routes lists the Services whose workload or selector differs from the active revision. A user who resets one is an author.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	Routes []CandidateRoute `json:"routes,omitempty"`
 	// unsigned lists each object whose content in the candidate has no signed author. An entry stays as long as the
 	// candidate has that content, also if the object is gone or somebody creates it again.
 	// Internal: a later version can change this field.
@@ -890,7 +909,7 @@ type CandidateStatus struct {
 
 // UnknownAuthor is a change whose author the operator cannot identify.
 type UnknownAuthor struct {
-	// cause is Changed, NotCopied, Missing, Reverted, Returned, AdoptedChanged, TooManyAuthors or Program.
+	// cause is Changed, NotCopied, Missing, Reverted, Returned, Unlisted, AdoptedChanged, TooManyAuthors or Program.
 	Cause UnknownAuthorCause `json:"cause"`
 	// kind is the kind of the object, such as ConfigMap, Deployment or Service. Unset for other changes.
 	// +optional
@@ -898,6 +917,33 @@ type UnknownAuthor struct {
 	// name is the name of the object, or the username of the program.
 	// +optional
 	Name string `json:"name,omitempty"`
+}
+
+// CandidateRoute is the workload behind a Service in the candidate, with the manifest that selected it.
+type CandidateRoute struct {
+	// service is the name of the Service.
+	Service string `json:"service"`
+	// workload is the name of the workload that receives its traffic.
+	// +optional
+	Workload string `json:"workload,omitempty"`
+	// selectorHash identifies the selector in the Service's manifest.
+	// +optional
+	SelectorHash string `json:"selectorHash,omitempty"`
+	// portsHash identifies the ports in the Service's manifest.
+	// +optional
+	PortsHash string `json:"portsHash,omitempty"`
+}
+
+// UnlistedService is a protected Service that was removed from spec.services.
+type UnlistedService struct {
+	// name is the name of the Service.
+	Name string `json:"name"`
+	// specHash identifies the first spec without the Service.
+	// +optional
+	SpecHash string `json:"specHash,omitempty"`
+	// authors lists the users who may have removed it. Unset if they are unknown.
+	// +optional
+	Authors []string `json:"authors,omitempty"`
 }
 
 // UnsignedContent is a version of an object that the webhook has not signed.
@@ -915,7 +961,7 @@ type UnknownAuthorCause string
 // Values of UnknownAuthorCause.
 const (
 	// CauseChanged: the webhook did not record who changed the data of a ConfigMap or Secret, the
-	// template of a Deployment, or the ports of a Service.
+	// template of a Deployment, or the ports or selector of a Service.
 	CauseChanged UnknownAuthorCause = "Changed"
 	// CauseNotCopied: the Pods use a ConfigMap or Secret without a copy, so anybody can change it.
 	CauseNotCopied UnknownAuthorCause = "NotCopied"
@@ -925,6 +971,8 @@ const (
 	CauseReverted UnknownAuthorCause = "Reverted"
 	// CauseReturned: the candidate repeats an earlier change whose author is unknown.
 	CauseReturned UnknownAuthorCause = "Returned"
+	// CauseUnlisted: the candidate stops protecting a Service that an unknown user removed from spec.services.
+	CauseUnlisted UnknownAuthorCause = "Unlisted"
 	// CauseAdoptedChanged: a rollback would restore old Pods with a template whose author the webhook did not record.
 	CauseAdoptedChanged UnknownAuthorCause = "AdoptedChanged"
 	// CauseTooManyAuthors: the status cannot hold all authors of the ConfigMaps and Secrets.
@@ -933,11 +981,41 @@ const (
 	CauseProgram UnknownAuthorCause = "Program"
 )
 
-// Is reports whether u is not nil and has this cause.
-func (u *UnknownAuthor) Is(cause UnknownAuthorCause) bool { return u != nil && u.Cause == cause }
+// UnknownAuthors lists the changes whose author is unknown, most important first.
+type UnknownAuthors []UnknownAuthor
+
+// Has reports whether an entry has the given cause.
+func (list UnknownAuthors) Has(cause UnknownAuthorCause) bool { return len(list.Only(cause)) > 0 }
+
+// Only returns the entries that have the given cause.
+func (list UnknownAuthors) Only(cause UnknownAuthorCause) UnknownAuthors {
+	return slices.DeleteFunc(slices.Clone(list), func(u UnknownAuthor) bool { return u.Cause != cause })
+}
+
+// Without returns the entries that have none of the given causes.
+func (list UnknownAuthors) Without(causes ...UnknownAuthorCause) UnknownAuthors {
+	return slices.DeleteFunc(slices.Clone(list), func(u UnknownAuthor) bool { return slices.Contains(causes, u.Cause) })
+}
+
+// String completes the sentence "It is unknown who changed" with up to three changes of the most important cause, which share a
+// remedy. It is empty for an empty list.
+func (list UnknownAuthors) String() string {
+	if len(list) == 0 {
+		return ""
+	}
+	const maxNamed = 3
+	var names []string
+	for _, unknown := range list.Only(list[0].Cause) {
+		names = append(names, unknown.String())
+	}
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed], "and others")
+	}
+	return strings.Join(names, ", ")
+}
 
 // String completes the sentence "It is unknown who changed". No code reads it.
-func (u *UnknownAuthor) String() string {
+func (u UnknownAuthor) String() string {
 	object := string(u.Kind) + " " + u.Name
 	switch u.Cause {
 	case CauseNotCopied:
@@ -948,6 +1026,8 @@ func (u *UnknownAuthor) String() string {
 		return object + " back to the active data"
 	case CauseReturned:
 		return "a value that this version repeats from an earlier version"
+	case CauseUnlisted:
+		return "spec.services to remove " + object
 	case CauseAdoptedChanged:
 		return "the running Pods of Deployment " + u.Name
 	case CauseTooManyAuthors:

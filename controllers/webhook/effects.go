@@ -208,7 +208,7 @@ func (a announcer) describeApprovals(w objectChange, policies []approval.Policy)
 		subject.Authors = append(subject.Authors, candidate.Authors...)
 	}
 	if !provesSender(w.req.UserInfo, a.logins) {
-		subject.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseProgram, Name: w.req.UserInfo.Username}
+		subject.UnknownAuthors = v1alpha1.UnknownAuthors{{Cause: v1alpha1.CauseProgram, Name: w.req.UserInfo.Username}}
 	}
 
 	verdict := approval.Evaluate(policies, subject, nil, time.Time{})

@@ -9,8 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // The webhook refuses a vote that cannot count, and names the people who can approve.
@@ -49,7 +50,7 @@ func TestEligibility(t *testing.T) {
 			warns: "does not count now: it is in reserve", check: counts("a=ann@corp approve", "x="+qa+" approve")},
 		"OneMore": {reason: "an unknown author of a ConfigMap makes an extra vote necessary, so it is not in reserve", change: cast,
 			was: stored(t, voted(t, "a", "ann@corp", candidate), func(rel *v1alpha1.Release) {
-				rel.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
+				rel.Status.Candidate.UnknownAuthors = v1alpha1.UnknownAuthors{{Kind: v1alpha1.ConfigMap, Name: "settings"}}
 			}), check: counts("a=ann@corp approve", "x="+qa+" approve")},
 		"OthersComplete": {reason: "the message names no approvers if none is missing", by: person(dev), was: stored(t, voted(t, "a", "ann@corp", candidate), voted(t, "c", carol, candidate)), change: cast,
 			refused: "Ineligible", says: []string{"(signed in as " + dev + ").\nDetails: kubectl describe"}},

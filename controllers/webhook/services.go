@@ -151,6 +151,7 @@ func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, st
 	}
 	if selector := servicespec.SelectorHash(admitted.Service); selector != servicespec.SelectorHash(stored) {
 		change.Selector = selector
+		change.PreviousSelector = servicespec.SelectorHash(stored)
 	}
 	changesManifest := change.Hash != oldPortsHash || change.Selector != ""
 	if changesManifest && !isDryRun(req) {

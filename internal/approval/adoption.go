@@ -60,11 +60,11 @@ func AdoptionProblems(policy *v1alpha1.ApprovalPolicy, now time.Time) (problems 
 //
 //guard:i6
 func (s Subject) isExcusedBy(policy Policy) bool {
-	if !s.OnlyAdopts || policy.AdoptionUntil.IsZero() || s.UnknownAuthor == nil {
+	if !s.OnlyAdopts || policy.AdoptionUntil.IsZero() {
 		return false
 	}
 	others := s
-	others.UnknownAuthor = nil
-	isOlderThanPolicy := s.UnknownAuthor.Is(v1alpha1.CauseChanged) || s.UnknownAuthor.Is(v1alpha1.CauseAdoptedChanged)
+	others.UnknownAuthors = s.UnknownAuthors.Without(v1alpha1.CauseChanged, v1alpha1.CauseAdoptedChanged)
+	isOlderThanPolicy := len(others.UnknownAuthors) < len(s.UnknownAuthors)
 	return isOlderThanPolicy && DescribeRefusableAuthor(others) == ""
 }

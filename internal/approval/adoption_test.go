@@ -32,10 +32,13 @@ func TestAnAdoptionExcusesOnlyOldChanges(t *testing.T) {
 	}{
 		"a template that runs":    {func(*Subject) {}, true},
 		"a new template":          {func(s *Subject) { s.OnlyAdopts = false }, false},
-		"a Secret without a copy": {func(s *Subject) { s.UnknownAuthor.Cause = v1alpha1.CauseNotCopied }, false},
-		"a program as an author":  {func(s *Subject) { s.Authors = []string{"system:serviceaccount:ci:deploy"} }, false},
+		"a Secret without a copy": {func(s *Subject) { s.UnknownAuthors[0].Cause = v1alpha1.CauseNotCopied }, false},
+		"a second cause": {func(s *Subject) {
+			s.UnknownAuthors = append(s.UnknownAuthors, v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied})
+		}, false},
+		"a program as an author": {func(s *Subject) { s.Authors = []string{"system:serviceaccount:ci:deploy"} }, false},
 	} {
-		subject := Subject{OnlyAdopts: true, UnknownAuthor: &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged}}
+		subject := Subject{OnlyAdopts: true, UnknownAuthors: v1alpha1.UnknownAuthors{{Cause: v1alpha1.CauseChanged}}}
 		c.change(&subject)
 		if got := subject.isExcusedBy(policy); got != c.want {
 			t.Errorf("%s: excused is %t", name, got)

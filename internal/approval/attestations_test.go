@@ -102,7 +102,7 @@ func TestCodeReviewsDoNotCountWithAnUnknownAuthor(t *testing.T) {
 	if got := approval.Evaluate(policies, subject, nil, noon()).Filled; got != 1 {
 		t.Fatalf("with known authors, the review fills %d seats, want 1", got)
 	}
-	subject.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
+	subject.UnknownAuthors = v1alpha1.UnknownAuthors{{Kind: v1alpha1.ConfigMap, Name: "settings"}}
 	if got := approval.Evaluate(policies, subject, nil, noon()).Filled; got != 0 {
 		t.Errorf("with an unknown author, the review fills %d seats, want 0", got)
 	}

@@ -15,7 +15,7 @@ import (
 // It returns an empty string if every author is known.
 //
 // If the manifests are attested, the attestation names the people behind a program. A change that the attestation
-// does not explain is then in UnknownAuthor.
+// does not explain is then in UnknownAuthors.
 //
 //guard:i6
 func (s Subject) describeUnknownAuthor() string {
@@ -24,8 +24,8 @@ func (s Subject) describeUnknownAuthor() string {
 			return author + " changed this release for an unknown person"
 		}
 	}
-	if s.UnknownAuthor != nil {
-		return "it is unknown who changed " + s.UnknownAuthor.String()
+	if len(s.UnknownAuthors) > 0 {
+		return "it is unknown who changed " + s.UnknownAuthors.String()
 	}
 	return ""
 }
@@ -40,19 +40,23 @@ func ManifestsAttested(all []v1alpha1.Provenance) bool {
 // explainRefusal returns the message for a policy that refuses an unknown author. An attestation of the manifests
 // could name that author, so the message also says why there is no such attestation.
 func (s Subject) explainRefusal(refusal Explanation) string {
+	var cause v1alpha1.UnknownAuthorCause // The advice is for the cause that the message names.
+	if len(s.UnknownAuthors) > 0 {
+		cause = s.UnknownAuthors[0].Cause
+	}
 	for _, p := range s.Provenance {
 		if p.Subject == v1alpha1.ManifestsSubject && p.Commit == "" {
 			return ShortSubject(p.Subject) + ": " + p.Problem + ". Until then, " + refusal.Reason
 		}
-		if p.Subject == v1alpha1.ManifestsSubject && p.Uncut && s.UnknownAuthor.Is(v1alpha1.CauseProgram) {
+		if p.Subject == v1alpha1.ManifestsSubject && p.Uncut && cause == v1alpha1.CauseProgram {
 			refusal.Advice = "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
 		}
 	}
-	if !s.IsFirst && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
+	if !s.IsFirst && cause == v1alpha1.CauseChanged {
 		refusal.Advice = "a person has to apply the active revision and then the change, or to create that object again, " +
 			"or the policy has to allow an extra approval instead"
 	}
-	if s.IsFirst && !s.OnlyAdopts && s.UnknownAuthor.Is(v1alpha1.CauseChanged) {
+	if s.IsFirst && !s.OnlyAdopts && cause == v1alpha1.CauseChanged {
 		refusal.Advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
 	}
 	return refusal.String()
@@ -104,13 +108,11 @@ func DescribeUnknownAuthor(s Subject) string {
 }
 
 // DescribeRefusableAuthor describes an unknown author that a policy can refuse. It is empty if there is none. No policy refuses an
-// attestation that only lacks the commit of the active revision. Nor does it refuse a change that a person has applied again, because
-// that change could then never be released.
+// attestation that only lacks the commit of the active revision. Nor does it refuse a change that a person has applied again, or the
+// earlier removal of a Service, because that change could then never be released.
 //
 //guard:i6
 func DescribeRefusableAuthor(s Subject) string {
-	if s.UnknownAuthor.Is(v1alpha1.CauseReturned) {
-		s.UnknownAuthor = nil
-	}
+	s.UnknownAuthors = s.UnknownAuthors.Without(v1alpha1.CauseReturned, v1alpha1.CauseUnlisted)
 	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor())
 }

@@ -128,7 +128,7 @@ func TestOnlyNamedUsersArePeople(t *testing.T) {
 	if got := approval.Unsatisfiable([]approval.Policy{p, policy("leads", users("leads", 1, "ci"))}, by("dev")); len(got) != 1 || !strings.Contains(got[0], "leads") {
 		t.Errorf("nobody can satisfy %q, want only the rule that names the pipeline", got)
 	}
-	if got := approval.ChangedByProgram(rule, []string{"dev", "system:certificate", "ci"}); !got.Is(v1alpha1.CauseProgram) || got.Name != "ci" {
+	if got := approval.ChangedByProgram(rule, []string{"dev", "system:certificate", "ci"}); got == nil || got.Cause != v1alpha1.CauseProgram || got.Name != "ci" {
 		t.Errorf("the status says %q", got)
 	}
 }

@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/attestation"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // withBreakGlass is a policy that lets members of sre use break-glass. It lists dev and dev2 as one
@@ -240,7 +241,7 @@ func TestARefusedReviewNamesTheCommit(t *testing.T) {
 
 func withUnknownAuthor() approval.Subject {
 	s := byDev()
-	s.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
+	s.UnknownAuthors = v1alpha1.UnknownAuthors{{Kind: v1alpha1.ConfigMap, Name: "settings"}}
 	return s
 }
 

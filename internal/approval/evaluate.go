@@ -226,7 +226,7 @@ func (b *ballot) whyNotReady() (outcome Outcome, reason, message string) {
 //
 //guard:i6
 func (s Subject) authorsKnown() bool {
-	hasAuthor := len(s.Authors) > 0 || s.UnknownAuthor != nil || ManifestsAttested(s.Provenance)
+	hasAuthor := len(s.Authors) > 0 || len(s.UnknownAuthors) > 0 || ManifestsAttested(s.Provenance)
 	return s.AuthorsKnown && !s.tooManyAuthors && hasAuthor && !slices.Contains(s.Authors, "")
 }
 

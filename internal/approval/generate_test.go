@@ -7,9 +7,10 @@ import (
 	"fmt"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
-	"pgregory.net/rapid"
 )
 
 // The generators use few names, so that votes often match rules and authors. Most generated values
@@ -75,7 +76,7 @@ func someSubject(t *rapid.T) approval.Subject {
 		s.Authors = someUsers(t, 2)
 	}
 	if rarely(t, "unknownAuthor") {
-		s.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
+		s.UnknownAuthors = v1alpha1.UnknownAuthors{{Kind: v1alpha1.ConfigMap, Name: "settings"}}
 	}
 	return s
 }

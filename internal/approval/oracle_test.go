@@ -168,7 +168,7 @@ func (o oracle) needsExtra() bool {
 }
 
 func (o oracle) unknownAuthor() bool {
-	return o.subject.UnknownAuthor != nil || slices.ContainsFunc(o.subject.Authors, o.program)
+	return len(o.subject.UnknownAuthors) > 0 || slices.ContainsFunc(o.subject.Authors, o.program)
 }
 
 func (o oracle) program(author string) bool {
@@ -194,7 +194,7 @@ func (o oracle) outcome() approval.Outcome {
 		return approval.Pending
 	case !o.subject.AuthorsKnown || slices.Contains(o.subject.Authors, ""):
 		return approval.Blocked
-	case len(o.subject.Authors) == 0 && o.subject.UnknownAuthor == nil: // every change has an author, who can be unknown
+	case len(o.subject.Authors) == 0 && len(o.subject.UnknownAuthors) == 0: // every change has an author, who can be unknown
 		return approval.Blocked
 	case o.vetoed(): // break-glass can override a refused author, but no veto
 		return approval.Rejected

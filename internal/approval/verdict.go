@@ -29,8 +29,8 @@ type Subject struct {
 	AuthorsKnown bool
 	// tooManyAuthors is true if the status could not hold all authors.
 	tooManyAuthors bool
-	// UnknownAuthor is a change of the revision whose author is unknown, or nil.
-	UnknownAuthor *v1alpha1.UnknownAuthor
+	// UnknownAuthors are the changes of the revision whose author is unknown.
+	UnknownAuthors v1alpha1.UnknownAuthors
 	// IsFirst is true if the Release has no active revision.
 	IsFirst bool
 	// OnlyAdopts is true while the policies allow an adoption, and the unsigned objects can be older than the policies.
@@ -58,7 +58,7 @@ func SubjectOf(st *v1alpha1.ReleaseStatus, c *v1alpha1.CandidateStatus) Subject 
 		Provenance:     c.Provenance,
 		CodeReviews:    c.CodeReviews,
 		tooManyAuthors: len(c.Authors) > MaxAuthors,
-		UnknownAuthor:  c.UnknownAuthor,
+		UnknownAuthors: c.UnknownAuthors,
 		IsFirst:        st.Active == nil,
 		OnlyAdopts:     c.AdoptionDeadline != nil,
 	}

@@ -14,7 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/apimachinery/pkg/util/sets"
 	"pgregory.net/rapid"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -204,61 +203,5 @@ func TestAGeneratedConfigMapIsComparedWithTheOneThatItReplaces(t *testing.T) {
 		if got := strings.Join(Lines(Diff(using("log-a"), using(after), data)), "|"); !strings.HasSuffix(got, want) {
 			t.Errorf("got %s\nwant %s at its end", got, want)
 		}
-	}
-}
-
-func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
-	version := func(tag, configMap string) *Revision {
-		return &Revision{
-			Workloads: []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Strategy: v1alpha1.BlueGreen, Name: "shop", Template: podWith("app:" + tag)}},
-			Images:    []string{"app:" + tag + "@sha256:" + tag},
-			Config:    []v1alpha1.ConfigCopy{{Kind: v1alpha1.ConfigMap, Name: configMap, Hash: configMap}},
-		}
-	}
-	withoutChecks := version("v1", "settings-a")
-	active := version("v1", "settings-a")
-	active.Spec.Checks = everything().Spec.Checks
-	withChecks := func(r *Revision) *Revision {
-		r.Spec.Checks = active.Spec.Checks
-		return r
-	}
-	withAliases := func(addresses ...string) *Revision {
-		r := withChecks(version("v1", "settings-a"))
-		pod := &r.Workloads[0].Template.Spec
-		for _, address := range addresses {
-			pod.HostAliases = append(pod.HostAliases, corev1.HostAlias{IP: address})
-		}
-		return r
-	}
-	for name, tc := range map[string]struct {
-		first, second *Revision
-		share         bool
-	}{
-		"the same image":                      {withChecks(version("v2", "settings-b")), withChecks(version("v2", "settings-c")), true},
-		"the same ConfigMap":                  {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-b")), true},
-		"an item at another position":         {withAliases("192.0.2.1"), withAliases("192.0.2.2", "192.0.2.1"), true},
-		"another item":                        {withAliases("192.0.2.1"), withAliases("192.0.2.2"), false},
-		"both remove a check":                 {withoutChecks, version("v3", "settings-c"), true},
-		"both replace a tag, and a ConfigMap": {withChecks(version("v2", "settings-b")), withChecks(version("v3", "settings-c")), false},
-	} {
-		second := HashChanges(active, tc.second, nil)
-		if share := slices.ContainsFunc(HashChanges(active, tc.first, nil), func(hash string) bool { return slices.Contains(second, hash) }); share != tc.share {
-			t.Errorf("%s: they share a hash: %t", name, share)
-		}
-	}
-}
-
-func TestTheRemovalOfAKeyOfASecretIsAChange(t *testing.T) {
-	secret := func(keys map[string]string) *Revision {
-		config := v1alpha1.ConfigCopy{Kind: v1alpha1.Secret, Name: "db", Hash: fmt.Sprint(keys)}
-		return &Revision{Config: []v1alpha1.ConfigCopy{config}, SecretKeys: map[string]map[string]string{"db": keys}}
-	}
-	active := secret(map[string]string{"user": "1", "tls": "1"})
-	removal := sets.New(HashChanges(active, secret(map[string]string{"user": "1"}), nil)...)
-	if !removal.HasAny(HashChanges(active, secret(map[string]string{"user": "2"}), nil)...) {
-		t.Error("the removal has no hash of its own")
-	}
-	if removal.HasAny(HashChanges(active, secret(map[string]string{"user": "2", "tls": "1"}), nil)...) {
-		t.Error("the removal shares a hash with another change")
 	}
 }

@@ -31,7 +31,7 @@ func (w *model) editAs(user string, change func(*corev1.Container)) {
 
 func (w *model) wantsAuthors(want ...string) {
 	w.t.Helper()
-	if c := w.rel.Status.Candidate; c == nil || !slices.Equal(c.Authors, want) || c.UnknownAuthor != nil {
+	if c := w.rel.Status.Candidate; c == nil || !slices.Equal(c.Authors, want) || len(c.UnknownAuthors) > 0 {
 		w.t.Fatalf("the candidate is %+v, want the authors %v", c, want)
 	}
 }

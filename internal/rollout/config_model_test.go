@@ -140,7 +140,7 @@ func (w *model) wantsConfig(c v1alpha1.Color, hashes ...string) {
 
 // unknownAuthor is the oracle for the author of the configuration. The author is unknown
 // unless all of the data was promoted with the active revision.
-func unknownAuthor(s world.World) *v1alpha1.UnknownAuthor {
+func unknownAuthor(s world.World) v1alpha1.UnknownAuthors {
 	approved := map[string]bool{}
 	if s.Release.Status.Active != nil {
 		for _, c := range s.Release.Status.Active.Config {
@@ -149,11 +149,11 @@ func unknownAuthor(s world.World) *v1alpha1.UnknownAuthor {
 	}
 	for _, c := range s.Config.Wanted {
 		if !c.Absent && !approved[c.Name+c.Hash] {
-			return &v1alpha1.UnknownAuthor{}
+			return v1alpha1.UnknownAuthors{{}}
 		}
 	}
 	if len(s.Config.Live) > 0 {
-		return &v1alpha1.UnknownAuthor{}
+		return v1alpha1.UnknownAuthors{{}}
 	}
 	return nil
 }

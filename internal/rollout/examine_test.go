@@ -16,13 +16,14 @@ import (
 	"time"
 	"unicode/utf8"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/kstatustest"
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // exhaustive disables sampling. The scheduled workflow sets the variable.
@@ -194,7 +195,7 @@ func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraff
 	c, sw := d.Status.Candidate, d.Status.Switch
 	verdict := approval.Evaluate(s.Policies, approval.Subject{
 		Digest: c.Digest, Authors: slices.Concat(s.Authors.Names, c.Authors), AuthorsKnown: s.Authors.Known,
-		UnknownAuthor: unknownAuthor(s), PreconditionsMetUntil: expiryOfEachYes(s, c.Digest),
+		UnknownAuthors: unknownAuthor(s), PreconditionsMetUntil: expiryOfEachYes(s, c.Digest),
 	}, s.Votes, s.Now)
 	if a.Policies == nil {
 		w.t.Errorf("I1: %s does not say by which policies", spell(a))

@@ -193,9 +193,7 @@ func FactsOf(status *v1alpha1.ReleaseStatus) Facts {
 			facts.Authors = append(facts.Authors, contributor.Account)
 		}
 	}
-	if candidate.UnknownAuthor != nil {
-		facts.UnknownAuthor = candidate.UnknownAuthor.String()
-	}
+	facts.UnknownAuthor = candidate.UnknownAuthors.String()
 	for _, check := range status.Checks {
 		if check.Digest == candidate.Digest && check.Stage == v1alpha1.StageBeforeSwitch {
 			facts.Checks = append(facts.Checks, check)

@@ -86,7 +86,7 @@ func (r *configRepository) awaitSeats(t *testing.T, approvals string) *v1alpha1.
 	t.Helper()
 	return r.Await(t, "the approvals are "+approvals, func(rel *v1alpha1.Release) bool {
 		c := rel.Status.Candidate
-		return c != nil && c.TestTime != nil && rel.Status.Approvals == approvals && c.UnknownAuthor == nil &&
+		return c != nil && c.TestTime != nil && rel.Status.Approvals == approvals && len(c.UnknownAuthors) == 0 &&
 			slices.ContainsFunc(c.Provenance, func(p v1alpha1.Provenance) bool { return p.Problem == "" && p.Commit == r.changes[0].Commit })
 	}).Status.Candidate
 }

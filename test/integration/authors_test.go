@@ -54,7 +54,7 @@ func (s *shop) awaitAuthors(t *testing.T, names ...string) string {
 	return s.Await(t, fmt.Sprint("the authors are ", want), func(r *v1alpha1.Release) bool {
 		c := r.Status.Candidate
 		isTested := c != nil && c.TestTime != nil && c.ObservedGeneration == r.Generation && r.Status.Phase == v1alpha1.PhaseAwaitingApproval
-		return isTested && slices.Equal(c.Authors, want) && c.UnknownAuthor == nil
+		return isTested && slices.Equal(c.Authors, want) && len(c.UnknownAuthors) == 0
 	}).Status.Candidate.Digest
 }
 

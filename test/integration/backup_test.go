@@ -322,8 +322,8 @@ func TestRestoreWithWorkloadRef(t *testing.T) {
 		t.Errorf("the Service lacks the selector of the chart, or ours: %s", service)
 	}
 	candidate := s.Await(t, "the candidate exists", func(r *v1alpha1.Release) bool { return r.Status.Candidate != nil }).Status.Candidate
-	if candidate.UnknownAuthor != nil || fmt.Sprint(candidate.Authors) != "[dev@example.com]" {
-		t.Fatalf("a trusted restore keeps the authors of the waiting template, but they are %v and %v", candidate.Authors, candidate.UnknownAuthor)
+	if len(candidate.UnknownAuthors) > 0 || fmt.Sprint(candidate.Authors) != "[dev@example.com]" {
+		t.Fatalf("a trusted restore keeps the authors of the waiting template, but they are %v and %v", candidate.Authors, candidate.UnknownAuthors)
 	}
 	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, digest)

@@ -100,7 +100,7 @@ func TestAHookIsAStep(t *testing.T) {
 		t.Helper()
 		s.Apply(t, "dev", s.manifest(t, version, withHookStep))
 		digest := s.AwaitTested(t)
-		if unknown := s.Release(t).Status.Candidate.UnknownAuthor; unknown != nil {
+		if unknown := s.Release(t).Status.Candidate.UnknownAuthors; len(unknown) > 0 {
 			t.Errorf("it is unknown who changed %s", unknown)
 		}
 		s.PromoteCandidate(t, s.AwaitTested(t))

@@ -142,8 +142,8 @@ func TestPortsNeedApproval(t *testing.T) {
 	}
 	digest := s.AwaitTested(t)
 	s.awaitService(t, shopName, "blue 80:8080 map[]")
-	if c := s.Release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || c.UnknownAuthor != nil {
-		t.Errorf("the authors are %v and %v", c.Authors, c.UnknownAuthor)
+	if c := s.Release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || len(c.UnknownAuthors) > 0 {
+		t.Errorf("the authors are %v and %v", c.Authors, c.UnknownAuthors)
 	}
 	framework.ExpectDenied(t, "sec/12 the author of the ports votes", s.TryApprove(t, "alice", digest), "You changed this release")
 

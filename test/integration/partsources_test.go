@@ -162,8 +162,8 @@ func TestWorkloadRefsOfParts(t *testing.T) {
 			c := r.Status.Candidate
 			return c != nil && c.Digest != "" && slices.Contains(c.Authors, email("alice")) && slices.Contains(c.Authors, email("dana"))
 		}).Status.Candidate
-		if c.UnknownAuthor != nil {
-			t.Errorf("the author of %s is unknown", c.UnknownAuthor)
+		if len(c.UnknownAuthors) > 0 {
+			t.Errorf("the author of %s is unknown", c.UnknownAuthors)
 		}
 		framework.ExpectDenied(t, "the vote of alice", s.TryApprove(t, "alice", c.Digest), "cannot approve")
 		s.awaitField(t, "cronjobs", "shop-purge-active", "spec.schedule", "0 0 1 1 *")

@@ -183,8 +183,8 @@ func TestAnotherSelectorNeedsAnApproval(t *testing.T) {
 	s := openWholeChart(t)
 	s.ship(t, "v1", withAPI)
 	s.deploy(t, "v1", `apps: {shop: {}, api: {selects: shop}}, release: {`+listsAPI+`}`)
-	if candidate := s.awaitGate(t); !slices.Equal(candidate.Authors, []string{email("dev")}) || candidate.UnknownAuthor != nil {
-		t.Fatalf("the authors are %v and %v", candidate.Authors, candidate.UnknownAuthor)
+	if candidate := s.awaitGate(t); !slices.Equal(candidate.Authors, []string{email("dev")}) || len(candidate.UnknownAuthors) > 0 {
+		t.Fatalf("the authors are %v and %v", candidate.Authors, candidate.UnknownAuthors)
 	}
 	s.wantsReached(t, "api", "api:v1")
 	s.voteAtGate(t)

@@ -135,8 +135,8 @@ func TestWorkloadRef(t *testing.T) {
 	t.Run("sec/260 a change starts no Pod, and its author cannot approve it", func(t *testing.T) {
 		digest := next("alice", deployment("v2", 3))
 		wantsNoPods()
-		if c := s.Release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || c.UnknownAuthor != nil {
-			t.Errorf("the authors are %v and %+v, want alice among them", c.Authors, c.UnknownAuthor)
+		if c := s.Release(t).Status.Candidate; !slices.Contains(c.Authors, email("alice")) || len(c.UnknownAuthors) > 0 {
+			t.Errorf("the authors are %v and %+v, want alice among them", c.Authors, c.UnknownAuthors)
 		}
 		framework.ExpectDenied(t, "the vote of alice", s.TryApprove(t, "alice", digest), "cannot approve")
 	})

@@ -57,7 +57,7 @@ func (s *sim) breakGlassAtEnd() {
 	s.apply(image, 0)
 	s.rest("before an emergency")
 	requesters := []user{olga}
-	if c := s.release().Status.Candidate; c != nil && (c.UnknownAuthor != nil || slices.Contains(c.Authors, argocd.name)) {
+	if c := s.release().Status.Candidate; c != nil && (len(c.UnknownAuthors) > 0 || slices.Contains(c.Authors, argocd.name)) {
 		requesters = append(requesters, oscar)
 	}
 	value := onOffer(s.release()) + ";INC-1;the shop is down"

@@ -67,7 +67,7 @@ func (o *oracle) authorsReturn(was, now *v1alpha1.ReleaseStatus) {
 	if !o.writers()[author] {
 		o.sim.seen.add("images that return without their author's help")
 	}
-	if !slices.Contains(c.Authors, author) && c.UnknownAuthor == nil {
+	if !slices.Contains(c.Authors, author) && len(c.UnknownAuthors) == 0 {
 		o.sim.violate("I6", "candidate %s repeats the image %s of %s, but has only the authors %v", c.Digest, image, author, c.Authors)
 	}
 }

@@ -8,8 +8,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // write is a change of an object by a person.
@@ -198,7 +199,7 @@ func (o *oracle) unknownAuthorStays(was, now *v1alpha1.ReleaseStatus) {
 		return
 	}
 	o.sim.seen.add("candidates with an object without a receipt")
-	if c.UnknownAuthor == nil {
+	if len(c.UnknownAuthors) == 0 {
 		o.sim.violate("I6", "candidate %s has %v without a receipt, but no unknown author", c.Digest, unknown)
 	}
 }

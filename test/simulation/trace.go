@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -18,6 +17,8 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // asDefect turns the value of a panic into a defect.
@@ -156,8 +157,8 @@ func releaseLine(o *v1alpha1.Release) string {
 	}
 	if c := st.Candidate; c != nil {
 		out += fmt.Sprintf(" candidate %d %s %.12s %s ready %t tested %t on %d approvals %s", c.RevisionNumber, c.Color, c.Digest, c.Size, c.ReadyTime != nil, c.TestTime != nil, c.TestedReplicas, st.Approvals)
-		if c.UnknownAuthor != nil {
-			out += " unknown author of " + c.UnknownAuthor.Name
+		if len(c.UnknownAuthors) > 0 {
+			out += " unknown author of " + c.UnknownAuthors[0].Name
 		}
 		if c.Halted != nil {
 			out += " halted " + c.Halted.Reason

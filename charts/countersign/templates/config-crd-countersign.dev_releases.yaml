@@ -2074,6 +2074,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  selectorHashes:
+                    description: |-
+                      selectorHashes identifies the selector in each Service's manifest at the promotion, by Service name.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
@@ -2366,6 +2371,11 @@ spec:
                       approval.
                     format: int64
                     type: integer
+                  routes:
+                    description: |-
+                      routes lists the Services whose workload or selector differs from the active revision. A user who resets one is an author.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   size:
                     description: |-
                       size is the number of Pods that the candidate should have: None (it starts after its
@@ -2413,11 +2423,10 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
-                  unknownAuthor:
+                  unknownAuthors:
                     description: |-
-                      unknownAuthor is a change since the last promotion whose author is unknown. The candidate
-                      then needs one more approval. Unset if all authors are known.
-                    type: object
+                      unknownAuthors lists the changes since the last promotion whose author is unknown, most important first, and at most 8 for
+                      each cause. The candidate then needs one more approval. Unset if all authors are known.
                     x-kubernetes-preserve-unknown-fields: true
                   unsigned:
                     description: |-
@@ -3101,6 +3110,11 @@ spec:
                       it observes the active revision.
                     format: date-time
                     type: string
+                  selectorHashes:
+                    description: |-
+                      selectorHashes identifies the selector in each Service's manifest at the promotion, by Service name.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
@@ -3484,6 +3498,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  selectorHashes:
+                    description: |-
+                      selectorHashes identifies the selector in each Service's manifest at the promotion, by Service name.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
@@ -3728,6 +3747,12 @@ spec:
                   Internal: a later version can change this field.
                 maxLength: 128
                 type: string
+              unlistedServices:
+                description: |-
+                  unlistedServices lists the protected Services that spec.services no longer has. The users who removed them are authors of
+                  each candidate, until a promotion ends the protection.
+                  Internal: a later version can change this field.
+                x-kubernetes-preserve-unknown-fields: true
               unrecorded:
                 description: |-
                   unrecorded lists the records that the operator still has to store as AuditRecords, earliest

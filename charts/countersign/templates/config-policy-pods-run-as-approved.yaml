@@ -7,7 +7,10 @@
 #
 # Services select the Pods of a Release by the labels countersign.dev/*. Only ReplicaSets can create
 # Pods with these labels, and nobody can change the approved containers. Pods of a check's Job have
-# the labels without a color, so no Service selects them.
+# no routing labels, so no Service selects them.
+#
+# Only the operator can remove the routing labels, and only from a terminating Pod. That takes the Pod out of its
+# Services, whatever its finalizers and grace period. It keeps the other labels, so this policy still protects it.
 #
 # A Pod without its ReplicaSet would keep running after its revision, and get traffic of the next
 # one. The owners of a Pod, and the label by which its ReplicaSet selects it, therefore cannot
@@ -50,6 +53,8 @@ spec:
       !(k in object.metadata.?labels.orValue({}))) ||
       !authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
   variables:
+  - name: operator
+    expression: "'system:serviceaccount:{{ .Release.Namespace }}:countersign-operator'"
   # The controllers that create the Pods of ReplicaSets. The second name is for a controller manager
   # without separate ServiceAccounts.
   - name: replicaSetControllers
@@ -83,11 +88,19 @@ spec:
     expression: "has(object.metadata.annotations) ? object.metadata.annotations : {}"
   - name: oldAnnotations
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
+  # The operator removes routing labels. The limits and the rules for the downward API must not let a tenant prevent that.
+  - name: unroutes
+    expression: >-
+      request.userInfo.username == variables.operator && request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp) &&
+      variables.newAnnotations == variables.oldAnnotations &&
+      variables.newLabels.all(k, variables.newLabels[?k] == variables.oldLabels[?k]) &&
+      variables.oldLabels.all(k, k in variables.newLabels ||
+      k in ['countersign.dev/color', 'countersign.dev/routable', 'countersign.dev/part'])
   # The Pod's spec as text, if somebody changes labels or annotations. The Pod may read them.
   - name: specText
     expression: >-
-      request.operation != 'UPDATE' || variables.writesStatus || variables.newAnnotations == variables.oldAnnotations &&
-      variables.newLabels == variables.oldLabels
+      request.operation != 'UPDATE' || variables.writesStatus || variables.unroutes ||
+      variables.newAnnotations == variables.oldAnnotations && variables.newLabels == variables.oldLabels
       ? '' : '%s'.format([dyn(oldObject.spec)])
   - name: approvedKeys
     expression: variables.oldAnnotations[?'countersign.dev/approved-keys'].orValue('').split(' ')
@@ -108,7 +121,7 @@ spec:
       'You cannot create a Pod with the labels countersign.dev/*, because they select the Pods of a Release: remove ' +
       'them, or change the Release with kubectl edit release ' + variables.release
   - expression: >-
-      request.operation != 'UPDATE' || variables.newLabels == variables.oldLabels || !variables.withinLimits ||
+      request.operation != 'UPDATE' || variables.newLabels == variables.oldLabels || !variables.withinLimits || variables.unroutes ||
       [variables.newLabels, variables.oldLabels].all(l, l.filter(k, k.startsWith('countersign.dev/') ||
       k == 'pod-template-hash').all(k,
       variables.newLabels[?k] == variables.oldLabels[?k]))
@@ -198,12 +211,12 @@ spec:
       'podIP, podIPs, containerStatuses, the conditions Ready and ContainersReady, and the finalizer of its Job'
   # The operator reads these Pods into the memory that all tenants share. Kubernetes copies imagePullSecrets
   # from the ServiceAccount into new Pods.
-  - expression: variables.size <= 262144
+  - expression: variables.size <= 262144 || variables.unroutes
     messageExpression: >-
       'A Pod of Release ' + variables.release + ' would have ' + string(variables.size / 1024) +
       ' KiB, and the limit is 256 KiB: shorten its metadata, the template of the Release, or imagePullSecrets of the ServiceAccount'
   - expression: >-
-      request.operation != 'UPDATE' || variables.withinLimits || variables.newLabels == variables.oldLabels &&
+      request.operation != 'UPDATE' || variables.withinLimits || variables.unroutes || variables.newLabels == variables.oldLabels &&
       variables.newAnnotations == variables.oldAnnotations
     messageExpression: >-
       'Pod ' + variables.name + ' has ' + string(variables.newLabels.size()) + ' labels and ' + string(variables.newAnnotations.size()) +

@@ -39,7 +39,8 @@ rules:
 - apiGroups: [apps]
   resources: [deployments/scale, deployments/status]
   verbs: [patch]
-# The old Pods of the Deployment in spec.workloadRef, and ReplicaSets that are older than the label of a namespace.
+# The old Pods of the Deployment in spec.workloadRef, and ReplicaSets that are older than the label of a namespace, or
+# that have outlived their Deployment.
 - apiGroups: [apps]
   resources: [replicasets]
   verbs: [list, delete]
@@ -96,7 +97,7 @@ rules:
 - apiGroups: [""]
   resources: [services]
   verbs: [get, list, watch, create, patch, delete]
-# A patch only tells a ReplicaSet which Pod to end first.
+# A patch sets the deletion cost of a Pod, or removes the routing labels from an unapproved one.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch, delete]

@@ -2069,6 +2069,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  selectorHashes:
+                    description: |-
+                      selectorHashes identifies the selector in each Service's manifest at the promotion, by Service name.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
@@ -2361,6 +2366,11 @@ spec:
                       approval.
                     format: int64
                     type: integer
+                  routes:
+                    description: |-
+                      routes lists the Services whose workload or selector differs from the active revision. A user who resets one is an author.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   size:
                     description: |-
                       size is the number of Pods that the candidate should have: None (it starts after its
@@ -2408,11 +2418,10 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
-                  unknownAuthor:
+                  unknownAuthors:
                     description: |-
-                      unknownAuthor is a change since the last promotion whose author is unknown. The candidate
-                      then needs one more approval. Unset if all authors are known.
-                    type: object
+                      unknownAuthors lists the changes since the last promotion whose author is unknown, most important first, and at most 8 for
+                      each cause. The candidate then needs one more approval. Unset if all authors are known.
                     x-kubernetes-preserve-unknown-fields: true
                   unsigned:
                     description: |-
@@ -3096,6 +3105,11 @@ spec:
                       it observes the active revision.
                     format: date-time
                     type: string
+                  selectorHashes:
+                    description: |-
+                      selectorHashes identifies the selector in each Service's manifest at the promotion, by Service name.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
@@ -3479,6 +3493,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  selectorHashes:
+                    description: |-
+                      selectorHashes identifies the selector in each Service's manifest at the promotion, by Service name.
+                      Internal: a later version can change this field.
+                    x-kubernetes-preserve-unknown-fields: true
                   services:
                     description: services lists the Services that route to the revision.
                     x-kubernetes-preserve-unknown-fields: true
@@ -3723,6 +3742,12 @@ spec:
                   Internal: a later version can change this field.
                 maxLength: 128
                 type: string
+              unlistedServices:
+                description: |-
+                  unlistedServices lists the protected Services that spec.services no longer has. The users who removed them are authors of
+                  each candidate, until a promotion ends the protection.
+                  Internal: a later version can change this field.
+                x-kubernetes-preserve-unknown-fields: true
               unrecorded:
                 description: |-
                   unrecorded lists the records that the operator still has to store as AuditRecords, earliest

@@ -20,7 +20,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/hook"
@@ -254,7 +254,7 @@ func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (co
 	switch object := object.(type) {
 	case *corev1.ConfigMap:
 		contents.keys = findKeys(keys, object.Data, object.BinaryData)
-		contents.settings = revision.SettingsOf(object)
+		contents.settings = authors.SettingsOf(object)
 		contents.changes = o.Verifier.ConfigChanges(o.scope, v1alpha1.ConfigMap, object, o.Hasher.ForReceipt(hash))
 	case *corev1.Secret:
 		contents.keys = findKeys(keys, object.StringData, object.Data)

@@ -10,9 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/configcopy"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // ConfigPayloadType is the payload type of the receipts of ConfigMaps and Secrets.
@@ -94,7 +95,8 @@ func ConfigChangesInBackup(kind v1alpha1.ConfigKind, object metav1.Object, hash 
 	return followEntries(kind, object, hash, func(envelope string) (ConfigAuthors, error) {
 		var c ConfigAuthors
 		err := decodeUnverified(envelope, &c)
-		c.Change = configcopy.Change{Hash: c.Hash, Authors: c.Authors} // the rest could make the new receipt too large
+		// The other fields could make the new receipt too large.
+		c.Change = configcopy.Change{Hash: c.Hash, Authors: c.Authors, Selector: c.Selector, PreviousSelector: c.PreviousSelector}
 		return c, err
 	})
 }

@@ -183,7 +183,7 @@ func TestDiffWarns(t *testing.T) {
 		w.Services = map[string]*corev1.Service{"public": {Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, ExternalIPs: []string{"192.0.2.1"}}}}
 		c := w.status().Candidate
 		c.Halted = &v1alpha1.HaltedStatus{Reason: v1alpha1.ReasonAborted}
-		c.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseNotCopied, Kind: v1alpha1.Secret, Name: "live"}
+		c.UnknownAuthors = v1alpha1.UnknownAuthors{{Cause: v1alpha1.CauseNotCopied, Kind: v1alpha1.Secret, Name: "live"}}
 		contains(t, DiffOf(w).Text(Style{}), "It is unknown who changed Secret live, which is not copied", "NodePort", "192.0.2.1", "real: |-\n", `"false": a\nb`, "marked as irreversible", "halted (Aborted), so nobody can approve it",
 			"The data of Secret live, which can change", "+ url: (new value)")
 	})

@@ -240,7 +240,7 @@ func (w *World) explainVotes(r *Report) {
 	}
 
 	r.Policies = summarizePolicies(w.Policies, r.Namespace, w.Now)
-	if what := candidate.UnknownAuthor; what != nil && !what.Is(v1alpha1.CauseNotCopied) && !what.Is(v1alpha1.CauseProgram) {
+	if what := candidate.UnknownAuthors.Without(v1alpha1.CauseNotCopied, v1alpha1.CauseProgram); len(what) > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("It is unknown who changed %s. "+
 			"Countersign knows an author only if a policy covered namespace %s at the time of the change, "+
 			"and the namespace had the label %s", what, r.Namespace, v1alpha1.GovernedLabel))

@@ -21,6 +21,8 @@ type Change struct {
 	OtherKeys bool `json:"otherKeys,omitempty"`
 	// Selector is the hash of the selector of a Service, if the change wrote that selector. Hash covers only its ports.
 	Selector string `json:"selector,omitempty"`
+	// PreviousSelector is the hash of the selector that such a change replaced. It reveals a write that the webhook did not sign.
+	PreviousSelector string `json:"previousSelector,omitempty"`
 	// Backup has the earlier changes, if this change created the object from a backup. The webhook has not verified them.
 	Backup []Change `json:"backup,omitempty"`
 	// Rotation is true if the change needs no approval, so nobody counts as its author. MarkRotations sets this

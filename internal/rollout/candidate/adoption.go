@@ -32,8 +32,8 @@ func (c *State) excuseAdoptedWorkloads() {
 	// A tool creates its hooks again in each apply, so a hook is never older than the policy. The status names that hook,
 	// and not an object that the entry excuses.
 	for _, content := range c.Status.Unsigned {
-		if content.Kind == v1alpha1.JobKind && c.Status.UnknownAuthor != nil {
-			c.Status.UnknownAuthor = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseChanged, Kind: content.Kind, Name: content.Name}
+		if content.Kind == v1alpha1.JobKind && len(c.Status.UnknownAuthors) > 0 {
+			c.Status.UnknownAuthors = v1alpha1.UnknownAuthors{{Cause: v1alpha1.CauseChanged, Kind: content.Kind, Name: content.Name}}
 			return
 		}
 	}

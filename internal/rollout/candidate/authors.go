@@ -72,8 +72,8 @@ func (c *State) addAuthorsOfObjects(replacedConfig ...v1alpha1.ConfigCopy) {
 		activeConfig = withSources(active.Config, active.Sources)
 	}
 	ofReset := c.addAuthorsOfResets(activeConfig, replacedConfig, git)
-	if stored := c.Status.UnknownAuthor; stored.Is(v1alpha1.CauseReverted) && !git.Has(stored.Kind, stored.Name) {
-		ofEarlierReset = stored // only the status remembers it
+	if stored := c.Status.UnknownAuthors.Only(v1alpha1.CauseReverted); len(stored) > 0 && !git.Has(stored[0].Kind, stored[0].Name) {
+		ofEarlierReset = &stored[0] // only the status remembers it
 	}
 	if source := c.sourceWithUnseenTemplate(); source != "" {
 		ofAdopted = &v1alpha1.UnknownAuthor{Cause: v1alpha1.CauseAdoptedChanged, Name: source}
@@ -88,8 +88,10 @@ func (c *State) addAuthorsOfObjects(replacedConfig ...v1alpha1.ConfigCopy) {
 	if c.awaitsManifestAttestations() {
 		return
 	}
-	// The status has room for one reason.
-	c.Status.UnknownAuthor = cmp.Or(ofAdopted, ofEarlierReset, ofReset, ofChange, c.programAsUnknownAuthor(git), ofNobody, ofReturn)
+	c.Status.UnknownAuthors = nil
+	if first := cmp.Or(ofAdopted, ofEarlierReset, ofReset, ofChange, c.programAsUnknownAuthor(git), ofNobody, ofReturn); first != nil {
+		c.Status.UnknownAuthors = v1alpha1.UnknownAuthors{*first}
+	}
 }
 
 // addAuthorsOfChanges adds who changed the ConfigMaps, Secrets, Services and workloadRefs since the active revision. If an author

@@ -40,7 +40,7 @@ func TestPickingTheCandidate(t *testing.T) {
 		{"an author of the promoted spec", func(p *Case) { p.Authors.Names = []string{"eve"} }, NoEffect},
 		{"an author without a receipt", All(specDiffers, func(p *Case) { p.Authors = world.Authors{Names: []string{"eve"}} }), NoEffect},
 		{"its color has become active", func(p *Case) { p.Status.Candidate.Color = Blue }, "candidate.color=green"},
-		{"an unknown author of a ConfigMap", SettingsWanted, "+candidate.unknownAuthor, +candidate.unsigned"},
+		{"an unknown author of a ConfigMap", SettingsWanted, "+candidate.unknownAuthors, +candidate.unsigned"},
 	})
 }
 
@@ -53,17 +53,17 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 			p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c1", Authors: []string{"eve"}}}}
 		}),
 			"candidate.authors=[dev eve], +candidate.changedBy"},
-		{"too many authors", manyAuthors, "+candidate.unknownAuthor"},
+		{"too many authors", manyAuthors, "+candidate.unknownAuthors"},
 		{"known people wrote both templates of the Deployment", Adopting, "candidate.authors=[dana dev], +candidate.changedBy"},
 		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.AdoptedDeployment.TemplateHash = "h9" }, Arriving),
-			"candidate.authors=[dana dev], +candidate.changedBy, +candidate.unknownAuthor"},
+			"candidate.authors=[dana dev], +candidate.changedBy, +candidate.unknownAuthors"},
 		{"it had old Pods before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{RevisionHash: "r0"} }, NoEffect},
-		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthor, +candidate.unsigned"},
+		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthors, +candidate.unsigned"},
 		{"the active revision has its template", All(Referencing, func(p *Case) { p.Status.Active.Sources = p.SourceVersions() }), NoEffect},
 		{"a ConfigMap is no longer used", All(NoActive, func(p *Case) {
-			p.Status.Candidate.UnknownAuthor = &v1alpha1.UnknownAuthor{Kind: v1alpha1.ConfigMap, Name: "settings"}
+			p.Status.Candidate.UnknownAuthors = v1alpha1.UnknownAuthors{{Kind: v1alpha1.ConfigMap, Name: "settings"}}
 		}),
-			"-candidate.unknownAuthor"},
+			"-candidate.unknownAuthors"},
 	})
 }
 
@@ -76,7 +76,7 @@ func TestAuthorOfAReset(t *testing.T) {
 	ask := func(p *Case, s *State) any {
 		s.addAuthorsOfObjects(earlier)
 		s.addAuthorsOfObjects() // the next decision
-		return fmt.Sprint(p.Status.Candidate.Authors, describeUnknown(p.Status.Candidate.UnknownAuthor))
+		return fmt.Sprint(p.Status.Candidate.Authors, p.Status.Candidate.UnknownAuthors.String())
 	}
 	resetBy := func(names ...string) func(*Case) {
 		return func(p *Case) {
@@ -89,13 +89,13 @@ func TestAuthorOfAReset(t *testing.T) {
 		crowd = append(crowd, fmt.Sprint(i))
 	}
 	tables.Answer(t, reset, ask, []Row{
-		{"sec/235 by an unknown author", AsIs, "[dev]ConfigMap settings back to the active data, +candidate.unknownAuthor"},
-		{"sec/235 by more people than the status holds", resetBy(crowd...), "[dev]ConfigMap settings back to the active data, +candidate.unknownAuthor"},
+		{"sec/235 by an unknown author", AsIs, "[dev]ConfigMap settings back to the active data, +candidate.unknownAuthors"},
+		{"sec/235 by more people than the status holds", resetBy(crowd...), "[dev]ConfigMap settings back to the active data, +candidate.unknownAuthors"},
 		{"sec/235 by an approver", resetBy("eve"), "[dev eve], candidate.authors=[dev eve], +candidate.changedBy"},
 		{"the data never changed", func(*Case) { earlier = Settings }, "[dev]"},
 		{"another name", func(*Case) { earlier.Name = "other" }, "[dev]"},
 		{"another kind", func(*Case) { earlier.Kind = v1alpha1.Secret }, "[dev]"},
-		{"other data than the active one", func(p *Case) { p.Status.Active.Config = nil }, "[dev]ConfigMap settings, +candidate.unknownAuthor, +candidate.unsigned"},
+		{"other data than the active one", func(p *Case) { p.Status.Active.Config = nil }, "[dev]ConfigMap settings, +candidate.unknownAuthors, +candidate.unsigned"},
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
@@ -300,7 +301,7 @@ func (c *State) addAuthorsOfRolledBackRevision(failed *v1alpha1.ActiveStatus) {
 //
 //guard:i6
 func (c *State) hashChangedFields(content *revision.Revision) []string {
-	return revision.HashChanges(c.activeContent(), content, c.in.Settings)
+	return authors.HashChanges(c.activeContent(), content, c.in.Settings)
 }
 
 // activeContent is nil before the first promotion, and if the stored revision is lost.

@@ -63,8 +63,8 @@ func TestAttestedManifestsNameTheAuthorsBehindATool(t *testing.T) {
 		s.updateProvenance()
 		subject := s.in.ApprovalSubject(s.Status)
 		switch verdict := approval.Evaluate(s.in.Policies, subject, nil, s.in.Now); {
-		case subject.UnknownAuthor != nil && verdict.Total == 2:
-			return string(subject.UnknownAuthor.Cause)
+		case len(subject.UnknownAuthors) > 0 && verdict.Total == 2:
+			return string(subject.UnknownAuthors[0].Cause)
 		case verdict.Total == 2:
 			return "one more"
 		case verdict.Total == 1:

@@ -111,7 +111,7 @@ func (c *State) replaceCandidate() {
 			noteChange(next, replaced.ChangedBy[author], author)
 		}
 		next.Contributors = replaced.Contributors
-		next.UnknownAuthor = replaced.UnknownAuthor
+		next.UnknownAuthors = replaced.UnknownAuthors
 		next.Unsigned = replaced.Unsigned
 		next.StartedWorkers = replaced.StartedWorkers // It has no digest yet, so it ends them.
 		replacedConfig = withSources(replaced.Config, replaced.Sources)

@@ -95,8 +95,8 @@ func authorsAndContributors(cand *v1alpha1.CandidateStatus) []string {
 
 // describeUnknownAuthor completes the sentence "It is unknown who changed", or is empty.
 func (t *tracker) describeUnknownAuthor(cand *v1alpha1.CandidateStatus) string {
-	if cand.UnknownAuthor != nil {
-		return cand.UnknownAuthor.String()
+	if len(cand.UnknownAuthors) > 0 {
+		return cand.UnknownAuthors.String()
 	}
 	for _, author := range cand.Authors {
 		if !t.in.People.IsPerson(author) && !approval.ManifestsAttested(cand.Provenance) {

@@ -84,7 +84,7 @@ func (t *tracker) switchRecord(sw *v1alpha1.SwitchStatus) record.Record {
 	case sw.Request == v1alpha1.ByApply: // The people who applied the previous revision have requested the rollback.
 		applied := t.before.Candidate
 		r.AttributeTo(t.in.People, applied.Authors...)
-		r.UnknownPerson = r.UnknownPerson || applied.UnknownAuthor != nil
+		r.UnknownPerson = r.UnknownPerson || len(applied.UnknownAuthors) > 0
 	case sw.Request != "" || sw.AskedBy != "":
 		r.AttributeTo(t.in.People, sw.AskedBy)
 	}

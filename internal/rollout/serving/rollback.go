@@ -240,8 +240,8 @@ func (s *State) startRequestedRollback(to v1alpha1.RevisionStatus) {
 	if len(candidate.Authors) > 0 {
 		why += " (changes by " + text.Clip(text.List(candidate.Authors), 512) + ")"
 	}
-	if candidate.UnknownAuthor != nil {
-		why += ". It is unknown who changed " + candidate.UnknownAuthor.String()
+	if len(candidate.UnknownAuthors) > 0 {
+		why += ". It is unknown who changed " + candidate.UnknownAuthors.String()
 	}
 	s.startRollback(to, why, v1alpha1.ByApply)
 }

@@ -158,8 +158,8 @@ func (r *report) configNote() string {
 		return fmt.Sprintf("Approvals do not cover the data of %s %s, which is not copied", live[0].Kind, live[0].Name)
 	}
 	cand := r.status.Candidate
-	if cand != nil && cand.UnknownAuthor.Is(v1alpha1.CauseReverted) {
-		return "Somebody changed " + cand.UnknownAuthor.String()
+	if cand != nil && cand.UnknownAuthors.Has(v1alpha1.CauseReverted) {
+		return "Somebody changed " + cand.UnknownAuthors.Only(v1alpha1.CauseReverted).String()
 	}
 
 	changed := r.in.ChangedConfig(r.status.Active)
@@ -170,10 +170,11 @@ func (r *report) configNote() string {
 		return ""
 	}
 	ref := changed[0].ConfigRef
-	if cand != nil && cand.UnknownAuthor.Is(v1alpha1.CauseChanged) {
+	if cand != nil && cand.UnknownAuthors.Has(v1alpha1.CauseChanged) {
 		// The message of the verdict mentions the unknown author, so name the object that this author has changed.
-		ref.Kind = cand.UnknownAuthor.Kind
-		ref.Name = cand.UnknownAuthor.Name
+		unknown := cand.UnknownAuthors.Only(v1alpha1.CauseChanged)[0]
+		ref.Kind = unknown.Kind
+		ref.Name = unknown.Name
 	}
 	return fmt.Sprintf("%s %s is new or has changed since the last promotion", ref.Kind, ref.Name)
 }
