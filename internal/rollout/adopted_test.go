@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
@@ -19,8 +22,6 @@ import (
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/mirror"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 var legacy = map[string]string{"app": "legacy"}
@@ -67,19 +68,26 @@ func (w *model) readAdopted(s *world.World) {
 		record(w.adopted.template)
 	}
 	record(w.rel.Spec.Template)
-	s.Source = world.Source{
-		Name: "legacy", Hash: w.hashOf(w.rel.Spec.Template),
+	source := world.Source{
+		Workload: "shop", Name: "legacy", Hash: w.hashOf(w.rel.Spec.Template),
 		Labeled: w.source.held, Paused: w.source.held, StatusIsCurrent: true, RollingOut: w.source.rollsOut, UsesRecreate: w.source.recreates,
 	}
-	s.Source.MirroredPods, s.Source.StatusMatchesMirror = w.shown[s.Source.Name], true
-	if a := &s.AdoptedDeployment; w.adopted.exists {
-		s.Source.ReplicaSets = []world.ReplicaSet{{Name: "legacy-1", Replicas: w.adopted.replicas, TemplateHash: w.hashOf(w.adopted.template)}}
+	source.MirroredPods, source.StatusMatchesMirror = w.shown[source.Name], true
+	if a := &source.Adopted; w.adopted.exists {
+		source.ReplicaSets = []world.ReplicaSet{{Name: "legacy-1", Replicas: w.adopted.replicas, TemplateHash: w.hashOf(w.adopted.template)}}
 		if w.rel.Status.Active == nil {
-			a.Deployment, a.PodTemplateHash = w.asRead(w.adopted, "legacy"), "1"
+			a.Instance = w.asRead(w.adopted, "legacy")
+			a.PodTemplateHash = "1"
+			source.InitialContent = &v1alpha1.Workload{Kind: v1alpha1.Deployment, Template: a.Template}
+			source.InitialHash = a.TemplateHash
+			source.InitialPodsAreMissing = a.Total == 0
 		}
 	}
 	if w.rel.DeletionTimestamp != nil && w.source.held {
-		s.FormerSources = []world.Source{s.Source}
+		s.FormerSources = []world.Source{source}
+	}
+	if w.rel.Spec.WorkloadRef != nil {
+		s.Sources = slices.Insert(s.Sources, 0, source)
 	}
 }
 
@@ -90,7 +98,8 @@ func (w *model) readArrived(s *world.World) {
 		return
 	}
 	a := &world.InitialRevision{}
-	a.Revision = revision.New(s.Owner(), spec, s.SpecHash, revision.Objects{Sources: sources, Services: s.ServedPorts(spec.Written.Services, nil)})
+	objects := revision.Objects{Sources: sources, Services: s.ServedPorts(spec.Written.Services, s.SpecServices())}
+	a.Revision = revision.New(s.Owner(), spec, s.SpecHash, objects)
 	a.Config, a.Missing = w.resolve(spec)
 	for _, was := range cmp.Or(s.StoredRevision(w.rel.Status.Arrived), &revision.Stored{}).Config {
 		ref := v1alpha1.ConfigRef{Kind: was.Kind, Name: was.Name}
@@ -101,7 +110,7 @@ func (w *model) readArrived(s *world.World) {
 		}
 	}
 	if w.adopted.ready() > 0 {
-		a.Images = imageref.PinAll(imageref.TaggedContainers(spec.BlueGreenTemplate().Spec), w.adopted.images())
+		a.Images = imageref.PinAll(imageref.TaggedContainers(spec.Workloads[0].Template.Spec), w.adopted.images())
 	}
 	s.InitialRevision = a
 }

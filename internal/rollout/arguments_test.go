@@ -22,6 +22,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/status"
 	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/verification"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -56,26 +57,29 @@ func repeatRollout(results *fingerprints, in *world.World) {
 	cand = keep(results, candidate.RunChecks(cand, active))
 
 	votes := keep(results, gate.CountVotes(in, services, active, cand))
-	cand = keep(results, candidate.Proceed(cand, votes.Permits()))
+	permits := votes.Permits()
+	cand = keep(results, candidate.Proceed(cand, permits))
 	votes = keep(results, gate.PromoteIfOpen(votes, cand))
 
 	active = keep(results, serving.SyncDeployments(active, cand.IdleColorUse(), votes.SwitchRequest))
 	services = keep(results, traffic.RunSwitch(services, active.Routes(), cmp.Or(active.SwitchRequest, votes.SwitchRequest), votes.ValidUntil()))
 	services = keep(results, traffic.RequireReviewOfStart(services, cand.Status, cand.Output().Actions))
 
+	verified := keep(results, verification.Verify(in, services, active, cand, permits.IsClosed))
 	cleanup := keep(results, retention.Plan(in, services, active, cand, votes))
-	status.Report(in, effect.NewOutput(in), services, active, cand, votes, cleanup)
+	status.Report(in, effect.NewOutput(in), services, active, cand, votes, verified, cleanup)
 }
 
 func repeatDeletion(results *fingerprints, in *world.World) {
 	services := keep(results, traffic.FinishForDeletion(in))
 	active := keep(results, serving.FollowSwitch(in, services))
 	cand := keep(results, candidate.FollowSwitch(in, services, active))
+	verified := keep(results, verification.Verify(in, services, active, cand, true))
 	cleanup := keep(results, retention.PlanDeletion(in, services, active, cand))
 	if cleanup.SwitchRequest != nil {
 		services = keep(results, traffic.RunSwitch(services, active.Routes(), cleanup.SwitchRequest, time.Time{}))
 	}
-	status.Report(in, effect.NewOutput(in), services, active, cand, gate.FromStatus(in, services, active, cand), cleanup)
+	status.Report(in, effect.NewOutput(in), services, active, cand, gate.FromStatus(in, services, active, cand), verified, cleanup)
 }
 
 func repeatRestore(results *fingerprints, in *world.World) {

@@ -4,6 +4,7 @@
 package rollout_test
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -22,6 +23,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/mirror"
 	"github.com/countersign/countersign/internal/workload/servicespec"
@@ -99,7 +101,7 @@ type model struct {
 	failuresOfSilentPod int32
 	// since is when the operator started. written is what it remembers, and admit changes its writes.
 	since   time.Time
-	written map[v1alpha1.Color]world.TemplateWrite
+	written map[v1alpha1.Slot]world.TemplateWrite
 	admit   func(*corev1.PodTemplateSpec)
 	// records are the stored revisions, by name. recorded lists the writes to them.
 	records map[string]*world.RevisionObject
@@ -133,7 +135,7 @@ type model struct {
 	// decisions counts the calls of examine.
 	decisions uint32
 	// offered has the image of each part that the spec had for a digest.
-	offered map[string]map[world.PartID]string
+	offered map[string]map[v1alpha1.Slot]string
 }
 
 type color struct {
@@ -143,6 +145,8 @@ type color struct {
 	revision                 string
 	template                 corev1.PodTemplateSpec
 	replicas                 int32
+	// writeTime is when the operator wrote the template, in microseconds since 1970.
+	writeTime int64
 	// missing Pods exist, but are not ready.
 	missing int32
 	// crashes is how often each of these has crashed.
@@ -197,8 +201,8 @@ func newModel(t tester, changes ...func(*model)) *model {
 		authors:  world.Authors{Names: []string{"dev"}, Known: true},
 		colors:   map[v1alpha1.Color]*color{blue: {}, green: {}},
 		services: map[string]*service{}, foreign: map[string]string{}, votes: map[string]approval.Vote{},
-		outcomes: map[string]v1alpha1.CheckState{}, promoted: map[string]bool{}, offered: map[string]map[world.PartID]string{},
-		sick: map[v1alpha1.Color]world.CheckFault{}, written: map[v1alpha1.Color]world.TemplateWrite{},
+		outcomes: map[string]v1alpha1.CheckState{}, promoted: map[string]bool{}, offered: map[string]map[v1alpha1.Slot]string{},
+		sick: map[v1alpha1.Color]world.CheckFault{}, written: map[v1alpha1.Slot]world.TemplateWrite{},
 		records: map[string]*world.RevisionObject{}, labels: map[string]string{}, jobs: map[string]*world.Job{}, config: map[v1alpha1.ConfigRef]string{}, copies: map[v1alpha1.ConfigRef]*world.Copy{},
 	}
 	w.rel = v1alpha1.Release{
@@ -360,7 +364,7 @@ func (w *model) resolveSpec() (*v1alpha1.Release, resolved.Spec) {
 		}
 		rel.Spec.Template = corev1.PodTemplateSpec{}
 	}
-	return rel, resolved.From(rel.Spec, objects)
+	return rel, resolved.From(rel, objects)
 }
 
 // observe reads the world as package observe does.
@@ -392,7 +396,9 @@ func (w *model) observe() world.World {
 			BreakGlassRequests: slices.Clone(w.breakGlassRequests),
 			BreakGlassReviews:  slices.Clone(w.reviews),
 		},
-		Workloads: world.Workloads{Blue: w.workload(blue), Green: w.workload(green)},
+	}
+	if rel.HasColors() {
+		s.Instances = []world.Instance{w.workload(blue), w.workload(green)}
 	}
 	s.NotInIndex = w.unlisted
 	s.CheckTemplates = w.tickets.templates
@@ -404,7 +410,7 @@ func (w *model) observe() world.World {
 		s.ChangeCauses = []string{w.changeCause}
 	}
 	if a := w.rel.Status.Active; a != nil && s.IsDeleting() {
-		s.RevisionOfDeletedRelease = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color}
+		s.RevisionOfDeletedRelease = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash}
 	}
 	w.readParts(&s)
 
@@ -429,7 +435,7 @@ func (w *model) observe() world.World {
 	for _, slot := range slices.Sorted(maps.Keys(w.votes)) {
 		s.Votes = append(s.Votes, w.votes[slot])
 	}
-	for _, ref := range w.refs() {
+	for _, ref := range w.rel.RoutedServices() {
 		s.Services = append(s.Services, w.read(ref))
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.services)) {
@@ -451,41 +457,32 @@ func (svc *service) history() []configcopy.Change {
 	return svc.changes
 }
 
-func (w *model) refs() []v1alpha1.ServiceRef {
-	st, refs := w.rel.Status, slices.Clone(w.rel.Spec.Services)
-	var more []v1alpha1.ServiceRef
-	if st.Active != nil {
-		more = append(more, st.Active.ServiceRefs()...)
-	}
-	if sw := st.Switch; sw != nil && sw.SettleTime == nil && sw.CancelTime == nil {
-		more = append(more, sw.To.ServiceRefs()...)
-	}
-	for _, r := range more {
-		if !slices.ContainsFunc(refs, func(x v1alpha1.ServiceRef) bool { return x.Name == r.Name }) {
-			refs = append(refs, r)
-		}
-	}
-	return refs
+func (w *model) workload(c v1alpha1.Color) world.Instance {
+	instance := w.asRead(w.colors[c], stagetest.SlotIn(c).ObjectName("shop"))
+	instance.Slot = stagetest.SlotIn(c)
+	return instance
 }
 
-func (w *model) workload(c v1alpha1.Color) world.Deployment {
-	return w.asRead(w.colors[c], world.DeploymentName("shop", c))
+// deploymentIn returns the Deployment of a color. Changes to it apply to the World.
+func deploymentIn(s world.World, c v1alpha1.Color) *world.Instance {
+	return s.Instance(stagetest.SlotIn(c))
 }
 
-func (w *model) asRead(m *color, name string) world.Deployment {
-	out := world.Deployment{Name: name}
+func (w *model) asRead(m *color, name string) world.Instance {
+	out := world.Instance{Name: name}
 	if !m.exists && !m.leaving {
 		return out
 	}
 	hash := hashTemplate(m.template)
 	out.Exists, out.Foreign, out.ResourceVersion, out.Generation = m.exists, m.foreign, fmt.Sprint(m.version), m.generation()
 	out.RevisionHash, out.Template, out.TemplateHash = m.revision, *m.template.DeepCopy(), hash
-	out.Restarts = v1alpha1.ParseNumber(m.template.Annotations[v1alpha1.RestartsAnnotation])
+	out.Restarts = max(m.writeTime, v1alpha1.ParseNumber(m.template.Annotations[v1alpha1.RestartsAnnotation]))
 	out.Paused = m.paused
 	out.Replicas, out.StatusIsCurrent, out.Total, out.Updated = m.replicas, true, m.replicas+m.older, m.replicas
 	out.Ready, out.Available, out.Trouble = m.ready(), m.ready(), m.quota
 	for i := range m.replicas {
 		out.Pods = append(out.Pods, world.Pod{
+			ContentHash:  m.revision,
 			CreationTime: w.now, // so no Pod had traffic before a switch; stage serving and the simulation test their replacement
 			Name:         fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), RevisionHash: m.revision, Ready: i < m.ready(), Images: m.images(),
 		})
@@ -502,7 +499,10 @@ func (w *model) asRead(m *color, name string) world.Deployment {
 			pod.OnLostNode = true
 		}
 	}
-	out.Pods = append(out.Pods, m.leftovers...)
+	for _, pod := range m.leftovers {
+		pod.ContentHash = cmp.Or(pod.ContentHash, pod.RevisionHash)
+		out.Pods = append(out.Pods, pod)
+	}
 	return out
 }
 

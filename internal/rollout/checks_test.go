@@ -33,9 +33,9 @@ func TestChecks(t *testing.T) {
 		"checks probe only Pods that are ready, are not terminating and have an address": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			s := w.observe()
-			s.Green.Pods[0].Terminating, s.Green.Pods[1].IP = true, ""
-			s.Green.Pods = append(s.Green.Pods, s.Green.Pods[2], s.Green.Pods[2])
-			s.Green.Pods[3].Ready, s.Green.Pods[4].RevisionHash = false, "older"
+			deploymentIn(s, green).Pods[0].Terminating, deploymentIn(s, green).Pods[1].IP = true, ""
+			deploymentIn(s, green).Pods = append(deploymentIn(s, green).Pods, deploymentIn(s, green).Pods[2], deploymentIn(s, green).Pods[2])
+			deploymentIn(s, green).Pods[3].Ready, deploymentIn(s, green).Pods[4].RevisionHash = false, "older"
 			if c := ofSpec(rollout.Decide(s).Checks); len(c) != 1 || len(c[0].Targets) != 1 || c[0].Targets[0].Pod != "shop-green-2" {
 				t.Errorf("these run: %+v", c)
 			}

@@ -7,10 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/world"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // onlyParts leaves a Release with a worker and a CronJob, and nothing else.
@@ -78,7 +79,7 @@ func TestACrashingWorkerRollsBackAReleaseWithoutServices(t *testing.T) {
 	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Ready, pod.Failed, pod.Crashes = false, true, 3 }
 	w.promoteParts("v2")
 	w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
-	w.wantsStalled(v1alpha1.ReasonRolledBack, "The worker mail")
+	w.wantsStalled(v1alpha1.ReasonRolledBack, "of worker mail")
 }
 
 func TestAReleaseWithoutServicesWaitsForTheGuards(t *testing.T) {

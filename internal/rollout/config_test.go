@@ -149,7 +149,7 @@ func TestConfig(t *testing.T) {
 		"the copies also stay when the deletion is retried": func(t *testing.T) {
 			w := stable(t, withConfig)
 			s := w.observe()
-			s.Release.DeletionTimestamp, s.Blue.Foreign = new(metav1.NewTime(w.now)), true
+			s.Release.DeletionTimestamp, deploymentIn(s, blue).Foreign = new(metav1.NewTime(w.now)), true
 			for _, a := range rollout.Decide(s).Actions {
 				if d, is := a.(effect.Delete); is && (d.Kind == effect.ConfigMap || d.Kind == effect.Secret) {
 					t.Errorf("%s, but the orphaned Deployment uses it", spell(a))

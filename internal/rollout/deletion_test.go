@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // leave asks that the deletion of the Release ends the protection of its application.
@@ -99,11 +101,11 @@ func TestUninstallBesideTheRelease(t *testing.T) {
 				w.deleteShop()
 			}
 			seen := w.observe()
-			seen.Source.Gone = !tc.deployment
+			seen.Sources = []world.Source{{Workload: "shop", Gone: !tc.deployment}}
 			var stopped []string
 			for _, a := range rollout.Decide(seen).Actions {
 				if scale, is := a.(effect.Scale); is && scale.Replicas == 0 {
-					stopped = append(stopped, string(scale.Color))
+					stopped = append(stopped, string(scale.Slot.Color))
 				}
 			}
 			if got := fmt.Sprint(stopped); got != tc.want {

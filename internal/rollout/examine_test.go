@@ -139,16 +139,18 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 	}
 	switch a := a.(type) {
 	case effect.ApplyDeployment:
-		if m := s.Deployment(a.Color); m.Exists {
-			idle(a.Color)
+		active := d.Status.Active
+		repairsActive := active != nil && a.Slot.Color == active.Color && a.Digest == active.Digest && !a.EndOld
+		if s.Instance(a.Slot).Exists && !repairsActive {
+			idle(a.Slot.Color)
 		}
 	case effect.Scale:
-		if a.Replicas == 0 && !s.IsScaledToZero() {
-			idle(a.Color)
+		if a.Replicas == 0 && !s.WantsNoPods(a.Slot.Workload) {
+			idle(a.Slot.Color)
 		}
 	case effect.Restart:
 		st := d.Status
-		if st.Active == nil || st.Active.Color != a.Color || !st.Active.Restart.InProgress() || st.Active.Restart.Number != a.Number {
+		if st.Active == nil || st.Active.Color.Other() == a.Slot.Color || !st.Active.Restart.InProgress() || st.Active.Restart.Mark != a.Mark {
 			w.t.Errorf("I9: %s, but the status records %+v", spell(a), st.Active)
 		}
 		if sw := st.Switch; sw.SettleTime == nil && sw.CancelTime == nil {
@@ -159,6 +161,10 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 			idle(c)
 		}
 		w.mayDrop(s, d, a)
+	case effect.TerminatePod:
+		if !w.isLeftover(a.Name) {
+			w.t.Errorf("I25: the operator terminates Pod %s, which its Deployment wants", a.Name)
+		}
 	case effect.ShiftTraffic:
 		w.mayShift(s, d, a)
 	}
@@ -181,9 +187,9 @@ func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic
 	if !begins || !sw.Reason.Promotes() {
 		return
 	}
-	m := s.Deployment(a.To)
+	m := deploymentIn(s, a.To)
 	w.mayPromote(s, d, a)
-	if sw.To.TemplateHash != m.TemplateHash || !m.NotNeeded && m.Available < max(1, *s.Release.Spec.Replicas) || len(s.SpecProblems) > 0 {
+	if sw.To.TemplateHash != m.TemplateHash || s.HasColors() && m.Available < max(1, *s.Release.Spec.Replicas) || len(s.SpecProblems) > 0 {
 		w.t.Errorf("I1: %s is a promotion of %+v to a color with %+v", spell(a), sw.To, m)
 	}
 }

@@ -7,10 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout"
 )
 
 // An inconclusive check has not passed, but it is not a failure of the revision.
@@ -106,7 +107,7 @@ func TestInconclusive(t *testing.T) {
 			w.edit("v2")
 			w.run()
 			s := w.observe()
-			s.Green.Pods = s.Green.Pods[:2]
+			deploymentIn(s, green).Pods = deploymentIn(s, green).Pods[:2]
 			if c := ofSpec(rollout.Decide(s).Checks); len(c) != 1 || len(c[0].Targets) != 0 {
 				t.Errorf("with two of three Pods these run: %+v", c)
 			}
@@ -115,7 +116,7 @@ func TestInconclusive(t *testing.T) {
 			always := corev1.ContainerRestartPolicyAlways
 			w := secondObserved(t, withChecks)
 			s := w.observe()
-			pod := &s.Green.Template.Spec
+			pod := &deploymentIn(s, green).Template.Spec
 			pod.InitContainers = []corev1.Container{{RestartPolicy: &always, Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 9090}}}}
 			pod.Containers = []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "http", ContainerPort: 53, Protocol: corev1.ProtocolUDP}}}}
 			if c := ofSpec(rollout.Decide(s).Checks); len(c) != 1 || c[0].Targets[0].Port != 9090 {

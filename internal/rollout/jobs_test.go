@@ -10,13 +10,14 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
 	"github.com/countersign/countersign/internal/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 const testTemplate = `{"metadata":{"labels":{"app":"test"}},"spec":{"containers":[{"name":"test","image":"test:1"}]}}`
@@ -250,7 +251,7 @@ func TestJobs(t *testing.T) {
 			w := jobbed(t)
 			w.succeed()
 			s := w.observe()
-			s.Green.Pods[1].IP = ""
+			deploymentIn(s, green).Pods[1].IP = ""
 			d := rollout.Decide(s)
 			if c := d.Status.Checks[0]; c.State != v1alpha1.CheckRunning || !strings.Contains(c.Message, "waits to confirm that Job ") || len(d.Actions) > 0 {
 				t.Errorf("it is %+v, %v", c, d.Actions)

@@ -12,15 +12,17 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 )
 
 // run decides and acts until there is nothing left to do. It has to come to an
@@ -139,8 +141,8 @@ func (w *model) admitted(c v1alpha1.Color, revisionNumber int64, of string) {
 	}
 	before, _ := digest.TemplateHash(*sent)
 	after, _ := digest.TemplateHash(m.template)
-	w.written[c] = world.TemplateWrite{
-		Sent: before, Stored: after, LostDigest: imageref.LostDigest(sent.Spec, m.template.Spec), Digest: of, RevisionNumber: revisionNumber, Time: w.now,
+	w.written[stagetest.SlotIn(c)] = world.TemplateWrite{
+		Sent: before, Stored: after, LostDigest: imageref.LostDigest(sent.Spec, m.template.Spec), Digest: of, RevisionNumber: revisionNumber,
 	}
 }
 
@@ -149,6 +151,15 @@ func (w *model) carry(a effect.Action) bool {
 	switch a := a.(type) {
 	case effect.ApplyInPlace:
 		return w.writePart(a)
+	case effect.Scale:
+		if a.Slot.IsInPlace() {
+			w.parts.objects[a.Slot].Replicas = a.Replicas
+			return true
+		}
+	case effect.Restart:
+		if a.Slot.IsInPlace() {
+			return w.restartPart(a)
+		}
 	case effect.StoreRevision:
 		return w.writeRecord(a)
 	case effect.Delete:
@@ -175,11 +186,17 @@ func (w *model) carry(a effect.Action) bool {
 	case effect.StartJob:
 		w.startJob(a)
 	case effect.Scale:
-		m := w.colors[a.Color]
+		m := w.colors[a.Slot.Color]
 		return m.generation() == a.Generation && w.touch(&m.version, func() { m.replicas, m.paused = a.Replicas, false; m.missing = min(m.missing, a.Replicas) })
 	case effect.Restart:
-		m := w.colors[a.Color]
-		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Number); w.admitted(a.Color, 0, "") })
+		m := w.colors[a.Slot.Color]
+		return m.generation() == a.Generation && w.touch(&m.version, func() { m.numbered(a.Mark); w.admitted(a.Slot.Color, 0, "") })
+	case effect.TerminatePod:
+		isTerminated := func(pod world.Pod) bool { return pod.Name == a.Name }
+		w.parts.leftovers = slices.DeleteFunc(w.parts.leftovers, isTerminated)
+		for _, m := range w.colors {
+			m.leftovers = slices.DeleteFunc(m.leftovers, isTerminated)
+		}
 	case effect.TakeOwnership:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() {
@@ -205,13 +222,10 @@ func (w *model) carry(a effect.Action) bool {
 			}
 		}()
 		return w.write(a.Services, a.Epoch, func(name string, had map[string]string) map[string]string {
-			if worker := a.Workers[name]; worker != "" {
-				return map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.PartLabel: worker}
-			}
-			if a.Overlap && had[v1alpha1.ColorLabel] == string(a.To.Other()) {
+			if a.Overlap && a.Slots[name].Color != "" && had[v1alpha1.ColorLabel] == string(a.To.Other()) {
 				return bothColors
 			}
-			return ours(string(a.To))
+			return a.Slots[name].Labels("shop")
 		})
 	case effect.Fence:
 		return w.write(a.Services, a.Epoch, nil)
@@ -231,10 +245,16 @@ func (w *model) carry(a effect.Action) bool {
 	return true
 }
 
+// isLeftover reports whether a test has added a Pod beside those that the Deployments want.
+func (w *model) isLeftover(name string) bool {
+	leftovers := slices.Concat(w.parts.leftovers, w.colors[blue].leftovers, w.colors[green].leftovers)
+	return slices.ContainsFunc(leftovers, func(pod world.Pod) bool { return pod.Name == name })
+}
+
 // colorOf returns the color of a Deployment. It is empty for other objects.
 func colorOf(ref effect.Ref) v1alpha1.Color {
 	for _, c := range []v1alpha1.Color{blue, green} {
-		if ref.Kind == effect.Deployment && ref.Name == world.DeploymentName("shop", c) {
+		if ref.Kind == effect.Deployment && ref.Name == "shop-"+string(c) {
 			return c
 		}
 	}
@@ -246,9 +266,9 @@ func configOf(ref effect.Ref) v1alpha1.ConfigRef {
 }
 
 // partOf returns the worker or CronJob that an object runs, or nil.
-func (w *model) partOf(ref effect.Ref) *world.Part {
+func (w *model) partOf(ref effect.Ref) *world.Instance {
 	for id, p := range w.parts.objects {
-		if id.ObjectKind() == ref.Kind && p.Name == ref.Name {
+		if string(id.Kind) == ref.Kind && p.Name == ref.Name {
 			return p
 		}
 	}
@@ -258,7 +278,7 @@ func (w *model) partOf(ref effect.Ref) *world.Part {
 // delete deletes an object as the API server does, and reports whether to continue.
 func (w *model) delete(a effect.Delete) bool {
 	if p := w.partOf(a.Ref); p != nil {
-		delete(w.parts.objects, p.ID)
+		delete(w.parts.objects, p.Slot)
 		return true
 	}
 	if a.Kind == effect.ControllerRevision {
@@ -296,8 +316,9 @@ func (w *model) delete(a effect.Delete) bool {
 }
 
 func (w *model) orphan(a effect.Orphan) bool {
-	if a.Part {
-		w.partOf(a.Ref).Labeled = a.Protected
+	if p := w.partOf(a.Ref); p != nil {
+		p.Abandoned = !a.Protected
+		p.OwnedByServices = len(a.Owners) > 0 && a.Owners[0].Kind == effect.Service
 		return true
 	}
 	if a.Kind == effect.ControllerRevision {
@@ -328,7 +349,7 @@ func (w *model) touch(version *int, change func()) bool {
 }
 
 func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
-	m := w.colors[a.Color]
+	m := w.colors[a.Slot.Color]
 	switch {
 	case a.Generation == 0 && (m.exists || m.leaving):
 		return false
@@ -340,10 +361,9 @@ func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
 		m.template = *a.Template.DeepCopy()
 		m.template.Spec.RestartPolicy = corev1.RestartPolicyAlways
 		m.template.Labels = labels.Merge(m.template.Labels, map[string]string{v1alpha1.RoutableLabel: "true"})
-		if m.older = 0; a.Restarts > 0 {
-			m.template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: fmt.Sprint(a.Restarts)}
-		}
-		w.admitted(a.Color, a.RevisionNumber, a.Digest)
+		m.older = 0
+		m.writeTime = w.now.UnixMicro()
+		w.admitted(a.Slot.Color, a.RevisionNumber, a.Digest)
 	})
 }
 
@@ -405,6 +425,10 @@ func (w *model) follow() {
 		if w.adopted != nil && selects(svc.selector, labels.Merge(w.adopted.template.Labels, map[string]string{"pod-template-hash": "1"})) {
 			svc.endpoints.Other += int(w.adopted.ready())
 		}
+		if p := w.parts.objects[v1alpha1.SlotOf(v1alpha1.Deployment, svc.selector)]; p != nil {
+			svc.endpoints.InPlace = int(p.Replicas)
+			svc.endpoints.Other += int(p.Replicas)
+		}
 		for c, m := range w.colors {
 			labels := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(c), v1alpha1.RoutableLabel: "true", "app": m.template.Labels["app"]}
 			if !selects(svc.selector, labels) {
@@ -436,12 +460,15 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
 		out.ResourceVersion, out.Selector, out.Epoch = fmt.Sprint(svc.version), svc.selector, svc.epoch
 		out.Deletable = svc.deletable
-		out.Worker = svc.selector[v1alpha1.PartLabel]
+		if len(svc.selector) == 2 && svc.selector[v1alpha1.ReleaseLabel] == "shop" {
+			out.Workload = v1alpha1.SlotOf(v1alpha1.Deployment, svc.selector).Workload
+		}
 		out.Manifest.Selector = svc.manifestSelector
 		out.Color, out.Unrouted = routesTo(svc.selector)
 		out.SelectsBothColors = maps.Equal(svc.selector, bothColors)
 		if original := w.rel.Status.Adopted.Selector(ref.Name); original != nil && maps.Equal(original, svc.selector) {
 			out.Color = v1alpha1.Adopted
+			out.Workload = ""
 		}
 		out.Ports, out.Endpoints = svc.ports, svc.endpoints
 		out.Manifest.Ports = servicespec.WaitingPorts(svc.stored())
@@ -480,7 +507,7 @@ func spell(a effect.Action) string {
 		}
 		return fmt.Sprintf("TakeOwnership %s", a.Service)
 	case effect.ApplyDeployment:
-		return fmt.Sprintf("ApplyDeployment %s %d", a.Color, a.Replicas)
+		return fmt.Sprintf("ApplyDeployment %s %d", a.Slot, a.Replicas)
 	case effect.StartJob:
 		if a.Step != "" {
 			return "StartStep " + a.Step
@@ -505,9 +532,13 @@ func spell(a effect.Action) string {
 		}
 		return kind + a.Kind
 	case effect.Scale:
-		return fmt.Sprintf("Scale %s %d", a.Color, a.Replicas)
+		return fmt.Sprintf("Scale %s %d", a.Slot, a.Replicas)
 	case effect.Restart:
-		return fmt.Sprintf("Restart %s %d", a.Color, a.Number)
+		return "Restart " + a.Slot.String()
+	case effect.TerminatePod:
+		return fmt.Sprintf("TerminatePod %s %d", a.Name, a.GraceSeconds)
+	case effect.TakeBackService:
+		return "TakeBack " + a.Service
 	case effect.MarkService:
 		return fmt.Sprintf("Mark %s %t", a.Service, a.Deletable)
 	case effect.RoutePreview:

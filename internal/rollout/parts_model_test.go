@@ -10,21 +10,24 @@ import (
 	"slices"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // partsModel has the workers and CronJobs of a model.
 type partsModel struct {
-	objects map[world.PartID]*world.Part
-	written map[world.PartID]string
+	objects map[v1alpha1.Slot]*world.Instance
+	// leftovers are Pods of the worker mail that its Deployment no longer wants.
+	leftovers []world.Pod
 	// changes are the contents that their sources have had.
 	changes map[v1alpha1.ConfigRef][]configcopy.Change
 	// ails changes the Pods of a worker that run an image. They are ready otherwise.
@@ -53,15 +56,15 @@ func (p *partsModel) sources() resolved.Objects {
 func newPartsModel() partsModel {
 	return partsModel{
 		workerTemplate: template("v1"), cronJobTemplate: template("v1"),
-		changes: map[v1alpha1.ConfigRef][]configcopy.Change{}, objects: map[world.PartID]*world.Part{}, written: map[world.PartID]string{}, ails: map[string]func(*world.Pod){},
+		changes: map[v1alpha1.ConfigRef][]configcopy.Change{}, objects: map[v1alpha1.Slot]*world.Instance{}, ails: map[string]func(*world.Pod){},
 	}
 }
 
 // readParts reads the parts as package observe does.
 func (w *model) readParts(s *world.World) {
-	for _, part := range s.Spec.Parts() {
+	for _, part := range s.Spec.Workloads {
 		content := part.Workload
-		if content.Source == "" {
+		if part.Declared.ScalesWithRelease {
 			continue
 		}
 		source := world.Source{Name: "shop-" + content.Name, CronJob: content.Kind == v1alpha1.CronJobKind, Labeled: true, Paused: true, StatusIsCurrent: true}
@@ -75,68 +78,102 @@ func (w *model) readParts(s *world.World) {
 		if changes := w.parts.changes[ref]; len(changes) == 0 || changes[len(changes)-1].Hash != source.Hash {
 			w.parts.changes[ref] = append(changes, configcopy.Change{Hash: source.Hash, Authors: []string{"dev"}})
 		}
-		s.PartSources = append(s.PartSources, world.PartSource{Part: content.Name, Source: source})
+		source.Workload = content.Name
+		s.Sources = append(s.Sources, source)
 	}
-	s.PartWrites, s.PartCopies = maps.Clone(w.parts.written), slices.Clone(w.parts.pinned)
-	for _, id := range slices.SortedFunc(maps.Keys(w.parts.objects), func(a, b world.PartID) int { return cmp.Compare(a.Name, b.Name) }) {
+	s.CopiesInUse = slices.Clone(w.parts.pinned)
+	for _, id := range slices.SortedFunc(maps.Keys(w.parts.objects), func(a, b v1alpha1.Slot) int { return cmp.Compare(a.Workload, b.Workload) }) {
 		p := *w.parts.objects[id]
 		p.StatusIsCurrent, p.Total, p.Updated = true, p.Replicas, p.Replicas
 		for i := range p.Replicas {
-			pod := world.Pod{Name: fmt.Sprint(p.Name, i), RevisionHash: p.RevisionHash, Ready: true}
+			pod := world.Pod{Name: fmt.Sprint(p.Name, i), ContentHash: p.RevisionHash, RevisionHash: p.RevisionHash, Ready: true}
 			if ail := w.parts.ails[imageOf(p.Template)]; ail != nil {
 				ail(&pod)
 			}
 			if p.Pods = append(p.Pods, pod); pod.Ready {
 				p.Available++
+				p.Ready++
 			}
 		}
 		for _, source := range configcopy.Sources(p.Template) {
-			s.PartCopies = append(s.PartCopies, source.ConfigRef)
+			s.CopiesInUse = append(s.CopiesInUse, source.ConfigRef)
 		}
-		s.Parts = append(s.Parts, p)
+		s.Instances = append(s.Instances, p)
 	}
+	if len(w.parts.leftovers) > 0 && w.parts.objects[mail] == nil {
+		s.Instances = append(s.Instances, *s.Instance(mail))
+	}
+	s.Instance(mail).Pods = append(s.Instance(mail).Pods, w.parts.leftovers...)
 }
 
 func imageOf(t corev1.PodTemplateSpec) string { return t.Spec.Containers[0].Image[:len("v1")] }
 
-// writePart does what package act does with parts, and checks that only active content runs (I19).
-func (w *model) writePart(action effect.Action) bool {
-	switch a := action.(type) {
-	case effect.ApplyInPlace:
-		id := a.Seen.PartID
-		if a.Content != nil && w.offered[w.rel.Status.Active.Digest][id] != imageOf(*a.Content.Pod()) {
-			w.t.Errorf("I19: %s gets content that is not active", id)
-		}
-		if w.parts.objects[id] == nil {
-			w.parts.objects[id] = &world.Part{ID: id, Deployment: world.Deployment{UID: "uid", Exists: true, Name: v1alpha1.PartName("shop", id.Name)}}
-			if id.Kind == v1alpha1.Deployment {
-				w.parts.objects[id].Replicas = 1
-			}
-		}
-		p := w.parts.objects[id]
-		p.Labeled, p.Epoch, p.Hash, p.Suspended, p.Replicas = true, fmt.Sprint(a.Epoch), a.Sent, a.Suspend, *cmp.Or(a.Replicas, &p.Replicas)
-		if a.Content != nil {
-			if p.Template = *a.Content.Pod().DeepCopy(); w.admit != nil {
-				w.admit(&p.Template)
-			}
-			p.RevisionHash, p.Restarts = p.Template.Labels[v1alpha1.ContentLabel], v1alpha1.ParseNumber(p.Template.Annotations[v1alpha1.RestartsAnnotation])
-			p.Content = *a.Content
-			p.TemplateHash, _ = digest.WorkloadHash(v1alpha1.Workload{Template: p.Template})
-			w.parts.starts = append(w.parts.starts, id.Name+" "+imageOf(p.Template))
-		}
-		w.parts.written[id] = world.Fingerprint(a.Sent, p.TemplateHash)
+// writePart does what package act does with parts, and checks that only active or approved content runs (I19).
+func (w *model) writePart(a effect.ApplyInPlace) bool {
+	slot := a.Seen.Slot
+	if a.Content != nil && w.offered[w.digestThatMayRun(a)][slot] != imageOf(*a.Content.Pod()) {
+		w.t.Errorf("I19: %s gets content that is not active", slot)
 	}
+	if w.parts.objects[slot] == nil {
+		w.parts.objects[slot] = &world.Instance{Slot: slot, UID: "uid", Exists: true, Name: slot.ObjectName("shop")}
+	}
+	p := w.parts.objects[slot]
+	p.Abandoned = false
+	p.Epoch = fmt.Sprint(a.Epoch)
+	p.Digest = a.Digest
+	p.Hash = a.Sent
+	p.Suspended = a.Suspend
+	if a.Content != nil {
+		p.Content = *a.Content
+		p.Template = *a.Content.Pod().DeepCopy()
+		w.admitPart(p)
+		if slot.Kind == v1alpha1.Deployment {
+			p.Replicas = a.Replicas
+		}
+	}
+	w.written[slot] = world.TemplateWrite{Sent: a.Sent, Stored: p.TemplateHash}
 	return true
+}
+
+// digestThatMayRun returns the digest that bob has approved for an early start, and otherwise the active one.
+func (w *model) digestThatMayRun(a effect.ApplyInPlace) string {
+	if a.IsOfCandidate {
+		return w.votes["bob"].Digest
+	}
+	return w.rel.Status.Active.Digest
+}
+
+func (w *model) restartPart(a effect.Restart) bool {
+	p := w.parts.objects[a.Slot]
+	sent := p.TemplateHash
+	p.Template = *p.Template.DeepCopy()
+	metav1.SetMetaDataAnnotation(&p.Template.ObjectMeta, v1alpha1.RestartsAnnotation, fmt.Sprint(a.Mark))
+	w.admitPart(p)
+	w.written[a.Slot] = world.TemplateWrite{Sent: sent, Stored: p.TemplateHash}
+	return true
+}
+
+// admitPart passes a new template through the other admission controllers, and starts its Pods.
+func (w *model) admitPart(p *world.Instance) {
+	if w.admit != nil {
+		w.admit(&p.Template)
+	}
+	p.RevisionHash = p.Template.Labels[v1alpha1.ContentLabel]
+	p.Restarts = v1alpha1.ParseNumber(p.Template.Annotations[v1alpha1.RestartsAnnotation])
+	p.TemplateHash = hashTemplate(p.Template)
+	w.parts.starts = append(w.parts.starts, p.Slot.Workload+" "+imageOf(p.Template))
 }
 
 // offer remembers the parts of the spec when a new digest appears.
 func (w *model) offer() {
 	for _, digest := range w.rel.Status.Digests() {
 		if w.offered[digest] == nil {
-			w.offered[digest] = map[world.PartID]string{}
+			w.offered[digest] = map[v1alpha1.Slot]string{}
 			_, spec := w.resolveSpec()
-			for _, p := range spec.Parts() {
-				w.offered[digest][world.IDOf(p.Workload)] = imageOf(*p.Pod())
+			for _, p := range spec.Workloads {
+				if p.Strategy == v1alpha1.InPlace {
+					w.offered[digest][p.Slot("")] = imageOf(*p.Pod())
+				}
 			}
 		}
 	}

@@ -9,19 +9,20 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/restart"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 var (
-	mail     = world.PartID{Kind: v1alpha1.Deployment, Name: "mail"}
-	invoices = world.PartID{Kind: v1alpha1.CronJobKind, Name: "invoices"}
+	mail     = v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "mail"}
+	invoices = v1alpha1.Slot{Kind: v1alpha1.CronJobKind, Workload: "invoices"}
 )
 
 func workers() []v1alpha1.Worker {
@@ -97,7 +98,7 @@ func TestAnUnchangedPartOnlyGetsTheEpoch(t *testing.T) {
 	w := stableWithParts(t, func(w *model) {
 		w.admit = func(t *corev1.PodTemplateSpec) { t.Spec.PriorityClassName = "added" }
 	})
-	clear(w.parts.written) // the operator restarts
+	clear(w.written) // the operator restarts
 	w.release("v2")
 	if w.wantsStarts(""); w.parts.objects[mail].Epoch != "2" {
 		t.Errorf("the worker has epoch %s", w.parts.objects[mail].Epoch)
@@ -130,7 +131,7 @@ func TestTheOperatorRestoresParts(t *testing.T) {
 
 func TestAForeignObjectBlocksThePromotionOfAPart(t *testing.T) {
 	w := stable(t)
-	w.parts.objects[invoices] = &world.Part{ID: invoices, Deployment: world.Deployment{Name: "shop-invoices-active", Foreign: true}}
+	w.parts.objects[invoices] = &world.Instance{Slot: invoices, Name: "shop-invoices-active", Foreign: true}
 	w.editParts("v1")
 	w.run()
 	w.wantsStalled(v1alpha1.ReasonNameTaken, "kubectl delete cronjob shop-invoices-active")
@@ -245,7 +246,7 @@ func TestAWorkerFailsTheRevision(t *testing.T) {
 			}
 			w.wantsTraffic(blue)
 			w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "The worker mail")
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "of worker mail")
 		})
 	}
 }
@@ -302,7 +303,7 @@ func TestPartsStayWithTheServicesOfADeletedRelease(t *testing.T) {
 			clear(w.services)
 		}
 		w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
-		if w.run(); len(w.parts.objects) != left || left > 0 && !w.parts.objects[mail].Labeled || len(w.records) != min(left, 1) || len(w.rel.Finalizers) > 0 {
+		if w.run(); len(w.parts.objects) != left || left > 0 && w.parts.objects[mail].Abandoned || len(w.records) != min(left, 1) || len(w.rel.Finalizers) > 0 {
 			t.Errorf("want %d protected parts, with their revision: %+v", left, w.parts)
 		}
 	}

@@ -9,11 +9,12 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // policy changes the one policy of a world.
@@ -459,9 +460,9 @@ func TestImages(t *testing.T) {
 			w.approve("bob")
 			w.run()
 			w.lag = false
-			promotes := func(change func(*world.Deployment)) bool {
+			promotes := func(change func(*world.Instance)) bool {
 				s := w.observe()
-				change(&s.Green)
+				change(deploymentIn(s, green))
 				sw := rollout.Decide(s).Status.Switch
 				return sw.Epoch == 2
 			}
@@ -469,15 +470,15 @@ func TestImages(t *testing.T) {
 			leaving, starting := other, other
 			leaving.Ready, leaving.Terminating, starting.Images = true, true, nil
 			for name, tc := range map[string]struct {
-				change func(*world.Deployment)
+				change func(*world.Instance)
 				want   bool
 			}{
-				"all":             {func(*world.Deployment) {}, true},
-				"none is known":   {func(g *world.Deployment) { g.Pods = nil }, false},
-				"one is not":      {func(g *world.Deployment) { g.Pods = g.Pods[1:] }, false},
-				"one more starts": {func(g *world.Deployment) { g.Pods = append(g.Pods, starting) }, true},
-				"another starts":  {func(g *world.Deployment) { g.Pods = append(g.Pods, other) }, false},
-				"another ends":    {func(g *world.Deployment) { g.Pods = append(g.Pods, leaving) }, false},
+				"all":             {func(*world.Instance) {}, true},
+				"none is known":   {func(g *world.Instance) { g.Pods = nil }, false},
+				"one is not":      {func(g *world.Instance) { g.Pods = g.Pods[1:] }, false},
+				"one more starts": {func(g *world.Instance) { g.Pods = append(g.Pods, starting) }, true},
+				"another starts":  {func(g *world.Instance) { g.Pods = append(g.Pods, other) }, false},
+				"another ends":    {func(g *world.Instance) { g.Pods = append(g.Pods, leaving) }, false},
 			} {
 				if got := promotes(tc.change); got != tc.want {
 					t.Errorf("%s: it is promoted: %v", name, got)

@@ -7,9 +7,10 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestPromotion(t *testing.T) {
@@ -260,14 +261,14 @@ func TestCanceledAgainAndAgain(t *testing.T) {
 func TestTroubleOfTheActiveRevision(t *testing.T) {
 	w := stable(t)
 	s := w.observe()
-	s.Blue.Trouble = "exceeded quota"
+	deploymentIn(s, blue).Trouble = "exceeded quota"
 	if got := rollout.Decide(s).Status.WaitingFor; got != "more Pods of blue: Kubernetes cannot create its Pods: exceeded quota" {
 		t.Errorf("it waits for %q", got)
 	}
 	w.edit("v2")
 	w.run()
 	s = w.observe()
-	s.Blue.Ready = 0
+	deploymentIn(s, blue).Ready = 0
 	if got := rollout.Decide(s).Status.WaitingFor; got != "a ready Pod of blue; "+w.rel.Status.WaitingFor {
 		t.Errorf("it waits for %q", got)
 	}

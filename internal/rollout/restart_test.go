@@ -8,9 +8,10 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // askRestart requests a restart of the active revision's Pods.
@@ -52,14 +53,14 @@ func TestRestart(t *testing.T) {
 				t.Errorf("on record is %+v, want that olga asked now", r)
 			}
 			w.run()
-			w.wantsActions("Restart blue 1")
+			w.wantsActions("Restart blue")
 			w.wantsNotice("RestartStarted")
 			w.wantsNotice("Restarted")
 			w.wantsRestart(1, true)
 			w.wants(v1alpha1.PhaseStable)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
-			if a := w.rel.Status.Active; a.Digest != digest || a.TemplateHash != hash || w.observe().Blue.TemplateHash != hash {
-				t.Errorf("the active revision is %s (%s), want the promoted one", a.Digest, w.observe().Blue.TemplateHash)
+			if a := w.rel.Status.Active; a.Digest != digest || a.TemplateHash != hash || deploymentIn(w.observe(), blue).TemplateHash != hash {
+				t.Errorf("the active revision is %s (%s), want the promoted one", a.Digest, deploymentIn(w.observe(), blue).TemplateHash)
 			}
 		},
 		"sec/160 new Pods are observed as long as the first ones": func(t *testing.T) {
@@ -77,7 +78,7 @@ func TestRestart(t *testing.T) {
 			for _, number := range []int64{1796000000, 1796000001} {
 				w.askRestart(number, "olga")
 				w.run()
-				w.wantsActions(fmt.Sprintf("Restart blue %d", number))
+				w.wantsActions("Restart blue")
 				w.wantsRestart(number, true)
 			}
 		},
@@ -134,7 +135,7 @@ func TestRestart(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.askRestart(1, "olga")
 			w.run()
-			w.wantsActions("Restart green 1")
+			w.wantsActions("Restart green")
 			w.wants(v1alpha1.PhaseObserving)
 			w.pass(600 * time.Second)
 			w.wants(v1alpha1.PhaseStable)
@@ -148,7 +149,7 @@ func TestRestart(t *testing.T) {
 			c := w.rel.Status.Candidate.DeepCopy()
 			w.askRestart(1, "olga")
 			w.run()
-			w.wantsActions("Restart blue 1")
+			w.wantsActions("Restart blue")
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 			if now := w.rel.Status.Candidate; now.Digest != c.Digest || now.RevisionNumber != c.RevisionNumber {
 				t.Errorf("the candidate is %+v, want it untouched", now)
@@ -161,14 +162,14 @@ func TestRestart(t *testing.T) {
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.askRestart(1, "olga")
 			w.run()
-			w.wantsActions("Restart blue 1")
+			w.wantsActions("Restart blue")
 		},
 		"at a size of its own": func(t *testing.T) {
 			w := stable(t)
 			w.scale(5)
 			w.askRestart(1, "olga")
 			w.run()
-			w.wantsActions("Scale blue 5", "Restart blue 1")
+			w.wantsActions("Scale blue 5", "Restart blue")
 		},
 		"the operator dies before the Deployment is written": func(t *testing.T) {
 			w := stable(t)
@@ -176,7 +177,7 @@ func TestRestart(t *testing.T) {
 			w.rel.Status = rollout.Decide(w.observe()).Status
 			w.ask(v1alpha1.RestartAnnotation, "", "")
 			w.run()
-			w.wantsActions("Restart blue 1")
+			w.wantsActions("Restart blue")
 			w.wantsRestart(1, true)
 		},
 		"the Deployment has another number already": func(t *testing.T) {
@@ -248,7 +249,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 		w.colors[c].stubborn = true
 		w.askRestart(1, "olga")
 		w.run()
-		w.wantsActions(fmt.Sprintf("Restart %s 1", c))
+		w.wantsActions(fmt.Sprintf("Restart %s", c))
 		return w
 	}
 	scenarios(t, map[string]func(*testing.T){
@@ -289,7 +290,7 @@ func TestRestartThatIsStuck(t *testing.T) {
 			w.colors[blue].stubborn = false
 			w.askRestart(2, "olga")
 			w.run()
-			w.wantsActions("Restart blue 2")
+			w.wantsActions("Restart blue")
 			w.wantsRestart(2, true)
 		},
 		"a stuck restart does not fail the observation": func(t *testing.T) {
@@ -354,7 +355,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsRestart(5, true)
 			w.askRestart(6, "olga")
 			w.run()
-			w.wantsActions("Restart blue 6")
+			w.wantsActions("Restart blue")
 		},
 		"a restart is requested for the previous revision": func(t *testing.T) {
 			w := secondObserved(t)
@@ -400,7 +401,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			fails(w)
 			w.wantsTraffic(blue)
 			for _, did := range w.did {
-				if did == "Restart blue 1" {
+				if did == "Restart blue" {
 					t.Errorf("the operator did %q, but a rollback must not restart Pods", w.did)
 				}
 			}
@@ -419,7 +420,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsRestart(0, false)
 			w.lag = false
 			w.run()
-			w.wantsActions("Restart green 1")
+			w.wantsActions("Restart green")
 		},
 		"requested at the moment of a rollback": func(t *testing.T) {
 			w := secondObserved(t)
@@ -444,7 +445,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.wantsNotice("RestartCanceled")
 			w.wantsRestart(1, false)
 			for _, did := range w.did {
-				if did == "Restart blue 1" {
+				if did == "Restart blue" {
 					t.Errorf("the operator did %q, but a rollback must not restart Pods", w.did)
 				}
 			}
@@ -489,7 +490,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.did = nil
 			w.askRestart(5, "olga")
 			w.run()
-			w.wantsActions("Restart blue 5")
+			w.wantsActions("Restart blue")
 		},
 		"the active revision is restored from its record with its number": func(t *testing.T) {
 			w := stable(t)
@@ -522,7 +523,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.did = nil
 			w.askRestart(5, "olga")
 			w.run()
-			w.wantsActions("Restart blue 5")
+			w.wantsActions("Restart blue")
 		},
 	})
 }

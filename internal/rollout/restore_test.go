@@ -10,21 +10,22 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // readRestore finds a revision from a backup, as package observe does.
 func (w *model) readRestore(s *world.World) {
-
 	if c := s.RestoredColor(); c != "" && w.rel.Status.Active == nil && w.rel.Status.Switch == nil {
 		s.Restore = &world.Restore{Color: c, Confirmed: w.confirmed, ConfirmedBy: "root"}
 		for _, name := range slices.Sorted(maps.Keys(w.records)) {
-			if w.labels[name] == w.colors[c].revision {
+			if w.labels[name] == w.colors[c].revision || name == revision.ObjectName("shop", s.RestoredDeployment().Digest) {
 				s.Restore.Stored = w.records[name].Stored
 			}
 		}
@@ -53,7 +54,7 @@ func (w *model) confirmRestore() {
 		w.t.Fatalf("no restore waits for a confirmation")
 	}
 	w.confirmed = w.rel.Status.Restore.Digest
-	w.promoted[w.confirmed], w.offered[w.confirmed] = true, map[world.PartID]string{}
+	w.promoted[w.confirmed], w.offered[w.confirmed] = true, map[v1alpha1.Slot]string{}
 	for id, p := range w.parts.objects {
 		w.offered[w.confirmed][id] = imageOf(p.Template)
 	}
@@ -127,8 +128,8 @@ func TestRestore(t *testing.T) {
 			w := waitingInBackup(t)
 			decide := func(confirmed string, own int32) []effect.Action {
 				s := w.observe()
-				s.Restore.Confirmed, s.Blue.Available = confirmed, own
-				s.Source.ReplicaSets = []world.ReplicaSet{{Name: "old"}, {Name: "shop-blue-1", OfColor: true}}
+				s.Restore.Confirmed, deploymentIn(s, blue).Available = confirmed, own
+				s.Sources = []world.Source{{Workload: "shop", ReplicaSets: []world.ReplicaSet{{Name: "old"}, {Name: "shop-blue-1", OfColor: true}}}}
 				return rollout.Decide(s).Actions
 			}
 			found := w.rel.Status.Restore.Digest
@@ -141,12 +142,15 @@ func TestRestore(t *testing.T) {
 		},
 		"so do those that the Deployment of a worker has adopted": func(t *testing.T) {
 			w := waitingInBackup(t)
+			w.rel.Spec.Workers = workers()
 			decide := func(own int32) []effect.Action {
 				s := w.observe()
 				s.Restore.Confirmed = w.rel.Status.Restore.Digest
-				s.Parts = []world.Part{{ID: mail, Deployment: s.Blue}}
-				s.Parts[0].Available = own
-				s.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{ReplicaSets: []world.ReplicaSet{{Name: "shop-mail-active-1", OfColor: true}}}}}
+				worker := *deploymentIn(s, blue)
+				worker.Slot = mail
+				worker.Available = own
+				s.Instances = append(s.Instances, worker)
+				s.SourceOf("mail").ReplicaSets = []world.ReplicaSet{{Name: "shop-mail-active-1", OfColor: true}}
 				return rollout.Decide(s).Actions
 			}
 			if early := decide(1); len(early) > 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/restart"
 )
 
 // rotatedWorld has an active revision with a rotating Secret. A trusted program has changed key a, and a person key b.
@@ -53,12 +54,13 @@ func TestARotationReachesTheActiveRevision(t *testing.T) {
 
 func TestARestartWaitsForItsRotation(t *testing.T) {
 	s := rotatedWorld(t)
-	s.Blue.RestartRequest.User = "reloader"
+	deploymentIn(s, blue).RestartRequest = restart.Request{User: "olga", Time: s.Now.UnixMicro()}
 	if r := rollout.Decide(s).Status.Active.Restart; r != nil {
 		t.Errorf("the Pods restart with the old value: %+v", r)
 	}
 	delete(s.Secrets.Originals["password"].Values, "a")
-	if r := rollout.Decide(s).Status.Active.Restart; r == nil || *r != (v1alpha1.RestartStatus{Number: 1, AskedBy: "reloader", RequestTime: r.RequestTime}) {
+	want := v1alpha1.RestartStatus{Number: 1, AskedBy: "olga", Workload: "shop", Mark: s.Now.UnixMicro(), RequestTime: s.Timestamp()}
+	if r := rollout.Decide(s).Status.Active.Restart; r == nil || *r != want {
 		t.Errorf("the restart is %+v", r)
 	}
 }

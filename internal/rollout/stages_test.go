@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/retention"
 	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/traffic"
+	"github.com/countersign/countersign/internal/rollout/verification"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -43,12 +44,14 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 	active := serving.FromStatus(in, flow)
 	cand := candidate.FromStatus(in, flow, active)
 	ruling, rest := gate.FromStatus(in, flow, active, cand), retention.PlanDeletion(in, flow, active, cand)
+	verified := verification.FromStatus(in)
 	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
 	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase MissingApprovals Obstacles WaitingFor WaitingReason Warnings Conditions") {
 		owners[name] = []string{"status"}
 	}
 	for stage, fill := range map[string]func(*v1alpha1.ReleaseStatus){
 		"traffic": flow.FillStatus, "serving": active.FillStatus, "candidate": cand.FillStatus, "gate": ruling.FillStatus, "retention": rest.FillStatus,
+		"verification": verified.FillStatus,
 	} {
 		var st v1alpha1.ReleaseStatus
 		fill(&st)

@@ -10,12 +10,13 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func approvalFirst(w *model) { w.policy(func(p *approval.Policy) { p.ApprovalBeforeStart = true }) }
@@ -107,8 +108,10 @@ func TestApprovalBeforeStart(t *testing.T) {
 			if !rollout.Decide(s).StartsCode() {
 				t.Fatal("it does not start")
 			}
-			unseen, surplus, older := s, s, s
-			unseen.Green.StatusIsCurrent, surplus.Green.WantsExtraPods, older.Green.Total = false, true, 1
+			unseen, surplus, older := w.observe(), w.observe(), w.observe()
+			deploymentIn(unseen, green).StatusIsCurrent = false
+			deploymentIn(surplus, green).WantsExtraPods = true
+			deploymentIn(older, green).Total = 1
 			if rollout.Decide(unseen).StartsCode() || rollout.Decide(surplus).StartsCode() || rollout.Decide(older).StartsCode() {
 				t.Error("it scales a Deployment that still has a ReplicaSet of another template")
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -103,6 +104,7 @@ func anyText(t *rapid.T) string { return anyOf(t, "text", "", "x", "y") }
 func anyServices(t *rapid.T) []v1alpha1.RoutedService {
 	services := v1alpha1.Routed(anyRefs(t))
 	for i := range services {
+		services[i].Backend = anyOf(t, "backend", stagetest.SlotIn(blue), stagetest.SlotIn(""), v1alpha1.Slot{}).Backend()
 		services[i].SwitchedPorts = anyOf(t, "ports", nil, v1alpha1.ServicePorts{{Port: 80}})
 	}
 	return services
@@ -165,12 +167,13 @@ func anySwitch(t *rapid.T) v1alpha1.SwitchStatus {
 	}
 }
 
-func anyWorkload(t *rapid.T) world.Deployment {
-	return world.Deployment{
+func anyWorkload(t *rapid.T, c v1alpha1.Color) world.Instance {
+	return world.Instance{
+		Slot:   stagetest.SlotIn(c),
 		Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Name: "w", ResourceVersion: anyText(t),
 		RevisionHash: anyText(t), TemplateHash: anyText(t), Template: template("v1"), Replicas: int32(anyInt(t)),
 		StatusIsCurrent: rapid.Bool().Draw(t, "settled"), Total: int32(anyInt(t)), Updated: int32(anyInt(t)), Ready: int32(anyInt(t)), Available: int32(anyInt(t)),
-		Pods: anyOf(t, "pods", nil, []world.Pod{{Name: "p", IP: "10.0.0.1", RevisionHash: "x", Ready: true}}),
+		Pods: anyOf(t, "pods", nil, []world.Pod{{Name: "p", IP: "10.0.0.1", ContentHash: "x", RevisionHash: "x", Ready: true}}),
 	}
 }
 
@@ -179,6 +182,7 @@ func anyService(t *rapid.T, name string) world.Service {
 		Name: name, Exists: rapid.Bool().Draw(t, "exists"), Owner: anyOf(t, "owner", "", "shop", "other"), Unsupported: anyOf(t, "unsupported", "", "", "x"),
 		ResourceVersion: anyText(t), Selector: anyOf(t, "selector", nil, ours("blue"), map[string]string{"app": "shop"}),
 		InIndex: rapid.Bool().Draw(t, "listed"), Color: anyColor(t), SelectsBothColors: rapid.Bool().Draw(t, "both"), Unrouted: rapid.Bool().Draw(t, "unrouted"), Epoch: anyInt(t),
+		Workload:         anyOf(t, "workload", "shop", "shop", ""),
 		ForeignEndpoints: anyOf(t, "foreign endpoints", "", "", "endpointslice/x"),
 		Endpoints:        world.Endpoints{Blue: anyOf(t, "n", 0, 1), Green: anyOf(t, "n", 0, 1), Other: anyOf(t, "n", 0, 1)},
 		Preview:          world.Preview{Name: name + "-preview", Exists: rapid.Bool().Draw(t, "exists"), Foreign: rapid.Bool().Draw(t, "foreign"), Color: anyColor(t)},
@@ -209,15 +213,14 @@ func anyWorld(t *rapid.T) world.World {
 				Name: "j", UID: anyText(t), Task: world.Task{Check: anyOf(t, "check", "e2e", "x"), Digest: anyText(t)}, Targets: anyOf(t, "targets", "", "p=10.0.0.1", "=,"),
 				Suspended: rapid.Bool().Draw(t, "suspended"), Foreign: rapid.Bool().Draw(t, "foreign"), Terminating: rapid.Bool().Draw(t, "leaving"), Done: rapid.Bool().Draw(t, "done"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
 			}}),
-			Blue:  anyWorkload(t),
-			Green: anyWorkload(t),
+			Instances: []world.Instance{anyWorkload(t, blue), anyWorkload(t, green), anyWorkload(t, "")},
 		},
 		Protection: world.Protection{
 			Namespace: world.NamespaceInspection{Passed: true},
 			SelfTest:  world.SelfTest{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
 		},
 		Newest: world.Newest{
-			Spec:         resolved.From(rel.Spec, resolved.Objects{}),
+			Spec:         resolved.From(&rel, resolved.Objects{}),
 			RevisionHash: anyText(t),
 			SpecProblems: anyOf(t, "problems", nil, nil, []string{"x"}),
 		},

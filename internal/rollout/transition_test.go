@@ -13,11 +13,12 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // transition is a change of one field of the spec.
@@ -69,7 +70,10 @@ func transitions() map[string]transition {
 		"abortScaleDownDelaySeconds": {func(s *v1alpha1.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
 			s := w.observe() // with an aborted candidate that still runs
 			idle := s.Release.Status.Active.Color.Other()
-			s.RevisionHash, s.Blue, s.Green = "aborted", s.Deployment(idle.Other()), s.Deployment(idle.Other())
+			s.RevisionHash = "aborted"
+			running := *deploymentIn(s, idle.Other())
+			running.Slot.Color = idle
+			*deploymentIn(s, idle) = running
 			s.Release.Status.Candidate = &v1alpha1.CandidateStatus{Color: idle, RevisionHash: "aborted", Halted: &v1alpha1.HaltedStatus{Time: metav1.NewTime(w.now)}}
 			return rollout.Decide(s).WakeAt.Equal(w.now.Add(time.Minute))
 		}},

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/utils/ptr"
-
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/hook"
@@ -319,18 +317,20 @@ func TestTheActiveColorKeepsItsSizeWithoutItsSource(t *testing.T) {
 		want   int32
 	}{
 		"the Deployment is missing": {func(*world.World) {}, 4},
-		"it has replicas":           {func(w *world.World) { w.Spec.Replicas = new(int32(2)) }, 2},
-		"the color is missing too":  {func(w *world.World) { w.Blue.Exists = false }, -1},
-		"nothing is active":         {func(w *world.World) { w.Release.Status.Active = nil }, -1},
-		"the Release has no source": {func(w *world.World) { w.Spec.Workloads[0].Source = "" }, -1},
+		"it has replicas":           {func(w *world.World) { w.Spec.Workloads[0].Replicas = new(int32(2)) }, 2},
+		"the color is missing too":  {func(w *world.World) { w.Instances[0].Exists = false }, 1},
+		"nothing is active":         {func(w *world.World) { w.Release.Status.Active = nil }, 1},
+		"the Release has no source": {func(w *world.World) { w.Spec.Workloads[0].Unread = false }, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := installed(t).read()
 			w.Release.Status.Active.Color = v1alpha1.Blue
-			w.Blue = world.Deployment{Exists: true, Replicas: 4}
-			w.Spec.Replicas = nil
+			w.Instances = []world.Instance{{Slot: w.Spec.Workloads[0].Slot(v1alpha1.Blue), Exists: true, Replicas: 4}}
+			w.Spec.Workloads[0].Replicas = nil
+			w.Spec.Workloads[0].Unread = true
 			row.change(w)
-			if got := ptr.Deref(Choose(w).Spec.Replicas, -1); got != row.want {
+			w.Newest = Choose(w)
+			if got := w.Replicas(w.Release.Name); got != row.want {
 				t.Errorf("got %d replicas, want %d", got, row.want)
 			}
 		})

@@ -133,10 +133,10 @@ func (n *namespace) read() *world.World {
 		w.Hooks = n.hooks
 	}
 	w.Cluster = "c1"
-	w.Spec = resolved.From(w.Release.Spec, objects)
+	w.Spec = resolved.From(&w.Release, objects)
 	w.SpecHash, _ = digest.SpecHash(w.Release.Spec)
-	w.Source.Name = "shop"
-	w.Source.Hash, _ = digest.TemplateHash(n.pod)
+	w.Sources = []world.Source{{Workload: w.Release.Name, Name: "shop"}}
+	w.Sources[0].Hash, _ = digest.TemplateHash(n.pod)
 	w.Services = []world.Service{{Name: "shop", Exists: true, Ports: []corev1.ServicePort{{Port: n.port}}}}
 	w.Services[0].Manifest.WantedPortsHash = fmt.Sprint(n.port)
 	w.Secrets = n.secrets

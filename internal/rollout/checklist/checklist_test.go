@@ -13,7 +13,7 @@ import (
 )
 
 func TestTargetsOfACheck(t *testing.T) {
-	ask := func(p *Case, _ *none) any { return len(checklist.Targets(v1alpha1.Check{}, p.Blue, 2)) }
+	ask := func(p *Case, _ *none) any { return len(checklist.Targets(v1alpha1.Check{}, &p.Blue, 2)) }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"all Pods", AsIs, "3"},
 		{"a Pod is not ready", func(p *Case) { p.Blue.Pods[0].Ready = false }, "2"},

@@ -115,7 +115,11 @@ func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
 }
 
 func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
-	step := func(p *Case, s *State) { s.deleteOutdatedPod(p.Status.Previous.RevisionStatus) }
+	step := func(_ *Case, s *State) {
+		for _, instance := range s.serving.IntactInstances() {
+			s.deleteOutdatedPod(instance)
+		}
+	}
 	tables.Step(t, All(WithPrevious, OtherPodInGreen), step, []Row{
 		{"all Pods are ready", AsIs, "DeletePod, event PodDeleted"},
 		{"another Pod is not ready", func(p *Case) { p.Green.Ready = 2 }, NoEffect},
@@ -172,7 +176,7 @@ var tables = Tables[*State](func(p *Case) *State {
 })
 
 func TestServicesThatKeepAColorRunning(t *testing.T) {
-	ask := func(_ *Case, s *State) any { return len(s.servicesOf(Blue)) }
+	ask := func(_ *Case, s *State) any { return len(s.ownersAfterDeletion(s.in.Instance(SlotIn(Blue)))) }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"it selects the color", AsIs, "1"},
 		{"it belongs to the revision, and selects nothing", func(p *Case) { p.Services[0] = world.Service{Name: "shop", Exists: true} }, "1"},

@@ -7,11 +7,12 @@ import (
 	"slices"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/speccheck"
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 func TestPausingTheDeployment(t *testing.T) {
@@ -60,18 +61,18 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"its copies come first", func(p *Case) { p.InitialRevision.Config = SettingsOnly }, "CopyConfig, StoreRevision(Config), wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
 		{"a ConfigMap is missing", func(p *Case) { p.InitialRevision.Missing = []string{"settings"} }, unusable},
 		{"too many containers", func(p *Case) {
-			p.AdoptedDeployment.Template.Spec.Containers = slices.Repeat(p.AdoptedDeployment.Template.Spec.Containers, 200)
+			p.Source.Adopted.Template.Spec.Containers = slices.Repeat(p.Source.Adopted.Template.Spec.Containers, 200)
 		}, unusable},
 		{"a volume has an image by a tag", func(p *Case) {
 			image := &corev1.ImageVolumeSource{Reference: "data:1"}
-			p.AdoptedDeployment.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Image: image}}}
+			p.Source.Adopted.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Image: image}}}
 		}, unusable},
 		{"the old Pods have an annotation of the operator", func(p *Case) {
-			p.AdoptedDeployment.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
+			p.Source.Adopted.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
 		}, unusable},
 		{"too many ConfigMaps", func(p *Case) { p.InitialRevision.Config = make([]v1alpha1.ConfigCopy, speccheck.MaxCopies+1) },
 			unusable + ", -adopted.copyTemplateHash, adopted.revisionHash=..."},
-		{"a Service also selects another Deployment", func(p *Case) { p.AdoptedDeployment.OtherWorkload = "deployment/canary" }, unusable},
+		{"a Service also selects another Deployment", func(p *Case) { p.WorkloadBesideAdopted = "deployment/canary" }, unusable},
 		{"the old Pods violate the Pod Security level", func(p *Case) { p.Policies[0].PodSecurity = "restricted" },
 			"warn The old Pods do not meet the Pod Security level restricted of policy prod, so the first promotion has no rollback, wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
 		{"a tool has deleted a ConfigMap of the old Pods", All(WithCopy, func(p *Case) {
@@ -107,7 +108,7 @@ func TestCopyingTheAdoptedDeployment(t *testing.T) {
 		{"it is foreign", BlueForeign, "block AdoptedUnusable"},
 		{"its color has traffic", All(BlueChanged, func(p *Case) { p.Services[0].Endpoints.Blue = 1 }), NoEffect},
 		{"the candidate is halted", All(BlueGone, Aborted), NoEffect},
-		{"the original has no ready Pod", All(BlueGone, func(p *Case) { p.AdoptedDeployment.Ready = 0 }), NoEffect},
+		{"the original has no ready Pod", All(BlueGone, func(p *Case) { p.Source.Adopted.Ready = 0 }), NoEffect},
 		{"its copies do not exist yet", All(BlueGone, func(p *Case) { p.StoredRevision(p.Status.Arrived).Config = SettingsOnly }), NoEffect},
 		{"no old Pod has shown the image of a tag", All(AdoptedByTag, BlueGone), NoEffect},
 		{"an old Pod has shown it", All(AdoptedByTag, BlueGone, func(p *Case) { p.StoredRevision(p.Status.Arrived).Images = []string{"app:1@sha256:1"} }), deploys},
@@ -115,15 +116,16 @@ func TestCopyingTheAdoptedDeployment(t *testing.T) {
 }
 
 func TestScalingDownTheAdoptedDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { s.scaleDownAdopted() }
+	step := func(p *Case, s *State) { s.terminateAdoptedPods() }
 	tables.Step(t, func(p *Case) {
-		Referencing(p)
+		All(Referencing, ActiveStored)(p)
+		p.Revisions[0].Stored.Workloads[0].Source = "old"
 		p.Status.Adopted, p.Status.Active.Sources, p.Source.ReplicaSets = &v1alpha1.AdoptedStatus{Name: "old"}, p.SourceVersions(), []world.ReplicaSet{{}}
 	}, step, []Row{
 		{"the observation is over", AsIs, "DeleteReplicaSet, wake 2s"},
 		{"nothing was adopted", func(p *Case) { p.Status.Adopted = nil }, NoEffect},
 		{"before the first promotion", NoActive, NoEffect},
-		{"the active revision is from another Deployment", func(p *Case) { p.Status.Active.Sources[0].Name = "other" }, NoEffect},
+		{"the active revision is from another Deployment", func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" }, NoEffect},
 		{"during a switch", EndpointsLag, NoEffect},
 		{"during the observation", Observed, NoEffect},
 		{"it is not paused", func(p *Case) { p.Source.Paused = false }, NoEffect},

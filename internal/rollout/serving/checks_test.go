@@ -35,7 +35,7 @@ func TestRecordingResults(t *testing.T) {
 
 func TestAPodOutOfReachIsReported(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		s.out.DeclareChecks(v1alpha1.StageAfterSwitch, "d1", 0, p.Status.Active.AfterSwitch, p.Blue, 1, nil)
+		s.out.DeclareChecks(v1alpha1.StageAfterSwitch, "d1", 0, p.Status.Active.AfterSwitch, p.Environment(Blue), world.Uniform(1), nil)
 		return s.judgeChecks(previousHealth{isWatched: true})
 	}
 	tables.Answer(t, liveCheck(v1alpha1.CheckInconclusive), ask, []Row{

@@ -48,7 +48,7 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		return func(p *Case) { p.Status.Active.StartTime = *Ago(secondsAgo) }
 	}
 	successor := func(change func(*world.Pod)) func(*Case) { return func(p *Case) { change(&p.Green.Pods[3]) } }
-	step := func(p *Case, s *State) { s.scalePreviousDeployment(idleUseOf(p)) }
+	step := func(p *Case, s *State) { s.scalePreviousDeployments(idleUseOf(p)) }
 	const (
 		grows   = "Scale(green 4)"
 		shrinks = "Scale(green 3)"
@@ -74,7 +74,6 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		{"the previous revision had failed", func(p *Case) { p.Status.Previous.Failed = true }, NoEffect},
 		{"a Service still reaches the Pods", GreenInUse, NoEffect},
 		{"the active Pods need the room", func(p *Case) { p.Status.Active.Shortage = &v1alpha1.ShortageStatus{} }, NoEffect},
-		{"version 0.1.0 has made the promotion", func(p *Case) { p.Status.Active.MovesConnections = false }, NoEffect},
 		{"the spec turns it off", func(p *Case) { p.Release.Spec.KeepPreviousPods = true }, NoEffect},
 		{"the active revision turns it off", func(p *Case) { p.Revisions[0].Stored.Spec.KeepPreviousPods = true }, NoEffect},
 	})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -15,24 +16,34 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
+var mail = v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "mail"}
+
+// unpromoted removes mail from the active revision.
+func unpromoted(p *Case) {
+	p.Status.Parts = nil
+	p.Revisions[0].Stored.Workloads = p.Revisions[0].Stored.Workloads[:1]
+}
+
 // withPartSource is a Release whose active part mail comes from an object that the operator has paused.
 func withPartSource(p *Case) {
-	p.PartSources = []world.PartSource{{Part: "mail", Source: world.Source{Name: "shop-mail", Hash: "h", Labeled: true, Paused: true, StatusIsCurrent: true}}}
+	p.Sources = []world.Source{{Workload: "mail", Name: "shop-mail", Hash: "h", Labeled: true, Paused: true, StatusIsCurrent: true}}
+	p.Release.Spec.Workers = []v1alpha1.Worker{{Name: "mail", WorkloadRef: &v1alpha1.WorkloadRef{Name: "shop-mail"}}}
 	ActiveStored(p)
-	p.Revisions[0].Stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Name: "mail", Source: "shop-mail"}}
-	p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail"}}
+	worker := v1alpha1.Workload{Kind: v1alpha1.Deployment, Name: "mail", Strategy: v1alpha1.InPlace, Source: "shop-mail"}
+	p.Revisions[0].Stored.Workloads = append(p.Revisions[0].Stored.Workloads, worker)
+	p.Status.Parts = []v1alpha1.PartStatus{{Kind: v1alpha1.Deployment, Name: "mail"}}
 }
 
 func TestPausingTheSourcesOfParts(t *testing.T) {
-	unpromoted := func(p *Case) { p.Status.Parts = nil }
 	ran := func(p *Case) {
-		p.PartSources[0].CronJob, p.PartSources[0].InitialContent, p.Release.Spec.CronJobs = true, &v1alpha1.Workload{}, []v1alpha1.CronJob{{Name: "mail"}}
+		p.Release.Spec.Workers = nil
+		p.Sources[0].CronJob, p.Sources[0].InitialContent, p.Release.Spec.CronJobs = true, &v1alpha1.Workload{}, []v1alpha1.CronJob{{Name: "mail"}}
 	}
 	tables.Step(t, withPartSource, func(_ *Case, s *State) { s.pauseSources(); s.warnOfMissedRuns() }, []Row{
 		{"it is paused", AsIs, NoEffect},
-		{"it runs", func(p *Case) { p.PartSources[0].Paused = false }, "PauseSource"},
-		{"it has no label", func(p *Case) { p.PartSources[0].Labeled = false }, "PauseSource"},
-		{"it is missing", func(p *Case) { p.PartSources[0].Source = world.Source{} }, "wake 30s"},
+		{"it runs", func(p *Case) { p.Sources[0].Paused = false }, "PauseSource"},
+		{"it has no label", func(p *Case) { p.Sources[0].Labeled = false }, "PauseSource"},
+		{"it is missing", func(p *Case) { p.Sources[0] = world.Source{Workload: "mail"} }, "wake 30s"},
 		{"a CronJob misses its runs", All(ran, unpromoted), "warn CronJob shop-mail is suspended, and misses its runs until its first promotion"},
 		{"the active revision runs it", ran, NoEffect},
 		{"people suspended it", All(ran, unpromoted, func(p *Case) { p.Release.Spec.CronJobs[0].Suspend = new(true) }), NoEffect},
@@ -40,13 +51,12 @@ func TestPausingTheSourcesOfParts(t *testing.T) {
 }
 
 func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
-	runs := func(p *Case) { p.PartSources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}} }
+	runs := func(p *Case) { p.Sources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}} }
 	broken := func(p *Case) { p.Blue.Ready, p.Green.Ready = 0, 0 }
 	shows := func(p *Case, s *State) {
-		s.in.PartSources[0].Replicas = 2
-		s.out.Warn("%s", s.MirroredPods(s.in.PartSources[0], p.Status.Phase != v1alpha1.PhasePreparing))
+		s.in.Sources[0].Replicas = 2
+		s.out.Warn("%s", s.MirroredPods(s.in.Sources[0], p.Status.Phase != v1alpha1.PhasePreparing))
 	}
-	unpromoted := func(p *Case) { p.Status.Parts = nil }
 	tables.Step(t, withPartSource, shows, []Row{
 		{"it waits for its promotion", unpromoted, `warn {"generation":0,"total":2,"ready":2,"available":2}`},
 		{"the candidate still starts", All(unpromoted, func(p *Case) { p.Status.Phase = v1alpha1.PhasePreparing }), `warn {"generation":0,"own":true}`},
@@ -56,34 +66,41 @@ func TestANewWorkerShowsThePodsOfTheApplication(t *testing.T) {
 	})
 }
 
-func TestEndingTheOldPodsInPlace(t *testing.T) {
+func TestEndingTheOldPodsOfWorkers(t *testing.T) {
 	available := func(p *Case) {
-		p.PartSources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}}
+		p.Sources[0].ReplicaSets = []world.ReplicaSet{{Replicas: 1}}
 		p.Status.Parts = []v1alpha1.PartStatus{{Name: "mail", UpToDate: true, Replicas: 2, AvailableReplicas: 2}}
 	}
 	starting := func(p *Case) { p.Status.Parts[0].AvailableReplicas = 1 }
-	recreates := func(p *Case) { p.PartSources[0].UsesRecreate = true }
+	recreates := func(p *Case) {
+		p.Revisions[0].Stored.Workloads[1].UpdateStrategy.Type = appsv1.RecreateDeploymentStrategyType
+	}
 	unapproved := func(p *Case) { p.Revisions[0].Stored.Workloads = nil }
 	aged := func(seconds time.Duration) func(*Case) {
-		return func(p *Case) { p.PartSources[0].CreationTime = Ago(seconds).Time }
+		return func(p *Case) { p.Sources[0].CreationTime = Ago(seconds).Time }
+	}
+	firstAged := func(seconds time.Duration) func(*Case) {
+		return All(Referencing, func(p *Case) { p.Source.CreationTime = Ago(seconds).Time })
 	}
 	const deleted = "DeleteReplicaSet, wake 2s"
 	const reported = "DeleteReplicaSet, event WorkerStartedEarly, wake 2s"
-	const warned = "warn Deployment shop-mail ran before it became worker mail, so its old Pods keep running until the next promotion"
-	tables.Step(t, All(withPartSource, available), func(_ *Case, s *State) { s.endOldWorkers() }, []Row{
+	const warned = "warn Deployment shop-mail ran before the Release listed it, so its old Pods keep running until the next promotion"
+	tables.Step(t, All(withPartSource, available), func(_ *Case, s *State) { s.terminateAdoptedPods() }, []Row{
 		{"the worker is available", AsIs, deleted},
 		{"the worker starts", starting, NoEffect},
 		{"with Recreate, they end first", All(starting, recreates), deleted},
 		{"a rollback would remove the worker", All(WithPrevious, Observed), NoEffect},
-		{"nobody approved this Deployment", All(recreates, func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" }), warned},
+		{"nobody approved this Deployment", All(recreates, func(p *Case) { p.Revisions[0].Stored.Workloads[1].Source = "other" }), warned},
 		{"it came with the same upgrade", All(unapproved, aged(59)), reported},
 		{"it ran for a minute before its entry", All(unapproved, aged(60)), warned},
 		{"it came with the Release", All(unapproved, aged(5), func(p *Case) { p.Release.CreationTimestamp = *Ago(4) }), warned},
-		{"it came with the Release of a running application", All(NoActive, aged(5), func(p *Case) { p.Source.Name = "shop" }), reported},
-		{"the whole application is new", All(NoActive, aged(5), func(p *Case) { p.Source.Name, p.Source.CreationTime = "shop", Ago(5).Time }), NoEffect},
-		{"it is not paused yet", func(p *Case) { p.PartSources[0].Paused = false }, NoEffect},
-		{"their Pods are ending", func(p *Case) { p.PartSources[0].ReplicaSets, p.PartSources[0].HasTerminatingReplicaSet = nil, true }, "wake 2s"},
-		{"they are gone", func(p *Case) { p.PartSources[0].ReplicaSets = nil }, NoEffect},
+		{"it came with the Release of a running application", All(NoActive, aged(5), firstAged(66)), reported},
+		{"the whole application is new", All(NoActive, aged(5), firstAged(5)), NoEffect},
+		{"it is two seconds younger than the first Deployment", All(NoActive, aged(5), firstAged(7)), NoEffect},
+		{"it is exactly one minute younger", All(NoActive, aged(5), firstAged(65)), NoEffect},
+		{"it is not paused yet", func(p *Case) { p.Sources[0].Paused = false }, NoEffect},
+		{"their Pods are ending", func(p *Case) { p.Sources[0].ReplicaSets, p.Sources[0].HasTerminatingReplicaSet = nil, true }, "wake 2s"},
+		{"they are gone", func(p *Case) { p.Sources[0].ReplicaSets = nil }, NoEffect},
 	})
 }
 
@@ -104,8 +121,9 @@ func TestCheckingAWorker(t *testing.T) {
 		All(Observed, WithPrevious, withPartSource)(p)
 		p.Status.Active.AfterSwitch = []v1alpha1.Check{{Name: "front", Worker: "mail", HTTP: &v1alpha1.HTTPCheck{Port: intstr.FromInt32(80)}}}
 		p.Status.Parts[0].Written = "a/b"
-		p.Parts = []world.Part{{ID: world.PartID{Kind: v1alpha1.Deployment, Name: "mail"}, Deployment: Running("w")}}
-		p.Parts[0].Pods = []world.Pod{{Name: "mail-1", IP: "10.0.0.9", Ready: true, RevisionHash: p.Parts[0].RevisionHash}}
+		p.Instances = []world.Instance{Running("w")}
+		p.Instances[0].Slot = mail
+		p.Instances[0].Pods = []world.Pod{{Name: "mail-1", IP: "10.0.0.9", Ready: true, RevisionHash: p.Instances[0].RevisionHash}}
 	}
 	fails := func(fault world.CheckFault) func(*Case) {
 		return func(p *Case) {

@@ -5,7 +5,6 @@ package serving
 
 import (
 	"testing"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
@@ -13,9 +12,11 @@ import (
 )
 
 // wroteGreen remembers a write of revision 0 that admission turned into the current template.
-func wroteGreen(lostDigest string, age time.Duration) func(*Case) {
+func wroteGreen(lostDigest string) func(*Case) {
 	return func(p *Case) {
-		p.TemplateWrites = map[v1alpha1.Color]world.TemplateWrite{Green: {Digest: "d0", Stored: p.Green.TemplateHash, LostDigest: lostDigest, Time: Ago(age).Time}}
+		p.TemplateWrites = map[v1alpha1.Slot]world.TemplateWrite{
+			SlotIn(Green): {Digest: "d0", Stored: p.Green.TemplateHash, LostDigest: lostDigest},
+		}
 	}
 }
 
@@ -37,10 +38,9 @@ func TestRestoringARevision(t *testing.T) {
 		{"it is the previous revision and is changed", All(WithPrevious, GreenChanged), "restoring, ApplyDeployment(green r0 3), active.retired.color=green, -previous"},
 		{"the replaced revision failed", func(p *Case) { p.Status.Active.Retired = nil }, NoEffect},
 		{"the request is for another revision", Requested(v1alpha1.RollbackAnnotation, "d0"), NoEffect},
-		{"admission changed the template", All(GreenChanged, wroteGreen("", 0)), "restoring, switch Rollback green, reread green, event RollbackStarted"},
-		{"somebody changed it afterwards", All(wroteGreen("", 0), GreenChanged), "restoring, ApplyDeployment(green r0 3)"},
-		{"admission removed a digest", All(GreenChanged, wroteGreen("app", 20)), "restoring, alarm RollbackImpossible, wake 40s"},
-		{"the rule may be fixed by now", All(GreenChanged, wroteGreen("app", 60)), "restoring, ApplyDeployment(green r0 3)"},
+		{"admission changed the template", All(GreenChanged, wroteGreen("")), "restoring, switch Rollback green, reread green, event RollbackStarted"},
+		{"somebody changed it afterwards", All(wroteGreen(""), GreenChanged), "restoring, ApplyDeployment(green r0 3)"},
+		{"admission removed a digest", All(GreenChanged, wroteGreen("app")), "restoring, ApplyDeployment(green r0 3)"},
 		{"its record is gone", func(p *Case) { p.Revisions = nil }, "record lost, alarm RollbackImpossible"},
 		{"a foreign Deployment", GreenForeign, "foreign, alarm RollbackImpossible"},
 		{"a canceled switch can still happen", Canceled, "restoring"},
@@ -59,7 +59,7 @@ func TestRestoringARevision(t *testing.T) {
 }
 
 func TestEndingPodsBeforeARollback(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.endOutdatedPods(p.Green, 3) }
+	ask := func(p *Case, s *State) any { return s.endOutdatedPods(p.Environment(Green), world.Uniform(3)) }
 	tables.Answer(t, All(WithPrevious, OtherPodInGreen), ask, []Row{
 		{"it runs", AsIs, "true, DeletePod"},
 		{"the Deployment is still replacing it", GreenDown, "true"},

@@ -217,7 +217,7 @@ func TestRetiringTheIdleColor(t *testing.T) {
 }
 
 func TestKeepingTheDeployments(t *testing.T) {
-	step := func(p *Case, s *State) { s.scalePreviousDeployment(idleUseOf(p)); s.syncActiveDeployment() }
+	step := func(p *Case, s *State) { s.scalePreviousDeployments(idleUseOf(p)); s.syncActiveDeployments() }
 	tables.Step(t, WithPrevious, step, []Row{
 		{"nothing changed", AsIs, NoEffect},
 		{"no active revision", NoActive, NoEffect},
@@ -238,7 +238,7 @@ func TestKeepingTheDeployments(t *testing.T) {
 }
 
 func TestRecreatingTheActiveDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { s.recreateActiveDeployment() }
+	step := func(p *Case, s *State) { s.restoreActiveDeployment(&p.Blue) }
 	tables.Step(t, All(BlueGone, WithCopy, func(p *Case) { p.Status.Active.Config = SettingsOnly }), step, []Row{
 		{"from the spec", AsIs, "ApplyDeployment(blue r1 3)"},
 		{"a foreign object blocks a copy", ForeignCopy, NoEffect},
@@ -252,7 +252,7 @@ func TestRecreatingTheActiveDeployment(t *testing.T) {
 }
 
 func restartOpen(p *Case) {
-	p.Status.Active.Restart = &v1alpha1.RestartStatus{Number: 1, RequestTime: *Ago(10)}
+	p.Status.Active.Restart = &v1alpha1.RestartStatus{Number: 1, Mark: 1, RequestTime: *Ago(10)}
 }
 
 func TestRecordingARestart(t *testing.T) {

@@ -27,7 +27,11 @@ func TestRecoveryDeadlineAfterASharedOutage(t *testing.T) {
 	deadline := func(in string) string { return "wake " + in + ", active.sharedOutage.recoveryDeadline=now+" + in }
 
 	unreadyPods := func(p *Case) { p.Blue = unreadyDeployment(10) }
-	unreadyWorker := func(p *Case) { p.Parts = []world.Part{{Deployment: unreadyDeployment(30)}} }
+	unreadyWorker := func(p *Case) {
+		withPartSource(p)
+		p.Instances = []world.Instance{unreadyDeployment(30)}
+		p.Instances[0].Slot = mail
+	}
 	live := v1alpha1.Check{Name: "live", PeriodSeconds: 5, TimeoutSeconds: 2}
 	failedCheck := withCheckResult(live, v1alpha1.CheckFailed)
 	failedQuery := func(query string) func(*Case) {
@@ -47,7 +51,7 @@ func TestRecoveryDeadlineAfterASharedOutage(t *testing.T) {
 	})
 }
 
-func unreadyDeployment(probePeriodSeconds int32) world.Deployment {
+func unreadyDeployment(probePeriodSeconds int32) world.Instance {
 	d := Running("1")
 	d.Template.Spec.Containers[0].ReadinessProbe = &corev1.Probe{PeriodSeconds: probePeriodSeconds}
 	d.Pods[0].Ready = false

@@ -9,13 +9,14 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/attestation"
 	"github.com/countersign/countersign/internal/approval/provenance"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 func TestALateAttestationExcludesAReviewer(t *testing.T) {
@@ -42,7 +43,7 @@ func TestALateAttestationExcludesAReviewer(t *testing.T) {
 		w.Policies[0].ValidFor, w.Policies[0].Rules = time.Hour, []approval.Rule{{Name: "qa", RequiredApprovals: 1, Users: []string{"alice"}}}
 		w.BreakGlassReviews = []approval.BreakGlassReview{{ID: "a", User: "alice"}}
 		w.Release.Spec.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: image + "@sha256:" + hash}}
-		w.Spec = resolved.From(w.Release.Spec, resolved.Objects{})
+		w.Spec = resolved.From(&w.Release, resolved.Objects{})
 		pending := v1alpha1.PendingReview{ID: "a", Digest: "d1", By: "erin"}
 		w.Release.Status = v1alpha1.ReleaseStatus{Candidate: &v1alpha1.CandidateStatus{Digest: "d1"}, Reviews: []v1alpha1.PendingReview{pending}}
 		tc.change(w)

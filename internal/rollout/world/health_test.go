@@ -25,7 +25,7 @@ func TestEvictionsByOwnFault(t *testing.T) {
 		"long ago":                 {[]Pod{evicted(30), starting}, false, false},
 		"a drain":                  {[]Pod{{Ended: true}, starting}, false, false},
 	} {
-		got := w.HealthOf(Deployment{Pods: tc.pods}, 600, w.Now.Add(-5*time.Minute))
+		got := w.HealthOf(&Instance{Pods: tc.pods}, 600, w.Now.Add(-5*time.Minute))
 		if got.HasPodAtFault != tc.atFault || got.CrashLoops != tc.loops {
 			t.Errorf("%s: got %+v", name, got)
 		}
@@ -33,7 +33,7 @@ func TestEvictionsByOwnFault(t *testing.T) {
 }
 
 func TestTimeToRecover(t *testing.T) {
-	var d Deployment
+	var d Instance
 	d.Template.Spec.Containers = []corev1.Container{{ReadinessProbe: &corev1.Probe{InitialDelaySeconds: 7, PeriodSeconds: 10, SuccessThreshold: 2}}}
 	for want, pod := range map[int32]Pod{0: {Ready: true}, 20: {}, 30: {Ready: true, Crashes: 3}, 97: {Crashes: 3}, 357: {Crashes: 99}} {
 		d.Pods = []Pod{pod}

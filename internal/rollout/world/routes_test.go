@@ -16,13 +16,13 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// deployments converts words such as "front=shop", which is the worker front from Deployment shop. The color has an empty name.
+// deployments converts words such as "front=shop", which is the worker front from Deployment shop. Only web is blue/green.
 func deployments(words string) (workloads []v1alpha1.Workload) {
 	for word := range strings.FieldsSeq(words) {
 		name, source, _ := strings.Cut(word, "=")
-		workload := v1alpha1.Workload{Kind: v1alpha1.Deployment, Name: name, Source: source}
-		if name == "" {
-			workload.Kind = v1alpha1.BlueGreen
+		workload := v1alpha1.Workload{Kind: v1alpha1.Deployment, Name: name, Strategy: v1alpha1.InPlace, Source: source}
+		if name == "web" {
+			workload.Strategy = v1alpha1.BlueGreen
 		}
 		workload.Template.Labels = map[string]string{"app": source, "chart": "shop"}
 		workloads = append(workloads, workload)
@@ -31,16 +31,18 @@ func deployments(words string) (workloads []v1alpha1.Workload) {
 }
 
 func TestCounterpartOf(t *testing.T) {
-	for name, c := range map[string]struct{ worker, from, to, want string }{
-		"the main Deployment is renamed":   {"", "=shop", "=store", ""},
-		"it becomes a worker":              {"", "=shop", "=api front=shop", "front"},
-		"a worker becomes the main one":    {"api", "=shop api=api", "=api", ""},
-		"a neighbor has taken the color":   {"", "=api front=shop", "=shop", noWorker},
-		"the entry of a worker is renamed": {"api", "=shop api=api", "=shop backend=api", "backend"},
-		"a worker is removed":              {"api", "=shop api=api", "=shop", "api"},
+	for name, c := range map[string]struct{ backend, from, to, want string }{
+		"the main Deployment is renamed":   {"web", "web=shop", "web=store", "web"},
+		"it becomes a worker":              {"web", "web=shop", "web=api front=shop", "front"},
+		"a worker becomes the main one":    {"api", "web=shop api=api", "web=api", "web"},
+		"a neighbor has taken the color":   {"web", "web=api front=shop", "web=shop", ""},
+		"the entry of a worker is renamed": {"api", "web=shop api=api", "web=shop backend=api", "backend"},
+		"a worker is removed":              {"api", "web=shop api=api", "web=shop", "api"},
 	} {
-		if got := CounterpartOf(c.worker, deployments(c.from), deployments(c.to)); got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		from := deployments(c.from)
+		want := DeploymentNamed(c.want, deployments(c.want)).Backend()
+		if got := CounterpartOf(DeploymentNamed(c.backend, from).Backend(), from, deployments(c.to)); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
 }
@@ -48,7 +50,7 @@ func TestCounterpartOf(t *testing.T) {
 // worldWithAPI has an active revision and a spec whose Service api selects the worker api.
 func worldWithAPI() *World {
 	w := &World{}
-	workloads := deployments("=shop api=api")
+	workloads := deployments("web=shop api=api")
 	for _, workload := range workloads {
 		w.Spec.Workloads = append(w.Spec.Workloads, resolved.Workload{Workload: workload})
 	}
@@ -60,22 +62,14 @@ func worldWithAPI() *World {
 }
 
 func TestWhatAServiceReaches(t *testing.T) {
-	for selector, want := range map[string]string{"app=api": "api", "app=shop": "", "chart=shop": "", "app=renamed": "api"} {
+	for selector, want := range map[string]string{"app=api": "api", "app=shop": "web", "chart=shop": "web", "app=renamed": "api"} {
 		w := worldWithAPI()
 		before := w.NewestRevision()
 		w.Services[0].Manifest.Selector, _ = labels.ConvertSelectorToLabelsMap(selector)
 		after := w.NewestRevision()
-		if got := after.Services[0].Worker; got != want || (after.Hash() == before.Hash()) != (want == "api") {
+		if got := after.Services[0].Workload; got != want || (after.Hash() == before.Hash()) != (want == "api") {
 			t.Errorf("%s reaches %q, and the hash changes from %s to %s", selector, got, before.Hash(), after.Hash())
 		}
-	}
-}
-
-func TestACandidateOfVersion020KeepsItsRoutes(t *testing.T) {
-	w := worldWithAPI()
-	w.Release.Status.Candidate = &v1alpha1.CandidateStatus{Digest: "d2"}
-	if got := w.NewestWorkerOf(&w.Services[0]); got != "" {
-		t.Errorf("the upgrade gives the candidate the worker %q, and so another digest", got)
 	}
 }
 
@@ -95,10 +89,10 @@ func TestAServiceKeepsOnlyTheKeysThatAllPodsOfItsWorkerHave(t *testing.T) {
 	svc := &w.Services[0]
 	svc.Manifest.Selector = map[string]string{"app": "api", "chart": "shop", "version": "2"}
 	svc.Selector = map[string]string{"app": "api"}
-	w.Parts = []Part{{ID: PartID{v1alpha1.Deployment, "api"}, Deployment: Deployment{StatusIsCurrent: true, Total: 2}}}
-	w.Parts[0].Template.Labels = svc.Manifest.Selector
+	w.Instances = []Instance{{Slot: v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "api"}, StatusIsCurrent: true, Total: 2}}
+	w.Instances[0].Template.Labels = svc.Manifest.Selector
 	for updated, want := range map[int32]string{1: "app=api", 2: "app=api,chart=shop"} {
-		w.Parts[0].Updated = updated
+		w.Instances[0].Updated = updated
 		if got := labels.Set(w.ManifestKeysIn(&w.Release.Status.Active.RevisionStatus, svc)).String(); got != want {
 			t.Errorf("with %d new Pods, the selector has %s, want %s", updated, got, want)
 		}

@@ -4,6 +4,7 @@
 package world
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -23,12 +24,17 @@ func TestEachImageOfAServingPodServes(t *testing.T) {
 	}
 	worker := corev1.PodSpec{Containers: []corev1.Container{{Image: image("worker")}}}
 	stored := &revision.Stored{Revision: revision.Revision{Workloads: []v1alpha1.Workload{
-		{Kind: v1alpha1.BlueGreen, Template: corev1.PodTemplateSpec{Spec: web}},
-		{Kind: v1alpha1.Deployment, Name: "mail", Template: corev1.PodTemplateSpec{Spec: worker}},
+		{Kind: v1alpha1.Deployment, Name: "shop", Strategy: v1alpha1.BlueGreen, Template: corev1.PodTemplateSpec{Spec: web}},
+		{Kind: v1alpha1.Deployment, Name: "mail", Strategy: v1alpha1.InPlace, Template: corev1.PodTemplateSpec{Spec: worker}},
 	}}}
 	w := &World{Past: Past{Revisions: []RevisionObject{{Name: revision.ObjectName("", "one"), Stored: stored}}}}
-	_, serving := w.ImagesByDigest("one")
+	stored.Services = []revision.Service{{Name: "shop", Workload: "shop"}}
+	serving := slices.Sorted(maps.Keys(w.ServingImages("one")))
 	if want := []string{image("app"), image("init"), image("sidecar"), image("volume")}; !slices.Equal(serving, want) {
 		t.Errorf("got %v, want %v", serving, want)
+	}
+	stored.Services[0].Workload = "mail"
+	if got := w.ServingImages("one"); len(got) != 1 || !slices.Equal(got[image("worker")], []string{"mail"}) {
+		t.Errorf("got %v, want only the image of the in-place workload behind the Service", got)
 	}
 }
