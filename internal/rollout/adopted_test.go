@@ -226,6 +226,7 @@ func TestTakeOver(t *testing.T) {
 		"a Release that has begun only warns of such a Deployment": func(t *testing.T) {
 			w := awaiting(t, withAdopted)
 			w.source.recreates = true
+			w.run() // The strategy is part of the digest.
 			w.approveBoth()
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)

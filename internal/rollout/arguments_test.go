@@ -31,6 +31,7 @@ func (w *model) keepsArguments(in world.World) {
 	w.t.Helper()
 	var results fingerprints
 	keep(&results, in)
+	status.ReportReadFailure(&in.Release, "an error", in.Now)
 	switch {
 	case in.IsDeleting():
 		repeatDeletion(&results, &in)
@@ -88,6 +89,7 @@ func repeatRestore(results *fingerprints, in *world.World) {
 	keep(results, serving.FromStatus(in, services))
 	active := keep(results, serving.Restore(in, services))
 	keep(results, candidate.FromStatus(in, services, active))
+	keep(results, verification.FromStatus(in))
 	traffic.RunSwitch(services, active.Routes(), active.SwitchRequest, time.Time{})
 }
 

@@ -26,6 +26,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/mirror"
+	"github.com/countersign/countersign/internal/workload/pruning"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -46,8 +47,8 @@ type tester interface {
 // and a clock. The scenarios make decisions, apply them to the model, and check each
 // one (examine_test.go).
 type model struct {
-	changeCause, operatorVersion string
-	t                            tester
+	changeCause string
+	t           tester
 	// tickets is the server behind a precondition.
 	tickets ticketServer
 	// shown is what the Deployment in each workloadRef shows.
@@ -113,6 +114,8 @@ type model struct {
 	jobs map[string]*world.Job
 	// confirmed is the digest of a restored revision that an administrator has confirmed.
 	confirmed string
+	// left is what the ReleaseIndex keeps of the deleted Release.
+	left v1alpha1.LeftRevision
 	// postpones makes the operator use Postpone, as the reconciler does. postponed is since when it does.
 	postpones bool
 	postponed time.Time
@@ -183,6 +186,8 @@ type service struct {
 	others             int
 	// manifestSelector is the selector that its authors wrote.
 	manifestSelector map[string]string
+	// marks keep a tool from pruning it. They always show that the tool no longer has it.
+	marks pruning.Marks
 	// record has the ports of its manifest, as the webhook writes them. changes says who wrote them.
 	record  string
 	changes []configcopy.Change
@@ -259,6 +264,9 @@ func withTwoServices(w *model) {
 func (w *model) addService(name string) *service {
 	w.version++
 	w.services[name] = &service{version: w.version, ports: []corev1.ServicePort{{Name: "http", Port: 80, Protocol: corev1.ProtocolTCP}}}
+	if name == "admin" { // The API server sets this default. Most scenarios omit it, because a target port adds a check.
+		w.services[name].ports[0].TargetPort = intstr.FromInt32(80)
+	}
 	return w.services[name]
 }
 
@@ -405,13 +413,15 @@ func (w *model) observe() world.World {
 	if w.otherService != "" {
 		s.OtherServices = map[string]map[string]string{w.otherService: {"app": "shop"}}
 	}
-	s.OperatorVersion = w.operatorVersion
 	if w.changeCause != "" {
 		s.ChangeCauses = []string{w.changeCause}
 	}
 	if a := w.rel.Status.Active; a != nil && s.IsDeleting() {
-		s.RevisionOfDeletedRelease = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash}
+		w.left = v1alpha1.LeftRevision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash, PortHashes: a.PromotedPorts()}
+		w.left.Memory = &v1alpha1.LeftMemory{Active: *a.DeepCopy(), PodContent: w.rel.Status.PodContent}
+		w.left.Memory.Active.Retired = a.RedeployableRevision(w.rel.Status.Previous)
 	}
+	s.RevisionOfDeletedRelease = w.left
 	w.readParts(&s)
 
 	w.readAdopted(&s)

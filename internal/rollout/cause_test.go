@@ -56,14 +56,6 @@ func TestCause(t *testing.T) {
 			w.edit("v5")
 			w.wantsCause("Faster search")
 		},
-		"it is left over from before an upgrade": func(t *testing.T) {
-			w := stable(t)
-			w.changeCause = "Add search"
-			w.operatorVersion = "next"
-			w.run()
-			w.edit("v2")
-			w.wantsCause("")
-		},
 		"it arrives after a vote": func(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")

@@ -87,7 +87,7 @@ func TestAReleaseWithoutServicesWaitsForTheGuards(t *testing.T) {
 	w.unlisted = true
 	w.run()
 	w.approve("bob")
-	w.pass(time.Hour)
+	w.pass(9 * time.Minute) // The progress deadline applies to every candidate.
 	w.wantsStarts("")
 	w.unlisted = false
 	w.run()

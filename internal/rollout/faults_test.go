@@ -8,8 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // Each fault blocks a candidate, says what to do, and ends when it is fixed.
@@ -109,13 +111,33 @@ func TestTroubledCandidate(t *testing.T) {
 	w.wantsTraffic(blue)
 }
 
+// wantsRepairOfBlue checks that the operator has done nothing but write the approved template v1 again.
+func (w *model) wantsRepairOfBlue() {
+	w.t.Helper()
+	w.wantsActions("ApplyDeployment blue 3")
+	w.wantsNotice(effect.EventWorkloadRestored)
+	w.wantsCondition(v1alpha1.ConditionStalled, "", "")
+	if got := w.colors[blue].template; got.Spec.Containers[0].Image != template("v1").Spec.Containers[0].Image || len(got.Annotations) > 0 {
+		w.t.Errorf("blue has the template %+v", got)
+	}
+}
+
 func TestDrift(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"drift of the active revision is reported, and the approved revision is remembered": func(t *testing.T) {
-			w := stable(t)
+		"drift of the active revision is repaired, although the spec has changed": func(t *testing.T) {
+			w := awaiting(t)
+			w.did = nil
 			w.touch(&w.colors[blue].version, func() { w.colors[blue].template = template("evil") })
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonDrifted, "Promote a new revision, or roll back")
+			w.wantsRepairOfBlue()
+		},
+		"drift of the active revision is reported if its content is lost": func(t *testing.T) {
+			w := awaiting(t)
+			w.did = nil
+			clear(w.records)
+			w.touch(&w.colors[blue].version, func() { w.colors[blue].template = template("evil") })
+			w.run()
+			w.wantsStalled(v1alpha1.ReasonDrifted, "romote a new revision")
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonDrifted)
 			w.wantsActions() // I2: the operator does not change the active revision
 			w.release("v2")

@@ -7,10 +7,11 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestForeignEndpoints(t *testing.T) {
@@ -55,7 +56,7 @@ func TestForeignEndpoints(t *testing.T) {
 			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
 			w.step()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
-			w.wantsActions("DeletePod rogue")
+			w.wantsActions("TerminatePod rogue 1", "DeletePod rogue")
 			w.wantsNotice(effect.EventPodDeleted)
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
@@ -69,10 +70,17 @@ func TestForeignEndpoints(t *testing.T) {
 			w.step()
 			w.wantsActions("DeletePod restored")
 		},
-		"sec/187 the last ready Pod is not deleted": func(t *testing.T) {
+		"a Pod that nobody approved does not wait for the other Pods": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].missing = 1
 			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
+			w.run()
+			w.wantsActions("TerminatePod rogue 1")
+		},
+		"sec/187 the last ready Pod is not deleted if it only lacks an owner": func(t *testing.T) {
+			w := stable(t)
+			w.colors[blue].missing = 1
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", ContentHash: w.colors[blue].revision, Ready: true}}
 			w.run()
 			w.wantsActions()
 			w.colors[blue].missing = 0
@@ -94,9 +102,10 @@ func TestForeignEndpoints(t *testing.T) {
 			w.colors[green].missing = 3
 			w.step()
 			w.wantsTraffic(green)
+			w.wantsActions("DeletePod rogue")
 			w.run()
 			w.wantsTraffic(blue)
-			if !w.colors[blue].leftovers[0].Terminating {
+			if len(w.colors[blue].leftovers) > 0 {
 				t.Error("the Pod gets traffic")
 			}
 		},

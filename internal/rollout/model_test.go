@@ -22,6 +22,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/pruning"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -206,6 +207,17 @@ func (w *model) carry(a effect.Action) bool {
 			}
 			if a.Restore != nil {
 				svc.selector = a.Restore
+			}
+		})
+	case effect.TakeBackService:
+		svc := w.services[a.Service]
+		return w.touch(&svc.version, func() {
+			svc.owner = "shop"
+			svc.unsupported = ""
+			svc.epoch = a.Epoch
+			svc.selector = ours(v1alpha1.ColorNone)
+			if a.Ports != nil {
+				svc.ports = a.Ports
 			}
 		})
 	case effect.MarkService:
@@ -460,6 +472,10 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
 		out.ResourceVersion, out.Selector, out.Epoch = fmt.Sprint(svc.version), svc.selector, svc.epoch
 		out.Deletable = svc.deletable
+		out.Marks = svc.marks
+		if len(svc.marks.Added) > 0 {
+			out.Presence = pruning.Gone
+		}
 		if len(svc.selector) == 2 && svc.selector[v1alpha1.ReleaseLabel] == "shop" {
 			out.Workload = v1alpha1.SlotOf(v1alpha1.Deployment, svc.selector).Workload
 		}

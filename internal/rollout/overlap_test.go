@@ -8,8 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 func withOverlap(w *model) { w.rel.Spec.OverlapSeconds = 30 }
@@ -137,9 +138,10 @@ func TestOverlap(t *testing.T) {
 			w.wantsNotice("SelectorRepaired")
 		},
 		"I4 somebody changed the previous Deployment": func(t *testing.T) {
-			w := stable(t, withOverlap)
+			w := awaiting(t, withOverlap)
 			w.colors[blue].template.Spec.Containers[0].Image = "evil"
-			w.release("v2")
+			w.approve("bob")
+			w.run()
 			w.wantsTraffic(green)
 		},
 		"I17 a deletion ends the overlap first": func(t *testing.T) {

@@ -38,6 +38,8 @@ type partsModel struct {
 	earlyStart time.Time
 	// pinned are the copies that a running Job uses.
 	pinned []v1alpha1.ConfigRef
+	// workerReplicas is the size of Deployment shop-mail.
+	workerReplicas int32
 	// workerTemplate is that of Deployment shop-mail, and cronJobTemplate that of CronJob shop-invoices.
 	workerTemplate, cronJobTemplate corev1.PodTemplateSpec
 }
@@ -47,15 +49,16 @@ func (p *partsModel) sources() resolved.Objects {
 	cronJob := &batchv1.CronJob{Spec: batchv1.CronJobSpec{Schedule: "@daily"}}
 	cronJob.Spec.JobTemplate.Spec.Template = *p.cronJobTemplate.DeepCopy()
 	cronJob.Spec.JobTemplate.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
+	worker := appsv1.DeploymentSpec{Replicas: new(p.workerReplicas), Template: *p.workerTemplate.DeepCopy()}
 	return resolved.Objects{
-		Deployments: map[string]*appsv1.Deployment{"shop-mail": {Spec: appsv1.DeploymentSpec{Template: *p.workerTemplate.DeepCopy()}}},
+		Deployments: map[string]*appsv1.Deployment{"shop-mail": {Spec: worker}},
 		CronJobs:    map[string]*batchv1.CronJob{"shop-invoices": cronJob},
 	}
 }
 
 func newPartsModel() partsModel {
 	return partsModel{
-		workerTemplate: template("v1"), cronJobTemplate: template("v1"),
+		workerReplicas: 1, workerTemplate: template("v1"), cronJobTemplate: template("v1"),
 		changes: map[v1alpha1.ConfigRef][]configcopy.Change{}, objects: map[v1alpha1.Slot]*world.Instance{}, ails: map[string]func(*world.Pod){},
 	}
 }
@@ -103,7 +106,13 @@ func (w *model) readParts(s *world.World) {
 	if len(w.parts.leftovers) > 0 && w.parts.objects[mail] == nil {
 		s.Instances = append(s.Instances, *s.Instance(mail))
 	}
-	s.Instance(mail).Pods = append(s.Instance(mail).Pods, w.parts.leftovers...)
+	worker := s.Instance(mail)
+	for _, pod := range w.parts.leftovers {
+		worker.Pods = append(worker.Pods, pod)
+		if !pod.Terminating {
+			worker.Total++
+		}
+	}
 }
 
 func imageOf(t corev1.PodTemplateSpec) string { return t.Spec.Containers[0].Image[:len("v1")] }

@@ -139,7 +139,7 @@ func TestAForeignObjectBlocksThePromotionOfAPart(t *testing.T) {
 
 func TestSizeAndSuspendNeedNoApproval(t *testing.T) {
 	w := stableWithParts(t)
-	w.parts.objects[mail].Replicas = 7 // an autoscaler
+	w.parts.workerReplicas = 7 // an autoscaler
 	if w.release("v2"); w.parts.objects[mail].Replicas != 7 {
 		t.Errorf("the worker has %d replicas, want the 7 of its autoscaler", w.parts.objects[mail].Replicas)
 	}
@@ -218,7 +218,10 @@ func TestAWorkerFailsTheRevision(t *testing.T) {
 		ail   func(pod *world.Pod, since time.Time)
 		after time.Duration
 	}{
-		"a crash loop without a probe": {func(pod *world.Pod, since time.Time) { pod.Crashes, pod.RestartTime = 3, since }, 0},
+		"a crash loop without a probe": {func(pod *world.Pod, since time.Time) {
+			pod.Crashes = 3
+			pod.RestartTime = since.Add(time.Second)
+		}, 0},
 		"a probe that fails":           {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Failed = false, true }, 15 * time.Second},
 		"a Pod that never gets ready":  {func(pod *world.Pod, since time.Time) { pod.Ready, pod.StartTime = false, since }, 600 * time.Second},
 		"an image that does not exist": {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Trouble = false, "it cannot pull" }, 600 * time.Second},

@@ -19,7 +19,7 @@ func (w *model) askRestart(number any, by string) {
 	w.ask(v1alpha1.RestartAnnotation, fmt.Sprintf("%s/%v", w.rel.Status.Active.Digest, number), by)
 }
 
-// restarts is the number in the template of a color.
+// restarts is the mark in the template of a color.
 func (w *model) restarts(c v1alpha1.Color) string {
 	return w.colors[c].template.Annotations[v1alpha1.RestartsAnnotation]
 }
@@ -187,29 +187,28 @@ func TestRestart(t *testing.T) {
 			w.run()
 			w.wantsRestart(7, true)
 		},
-		"a changed Deployment is not restarted": func(t *testing.T) {
+		"a changed Deployment is repaired instead": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].template = template("evil")
 			w.askRestart(1, "olga")
 			w.run()
-			w.wantsActions()
-			w.wantsRestart(0, false)
-			w.wantsStalled(v1alpha1.ReasonDrifted, "Somebody changed")
+			w.wantsRepairOfBlue()
+			w.wantsRestart(1, true)
 		},
-		"a Deployment that changes in the meantime is not restarted": func(t *testing.T) {
+		"a Deployment that changes in the meantime is repaired instead": func(t *testing.T) {
 			w := stable(t)
 			w.askRestart(1, "olga")
 			w.rel.Status = rollout.Decide(w.observe()).Status
 			w.colors[blue].template = template("evil")
 			w.run()
-			w.wantsActions()
-			w.wantsRestart(1, false)
+			w.wantsRepairOfBlue()
+			w.wantsRestart(1, true)
 		},
 		"a word instead of a number is drift": func(t *testing.T) {
 			w := stable(t)
 			w.colors[blue].template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "evil"}
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonDrifted, "Somebody changed")
+			w.wantsRepairOfBlue()
 		},
 		"the Deployment is deleted": func(t *testing.T) {
 			w := stable(t)
@@ -219,9 +218,7 @@ func TestRestart(t *testing.T) {
 			w.did = nil
 			w.run()
 			w.wantsActions("ApplyDeployment blue 3")
-			if n := w.restarts(blue); n != "5" {
-				t.Errorf("the Deployment was created again with number %q, want 5", n)
-			}
+			w.wantsRestart(5, true)
 		},
 		"of a Deployment that is gone": func(t *testing.T) {
 			w := stable(t)
@@ -503,9 +500,7 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.did = nil
 			w.run()
 			w.wantsActions("ApplyDeployment blue 3")
-			if n := w.restarts(blue); n != "5" {
-				t.Errorf("the Deployment was created again with number %q, want 5", n)
-			}
+			w.wantsRestart(5, true)
 		},
 		"a revision that is applied again begins without a number": func(t *testing.T) {
 			w := stable(t)
@@ -517,9 +512,6 @@ func TestRestartAndSwitches(t *testing.T) {
 			w.release("v1")
 			w.wantsTraffic(blue)
 			w.wantsRestart(0, false)
-			if n := w.restarts(blue); n != "" {
-				t.Errorf("it has number %s, want none", n)
-			}
 			w.did = nil
 			w.askRestart(5, "olga")
 			w.run()

@@ -120,7 +120,7 @@ func TestRestore(t *testing.T) {
 			w.fromBackup().confirmRestore()
 			w.wants(v1alpha1.PhaseStable)
 			w.wantsActions("Shift blue epoch 2")
-			if a := w.rel.Status.Active; len(a.AfterSwitch) != 1 || a.Restart.LastNumber() != 7 {
+			if a := w.rel.Status.Active; len(a.AfterSwitch) != 1 || a.Restart != nil || w.restarts(blue) != "7" {
 				t.Errorf("the active revision is %+v", a)
 			}
 		},

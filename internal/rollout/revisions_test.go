@@ -11,12 +11,13 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // writeRecord writes ControllerRevisions as package act does. It logs them separately, because few
@@ -184,7 +185,7 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.pass(30 * time.Second)
 			w.wantsTraffic(green)
 		},
-		"sec/209 and it leaves out a Service that somebody created again": func(t *testing.T) {
+		"sec/209 and it takes back a Service that somebody created again": func(t *testing.T) {
 			w, _, _ := third(t, withTwoServices)
 			target := w.rel.Status.Active.Digest
 			w.rel.Spec.Services = w.rel.Spec.Services[:1]
@@ -192,12 +193,10 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.pass(2 * time.Hour)
 			delete(w.services, "admin")
 			w.run()
-			again := w.addService("admin")
+			w.addService("admin")
 			w.askRollbackTo(target, "olga")
 			w.run()
-			if got, _ := routesTo(w.services["shop"].selector); got != blue || again.owner != "" || len(again.selector) > 0 {
-				t.Errorf("Service shop selects %s, and Service admin %v", got, again.selector)
-			}
+			w.wantsAdminTakenBack(blue)
 		},
 		"sec/138 with the times that were approved with it": func(t *testing.T) {
 			w, target := replaced(t, func(w *model) { w.rel.Spec.MinReadySeconds, w.rel.Spec.ProgressDeadlineSeconds = 3, 60 })
@@ -439,7 +438,7 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"a Service that the Release does not name any more is left alone": func(t *testing.T) {
+		"a Service that the Release does not name any more is taken back": func(t *testing.T) {
 			w := stable(t, withTwoServices)
 			w.release("v2")
 			w.pass(600 * time.Second)
@@ -451,12 +450,7 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.addService("admin").selector = map[string]string{"app": "foreign"}
 			w.askRollbackTo(target, "olga")
 			w.run()
-			if got := w.services["admin"].selector["app"]; got != "foreign" {
-				t.Errorf("Service admin selects %v", w.services["admin"].selector)
-			}
-			if got, _ := routesTo(w.services["shop"].selector); got != green {
-				t.Errorf("Service shop selects %s, want green", got)
-			}
+			w.wantsAdminTakenBack(green)
 		},
 		"the operator dies between every two writes": func(t *testing.T) {
 			w, target := replaced(t, withTwoServices)
@@ -518,10 +512,13 @@ func TestStoredRevisions(t *testing.T) {
 			w := stable(t)
 			clear(w.records)
 			w.colors[blue].template.Spec.Containers[0].Image = "evil"
-			w.run()
+			w.step()
 			if len(w.records) != 0 {
 				t.Errorf("records are %v, want none", w.records)
 			}
+			w.run()
+			w.wantsRepairOfBlue()
+			w.wantsStored(w.rel.Status.Active.Digest)
 		},
 		"the records are deleted with a Release that leaves for good": func(t *testing.T) {
 			w, _, _ := third(t)

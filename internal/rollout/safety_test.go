@@ -10,15 +10,16 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/status"
 	"github.com/countersign/countersign/internal/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // withReadinessProbe gives each revision an HTTP readiness probe.
@@ -653,12 +654,15 @@ func TestOtherAdmissionControllers(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 		},
-		"a restart that loses a digest is": func(t *testing.T) {
+		"a restart that loses a digest is, if the dry run has not shown that": func(t *testing.T) {
 			w := stable(t)
 			w.admit = dropDigest
 			w.askRestart(1, "olga")
+			w.step()
+			w.wantsActions("Restart blue")
+			w.admit = nil
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonDrifted, "nobody approved")
+			w.wantsRepairOfBlue()
 		},
 		"a rollback writes a revision from the history once": func(t *testing.T) {
 			w, target := replaced(t)

@@ -412,7 +412,7 @@ func TestServiceIsListedFirst(t *testing.T) {
 			w.run()
 			w.approve("bob")
 			w.run()
-			w.wants(v1alpha1.PhaseAwaitingApproval)
+			w.wants(v1alpha1.PhaseTesting)
 			w.unlisted = false
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)

@@ -11,14 +11,15 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // A promotion that was interrupted before any traffic moved is canceled. Only what still passes every check is
@@ -419,10 +420,10 @@ func TestServiceDeletionIsAllowed(t *testing.T) {
 			again.ports[0].TargetPort = intstr.FromInt32(9090)
 			w.writes = 9
 			w.run()
-			w.run()
-			if s := w.rel.Status.Active; s.Color != blue || len(s.Services) != 1 || again.owner != "" || len(again.selector) > 0 {
-				t.Errorf("%s is active with %v, and Service admin is %+v", s.Color, s.Services, again)
+			if again.selector[v1alpha1.ColorLabel] != v1alpha1.ColorNone {
+				t.Errorf("the rollback has routed Service admin: %+v", again)
 			}
+			w.wantsAdminTakenBack(blue)
 		},
 		"one of the active revision is created again with the same ports": func(t *testing.T) {
 			w := stable(t, withTwoServices)

@@ -55,7 +55,7 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 			"candidate.authors=[dev eve], +candidate.changedBy"},
 		{"too many authors", manyAuthors, "+candidate.unknownAuthors"},
 		{"known people wrote both templates of the Deployment", Adopting, "candidate.authors=[dana dev], +candidate.changedBy"},
-		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.AdoptedDeployment.TemplateHash = "h9" }, Arriving),
+		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.Source.Adopted.TemplateHash = "h9" }, Arriving),
 			"candidate.authors=[dana dev], +candidate.changedBy, +candidate.unknownAuthors"},
 		{"it had old Pods before an earlier promotion", func(p *Case) { p.Status.Adopted = &v1alpha1.AdoptedStatus{RevisionHash: "r0"} }, NoEffect},
 		{"nobody recorded who wrote the Deployment", Referencing, "+candidate.unknownAuthors, +candidate.unsigned"},
@@ -170,7 +170,7 @@ func TestVetoesThatKeepTheDigest(t *testing.T) {
 }
 
 func TestDeploymentOfTheCandidate(t *testing.T) {
-	ask := func(p *Case, s *State) any { return IsDeployed(p.Status.Candidate, p.Green) }
+	ask := func(p *Case, s *State) any { return IsDeployed(p.Status.Candidate, p.Environment(Green)) }
 	tables.Answer(t, WithCandidate, ask, []Row{
 		{"unchanged", AsIs, "true"},
 		{"no hash is recorded yet", func(p *Case) { p.Status.Candidate.TemplateHash = "" }, "true"},
@@ -178,7 +178,7 @@ func TestDeploymentOfTheCandidate(t *testing.T) {
 		{"foreign", GreenForeign, "false"},
 		{"changed", GreenChanged, "false"},
 		{"another revision", func(p *Case) { p.Green.RevisionHash = "r0" }, "false"},
-		{"restarted", func(p *Case) { p.Green.Restarts = 1 }, "false"},
+		{"restarted", func(p *Case) { p.Green.Restarts = 1 }, "true"},
 	})
 }
 
@@ -257,21 +257,21 @@ func TestPreparingTheCandidate(t *testing.T) {
 }
 
 func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.renumberIfRestoreFailed(p.Green, false) }
+	const renumbered = "true, event CandidateDetected, -candidate.digest, -candidate.overwrittenTemplateHash, -candidate.readyTime, candidate.revisionNumber=3, " +
+		"-candidate.templateHash, -candidate.testTime, revisionNumber=3"
+	ask := func(p *Case, s *State) any { return s.renumberIfRestoreFailed(p.Environment(Green), false) }
 	tables.Answer(t, All(WithCandidate, GreenChanged, func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "changed" }), ask, []Row{
-		{"restoring it changed nothing", AsIs,
-			"true, event CandidateDetected, -candidate.digest, -candidate.overwrittenTemplateHash, -candidate.readyTime, candidate.revisionNumber=3, " +
-				"-candidate.templateHash, -candidate.testTime, revisionNumber=3"},
+		{"restoring it changed nothing", AsIs, renumbered},
 		{"it was not restored yet", func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "" }, "false, candidate.overwrittenTemplateHash=changed"},
 		{"terminating", GreenTerminating, "false"},
 		{"foreign", GreenForeign, "false"},
 		{"another revision", func(p *Case) { p.Green.RevisionHash = "r0" }, "false"},
-		{"restarted", func(p *Case) { p.Green.Restarts = 1 }, "false"},
+		{"restarted", func(p *Case) { p.Green.Restarts = 1 }, renumbered},
 	})
 }
 
 func TestSizeOfTheCandidate(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.DesiredReplicas() }
+	ask := func(p *Case, s *State) any { return s.DesiredReplicas("shop") }
 	tables.Answer(t, All(WithCandidate, PreviewSized), ask, []Row{
 		{"a preview", AsIs, "1"},
 		{"no candidate", NoCandidate, "3"},
@@ -281,7 +281,7 @@ func TestSizeOfTheCandidate(t *testing.T) {
 }
 
 func TestChoosingTheSize(t *testing.T) {
-	step := func(p *Case, s *State) { s.chooseSize(p.Green) }
+	step := func(p *Case, s *State) { s.chooseSize(p.Environment(Green)) }
 	tables.Step(t, All(WithPrevious, WithCandidate, PreviewSized, func(p *Case) {
 		p.Status.Candidate.Size, p.Status.Candidate.ReadyTime, p.Status.Candidate.TestTime = "", nil, nil
 	}), step, []Row{
@@ -338,9 +338,9 @@ func TestTheDigestCoversThePortsOfTheServices(t *testing.T) {
 	p := Stable()
 	WithCandidate(p)
 	s := tables(p.Commit())
-	before, _ := s.sealRevision(p.Green)
+	before, _ := s.sealRevision(p.Environment(Green))
 	PortChanged(p)
-	if after, _ := s.sealRevision(p.Green); before.Digest == after.Digest {
+	if after, _ := s.sealRevision(p.Environment(Green)); before.Digest == after.Digest {
 		t.Errorf("the digest is %q with both ports", before.Digest)
 	}
 }

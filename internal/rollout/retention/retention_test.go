@@ -73,8 +73,12 @@ func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
 
 func TestReclaimingAnApplication(t *testing.T) {
 	step := func(p *Case, s *State) { s.out.Actions = Reclaim(p.World) }
+	greenIsOwned := All(WithPrevious, func(p *Case) { p.Green.OwnedByServices = true })
 	tables.Step(t, All(WithCopy, func(p *Case) { p.Restore, p.Blue.OwnedByServices = &world.Restore{Color: Blue}, true }), step, []Row{
-		{"the restored color comes last", func(p *Case) { p.Green.OwnedByServices, p.Green.Name = true, "shop-green" }, "OrphanConfigMap(Protected), OrphanDeployment(green Protected), OrphanDeployment(blue Protected)"},
+		{"the Deployments come last", greenIsOwned,
+			"OrphanConfigMap(Protected), OrphanDeployment(blue Protected), OrphanDeployment(green Protected)"},
+		{"a crash came between the Deployments", All(greenIsOwned, func(p *Case) { p.Blue.OwnedByServices = false }),
+			"OrphanConfigMap(Protected), OrphanDeployment(green Protected)"},
 		{"no Service owns it", func(p *Case) { p.Blue.OwnedByServices = false }, NoEffect},
 	})
 }
@@ -115,11 +119,7 @@ func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
 }
 
 func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
-	step := func(_ *Case, s *State) {
-		for _, instance := range s.serving.IntactInstances() {
-			s.deleteOutdatedPod(instance)
-		}
-	}
+	step := func(_ *Case, s *State) { s.deleteOutdatedPods() }
 	tables.Step(t, All(WithPrevious, OtherPodInGreen), step, []Row{
 		{"all Pods are ready", AsIs, "DeletePod, event PodDeleted"},
 		{"another Pod is not ready", func(p *Case) { p.Green.Ready = 2 }, NoEffect},

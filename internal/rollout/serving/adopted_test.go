@@ -53,7 +53,7 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"after its Pods are gone", promoted, NoEffect},
 		{"somebody created it again", All(promoted, func(p *Case) { p.Source.Paused = false }), "+adopted"},
 		{"it has a ReplicaSet again", All(promoted, func(p *Case) { p.Source.ReplicaSets = []world.ReplicaSet{{}} }), "+adopted"},
-		{"another Deployment starts anew", func(p *Case) { p.Source.Name = "other" }, "wake 30s, -adopted.copyTemplateHash, adopted.name=other, adopted.readsPods=true"},
+		{"another Deployment starts anew", func(p *Case) { p.Source.Name = "other" }, "wake 30s, -adopted.copyTemplateHash, adopted.name=other"},
 		{"a change invalidates the copy", func(p *Case) { p.InitialRevision.SpecHash = "other" }, "StoreRevision, wake 30s, -adopted.copyTemplateHash, adopted.revisionHash=..."},
 		{"the same revision needs no copy", func(p *Case) { p.RevisionHash = p.InitialRevision.Hash() }, "wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
 		{"the status gets the digest after the revision is stored", func(p *Case) { p.Status.Arrived, p.Revisions = "", nil }, "StoreRevision, wake 30s"},
@@ -62,13 +62,16 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"a ConfigMap is missing", func(p *Case) { p.InitialRevision.Missing = []string{"settings"} }, unusable},
 		{"too many containers", func(p *Case) {
 			p.Source.Adopted.Template.Spec.Containers = slices.Repeat(p.Source.Adopted.Template.Spec.Containers, 200)
+			p.Source.Adopted.TemplateHash = "other"
 		}, unusable},
 		{"a volume has an image by a tag", func(p *Case) {
 			image := &corev1.ImageVolumeSource{Reference: "data:1"}
 			p.Source.Adopted.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{Image: image}}}
+			p.Source.Adopted.TemplateHash = "other"
 		}, unusable},
 		{"the old Pods have an annotation of the operator", func(p *Case) {
 			p.Source.Adopted.Template.Annotations = map[string]string{v1alpha1.RestartsAnnotation: "1"}
+			p.Source.Adopted.TemplateHash = "other"
 		}, unusable},
 		{"too many ConfigMaps", func(p *Case) { p.InitialRevision.Config = make([]v1alpha1.ConfigCopy, speccheck.MaxCopies+1) },
 			unusable + ", -adopted.copyTemplateHash, adopted.revisionHash=..."},
@@ -117,20 +120,26 @@ func TestCopyingTheAdoptedDeployment(t *testing.T) {
 
 func TestScalingDownTheAdoptedDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.terminateAdoptedPods() }
+	notInStatus := func(p *Case) { p.Status.Adopted = nil }
+	noReplicaSets := func(p *Case) { p.Source.ReplicaSets = nil }
+	pauseUnseen := func(p *Case) { p.Source.StatusIsCurrent = false }
 	tables.Step(t, func(p *Case) {
 		All(Referencing, ActiveStored)(p)
 		p.Revisions[0].Stored.Workloads[0].Source = "old"
 		p.Status.Adopted, p.Status.Active.Sources, p.Source.ReplicaSets = &v1alpha1.AdoptedStatus{Name: "old"}, p.SourceVersions(), []world.ReplicaSet{{}}
 	}, step, []Row{
 		{"the observation is over", AsIs, "DeleteReplicaSet, wake 2s"},
-		{"nothing was adopted", func(p *Case) { p.Status.Adopted = nil }, NoEffect},
+		{"nothing was adopted", All(notInStatus, noReplicaSets), NoEffect},
+		{"the status lacks its ReplicaSets", notInStatus, "DeleteReplicaSet, wake 2s"},
 		{"before the first promotion", NoActive, NoEffect},
-		{"the active revision is from another Deployment", func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" }, NoEffect},
+		{"the active revision is from another Deployment", func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" },
+			"warn Deployment old ran before the Release listed it, so its old Pods keep running until the next promotion"},
 		{"during a switch", EndpointsLag, NoEffect},
 		{"during the observation", Observed, NoEffect},
 		{"it is not paused", func(p *Case) { p.Source.Paused = false }, NoEffect},
-		{"Kubernetes has not seen the pause", func(p *Case) { p.Source.StatusIsCurrent = false }, NoEffect},
-		{"it has no ReplicaSets", func(p *Case) { p.Source.ReplicaSets = nil }, "event AdoptedScaledDown, -adopted"},
+		{"Kubernetes has not seen the pause", pauseUnseen, "DeleteReplicaSet, wake 2s"},
+		{"so it can still create a ReplicaSet", All(pauseUnseen, noReplicaSets), "wake 30s"},
+		{"it has no ReplicaSets", noReplicaSets, "event AdoptedScaledDown, wake 30s, -adopted"},
 		{"it still has endpoints", func(p *Case) { p.Services[0].Endpoints.Other = 1 }, "wake 30s"},
 	})
 }

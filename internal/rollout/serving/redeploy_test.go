@@ -52,7 +52,8 @@ func TestRestoringARevision(t *testing.T) {
 		{"its copies come first", All(RetiredHasSettings, SettingsWanted), "restoring, CopyConfig"},
 		{"no Deployment", GreenGone, "restoring, ApplyDeployment(green r0 3)"},
 		{"another revision", func(p *Case) { p.Green.RevisionHash = "r2" }, "restoring, ApplyDeployment(green r0 3)"},
-		{"a restarted Deployment", func(p *Case) { p.Green.Restarts = 1 }, "restoring, ApplyDeployment(green r0 3)"},
+		{"a restarted Deployment", func(p *Case) { p.Green.Restarts = 1 },
+			"restoring, switch Rollback green, reread green, event RollbackStarted"},
 		{"scaled to zero", func(p *Case) { p.Green.Replicas = 0 }, "restoring, Scale(green 3)"},
 		{"a Pod of another revision", OtherPodInGreen, "restoring, DeletePod"},
 	})

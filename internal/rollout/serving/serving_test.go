@@ -18,6 +18,7 @@ import (
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/restart"
 )
 
 func TestForgettingDeletedServices(t *testing.T) {
@@ -48,7 +49,7 @@ func TestRecordingARollback(t *testing.T) {
 	step := func(p *Case, s *State) { s.followRollback(p.Status.Switch) }
 	tables.Step(t, All(WithPrevious, ActiveStored, Promoting, AsRollback, func(p *Case) { p.Status.Switch.To = p.Status.Previous.RevisionStatus }), step, []Row{
 		{"the Services of the failed revision stay", WithAdminService,
-			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, -active.movesConnections, " +
+			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, " +
 				"-active.observedSeconds, active.revisionHash=r0, active.startTime=now, active.templateHash=h0, -previous"},
 		{"a half-finished promotion changes no rights", func(p *Case) {
 			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.RevisionStatus, "d0", true
@@ -216,6 +217,8 @@ func TestRetiringTheIdleColor(t *testing.T) {
 	})
 }
 
+const restoresBlue = "ApplyDeployment(blue r1 3), event WorkloadRestored"
+
 func TestKeepingTheDeployments(t *testing.T) {
 	step := func(p *Case, s *State) { s.scalePreviousDeployments(idleUseOf(p)); s.syncActiveDeployments() }
 	tables.Step(t, WithPrevious, step, []Row{
@@ -227,12 +230,13 @@ func TestKeepingTheDeployments(t *testing.T) {
 		{"no previous revision", All(ScaledUp, NoPrevious), "Scale(blue 5)"},
 		{"the previous one is changed", All(ScaledUp, GreenChanged), "Scale(blue 5)"},
 		{"both are terminating", All(ScaledUp, GreenTerminating, BlueTerminating), NoEffect},
-		{"the active one is changed", BlueChanged, "alarm Drifted"},
-		{"the active one is deleted", BlueGone, "ApplyDeployment(blue r1 3)"},
+		{"the active one is changed", BlueChanged, restoresBlue},
+		{"it is changed, and its revision is lost", All(BlueChanged, NewSpec), "alarm Drifted"},
+		{"the active one is deleted", BlueGone, restoresBlue},
 		{"it is deleted during a switch", All(BlueGone, Promoting), NoEffect},
 		{"a restart", restartOpen, "Restart(blue)"},
 		{"a restart during a switch", All(restartOpen, EndpointsLag), NoEffect},
-		{"a restart of a changed Deployment", All(restartOpen, BlueChanged), "alarm Drifted"},
+		{"a restart of a changed Deployment", All(restartOpen, BlueChanged), restoresBlue},
 		{"a restart that has begun", All(restartOpen, func(p *Case) { p.Blue.Restarts = 1 }), NoEffect},
 	})
 }
@@ -240,11 +244,11 @@ func TestKeepingTheDeployments(t *testing.T) {
 func TestRecreatingTheActiveDeployment(t *testing.T) {
 	step := func(p *Case, s *State) { s.restoreActiveDeployment(&p.Blue) }
 	tables.Step(t, All(BlueGone, WithCopy, func(p *Case) { p.Status.Active.Config = SettingsOnly }), step, []Row{
-		{"from the spec", AsIs, "ApplyDeployment(blue r1 3)"},
+		{"from the spec", AsIs, restoresBlue},
 		{"a foreign object blocks a copy", ForeignCopy, NoEffect},
 		{"a new spec causes a rollback", All(NewSpec, WithPrevious), "switch Rollback green, event RollbackStarted"},
 		{"an irreversible revision waits for people", All(NewSpec, WithPrevious, Irreversible), "alarm Irreversible"},
-		{"from its record", All(NewSpec, ActiveStored), "ApplyDeployment(blue r1 3)"},
+		{"from its record", All(NewSpec, ActiveStored), restoresBlue},
 		{"not from another record", All(NewSpec, ReplacedStored), NoEffect},
 		{"its copies come first", All(NewSpec, ActiveStored, SettingsWanted, func(p *Case) { p.Copies = nil }), "CopyConfig"},
 		{"a copy is lost", All(NewSpec, ActiveStored, Irreversible, ForeignCopy), "alarm Irreversible"},
@@ -257,15 +261,19 @@ func restartOpen(p *Case) {
 
 func TestRecordingARestart(t *testing.T) {
 	step := func(p *Case, s *State) { s.trackRestart() }
-	byProgram := func(p *Case) { p.Release.Annotations, p.Blue.RestartRequest.User = nil, "reloader" }
+	onDeployment := func(p *Case) {
+		p.Release.Annotations = nil
+		p.Blue.RestartRequest = restart.Request{User: "olga", Time: Noon.UnixMicro()}
+	}
 	tables.Step(t, Requested(v1alpha1.RestartAnnotation, "d1/1"), step, []Row{
 		{"a new request", AsIs, "event RestartStarted, wake 5m0s, +active.restart"},
 		{"no request", func(p *Case) { p.Release.Annotations = nil }, NoEffect},
-		{"a request on the Deployment", byProgram, "event RestartStarted, wake 5m0s, +active.restart"},
-		{"that request is already recorded", All(byProgram, restartOpen), "wake 4m50s"},
+		{"a request on the Deployment", onDeployment, "event RestartStarted, wake 5m0s, +active.restart"},
+		{"that request is already recorded", All(onDeployment, restartOpen), "wake 4m50s"},
 		{"no active revision", NoActive, NoEffect},
 		{"the endpoints lag", EndpointsLag, NoEffect},
-		{"a changed Deployment", BlueChanged, NoEffect},
+		{"a changed Deployment, whose repair fulfills the request", BlueChanged, "event RestartStarted, wake 5m0s, +active.restart"},
+		{"a request on a changed Deployment", All(onDeployment, BlueChanged), NoEffect},
 		{"a deleted Deployment", BlueGone, "event RestartStarted, wake 5m0s, +active.restart"},
 		{"all Pods are new", All(restartOpen, func(p *Case) { p.Blue.Restarts = 1 }), "event Restarted, active.restart.completionTime=now"},
 		{"all Pods are new during a switch", All(restartOpen, Promoting, func(p *Case) { p.Blue.Restarts = 1 }), NoEffect},

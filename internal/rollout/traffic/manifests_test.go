@@ -39,8 +39,8 @@ func TestNarrowingToTheOldPods(t *testing.T) {
 func TestKeysOfTheManifest(t *testing.T) {
 	ask := func(p *Case, s *State) any {
 		own, _ := servicespec.Split(s.selectorWithManifestKeys(&p.Services[0]))
-		return fmt.Sprint(own, s.manifestKeysAfter(&v1alpha1.SwitchStatus{To: v1alpha1.RevisionStatus{Color: v1alpha1.Green}}, &p.Services[0]),
-			s.manifestKeysAfter(&v1alpha1.SwitchStatus{To: v1alpha1.RevisionStatus{Color: v1alpha1.Green}, OverlapSeconds: 5}, &p.Services[0]))
+		return fmt.Sprint(own, s.manifestKeysAfter(&v1alpha1.SwitchStatus{To: RevisionIn(Green, "2")}, &p.Services[0]),
+			s.manifestKeysAfter(&v1alpha1.SwitchStatus{To: RevisionIn(Green, "2"), OverlapSeconds: 5}, &p.Services[0]))
 	}
 	tables.Answer(t, func(p *Case) {
 		p.Blue.Template.Labels, p.Green.Template.Labels = map[string]string{"app": "shop", "v": "1"}, map[string]string{"app": "shop", "v": "2"}

@@ -149,10 +149,11 @@ func TestResumingASwitch(t *testing.T) {
 
 func TestShiftingTraffic(t *testing.T) {
 	step := func(p *Case, s *State) { s.shiftTraffic(p.Status.Switch, Noon) }
-	tables.Step(t, All(WithAdminService, Promoting, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), step, []Row{
+	tables.Step(t, All(Promoting, WithAdminService, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), step, []Row{
 		{"a promotion", AsIs, "ShiftTraffic(green Config Policies)"},
 		{"a promotion without policies", func(p *Case) { p.Policies = nil }, "ShiftTraffic(green Config Policies)"},
 		{"a promotion that has begun", ShopSwitched, "ShiftTraffic(green Begun Policies)"},
+		{"its target lacks the other Service", All(ShopSwitched, func(p *Case) { p.Status.Switch.To.Services = Routed("shop") }), NoEffect},
 		{"all Services have switched", All(ShopSwitched, func(p *Case) { p.Services = p.Services[:1] }), NoEffect},
 		{"a repair switches the Services that exist", All(AsRepair, ServiceGone), "ShiftTraffic(green)"},
 		{"a rollback switches the Services that exist", All(AsRollback, ServiceGone), "ShiftTraffic(green)"},
@@ -283,7 +284,7 @@ func TestPruningAService(t *testing.T) {
 		{"the read has failed", func(p *Case) { p.Services[0].Presence = pruning.Unread }, "wake 30s"},
 		{"the spec lists it again", func(p *Case) { p.Release.Spec.Services = ServiceRefs("shop") }, NoEffect},
 		{"its removal waits for votes", All(joined, func(p *Case) { p.Revisions[0].Stored.Spec.Services = ServiceRefs("shop") }), NoEffect},
-		{"it has only joined", joined, "DeleteService"},
+		{"it has only joined", joined, NoEffect},
 		{"it has joined with a node port", All(joined, func(p *Case) { p.Services[0].Ports = []corev1.ServicePort{{NodePort: 30080}} }), NoEffect},
 	})
 }

@@ -85,8 +85,9 @@ var tables = Tables[*none](func(*Case) *none { return &none{} })
 
 func TestFailuresOfRunningPodsCountInBothColors(t *testing.T) {
 	var w world.World
-	w.Blue.Pods = []world.Pod{{Name: "blue", Ready: true}, {Name: "evicted", Ready: true, Terminating: true}}
-	w.Green.Pods = []world.Pod{{Name: "green", Ready: true}}
+	w.Instances = []world.Instance{{Slot: SlotIn(Blue)}, {Slot: SlotIn(Green)}}
+	w.Instances[0].Pods = []world.Pod{{Name: "blue", Ready: true}, {Name: "evicted", Ready: true, Terminating: true}}
+	w.Instances[1].Pods = []world.Pod{{Name: "green", Ready: true}}
 	for pod, want := range map[string]bool{"blue": false, "green": false, "evicted": true, "gone": true} {
 		if got := w.CheckedPodWasStopped(world.CheckResult{Pod: pod}); got != want {
 			t.Errorf("Stopped for Pod %s is %t, want %t", pod, got, want)
@@ -105,7 +106,7 @@ func TestACrashLoopCountsAlsoWhileThePodIsReady(t *testing.T) {
 	crashed := func(n int32, seconds time.Duration) func(*Case) {
 		return func(p *Case) { p.Blue.Pods[0].Crashes, p.Blue.Pods[0].RestartTime = n, Ago(seconds).Time }
 	}
-	ask := func(p *Case, _ *none) any { return p.HealthOf(p.Blue, 60, Ago(20).Time).CrashLoops }
+	ask := func(p *Case, _ *none) any { return p.HealthOf(&p.Blue, 60, Ago(20).Time).CrashLoops }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"it has crashed three times", crashed(3, 5), "true"},
 		{"it has crashed twice", crashed(2, 5), "false"},

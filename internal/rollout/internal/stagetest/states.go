@@ -321,8 +321,12 @@ func GreenInUse(p *Case) { p.Services[0].Endpoints.Green = 1 }
 
 func SelectsBoth(p *Case) { p.Services[0].Color, p.Services[0].SelectsBothColors = "", true }
 
+// WithAdminService adds a second Service to the active revision, and to the target of a switch.
 func WithAdminService(p *Case) {
 	p.Services, p.Status.Active.Services = append(p.Services, BlueService("admin")), Routed("shop", "admin")
+	if sw := p.Status.Switch; sw != nil {
+		sw.To.Services = Routed("shop", "admin")
+	}
 }
 
 func PortsInManifest(p *Case) { p.Services[0].Manifest.Ports = v1alpha1.ServicePorts{{Port: 80}} }
